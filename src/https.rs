@@ -94,7 +94,7 @@ fn tls_advice(error: &rustls::Error) -> &'static str {
 
 type ClientOver<C> = Client<HttpsConnector<C>, Full<Bytes>>;
 
-/// An HTTPS client that trusts the same certificates as [`Verifier::like_curl`].
+/// An HTTPS client that trusts the same certificates as [`Verifier::with_curl_rules`].
 pub(crate) struct HttpsClient {
     direct: ClientOver<HttpConnector>,
     proxied: Option<(Proxy, ClientOver<Tunnel<HttpsConnector<HttpConnector>>>)>,
@@ -114,7 +114,7 @@ impl HttpsClient {
     }
 
     /// Creates a client for many POST requests to `url`, which reuses its connection between them.
-    pub fn for_posts(url: &Url, timeout: Duration, proxy: Option<&Proxy>) -> Result<HttpsClient, HttpsError> {
+    pub fn for_repeated_posts(url: &Url, timeout: Duration, proxy: Option<&Proxy>) -> Result<HttpsClient, HttpsError> {
         let mut pool = Client::builder(TokioExecutor::new());
         Ok(HttpsClient::build(
             pool.pool_idle_timeout(IDLE_TIMEOUT),
@@ -131,11 +131,11 @@ impl HttpsClient {
         let https = || HttpsConnectorBuilder::new().with_tls_config(tls.clone()).https_or_http().enable_http1();
         let direct = https().wrap_connector(tcp);
         let via_proxy =
-            |proxy: &Proxy| (proxy.clone(), pool.build(https().wrap_connector(proxy.tunnel(direct.clone()))));
+            |proxy: &Proxy| (proxy.clone(), pool.build(https().wrap_connector(proxy.tunnel_connector(direct.clone()))));
         HttpsClient { proxied: proxy.map(via_proxy), direct: pool.build(direct), timeout, max_bytes: DRAIN_BYTES }
     }
 
-    fn request(&self, request: Request<Full<Bytes>>) -> ResponseFuture {
+    fn dispatch_request(&self, request: Request<Full<Bytes>>) -> ResponseFuture {
         match &self.proxied {
             Some((proxy, client)) if proxy.applies_to(request.uri()) => client.request(request),
             _ => self.direct.request(request),
@@ -161,7 +161,7 @@ impl HttpsClient {
         let request =
             request.header(USER_AGENT, USER_AGENT_VALUE).body(Full::from(body)).map_err(|_| HttpsError::BadUrl)?;
         let target = request.uri().clone();
-        let response = tokio::time::timeout(self.timeout, self.request(request)).await;
+        let response = tokio::time::timeout(self.timeout, self.dispatch_request(request)).await;
         let response = response.map_err(|_| self.with_proxy_hint(self.timeout_error(), &target))?;
         let (head, body) =
             response.map_err(|error| self.with_proxy_hint(HttpsError::from_transport(&error), &target))?.into_parts();
@@ -200,7 +200,7 @@ impl HttpsClient {
     async fn send(&self, mut request: Request<Full<Bytes>>) -> Result<Response<Bytes>, HttpsError> {
         request.headers_mut().insert(USER_AGENT, HeaderValue::from_static(USER_AGENT_VALUE));
         let (head, body) =
-            self.request(request).await.map_err(|error| HttpsError::from_transport(&error))?.into_parts();
+            self.dispatch_request(request).await.map_err(|error| HttpsError::from_transport(&error))?.into_parts();
         let ends_by_closing = ![CONTENT_LENGTH, TRANSFER_ENCODING].iter().any(|name| head.headers.contains_key(name));
         let mut body = Limited::new(body, self.max_bytes);
         let mut bytes = Vec::new();
@@ -226,6 +226,6 @@ fn tls_config(needs_roots: bool) -> Result<ClientConfig, HttpsError> {
     if !needs_roots {
         return Ok(tls.with_root_certificates(RootCertStore::empty()).with_no_client_auth());
     }
-    let verifier = Verifier::like_curl().map_err(HttpsError::NoRoots)?;
+    let verifier = Verifier::with_curl_rules().map_err(HttpsError::NoRoots)?;
     Ok(tls.dangerous().with_custom_certificate_verifier(Arc::new(verifier)).with_no_client_auth())
 }

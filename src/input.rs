@@ -13,7 +13,7 @@ const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 const MAX_KIB: usize = 4 * 1024;
 
 /// Reads a file, and fails without reading the rest if it is larger than `max_kib` KiB.
-pub(crate) fn read_up_to(path: &Path, max_kib: usize) -> io::Result<Vec<u8>> {
+pub(crate) fn read_file_with_limit(path: &Path, max_kib: usize) -> io::Result<Vec<u8>> {
     let file = File::open(path)?;
     let max = max_kib * 1024;
     // Allocate the buffer once, because growing it would leave copies of a secret in memory.
@@ -28,28 +28,28 @@ pub(crate) fn read_up_to(path: &Path, max_kib: usize) -> io::Result<Vec<u8>> {
 }
 
 /// Reads a file without decoding it, for a format that is binary or has its own rules for encodings.
-pub(crate) fn read_raw(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
-    read_up_to(path.as_ref(), MAX_KIB)
+pub(crate) fn read_raw_file(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
+    read_file_with_limit(path.as_ref(), MAX_KIB)
 }
 
 /// Reads a text file with keys, passwords or certificates, and [decodes](decode) it.
-pub(crate) fn read(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
-    decode(read_raw(path)?)
+pub(crate) fn read_and_decode_file(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
+    normalise_encoding(read_raw_file(path)?)
 }
 
-/// Like `read`, but fails unless the file is valid Unicode.
+/// Like `read_and_decode_file`, but fails unless the file is valid Unicode.
 pub(crate) fn read_text(path: impl AsRef<Path>) -> io::Result<String> {
-    decode_text(read_raw(path)?)
+    decode_text(read_raw_file(path)?)
 }
 
-/// Like [`decode`], but fails unless the text is valid UTF-8 or UTF-16.
+/// Like [`normalise_encoding`], but fails unless the text is valid UTF-8 or UTF-16.
 pub(crate) fn decode_text(bytes: Vec<u8>) -> io::Result<String> {
-    String::from_utf8(decode(bytes)?).map_err(|_| not_unicode_error())
+    String::from_utf8(normalise_encoding(bytes)?).map_err(|_| not_unicode_error())
 }
 
 /// Converts UTF-16 to UTF-8 and removes byte order marks. All other bytes are preserved, because a password or a
 /// comment can be in any encoding. Line endings are preserved too, since every parser accepts CRLF.
-pub(crate) fn decode(bytes: Vec<u8>) -> io::Result<Vec<u8>> {
+pub(crate) fn normalise_encoding(bytes: Vec<u8>) -> io::Result<Vec<u8>> {
     let bytes = Zeroizing::new(bytes);
     // If there is no byte order mark, infer the byte order from the position of the zero byte in a leading ASCII
     // character.

@@ -90,7 +90,7 @@ pub fn load_or_create(path: &Path, world: &World) -> Result<SealingKeys, KeyFile
 /// See [`KeyFileError`].
 pub fn load(path: &Path) -> Result<Option<SealingKeys>, KeyFileError> {
     let Some(contents) = read(path)? else { return Ok(None) };
-    contents.check_private(path)?;
+    contents.check_permissions(path)?;
     parse(path, &contents.text).map(Some)
 }
 
@@ -101,7 +101,7 @@ struct KeyFileContents {
 }
 
 impl KeyFileContents {
-    fn check_private(&self, path: &Path) -> Result<(), KeyFileError> {
+    fn check_permissions(&self, path: &Path) -> Result<(), KeyFileError> {
         let mode = self.mode;
         let is_open = self.mode & 0o077 != 0;
         if is_open { Err(KeyFileError::TooOpen { path: path.to_owned(), mode }) } else { Ok(()) }

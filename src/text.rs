@@ -11,7 +11,7 @@ use unicode_width::UnicodeWidthStr;
 /// Returns whether a character can end a line, control a terminal, or reverse the text that follows it.
 ///
 /// Joiners and direction marks are considered safe, because Persian, Hebrew and emoji need them.
-fn is_unsafe(letter: char) -> bool {
+fn is_unsafe_to_print(letter: char) -> bool {
     letter.is_control() || matches!(letter, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
@@ -26,7 +26,7 @@ pub(crate) fn escape_for_terminal(text: &str) -> Cow<'_, str> {
 /// Escapes a whole line, which may contain already escaped values, for a terminal. Backslashes are left alone, so the
 /// result cannot be unescaped.
 pub(crate) fn escape_line(line: &str) -> Cow<'_, str> {
-    escape_chars(line, |_, letter| is_unsafe(letter), push_braced_escape)
+    escape_chars(line, |_, letter| is_unsafe_to_print(letter), push_braced_escape)
 }
 
 /// Returns the width of `text` in terminal columns after [`escape_for_terminal`] has escaped it.
@@ -71,7 +71,7 @@ pub(crate) fn isolate_rtl(name: &str) -> Cow<'_, str> {
 pub(crate) fn escape_for_history(text: &str, is_syntax: impl Fn(&str) -> bool) -> Cow<'_, str> {
     let must_escape = |at: usize, letter| {
         let rest = &text[at..];
-        is_unsafe(letter) || rest.starts_with("\\u{") || is_syntax(rest)
+        is_unsafe_to_print(letter) || rest.starts_with("\\u{") || is_syntax(rest)
     };
     escape_chars(text, must_escape, push_braced_escape)
 }
@@ -97,7 +97,7 @@ pub(crate) fn escape_csv(text: &str) -> String {
 /// Escapes unsafe characters inside the strings of a JSON document. The document still parses to the same value.
 pub(crate) fn escape_json(json: &str) -> Cow<'_, str> {
     // Skip characters below U+0020: inside strings they are already escaped, and outside they are whitespace.
-    escape_chars(json, |_, letter| letter > ' ' && is_unsafe(letter), push_json_escape)
+    escape_chars(json, |_, letter| letter > ' ' && is_unsafe_to_print(letter), push_json_escape)
 }
 
 fn push_braced_escape(text: &mut String, letter: char) {

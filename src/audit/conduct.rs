@@ -13,8 +13,8 @@ use crate::engine::{Event, Hand, Micros, Seat, SeatSet, Table, TableEvent, Table
 use crate::ledger::TableId;
 use crate::record::{HandRecord, Origin, Seq, TableRecord, WalletRecord};
 use crate::replay::{
-    CLOCK_SET_BACK, LatestTimestamp, PLAYER_CAME_BACK, TimingAnomaly, check_command, check_deal, check_hand_actor,
-    check_opening, check_table_actor, check_table_change, find_time_out,
+    CLOCK_SET_BACK, LatestTimestamp, PLAYER_CAME_BACK, TimingAnomaly, check_deal, check_hand_actor,
+    check_is_single_command, check_opening, check_table_actor, check_table_change, find_time_out,
 };
 use crate::store::{StoreError, StoredRecord, StoredTransfer};
 
@@ -131,10 +131,10 @@ impl ActivitySinceDeal {
 
     /// Checks the command, actor and timing of the hand's next record.
     pub fn check_hand_record(&mut self, at: &Place, hand: &Hand, record: &HandRecord) -> Result<(), String> {
-        check_command(hand, &record.events)?;
+        check_is_single_command(hand, &record.events)?;
         check_hand_actor(hand, record)?;
         let Some(moved_at) = self.last_record_at else { return Ok(()) };
-        let mistimed = |extra_ms| TimingAnomaly::detect(hand, [self.began_at, moved_at], record, extra_ms);
+        let mistimed = |extra_ms| TimingAnomaly::detect_in_record(hand, [self.began_at, moved_at], record, extra_ms);
         if let Some((seat, is_away)) = find_time_out(record) {
             let early =
                 |extra_ms| mistimed(extra_ms).filter(|anomaly| matches!(anomaly, TimingAnomaly::TimeOut { .. }));
@@ -175,7 +175,10 @@ impl ActivitySinceDeal {
 }
 
 /// Checks that a table record and the wallet record of its transfer come from the same request.
-pub(super) fn check_same_request(record: &TableRecord, transfer: Option<&StoredTransfer>) -> Result<(), String> {
+pub(super) fn check_transfer_request_matches(
+    record: &TableRecord,
+    transfer: Option<&StoredTransfer>,
+) -> Result<(), String> {
     let Some(transfer) = transfer else { return Ok(()) };
     // Skip an unreadable record, because the wallet check reports it.
     let Ok(WalletRecord { origin, transfer, .. }) = WalletRecord::decode(&transfer.stored.record.bytes) else {

@@ -73,14 +73,14 @@ impl<'a> Audit<'a> {
     }
 
     /// Creates the state for a new job, with the same inputs as this audit and no results.
-    pub fn new_job(&self) -> Audit<'a> {
+    pub fn new_job_state(&self) -> Audit<'a> {
         let Audit { log, incremental, comparison, .. } = *self;
         Audit { log, incremental, comparison, ..Audit::new(self.store, self.scope, self.add_progress) }
     }
 
     /// Whether this audit is neither incremental nor limited to one table.
     pub fn reads_all_hands(&self) -> bool {
-        self.scope.only.is_none() && self.start_baselines().is_none()
+        self.scope.only.is_none() && self.starting_baselines().is_none()
     }
 
     /// Merges the results of a finished job into this audit.
@@ -183,7 +183,7 @@ impl<'a> Audit<'a> {
     }
 
     /// Reports a finding if a stored value differs from the value computed from the records.
-    pub fn compare<T: Display + PartialEq>(&mut self, at: &Place, label: &str, found: &T, expected: &T) {
+    pub fn compare_stored_value<T: Display + PartialEq>(&mut self, at: &Place, label: &str, found: &T, expected: &T) {
         if found != expected {
             let what = format!("{label} is {found}, replay gives {expected}");
             self.add_finding(Finding::Record { at: at.clone(), what });
@@ -193,7 +193,7 @@ impl<'a> Audit<'a> {
     /// Reports a finding if a stream's stored tip (its last sequence number and hash) differs from the replayed tip.
     pub fn compare_tip(&mut self, at: &Place, found: Tip, expected: Tip) {
         let describe = |tip: Tip| format!("{} with the hash {}", tip.seq.0, tip.hash);
-        self.compare(at, "the last record", &describe(found), &describe(expected));
+        self.compare_stored_value(at, "the last record", &describe(found), &describe(expected));
     }
 
     /// Reports a finding if a stored balance differs from the replayed one.
@@ -207,8 +207,8 @@ impl<'a> Audit<'a> {
     pub fn compare_origin(&mut self, at: &Place, origin: &Origin, stored: &StoredRecord) {
         self.compare_time(at, origin.at, stored.stored_at);
         if let Some(request) = &stored.request {
-            self.compare(at, "the actor in its row", &request.actor, &origin.actor);
-            self.compare(at, "the request id in its row", &request.id, &origin.request_id);
+            self.compare_stored_value(at, "the actor in its row", &request.actor, &origin.actor);
+            self.compare_stored_value(at, "the request id in its row", &request.id, &origin.request_id);
         }
     }
 

@@ -10,9 +10,9 @@ use crate::store::StoreError;
 
 impl Audit<'_> {
     /// Checks that the chips of each currency add up to its deposits minus withdrawals.
-    pub(super) async fn check_totals(&mut self) -> Result<(), StoreError> {
+    pub(super) async fn check_chip_totals(&mut self) -> Result<(), StoreError> {
         let totals = match self.reads {
-            Some(reads) => reads.totals().await,
+            Some(reads) => reads.chip_totals_by_currency().await,
             None => self.store.total().await.map(|total| BTreeMap::from([(String::new(), total)])),
         };
         for (currency, total) in self.report_if_corrupt(&Place::default(), totals)?.unwrap_or_default() {
@@ -34,7 +34,7 @@ impl Audit<'_> {
     pub(super) fn compare_currency(&mut self, at: &Place, label: &str, found: &str, first: &Currency) {
         let describe = |name: &str| if name.is_empty() { "the default one".to_owned() } else { format!("{name:?}") };
         if found != first.as_str() {
-            self.compare(at, label, &describe(found), &describe(first.as_str()));
+            self.compare_stored_value(at, label, &describe(found), &describe(first.as_str()));
         }
     }
 }

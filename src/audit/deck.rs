@@ -7,7 +7,7 @@ use crate::engine::{DeckBond, DeckOrigin};
 use crate::fairness::{DeckSecret, HandRef, SaltedDeck, SealError, SealingKeys, sealed_with};
 use crate::ledger::{HandId, TableId};
 use crate::record::HandRecord;
-use crate::replay::{KnownDeck, RuleViolation, check_play};
+use crate::replay::{KnownDeck, RuleViolation, check_hand_follows_rules};
 use crate::store::{AuditedHand, LogAudit, SealedDeck, StoreError, StoredDeck, months};
 
 /// A hand whose deck has not been decrypted and checked yet.
@@ -23,7 +23,7 @@ impl<'a> Audit<'a> {
     /// Returns the reader for decks if this audit reads them table by table, and `None` otherwise. An audit reads decks
     /// table by table if it has keys to decrypt them, or if it is incremental.
     pub(super) fn deck_reader(&self) -> Option<&'a dyn LogAudit> {
-        self.reads.filter(|_| self.scope.keys.is_some() || self.start_baselines().is_some())
+        self.reads.filter(|_| self.scope.keys.is_some() || self.starting_baselines().is_some())
     }
 
     /// Checks the envelopes of all decks. Does nothing if decks are read table by table.
@@ -51,7 +51,7 @@ impl<'a> Audit<'a> {
         // If a monthly partition is missing, reading past the last deck fails. Ignore that error, because the missing
         // partition has already been reported.
         if let Err(error @ StoreError::Corrupt(_)) = &page
-            && months::check_range(self.store, months::ALL_HANDS).await.as_ref() == Err(error)
+            && months::check_partitions_exist(self.store, months::ALL_HANDS).await.as_ref() == Err(error)
         {
             return Ok(None);
         }
@@ -87,7 +87,7 @@ impl<'a> Audit<'a> {
                 Err(what) => self.add_finding(Finding::Deck { at, what }),
                 // Skip open hands, because a finding could reveal something about hidden cards to a player.
                 Ok(Some(deck)) if bond.is_some() && !stored.results.is_empty() => {
-                    self.check_play_with_deck(at, &stored, &deck);
+                    self.replay_hand_with_deck(at, &stored, &deck);
                 }
                 Ok(_) => {}
             }
@@ -98,7 +98,7 @@ impl<'a> Audit<'a> {
 
     /// Runs each of the hand's commands through the engine again. With the whole deck, this also detects a mucked hand
     /// that would have won.
-    fn check_play_with_deck(&mut self, at: Place, stored: &AuditedHand, deck: &SaltedDeck) {
+    fn replay_hand_with_deck(&mut self, at: Place, stored: &AuditedHand, deck: &SaltedDeck) {
         // No record is dropped here, because the replay has already decoded all of them.
         let records = stored.records.iter().filter_map(|row| HandRecord::decode(&row.record.bytes).ok());
         let records: Vec<HandRecord> = records.collect();
@@ -111,7 +111,7 @@ impl<'a> Audit<'a> {
                 });
             }
             Ok(known) => {
-                if let Err(RuleViolation { seq, what, .. }) = check_play(&records, &known) {
+                if let Err(RuleViolation { seq, what, .. }) = check_hand_follows_rules(&records, &known) {
                     self.add_finding(Finding::Replay { at: at.record(seq), what });
                 }
             }

@@ -30,9 +30,9 @@ impl Audit<'_> {
             let was_over = played.as_ref().is_some_and(|played| played.hand.is_played_out());
             let at = at.record(row.record.seq);
             let applied = match &mut played {
-                Some(played) => {
-                    played.inspect_and_apply(&row.record, |hand, record| activity.check_hand_record(&at, hand, record))
-                }
+                Some(played) => played.inspect_and_apply_record(&row.record, |hand, record| {
+                    activity.check_hand_record(&at, hand, record)
+                }),
                 None => PlayedHand::begin(stored.id, &row.record).map(|(first, record)| {
                     played = Some(first);
                     let is_due = table.map_or(Ok(()), |table| previous.check_deal(table, &record));
@@ -66,7 +66,7 @@ impl Audit<'_> {
             self.add_finding(Finding::Record { at: at.clone(), what: "it has no records".to_owned() });
             return None;
         };
-        self.compare(at, "the number", &stored.number, &played.hand.number());
+        self.compare_stored_value(at, "the number", &stored.number, &played.hand.number());
         self.check_hand_id_timestamp(at, stored, &played);
         self.report.coverage.scripted_hands += u64::from(played.hand.opening().bond.origin == DeckOrigin::Scripted);
         // Skip the results if the replayed hand is still open, because the hand may have ended between reading its
@@ -74,9 +74,11 @@ impl Audit<'_> {
         if !played.hand.is_open() {
             let expected = results(&played.hand);
             if stored.results != expected {
-                let (found, expected) =
-                    (describe_unmatched(&stored.results, &expected), describe_unmatched(&expected, &stored.results));
-                self.compare(at, "the result", &found, &expected);
+                let (found, expected) = (
+                    describe_unmatched_results(&stored.results, &expected),
+                    describe_unmatched_results(&expected, &stored.results),
+                );
+                self.compare_stored_value(at, "the result", &found, &expected);
             }
         }
         Some((played, events))
@@ -111,7 +113,7 @@ fn check_card_proof(hand: &Hand, was_over: bool, record: &HandRecord, cards: Opt
 }
 
 /// Describes the entries of `results` that are missing from `others`.
-fn describe_unmatched(results: &[PlayerResult], others: &[PlayerResult]) -> String {
+fn describe_unmatched_results(results: &[PlayerResult], others: &[PlayerResult]) -> String {
     let describe = |result: &PlayerResult| {
         let PlayerResult { player, seat, put_in, won, rake } = result;
         format!("{put_in} put in, {won} won and {rake} of rake for {player} in seat {seat}")

@@ -8,11 +8,11 @@ use std::collections::BTreeMap;
 
 use super::context::Audit;
 use super::rows::PAGE;
-use super::table::cap_millis;
+use super::table::clamp_millis_to_i32;
 use super::{Finding, Place};
 use crate::ledger::{HandId, TableId};
 use crate::replay::PlayedHand;
-use crate::store::{HandColumns, StoreError, wake_after_ms};
+use crate::store::{HandColumns, StoreError, idle_check_delay_ms};
 
 /// The number of result rows read per page.
 const RESULTS_PER_PAGE: u32 = 10 * PAGE;
@@ -28,15 +28,15 @@ pub(super) struct ExpectedWakeTimes {
 }
 
 impl ExpectedWakeTimes {
-    pub fn add(&mut self, number: u64, played: Option<&PlayedHand>) {
-        let wake_after = played.map(|played| wake_after_ms(played.hand.opening()));
-        if self.for_hand(self.last) != wake_after {
+    pub fn add_hand(&mut self, number: u64, played: Option<&PlayedHand>) {
+        let wake_after = played.map(|played| idle_check_delay_ms(played.hand.opening()));
+        if self.wake_delay_ms(self.last) != wake_after {
             self.changes.insert(number, wake_after);
         }
         self.last = number;
     }
 
-    fn for_hand(&self, number: u64) -> Option<u32> {
+    fn wake_delay_ms(&self, number: u64) -> Option<u32> {
         self.changes.range(..=number).next_back()?.1.filter(|_| number <= self.last)
     }
 }
@@ -69,8 +69,13 @@ impl Audit<'_> {
                 {
                     self.add_finding(Finding::Record { at: at.clone(), what });
                 }
-                if let Some((found, expected)) = columns.wake_after.zip(wake_times.for_hand(number)) {
-                    self.compare(&at, "its `wake_after`", &cap_millis(found), &cap_millis(expected));
+                if let Some((found, expected)) = columns.wake_after.zip(wake_times.wake_delay_ms(number)) {
+                    self.compare_stored_value(
+                        &at,
+                        "its `wake_after`",
+                        &clamp_millis_to_i32(found),
+                        &clamp_millis_to_i32(expected),
+                    );
                 }
                 (after, end_before) = ((columns.number, id), columns.min_ended.unwrap_or(end_before));
             }
@@ -83,10 +88,11 @@ impl Audit<'_> {
     /// Reports hands that share an `ended` number. An export that stops after one such hand would miss the other.
     pub(super) async fn check_unique_end_numbers(&mut self) -> Result<(), StoreError> {
         let Some(reads) = self.reads else { return Ok(()) };
-        let mut next =
-            self.start_baselines().map_or(Some(1), |_| self.with_next_baselines(|reached| reached.first_end).flatten());
+        let mut next = self
+            .starting_baselines()
+            .map_or(Some(1), |_| self.with_next_baselines(|reached| reached.first_end).flatten());
         while let Some(first) = next {
-            let page = reads.ended_hands_from(first, RESULTS_PER_PAGE).await;
+            let page = reads.hands_from_end_number(first, RESULTS_PER_PAGE).await;
             let page = self.report_if_corrupt(&Place::default(), page)?.unwrap_or_default();
             for same in page.chunk_by(|one, other| one.0 == other.0) {
                 if let [(ended, one), (_, other), ..] = same {

@@ -60,17 +60,17 @@ impl NextBaselines {
 
 impl<'a> Audit<'a> {
     /// Returns the resume points from which this audit starts, or `None` if it checks everything.
-    pub(super) fn start_baselines(&self) -> Option<&'a Baselines> {
+    pub(super) fn starting_baselines(&self) -> Option<&'a Baselines> {
         self.incremental.filter(|since| since.extent == Extent::New).map(|since| since.earlier)
     }
 
     /// Returns the index of the first leaf that this audit checks.
-    pub(super) fn first_leaf(&self) -> u64 {
-        self.start_baselines().map_or(0, |start| start.log.size())
+    pub(super) fn first_leaf_index(&self) -> u64 {
+        self.starting_baselines().map_or(0, |start| start.log.size())
     }
 
     /// Returns the index of the first leaf that the next audit will check.
-    pub(super) fn next_audit_first_leaf(&self) -> u64 {
+    pub(super) fn first_leaf_of_next_audit(&self) -> u64 {
         self.incremental.zip(self.log).map_or(0, |(since, log)| log.state.head.size.max(since.earlier.log.size()))
     }
 
@@ -86,10 +86,10 @@ impl<'a> Audit<'a> {
     /// Reports the tables and wallets that an earlier audit saw but whose rows are missing. Call this after checking
     /// all rows.
     pub(super) fn report_missing_rows(&mut self) {
-        let Some(start) = self.start_baselines() else { return };
+        let Some(start) = self.starting_baselines() else { return };
         let lost = self.with_next_baselines(|next| {
-            let tables = carry_over_missing(&start.tables, &mut next.tables).into_iter().map(Place::table);
-            tables.chain(carry_over_missing(&start.wallets, &mut next.wallets).into_iter().map(Place::wallet))
+            let tables = copy_missing_entries(&start.tables, &mut next.tables).into_iter().map(Place::table);
+            tables.chain(copy_missing_entries(&start.wallets, &mut next.wallets).into_iter().map(Place::wallet))
         });
         for at in lost.into_iter().flatten() {
             self.add_finding(Finding::Record {
@@ -101,7 +101,7 @@ impl<'a> Audit<'a> {
 }
 
 /// Copies each entry of `old` that is missing from `new` into `new`, and returns the keys of those entries.
-fn carry_over_missing<K: Ord + Clone, M: Copy>(old: &BTreeMap<K, M>, new: &mut BTreeMap<K, M>) -> Vec<K> {
+fn copy_missing_entries<K: Ord + Clone, M: Copy>(old: &BTreeMap<K, M>, new: &mut BTreeMap<K, M>) -> Vec<K> {
     let lost: Vec<K> = old.keys().filter(|key| !new.contains_key(key)).cloned().collect();
     new.extend(lost.iter().map(|key| (key.clone(), old[key])));
     lost

@@ -65,11 +65,11 @@ impl Audit<'_> {
     /// Checks the whole database.
     pub(super) async fn audit_database(&mut self) -> Result<(), StoreError> {
         self.unreported.streams =
-            count_streams(self.store).await.saturating_sub(self.start_baselines().map_or(0, Baselines::hand_count));
+            count_streams(self.store).await.saturating_sub(self.starting_baselines().map_or(0, Baselines::hand_count));
         self.report_progress();
         // Report missing monthly partitions first, because a missing partition causes other findings that look like
         // fraud.
-        let months = months::check_range(self.store, months::ALL_HANDS).await;
+        let months = months::check_partitions_exist(self.store, months::ALL_HANDS).await;
         self.report_if_corrupt(&Place::default(), months)?;
         self.check_all_tables().await?;
         self.check_all_wallets().await?;
@@ -124,7 +124,7 @@ impl Audit<'_> {
             while number <= workers
                 && let Some((position, job)) = next()
             {
-                let mut part = audit.new_job();
+                let mut part = audit.new_job_state();
                 let result = Box::pin(part.run_job(job)).await;
                 part.report_progress();
                 if result.is_err() {
@@ -157,9 +157,9 @@ impl Audit<'_> {
                 self.check_wallet(player, row.as_ref()).await
             }
             Job::Envelopes => self.check_all_deck_envelopes().await,
-            Job::Orphans => self.report_orphans().await,
+            Job::Orphans => self.report_orphaned_rows().await,
             Job::UniqueEnds => self.check_unique_end_numbers().await,
-            Job::Total => self.check_totals().await,
+            Job::Total => self.check_chip_totals().await,
             Job::Tree => self.check_tree().await,
             Job::Queue => self.check_queued_leaves().await,
             Job::Staff => self.check_staff_records().await,
@@ -167,7 +167,7 @@ impl Audit<'_> {
         }
     }
 
-    async fn report_orphans(&mut self) -> Result<(), StoreError> {
+    async fn report_orphaned_rows(&mut self) -> Result<(), StoreError> {
         let strays = self.store.strays(MAX_ORPHANS).await;
         for stray in self.report_if_corrupt(&Place::default(), strays)?.unwrap_or_default() {
             self.add_finding(Finding::Stray(stray));

@@ -177,7 +177,7 @@ async fn run_audit(
     on_progress(progress);
     report.records.progress = progress;
     report.coverage.seed_window = if scope.keys.is_some() { seeds::SEED_WINDOW as u64 } else { 0 };
-    report.move_late_to_warnings();
+    report.flush_late_record_warnings();
     (report, result)
 }
 

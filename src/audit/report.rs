@@ -106,7 +106,7 @@ impl Report {
     }
 
     /// Moves `late_records` and `late_transfers` into `warnings`. Call this once, at the end of the audit.
-    pub(super) fn move_late_to_warnings(&mut self) {
+    pub(super) fn flush_late_record_warnings(&mut self) {
         let late_records = std::mem::take(&mut self.late_records);
         self.add_warnings(late_records);
         self.warnings.append(&mut self.late_transfers);

@@ -43,7 +43,7 @@ impl Audit<'_> {
     /// the tables.
     pub(super) async fn check_all_seeds(&mut self) -> Result<(), StoreError> {
         let mut after = None;
-        if self.start_baselines().is_some() {
+        if self.starting_baselines().is_some() {
             let Some(first) = self.with_next_baselines(|reached| reached.first_hand).flatten() else { return Ok(()) };
             after = Some(HandId::first_at(Micros(first.began_at().0.saturating_sub(SEED_DAYS * 86_400_000_000))));
         }
@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reused_seed_within_window_is_detected_in_bounded_memory() {
+    fn seed_reused_within_the_window_is_detected() {
         for (count, distance) in (4..20).flat_map(|count| (1..=4).map(move |distance| (count, distance))) {
             let mut seeds = RecentSeeds::default();
             for number in 0..count {

@@ -76,10 +76,10 @@ impl Timelines {
     /// before the next table record.
     pub fn check_hand_time(&mut self, record: &HandRecord) -> Option<TimingAnomaly> {
         if record.start.is_none() {
-            return self.hands.advance(record.origin.at);
+            return self.hands.observe_timestamp(record.origin.at);
         }
         self.hands = self.hands.max(self.table);
-        let step_back = self.hands.advance(record.origin.at);
+        let step_back = self.hands.observe_timestamp(record.origin.at);
         self.table = self.hands;
         step_back
     }
@@ -95,7 +95,7 @@ impl Timelines {
         if needs_end {
             self.table = self.table.max(std::mem::take(&mut self.hands));
         }
-        self.table.advance(record.origin.at)
+        self.table.observe_timestamp(record.origin.at)
     }
 }
 

@@ -1,7 +1,7 @@
 //! Checks a wallet: replays its transfers, and compares the result with the wallet's row.
 
 use super::baselines::WalletBaseline;
-use super::conduct::check_same_request;
+use super::conduct::check_transfer_request_matches;
 use super::context::Audit;
 use super::log::LeafSeries;
 use super::rows::{PAGE, Rows};
@@ -23,7 +23,7 @@ impl Audit<'_> {
     ) -> Result<(), StoreError> {
         let at = Place::wallet(player.clone());
         let mut baseline =
-            self.start_baselines().and_then(|start| start.wallets.get(&player).copied()).unwrap_or_default();
+            self.starting_baselines().and_then(|start| start.wallets.get(&player).copied()).unwrap_or_default();
         let tip = baseline.logged.link.tip();
         let balance = Chips::new(baseline.balance).unwrap_or_default();
         let wallet = PlayedWallet { player: player.clone(), balance, tip };
@@ -97,11 +97,12 @@ impl Audit<'_> {
     async fn compare_with_table(&mut self, at: Place, moved: &StoredTransfer) -> Result<(), StoreError> {
         let Some((table, seq)) = moved.transfer.kind.table() else { return Ok(()) };
         let baseline_seq = self
-            .start_baselines()
+            .starting_baselines()
             .and_then(|start| start.tables.get(&table))
             .map_or(0, |baseline| baseline.record.number);
         // Skip transfers that the table's replay covers. If the table is missing, a full audit reports them as orphans.
-        if seq.0 > baseline_seq && (self.start_baselines().is_none() || self.was_replayed(&LeafSeries::Table(table))) {
+        if seq.0 > baseline_seq && (self.starting_baselines().is_none() || self.was_replayed(&LeafSeries::Table(table)))
+        {
             return Ok(());
         }
         let before = Seq(seq.0.saturating_sub(1));
@@ -111,7 +112,7 @@ impl Audit<'_> {
         let is_expected = record.and_then(|row| TableRecord::decode(&row.record.bytes).ok()).is_some_and(|record| {
             currency_transfer(&record.state.settings.currency, table, seq, &record.event).as_ref()
                 == Some(&moved.transfer)
-                && check_same_request(&record, Some(moved)).is_ok()
+                && check_transfer_request_matches(&record, Some(moved)).is_ok()
         });
         let claims = self.store.transfers(&all, Some(before), 2).await;
         let claims = self.report_if_corrupt(&at, claims)?.unwrap_or_default();
@@ -136,10 +137,10 @@ impl Audit<'_> {
             Ok(record) => {
                 let at = at.record(sealed.seq);
                 self.compare_origin(&at, &record.origin, &next.stored);
-                self.warn_if_out_of_order(&at, timeline.advance(record.origin.at));
+                self.warn_if_out_of_order(&at, timeline.observe_timestamp(record.origin.at));
                 // Take the reference from the record, because the row has no column for it.
                 let copy = Transfer { reference: record.transfer.reference.clone(), ..next.transfer.clone() };
-                self.compare(&at, "the transfer in its row", &copy, &record.transfer);
+                self.compare_stored_value(&at, "the transfer in its row", &copy, &record.transfer);
                 // Check the actor only for deposits and withdrawals. A transfer at a table has the same actor as its
                 // table record.
                 if record.transfer.kind.table().is_none()

@@ -46,7 +46,7 @@ pub use play::{bots, demo, watch};
     name = "razz-dealer",
     version,
     about = "Deals, referees and settles fixed-limit Razz for poker platforms over gRPC. Every deal can be proved.",
-    help_template = help::template(&Command::augment_subcommands(clap::Command::new(""))),
+    help_template = help::build_help_template(&Command::augment_subcommands(clap::Command::new(""))),
     after_help = "`razz-dealer COMMAND --help` explains a command.\n\n\
                   Exit codes: 0 success, 1 a problem was found, 2 invalid usage or unreadable input,\n\
                   3 something is unavailable.\n\n\
@@ -232,7 +232,7 @@ async fn dispatch(command: Command) -> anyhow::Result<u8> {
         Command::Void(args) => void::run(&args).await?,
         Command::Keys(keys) => keys::run(&keys).await?,
         Command::Config(config::ConfigCommand::Print(options)) => {
-            serve::checks::check_for_print(&options.config, options.is_strict)?;
+            serve::checks::validate_for_config_print(&options.config, options.is_strict)?;
             config::print(&options)
         }
         Command::Cards(cards) => cards::run(&cards)?,

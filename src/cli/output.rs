@@ -48,13 +48,13 @@ pub fn in_words(error: &anyhow::Error) -> String {
 }
 
 /// Replaces an error's message, but keeps its exit code. The caller must escape any untrusted text.
-pub(super) fn reword(error: &anyhow::Error, message: String) -> anyhow::Error {
+pub(super) fn replace_error_message(error: &anyhow::Error, message: String) -> anyhow::Error {
     RewordedError { message, code: exit_code(error) }.into()
 }
 
 /// Prints any warnings that `work` logs, such as why it is waiting. Without this, only `serve`, `console` and `sandbox`
 /// print log lines.
-pub(super) fn with_warnings<T>(work: impl Future<Output = T>) -> impl Future<Output = T> {
+pub(super) fn with_warnings_printed<T>(work: impl Future<Output = T>) -> impl Future<Output = T> {
     let fields = debug_fn(|line, field, value| match field.name() {
         "message" => write!(line, "razz-dealer: warning: {value:?}"),
         name => write!(line, " {name}={value:?}"),

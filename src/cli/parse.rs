@@ -20,8 +20,9 @@ use crate::config::{FileOption, has_secret_key, load_file, read_file};
 /// value, unless it may contain a password.
 pub fn parse() -> Cli {
     let arguments: Vec<OsString> = std::env::args_os().collect();
-    let command = help::organize(Cli::command());
-    let command = if arguments.iter().any(|argument| argument == "-h") { help::shorten(command) } else { command };
+    let command = help::organize_help(Cli::command());
+    let command =
+        if arguments.iter().any(|argument| argument == "-h") { help::shorten_option_help(command) } else { command };
     let preview = Cli::command().ignore_errors(true).try_get_matches_from(&arguments).ok();
     // `sandbox` and `init` ignore the configuration file. In a start script, `RAZZ_CONFIG` may point to a file that
     // `init` has yet to write.
@@ -143,7 +144,7 @@ fn check_remaining_options(command: clap::Command, arguments: &[OsString], wrong
     match read {
         Ok(Cli { command: Command::Serve(config), .. }) => {
             let mistakes =
-                checks::run_all_checks(&config).err().into_iter().flatten().map(|problem| in_words(&problem.error));
+                checks::run_config_checks(&config).err().into_iter().flatten().map(|problem| in_words(&problem.error));
             // Drop errors that mention an option removed above, because the checks would wrongly report that option as
             // missing.
             mistakes.filter(|text| !wrong.iter().any(|name| mentions_option(text, name))).collect()

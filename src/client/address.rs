@@ -86,7 +86,7 @@ impl Address {
         let config = tls.client_config();
         let endpoint = match &tls.ca {
             Some(ca) => endpoint.tls_config(config.ca_certificate(Certificate::from_pem(ca))),
-            None => match Verifier::like_curl() {
+            None => match Verifier::with_curl_rules() {
                 Ok(verifier) => endpoint.tls_config_with_verifier(config, Arc::new(verifier)),
                 // The system's CAs could not be loaded. Only tonic can construct its error type, so let tonic try to
                 // load them and return its own error.

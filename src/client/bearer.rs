@@ -42,7 +42,7 @@ impl Bearer {
     }
 
     /// Creates an interceptor with a fixed token.
-    pub(super) fn fixed(token: Option<&str>) -> Result<Bearer, Status> {
+    pub(super) fn with_fixed_token(token: Option<&str>) -> Result<Bearer, Status> {
         let header = token.map(bearer_header).transpose().map_err(Status::unauthenticated)?;
         Ok(Bearer(header.map(|header| Arc::new(RwLock::new(Ok(header))))))
     }

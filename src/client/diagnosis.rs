@@ -65,13 +65,13 @@ pub(crate) fn as_failed_call(error: &(dyn Error + 'static)) -> Option<Failed> {
 /// if the probes time out or find no cause. `tls` must be the settings that `address` was created with.
 pub(crate) async fn diagnose(address: &Address, tls: &Tls) -> Option<(Diagnosis, anyhow::Error)> {
     let probes = async {
-        let error = try_call(address.clone()).await.err()?;
-        Some((probe(address, tls, &error).await?, error))
+        let error = ping_dealer(address.clone()).await.err()?;
+        Some((probe_address(address, tls, &error).await?, error))
     };
     timeout(PROBE_TIMEOUT, Box::pin(probes)).await.ok()?
 }
 
-async fn probe(address: &Address, tls: &Tls, error: &anyhow::Error) -> Option<Diagnosis> {
+async fn probe_address(address: &Address, tls: &Tls, error: &anyhow::Error) -> Option<Diagnosis> {
     let host = address.host.as_str();
     if lookup_host(host).await.is_err() {
         return Some(Diagnosis::UnknownHost);
@@ -92,7 +92,7 @@ async fn probe(address: &Address, tls: &Tls, error: &anyhow::Error) -> Option<Di
         // With TLS 1.3, a client learns that its certificate was rejected only at its first read.
         Ok(stream) => is_web_server(stream, host).await,
         Err(error) if received_alert(&error).is_some() => Err(error),
-        Err(_) if try_call(Address::new(host.to_owned(), false)).await.is_ok() => {
+        Err(_) if ping_dealer(Address::new(host.to_owned(), false)).await.is_ok() => {
             return address.has_tls().then_some(Diagnosis::HasNoTls);
         }
         Err(_) => is_web_server(TcpStream::connect(host).await.ok()?, host).await,
@@ -108,7 +108,7 @@ async fn probe(address: &Address, tls: &Tls, error: &anyhow::Error) -> Option<Di
 }
 
 /// Calls `GetServerInfo`, and succeeds if a dealer or its proxy responds, even with an error.
-async fn try_call(address: Address) -> anyhow::Result<()> {
+async fn ping_dealer(address: Address) -> anyhow::Result<()> {
     let mut client = Client::connect(address).await?;
     let Err(status) = client.server.get_server_info(pb::GetServerInfoRequest {}).await else { return Ok(()) };
     let is_from_proxy = status.source().is_none() && matches!(status.code(), Code::Unavailable | Code::Unauthenticated);

@@ -66,7 +66,7 @@ impl Pool {
         }
     }
 
-    /// Leases a client for a token that [`Pool::identify`] has accepted. Fails if the pool is full.
+    /// Leases a client for a token that [`Pool::identify_token_holder`] has accepted. Fails if the pool is full.
     pub fn lease(&self, token: Option<&str>) -> Result<Lease, Status> {
         Lease::new(self.least_used_channel()?, token)
     }
@@ -83,7 +83,7 @@ impl Pool {
 
     /// Asks the dealer to identify the token's holder. The response is never cached, so a token stops working here as
     /// soon as the dealer rejects it.
-    pub async fn identify(&self, token: Option<&str>) -> Result<pb::GetServerInfoResponse, Status> {
+    pub async fn identify_token_holder(&self, token: Option<&str>) -> Result<pb::GetServerInfoResponse, Status> {
         let digest: [u8; 32] = Sha256::digest(token.unwrap_or_default()).into();
         let is_known = self.known_tokens.lock().contains(&digest);
         let (channel, permit) = if is_known {
@@ -97,7 +97,7 @@ impl Pool {
         // which many calls are cancelled in a burst.
         let call = tokio::spawn(async move {
             let _permit = permit;
-            timeout(CHECK_TIMEOUT, Box::pin(lease.server_info())).await
+            timeout(CHECK_TIMEOUT, Box::pin(lease.fetch_server_info())).await
         });
         let Ok(Ok(response)) = call.await else { return Err(Status::unavailable("the dealer did not answer in time")) };
         match &response {
@@ -113,11 +113,11 @@ impl Pool {
 
 impl Lease {
     fn new(channel: Arc<Channel>, token: Option<&str>) -> Result<Lease, Status> {
-        let connection = InterceptedService::new(Channel::clone(&channel), Bearer::fixed(token)?);
+        let connection = InterceptedService::new(Channel::clone(&channel), Bearer::with_fixed_token(token)?);
         Ok(Lease { client: new_client(connection), _channel: channel })
     }
 
-    async fn server_info(mut self) -> Result<pb::GetServerInfoResponse, Status> {
+    async fn fetch_server_info(mut self) -> Result<pb::GetServerInfoResponse, Status> {
         let request = pb::GetServerInfoRequest::default;
         let response = match self.client.server.get_server_info(request()).await {
             // Retry once on a new connection, since the old one may have just reached its maximum age.
@@ -148,7 +148,7 @@ mod tests {
         let dealer = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let pool = Pool::new(dealer.local_addr().expect("an address").into());
         tokio::select! {
-            response = pool.identify(Some("unknown")) => panic!("nobody has answered: {response:?}"),
+            response = pool.identify_token_holder(Some("unknown")) => panic!("nobody has answered: {response:?}"),
             _ = dealer.accept() => assert!(pool.shared.lock().is_empty()),
         }
     }

@@ -102,7 +102,7 @@ impl std::fmt::Debug for DatabaseUrl {
 
 fn parse_postgres_url(text: &str) -> Result<PostgresUrl, &'static str> {
     let parts = UrlParts::parse(text)?;
-    parts.check()?;
+    parts.reject_ambiguous_password()?;
     let asks_for_primary = parts.requires_primary()?;
     let servers = parts.server_urls()?;
     Ok(PostgresUrl { needs_primary: asks_for_primary || servers.len() > 1, servers })

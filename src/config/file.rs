@@ -13,7 +13,7 @@ const MAX_KIB: usize = 256;
 
 /// Reads a configuration file as text.
 pub(crate) fn load_file(path: &Path) -> io::Result<String> {
-    let bytes = input::read_up_to(path, MAX_KIB)?;
+    let bytes = input::read_file_with_limit(path, MAX_KIB)?;
     input::decode_text(bytes)
         .map_err(|_| io::Error::other("the file is not UTF-8 or UTF-16 text; specify a TOML file with options"))
 }
@@ -55,7 +55,7 @@ pub fn read_file(text: &str) -> Result<(Vec<FileOption>, Vec<FileMistake>), File
     let mut mistakes = Vec::new();
     for (name, item) in document.iter() {
         let line = line(document.as_table().key(name).and_then(toml_edit::Key::span));
-        match item_to_strings(item) {
+        match toml_item_to_strings(item) {
             Some(values) => options.push(FileOption { name: name.to_owned(), values, line }),
             None => mistakes.push(FileMistake {
                 line,
@@ -66,7 +66,7 @@ pub fn read_file(text: &str) -> Result<(Vec<FileOption>, Vec<FileMistake>), File
     Ok((options, mistakes))
 }
 
-fn item_to_strings(item: &Item) -> Option<Vec<String>> {
+fn toml_item_to_strings(item: &Item) -> Option<Vec<String>> {
     match item.as_value()? {
         Value::Array(list) => list.iter().map(scalar_to_string).collect(),
         single => scalar_to_string(single).map(|value| vec![value]),

@@ -101,7 +101,7 @@ fn is_local(url: &Url) -> bool {
 }
 
 /// Parses `[NAME=]VALUE`. An empty string gives `None`, because scripts often pass on unset variables.
-fn parse_named<T>(
+fn parse_named_value<T>(
     text: &str,
     read: impl Fn(&str) -> Result<T, &'static str>,
 ) -> Result<Option<WebhookValue<T>>, String> {
@@ -117,7 +117,7 @@ fn parse_named<T>(
 }
 
 fn parse_named_url(text: &str) -> Result<Option<WebhookValue<Url>>, String> {
-    parse_named(text.trim(), |text| {
+    parse_named_value(text.trim(), |text| {
         // Reject whitespace, because the URL parser would drop a line break and so join two URLs.
         if text.contains(char::is_whitespace) {
             return Err("expected spaces between the URLs, not line breaks or tabs");
@@ -131,7 +131,7 @@ fn parse_named_file(text: &str) -> Result<Option<WebhookValue<PathBuf>>, String>
     if super::has_secret_key(text) {
         return Err("expected the path of a file, not the secret".to_owned());
     }
-    parse_named(text, |path| Ok(path.into()))
+    parse_named_value(text, |path| Ok(path.into()))
 }
 
 /// Returns whether `text` contains a webhook secret. A file name such as `whsec_books.txt` does not count.

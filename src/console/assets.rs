@@ -30,9 +30,9 @@ pub(super) fn response_for(path: &str) -> Option<Response> {
         "/assets/replay.js" => (SCRIPT, include_str!("assets/replay.js")),
         "/assets/sign-in.js" => (SCRIPT, include_str!("assets/sign-in.js")),
         "/check-a-hand.html" => {
-            return verify::find_file(path).map(|(kind, body)| http::download(&path[1..], kind, body));
+            return verify::find_file(path).map(|(kind, body)| http::download_response(&path[1..], kind, body));
         }
         _ => verify::find_file(path)?,
     };
-    Some(http::file(content_type, body))
+    Some(http::file_response(content_type, body))
 }

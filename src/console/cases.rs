@@ -12,7 +12,7 @@ pub fn is_about_player(record: &pb::StaffRecord) -> bool {
 }
 
 /// Returns the player's open cases, newest first.
-pub async fn list_open(context: &PageContext, player: &str) -> PageResult<Vec<pb::OpenCase>> {
+pub async fn list_open_cases(context: &PageContext, player: &str) -> PageResult<Vec<pb::OpenCase>> {
     // Without a player ID, the call below would list the records of all players.
     if player.is_empty() {
         return Ok(Vec::new());
@@ -35,7 +35,7 @@ pub async fn list_open(context: &PageContext, player: &str) -> PageResult<Vec<pb
     }
 }
 
-pub fn render_id(case_id: &str) -> Markup {
+pub fn render_case_id(case_id: &str) -> Markup {
     html! { @if case_id.is_empty() { i { "shared" } } @else { (format::text(case_id)) } }
 }
 
@@ -44,6 +44,6 @@ pub fn render_summary(page: &PageContext, case: &pb::OpenCase) -> Markup {
         b { "Suspended" @if case.block_withdrawals { ", withdrawals blocked" } }
         " since " (format::time(page, case.time))
         @if !case.caller_name.is_empty() { ", by " (format::text(&case.caller_name)) }
-        ": " (format::text(&case.reason)) " (case: " (render_id(&case.case_id)) ")"
+        ": " (format::text(&case.reason)) " (case: " (render_case_id(&case.case_id)) ")"
     }
 }

@@ -40,7 +40,7 @@ impl PageContext {
         path: &str,
         params: Params,
     ) -> PageResult<PageContext> {
-        let caller = identify(&console, token).await?;
+        let caller = identify_token_holder(&console, token).await?;
         let random = console.world.random().map_err(|why| Problem::new(ProblemKind::Failed, why.to_string()))?;
         let id = uuid::Builder::from_random_bytes(random).into_uuid().to_string();
         let lease = console.pool.lease(token)?;
@@ -101,18 +101,18 @@ impl PageContext {
     /// Returns whether the visitor's roles allow the API method, such as `Deposit`. Pages use this to choose what to
     /// show.
     pub fn may_call(&self, method: &str) -> bool {
-        self.roles_for(method).iter().any(|role| self.has_role(*role))
+        self.roles_allowed_to_call(method).iter().any(|role| self.has_role(*role))
     }
 
     /// Returns an error if the visitor may not call `method`. A page that cannot work without `method` starts with this
     /// check.
     pub fn require_permission(&self, method: &str) -> PageResult<()> {
-        let roles: Vec<_> = self.roles_for(method).iter().map(|role| role.name()).collect();
+        let roles: Vec<_> = self.roles_allowed_to_call(method).iter().map(|role| role.name()).collect();
         let why = format!("this page needs the role {}", roles.join(" or "));
         if self.may_call(method) { Ok(()) } else { Err(Problem::new(ProblemKind::NotAllowed, why)) }
     }
 
-    fn roles_for(&self, method: &str) -> &[Role] {
+    fn roles_allowed_to_call(&self, method: &str) -> &[Role] {
         let is_match = |name: &str| name.strip_suffix(method).is_some_and(|service| service.ends_with('/'));
         self.console.roles.iter().find(|(name, _)| is_match(name)).map_or(&[], |(_, roles)| roles)
     }
@@ -122,9 +122,9 @@ impl PageContext {
         !self.has_role(Role::Player) || self.caller.player_id == player
     }
 
-    /// Returns the `as_player` value for API calls, which is empty except in the demo. Pages never take this value from
-    /// the HTTP request, so staff cannot see down cards (promise 3 in `docs/guarantees.md`).
-    pub fn as_player(&self) -> String {
+    /// Returns the `as_player` value for API calls, which is empty except in the demo. Pages never take
+    /// this value from the HTTP request, so staff cannot see down cards (promise 3 in `docs/guarantees.md`).
+    pub fn impersonated_player_id(&self) -> String {
         if let Access::Demo { player } = &self.console.access { player.clone() } else { String::new() }
     }
 
@@ -148,7 +148,10 @@ impl PageContext {
 }
 
 /// Calls the dealer to identify the holder of `token`.
-pub(super) async fn identify(console: &Console, token: Option<&str>) -> PageResult<pb::GetServerInfoResponse> {
+pub(super) async fn identify_token_holder(
+    console: &Console,
+    token: Option<&str>,
+) -> PageResult<pb::GetServerInfoResponse> {
     let needs_token = console.access == Access::Tokens;
     let sign_in = || Err(Problem::new(ProblemKind::NotAuthenticated, "sign in first"));
     if needs_token && token.is_none() {
@@ -156,7 +159,7 @@ pub(super) async fn identify(console: &Console, token: Option<&str>) -> PageResu
     }
     let mut retries = RetryBudget::default();
     let caller = loop {
-        match with_timeout("get_server_info", Box::pin(console.pool.identify(token))).await {
+        match with_timeout("get_server_info", Box::pin(console.pool.identify_token_holder(token))).await {
             Err(problem) if retries.wait_for_retry(&problem).await => {}
             result => break result?,
         }

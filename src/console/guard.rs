@@ -27,7 +27,7 @@ const SECURITY_HEADERS: [(&str, &str); 6] = [
 /// The maximum length of a token. Browsers drop a cookie of more than 4,096 bytes.
 const MAX_TOKEN_BYTES: usize = 4_000;
 
-pub(super) fn add_headers(headers: &mut HeaderMap) {
+pub(super) fn add_security_headers(headers: &mut HeaderMap) {
     for (name, value) in SECURITY_HEADERS {
         headers.insert(name, HeaderValue::from_static(value));
     }

@@ -70,23 +70,27 @@ pub(super) fn url(path: &str, query: &[(&str, &str)]) -> String {
     if query.is_empty() { path.to_owned() } else { format!("{path}?{query}") }
 }
 
-pub(super) fn html(markup: Markup) -> Response {
+pub(super) fn html_response(markup: Markup) -> Response {
     Html(markup.into_string()).into_response()
 }
 
-pub(super) fn file(content_type: &'static str, body: impl Into<Body>) -> Response {
+pub(super) fn file_response(content_type: &'static str, body: impl Into<Body>) -> Response {
     ([(CONTENT_TYPE, content_type)], body.into()).into_response()
 }
 
 /// Builds a response that the browser saves as a file. `name` is not escaped, so it must never contain user input.
-pub(super) fn download(name: &str, content_type: &'static str, body: impl Into<Body>) -> Response {
-    ([(CONTENT_DISPOSITION, format!("attachment; filename=\"{name}\""))], file(content_type, body)).into_response()
+pub(super) fn download_response(name: &str, content_type: &'static str, body: impl Into<Body>) -> Response {
+    ([(CONTENT_DISPOSITION, format!("attachment; filename=\"{name}\""))], file_response(content_type, body))
+        .into_response()
 }
 
-pub(super) fn stream(content_type: &'static str, parts: impl Stream<Item = String> + Send + 'static) -> Response {
+pub(super) fn streaming_response(
+    content_type: &'static str,
+    parts: impl Stream<Item = String> + Send + 'static,
+) -> Response {
     let body = Body::from_stream(parts.map(Ok::<_, Infallible>));
     // Without this header, nginx would buffer the stream.
-    ([("x-accel-buffering", "no")], file(content_type, body)).into_response()
+    ([("x-accel-buffering", "no")], file_response(content_type, body)).into_response()
 }
 
 pub(super) fn redirect(to: &str) -> Response {

@@ -40,7 +40,7 @@ pub(super) fn render_page(page: &PageContext, title: &str, content: &Markup) -> 
 
 pub(super) fn render_document(page: Option<&PageContext>, title: &str, content: &Markup) -> Response {
     let done = page.and_then(|page| SUCCESS_NOTICES.iter().find(|(form, _)| *form == page.params.get("done")));
-    http::html(html! {
+    http::html_response(html! {
         (DOCTYPE)
         html lang="en" {
             head {

@@ -20,17 +20,17 @@ use crate::client::{Problem, ProblemKind};
 impl Console {
     pub(crate) async fn handle_request(self: Arc<Self>, request: Request<Body>) -> Response {
         let (request, body) = request.into_parts();
-        let result = check_and_route(self, &request, body).boxed().await;
+        let result = authenticate_and_route(self, &request, body).boxed().await;
         let mut response = result.unwrap_or_else(|problem| error_response(None, &request, &problem));
-        guard::add_headers(response.headers_mut());
+        guard::add_security_headers(response.headers_mut());
         response
     }
 }
 
-async fn check_and_route(console: Arc<Console>, request: &Parts, body: Body) -> PageResult {
+async fn authenticate_and_route(console: Arc<Console>, request: &Parts, body: Body) -> PageResult {
     let path = request.uri.path();
     if path == "/healthz" {
-        return Ok(http::file("text/plain", "ok\n"));
+        return Ok(http::file_response("text/plain", "ok\n"));
     }
     guard::check_host_and_origin(request, &console.access).map_err(|why| Problem::new(ProblemKind::NotAllowed, why))?;
     let (is_post, params) = match request.method {
@@ -63,7 +63,7 @@ fn route(page: &Arc<PageContext>, is_post: bool) -> BoxFuture<'_, PageResult> {
         (GET, &["tables", id]) => table::page(page, id).boxed(),
         (GET, &["tables", id, "events"]) => live::stream_table(page, id).boxed(),
         (GET, &["tables", id, "history"]) => table_history::page(page, id).boxed(),
-        (POST, &["tables", id, "play"]) => play::submit(page, id).boxed(),
+        (POST, &["tables", id, "play"]) => play::handle_button_press(page, id).boxed(),
         (GET, ["hands"]) => hands::page(page).boxed(),
         (GET, &["hands", id]) => hand::page(page, id).boxed(),
         (GET, &["hands", id, "steps"]) => hand::serve_frames(page, id).boxed(),
@@ -74,10 +74,10 @@ fn route(page: &Arc<PageContext>, is_post: bool) -> BoxFuture<'_, PageResult> {
         (GET, ["pair"]) => pairs::pair_page(page).boxed(),
         (GET, ["suspicious"]) => pairs::suspicious_pairs_page(page).boxed(),
         (GET, ["audit"]) => audit::page(page).boxed(),
-        (POST, ["audit", "reconcile"]) => audit::reconcile(page).boxed(),
+        (POST, ["audit", "reconcile"]) => audit::stream_reconciliation(page).boxed(),
         (GET, ["staff-records"]) => staff::page(page).boxed(),
-        (GET, &["do", form]) => forms::show(page, form).boxed(),
-        (POST, &["do", form]) => forms::submit(page, form).boxed(),
+        (GET, &["do", form]) => forms::show_form(page, form).boxed(),
+        (POST, &["do", form]) => forms::submit_form(page, form).boxed(),
         (GET, &[file]) => csv::file(page, file),
         _ => std::future::ready(Err(http::not_found())).boxed(),
     }

@@ -117,7 +117,7 @@ impl Cutter {
         let new_numbers = std::mem::replace(&mut self.latest_hand, latest) + 1..=latest;
         let is_first = !std::mem::replace(&mut self.has_watched, true);
         let sat_out_seat = self.session.seat.filter(|_| self.session.is_sitting_out);
-        self.record_hands_not_shown(new_numbers.clone(), hand.as_ref(), &mut effects);
+        self.record_skipped_hands(new_numbers.clone(), hand.as_ref(), &mut effects);
         if effects.end.is_some() {
             return effects;
         }
@@ -161,7 +161,7 @@ impl Cutter {
     }
 
     /// Saves a receipt for each hand that the house skipped while the player was seated and not sitting out (step 1).
-    fn record_hands_not_shown(
+    fn record_skipped_hands(
         &mut self,
         new_numbers: RangeInclusive<u64>,
         hand: Option<&ShownHand<'_>>,

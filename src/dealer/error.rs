@@ -10,7 +10,7 @@ use crate::replay::Wrong;
 use crate::store::StoreError;
 use crate::tlog::LogError;
 use crate::world::NoEntropy;
-use crate::world::panics::catch_async;
+use crate::world::panics::catch_panics;
 
 /// The reason why a request was rejected or failed. Nothing has changed, unless the error says otherwise.
 #[derive(Debug, thiserror::Error)]
@@ -221,7 +221,7 @@ pub(super) fn catch_panic<T>(
 ) -> impl Future<Output = Result<T, DealerError>> {
     let panicked =
         || Err(DealerError::Corrupt("the dealer panicked while processing them, which may be a bug".to_owned()));
-    catch_async(work).map(move |result| result.unwrap_or_else(panicked))
+    catch_panics(work).map(move |result| result.unwrap_or_else(panicked))
 }
 
 impl From<Refused> for DealerError {

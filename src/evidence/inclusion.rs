@@ -52,7 +52,7 @@ impl Inclusion {
     /// The leaf and the path's hashes divide the tree into consecutive ranges of leaves. For each range, the result
     /// contains the version of the tree that ends with that range. Two proofs that disagree on the hash of a range
     /// therefore also disagree on a root.
-    pub(super) fn proved_heads(&self, leaf: &[u8]) -> Option<Vec<Head>> {
+    pub(super) fn derive_tree_heads(&self, leaf: &[u8]) -> Option<Vec<Head>> {
         let signed = self.proves(leaf).then(|| self.checkpoint.head())?;
         let mut ranges: Vec<_> = inclusion_ranges(self.index, signed.size).into_iter().zip(self.path.clone()).collect();
         ranges.push((self.index..self.index + 1, TreeHash::of_leaf(leaf)));

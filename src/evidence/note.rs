@@ -65,7 +65,7 @@ impl Verifier {
     }
 
     /// Checks that `id` matches the key, which detects a damaged or altered key.
-    fn check_id(&self, id: &str) -> Result<(), Malformed> {
+    fn check_id_matches_key(&self, id: &str) -> Result<(), Malformed> {
         let matches = hex::encode(self.id).eq_ignore_ascii_case(id);
         if matches { Ok(()) } else { Err(Malformed("a key that matches its id: copy the whole key again")) }
     }
@@ -80,7 +80,7 @@ impl FromStr for Verifier {
         }
         let (name, id, key) = split_key(text).ok_or(Malformed("a verifier key: NAME+ID+KEY, with an Ed25519 key"))?;
         let verifier = Verifier::new(name, *key)?;
-        verifier.check_id(id).map(|()| verifier)
+        verifier.check_id_matches_key(id).map(|()| verifier)
     }
 }
 
@@ -135,7 +135,7 @@ impl FromStr for Signer {
         let parts = text.strip_prefix(SECRET_PREFIX).and_then(split_key);
         let (name, id, seed) = parts.ok_or(Malformed("the secret key of a log: PRIVATE+KEY+NAME+ID+KEY"))?;
         let signer = Signer::new(name, &seed)?;
-        signer.verifier.check_id(id).map(|()| signer)
+        signer.verifier.check_id_matches_key(id).map(|()| signer)
     }
 }
 

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::fields::{self, Fields, FormatError, FormatResult, expected_error};
+use super::fields::{self, Fields, FormatError, FormatResult, format_error_expecting};
 use super::json;
 use crate::engine::Card;
 use crate::fairness::{
@@ -51,14 +51,14 @@ impl ProofFile {
     pub(super) fn from_value(value: Value) -> FormatResult<ProofFile> {
         let mut fields = Fields::from_value(value, "an object")?;
         fields.expect_value("format", FORMAT)?;
-        let kind = fields.text("kind")?;
-        let hand = HandRef(fields.id("hand_id")?);
-        let root = Root(fields.hex("root")?);
+        let kind = fields.take_string("kind")?;
+        let hand = HandRef(fields.take_uuid("hand_id")?);
+        let root = Root(fields.take_hex("root")?);
         let proof = match kind.as_str() {
-            "card" => Proof::Card { revealed: fields.revealed()?, path: fields.nodes("path")? },
+            "card" => Proof::Card { revealed: fields.take_revealed_card()?, path: fields.parse_node_hashes("path")? },
             "hand" => read_hand_proof(&mut fields)?,
             "deck" => read_deck_proof(&mut fields)?,
-            _ => return Err(expected_error("\"kind\": \"card\", \"hand\" or \"deck\"")),
+            _ => return Err(format_error_expecting("\"kind\": \"card\", \"hand\" or \"deck\"")),
         };
         fields.check_no_unknown_fields()?;
         Ok(ProofFile { hand, root, proof })
@@ -117,19 +117,19 @@ fn nesting_depth(text: &str) -> usize {
 
 fn read_hand_proof(fields: &mut Fields) -> FormatResult<Proof> {
     let mut cards = Vec::new();
-    for value in fields.list("cards")? {
+    for value in fields.take_list("cards")? {
         let mut inner = Fields::from_value(value, "each of \"cards\" to be an object")?;
-        cards.push(inner.revealed()?);
+        cards.push(inner.take_revealed_card()?);
         inner.check_no_unknown_fields()?;
     }
-    Ok(Proof::Hand(Multiproof { cards, nodes: fields.nodes("nodes")? }))
+    Ok(Proof::Hand(Multiproof { cards, nodes: fields.parse_node_hashes("nodes")? }))
 }
 
 fn read_deck_proof(fields: &mut Fields) -> FormatResult<Proof> {
-    let order = fields.list("order")?.iter().map(fields::parse_card).collect::<FormatResult<Vec<Card>>>()?;
-    let from = match fields.optional("salts_key", Fields::hex)? {
+    let order = fields.take_list("order")?.iter().map(fields::parse_card).collect::<FormatResult<Vec<Card>>>()?;
+    let from = match fields.take_optional("salts_key", Fields::take_hex)? {
         Some(key) => OpenedFrom::Script { salts: SaltsKey::new(key) },
-        None => OpenedFrom::Seed(Seed::new(fields.hex("seed")?)),
+        None => OpenedFrom::Seed(Seed::new(fields.take_hex("seed")?)),
     };
     Ok(Proof::Deck(OpenedDeck { order, from }))
 }

@@ -5,7 +5,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::Value;
 
-use super::fields::{self, Fields, FormatError, FormatResult, expected_error};
+use super::fields::{self, Fields, FormatError, FormatResult, format_error_expecting};
 use super::file::FORMAT;
 use super::inclusion::Inclusion;
 use super::json;
@@ -58,7 +58,7 @@ pub(crate) enum ReadError {
 impl AnyFile {
     /// Parses a file, using its `format` field to determine the type.
     pub(crate) fn read(bytes: Vec<u8>) -> Result<AnyFile, ReadError> {
-        let unknown = |what: &str| ReadError::Unknown(expected_error(what));
+        let unknown = |what: &str| ReadError::Unknown(format_error_expecting(what));
         if bytes.len() > MAX_KIB * 1024 {
             return Err(unknown(&format!("at most {MAX_KIB} KiB")));
         }
@@ -89,36 +89,45 @@ fn read_evidence(value: Value) -> FormatResult<EvidenceFile> {
     let mut fields = Fields::from_value(value, "an object")?;
     fields.expect_value("format", FORMAT)?;
     let file = EvidenceFile {
-        hand: HandId(fields.id("hand_id")?),
-        records: read_records(&fields.list("records")?)?,
-        ended: fields.text("ended")?.parse::<Inclusion>().map_err(|why| error_in("ended", &why))?,
-        cards: read_card_proofs(fields.list("cards")?)?,
-        player: fields.optional("player_id", read_player_id)?,
-        sealed_cards: fields.optional("sealed_cards", |fields, name| decode_base64(&fields.take(name)?, name))?,
-        sealed_paths: fields.optional("sealed_paths", read_sealed_paths)?.unwrap_or_default(),
-        deck: fields.optional("deck", read_deck_proof)?,
+        hand: HandId(fields.take_uuid("hand_id")?),
+        records: read_records(&fields.take_list("records")?)?,
+        ended: fields
+            .take_string("ended")?
+            .parse::<Inclusion>()
+            .map_err(|why| format_error_in_section("ended", &why))?,
+        cards: read_card_proofs(fields.take_list("cards")?)?,
+        player: fields.take_optional("player_id", read_player_id)?,
+        sealed_cards: fields
+            .take_optional("sealed_cards", |fields, name| decode_base64(&fields.take_value(name)?, name))?,
+        sealed_paths: fields.take_optional("sealed_paths", read_sealed_paths)?.unwrap_or_default(),
+        deck: fields.take_optional("deck", read_deck_proof)?,
     };
     fields.check_no_unknown_fields().map(|()| file)
 }
 
-fn error_in(part: &str, why: &dyn std::fmt::Display) -> FormatError {
+fn format_error_in_section(part: &str, why: &dyn std::fmt::Display) -> FormatError {
     FormatError(format!("{part}: {why}"))
 }
 
 fn decode_base64(value: &Value, part: &str) -> FormatResult<Vec<u8>> {
     let bytes = value.as_str().and_then(|text| STANDARD.decode(text).ok());
-    bytes.ok_or_else(|| error_in(part, &expected_error("a string in standard base64, with padding")))
+    bytes.ok_or_else(|| {
+        format_error_in_section(part, &format_error_expecting("a string in standard base64, with padding"))
+    })
 }
 
 fn read_records(list: &[Value]) -> FormatResult<Vec<Vec<u8>>> {
     if list.is_empty() {
-        return Err(expected_error("at least one of \"records\""));
+        return Err(format_error_expecting("at least one of \"records\""));
     }
     let record = |(seq, value): (u64, _)| {
         let part = format!("record {seq}");
         let bytes = decode_base64(value, &part)?;
         if bytes.len() > MAX_RECORD_KIB * 1024 {
-            return Err(error_in(&part, &expected_error(&format!("at most {MAX_RECORD_KIB} KiB"))));
+            return Err(format_error_in_section(
+                &part,
+                &format_error_expecting(&format!("at most {MAX_RECORD_KIB} KiB")),
+            ));
         }
         Ok(bytes)
     };
@@ -127,32 +136,41 @@ fn read_records(list: &[Value]) -> FormatResult<Vec<Vec<u8>>> {
 
 fn read_card_proofs(list: Vec<Value>) -> FormatResult<Vec<ProofFile>> {
     if list.len() > Card::COUNT {
-        return Err(expected_error(&format!("at most {} \"cards\"", Card::COUNT)));
+        return Err(format_error_expecting(&format!("at most {} \"cards\"", Card::COUNT)));
     }
     let card = |value| match ProofFile::from_value(value)? {
         proof @ ProofFile { proof: Proof::Card { .. }, .. } => Ok(proof),
-        _ => Err(expected_error("\"kind\": \"card\"")),
+        _ => Err(format_error_expecting("\"kind\": \"card\"")),
     };
     let numbered = list.into_iter().enumerate();
-    numbered.map(|(index, value)| card(value).map_err(|why| error_in(&format!("cards[{index}]"), &why))).collect()
+    numbered
+        .map(|(index, value)| card(value).map_err(|why| format_error_in_section(&format!("cards[{index}]"), &why)))
+        .collect()
 }
 
 fn read_deck_proof(fields: &mut Fields, name: &str) -> FormatResult<ProofFile> {
-    match ProofFile::from_value(fields.take(name)?).map_err(|why| error_in(name, &why))? {
+    match ProofFile::from_value(fields.take_value(name)?).map_err(|why| format_error_in_section(name, &why))? {
         proof @ ProofFile { proof: Proof::Deck(_), .. } => Ok(proof),
-        _ => Err(error_in(name, &expected_error("\"kind\": \"deck\""))),
+        _ => Err(format_error_in_section(name, &format_error_expecting("\"kind\": \"deck\""))),
     }
 }
 
 fn read_player_id(fields: &mut Fields, name: &str) -> FormatResult<PlayerId> {
-    let wrong = || error_in(name, &expected_error("1 to 64 printable ASCII characters without spaces"));
-    PlayerId::new(&fields.text(name)?).ok_or_else(wrong)
+    let wrong =
+        || format_error_in_section(name, &format_error_expecting("1 to 64 printable ASCII characters without spaces"));
+    PlayerId::new(&fields.take_string(name)?).ok_or_else(wrong)
 }
 
 fn read_sealed_paths(fields: &mut Fields, name: &str) -> FormatResult<Vec<[Node; PATH_NODES]>> {
-    let wrong = || error_in(name, &expected_error(&format!("at most {MAX_SEALED_CARDS} lists of {PATH_NODES} hashes")));
-    let path =
-        |value: &Value| fields::nodes(value.as_array().ok_or_else(wrong)?, name)?.try_into().map_err(|_| wrong());
-    let list = fields.list(name)?;
+    let wrong = || {
+        format_error_in_section(
+            name,
+            &format_error_expecting(&format!("at most {MAX_SEALED_CARDS} lists of {PATH_NODES} hashes")),
+        )
+    };
+    let path = |value: &Value| {
+        fields::parse_node_hashes(value.as_array().ok_or_else(wrong)?, name)?.try_into().map_err(|_| wrong())
+    };
+    let list = fields.take_list(name)?;
     if list.len() > MAX_SEALED_CARDS { Err(wrong()) } else { list.iter().map(path).collect() }
 }

@@ -184,7 +184,7 @@ pub fn full_subtrees(mut range: Range<u64>) -> Vec<Range<u64>> {
 
 /// Returns the ranges whose hashes prove the leaf at `index` in a tree of `size` leaves, from the bottom up.
 pub fn inclusion_ranges(index: u64, size: u64) -> Vec<Range<u64>> {
-    descend(index, size, |range| range.end - range.start <= 1).1
+    descend_towards_leaf(index, size, |range| range.end - range.start <= 1).1
 }
 
 /// Returns the ranges whose hashes prove that a tree of `size` leaves extends a tree of `old_size` leaves. The ranges
@@ -193,7 +193,7 @@ pub fn consistency_ranges(old_size: u64, size: u64) -> Vec<Range<u64>> {
     if old_size == 0 || old_size >= size {
         return Vec::new();
     }
-    let (last, mut ranges) = descend(old_size - 1, size, |range| range.end == old_size);
+    let (last, mut ranges) = descend_towards_leaf(old_size - 1, size, |range| range.end == old_size);
     if last.start > 0 {
         ranges.insert(0, last);
     }
@@ -202,7 +202,11 @@ pub fn consistency_ranges(old_size: u64, size: u64) -> Vec<Range<u64>> {
 
 /// Descends from the root towards the leaf at `index` until `stops_at` returns true. Returns the subtree that was
 /// reached, and the siblings along the path from the bottom up.
-fn descend(index: u64, size: u64, stops_at: impl Fn(&Range<u64>) -> bool) -> (Range<u64>, Vec<Range<u64>>) {
+fn descend_towards_leaf(
+    index: u64,
+    size: u64,
+    stops_at: impl Fn(&Range<u64>) -> bool,
+) -> (Range<u64>, Vec<Range<u64>>) {
     let mut subtree = 0..size;
     let mut siblings = Vec::new();
     while !stops_at(&subtree) {

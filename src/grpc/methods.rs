@@ -168,7 +168,7 @@ static BY_NAME: LazyLock<HashMap<String, (Kind, AllowedCallers)>> = LazyLock::ne
 });
 
 /// Looks up a method by its request path.
-pub(super) fn lookup(path: &str) -> Method {
+pub(super) fn lookup_method(path: &str) -> Method {
     match path.strip_prefix('/').and_then(|name| BY_NAME.get_key_value(name)) {
         Some((name, &(kind, allowed))) => Method { name: Some(name), kind, allowed },
         // A load balancer may try a newer health method. It needs no token to learn that the method does not exist.
@@ -179,14 +179,14 @@ pub(super) fn lookup(path: &str) -> Method {
     }
 }
 
-/// Like [`lookup`], but also finds the sandbox-only method `ScriptHand`. Table managers may not call that method,
-/// because scripting a hand reveals its hole cards.
-pub(super) fn lookup_in_sandbox(path: &str) -> Method {
+/// Like [`lookup_method`], but also finds the sandbox-only method `ScriptHand`. Table managers may not call that
+/// method, because scripting a hand reveals its hole cards.
+pub(super) fn lookup_sandbox_method(path: &str) -> Method {
     const SCRIPT_HAND: &str = "razz.dealer.v1.SandboxService/ScriptHand";
     if path.strip_prefix('/') == Some(SCRIPT_HAND) {
         Method { name: Some(SCRIPT_HAND), kind: Unary, allowed: AllowedCallers::Roles(&[Platform]) }
     } else {
-        lookup(path)
+        lookup_method(path)
     }
 }
 

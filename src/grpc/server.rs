@@ -164,11 +164,11 @@ pub(crate) async fn serve_calls(
     let revocations = Arc::new(RevocationPoller::new(Arc::clone(&dealer), Arc::clone(&incoming.callers)));
     tokio::select! {
         biased;
-        _ = futures_util::future::join(revocations.load(), dealer.load_clocks()) => {}
+        _ = futures_util::future::join(revocations.load_revocations(), dealer.load_clocks()) => {}
         () = &mut stop => return Ok(()),
     }
     let (reporter, health) = tonic_health::server::health_reporter();
-    let routes = services::routes(&dealer, Arc::clone(&revocations), health)?;
+    let routes = services::build_routes(&dealer, Arc::clone(&revocations), health)?;
     let stop = services::health::report_health(stop, reporter, dealer, writable);
     let origins = Arc::clone(&incoming.web_origins);
     let callers = Arc::clone(&incoming.callers);
@@ -179,7 +179,7 @@ pub(crate) async fn serve_calls(
         // If only gRPC is enabled, origins are not checked: a page cannot send gRPC directly, and a proxy that
         // translates gRPC-Web may forward the `Origin` header.
         .layer(option_layer((web || json).then(|| cors::OriginLayer(Arc::clone(&origins)))))
-        .layer(option_layer(web.then(|| cors::layer(&origins))))
+        .layer(option_layer(web.then(|| cors::build_cors_layer(&origins))))
         .layer(Protocols { web, json })
         .layer(option_layer(web.then(|| (layer_fn(cors::TextModeService), GrpcWebLayer::new()))))
         .layer(MapResponseLayer::new(|response: Response<_>| response.map(Body::new)))

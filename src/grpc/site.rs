@@ -64,7 +64,7 @@ async fn handle_request(pages: PageHandler, mut request: Request<Body>) -> Respo
         }
         return response;
     }
-    let Some(response) = panics::catch_async(async move { pages(request).await }).await else {
+    let Some(response) = panics::catch_panics(async move { pages(request).await }).await else {
         return error_response(
             StatusCode::INTERNAL_SERVER_ERROR,
             "Internal error. See the server's log for details.\n",
@@ -100,7 +100,7 @@ impl HttpBody for PageBody {
         if self.end.take_if(|end| end.as_mut().poll(cx).is_ready()).is_some() {
             self.body = Body::empty();
         }
-        let Some(polled) = panics::catch(|| Pin::new(&mut self.body).poll_frame(cx)) else {
+        let Some(polled) = panics::run_catching_panics(|| Pin::new(&mut self.body).poll_frame(cx)) else {
             return Poll::Ready(Some(Err(axum::Error::new("the response body panicked"))));
         };
         let count = |frame: Frame<Bytes>| frame.map_data(|bytes| self.budget.track_unread(bytes, None));

@@ -85,9 +85,9 @@ impl GameEvent {
 
 fn describe_deck_cut(made: SeatSet, missing: SeatSet) -> String {
     let by = made
-        .describe()
+        .format_seat_list()
         .map_or_else(|| "Nobody cuts the deck".to_owned(), |seats| format!("The deck is cut by {seats}"));
-    by + &missing.describe().map(|seats| format!("; no cut came from {seats}")).unwrap_or_default()
+    by + &missing.format_seat_list().map(|seats| format!("; no cut came from {seats}")).unwrap_or_default()
 }
 
 fn describe_departure(chips: Chips, cause: LeaveCause) -> String {

@@ -32,10 +32,11 @@ impl<'a> PlayerLabel<'a> {
     /// [`PlayerLabel::name_and_id`].
     pub fn unambiguous_name<'b>(self, players: impl IntoIterator<Item = PlayerLabel<'b>>) -> String {
         let Some(name) = self.name() else { return self.id.to_owned() };
-        let own = normalise(name);
+        let own = normalise_for_comparison(name);
         let mut others = players.into_iter().filter(|other| other.id != self.id);
-        let is_alike =
-            |other: PlayerLabel<'_>| [other.id, other.name, &other.name_and_id()].map(normalise).contains(&own);
+        let is_alike = |other: PlayerLabel<'_>| {
+            [other.id, other.name, &other.name_and_id()].map(normalise_for_comparison).contains(&own)
+        };
         if own.is_empty() || others.any(is_alike) { self.name_and_id() } else { name.to_owned() }
     }
 }
@@ -48,7 +49,7 @@ impl<'a> From<&'a DealtIn> for PlayerLabel<'a> {
 
 /// Normalises text for comparison by removing differences that are easy to overlook: case, whitespace and zero-width
 /// characters.
-fn normalise(text: &str) -> String {
+fn normalise_for_comparison(text: &str) -> String {
     let is_visible = |letter: &char| !letter.is_whitespace() && display_width(letter.encode_utf8(&mut [0; 4])) > 0;
     text.chars().filter(is_visible).flat_map(char::to_lowercase).collect()
 }

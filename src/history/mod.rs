@@ -16,5 +16,5 @@ pub use known::KnownCards;
 pub(crate) use labels::PlayerLabel;
 pub use story::{CardDealt, GameEvent, Missing, PotPart, What, of_hand, of_records};
 pub use table::of_table;
-pub(crate) use table::table_event;
+pub(crate) use table::table_record_to_event;
 pub(crate) use times::rfc3339;

@@ -210,7 +210,7 @@ struct EventCollector {
 }
 
 impl EventCollector {
-    fn push(&mut self, hand: &Hand, seat: Option<Seat>, what: What) {
+    fn push_event(&mut self, hand: &Hand, seat: Option<Seat>, what: What) {
         let dealt = seat.and_then(|seat| hand.opening().dealt_in.iter().find(|dealt| dealt.seat == seat));
         let (about, name) = dealt.map(|dealt| ((dealt.seat, dealt.player.clone()), dealt.name.clone())).unzip();
         self.events.push(GameEvent { at: self.at, about, name: name.flatten(), what });
@@ -220,14 +220,14 @@ impl EventCollector {
         let seat = seat_of(event);
         match event {
             Event::HandOpened(opening) => {
-                self.push(hand, None, What::HandStarted(opening.number, opening.settings.stakes));
+                self.push_event(hand, None, What::HandStarted(opening.number, opening.settings.stakes));
             }
             Event::AntePosted { amount, .. } => {
                 // At a table without an ante, the amount is zero and no event is added.
                 if !amount.is_zero() {
                     let all_in =
                         seat.and_then(|seat| hand.player(seat)).is_some_and(|player| player.brought == *amount);
-                    self.push(hand, seat, What::AntePaid { chips: *amount, all_in });
+                    self.push_event(hand, seat, What::AntePaid { chips: *amount, all_in });
                 }
             }
             Event::CardDealt { position, card, .. } => self.add_card(hand, seat, before.street, *position, *card),
@@ -237,11 +237,11 @@ impl EventCollector {
             Event::TimedOut { away, .. } => {
                 self.missing = Some(if *away { Missing::Away } else { Missing::TimedOut });
             }
-            Event::TimeBankUsed { millis, .. } => self.push(hand, seat, What::TimeBankUsed(*millis)),
-            Event::ClockRestarted { .. } => self.push(hand, seat, What::ClockRestarted),
+            Event::TimeBankUsed { millis, .. } => self.push_event(hand, seat, What::TimeBankUsed(*millis)),
+            Event::ClockRestarted { .. } => self.push_event(hand, seat, What::ClockRestarted),
             Event::DeckCut { .. } => {
                 let made = hand.cuts().map(|(seat, _)| seat).collect();
-                self.push(hand, None, What::DeckCut { made, missing: hand.missing_cuts() });
+                self.push_event(hand, None, What::DeckCut { made, missing: hand.missing_cuts() });
             }
             Event::ShowOffered { .. } | Event::CutMade { .. } => {}
             Event::HandShown { cards, .. } => {
@@ -250,7 +250,7 @@ impl EventCollector {
                 }
                 let low = seat.filter(|&seat| hand.open_cards(seat).len() >= 5).and_then(|seat| hand.shown_low(seat));
                 let cards = cards.iter().map(|&(position, card)| CardDealt { position, card: Some(card) });
-                self.push(hand, seat, What::HandShown(cards.collect(), low));
+                self.push_event(hand, seat, What::HandShown(cards.collect(), low));
             }
             Event::PotAwarded(award) => {
                 let pot = match (hand.pots().len(), award.pot) {
@@ -259,12 +259,12 @@ impl EventCollector {
                     (_, side) => PotPart::Side(side),
                 };
                 for &(winner, chips) in &award.shares {
-                    self.push(hand, Some(winner), What::PotWon { chips, pot, low: hand.shown_low(winner) });
+                    self.push_event(hand, Some(winner), What::PotWon { chips, pot, low: hand.shown_low(winner) });
                 }
             }
-            Event::HandSettled { rake, .. } => self.push(hand, None, What::HandSettled(*rake)),
-            Event::HandVoided { reason } => self.push(hand, None, What::HandVoided(reason.to_string())),
-            Event::ExcessReturned { amount, .. } => self.push(hand, seat, What::BetReturned(*amount)),
+            Event::HandSettled { rake, .. } => self.push_event(hand, None, What::HandSettled(*rake)),
+            Event::HandVoided { reason } => self.push_event(hand, None, What::HandVoided(reason.to_string())),
+            Event::ExcessReturned { amount, .. } => self.push_event(hand, seat, What::BetReturned(*amount)),
             Event::Folded { .. } => self.add_action(hand, seat, (Action::Fold, before.wager, false), before),
             Event::Checked { .. } => self.add_action(hand, seat, (Action::Check, before.wager, false), before),
             Event::HandMucked { .. } => self.add_action(hand, seat, (Action::Muck, Chips::ZERO, false), before),
@@ -282,7 +282,7 @@ impl EventCollector {
         let (action, total_bet, all_in) = done;
         let missing = self.missing.take();
         let chips = total_bet.less(before.wager);
-        self.push(hand, seat, What::Acted { action, chips, total_bet, all_in, missing });
+        self.push_event(hand, seat, What::Acted { action, chips, total_bet, all_in, missing });
     }
 
     /// Adds a dealt card. All cards that a player receives on one street are merged into one event.
@@ -290,7 +290,7 @@ impl EventCollector {
         let from = match self.dealing {
             Some((dealing, from)) if dealing == street => from,
             _ => {
-                self.push(hand, None, What::StreetDealt(street));
+                self.push_event(hand, None, What::StreetDealt(street));
                 self.dealing = Some((street, self.events.len()));
                 self.events.len()
             }
@@ -299,7 +299,7 @@ impl EventCollector {
         let same_seat = |event: &&mut GameEvent| event.about.as_ref().map(|about| about.0) == seat;
         match self.events.iter_mut().skip(from).find(same_seat) {
             Some(GameEvent { what: What::CardsDealt(cards), .. }) => cards.push(dealt),
-            _ => self.push(hand, seat, What::CardsDealt(vec![dealt])),
+            _ => self.push_event(hand, seat, What::CardsDealt(vec![dealt])),
         }
     }
 }

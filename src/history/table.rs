@@ -9,12 +9,12 @@ use crate::record::TableRecord;
 ///
 /// The event for a player who leaves has no display name, because the record does not contain it.
 pub fn of_table(record: &TableRecord) -> Option<GameEvent> {
-    table_event(None, record)
+    table_record_to_event(None, record)
 }
 
 /// Like [`of_table`], but includes the display name of a player who leaves. The name comes from `before`, the table's
 /// state before the record.
-pub(crate) fn table_event(before: Option<&TableState>, record: &TableRecord) -> Option<GameEvent> {
+pub(crate) fn table_record_to_event(before: Option<&TableState>, record: &TableRecord) -> Option<GameEvent> {
     let player = |seat| Some((seat, record.state.seats[seat].as_ref()?.player.clone()));
     let (about, what) = match &record.event {
         TableEvent::SettingsChanged(_) => (None, What::SettingsChanged),

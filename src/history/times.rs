@@ -35,7 +35,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn new_york_time_follows_daylight_saving_and_clamps_extreme_dates() {
+    fn new_york_time_follows_daylight_saving() {
         // 2026-03-08T07:00:00Z
         let change = 1_772_953_200_000_000;
         assert_eq!(to_new_york_time(Micros(change - 1)).to_string(), "2026-03-08T01:59:59");

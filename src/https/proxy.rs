@@ -48,7 +48,7 @@ impl Proxy {
     }
 
     /// Returns a connector that tunnels through the proxy with CONNECT. `connector` connects to the proxy itself.
-    pub(super) fn tunnel<C>(&self, connector: C) -> Tunnel<C> {
+    pub(super) fn tunnel_connector<C>(&self, connector: C) -> Tunnel<C> {
         let tunnel = Tunnel::new(self.server.uri().clone(), connector);
         match self.server.basic_auth() {
             Some(credentials) => tunnel.with_auth(credentials.clone()),

@@ -42,9 +42,9 @@ impl ClaimRules {
 
     /// Returns the roles that a token grants for this service, or `None` if the token has none of the role claims.
     /// Unknown roles are ignored, because other services may use the same token.
-    pub(super) fn roles(&self, claims: &Map<String, Value>, audience: &str) -> Option<Vec<Role>> {
+    pub(super) fn granted_roles(&self, claims: &Map<String, Value>, audience: &str) -> Option<Vec<Role>> {
         let lists: Vec<_> =
-            self.role_claims.iter().filter_map(|claim| parse_names(find_claim(claims, claim)?)).collect();
+            self.role_claims.iter().filter_map(|claim| parse_role_names(find_claim(claims, claim)?)).collect();
         let mut roles = Vec::new();
         for name in lists.iter().flatten() {
             // Cognito prefixes a scope with the name of its API, as in `razz-dealer/platform`.
@@ -64,7 +64,7 @@ fn find_claim<'a>(object: &'a Map<String, Value>, path: &str) -> Option<&'a Valu
 }
 
 /// Returns the names in a JSON array, or in a space-separated string such as `scope`.
-fn parse_names(value: &Value) -> Option<Vec<&str>> {
+fn parse_role_names(value: &Value) -> Option<Vec<&str>> {
     match value {
         Value::Array(list) => Some(list.iter().filter_map(Value::as_str).collect()),
         Value::String(text) => Some(text.split(' ').collect()),

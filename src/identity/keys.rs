@@ -83,7 +83,7 @@ impl TokenKeys {
     /// # Errors
     /// If the set cannot be parsed or has no usable key.
     pub fn read(text: &[u8]) -> Result<TokenKeys, KeysError> {
-        let keys = TokenKeys::parse_all(text)?;
+        let keys = TokenKeys::parse_key_set(text)?;
         if !keys.usable.is_empty() {
             return Ok(keys);
         }
@@ -92,14 +92,14 @@ impl TokenKeys {
     }
 
     /// Like `read`, but the error says what is wrong with each key.
-    pub(crate) fn read_usable(text: &[u8]) -> anyhow::Result<TokenKeys> {
-        let keys = TokenKeys::parse_all(text).map_err(|error| anyhow::anyhow!("{error}"))?;
+    pub(crate) fn parse_usable_keys(text: &[u8]) -> anyhow::Result<TokenKeys> {
+        let keys = TokenKeys::parse_key_set(text).map_err(|error| anyhow::anyhow!("{error}"))?;
         let skipped: Vec<_> = keys.skipped().map(|key| format!("; skipped {key}")).collect();
         anyhow::ensure!(!keys.usable.is_empty(), "{}{}", KeysError::NoKey, skipped.concat());
         Ok(keys)
     }
 
-    fn parse_all(text: &[u8]) -> Result<TokenKeys, KeysError> {
+    fn parse_key_set(text: &[u8]) -> Result<TokenKeys, KeysError> {
         install_ring_provider();
         let set: KeySet = serde_json::from_slice(text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text))?;
         let mut keys = TokenKeys::default();
@@ -126,7 +126,7 @@ impl TokenKeys {
     }
 
     /// Returns the keys that could have signed a token with this algorithm and key ID.
-    pub(super) fn for_token(&self, algorithm: Algorithm, id: Option<&str>) -> impl Iterator<Item = &TokenKey> {
+    pub(super) fn candidate_keys(&self, algorithm: Algorithm, id: Option<&str>) -> impl Iterator<Item = &TokenKey> {
         let fits = move |key: &TokenKey| id.is_none() || key.id.is_none() || key.id.as_deref() == id;
         self.usable.iter().filter(move |key| key.algorithm == algorithm && fits(key))
     }

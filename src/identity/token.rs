@@ -105,7 +105,7 @@ impl TokenRules {
                 return Err(TokenError::WrongClient);
             }
         }
-        let granted = rules.roles(&claims.others, &self.audience).ok_or_else(incomplete)?;
+        let granted = rules.granted_roles(&claims.others, &self.audience).ok_or_else(incomplete)?;
         Ok(VerifiedCaller { caller: Arc::new(claims.to_caller(granted, now)?), issued: claims.issued_at() })
     }
 
@@ -121,7 +121,7 @@ impl TokenRules {
             validation.set_issuer(&[issuer]);
             validation.required_spec_claims.insert("iss".to_owned());
         }
-        let mut attempts = keys.for_token(header.alg, header.kid.as_deref()).map(|key| {
+        let mut attempts = keys.candidate_keys(header.alg, header.kid.as_deref()).map(|key| {
             let decoded = decode::<Claims>(token, &key.key, &validation);
             decoded.map(|token| token.claims).map_err(|error| self.classify_error(error.kind()))
         });

@@ -46,7 +46,7 @@ pub(crate) fn load(path: &Path) -> anyhow::Result<Option<Vec<Signer>>> {
     let Some(contents) = contents else { return Ok(None) };
     // Parse before checking permissions. If this is not a key file at all, advice to run `chmod` would be misleading.
     let keys = parse(&contents.text).with_context(context)?;
-    contents.check_private(path)?;
+    contents.check_permissions(path)?;
     Ok(Some(keys))
 }
 

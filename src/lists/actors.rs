@@ -6,7 +6,7 @@ use crate::text::isolate_rtl;
 
 /// Describes an actor, as in `player ann` or `caller "support"`. A caller's name is quoted so that it cannot be
 /// mistaken for another actor.
-pub(crate) fn describe(actor: &pb::Actor) -> String {
+pub(crate) fn describe_actor(actor: &pb::Actor) -> String {
     let who = match actor.r#type() {
         ActorType::Player => format!("player {}", actor.name),
         ActorType::Caller if actor.name.is_empty() => "an unnamed caller".to_owned(),
@@ -20,6 +20,6 @@ pub(crate) fn describe(actor: &pb::Actor) -> String {
 
 /// Describes all actors of an event, or returns `None` if it has none.
 pub(crate) fn describe_event_actors(event: &pb::GameEvent) -> Option<String> {
-    let all: Vec<_> = event.actor.iter().chain(&event.cut_actors).map(describe).collect();
+    let all: Vec<_> = event.actor.iter().chain(&event.cut_actors).map(describe_actor).collect();
     (!all.is_empty()).then(|| all.join(", "))
 }

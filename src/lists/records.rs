@@ -87,7 +87,9 @@ pub(crate) const TRANSFERS: &[Column<pb::Transfer>] = &[
     export_column("request_id", |transfer| Cell::text(&transfer.request_id)),
     export_column("actor_type", |transfer| transfer.actor.as_ref().map_or(Absent, actor_type_cell)),
     export_column("actor_name", |transfer| transfer.actor.as_ref().map_or(Absent, |actor| Cell::text(&actor.name))),
-    visible_column("by", "By", |transfer| transfer.actor.as_ref().map(actors::describe).map_or(Absent, Cell::Text)),
+    visible_column("by", "By", |transfer| {
+        transfer.actor.as_ref().map(actors::describe_actor).map_or(Absent, Cell::Text)
+    }),
 ];
 
 /// The columns that the console's `transfers.csv` has in its released format, up to and including `reference`.
@@ -96,14 +98,14 @@ pub(crate) const TRANSFERS_WITHOUT_ACTORS: &[Column<pb::Transfer>] = TRANSFERS.s
 pub(crate) const TABLE_CHANGES: &[Column<pb::TableChange>] = &[
     export_column("seq", |change| Integer(change.seq.into())),
     visible_column("time", "Time", |change| Cell::time(change.time)),
-    visible_column("type", "Change", |change| Cell::Text(change_type(change))),
+    visible_column("type", "Change", |change| Cell::Text(format_change_type(change))),
     visible_column("player_id", "Player", |change| Cell::text(&change.player_id)),
     visible_column("chips", "Chips", |change| Integer(change.chips)),
     export_column("request_id", |change| Cell::text(&change.request_id)),
     export_column("actor_type", |change| change.actor.as_ref().map_or(Absent, actor_type_cell)),
     export_column("actor_name", |change| change.actor.as_ref().map_or(Absent, |actor| Cell::text(&actor.name))),
-    visible_column("by", "By", |change| change.actor.as_ref().map(actors::describe).map_or(Absent, Cell::Text)),
-    visible_column("details", "Details", |change| Cell::Text(change_details(change))),
+    visible_column("by", "By", |change| change.actor.as_ref().map(actors::describe_actor).map_or(Absent, Cell::Text)),
+    visible_column("details", "Details", |change| Cell::Text(format_change_details(change))),
 ];
 
 pub(crate) const DECK_OPENINGS: &[Column<pb::DeckOpening>] = &[
@@ -118,11 +120,11 @@ pub(crate) const DECK_OPENINGS: &[Column<pb::DeckOpening>] = &[
     export_column("quiet", |opening| Cell::Text(opening.quiet.to_string())),
 ];
 
-pub(crate) fn change_type(change: &pb::TableChange) -> String {
+pub(crate) fn format_change_type(change: &pb::TableChange) -> String {
     change.r#type().as_str_name().trim_start_matches("TABLE_CHANGE_TYPE_").to_lowercase()
 }
 
-pub(crate) fn change_details(change: &pb::TableChange) -> String {
+pub(crate) fn format_change_details(change: &pb::TableChange) -> String {
     let mut details = change.changed_settings.clone();
     if change.leave_reason() != pb::LeaveReason::Unspecified {
         details.push(change.leave_reason().as_str_name().trim_start_matches("LEAVE_REASON_").to_lowercase());

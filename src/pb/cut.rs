@@ -18,7 +18,7 @@ impl Hand {
 impl OpenDeckResponse {
     /// Returns each player with the deck positions of their cards, in the order dealt (R47), or `None` if the deck was
     /// not cut.
-    pub(crate) fn cut_positions(&self) -> Option<Vec<(&HandPlayer, Vec<i32>)>> {
+    pub(crate) fn card_positions_by_player(&self) -> Option<Vec<(&HandPlayer, Vec<i32>)>> {
         let players = &self.hand.as_ref()?.players;
         let all = &self.commitment.as_ref()?.positions;
         let each = players.iter().enumerate().map(|(index, player)| {

@@ -6,7 +6,7 @@ use crate::engine::{self, Chips, Micros};
 impl TableSettings {
     /// Converts a position in the tournament schedule to the level number that players see. Positions count breaks, but
     /// level numbers do not.
-    pub(crate) fn display_level(&self, number: i32) -> i32 {
+    pub(crate) fn visible_level_number(&self, number: i32) -> i32 {
         let levels = self.tournament.iter().flat_map(|tournament| &tournament.levels);
         number - levels.zip(0..number).map(|(level, _)| i32::from(level.stakes.is_none())).sum::<i32>()
     }
@@ -20,7 +20,7 @@ impl Hand {
         let position = self.tournament_level;
         let levels = settings.tournament.iter().flat_map(|tournament| &tournament.levels);
         if levels.zip(1..).any(|(level, at)| at == position && level.stakes == self.stakes) {
-            format!("level {}", settings.display_level(position))
+            format!("level {}", settings.visible_level_number(position))
         } else {
             format!("level {position}, counting breaks")
         }

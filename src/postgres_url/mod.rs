@@ -40,7 +40,7 @@ impl<'a> UrlParts<'a> {
 
     /// Rejects a URL in which part of the password could be mistaken for another component, because a later error might
     /// then quote that part.
-    pub fn check(&self) -> Result<(), &'static str> {
+    pub fn reject_ambiguous_password(&self) -> Result<(), &'static str> {
         let UrlParts { hosts, path, query, .. } = *self;
         // If a password contains an unescaped `/`, `?` or `#`, the rest of the password and the `@` are parsed as
         // coming after the host.
@@ -54,7 +54,7 @@ impl<'a> UrlParts<'a> {
         if [role, hosts, path].into_iter().any(has_connection_keywords) {
             return Err("the ? before the parameters is missing");
         }
-        check_query(query)
+        validate_query_string(query)
     }
 
     fn role_and_password(&self) -> (&str, &str) {
@@ -81,8 +81,8 @@ impl<'a> UrlParts<'a> {
     }
 
     /// Returns the last value of the query parameter `name`, decoded.
-    fn get(&self, name: &str) -> Option<String> {
-        self.parameters().filter(|(other, _)| other == name).last().map(|(_, value)| decode(value))
+    fn query_parameter(&self, name: &str) -> Option<String> {
+        self.parameters().filter(|(other, _)| other == name).last().map(|(_, value)| percent_decode(value))
     }
 
     /// Returns the value of `name` for each server. The values come from the query, the URL's host list, or an
@@ -90,14 +90,14 @@ impl<'a> UrlParts<'a> {
     /// handles single values.
     fn per_server_values(&self, name: &str, before_path: &[&str]) -> Vec<String> {
         let variable = || rules::env_value(name).filter(|list| list.contains(',') && before_path.concat().is_empty());
-        match self.get(name).or_else(variable) {
+        match self.query_parameter(name).or_else(variable) {
             Some(list) => list.split(',').map(str::to_owned).collect(),
-            None => before_path.iter().copied().map(decode).collect(),
+            None => before_path.iter().copied().map(percent_decode).collect(),
         }
     }
 
     pub fn requires_primary(&self) -> Result<bool, &'static str> {
-        let given = self.get("target_session_attrs");
+        let given = self.query_parameter("target_session_attrs");
         if given.as_deref().is_some_and(|given| !rules::PRIMARY_TARGETS.contains(&given)) {
             return Err("target_session_attrs is not read-write, but the dealer needs a primary");
         }
@@ -131,7 +131,7 @@ impl<'a> UrlParts<'a> {
             return Err("a port is not a number up to 65535");
         }
         let (role, password) = self.role_and_password();
-        let address = encode(address);
+        let address = percent_encode(address);
         let mut query = vec![("hostaddr", address.as_str())];
         let authority = if host.is_empty() {
             // A URL without a host has no authority, so pass the role, password and port in the query.
@@ -176,12 +176,12 @@ pub(crate) fn has_connection_keywords(text: &str) -> bool {
 
 fn split_query(query: &str) -> impl Iterator<Item = (String, Option<&str>)> {
     query.split('&').filter(|pair| !pair.is_empty()).map(|pair| match pair.split_once('=') {
-        Some((name, value)) => (decode(name), Some(value)),
-        None => (decode(pair), None),
+        Some((name, value)) => (percent_decode(name), Some(value)),
+        None => (percent_decode(pair), None),
     })
 }
 
-fn check_query(query: &str) -> Result<(), &'static str> {
+fn validate_query_string(query: &str) -> Result<(), &'static str> {
     // Tracks whether the next parameter could be the rest of a password. If so, errors must not quote its name.
     let mut is_suspect = query.contains('@');
     for (name, value) in split_query(query) {
@@ -196,7 +196,7 @@ fn check_query(query: &str) -> Result<(), &'static str> {
             return Err(format!("the URL has an unknown parameter, {name}").leak());
         }
         let is_secret = is_secret(&name);
-        if !is_secret && has_connection_keywords(&decode(value)) {
+        if !is_secret && has_connection_keywords(&percent_decode(value)) {
             return Err("the & between parameters is missing");
         }
         is_suspect |= is_secret;
@@ -217,16 +217,16 @@ fn encode_host(host: &str) -> Result<String, &'static str> {
         return Ok(format!("[{}]", host.replace('%', "%25")));
     }
     if host.starts_with(['/', '@']) || host.chars().all(|c| c.is_alphanumeric() || "-_.".contains(c)) {
-        return Ok(encode(host));
+        return Ok(percent_encode(host));
     }
     Err("a host is not a valid name, IP address or socket folder")
 }
 
-fn encode(text: &str) -> String {
+fn percent_encode(text: &str) -> String {
     form_urlencoded::byte_serialize(text.as_bytes()).collect::<String>().replace('+', "%20")
 }
 
 /// Percent-decodes `text`. As in libpq, a plus sign is not decoded as a space.
-fn decode(text: &str) -> String {
+fn percent_decode(text: &str) -> String {
     percent_decode_str(text).decode_utf8_lossy().into_owned()
 }

@@ -87,17 +87,17 @@ impl Parameters {
         self.get(name) == Some(value)
     }
 
-    pub fn number(&self, name: &str) -> Option<i32> {
+    pub fn get_integer(&self, name: &str) -> Option<i32> {
         self.get(name)?.trim().parse().ok()
     }
 
     /// Returns the parameter's value if it is a positive number. Any other value gives `None`, meaning the default.
-    pub fn positive_number(&self, name: &str) -> Option<u32> {
-        self.number(name).filter(|number| *number > 0).map(i32::unsigned_abs)
+    pub fn get_positive_integer(&self, name: &str) -> Option<u32> {
+        self.get_integer(name).filter(|number| *number > 0).map(i32::unsigned_abs)
     }
 
-    pub fn seconds(&self, name: &str) -> Option<Duration> {
-        self.positive_number(name).map(|seconds| Duration::from_secs(seconds.into()))
+    pub fn get_duration(&self, name: &str) -> Option<Duration> {
+        self.get_positive_integer(name).map(|seconds| Duration::from_secs(seconds.into()))
     }
 
     /// Returns the path in the parameter `name`. If the parameter is unset, returns the file `default` in the home

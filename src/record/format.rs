@@ -17,7 +17,7 @@ impl Format {
 
     /// Returns the newest format among the features that the record uses. Each row has a format number, a feature, and
     /// whether the record uses that feature. On a tie, the first row wins.
-    fn newest_required(rows: &[(u32, &'static str, bool)]) -> Format {
+    fn required_by_features(rows: &[(u32, &'static str, bool)]) -> Format {
         rows.iter().fold(Format::FIRST, |newest, &(number, feature, is_used)| {
             if is_used && number > newest.number { Format { number, feature } } else { newest }
         })
@@ -34,7 +34,7 @@ pub(crate) trait Record {
 
 impl Record for WalletRecord {
     fn format(&self) -> Format {
-        Format::newest_required(&[
+        Format::required_by_features(&[
             // An older dealer would book the transfer in the default currency.
             (4, "a currency", !self.transfer.currency.is_default()),
             (4, "a reference", self.transfer.reference.is_some()),
@@ -52,8 +52,8 @@ impl Record for HandRecord {
     fn format(&self) -> Format {
         let cut =
             (5, "a cut", self.events.iter().any(|it| matches!(it, Event::CutMade { .. } | Event::DeckCut { .. })));
-        let Some(Event::HandOpened(opening)) = self.events.first() else { return Format::newest_required(&[cut]) };
-        Format::newest_required(&[
+        let Some(Event::HandOpened(opening)) = self.events.first() else { return Format::required_by_features(&[cut]) };
+        Format::required_by_features(&[
             // An older dealer would ignore the revision, and continue the hand under its own rules.
             (2, "revision 2 of the rules", opening.rules_revision >= 2),
             (4, "a tournament table", opening.level.is_some()),
@@ -74,7 +74,7 @@ impl Record for TableRecord {
         let TableRecord { event, state, .. } = self;
         let anybody = |test: fn(&Occupant) -> bool| state.seats.iter().any(|(_, seat)| seat.as_ref().is_some_and(test));
         let is_unseated = matches!(event, TableEvent::SeatLeft { cause, .. } if *cause != LeaveCause::Asked);
-        Format::newest_required(&[
+        Format::required_by_features(&[
             (2, "the removal of a player", anybody(|it| it.removed)),
             // An older dealer would tell the table's watchers that the deck was opened, although this event must be
             // hidden from them.

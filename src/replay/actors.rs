@@ -18,7 +18,7 @@ const DEALER: AllowedActors = AllowedActors { platform: false, dealer: true, pla
 const HOUSE: AllowedActors = AllowedActors { platform: true, dealer: true, player: None };
 
 impl AllowedActors<'_> {
-    fn check(self, origin: &Origin, what: &str) -> Result<(), String> {
+    fn check_actor_is_allowed(self, origin: &Origin, what: &str) -> Result<(), String> {
         let actor = Actor::parse(&origin.actor);
         let is_allowed = match actor {
             Actor::Platform => self.platform,
@@ -49,10 +49,11 @@ pub(crate) fn check_hand_actor(hand: &Hand, record: &HandRecord) -> Result<(), S
         Some(Command::Deal(_)) => (HOUSE, "the deal"),
         Some(Command::Settle) => (HOUSE, "the settlement"),
         Some(Command::Void { .. }) => (PLATFORM, "a void"),
-        // Skip a record that matches no command, because `check_command` and `check_play` reject such a record.
+        // Skip a record that matches no command, because `check_command` and `check_hand_follows_rules` reject such a
+        // record.
         None => return Ok(()),
     };
-    allowed.check(&record.origin, what)
+    allowed.check_actor_is_allowed(&record.origin, what)
 }
 
 /// Checks that the actor in a table's next record was allowed to request the record's command.
@@ -93,10 +94,10 @@ pub(crate) fn check_table_actor(table: &TableState, record: &TableRecord) -> Res
         TableEvent::SatOut { seat, sitting_out } => with_player_if(seat, *sitting_out || !is_barred(seat)),
         TableEvent::CardKeySet { seat, .. } | TableEvent::CutPledged { seat, .. } => with_player_if(seat, true),
     };
-    allowed.check(&record.origin, record.event.name())
+    allowed.check_actor_is_allowed(&record.origin, record.event.name())
 }
 
 /// Checks that a deposit or withdrawal was requested by a platform.
 pub(crate) fn check_payment_actor(origin: &Origin) -> Result<(), String> {
-    PLATFORM.check(origin, "this transfer")
+    PLATFORM.check_actor_is_allowed(origin, "this transfer")
 }

@@ -105,11 +105,11 @@ impl PlayedHand {
     /// # Errors
     /// [`Wrong`] if the record does not follow from the earlier ones. The hand must then be discarded.
     pub fn take(&mut self, sealed: &Sealed) -> Result<HandRecord, Wrong> {
-        self.inspect_and_apply(sealed, |_, _| ()).map(|(record, ())| record)
+        self.inspect_and_apply_record(sealed, |_, _| ()).map(|(record, ())| record)
     }
 
     /// Like [`PlayedHand::take`], but first calls `inspect` with the hand and the record that is about to be applied.
-    pub(crate) fn inspect_and_apply<T>(
+    pub(crate) fn inspect_and_apply_record<T>(
         &mut self,
         sealed: &Sealed,
         inspect: impl FnOnce(&Hand, &HandRecord) -> T,
@@ -129,7 +129,7 @@ impl HandLog {
     }
 
     /// Like [`PlayedHand::take`], but for a `Hand` that is kept separately from its `HandLog`.
-    pub(crate) fn take(&mut self, hand: &mut Hand, sealed: &Sealed) -> Result<(), Wrong> {
+    pub(crate) fn verify_and_apply_record(&mut self, hand: &mut Hand, sealed: &Sealed) -> Result<(), Wrong> {
         self.apply(hand, sealed.tip(), &verify_and_decode(self.id, sealed, self.tip)?)
     }
 

@@ -35,20 +35,17 @@ pub(crate) enum ViolationKind {
 
 /// Checks all records of a hand against the engine, and returns the hand. `known` must contain every card that the
 /// records reveal. If it also contains hidden cards, more of the mucked hands can be checked.
-pub(crate) fn check_play(records: &[HandRecord], known: &KnownDeck) -> Result<Hand, RuleViolation> {
+pub(crate) fn check_hand_follows_rules(records: &[HandRecord], known: &KnownDeck) -> Result<Hand, RuleViolation> {
     let mut hand = Hand::default();
     let deck = known.arbitrary_deck();
     for (seq, record) in (1..).zip(records) {
-        hand = check_record(hand, &record.events, known, &deck).map_err(|(kind, what)| RuleViolation {
-            seq: Seq(seq),
-            kind,
-            what,
-        })?;
+        hand = check_record_follows_rules(hand, &record.events, known, &deck)
+            .map_err(|(kind, what)| RuleViolation { seq: Seq(seq), kind, what })?;
     }
     Ok(hand)
 }
 
-fn check_record(
+fn check_record_follows_rules(
     mut hand: Hand,
     events: &[Event],
     known: &KnownDeck,
@@ -58,7 +55,7 @@ fn check_record(
         (ViolationKind::Rules, format!("{}: {why}", describe_event(event)))
     };
     let command = infer_command(events).ok_or_else(|| (ViolationKind::Rules, NO_COMMAND.to_owned()))?;
-    let (bank, events) = split_time_bank(events);
+    let (bank, events) = split_off_time_bank_event(events);
     if let Some(bank) = bank {
         hand.apply(bank).map_err(|why| broken(bank, &why))?;
     }
@@ -91,19 +88,19 @@ fn check_record(
 }
 
 /// Checks that a hand's next record is the effect of exactly one command, so that one actor's action cannot be hidden
-/// in another actor's record. This is the part of [`check_play`] that needs no cards. It assumes that a replay accepts
-/// the events.
-pub(crate) fn check_command(hand: &Hand, events: &[Event]) -> Result<(), String> {
+/// in another actor's record. This is the part of [`check_hand_follows_rules`] that needs no cards. It assumes that a
+/// replay accepts the events.
+pub(crate) fn check_is_single_command(hand: &Hand, events: &[Event]) -> Result<(), String> {
     let is_at_rest = matches!(hand.due(), Due::Opening | Due::Cuts | Due::Bet(_) | Due::Choice(_) | Due::Settlement);
     let command = infer_command(events).filter(|_| is_at_rest).ok_or(NO_COMMAND)?;
-    let mut events = split_time_bank(events).1;
+    let mut events = split_off_time_bank_event(events).1;
     let mut settings = &hand.opening().settings;
     match &command {
         Command::Deal(opening) => settings = &opening.settings,
         Command::TimeOut => {
             events = &events[1..];
             let due = hand.action_on_time_out().map(|offer| offer.action);
-            if !matches!(leading_command(events), Some(Command::Act { action, .. }) if Some(action) == due) {
+            if !matches!(infer_first_command(events), Some(Command::Act { action, .. }) if Some(action) == due) {
                 return Err(format!(
                     "after this time-out, the action must be {} (R38)",
                     due.map_or("none", Action::word)
@@ -118,7 +115,7 @@ pub(crate) fn check_command(hand: &Hand, events: &[Event]) -> Result<(), String>
         Event::HandSettled { .. } => settings.settle_after_ms > 0,
         Event::TimeBankUsed { .. } => true,
         Event::DeckCut { .. } => !is_last_cut(&pair[0]),
-        _ => leading_command(&pair[1..]).is_some(),
+        _ => infer_first_command(&pair[1..]).is_some(),
     };
     let second = events.windows(2).find(needs_command);
     second.map_or(Ok(()), |pair| Err(format!("{}, but that needs a record of its own", describe_event(&pair[1]))))
@@ -126,12 +123,12 @@ pub(crate) fn check_command(hand: &Hand, events: &[Event]) -> Result<(), String>
 
 /// Infers the command that produced a record from the record's events.
 pub(super) fn infer_command(events: &[Event]) -> Option<Command> {
-    let (bank, events) = split_time_bank(events);
-    leading_command(events)
+    let (bank, events) = split_off_time_bank_event(events);
+    infer_first_command(events)
         .filter(|command| bank.is_none() || matches!(command, Command::Act { .. } | Command::TimeOut))
 }
 
-const fn split_time_bank(events: &[Event]) -> (Option<&Event>, &[Event]) {
+const fn split_off_time_bank_event(events: &[Event]) -> (Option<&Event>, &[Event]) {
     match events {
         [bank @ Event::TimeBankUsed { .. }, rest @ ..] => (Some(bank), rest),
         all => (None, all),
@@ -139,7 +136,7 @@ const fn split_time_bank(events: &[Event]) -> (Option<&Event>, &[Event]) {
 }
 
 /// Returns the command whose effect begins with `events`, if any.
-fn leading_command(events: &[Event]) -> Option<Command> {
+fn infer_first_command(events: &[Event]) -> Option<Command> {
     let (seat, action) = match events.first()? {
         Event::CutMade { seat, cut, next_pledge } => {
             // `CutCheck` verifies the dealing positions. If the record has no positions, use arbitrary ones, which are

@@ -68,7 +68,7 @@ pub(crate) struct LatestTimestamp(pub Option<Micros>);
 impl LatestTimestamp {
     /// Adds the next record's timestamp, and returns an anomaly if time jumped back too far. After an anomaly, later
     /// records are compared with the new timestamp.
-    pub(crate) fn advance(&mut self, at: Micros) -> Option<TimingAnomaly> {
+    pub(crate) fn observe_timestamp(&mut self, at: Micros) -> Option<TimingAnomaly> {
         let back = self.0.map(|latest| Span::between(at, latest)).filter(|by| *by > MAX_STEP_BACK);
         self.0 = if back.is_some() { Some(at) } else { self.0.max(Some(at)) };
         back.map(|by| TimingAnomaly::Backwards { by })
@@ -107,7 +107,7 @@ pub(crate) enum TimingAnomaly {
 impl TimingAnomaly {
     /// Checks the timing of a hand's next record, given the timestamps of the hand's first and latest records.
     /// `extra_ms` is the extra time for reconnecting, if the player to act is known to have been entitled to it.
-    pub(crate) fn detect(
+    pub(crate) fn detect_in_record(
         hand: &Hand,
         [began_at, moved_at]: [Micros; 2],
         record: &HandRecord,

@@ -11,7 +11,7 @@ use crate::replay::PlayedHand;
 use crate::store::reports::{Batch, HandRow, Scope, SeatChange, SeatRow, Stamp, Sum, SumKey};
 use crate::tlog::feed::Content;
 
-pub(crate) fn add_entry(batch: &mut Batch, index: u64, content: &Content) {
+pub(crate) fn add_log_entry(batch: &mut Batch, index: u64, content: &Content) {
     match content {
         Content::Hand(played, events, _) => add_finished_hand(batch, index, played, events),
         Content::Table { table, seq, record } => add_table_record(batch, index, *table, *seq, record),
@@ -52,7 +52,7 @@ pub fn add_settled_hand(
     number: u64,
     facts: &Facts,
 ) {
-    for (scope, name, sum) in hand_sums(stamp.table, facts) {
+    for (scope, name, sum) in rake_sums_for_hand(stamp.table, facts) {
         for (is_day, unit, name) in [(false, QUARTER_HOUR, name.clone()), (true, DAY, name)] {
             let key = SumKey { currency: currency.clone(), scope, is_day, start: round_down(stamp.at, unit), name };
             *batch.sums.entry(key).or_default() += sum;
@@ -62,7 +62,7 @@ pub fn add_settled_hand(
 }
 
 /// Returns what a hand adds to the sums of the room, of the hand's table, and of each player in the hand.
-pub(super) fn hand_sums(table: TableId, facts: &Facts) -> impl Iterator<Item = (Scope, String, Sum)> {
+pub(super) fn rake_sums_for_hand(table: TableId, facts: &Facts) -> impl Iterator<Item = (Scope, String, Sum)> {
     let whole = Sum { rake: facts.rake().map(|(_, rake)| i128::from(rake)).sum(), hands: 1 };
     let players = facts.rake().map(|(id, rake)| (Scope::Player, id.to_owned(), Sum { rake: rake.into(), hands: 1 }));
     [(Scope::Room, String::new(), whole), (Scope::Table, table.to_string(), whole)].into_iter().chain(players)

@@ -76,7 +76,7 @@ impl Facts {
     }
 
     /// Returns each player with their gain and their share of the rake.
-    pub(super) fn results(&self) -> impl Iterator<Item = (&str, i64, i64)> {
+    pub(super) fn player_results(&self) -> impl Iterator<Item = (&str, i64, i64)> {
         self.rake().zip(&self.gains).map(|((player, rake), gain)| (player, *gain, rake))
     }
 
@@ -88,13 +88,13 @@ impl Facts {
     }
 
     /// Returns a player's gain and share of the rake, or `None` if they were not dealt in.
-    pub fn result(&self, player: &str) -> Option<(i64, i64)> {
+    pub fn gain_and_rake_of(&self, player: &str) -> Option<(i64, i64)> {
         let index = self.players().position(|id| id == player)?;
         Some((*self.gains.get(index)?, *self.rake.get(index)?))
     }
 
     /// Returns the chips that each loser lost to each winner.
-    pub fn flows(&self) -> impl Iterator<Item = ChipFlow> {
+    pub fn chip_flows(&self) -> impl Iterator<Item = ChipFlow> {
         self.flows.as_chunks().0.iter().filter_map(|&[from, to, chips]| {
             Some(ChipFlow { from: from.try_into().ok()?, to: to.try_into().ok()?, chips: chips.try_into().ok()? })
         })

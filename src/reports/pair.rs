@@ -53,7 +53,7 @@ impl Snapshot<'_> {
                 let indexes = players.map(|player| facts.players().position(|id| id == player.as_str()));
                 let [Some(one), Some(other)] = indexes else { continue };
                 let [lost, won] = [(one, other), (other, one)].map(|way| {
-                    facts.flows().find(|flow| (flow.from, flow.to) == way).map_or(0, |flow| i128::from(flow.chips))
+                    facts.chip_flows().find(|flow| (flow.from, flow.to) == way).map_or(0, |flow| i128::from(flow.chips))
                 });
                 report.lost += lost;
                 report.won += won;

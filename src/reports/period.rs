@@ -32,7 +32,7 @@ impl Period {
     }
 
     /// Returns the partial quarter-hours at the start and end of the period.
-    pub(super) fn partial_edges(&self) -> [Period; 2] {
+    pub(super) fn partial_quarter_hours(&self) -> [Period; 2] {
         let quarters = whole_units_within(&self.0, QUARTER_HOUR);
         [Period(self.0.start..quarters.start), Period(quarters.end..self.0.end)]
     }
@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn period_splits_into_whole_days_quarter_hours_and_remainders() {
+    fn period_is_split_at_rollup_boundaries() {
         let times = [
             i64::MIN,
             0,
@@ -71,7 +71,7 @@ mod tests {
         ];
         for (start, end) in times.iter().flat_map(|start| times.map(|end| (*start, end))) {
             let period = Period::new(Some(Micros(start)), Some(Micros(end)));
-            let [Period(head), Period(tail)] = period.partial_edges();
+            let [Period(head), Period(tail)] = period.partial_quarter_hours();
             let bounds = period.rollup_bounds();
             assert_eq!((head.start..tail.end, head.end, tail.start), (period.0, bounds[0], bounds[3]));
             assert!([head, tail].iter().all(|edge| (0..QUARTER_HOUR).contains(&(edge.end.0 - edge.start.0))));

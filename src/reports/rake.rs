@@ -70,7 +70,7 @@ impl Snapshot<'_> {
             Grouping::Table => (Scope::Table, bounds),
             Grouping::Player => (Scope::Player, bounds),
         };
-        let mut sums = self.store.sums(currency, scope, bounds).await?;
+        let mut sums = self.store.read_period_sums(currency, scope, bounds).await?;
         // The stored sums may include hands that are newer than this snapshot, so subtract those hands.
         for first in (self.coverage.entries..sums.size).step_by(HANDS_PER_READ as usize) {
             let indexes = first..sums.size.min(first + u64::from(HANDS_PER_READ));
@@ -79,9 +79,9 @@ impl Snapshot<'_> {
                 add_hand_to_sums(&mut sums, scope, row, &decode_facts(row)?, -1);
             }
         }
-        for edge in period.partial_edges() {
-            let mut scan = self.scan(currency, &edge);
-            while let Some(hands) = scan.next().await? {
+        for edge in period.partial_quarter_hours() {
+            let mut scan = self.scan_hands(currency, &edge);
+            while let Some(hands) = scan.next_hands().await? {
                 for (row, facts) in &hands {
                     add_hand_to_sums(&mut sums, scope, row, facts, 1);
                 }
@@ -93,7 +93,7 @@ impl Snapshot<'_> {
 
 /// Adds a hand to `sums` if `times` is 1, or subtracts it if `times` is -1.
 fn add_hand_to_sums(sums: &mut Sums, wanted: Scope, row: &HandRow, facts: &Facts, times: i64) {
-    for (scope, name, sum) in count::hand_sums(row.stamp.table, facts) {
+    for (scope, name, sum) in count::rake_sums_for_hand(row.stamp.table, facts) {
         let sum = Sum { rake: sum.rake * i128::from(times), hands: times };
         if scope == Scope::Room {
             *sums.by_time.entry(round_down(row.stamp.at, QUARTER_HOUR)).or_default() += sum;

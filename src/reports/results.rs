@@ -39,11 +39,11 @@ struct ResultsBuilder {
 }
 
 impl ResultsBuilder {
-    fn add_slice(&mut self, slice: &Slice) -> Result<(), StoreError> {
+    fn add_hands_and_seat_changes(&mut self, slice: &Slice) -> Result<(), StoreError> {
         let mut facts = Facts::default();
         for bytes in slice.facts()? {
             self.hands += 1;
-            for (player, gain, rake) in facts.decode_in_place(bytes)?.results() {
+            for (player, gain, rake) in facts.decode_in_place(bytes)?.player_results() {
                 self.update_player(player, |player_totals| {
                     player_totals.result += i128::from(gain);
                     player_totals.played += Sum { rake: rake.into(), hands: 1 };
@@ -51,7 +51,7 @@ impl ResultsBuilder {
             }
         }
         // Skip changes of zero chips. Leaving with no chips is not a transfer, so it must not create a row.
-        for (player, change, chips) in slice.seats()?.into_iter().filter(|(.., chips)| *chips != 0) {
+        for (player, change, chips) in slice.seat_changes()?.into_iter().filter(|(.., chips)| *chips != 0) {
             self.update_player(player, |player_totals| match change {
                 SeatChange::Taken | SeatChange::ChipsAdded => player_totals.bought_in += i128::from(chips),
                 SeatChange::Left => player_totals.cashed_out += i128::from(chips),
@@ -90,7 +90,10 @@ impl Snapshot<'_> {
     /// # Errors
     /// If the store fails.
     pub async fn results(&self, selection: &Selection) -> Result<Results, StoreError> {
-        Ok(self.fold_slices(selection, ResultsBuilder::default(), ResultsBuilder::add_slice).await?.finish())
+        Ok(self
+            .fold_slices(selection, ResultsBuilder::default(), ResultsBuilder::add_hands_and_seat_changes)
+            .await?
+            .finish())
     }
 }
 

@@ -69,7 +69,7 @@ impl Snapshot<'_> {
                 let stamp = row.stamp;
                 let owning_session =
                     sessions.iter_mut().find(|it| it.table == stamp.table && it.seqs.contains(&stamp.table_seq));
-                if let Some((session, (gain, rake))) = owning_session.zip(facts.result(player.as_str())) {
+                if let Some((session, (gain, rake))) = owning_session.zip(facts.gain_and_rake_of(player.as_str())) {
                     session.played += Sum { rake: rake.into(), hands: 1 };
                     session.result += i128::from(gain);
                 }

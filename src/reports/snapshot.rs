@@ -12,7 +12,7 @@ use crate::engine::{Currency, Micros};
 use crate::ledger::TableId;
 use crate::store::StoreError;
 use crate::store::reports::{HandRow, ReportStore, Selection, Slice, TableRange, damaged_row_error};
-use crate::world::panics::catch;
+use crate::world::panics::run_catching_panics;
 
 /// The maximum number of hands per read. Other tasks can run between reads.
 pub(super) const HANDS_PER_READ: u32 = 1_000;
@@ -85,12 +85,12 @@ impl<'a> Snapshot<'a> {
     }
 
     /// Returns a cursor over all hands of a period.
-    pub fn scan(&'a self, currency: &'a Currency, period: &Period) -> Scan<'a> {
+    pub fn scan_hands(&'a self, currency: &'a Currency, period: &Period) -> Scan<'a> {
         Scan { snapshot: self, currency, first: (period.0.start, 0), end: period.0.end }
     }
 
     /// Selects the hands and seat changes of a period. If `table` is set, it must use `currency`.
-    pub fn select(&self, currency: &Currency, table: Option<TableId>, period: &Period) -> Selection {
+    pub fn build_selection(&self, currency: &Currency, table: Option<TableId>, period: &Period) -> Selection {
         let currency = currency.clone();
         let period = period.0.clone();
         Selection { currency, table, period, entries: self.coverage.entries, has_places: false }
@@ -104,12 +104,12 @@ impl<'a> Snapshot<'a> {
         mut sum: T,
         add: fn(&mut T, &Slice) -> Result<(), StoreError>,
     ) -> Result<T, StoreError> {
-        let mut read = Some(self.store.read_slice(selection, selection.first_key()).await?);
+        let mut read = Some(self.store.read_selection_slice(selection, selection.first_key()).await?);
         while let Some(slice) = read.take() {
             let next = slice.next;
-            let adding = spawn_blocking(move || catch(move || add(&mut sum, &slice).map(|()| sum)));
+            let adding = spawn_blocking(move || run_catching_panics(move || add(&mut sum, &slice).map(|()| sum)));
             if let Some(first) = next {
-                read = Some(self.store.read_slice(selection, first).await?);
+                read = Some(self.store.read_selection_slice(selection, first).await?);
             }
             sum = adding.await.ok().flatten().ok_or_else(damaged_row_error)??;
         }
@@ -135,7 +135,7 @@ impl Scan<'_> {
     ///
     /// # Errors
     /// If the store fails.
-    pub async fn next(&mut self) -> Result<Option<Vec<(HandRow, Facts)>>, StoreError> {
+    pub async fn next_hands(&mut self) -> Result<Option<Vec<(HandRow, Facts)>>, StoreError> {
         if self.first.0 >= self.end {
             return Ok(None);
         }

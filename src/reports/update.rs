@@ -14,7 +14,7 @@ use crate::store::reports::{Batch, Cursor, ReportStore};
 use crate::tlog::feed::{Feed, Start};
 use crate::tlog::{Log, LogError};
 use crate::world::Stopwatch;
-use crate::world::panics::catch_async;
+use crate::world::panics::catch_panics;
 
 /// The interval between updates. Hands that end within one interval are batched, which saves writes to the sums.
 const UPDATE_INTERVAL: Duration = Duration::from_secs(2);
@@ -78,12 +78,12 @@ impl Reports {
 
     /// Updates the reports in an endless loop. If another dealer stores a batch first, this dealer waits for the next
     /// interval, so usually only one dealer works on a backlog.
-    pub async fn run(self) {
+    pub async fn run_update_loop(self) {
         let mut has_warned = false;
         loop {
             sleep(UPDATE_INTERVAL).await;
             let _updating = self.updating.lock().await;
-            match catch_async(self.update()).await {
+            match catch_panics(self.update_reports()).await {
                 Some(Ok(_)) => has_warned = false,
                 // Outages, forks and panics are reported elsewhere. `Unusable` is logged here, because a missing
                 // privilege may affect only the reports.
@@ -102,7 +102,7 @@ impl Reports {
     /// Discards the reports, after checking that they can be rebuilt. The next update starts from the first entry.
     pub async fn rebuild(&self) -> Result<(), LogError> {
         let store = self.store()?;
-        Feed::check(&self.log).await?;
+        Feed::verify_feed_is_readable(&self.log).await?;
         Ok(store.clear_reports(store.report_cursor().await?.generation, VERSION).await?)
     }
 
@@ -112,11 +112,11 @@ impl Reports {
         let reports = self.clone();
         let size = timeout(UPDATE_TIMEOUT, async {
             let updating = Arc::clone(&self.updating).lock_owned().await;
-            let work = catch_async(async move {
+            let work = catch_panics(async move {
                 let _updating = updating;
                 reports.log.catch_up().await.ok()?;
                 let size = reports.log.status().size;
-                while reports.update().await.ok()? == UpdateOutcome::Overtaken {}
+                while reports.update_reports().await.ok()? == UpdateOutcome::Overtaken {}
                 Some(size)
             });
             tokio::spawn(work).await.ok()??
@@ -126,15 +126,15 @@ impl Reports {
 
     /// Takes a snapshot of the reports. `wanted` is the log size that the snapshot should cover, as returned by
     /// [`Reports::catch_up`].
-    pub async fn snapshot(&self, wanted: Option<u64>) -> Result<Snapshot<'_>, StoreError> {
+    pub async fn take_snapshot(&self, wanted: Option<u64>) -> Result<Snapshot<'_>, StoreError> {
         let wanted = match wanted {
             Some(size) => size,
-            None => self.log.log_store()?.state().await.map(|log| log.leaves + u64::from(log.has_queued))?,
+            None => self.log.log_store()?.read_log_state().await.map(|log| log.leaves + u64::from(log.has_queued))?,
         };
         Snapshot::load(self.store()?, wanted).await
     }
 
-    async fn update(&self) -> Result<UpdateOutcome, LogError> {
+    async fn update_reports(&self) -> Result<UpdateOutcome, LogError> {
         let store = self.store()?;
         let (target, at) = self.log.head_with_time();
         let record_progress = |counted| self.freshness.lock().record_progress(counted, (target.size, at));
@@ -158,8 +158,8 @@ impl Reports {
             let mut batch = Batch::default();
             let end = target.size.min(cursor.head.size + BATCH_ENTRIES);
             while feed.cursor().size < end {
-                for entry in feed.read().await? {
-                    count::add_entry(&mut batch, entry.index(), &entry.content);
+                for entry in feed.read_next_page().await? {
+                    count::add_log_entry(&mut batch, entry.index(), &entry.content);
                 }
             }
             if !store.add_batch(&cursor, feed.cursor(), &batch).await? {
@@ -176,7 +176,7 @@ impl Reports {
         match Feed::open(Arc::clone(&self.log), Start::After(cursor.head)).await {
             Ok(feed) if cursor.version == VERSION => Ok(Some(feed)),
             // Reports cannot be rebuilt from a forked log, so keep the old ones until the log is repaired.
-            Ok(_) | Err(LogError::CursorUnknown) => Feed::check(&self.log).await.map(|()| None),
+            Ok(_) | Err(LogError::CursorUnknown) => Feed::verify_feed_is_readable(&self.log).await.map(|()| None),
             Err(error) => Err(error),
         }
     }

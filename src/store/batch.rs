@@ -79,7 +79,7 @@ pub(super) fn drain_queue(waiting: &mut VecDeque<PendingCommit>, queue: &mut mps
 ///
 /// A command that has waited too long fails with `Busy`. A command whose caller has stopped waiting is dropped, because
 /// that caller may already have read the store to learn the outcome.
-pub(super) fn next_batch(waiting: &mut VecDeque<PendingCommit>) -> Vec<PendingCommit> {
+pub(super) fn take_next_batch(waiting: &mut VecDeque<PendingCommit>) -> Vec<PendingCommit> {
     let mut subjects = BTreeSet::new();
     let mut batch = Vec::with_capacity(waiting.len());
     for member in std::mem::take(waiting).into_iter().filter(|member| !member.responder.is_closed()) {
@@ -95,7 +95,7 @@ pub(super) fn next_batch(waiting: &mut VecDeque<PendingCommit>) -> Vec<PendingCo
 }
 
 /// Queues a command, and waits for its outcome.
-pub(super) async fn submit(queue: &mpsc::Sender<PendingCommit>, epoch: Epoch, commit: Commit) -> CommitResult {
+pub(super) async fn submit_commit(queue: &mpsc::Sender<PendingCommit>, epoch: Epoch, commit: Commit) -> CommitResult {
     let (responder, outcome) = oneshot::channel();
     let waiting = PendingCommit { epoch, commit, queued_for: Stopwatch::start(), responder, step: Step::commit() };
     queue.send(waiting).await.map_err(|_| StoreError::Unreachable("the store is closed".to_owned()))?;
@@ -126,7 +126,7 @@ mod tests {
 
     use tokio::sync::oneshot;
 
-    use super::{CommitResult, PendingCommit, next_batch};
+    use super::{CommitResult, PendingCommit, take_next_batch};
     use crate::ledger::{HandId, Seq};
     use crate::record::{Hash, Sealed};
     use crate::store::{Act, Commit, Epoch};
@@ -151,13 +151,13 @@ mod tests {
     }
 
     #[test]
-    fn batch_takes_one_command_per_hand_in_arrival_order() {
+    fn batch_contains_only_the_first_command_of_each_hand() {
         let commands = [("a", 1), ("b", 2), ("c", 1), ("d", 1), ("e", 3)];
         let (mut queue, _callers): (VecDeque<_>, Vec<_>) =
             commands.iter().map(|(name, hand)| pending_action(name, *hand)).unzip();
         let mut batches = Vec::new();
         while !queue.is_empty() {
-            batches.push(command_names(&next_batch(&mut queue)));
+            batches.push(command_names(&take_next_batch(&mut queue)));
         }
         assert_eq!(batches, ["abe", "c", "d"]);
     }
@@ -168,7 +168,7 @@ mod tests {
         let (next, _caller) = pending_action("b", 1);
         drop(caller);
         let mut queue = VecDeque::from([gone, next]);
-        assert_eq!(command_names(&next_batch(&mut queue)), "b");
+        assert_eq!(command_names(&take_next_batch(&mut queue)), "b");
         assert!(queue.is_empty());
     }
 }

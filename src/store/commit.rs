@@ -63,13 +63,13 @@ pub struct Deal {
 /// earlier, so that a hand whose play is over is settled promptly.
 ///
 /// The audit expects this value for every stored hand, including those written by earlier releases.
-pub(crate) fn wake_after_ms(opening: &Opening) -> u32 {
-    let in_play = wake_after_cuts_ms(&opening.settings);
+pub(crate) fn idle_check_delay_ms(opening: &Opening) -> u32 {
+    let in_play = turn_check_delay_ms(&opening.settings);
     if opening.cut_time_ms > 0 { in_play.min(opening.cut_time_ms) } else { in_play }
 }
 
 /// Like `wake_after_ms`, but for a hand that is not waiting for cuts.
-pub(crate) fn wake_after_cuts_ms(settings: &Settings) -> u32 {
+pub(crate) fn turn_check_delay_ms(settings: &Settings) -> u32 {
     let clock = settings.clock;
     let settle_after = settings.settle_after_ms;
     if !clock.is_on() {

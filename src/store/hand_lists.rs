@@ -24,14 +24,14 @@ pub struct HandQuery {
 
 impl HandQuery {
     /// Returns a query that matches all hands in all currencies.
-    pub(crate) fn everything() -> HandQuery {
+    pub(crate) fn match_all_hands() -> HandQuery {
         HandQuery { currencies: Currencies::All, ..HandQuery::default() }
     }
 
     /// Returns the currency that a hand must have, or `None` if any currency matches.
     #[doc(hidden)]
     pub fn currency(&self) -> Option<&Currency> {
-        self.currencies.only().filter(|currency| self.table.is_none() || !currency.is_default())
+        self.currencies.single_currency().filter(|currency| self.table.is_none() || !currency.is_default())
     }
 
     /// Returns the half-open range of hand IDs that can match. If `before` is set, the range covers only older hands.

@@ -98,7 +98,7 @@ pub(super) async fn find_newest_hands(
         // Read the open hands before the results, so that a hand that ends in between is not missed.
         search.add_matching_hands(store.open_hands_of(player).await?, None).await?;
     }
-    Ok(search.run().await?.into_iter().map(|end| end.hand).collect())
+    Ok(search.find_matching_hands().await?.into_iter().map(|end| end.hand).collect())
 }
 
 /// See [`super::HandLists::ends`].
@@ -111,7 +111,7 @@ pub(super) async fn find_ended_hands(
     let (first, end) = query.ids(None);
     let [after, until] = numbers;
     let page = Page::Ended { numbers: after.saturating_add(1)..=until, found: BTreeMap::new() };
-    Search::new(store, query, first..end, page, limit).run().await
+    Search::new(store, query, first..end, page, limit).find_matching_hands().await
 }
 
 /// The best matches so far.
@@ -147,7 +147,7 @@ impl<'a> Search<'a> {
         Search { store, query, limit, page, ids, tables, last_table: None, has_all_tables }
     }
 
-    async fn run(mut self) -> ScanResult<HandEnd> {
+    async fn find_matching_hands(mut self) -> ScanResult<HandEnd> {
         let query = self.query;
         let mut step = self.limit.min(MAX_ROWS_PER_STEP);
         let time_narrows = matches!(self.page, Page::Newest(_)) || query.from.is_some() || query.until.is_some();
@@ -214,7 +214,7 @@ impl<'a> Search<'a> {
     async fn scan_by_tables(&mut self, step: u32) -> Result<(), StoreError> {
         let room = step.min(MAX_TABLES_PER_STEP).saturating_sub(row_count(&self.tables));
         if !self.has_all_tables && room > 0 {
-            self.add_tables(room).await?;
+            self.load_more_tables(room).await?;
         }
         for (_, before) in &mut self.tables {
             *before = self.ids.end.min(*before);
@@ -231,7 +231,7 @@ impl<'a> Search<'a> {
         Ok(())
     }
 
-    async fn add_tables(&mut self, limit: u32) -> Result<(), StoreError> {
+    async fn load_more_tables(&mut self, limit: u32) -> Result<(), StoreError> {
         let Some(currency) = self.query.currency() else { return Ok(()) };
         let mut keys = match &self.query.player {
             None => self.store.tables_in_currency(currency, self.last_table, limit).await?,
@@ -270,7 +270,7 @@ impl<'a> Search<'a> {
                 && self.query.currency().is_none_or(|currency| attributes.currency == currency.as_str())
                 && (player.is_none() || attributes.ended.is_some())
             {
-                self.add_to_page(&attributes);
+                self.add_hand_to_page(&attributes);
             }
         }
         Ok(())
@@ -278,7 +278,7 @@ impl<'a> Search<'a> {
 
     /// Adds a match to the page. Once the page is full, narrows the search to the hands that could still displace the
     /// page's last entry.
-    fn add_to_page(&mut self, attributes: &HandAttributes) {
+    fn add_hand_to_page(&mut self, attributes: &HandAttributes) {
         let limit = self.limit as usize;
         match &mut self.page {
             Page::Newest(found) => {

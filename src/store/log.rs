@@ -68,11 +68,11 @@ pub struct LinkedRecord {
 #[async_trait]
 pub trait LogStore: Send + Sync {
     /// Reads the current state of the log.
-    async fn state(&self) -> Result<StoredLog, StoreError>;
+    async fn read_log_state(&self) -> Result<StoredLog, StoreError>;
 
     /// Moves up to `limit` leaves from the queue to the end of the log, and returns the number moved. Moves nothing
     /// while another dealer is appending.
-    async fn append_queued(&self, limit: u32) -> Result<u64, StoreError>;
+    async fn append_queued_leaves(&self, limit: u32) -> Result<u64, StoreError>;
 
     /// Stores the `HeadUpdate`, provided that the stored epoch, tree size and checkpoint still match `from`. Returns
     /// whether the update was stored.
@@ -80,7 +80,7 @@ pub trait LogStore: Send + Sync {
 
     /// Discards the tree's hashes and renumbers the leaves without gaps, but keeps the checkpoint. Only the owner may
     /// call this.
-    async fn reset(&self) -> Result<(), StoreError>;
+    async fn reset_tree(&self) -> Result<(), StoreError>;
 
     /// Reads the leaves in `indexes`, in order.
     async fn leaves(&self, indexes: Range<u64>) -> Result<Vec<StoredLeaf>, StoreError>;
@@ -94,10 +94,10 @@ pub trait LogStore: Send + Sync {
 
     /// Loads the table or wallet record of each subject. The result has `None` where the record is missing or the
     /// subject is a hand.
-    async fn records(&self, subjects: &[Subject]) -> Result<Vec<Option<LinkedRecord>>, StoreError>;
+    async fn load_subject_records(&self, subjects: &[Subject]) -> Result<Vec<Option<LinkedRecord>>, StoreError>;
 
     /// Legacy accessor for [`super::Parts::log_audit`].
-    fn audit(&self) -> Option<&dyn LogAudit> {
+    fn as_log_audit(&self) -> Option<&dyn LogAudit> {
         None
     }
 

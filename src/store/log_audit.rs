@@ -97,7 +97,7 @@ from_row! { HandColumns: hand number wake_after min_ended max_ended last_end }
 pub trait LogAudit: Send + Sync {
     /// Reads the first `limit` leaves in `indexes`, in order. Missing indexes do not slow the read, however many there
     /// are.
-    async fn first_leaves(&self, indexes: Range<u64>, limit: u32) -> Result<Vec<StoredLeaf>, StoreError>;
+    async fn first_leaves_in_range(&self, indexes: Range<u64>, limit: u32) -> Result<Vec<StoredLeaf>, StoreError>;
 
     /// Reads the first `limit` leaves in `keys`, ordered by key. If `with_queue` is set, the log and the queue are read
     /// from one snapshot, so a leaf that moves between them is returned exactly once.
@@ -115,7 +115,7 @@ pub trait LogAudit: Send + Sync {
     async fn decks_of(&self, hands: &[HandId]) -> Result<Vec<(HandId, SealedDeck)>, StoreError>;
 
     /// Sums the chips of each currency, from one snapshot. The keys are the raw stored currency names.
-    async fn totals(&self) -> Result<BTreeMap<String, Total>, StoreError>;
+    async fn chip_totals_by_currency(&self) -> Result<BTreeMap<String, Total>, StoreError>;
 
     /// Reads the audited columns of a table, or returns `None` if the table does not exist.
     async fn table_columns(&self, table: TableId) -> Result<Option<TableColumns>, StoreError>;
@@ -130,11 +130,11 @@ pub trait LogAudit: Send + Sync {
 
     /// Lists the end numbers from `first` onwards, in order, each with its hand. `limit` counts player results, not
     /// hands.
-    async fn ended_hands_from(&self, first: i64, limit: u32) -> Result<Vec<(i64, Uuid)>, StoreError>;
+    async fn hands_from_end_number(&self, first: i64, limit: u32) -> Result<Vec<(i64, Uuid)>, StoreError>;
 }
 
-/// The query for [`LogAudit::ended_hands_from`]. The limit is in the subquery, because Postgres would otherwise read
-/// all later results for each page.
+/// The query for [`LogAudit::hands_from_end_number`]. The limit is in the subquery, because Postgres would otherwise
+/// read all later results for each page.
 pub(super) const ENDS_FROM: &str = "SELECT DISTINCT ended, hand FROM ( \
                                         SELECT ended, hand FROM hand_players WHERE ended >= $1 ORDER BY ended LIMIT $2 \
                                     ) AS page ORDER BY ended, hand";

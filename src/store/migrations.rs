@@ -64,7 +64,7 @@ const OTHER_UNRELEASED_CHECKSUMS: &str = "\
     05cf663633f84040 502dcf35b5a7d44f 8420cbfd7bec2048 e37f7492e5bcd8b2 f3da06fa76d1c9b0 c9b0eaab35196b25 \
     f79470e696a61406 ae45aaf46eeeb42d f7a1f10a021d5f92 271a48da08608f63 46ce9025449a51cf b0e68cb9130d61d8";
 
-/// Selects the checksums to pass to [`reject_pre_release`].
+/// Selects the checksums to pass to [`reject_pre_release_schema`].
 pub(super) const SELECT_CHECKSUMS: &str = "SELECT checksum FROM _sqlx_migrations ORDER BY version";
 
 pub(super) fn postgres_migrator() -> Migrator {
@@ -81,7 +81,7 @@ pub(super) fn newest_version(migrator: &Migrator) -> i64 {
 }
 
 /// Rejects a database from before 0.1.0. The check uses checksums, because 0.1.0 restarted the version numbers at 1.
-pub(super) fn reject_pre_release(checksums: &[(Vec<u8>,)]) -> Result<(), StoreError> {
+pub(super) fn reject_pre_release_schema(checksums: &[(Vec<u8>,)]) -> Result<(), StoreError> {
     let prefix = |row: Option<&(Vec<u8>,)>| hex::encode(row.and_then(|(sum,)| sum.get(..8)).unwrap_or_default());
     let (first, last) = (prefix(checksums.first()), prefix(checksums.last()));
     let advice = if OTHER_UNRELEASED_CHECKSUMS.split(' ').any(|other| other == first || other == last) {
@@ -107,7 +107,7 @@ fn build_migrator(files: &[(i64, &'static str, &'static str)]) -> Migrator {
 
 #[cfg(test)]
 mod tests {
-    use super::{POSTGRES, SQLITE, postgres_migrator, reject_pre_release, sqlite_migrator};
+    use super::{POSTGRES, SQLITE, postgres_migrator, reject_pre_release_schema, sqlite_migrator};
 
     #[test]
     fn every_migration_file_is_listed() {
@@ -125,15 +125,15 @@ mod tests {
 
     #[test]
     fn only_pre_release_schemas_are_rejected() {
-        let check = |sums: [&str; 2]| reject_pre_release(&sums.map(|sum| (hex::decode(sum).expect("hex"),)));
+        let check = |sums: [&str; 2]| reject_pre_release_schema(&sums.map(|sum| (hex::decode(sum).expect("hex"),)));
         let refusal = |sums| check(sums).expect_err("it is too old").to_string();
         assert!(refusal(["d16f4fb36a7541cb00", "e00d2ac95f4653d100"]).ends_with("commit 603530c reads it"));
         assert!(refusal(["d16f4fb36a7541cb00", "f3da06fa76d1c9b000"]).ends_with("the build that wrote it"));
         assert!(refusal(["3fb83d255c41ce4f00"; 2]).ends_with("the build that wrote it"));
         for migrator in [postgres_migrator(), sqlite_migrator()] {
             let released: Vec<_> = migrator.iter().map(|migration| (migration.checksum.to_vec(),)).collect();
-            assert_eq!(reject_pre_release(&released), Ok(()));
+            assert_eq!(reject_pre_release_schema(&released), Ok(()));
         }
-        assert_eq!((check(["00", ""]), reject_pre_release(&[])), (Ok(()), Ok(())));
+        assert_eq!((check(["00", ""]), reject_pre_release_schema(&[])), (Ok(()), Ok(())));
     }
 }

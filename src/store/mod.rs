@@ -46,7 +46,7 @@ pub use audit_reads::{AuditReads, AuditedHand, Row, StoredRecord, StoredTransfer
 pub use catch_up::{CatchUp, Progress};
 pub(crate) use commit::encode_guests;
 pub use commit::{Act, Commit, Deal, End, NewTransfer, RequestKey, TableChange};
-pub(crate) use commit::{wake_after_cuts_ms, wake_after_ms};
+pub(crate) use commit::{idle_check_delay_ms, turn_check_delay_ms};
 pub use deck_keys::{DeckKeys, SealedDeck, StoredDeck};
 pub use error::StoreError;
 pub use hand_lists::{HandEnd, HandLists, HandQuery, RecordsOf};
@@ -224,8 +224,8 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
     /// Lists the open hands, ordered by table ID.
     async fn open_hands(&self, after: Option<TableId>, limit: u32) -> Result<Vec<OpenHand>, StoreError>;
 
-    /// Lists the open hands that have been idle for longer than their `wake_after_ms`, ordered by table ID. The player
-    /// to act in such a hand may still have time left.
+    /// Lists the open hands that have been idle for longer than their `wake_after_ms`, ordered by table ID. The
+    /// player to act in such a hand may still have time left.
     async fn overdue_hands(&self, after: Option<TableId>, limit: u32) -> Result<Vec<OpenHand>, StoreError>;
 
     /// Lists the tables with work that is more than two seconds overdue, ordered by ID. The work is dealing the next
@@ -291,7 +291,7 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
     #[doc(hidden)]
     fn parts(&self) -> Parts<'_> {
         Parts {
-            log_audit: self.log().and_then(LogStore::audit),
+            log_audit: self.log().and_then(LogStore::as_log_audit),
             reports: self.log().and_then(LogStore::reports),
             webhooks: self.log().and_then(LogStore::webhooks),
             wallet_lists: self.wallet_lists(),

@@ -12,13 +12,13 @@ pub(crate) const ALL_HANDS: (HandId, HandId) = (HandId([0; 16]), HandId([u8::MAX
 #[async_trait]
 pub(crate) trait MonthlyPartitions: Send + Sync {
     /// Fails if a partition that overlaps the half-open range `ids` is missing. The error says which month it is.
-    async fn check_range(&self, ids: (HandId, HandId)) -> Result<(), StoreError>;
+    async fn check_partitions_exist(&self, ids: (HandId, HandId)) -> Result<(), StoreError>;
 }
 
-/// Calls [`MonthlyPartitions::check_range`] if the store has monthly partitions.
-pub(crate) async fn check_range(store: &dyn Store, ids: (HandId, HandId)) -> Result<(), StoreError> {
+/// Calls [`MonthlyPartitions::check_partitions_exist`] if the store has monthly partitions.
+pub(crate) async fn check_partitions_exist(store: &dyn Store, ids: (HandId, HandId)) -> Result<(), StoreError> {
     let Some(months) = store.parts().months else { return Ok(()) };
-    months.check_range(ids).await
+    months.check_partitions_exist(ids).await
 }
 
 /// Loads a hand, or returns `None` if it does not exist. Fails if the partition for the hand's month is missing,
@@ -28,15 +28,15 @@ pub(crate) async fn find_hand(store: &dyn Store, id: HandId) -> Result<Option<St
     if !stored.records.is_empty() {
         return Ok(Some(stored));
     }
-    check_hand_month(store, id).await.map(|()| None)
+    require_partition_for_hand(store, id).await.map(|()| None)
 }
 
 /// Fails if the hand is over a day old and the partition for its month is missing.
-pub(crate) async fn check_hand_month(store: &dyn Store, id: HandId) -> Result<(), StoreError> {
+pub(crate) async fn require_partition_for_hand(store: &dyn Store, id: HandId) -> Result<(), StoreError> {
     // Skip the check for recent IDs. A request for one holds a read permit that live play needs, so it must be quick
     // even if the ID is unknown.
     if store.now().is_some_and(|now| id.is_over_a_day_old(now)) {
-        check_range(store, (id, HandId::first_at(Micros(id.began_at().0 + 1_000)))).await?;
+        check_partitions_exist(store, (id, HandId::first_at(Micros(id.began_at().0 + 1_000)))).await?;
     }
     Ok(())
 }

@@ -35,7 +35,7 @@ pub struct Parts<'a> {
 
 impl<'a> Parts<'a> {
     /// Returns the parts that SQLite and Postgres have in common. Both stores call this, so neither can omit one.
-    pub(super) fn common(
+    pub(super) fn for_sql_store(
         store: &'a (impl LogAudit + ReportStore + ReportAudit + WebhookStore + WalletLists + StaffStore + ClockStore),
     ) -> Parts<'a> {
         Parts {

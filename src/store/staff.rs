@@ -150,7 +150,7 @@ pub(super) type StaffRow = (i64, i64, String, String, String, String, String, Ve
 ///
 /// Inserts run one at a time, so each sees all of the player's other cases. `min` picks the strictest of those cases,
 /// because `freeze` sorts before `suspend`.
-pub(super) fn insert_sql(time: &str) -> AssertSqlSafe<String> {
+pub(super) fn build_insert_sql(time: &str) -> AssertSqlSafe<String> {
     AssertSqlSafe(format!(
         "INSERT INTO staff_records ({COLUMNS}, {CASE_COLUMNS}) \
          SELECT (SELECT coalesce(max(number), 0) + 1 FROM staff_records), coalesce(stricter, $1), \
@@ -167,7 +167,7 @@ pub(super) fn insert_sql(time: &str) -> AssertSqlSafe<String> {
 impl<'a> StaffQuery<'a> {
     /// Returns the statement and its first three parameters. The caller binds the limit as the fourth. `cases` is the
     /// SQL that selects the [`CASE_COLUMNS`].
-    pub(super) fn select_sql(self, time: &str, cases: &str) -> (AssertSqlSafe<String>, i64, &'a str, &'a str) {
+    pub(super) fn build_select_sql(self, time: &str, cases: &str) -> (AssertSqlSafe<String>, i64, &'a str, &'a str) {
         let newest_of_cases = format!("{NEWEST_PER_CASE} ORDER BY number DESC");
         let (clause, number, subject, id) = match self {
             StaffQuery::Before { number, subject: "" } => ("number < $1 ORDER BY number DESC", number, "", ""),

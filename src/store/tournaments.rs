@@ -37,7 +37,7 @@ pub trait ClockStore: Send + Sync {
     async fn change_clock(&self, change: ClockChange<'_>) -> Result<bool, StoreError>;
 
     /// Applies `change` and adds a staff record, in one transaction. Can fail with `Conflict` or `DuplicateRequest`.
-    async fn change_clock_with_record(
+    async fn change_clock_as_staff(
         &self,
         change: ClockChange<'_>,
         request: &StaffRequest,
@@ -57,15 +57,15 @@ pub(super) const RECORD_HEARTBEAT: &str = "UPDATE tournament_clocks SET alive_at
 pub(super) const MARK_COPIED: &str = "UPDATE tournament_clocks SET copied = $3 \
     WHERE currency = $1 AND start_time = $2 AND version = $3 AND copied < $3";
 
-/// Compares and swaps a clock. The parameters are the currency and [`ClockChange::swap_parameters`]. Returns one row on
-/// success, and none otherwise.
+/// Compares and swaps a clock. The parameters are the currency and [`ClockChange::to_sql_parameters`]. Returns one row
+/// on success, and none otherwise.
 pub(super) const SWAP_CLOCK: &str = "INSERT INTO tournament_clocks AS stored \
     (currency, start_time, version, pause_time, paused_for, alive_at) VALUES ($1, $2, $3, $4, $5, $6) \
     ON CONFLICT (currency, start_time) DO UPDATE SET version = $3, pause_time = $4, paused_for = $5, alive_at = $6 \
     WHERE stored.version = $7 AND stored.alive_at IS NOT DISTINCT FROM $8 RETURNING version";
 
 impl ClockChange<'_> {
-    pub(super) fn swap_parameters(self) -> [Option<i64>; 7] {
+    pub(super) fn to_sql_parameters(self) -> [Option<i64>; 7] {
         let ClockChange { key, old, new } = self;
         let time = |at: Option<Micros>| at.map(|at| at.0);
         [
@@ -84,7 +84,7 @@ pub(super) type ClockRow = (String, i64, i64, Option<i64>, i64, Option<i64>, i64
 
 /// Builds the query for clocks. If `has_key` is set, its parameters are the key's fields. `now` is the store's
 /// expression for [`StoredClock::read_at`].
-pub(super) fn select_clocks_sql(has_key: bool, now: &str) -> AssertSqlSafe<String> {
+pub(super) fn build_clocks_query(has_key: bool, now: &str) -> AssertSqlSafe<String> {
     let clause = if has_key { "currency = $1 AND start_time = $2" } else { "alive_at IS NOT NULL OR copied < version" };
     AssertSqlSafe(format!(
         "SELECT currency, start_time, version, pause_time, paused_for, alive_at, copied, {now} \
@@ -105,7 +105,7 @@ fn decode_clock(row: ClockRow) -> Result<StoredClock, StoreError> {
     let pause_time = pause_time.map(Micros);
     let alive_at = alive_at.map(Micros);
     let stops = Stops { version: u32::try_from(version).map_err(|_| damaged())?, pause_time, paused_ms };
-    if !stops.are_valid(start) || alive_at.is_some_and(|at| at < start) {
+    if !stops.is_valid_for_start_time(start) || alive_at.is_some_and(|at| at < start) {
         return Err(damaged());
     }
     Ok(StoredClock {

@@ -51,29 +51,40 @@ pub struct TimeCorrection {
 #[async_trait]
 pub trait WebhookStore: Send + Sync {
     /// Loads a webhook's state, or returns `None` if it is not registered.
-    async fn webhook(&self, holder: &LeaseHolder) -> Result<Option<StoredWebhook>, StoreError>;
+    async fn load_webhook(&self, holder: &LeaseHolder) -> Result<Option<StoredWebhook>, StoreError>;
 
     /// Adds a webhook, unless it already exists.
-    async fn register(&self, name: &str, cursor: Head) -> Result<(), StoreError>;
+    async fn register_webhook(&self, name: &str, cursor: Head) -> Result<(), StoreError>;
 
     /// Acquires or renews the lease, and stores `end` as the log index at which the next delivery ends. Returns `false`
     /// if the holder must wait, the cursor is not `from`, or a different end is already stored.
-    async fn claim(&self, holder: &LeaseHolder, from: Head, end: u64, lease: Duration) -> Result<bool, StoreError>;
+    async fn claim_delivery(
+        &self,
+        holder: &LeaseHolder,
+        from: Head,
+        end: u64,
+        lease: Duration,
+    ) -> Result<bool, StoreError>;
 
     /// Advances the cursor to the end of the claimed delivery. The holder keeps the lease.
-    async fn acknowledge(&self, holder: &LeaseHolder, to: Head, is_caught_up: bool) -> Result<(), StoreError>;
+    async fn acknowledge_delivery(&self, holder: &LeaseHolder, to: Head, is_caught_up: bool) -> Result<(), StoreError>;
 
     /// Counts a failure and releases the lease, so that a dealer with better connectivity can try after `pause`.
     async fn back_off(&self, holder: &LeaseHolder, pause: Duration) -> Result<(), StoreError>;
 
     /// Releases the lease.
-    async fn release(&self, holder: &LeaseHolder) -> Result<(), StoreError>;
+    async fn release_lease(&self, holder: &LeaseHolder) -> Result<(), StoreError>;
 
     /// Changes `post_end` from `old` to `new`. Does nothing while another dealer holds the lease.
     async fn set_delivery_end(&self, holder: &LeaseHolder, old: u64, new: Option<u64>) -> Result<(), StoreError>;
 
     /// Corrects the webhook's times, unless a delivery attempt has finished since `seen` was read.
-    async fn correct_times(&self, name: &str, seen: &StoredWebhook, to: TimeCorrection) -> Result<(), StoreError>;
+    async fn apply_time_correction(
+        &self,
+        name: &str,
+        seen: &StoredWebhook,
+        to: TimeCorrection,
+    ) -> Result<(), StoreError>;
 }
 
 /// The cap on durations read from the database, about thirty years. A cap is needed because a damaged timestamp can be

@@ -106,7 +106,7 @@ pub fn in_current_call<T>(work: impl Future<Output = T>) -> impl Future<Output =
     let context = Context::current();
     // Box the future, because each enclosing future would otherwise hold and move a copy of it.
     let work = Box::pin(work);
-    panics::inherit_catch(async move {
+    panics::inherit_panic_catching(async move {
         match current {
             Some(call) => CURRENT.scope(call, work.with_context(context)).await,
             None => work.await,
@@ -142,10 +142,10 @@ impl Call {
 
     /// Ends the call with this numeric gRPC status code.
     pub fn end(mut self, status: i32) {
-        self.finish(status);
+        self.record_completion(status);
     }
 
-    fn finish(&mut self, status: i32) {
+    fn record_completion(&mut self, status: i32) {
         self.has_ended = true;
         let took = self.stopwatch.elapsed();
         let status = usize::try_from(status).ok().and_then(|status| names::STATUSES.get(status));
@@ -195,7 +195,7 @@ impl Drop for Call {
     fn drop(&mut self) {
         if !self.has_ended {
             let is_late = self.timeout.is_some_and(|allowed| self.stopwatch.elapsed() + DEADLINE_TOLERANCE >= allowed);
-            self.finish(if is_late { DEADLINE_EXCEEDED } else { CANCELLED });
+            self.record_completion(if is_late { DEADLINE_EXCEEDED } else { CANCELLED });
         }
     }
 }

@@ -30,7 +30,7 @@ impl Variable {
         (!value.is_empty()).then(|| Variable { name: name.to_owned(), value })
     }
 
-    fn keyword(&self) -> String {
+    fn lowercase_value(&self) -> String {
         self.value.to_ascii_lowercase()
     }
 
@@ -59,13 +59,13 @@ impl Signal {
     }
 
     /// Reads the signal-specific variable for an exporter setting such as `HEADERS`.
-    pub fn specific_setting(self, setting: &str) -> Option<Variable> {
+    pub fn signal_specific_setting(self, setting: &str) -> Option<Variable> {
         Variable::read(&format!("OTEL_EXPORTER_OTLP_{}_{setting}", self.name()))
     }
 
     /// Reads an exporter setting for this signal, falling back to the variable for all signals.
     pub fn setting(self, setting: &str) -> Option<Variable> {
-        self.specific_setting(setting).or_else(|| Variable::read(&format!("OTEL_EXPORTER_OTLP_{setting}")))
+        self.signal_specific_setting(setting).or_else(|| Variable::read(&format!("OTEL_EXPORTER_OTLP_{setting}")))
     }
 }
 
@@ -77,7 +77,7 @@ pub(super) struct Environment {
 }
 
 impl Environment {
-    fn warn_ignored(&mut self, Variable { name, value }: &Variable, expected: &str) {
+    fn warn_of_ignored_variable(&mut self, Variable { name, value }: &Variable, expected: &str) {
         let warning = format!("{name}={value:?} is not supported: expected {expected}");
         if !self.warnings.contains(&warning) {
             self.warnings.push(warning);
@@ -92,7 +92,7 @@ impl Environment {
         if self.is_disabled() || !self.is_exported(signal) {
             return Ok(None);
         }
-        let url = match (signal.specific_setting("ENDPOINT"), common) {
+        let url = match (signal.signal_specific_setting("ENDPOINT"), common) {
             // The message does not quote the URL, because it may contain a password.
             (Some(own), _) => parse_endpoint(&own.value)
                 .ok_or_else(|| own.config_error("expected http://HOST:PORT or https://HOST:PORT"))?,
@@ -100,43 +100,43 @@ impl Environment {
             (None, None) => return Ok(None),
         };
         self.check_protocol(signal)?;
-        if let Some(compression) = signal.setting("COMPRESSION").filter(|given| given.keyword() != "none") {
-            self.warn_ignored(&compression, "none");
+        if let Some(compression) = signal.setting("COMPRESSION").filter(|given| given.lowercase_value() != "none") {
+            self.warn_of_ignored_variable(&compression, "none");
         }
         Ok(Some(url))
     }
 
     fn is_disabled(&mut self) -> bool {
         let Some(disabled) = Variable::read("OTEL_SDK_DISABLED") else { return false };
-        let keyword = disabled.keyword();
+        let keyword = disabled.lowercase_value();
         if keyword != "true" && keyword != "false" {
-            self.warn_ignored(&disabled, "true or false");
+            self.warn_of_ignored_variable(&disabled, "true or false");
         }
         keyword == "true"
     }
 
     fn is_exported(&mut self, signal: Signal) -> bool {
         let Some(exporters) = Variable::read(&format!("OTEL_{}_EXPORTER", signal.name())) else { return true };
-        let list = exporters.keyword();
+        let list = exporters.lowercase_value();
         let names: Vec<&str> = list.split(',').map(str::trim).filter(|name| !name.is_empty()).collect();
         if names.iter().any(|name| !["otlp", "none"].contains(name)) {
-            self.warn_ignored(&exporters, "otlp or none. For Prometheus, use --metrics-listen");
+            self.warn_of_ignored_variable(&exporters, "otlp or none. For Prometheus, use --metrics-listen");
         }
         let wants_another = names.iter().any(|name| OTHER_EXPORTERS.contains(name));
         !names.contains(&"none") && (names.contains(&"otlp") || !wants_another)
     }
 
     fn check_protocol(&mut self, signal: Signal) -> Result<(), TelemetryError> {
-        let given = [signal.specific_setting("PROTOCOL"), Variable::read("OTEL_EXPORTER_OTLP_PROTOCOL")];
+        let given = [signal.signal_specific_setting("PROTOCOL"), Variable::read("OTEL_EXPORTER_OTLP_PROTOCOL")];
         for protocol in given.iter().flatten() {
-            match protocol.keyword().as_str() {
+            match protocol.lowercase_value().as_str() {
                 "grpc" => break,
                 name @ ("http/protobuf" | "http/json") => {
                     return Err(protocol.config_error(format_args!(
                         "{name} is not supported. Set it to grpc, and use the collector's port for gRPC, usually 4317"
                     )));
                 }
-                _ => self.warn_ignored(protocol, "grpc"),
+                _ => self.warn_of_ignored_variable(protocol, "grpc"),
             }
         }
         Ok(())
@@ -146,14 +146,14 @@ impl Environment {
     pub fn sampler(&mut self) -> Sampler {
         let usual = Sampler::ParentBased(Box::new(Sampler::TraceIdRatioBased(DEFAULT_SAMPLE_RATIO)));
         let Some(given) = Variable::read("OTEL_TRACES_SAMPLER") else { return usual };
-        let keyword = given.keyword();
+        let keyword = given.lowercase_value();
         let root = keyword.strip_prefix("parentbased_");
         let sampler = match root.unwrap_or(&keyword) {
             "always_on" => Sampler::AlwaysOn,
             "always_off" => Sampler::AlwaysOff,
             "traceidratio" => Sampler::TraceIdRatioBased(self.sample_ratio()),
             _ => {
-                self.warn_ignored(
+                self.warn_of_ignored_variable(
                     &given,
                     "always_on, always_off or traceidratio, optionally prefixed with parentbased_",
                 );
@@ -166,7 +166,7 @@ impl Environment {
     fn sample_ratio(&mut self) -> f64 {
         let Some(given) = Variable::read("OTEL_TRACES_SAMPLER_ARG") else { return 1.0 };
         given.value.parse().ok().filter(|ratio| (0.0..=1.0).contains(ratio)).unwrap_or_else(|| {
-            self.warn_ignored(&given, "a number from 0 to 1");
+            self.warn_of_ignored_variable(&given, "a number from 0 to 1");
             1.0
         })
     }

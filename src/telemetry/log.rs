@@ -46,7 +46,11 @@ pub(super) fn parse_filter(text: &str) -> Result<EnvFilter, TelemetryError> {
 }
 
 /// Starts logging for the whole process. With `json`, each line is a JSON object.
-pub(super) fn start(json: bool, filter: &str, collector: Option<&SdkLoggerProvider>) -> Result<(), TelemetryError> {
+pub(super) fn start_logging(
+    json: bool,
+    filter: &str,
+    collector: Option<&SdkLoggerProvider>,
+) -> Result<(), TelemetryError> {
     let filter = self::parse_filter(filter)?;
     let lines = tracing_subscriber::fmt::layer().with_writer(stderr);
     let lines = if json { lines.json().boxed() } else { lines.with_ansi(stderr().is_terminal()).boxed() };

@@ -133,7 +133,7 @@ impl Fault {
 }
 
 /// Creates the metrics.
-pub(super) fn start(meter: &Meter) {
+pub(super) fn init_metrics(meter: &Meter) {
     let seconds = |name, about| {
         meter
             .f64_histogram(name)

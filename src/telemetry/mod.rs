@@ -103,13 +103,13 @@ impl Settings {
     /// Validates the settings, and returns the errors found.
     pub fn check(&self) -> Vec<TelemetryError> {
         let filter = log::parse_filter(&self.log).err();
-        filter.into_iter().chain(otlp::check(self.otlp_endpoint.as_deref())).collect()
+        filter.into_iter().chain(otlp::validate_export_settings(self.otlp_endpoint.as_deref())).collect()
     }
 }
 
 /// Starts logging to standard error only. Unlike [`Telemetry::start`], this reads no `OTEL_*` variable.
 pub(crate) fn start_local_log(filter: &str) -> Result<(), TelemetryError> {
-    log::start(false, filter, None)
+    log::start_logging(false, filter, None)
 }
 
 /// The running telemetry of this process.
@@ -129,17 +129,17 @@ impl Telemetry {
     /// # Errors
     /// If a setting is invalid, or if telemetry was already started.
     pub async fn start(settings: &Settings, world: &World) -> Result<Telemetry, TelemetryError> {
-        let resource = otlp::resource(world);
+        let resource = otlp::build_service_resource(world);
         let otlp::Exporters { traces, metrics: reader, logs, warnings } =
-            otlp::start(settings.otlp_endpoint.as_deref(), &resource)?;
-        log::start(settings.log_json, &settings.log, logs.as_ref())?;
+            otlp::create_exporters(settings.otlp_endpoint.as_deref(), &resource)?;
+        log::start_logging(settings.log_json, &settings.log, logs.as_ref())?;
         for warning in warnings {
             tracing::warn!("{warning}");
         }
         let sends_metrics = reader.is_some();
         let mut metrics = SdkMeterProvider::builder().with_resource(resource);
         if let Some(address) = settings.metrics_listen {
-            let (exporter, address) = prometheus::start(address).await?;
+            let (exporter, address) = prometheus::start_metrics_server(address).await?;
             tracing::info!(url = format!("http://{address}/metrics"), "serving metrics");
             metrics = metrics.with_reader(exporter);
         }
@@ -148,10 +148,10 @@ impl Telemetry {
         }
         let metrics = metrics.build();
         if sends_metrics || settings.metrics_listen.is_some() {
-            metrics::start(&metrics.meter_with_scope(otlp::scope()));
+            metrics::init_metrics(&metrics.meter_with_scope(otlp::scope()));
         }
         if let Some(traces) = &traces {
-            spans::start(traces.tracer_with_scope(otlp::scope()));
+            spans::install_tracer(traces.tracer_with_scope(otlp::scope()));
         }
         Ok(Telemetry { metrics, sends_metrics, traces, logs })
     }

@@ -34,7 +34,7 @@ pub(super) struct Exporters {
 
 /// Builds the resource that identifies the service, its version and this process. `OTEL_SERVICE_NAME` and
 /// `OTEL_RESOURCE_ATTRIBUTES` take precedence.
-pub(super) fn resource(world: &World) -> Resource {
+pub(super) fn build_service_resource(world: &World) -> Resource {
     let version = KeyValue::new(attribute::VERSION, env!("CARGO_PKG_VERSION"));
     let instance = world.uuid_v7(world.now()).ok().map(|id| uuid::Uuid::from_bytes(id).to_string());
     let resource = Resource::builder_empty()
@@ -74,7 +74,7 @@ impl ExportTarget {
         Ok(Some(ExportTarget { url, tls, headers: parse_headers(signal) }))
     }
 
-    fn apply<B: WithExportConfig + WithTonicConfig>(self, exporter: B) -> B {
+    fn configure_exporter<B: WithExportConfig + WithTonicConfig>(self, exporter: B) -> B {
         let exporter = exporter.with_endpoint(self.url).with_metadata(self.headers);
         match self.tls {
             Some(tls) => exporter.with_tls_config(tls),
@@ -85,11 +85,12 @@ impl ExportTarget {
 
 fn tls_config(signal: Signal) -> Result<ClientTlsConfig, TelemetryError> {
     let read = |file: &Variable| {
-        input::read(&file.value).map_err(|error| file.config_error(format_args!("{}: {error}", file.value)))
+        input::read_and_decode_file(&file.value)
+            .map_err(|error| file.config_error(format_args!("{}: {error}", file.value)))
     };
     let tls = match signal.setting("CERTIFICATE") {
         Some(file) => ClientTlsConfig::new().ca_certificate(Certificate::from_pem(read(&file)?)),
-        None => match trust::anchors() {
+        None => match trust::trust_anchors() {
             Ok(anchors) => ClientTlsConfig::new().trust_anchors(anchors),
             // Ignore the error here. The exporter will also fail to find root certificates, and will report that.
             Err(_) => ClientTlsConfig::new().with_enabled_roots(),
@@ -118,7 +119,7 @@ fn parse_headers(signal: Signal) -> MetadataMap {
 }
 
 /// Validates the settings of the enabled signals, and returns the errors. `common` is the endpoint for all signals.
-pub(super) fn check(common: Option<&str>) -> Vec<TelemetryError> {
+pub(super) fn validate_export_settings(common: Option<&str>) -> Vec<TelemetryError> {
     let signals = [Signal::Traces, Signal::Metrics, Signal::Logs];
     let mut errors: Vec<TelemetryError> = Vec::new();
     for error in signals.map(|signal| ExportTarget::from_env(signal, common, &mut Environment::default()).err()) {
@@ -131,21 +132,21 @@ pub(super) fn check(common: Option<&str>) -> Vec<TelemetryError> {
 }
 
 /// Creates the exporters. Must be called within a Tokio runtime.
-pub(super) fn start(common: Option<&str>, resource: &Resource) -> Result<Exporters, TelemetryError> {
+pub(super) fn create_exporters(common: Option<&str>, resource: &Resource) -> Result<Exporters, TelemetryError> {
     let mut otlp = Exporters::default();
     let mut env = Environment::default();
     if let Some(route) = ExportTarget::from_env(Signal::Traces, common, &mut env)? {
-        let exporter = route.apply(SpanExporter::builder().with_tonic()).build()?;
+        let exporter = route.configure_exporter(SpanExporter::builder().with_tonic()).build()?;
         let spans = BatchSpanProcessor::builder(exporter).with_batch_config(span_batch_config().build());
         let traces = SdkTracerProvider::builder().with_resource(resource.clone()).with_span_processor(spans.build());
         otlp.traces = Some(traces.with_sampler(env.sampler()).build());
     }
     if let Some(route) = ExportTarget::from_env(Signal::Metrics, common, &mut env)? {
-        let exporter = route.apply(MetricExporter::builder().with_tonic()).build()?;
+        let exporter = route.configure_exporter(MetricExporter::builder().with_tonic()).build()?;
         otlp.metrics = Some(PeriodicReader::builder(exporter).build());
     }
     if let Some(route) = ExportTarget::from_env(Signal::Logs, common, &mut env)? {
-        let exporter = route.apply(LogExporter::builder().with_tonic()).build()?;
+        let exporter = route.configure_exporter(LogExporter::builder().with_tonic()).build()?;
         let logs = SdkLoggerProvider::builder().with_resource(resource.clone());
         otlp.logs = Some(logs.with_batch_exporter(exporter).build());
     }

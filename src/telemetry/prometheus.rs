@@ -18,7 +18,7 @@ use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 
 use super::TelemetryError;
-use crate::world::panics::catch_async;
+use crate::world::panics::catch_panics;
 
 /// The maximum number of connections that are served concurrently. Further connections wait.
 const MAX_CONNECTIONS: usize = 64;
@@ -26,7 +26,9 @@ const MAX_CONNECTIONS: usize = 64;
 const CONNECTION_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Starts serving metrics on `address`. Returns the exporter and the bound address.
-pub(super) async fn start(address: SocketAddr) -> Result<(PrometheusExporter, SocketAddr), TelemetryError> {
+pub(super) async fn start_metrics_server(
+    address: SocketAddr,
+) -> Result<(PrometheusExporter, SocketAddr), TelemetryError> {
     let listen_error = |source| TelemetryError::Listen { address, source };
     let listener = TcpListener::bind(address).await.map_err(listen_error)?;
     let address = listener.local_addr().map_err(listen_error)?;
@@ -34,11 +36,11 @@ pub(super) async fn start(address: SocketAddr) -> Result<(PrometheusExporter, So
     // Omit the scope labels. `target_info` already identifies the program, so every time series need not repeat it.
     let exporter = opentelemetry_prometheus::exporter().with_registry(registry.clone()).scope_info_enabled(false);
     let exporter = exporter.build()?;
-    tokio::spawn(serve(listener, registry));
+    tokio::spawn(serve_metrics(listener, registry));
     Ok((exporter, address))
 }
 
-async fn serve(listener: TcpListener, registry: Registry) {
+async fn serve_metrics(listener: TcpListener, registry: Registry) {
     let slots = Arc::new(Semaphore::new(MAX_CONNECTIONS));
     // The loop never ends, because the semaphore is never closed.
     while let Ok(slot) = Arc::clone(&slots).acquire_owned().await {
@@ -49,16 +51,18 @@ async fn serve(listener: TcpListener, registry: Registry) {
         };
         let registry = registry.clone();
         tokio::spawn(async move {
-            let service = service_fn(|request| std::future::ready(Ok::<_, Infallible>(respond(&request, &registry))));
+            let service = service_fn(|request| {
+                std::future::ready(Ok::<_, Infallible>(build_metrics_response(&request, &registry)))
+            });
             let connection = http1::Builder::new().keep_alive(false).serve_connection(TokioIo::new(stream), service);
             // Client errors and timeouts can be ignored.
-            let _ = tokio::time::timeout(CONNECTION_TIMEOUT, catch_async(connection)).await;
+            let _ = tokio::time::timeout(CONNECTION_TIMEOUT, catch_panics(connection)).await;
             drop(slot);
         });
     }
 }
 
-fn respond(request: &Request<Incoming>, registry: &Registry) -> Response<Full<Bytes>> {
+fn build_metrics_response(request: &Request<Incoming>, registry: &Registry) -> Response<Full<Bytes>> {
     let refuse = |status, text: &'static str| {
         let mut response = Response::new(Full::from(text));
         *response.status_mut() = status;

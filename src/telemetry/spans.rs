@@ -12,7 +12,7 @@ use crate::world::Stopwatch;
 
 static TRACER: OnceLock<SdkTracer> = OnceLock::new();
 
-pub(super) fn start(tracer: SdkTracer) {
+pub(super) fn install_tracer(tracer: SdkTracer) {
     // If this function is called twice, the first tracer is kept.
     let _ = TRACER.set(tracer);
 }
@@ -40,16 +40,16 @@ pub struct Step(Option<Box<Span>>);
 impl Step {
     /// Starts the span in which a command is evaluated against the cached table to produce a new record.
     pub fn decide() -> Step {
-        Step::named(span::DECIDE)
+        Step::start_span(span::DECIDE)
     }
 
     /// Starts the span for committing the record.
     pub fn commit() -> Step {
-        Step::named(span::COMMIT)
+        Step::start_span(span::COMMIT)
     }
 
     /// Starts a span with this name, if the current call is traced.
-    fn named(name: &'static str) -> Step {
+    fn start_span(name: &'static str) -> Step {
         let begin = |tracer: &SdkTracer| {
             call::with_trace_context(|parent| Box::new(tracer.build_with_context(SpanBuilder::from_name(name), parent)))
         };

@@ -17,7 +17,7 @@ const HASHED: &str = "its head covers";
 /// The tree's right edge is read from the store every time. With a cached edge, a new leaf that reused the index of a
 /// deleted one would never be hashed. Older leaves are read only where a proof needs them, such as around the leaf at
 /// index `suspect`.
-pub(super) async fn load_checked_tree(
+pub(super) async fn load_and_verify_tree(
     store: &dyn LogStore,
     stored: &StoredLog,
     known: Head,

@@ -136,14 +136,14 @@ impl Log {
     }
 
     /// If reading a leaf failed with `Forked`, records its index so that the next `Log::run_once` verifies the leaf.
-    fn recheck_if_forked(&self, index: u64, error: &LogError) {
+    fn schedule_recheck_if_forked(&self, index: u64, error: &LogError) {
         if matches!(error, LogError::Forked(_)) {
             self.suspect.lock().get_or_insert(index);
         }
     }
 
     /// Sends a stored head to subscribers. The head must have passed all checks.
-    fn publish(&self, head: Head, checkpoint: Option<&str>) {
+    fn publish_head(&self, head: Head, checkpoint: Option<&str>) {
         let checkpoint = checkpoint.and_then(|note| note.parse::<Checkpoint>().ok());
         self.signed_size.store(checkpoint.map_or(0, |checkpoint| checkpoint.head().size), Ordering::Relaxed);
         self.hashed.send_if_modified(|hashed| {

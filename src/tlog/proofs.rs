@@ -28,7 +28,7 @@ impl Log {
     /// lacks the hashes.
     pub async fn checkpoint(&self, old_size: u64) -> Result<LatestCheckpoint, LogError> {
         let store = self.log_store()?;
-        let (note, checkpoint) = parse_checkpoint(store.state().await?)?;
+        let (note, checkpoint) = parse_checkpoint(store.read_log_state().await?)?;
         if let Some(fork) = self.fork_error().filter(|_| (1..=checkpoint.head().size).contains(&old_size)) {
             return Err(fork);
         }
@@ -41,12 +41,12 @@ impl Log {
     /// # Errors
     /// `NotSigned` or `NotLoggedYet` if no checkpoint covers the leaf, `Differs` if the log has a different leaf or
     /// none, and `Forked` if the proof does not verify.
-    pub async fn prove(&self, leaf: &Leaf) -> Result<Inclusion, LogError> {
+    pub async fn prove_inclusion(&self, leaf: &Leaf) -> Result<Inclusion, LogError> {
         let store = self.log_store()?;
         let bytes = leaf.encode();
         // Read the queue before the log, so that a leaf that moves from the queue to the log in between is not reported
         // as missing.
-        let stored = store.state().await?;
+        let stored = store.read_log_state().await?;
         let has_queued = stored.has_queued;
         let (note, checkpoint) = parse_checkpoint(stored)?;
         let found = store.find_leaves(&leaf.subject).await?;
@@ -66,7 +66,7 @@ impl Log {
             let false_proof = || LogError::Forked(format!("the stored checkpoint does not cover leaf {index}"));
             inclusion.proves(&bytes).then_some(inclusion).ok_or_else(false_proof)
         };
-        proved.await.inspect_err(|error| self.recheck_if_forked(index, error))
+        proved.await.inspect_err(|error| self.schedule_recheck_if_forked(index, error))
     }
 
     /// Returns the tree of the first `size` leaves, or `None` if the log has fewer.
@@ -75,7 +75,7 @@ impl Log {
     /// `Forked` if leaves or hashes are missing.
     pub async fn tree_at(&self, size: u64) -> Result<Option<Frontier>, LogError> {
         let store = self.log_store()?;
-        let stored = store.state().await?;
+        let stored = store.read_log_state().await?;
         if size > stored.leaves {
             return Ok(None);
         }

@@ -25,7 +25,7 @@ impl Log {
     /// # Errors
     /// If the store fails or the log has forked. In that case nothing is hashed, but play continues.
     pub async fn run_once(&self) -> Result<Progress, LogError> {
-        Ok(self.advance_with_status(SigningPolicy::Continue).await?.progress)
+        Ok(self.advance_and_update_status(SigningPolicy::Continue).await?.progress)
     }
 
     /// Advances the log forever. Writes one log line when a problem appears and one when it is resolved. Database
@@ -36,8 +36,8 @@ impl Log {
         }
         let mut reported = None;
         loop {
-            let result = self.advance_with_status(SigningPolicy::Continue).await;
-            log_problem_changes(&result, &mut reported);
+            let result = self.advance_and_update_status(SigningPolicy::Continue).await;
+            report_problem_if_changed(&result, &mut reported);
             match result {
                 Ok(StepResult { progress: Progress::Backlog, .. }) => tokio::task::yield_now().await,
                 Ok(_) => sleep(TURN_INTERVAL).await,
@@ -69,10 +69,10 @@ impl Log {
     /// # Errors
     /// `NotSigned` if there is no key, `OtherKey` if a different key has the same name, and any error of
     /// [`Log::run_once`].
-    pub async fn start(&self) -> Result<bool, LogError> {
+    pub async fn sign_first_checkpoint(&self) -> Result<bool, LogError> {
         let mut is_new = false;
         loop {
-            let StepResult { progress, signing } = self.advance_with_status(SigningPolicy::Start).await?;
+            let StepResult { progress, signing } = self.advance_and_update_status(SigningPolicy::Start).await?;
             match signing {
                 SigningState::NoKey => return Err(LogError::NotSigned),
                 SigningState::OtherKey(origin) => return Err(LogError::OtherKey(origin)),
@@ -86,13 +86,13 @@ impl Log {
         }
     }
 
-    /// Signs the empty tree, unless a leaf or a checkpoint exists. Unlike [`Log::start`], this is safe without a
-    /// person's approval: the signature vouches for no entries, and concurrent callers cannot replace each other's
-    /// checkpoint.
+    /// Signs the empty tree, unless a leaf or a checkpoint exists. Unlike [`Log::sign_first_checkpoint`], this is safe
+    /// without a person's approval: the signature vouches for no entries, and concurrent callers cannot replace each
+    /// other's checkpoint.
     pub(crate) async fn start_if_empty(&self) -> Result<(), StoreError> {
         let store = self.log_store()?;
         let head = Head::default();
-        let stored = store.state().await?;
+        let stored = store.read_log_state().await?;
         if stored.is_empty() {
             let checkpoint = Checkpoint::sign(head, &self.keys);
             store.update_head(&stored, &HeadUpdate { head, checkpoint, subtrees: Vec::new() }).await?;
@@ -100,16 +100,16 @@ impl Log {
         Ok(())
     }
 
-    /// Discards the stored hashes and closes gaps between leaves, so that [`Log::start`] can sign a damaged log in its
-    /// current state. Requires the schema owner's privileges, and no dealer may be running.
+    /// Discards the stored hashes and closes gaps between leaves, so that [`Log::sign_first_checkpoint`] can sign a
+    /// damaged log in its current state. Requires the schema owner's privileges, and no dealer may be running.
     ///
     /// # Errors
     /// `NameTaken` if the stored checkpoint has the name of this log's keys, because two different histories must never
     /// be signed under the same name.
     pub async fn reset(&self) -> Result<(), LogError> {
         let store = self.log_store()?;
-        match SigningState::from_checkpoint(store.state().await?.checkpoint.as_deref(), &self.keys) {
-            Ok(SigningState::NotStarted) => store.reset().await?,
+        match SigningState::from_checkpoint(store.read_log_state().await?.checkpoint.as_deref(), &self.keys) {
+            Ok(SigningState::NotStarted) => store.reset_tree().await?,
             Ok(SigningState::NoKey) => return Err(LogError::NotSigned),
             _ => return Err(LogError::NameTaken),
         }
@@ -117,9 +117,9 @@ impl Log {
         Ok(())
     }
 
-    async fn advance_with_status(&self, policy: SigningPolicy) -> Result<StepResult, LogError> {
+    async fn advance_and_update_status(&self, policy: SigningPolicy) -> Result<StepResult, LogError> {
         let began = Stopwatch::start();
-        let result = self.advance(policy).await;
+        let result = self.advance_log(policy).await;
         match &result {
             Ok(StepResult { progress: Progress::Done | Progress::Overtaken, signing }) => {
                 *self.hashed_at.lock() = began;
@@ -142,7 +142,7 @@ enum LogProblem {
     Store,
 }
 
-fn log_problem_changes(result: &Result<StepResult, LogError>, reported: &mut Option<LogProblem>) {
+fn report_problem_if_changed(result: &Result<StepResult, LogError>, reported: &mut Option<LogProblem>) {
     let problem = match result {
         Ok(result) => result.signing.unsigned_reason().map(|why| (LogProblem::Unsigned, why)),
         // Outages are reported elsewhere, so log only at debug level.

@@ -48,7 +48,7 @@ impl SigningState {
 
     /// Returns whether the dealer must sign the tree `new`. After a key is added, even an unchanged tree is signed
     /// again, so that the old key can be removed while the room is idle.
-    pub fn is_due(&self, new: Head) -> bool {
+    pub fn is_signature_due(&self, new: Head) -> bool {
         matches!(self, SigningState::Own { head, has_all_keys } if *head != new || !has_all_keys)
     }
 

@@ -28,28 +28,28 @@ impl<'a> Tiles<'a> {
     }
 
     pub async fn frontier(&mut self) -> Result<Frontier, LogError> {
-        Ok(Frontier::new(self.size, self.subtrees(0..self.size).await?))
+        Ok(Frontier::new(self.size, self.compute_subtree_hashes(0..self.size).await?))
     }
 
     pub async fn inclusion_proof(&mut self, index: u64) -> Result<Vec<TreeHash>, LogError> {
-        self.hashes(inclusion_ranges(index, self.size)).await
+        self.compute_range_hashes(inclusion_ranges(index, self.size)).await
     }
 
     pub async fn consistency_proof(&mut self, old_size: u64) -> Result<Vec<TreeHash>, LogError> {
-        self.hashes(consistency_ranges(old_size, self.size)).await
+        self.compute_range_hashes(consistency_ranges(old_size, self.size)).await
     }
 
-    async fn hashes(&mut self, ranges: Vec<Range<u64>>) -> Result<Vec<TreeHash>, LogError> {
+    async fn compute_range_hashes(&mut self, ranges: Vec<Range<u64>>) -> Result<Vec<TreeHash>, LogError> {
         let mut hashes = Vec::new();
         for range in ranges {
-            hashes.push(TreeHash::of_subtrees(&self.subtrees(range).await?));
+            hashes.push(TreeHash::of_subtrees(&self.compute_subtree_hashes(range).await?));
         }
         Ok(hashes)
     }
 
     /// Returns the hashes of the full subtrees that make up a range. Each is computed from adjacent hashes in a single
     /// tile.
-    async fn subtrees(&mut self, range: Range<u64>) -> Result<Vec<TreeHash>, LogError> {
+    async fn compute_subtree_hashes(&mut self, range: Range<u64>) -> Result<Vec<TreeHash>, LogError> {
         let mut roots = Vec::new();
         for subtree in full_subtrees(range) {
             let height = (subtree.end - subtree.start).ilog2();

@@ -4,7 +4,7 @@
 //! Every dealer runs turns, and there is no leader. The database assigns each leaf its index, so all dealers compute
 //! the same tree. If two dealers store a head concurrently, one of them discards its result.
 
-use super::checks::{SEEN, check_all_leaves, load_checked_tree, lost_head_error};
+use super::checks::{SEEN, check_all_leaves, load_and_verify_tree, lost_head_error};
 use super::signing::SigningState;
 use super::tiles::push_leaves;
 use super::{Log, LogError};
@@ -41,14 +41,14 @@ pub(super) enum SigningPolicy {
 }
 
 impl Log {
-    pub(super) async fn advance(&self, policy: SigningPolicy) -> Result<StepResult, LogError> {
+    pub(super) async fn advance_log(&self, policy: SigningPolicy) -> Result<StepResult, LogError> {
         let store = self.log_store()?;
         let mut known = self.known.lock().await;
-        let mut stored = store.state().await?;
+        let mut stored = store.read_log_state().await?;
         let mut queue = Ok(Progress::Done);
         if stored.has_queued {
-            let appended = store.append_queued(BATCH).await;
-            stored = store.state().await?;
+            let appended = store.append_queued_leaves(BATCH).await;
+            stored = store.read_log_state().await?;
             queue = appended.map(|appended| match appended {
                 0 if stored.has_queued => Progress::Blocked,
                 appended if appended == u64::from(BATCH) => Progress::Backlog,
@@ -58,10 +58,10 @@ impl Log {
         let signing = SigningState::from_checkpoint(stored.checkpoint.as_deref(), &self.keys)?;
         let progress = match self.hash_and_sign(store, &stored, &signing, policy, &mut known).await {
             // A failover between two reads can look like a fork, so ignore the error if the epoch has changed.
-            Err(LogError::Forked(_)) if store.state().await?.epoch != stored.epoch => Progress::Blocked,
+            Err(LogError::Forked(_)) if store.read_log_state().await?.epoch != stored.epoch => Progress::Blocked,
             Err(LogError::Store(StoreError::Conflict)) => Progress::Blocked,
-            // Report an error from `append_queued` only after hashing, so that a dealer that cannot write still picks
-            // up the heads that other dealers store.
+            // Report an error from `append_queued_leaves` only after hashing, so that a dealer that cannot write still
+            // picks up the heads that other dealers store.
             Ok(Progress::Done) => queue?,
             other => other?,
         };
@@ -78,12 +78,13 @@ impl Log {
     ) -> Result<Progress, LogError> {
         let starts = policy == SigningPolicy::Start && *signing == SigningState::NotStarted;
         let suspect = *self.suspect.lock();
-        let is_quiet = *known == stored.head && stored.leaves == stored.head.size && !signing.is_due(stored.head);
+        let is_quiet =
+            *known == stored.head && stored.leaves == stored.head.size && !signing.is_signature_due(stored.head);
         if is_quiet && !starts && suspect.is_none() && self.fork_error().is_none() {
-            self.publish(stored.head, stored.checkpoint.as_deref());
+            self.publish_head(stored.head, stored.checkpoint.as_deref());
             return Ok(Progress::Done);
         }
-        let mut tree = load_checked_tree(store, stored, *known, signing, suspect).await?;
+        let mut tree = load_and_verify_tree(store, stored, *known, signing, suspect).await?;
         if starts {
             check_all_leaves(store, stored.head).await?;
         }
@@ -98,12 +99,12 @@ impl Log {
         }
         *known = tree.head();
         self.suspect.lock().take_if(|index| Some(*index) == suspect);
-        self.publish(stored.head, stored.checkpoint.as_deref());
+        self.publish_head(stored.head, stored.checkpoint.as_deref());
 
         let end = stored.leaves.min(tree.size() + u64::from(BATCH));
         subtrees.extend(push_leaves(store, &mut tree, end).await?);
         let head = tree.head();
-        let signs = starts || signing.is_due(head);
+        let signs = starts || signing.is_signature_due(head);
         if head == stored.head && !signs {
             return Ok(Progress::Done);
         }
@@ -115,7 +116,7 @@ impl Log {
         let advance = HeadUpdate { head, checkpoint, subtrees };
         let has_advanced = store.update_head(stored, &advance).await?;
         if has_advanced {
-            self.publish(head, advance.checkpoint.as_deref().or(stored.checkpoint.as_deref()));
+            self.publish_head(head, advance.checkpoint.as_deref().or(stored.checkpoint.as_deref()));
         }
         Ok(match has_advanced {
             _ if head.size < stored.leaves => Progress::Backlog,

@@ -96,7 +96,7 @@ impl Alarm {
 ///
 /// # Errors
 /// If the response does not prove that the log has only grown.
-pub fn check_response(
+pub fn verify_checkpoint_response(
     saved: Option<&Checkpoint>,
     keys: &[Verifier],
     response: &CheckpointResponse,

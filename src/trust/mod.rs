@@ -66,12 +66,12 @@ pub(crate) fn native_ca_certificates() -> Vec<CertificateDer<'static>> {
 
 /// Returns the certificates in a PEM file, or none if it cannot be read.
 fn read_pem_file(file: Option<&Path>) -> Vec<CertificateDer<'static>> {
-    let pem = file.and_then(|file| std::fs::read(file).and_then(input::decode).ok()).unwrap_or_default();
+    let pem = file.and_then(|file| std::fs::read(file).and_then(input::normalise_encoding).ok()).unwrap_or_default();
     CertificateDer::pem_slice_iter(&pem).map_while(Result::ok).collect()
 }
 
 /// Returns the [`ca_certificates`] as trust anchors, for a client that cannot use a [`Verifier`].
-pub(crate) fn anchors() -> Result<Vec<TrustAnchor<'static>>, String> {
+pub(crate) fn trust_anchors() -> Result<Vec<TrustAnchor<'static>>, String> {
     let mut store = RootCertStore::empty();
     store.add_parsable_certificates(ca_certificates()?);
     Ok(store.roots)

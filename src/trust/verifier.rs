@@ -36,7 +36,7 @@ pub(crate) struct Verifier {
 
 impl Verifier {
     /// Creates a verifier for Postgres that follows libpq's rules. If `roots` is `None`, any certificate is accepted.
-    pub fn like_libpq(
+    pub fn with_libpq_rules(
         mut roots: Option<Vec<CertificateDer<'static>>>,
         revoked: Vec<CertificateRevocationListDer<'static>>,
         checks_name: bool,
@@ -52,7 +52,7 @@ impl Verifier {
     }
 
     /// Creates a verifier for HTTPS that follows curl's rules and trusts [`super::ca_certificates`].
-    pub fn like_curl() -> Result<Verifier, String> {
+    pub fn with_curl_rules() -> Result<Verifier, String> {
         Verifier::new(Some(super::ca_certificates()?), Vec::new(), Emulation::Curl).map_err(|_| NO_ROOTS.to_owned())
     }
 

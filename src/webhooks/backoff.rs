@@ -29,7 +29,7 @@ mod tests {
     use super::{parse_retry_after, retry_delay};
 
     #[test]
-    fn retry_delay_grows_to_limit_and_honours_retry_after() {
+    fn retry_delay_matches_the_backoff_policy() {
         for (failures, header, jitter, millis) in [
             (0, "", 0, 250),
             (3, "", 0, 2_000),

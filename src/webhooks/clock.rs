@@ -26,7 +26,7 @@ pub(super) struct PreviousRead {
 }
 
 /// Computes the corrections that the times in `row` need after a clock jump. `lease` is this dealer's lease duration.
-pub(super) fn compute_correction(
+pub(super) fn compute_time_correction(
     row: &StoredWebhook,
     earlier: Option<PreviousRead>,
     lease: Duration,

@@ -49,7 +49,7 @@ impl Webhooks {
         let mut statuses = Vec::new();
         for receiver in receivers {
             let sender = Sender::new(receiver, start, Arc::clone(log), render, world.clone())?;
-            sender.prepare().await;
+            sender.resolve_start_cursor().await;
             statuses.push(sender.status());
             tasks.spawn(sender.run(stop.subscribe()));
         }

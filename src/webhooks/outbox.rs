@@ -69,10 +69,10 @@ impl Outbox {
     /// Builds the next post. If `end` is set, rebuilds the earlier post that ended at that log index, for a retry.
     /// Returns `None` if this dealer does not have the entries yet.
     pub async fn next_post(&mut self, end: Option<u64>, max_bytes: usize) -> anyhow::Result<Option<Post>> {
-        self.fill().await?;
+        self.fill_buffer().await?;
         let count = match end {
             Some(end) => self.entries.iter().position(|entry| entry.cursor.size == end).map_or(0, |last| last + 1),
-            None => count_fitting(self.entries.iter().map(|entry| entry.json.len()), max_bytes),
+            None => count_entries_that_fit(self.entries.iter().map(|entry| entry.json.len()), max_bytes),
         };
         let entries = &self.entries[..count];
         let list = entries.iter().map(|entry| entry.json.as_str()).collect::<Vec<_>>().join(",");
@@ -86,14 +86,14 @@ impl Outbox {
 
     /// Returns the log index at which a post of at most `max_bytes` would end.
     pub fn end_index_within(&self, max_bytes: usize) -> u64 {
-        self.cursor.size + count_fitting(self.entries.iter().map(|entry| entry.json.len()), max_bytes) as u64
+        self.cursor.size + count_entries_that_fit(self.entries.iter().map(|entry| entry.json.len()), max_bytes) as u64
     }
 
     /// Buffers more entries than fit into one post, if the feed has that many. A post that uses up the buffer has then
     /// reached the end of the feed.
-    async fn fill(&mut self) -> anyhow::Result<()> {
+    async fn fill_buffer(&mut self) -> anyhow::Result<()> {
         while self.entries.len() <= MAX_ENTRIES {
-            let page = match self.feed.read().await {
+            let page = match self.feed.read_next_page().await {
                 Ok(page) if page.is_empty() => break,
                 Err(LogError::TooNew(_)) if !self.entries.is_empty() => break,
                 read => read?,
@@ -110,7 +110,7 @@ impl Outbox {
 }
 
 /// Returns how many entries with these lengths fit into one post. The first entry is always included.
-fn count_fitting(lengths: impl Iterator<Item = usize>, max_bytes: usize) -> usize {
+fn count_entries_that_fit(lengths: impl Iterator<Item = usize>, max_bytes: usize) -> usize {
     let mut total = 0;
     let fits = |length: &usize| {
         let is_first = total == 0;
@@ -164,7 +164,7 @@ impl SizeLimit {
 
     /// Lowers the limit to half the post's size if the post was rejected as too large and can be split. Returns whether
     /// the limit was lowered.
-    pub fn shrink(&mut self, post: &Post, error: &HttpsError) -> bool {
+    pub fn shrink_if_post_too_large(&mut self, post: &Post, error: &HttpsError) -> bool {
         if post.to.size - post.from.size == 1 || !is_too_large(error) {
             return false;
         }
@@ -183,7 +183,7 @@ mod tests {
     fn webhook_batch_is_limited_by_entry_count_and_size() {
         for (length, waiting, posted) in [(200, 0, 0), (200, 7, 7), (200, 101, 100), (2_000, 101, 49), (200_000, 2, 1)]
         {
-            assert_eq!(super::count_fitting(std::iter::repeat_n(length, waiting), 99_000), posted);
+            assert_eq!(super::count_entries_that_fit(std::iter::repeat_n(length, waiting), 99_000), posted);
         }
     }
 }

@@ -46,7 +46,7 @@ impl Receiver {
             timeout,
             url: url.clone(),
             secrets: Secrets::load(secret_file)?,
-            client: HttpsClient::for_posts(url, timeout, proxy)?,
+            client: HttpsClient::for_repeated_posts(url, timeout, proxy)?,
             secret_file: secret_file.to_owned(),
             is_file_broken: false,
         })

@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
-use super::clock::{PreviousRead, compute_correction};
+use super::clock::{PreviousRead, compute_time_correction};
 use super::outbox::{MAX_ENTRIES, Outbox, Post, SizeLimit, is_too_large};
 use super::receiver::{PostFailure, Receiver};
 use super::status::Status;
@@ -17,7 +17,7 @@ use super::{Render, backoff};
 use crate::store::webhooks::{LeaseHolder, StoredWebhook, TimeCorrection, WebhookStore};
 use crate::tlog::feed::{Feed, Start};
 use crate::tlog::{Log, LogError};
-use crate::world::panics::catch_async;
+use crate::world::panics::catch_panics;
 use crate::world::{NoEntropy, Stopwatch, World};
 
 /// The maximum interval between reads of the webhook's row, because another dealer can release its lease at any time.
@@ -73,15 +73,15 @@ impl Sender {
 
     /// Resolves `Start::Now` to a cursor before the dealer accepts its first call, so that a new webhook misses no
     /// entries.
-    pub async fn prepare(&self) {
+    pub async fn resolve_start_cursor(&self) {
         tracing::info!(
             webhook = self.receiver.name,
             receiver = self.receiver.origin(),
             "posting the feed to the webhook's receiver"
         );
         if matches!(self.start, Start::Now) {
-            // Errors are ignored here, because the first `step` retries and logs them.
-            let _ = timeout(self.receiver.timeout, self.load()).await;
+            // Errors are ignored here, because the first `try_deliver_next_post` retries and logs them.
+            let _ = timeout(self.receiver.timeout, self.load_or_register_webhook()).await;
         }
     }
 
@@ -91,7 +91,7 @@ impl Sender {
         while stop.has_changed().is_ok() {
             hashed.mark_unchanged();
             let result = tokio::select! {
-                result = catch_async(self.step()) => {
+                result = catch_panics(self.try_deliver_next_post()) => {
                     result.unwrap_or_else(|| Err(anyhow!("the delivery task panicked")))
                 }
                 () = async { _ = stop.changed().await; sleep(SHUTDOWN_GRACE).await } => break,
@@ -111,12 +111,12 @@ impl Sender {
         }
         if let Ok(store) = self.store() {
             // If the release fails, the lease simply expires.
-            let _ = timeout(SHUTDOWN_GRACE, store.release(&self.holder)).await;
+            let _ = timeout(SHUTDOWN_GRACE, store.release_lease(&self.holder)).await;
         }
     }
 
-    async fn step(&mut self) -> anyhow::Result<NextStep> {
-        let stored = self.load_corrected().await?;
+    async fn try_deliver_next_post(&mut self) -> anyhow::Result<NextStep> {
+        let stored = self.load_with_corrected_times().await?;
         if !stored.wait.is_zero() {
             return Ok(NextStep::After(stored.wait));
         }
@@ -129,55 +129,55 @@ impl Sender {
         let post = outbox.next_post(stored.post_end, self.limit.bytes()).await?;
         self.outbox = Some(outbox);
         let Some(post) = post else {
-            self.clear_unreachable_end(&stored).await?;
+            self.clear_unreachable_post_end(&stored).await?;
             return Ok(NextStep::WithNewEntries);
         };
         self.receiver.reload_secrets().await;
-        if !self.claim(&post).await? {
+        if !self.claim_delivery(&post).await? {
             return Ok(NextStep::After(POLL_INTERVAL));
         }
-        self.status.lock().set_claimed();
-        self.send(&post, stored.failures).await?;
+        self.status.lock().mark_delivery_claimed();
+        self.send_post(&post, stored.failures).await?;
         Ok(NextStep::Now)
     }
 
     /// Reads the webhook's row, creating it if the name is new.
-    async fn load(&self) -> anyhow::Result<StoredWebhook> {
+    async fn load_or_register_webhook(&self) -> anyhow::Result<StoredWebhook> {
         loop {
-            if let Some(stored) = self.store()?.webhook(&self.holder).await? {
+            if let Some(stored) = self.store()?.load_webhook(&self.holder).await? {
                 return Ok(stored);
             }
             let cursor = Feed::open(Arc::clone(&self.log), self.start).await?.cursor();
-            self.store()?.register(&self.holder.webhook, cursor).await?;
+            self.store()?.register_webhook(&self.holder.webhook, cursor).await?;
         }
     }
 
     /// Reads the webhook's row, and corrects its times for any jump of the database's clock.
-    async fn load_corrected(&mut self) -> anyhow::Result<StoredWebhook> {
+    async fn load_with_corrected_times(&mut self) -> anyhow::Result<StoredWebhook> {
         let began = Stopwatch::start();
-        let found = self.load().await?;
+        let found = self.load_or_register_webhook().await?;
         let read = Stopwatch::start();
         let took = began.elapsed();
         let earlier =
             self.reading.map(|(row, read, error)| PreviousRead { row, ago: read.elapsed(), error: error + took });
-        let to = compute_correction(&found, earlier, self.receiver.timeout * 2);
+        let to = compute_time_correction(&found, earlier, self.receiver.timeout * 2);
         let wait = to.wait.unwrap_or(found.wait);
         let behind_for = to.behind_for.or(found.behind_for);
         let stored = StoredWebhook { wait, behind_for, ..found };
         self.reading = Some((stored, read, took));
-        self.status.lock().set_stored(stored, self.log.status().size);
+        self.status.lock().update_cached_row(stored, self.log.status().size);
         if to != TimeCorrection::default() {
             tracing::info!(webhook = self.receiver.name, "the database's clock has jumped: correcting stored times");
-            self.store()?.correct_times(&self.holder.webhook, &found, to).await?;
+            self.store()?.apply_time_correction(&self.holder.webhook, &found, to).await?;
         }
         Ok(stored)
     }
 
     /// Clears `post_end` if no dealer could ever build a post that ends at that index. This can happen after the log is
     /// damaged or repaired.
-    async fn clear_unreachable_end(&self, stored: &StoredWebhook) -> anyhow::Result<()> {
+    async fn clear_unreachable_post_end(&self, stored: &StoredWebhook) -> anyhow::Result<()> {
         let (Some(end), first) = (stored.post_end, stored.cursor.size) else { return Ok(()) };
-        let last = self.log.log_store()?.state().await?.leaves.min(first + MAX_ENTRIES as u64);
+        let last = self.log.log_store()?.read_log_state().await?.leaves.min(first + MAX_ENTRIES as u64);
         if end <= first || end > last {
             tracing::warn!(
                 webhook = self.receiver.name,
@@ -193,15 +193,15 @@ impl Sender {
     /// Acquires the lease for a post. The post must finish before the lease expires, or two dealers could post
     /// concurrently. The lease therefore lasts twice the timeout, to cover both acquiring the lease and sending the
     /// post.
-    async fn claim(&self, post: &Post) -> anyhow::Result<bool> {
+    async fn claim_delivery(&self, post: &Post) -> anyhow::Result<bool> {
         let limit = self.receiver.timeout;
         let began = Stopwatch::start();
-        let is_claimed = self.store()?.claim(&self.holder, post.from, post.to.size, limit * 2).await?;
+        let is_claimed = self.store()?.claim_delivery(&self.holder, post.from, post.to.size, limit * 2).await?;
         ensure!(began.elapsed() < limit, "acquiring the webhook's delivery lease exceeded --webhook-timeout-ms");
         Ok(is_claimed)
     }
 
-    async fn send(&mut self, post: &Post, failures: u64) -> anyhow::Result<()> {
+    async fn send_post(&mut self, post: &Post, failures: u64) -> anyhow::Result<()> {
         let webhook = self.receiver.name.as_str();
         let index = post.from.size;
         match self.receiver.post(post, self.world.now() / 1_000_000).await {
@@ -211,7 +211,7 @@ impl Sender {
                 if failures > 0 {
                     tracing::info!(webhook, index, failures, "the receiver accepts posts again");
                 }
-                Ok(self.store()?.acknowledge(&self.holder, post.to, post.is_last).await?)
+                Ok(self.store()?.acknowledge_delivery(&self.holder, post.to, post.is_last).await?)
             }
             Err(failure) => self.back_off(post, failures, failure).await,
         }
@@ -224,7 +224,7 @@ impl Sender {
         let index = post.from.size;
         let bytes = post.body.len();
         self.status.lock().failed += 1;
-        let is_split = self.limit.shrink(post, &error);
+        let is_split = self.limit.shrink_if_post_too_large(post, &error);
         let [jitter] = self.world.random::<1>().unwrap_or_default();
         let pause = backoff::retry_delay(if is_split { 0 } else { failures }, retry_after, jitter);
         if is_split {

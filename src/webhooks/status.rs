@@ -21,7 +21,7 @@ pub(super) struct Status {
 }
 
 impl Status {
-    pub fn set_stored(&mut self, stored: StoredWebhook, log_size: u64) {
+    pub fn update_cached_row(&mut self, stored: StoredWebhook, log_size: u64) {
         let old = self.stored.replace((stored, Stopwatch::start()));
         let since = self.waiting.filter(|_| old.is_some_and(|(old, _)| old.cursor == stored.cursor));
         self.waiting = (stored.cursor.size < log_size).then(|| since.unwrap_or_else(Stopwatch::start));
@@ -29,7 +29,7 @@ impl Status {
 
     /// Marks the cached row as having a backlog, as acquiring the lease does in the database. This is needed because
     /// the row is not read again until the post finishes.
-    pub fn set_claimed(&mut self) {
+    pub fn mark_delivery_claimed(&mut self) {
         if let Some((stored, _)) = &mut self.stored {
             stored.behind_for.get_or_insert_default();
         }

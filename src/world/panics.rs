@@ -1,7 +1,8 @@
 //! Determines which panics the process survives.
 //!
-//! Work for one call, connection or table runs inside [`catch_async`], so a panic fails only that work. Any other panic
-//! makes `serve` exit, so a background task cannot die unnoticed. New tasks get this behaviour automatically.
+//! Work for one call, connection or table runs inside [`catch_panics`], so a panic fails only that work. Any
+//! other panic makes `serve` exit, so a background task cannot die unnoticed. New tasks get this behaviour
+//! automatically.
 //!
 //! Such work must not leave inconsistent state when it unwinds. Locks and permits are released by guards, and a
 //! cached table is replaced as a whole after its commit.
@@ -30,23 +31,23 @@ fn run_with_caught_flag<T>(is_caught: bool, work: impl FnOnce() -> T) -> std::th
 }
 
 /// Runs `work`, and returns `None` if it panics. The panic hook will already have reported the panic.
-pub(crate) fn catch<T>(work: impl FnOnce() -> T) -> Option<T> {
+pub(crate) fn run_catching_panics<T>(work: impl FnOnce() -> T) -> Option<T> {
     run_with_caught_flag(true, work).ok()
 }
 
-/// Like [`catch`], but for a future.
-pub(crate) fn catch_async<F: Future>(work: F) -> CatchFuture<F> {
+/// Like [`run_catching_panics`], but for a future.
+pub(crate) fn catch_panics<F: Future>(work: F) -> CatchFuture<F> {
     CatchFuture { work }
 }
 
 /// Wraps a future that the caller will spawn and await. A panic in the future counts as caught if the caller runs
-/// inside `catch_async`.
-pub(crate) fn inherit_catch<F: Future>(work: F) -> InheritCatchFuture<F> {
+/// inside `catch_panics`.
+pub(crate) fn inherit_panic_catching<F: Future>(work: F) -> InheritCatchFuture<F> {
     InheritCatchFuture { is_caught: will_be_caught(), work }
 }
 
 pin_project! {
-    /// The future returned by [`catch_async`].
+    /// The future returned by [`catch_panics`].
     pub(crate) struct CatchFuture<F> {
         #[pin]
         work: F,
@@ -57,12 +58,12 @@ impl<F: Future> Future for CatchFuture<F> {
     type Output = Option<F::Output>;
 
     fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
-        catch(|| self.project().work.poll(context)).map_or(Poll::Ready(None), |polled| polled.map(Some))
+        run_catching_panics(|| self.project().work.poll(context)).map_or(Poll::Ready(None), |polled| polled.map(Some))
     }
 }
 
 pin_project! {
-    /// The future returned by [`inherit_catch`].
+    /// The future returned by [`inherit_panic_catching`].
     pub(crate) struct InheritCatchFuture<F> {
         is_caught: bool,
         #[pin]

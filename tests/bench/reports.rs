@@ -34,7 +34,7 @@ const START: i64 = (20_000 * 1440 + 1) * MINUTE;
 async fn main() {
     let pairs = vec![Relationship::SoftPlay];
     let plan = Plan { seed: 1, players: 200, hands: 1_000_000, pairs, shared_hands: 10_000, cheating: 1.0 };
-    let hands: Vec<Facts> = plan.play().map(|(hand, events)| Facts::from_hand(&hand, &events)).collect();
+    let hands: Vec<Facts> = plan.simulate_hands().map(|(hand, events)| Facts::from_hand(&hand, &events)).collect();
     let folder = tempfile::tempdir().expect("a folder");
     measure_load("SQLite", &SqliteStore::open(&folder.path().join("reports.db")).await.expect("a store"), &hands).await;
     if let Some(url) = std::env::args().find(|arg| arg.starts_with("postgres")) {
@@ -113,19 +113,19 @@ async fn time_all_reports(store: &dyn ReportStore, period: &Period) {
     let pair = async || snapshot.pair_report(currency, players.each_ref(), period).await.expect("a report").hands.len();
     time_report("a pair", pair).await;
     for (name, table) in [("results", None), ("results of a table", Some(TableId([1; 16])))] {
-        let selection = snapshot.select(currency, table, period);
+        let selection = snapshot.build_selection(currency, table, period);
         time_report(name, async || snapshot.results(&selection).await.expect("results").total.played.hands).await;
     }
     time_report("quick losses", async || snapshot.quick_losses(currency, period).await.expect("a list").hands).await;
     time_report("suspicious pairs", async || {
-        let mut scan = snapshot.scan(currency, period);
+        let mut scan = snapshot.scan_hands(currency, period);
         let mut detector = Detector::default();
-        while let Some(hands) = scan.next().await.expect("hands") {
+        while let Some(hands) = scan.next_hands().await.expect("hands") {
             for (row, facts) in &hands {
                 detector.add_hand(row.hand, facts);
             }
         }
-        detector.finish().hands
+        detector.into_verdict().hands
     })
     .await;
 }

@@ -24,7 +24,7 @@ fn message_with_cards(mut view: View, cards: &[Option<Card>], common: Option<Car
 }
 
 #[test]
-fn r33_low_cards_are_listed_in_same_order_as_in_hand_description() {
+fn r33_low_cards_are_ordered_like_the_hand_description() {
     let cases = [
         ("before the deal", "", "", ""),
         ("third street", "As 7d 3c", "", "7d 3c As"),

@@ -233,7 +233,7 @@ fn assert_rake(amounts: &[i64], rake: i64, expected: &[i64]) {
 }
 
 #[test]
-fn r37_pots_pay_rake_proportionally_and_main_pot_pays_remainder_first() {
+fn r37_rake_is_taken_from_pots_proportionally() {
     // A rake of 5 from pots of 60 and 40 is exactly 3 and 2.
     assert_rake(&[60, 40], 5, &[3, 2]);
     // A rake of 4 splits into 2.4 and 1.6, which round down to 2 and 1. The main pot pays the remaining chip.
@@ -246,7 +246,7 @@ fn r37_pots_pay_rake_proportionally_and_main_pot_pays_remainder_first() {
 }
 
 #[test]
-fn r37_rake_equal_to_total_of_pots_empties_every_pot() {
+fn r37_rake_can_empty_every_pot() {
     assert_rake(&[61, 40, 7], 108, &[61, 40, 7]);
     assert_rake(&[], 0, &[]);
 }

@@ -68,7 +68,7 @@ fn play_hand(opening: Arc<Opening>, first_folds: bool) -> (Hand, Vec<Seat>) {
 
 /// Every player puts 9 chips into every pot.
 #[test]
-fn r37_revision_2_spreads_rake_evenly_among_players_over_many_hands() {
+fn r37_revision_2_spreads_rake_evenly_over_time() {
     #[rustfmt::skip]
     let cases = [
         // seats                 hands  revision 1                revision 2
@@ -89,7 +89,7 @@ fn r37_revision_2_spreads_rake_evenly_among_players_over_many_hands() {
 
 /// Whenever seat 1 can fold, it contributes least to the pot, and so has the smallest remainder.
 #[test]
-fn r37_revision_2_charges_leftover_rake_to_players_with_largest_remainders() {
+fn r37_revision_2_rounds_rake_by_largest_remainder() {
     let stacks = [(1, 100), (2, 100), (3, 100)];
     let hands = |revision| (1..=30).map(move |number| play_hand(opening(revision, number, &stacks), true).0);
     let first = Seat::new(1).expect("a seat");

@@ -95,7 +95,7 @@ fn run_with_failovers(seed: u64, drops_age: bool) -> (u64, usize) {
 }
 
 #[test]
-fn incrementally_updated_table_matches_full_reload_after_failovers_lose_commits() {
+fn cached_table_matches_a_full_reload_after_failover() {
     for seed in 1..=support::sample::size("RAZZ_SIMULATION_FAILOVER_RUNS", 1, 5) {
         let (compared, lost) = run_with_failovers(seed, false);
         assert!(compared > 100 && lost > 20, "seed {seed} has only {compared} catch-ups and {lost} lost commits");

@@ -166,7 +166,7 @@ impl Fleet {
         let log = Arc::clone(self.new_dealer(0).log());
         let signed = async {
             // Retry, because the scheduler makes some store calls fail.
-            while let Err(error) = log.start().await.and(log.catch_up().await) {
+            while let Err(error) = log.sign_first_checkpoint().await.and(log.catch_up().await) {
                 assert!(matches!(error, LogError::Store(_)), "{error}");
             }
             // Simulate the standby, which eventually confirms all writes.

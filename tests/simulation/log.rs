@@ -16,7 +16,7 @@ pub static KEY: LazyLock<Signer> = LazyLock::new(|| Signer::new("simulation/1", 
 
 #[async_trait]
 impl LogStore for SimulatedStore {
-    async fn state(&self) -> Result<StoredLog, StoreError> {
+    async fn read_log_state(&self) -> Result<StoredLog, StoreError> {
         self.read(async {
             let Data { epoch, log, .. } = &*self.store.data();
             let head = log.hashed.head;
@@ -28,7 +28,7 @@ impl LogStore for SimulatedStore {
         .await
     }
 
-    async fn append_queued(&self, limit: u32) -> Result<u64, StoreError> {
+    async fn append_queued_leaves(&self, limit: u32) -> Result<u64, StoreError> {
         self.write(async { Ok(self.store.data().log.append(limit)) }).await
     }
 
@@ -63,7 +63,7 @@ impl LogStore for SimulatedStore {
         .await
     }
 
-    async fn reset(&self) -> Result<(), StoreError> {
+    async fn reset_tree(&self) -> Result<(), StoreError> {
         unreachable!("a turn repairs nothing")
     }
 
@@ -71,7 +71,7 @@ impl LogStore for SimulatedStore {
         unreachable!("a turn looks up no leaf")
     }
 
-    async fn records(&self, _: &[Subject]) -> Result<Vec<Option<LinkedRecord>>, StoreError> {
+    async fn load_subject_records(&self, _: &[Subject]) -> Result<Vec<Option<LinkedRecord>>, StoreError> {
         unreachable!("a turn reads no record")
     }
 }

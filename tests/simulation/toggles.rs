@@ -20,7 +20,7 @@ fn context(id: &str) -> RequestContext {
 /// A retry or a proof must not read the table records that were written after its hand was dealt.
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn retries_and_proofs_do_not_read_table_records_written_after_the_deal() {
+async fn retries_and_proofs_do_not_read_later_table_records() {
     let chips = |units| Chips::new(units).expect("chips");
     let store = Arc::new(MemoryStore::default());
     let start = || {

@@ -25,7 +25,7 @@ pub static KEY: LazyLock<Signer> = LazyLock::new(|| Signer::new("test.example/ra
 pub async fn start_log(store: Arc<dyn Store>, key_file: &Path) {
     let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(key_file).expect("a new file");
     writeln!(file, "{}", *KEY.to_secret_text()).expect("written");
-    assert_eq!(Log::new(Arc::clone(&store), vec![KEY.clone()]).start().await, Ok(true));
+    assert_eq!(Log::new(Arc::clone(&store), vec![KEY.clone()]).sign_first_checkpoint().await, Ok(true));
     store.close().await;
 }
 

@@ -33,7 +33,7 @@ impl Audit<'_> {
     /// finding.
     pub(super) async fn read_log_state(&mut self) -> Result<Option<StoredLog>, StoreError> {
         let Some(log) = self.store.log() else { return Ok(None) };
-        match log.state().await {
+        match log.read_log_state().await {
             Err(StoreError::Corrupt(what)) => {
                 self.add_log_finding(Place::default(), format!("{what}, so the log cannot be checked"));
                 Ok(None)
@@ -49,7 +49,7 @@ pub(super) struct Fingerprint(u128);
 
 impl Fingerprint {
     /// Adds a leaf. The salt prevents an attacker from searching for other leaves with the same fingerprint.
-    fn add(&mut self, salt: [u8; 16], index: u64, leaf: &[u8]) {
+    fn add_leaf(&mut self, salt: [u8; 16], index: u64, leaf: &[u8]) {
         let hash = sha256(&[&salt, &index.to_be_bytes(), leaf]);
         self.merge(Fingerprint(u128::from_be_bytes(std::array::from_fn(|at| hash[at]))));
     }
@@ -96,7 +96,7 @@ impl LeafSeries {
     }
 }
 
-fn place_of(subject: &Subject) -> Place {
+fn finding_location(subject: &Subject) -> Place {
     match subject {
         Subject::Hand { table, number, hand } => Place::hand(*table, *number, *hand),
         Subject::Table { table, seq } => Place::table(*table).record(*seq),

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::tree::LEAVES_PER_PAGE;
-use super::{LeafSeries, place_of};
+use super::{LeafSeries, finding_location};
 use crate::audit::Place;
 use crate::audit::context::Audit;
 use crate::evidence::Leaf;
@@ -40,7 +40,7 @@ impl Audit<'_> {
                 lengths.insert(series, length);
                 if number > length {
                     self.add_log_finding(
-                        place_of(&subject),
+                        finding_location(&subject),
                         "it is missing, but it is in the queue of the log".to_owned(),
                     );
                 }
@@ -57,17 +57,20 @@ impl Audit<'_> {
         let Some(log) = self.log.filter(|_| self.report.coverage.is_hashed) else { return Ok(()) };
         // Skip the scan in a single-table audit, because that audit compares the table's leaves even if the table's row
         // is missing.
-        let mut next = if self.scope.only.is_some() { log.state.leaves } else { self.first_leaf() };
+        let mut next = if self.scope.only.is_some() { log.state.leaves } else { self.first_leaf_index() };
         while self.compared != self.hashed && next < log.state.leaves {
-            let page = log.reads.first_leaves(next..log.state.leaves, LEAVES_PER_PAGE).await?;
+            let page = log.reads.first_leaves_in_range(next..log.state.leaves, LEAVES_PER_PAGE).await?;
             next = page.last().map_or(log.state.leaves, |last| last.index + 1);
             for leaf in page.iter().filter_map(|stored| Leaf::decode(&stored.bytes).ok()) {
                 let (series, number) = LeafSeries::from_subject(&leaf.subject);
-                let done = self.start_baselines().map_or(0, |start| start.last_logged_entry(&series).link.number);
+                let done = self.starting_baselines().map_or(0, |start| start.last_logged_entry(&series).link.number);
                 if (1..=done).contains(&number) {
-                    self.add_log_finding(place_of(&leaf.subject), "it is logged again since the last check".to_owned());
+                    self.add_log_finding(
+                        finding_location(&leaf.subject),
+                        "it is logged again since the last check".to_owned(),
+                    );
                 } else if number.checked_sub(1) == Some(done) && !self.was_compared(&series).await? {
-                    let mut part = self.new_job();
+                    let mut part = self.new_job_state();
                     part.finish_sequence(self.leaf_sequence(series, done), None).await?;
                     self.merge(part);
                 }
@@ -82,7 +85,7 @@ impl Audit<'_> {
 
     /// Whether a table or wallet check has compared the leaves of `series`.
     async fn was_compared(&self, series: &LeafSeries) -> Result<bool, StoreError> {
-        Ok(if self.start_baselines().is_some() {
+        Ok(if self.starting_baselines().is_some() {
             self.was_replayed(series)
         } else {
             self.expected_leaf_count(series).await?.is_some()

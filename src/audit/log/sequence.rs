@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use super::{LeafSeries, LogSnapshot, place_of};
+use super::{LeafSeries, LogSnapshot, finding_location};
 use crate::audit::Place;
 use crate::audit::baselines::{ChainLink, LoggedEntry};
 use crate::audit::context::Audit;
@@ -42,7 +42,7 @@ impl LeafSequence {
     }
 
     /// Returns the next leaf if its number is at most `last`.
-    async fn next_up_to(&mut self, log: LogSnapshot<'_>, last: u64) -> Result<Option<NumberedLeaf>, StoreError> {
+    async fn next_leaf_up_to(&mut self, log: LogSnapshot<'_>, last: u64) -> Result<Option<NumberedLeaf>, StoreError> {
         if let (true, Some(first)) = (self.page.is_empty(), self.next_page) {
             let keys = self.series.leaf_key(first)..self.series.leaf_key(u64::MAX);
             self.load_page(log.reads.leaves_by_key(keys, self.with_queue, PAGE).await?);
@@ -73,8 +73,9 @@ impl LeafSequence {
 impl Audit<'_> {
     /// Creates a cursor over the leaves of `series`, for a replay that starts after number `done`.
     pub(in crate::audit) fn leaf_sequence(&self, series: LeafSeries, done: u64) -> LeafSequence {
-        let logged = self.start_baselines().map_or_else(LoggedEntry::default, |start| start.last_logged_entry(&series));
-        if self.start_baselines().is_some() {
+        let logged =
+            self.starting_baselines().map_or_else(LoggedEntry::default, |start| start.last_logged_entry(&series));
+        if self.starting_baselines().is_some() {
             self.with_next_baselines(|reached| reached.replayed.insert(series.clone()));
         }
         let next_page = logged.leaf.map_or(Some(0), |_| logged.link.number.checked_add(1));
@@ -112,7 +113,7 @@ impl Audit<'_> {
         }
         let Some(first) = leaves.first() else {
             if self.log.is_some() {
-                self.add_log_finding(place_of(&record.subject), "it is not in the log".to_owned());
+                self.add_log_finding(finding_location(&record.subject), "it is not in the log".to_owned());
             }
             return Ok(None);
         };
@@ -125,7 +126,7 @@ impl Audit<'_> {
                     format!("it differs from {}, which has the hash {}", describe_leaf(&entry.stored), entry.leaf.hash)
                 }
             };
-            self.add_log_finding(place_of(&record.subject), what);
+            self.add_log_finding(finding_location(&record.subject), what);
         }
         for duplicate in &leaves[1..] {
             let what = format!(
@@ -133,19 +134,19 @@ impl Audit<'_> {
                 describe_leaf(&first.stored),
                 describe_leaf(&duplicate.stored)
             );
-            self.add_log_finding(place_of(&record.subject), what);
+            self.add_log_finding(finding_location(&record.subject), what);
         }
         match (sequence.previous, first.stored.index) {
             (_, None) => self.report.coverage.queued += 1,
             (Some(previous), Some(index)) if index < previous => {
                 let what =
                     format!("it is out of order: it has leaf {index}, but the one before it has leaf {previous}");
-                self.add_log_finding(place_of(&record.subject), what);
+                self.add_log_finding(finding_location(&record.subject), what);
             }
             _ => {}
         }
         sequence.previous = first.stored.index;
-        if first.stored.index.is_some_and(|index| index < self.next_audit_first_leaf()) {
+        if first.stored.index.is_some_and(|index| index < self.first_leaf_of_next_audit()) {
             sequence.logged = LoggedEntry { link, leaf: first.stored.index };
         }
         Ok(first.stored.index)
@@ -169,7 +170,10 @@ impl Audit<'_> {
             }
             let how =
                 if open == Some(entry.number) { "it is open, but its end is" } else { "it is missing, but it is" };
-            self.add_log_finding(place_of(&entry.leaf.subject), format!("{how} in {}", describe_leaf(&entry.stored)));
+            self.add_log_finding(
+                finding_location(&entry.leaf.subject),
+                format!("{how} in {}", describe_leaf(&entry.stored)),
+            );
         }
         Ok(())
     }
@@ -187,7 +191,7 @@ impl Audit<'_> {
                 leaves.push(entry);
             } else {
                 let what = format!("it is missing, but it is in {}", describe_leaf(&entry.stored));
-                self.add_log_finding(place_of(&entry.leaf.subject), what);
+                self.add_log_finding(finding_location(&entry.leaf.subject), what);
             }
         }
         Ok(leaves)
@@ -197,11 +201,11 @@ impl Audit<'_> {
     /// the caller must compare it with the records.
     async fn next_leaf(&mut self, sequence: &mut LeafSequence, last: u64) -> Result<Option<NumberedLeaf>, StoreError> {
         let Some(log) = self.log else { return Ok(None) };
-        let next = sequence.next_up_to(log, last).await?;
+        let next = sequence.next_leaf_up_to(log, last).await?;
         if let Some(entry) = next.as_ref().filter(|entry| self.predates_audit(entry))
             && let Some(index) = entry.stored.index
         {
-            self.compared.add(self.scope.salt, index, &entry.stored.bytes);
+            self.compared.add_leaf(self.scope.salt, index, &entry.stored.bytes);
         }
         Ok(next)
     }

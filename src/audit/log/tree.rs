@@ -40,7 +40,7 @@ impl Audit<'_> {
     pub(in crate::audit) async fn check_tree(&mut self) -> Result<(), StoreError> {
         let Some(log) = self.log else { return Ok(()) };
         self.check_surplus_hashes(log).await?;
-        let mut tree = self.start_baselines().map_or_else(Frontier::default, |start| start.log.clone());
+        let mut tree = self.starting_baselines().map_or_else(Frontier::default, |start| start.log.clone());
         let first = tree.size();
         let size = log.state.head.size.min(log.state.leaves);
         if size < first {
@@ -52,7 +52,7 @@ impl Audit<'_> {
         let mut claims = self.collect_heads(log);
         let older = verify_older_heads(log, &mut claims, tree.head()).await?;
         let mut undecided = claims[older..].iter_mut().peekable();
-        let boundary = self.next_audit_first_leaf();
+        let boundary = self.first_leaf_of_next_audit();
         let mut at_boundary = None;
         let mut decide = |tree: &Frontier| {
             if tree.size() == boundary {
@@ -65,7 +65,7 @@ impl Audit<'_> {
         let mut next = first;
         decide(&tree);
         while next < log.state.leaves {
-            let page = log.reads.first_leaves(next..log.state.leaves, LEAVES_PER_PAGE).await?;
+            let page = log.reads.first_leaves_in_range(next..log.state.leaves, LEAVES_PER_PAGE).await?;
             if page.is_empty() {
                 self.report_gap(next..log.state.leaves);
                 break;
@@ -81,9 +81,9 @@ impl Audit<'_> {
             self.compare_hashes(log, &filled).await?;
         }
         self.report.coverage.is_hashed = true;
-        self.report_stored_heads(&claims, tree.size());
+        self.report_invalid_stored_heads(&claims, tree.size());
         claims.retain(|claim| claim.source == HeadSource::External);
-        self.report_external_heads(log, &claims, tree.size()).await?;
+        self.report_invalid_external_heads(log, &claims, tree.size()).await?;
         // Advance the log's resume point only if the tree has no findings. Each job has a separate report, so the
         // findings of other jobs do not count here.
         if self.report.log.is_empty() && self.report.records.findings.is_empty() {
@@ -110,14 +110,14 @@ impl Audit<'_> {
 
     fn report_gap(&mut self, missing: Range<u64>) {
         if !missing.is_empty() {
-            self.add_log_finding(Place::default(), format!("there is a gap at {}", describe_range(&missing)));
+            self.add_log_finding(Place::default(), format!("there is a gap at {}", describe_leaf_range(&missing)));
         }
     }
 
     fn fingerprint_leaf(&mut self, StoredLeaf { index, bytes }: &StoredLeaf) {
         match Leaf::decode(bytes) {
             Ok(leaf) if self.is_in_scope(&LeafSeries::from_subject(&leaf.subject).0) => {
-                self.hashed.add(self.scope.salt, *index, bytes);
+                self.hashed.add_leaf(self.scope.salt, *index, bytes);
             }
             Ok(_) => {}
             Err(why) => self.add_log_finding(Place::default(), format!("leaf {index} cannot be read: {why}")),
@@ -135,7 +135,7 @@ impl Audit<'_> {
             let Some(stored) = self.report_if_corrupt(&Place::default(), stored)? else { continue };
             for subtree in expected.into_iter().filter(|subtree| !stored.contains(subtree)) {
                 let how = if stored.iter().any(|one| one.index == subtree.index) { "is wrong" } else { "is missing" };
-                let what = format!("the stored hash of {} {how}", describe_range(&leaf_range(subtree)));
+                let what = format!("the stored hash of {} {how}", describe_leaf_range(&leaf_range(subtree)));
                 self.add_log_finding(Place::default(), what);
             }
         }
@@ -151,17 +151,19 @@ impl Audit<'_> {
             beyond.extend(self.report_if_corrupt(&Place::default(), stored)?.unwrap_or_default());
         }
         if !beyond.is_empty() {
-            let size = log.store.state().await?.head.size;
+            let size = log.store.read_log_state().await?.head.size;
             for leaves in beyond.iter().map(leaf_range).filter(|leaves| leaves.end > size) {
-                let what =
-                    format!("there is a hash of {}, but the stored head has {size} leaves", describe_range(&leaves));
+                let what = format!(
+                    "there is a hash of {}, but the stored head has {size} leaves",
+                    describe_leaf_range(&leaves)
+                );
                 self.add_log_finding(Place::default(), what);
             }
         }
         Ok(())
     }
 
-    fn report_stored_heads(&mut self, claims: &[ClaimedHead], size: u64) {
+    fn report_invalid_stored_heads(&mut self, claims: &[ClaimedHead], size: u64) {
         for claim in claims.iter().filter(|claim| !claim.is_valid) {
             let (source, witness) = match claim.source {
                 HeadSource::StoredHead => ("the stored head", Witness::Database),
@@ -169,7 +171,7 @@ impl Audit<'_> {
                 HeadSource::EarlierAudit => ("the last check's tree", Witness::Checkpoint),
                 HeadSource::External => continue,
             };
-            let what = match (describe_mismatch(source, claim.head, size), self.first_leaf()) {
+            let what = match (describe_head_mismatch(source, claim.head, size), self.first_leaf_index()) {
                 (what, 0) => what,
                 (what, old) => format!("{what}. The first {old} were taken from the last check, and may have changed"),
             };
@@ -180,7 +182,7 @@ impl Audit<'_> {
     /// Reports the external checkpoints that do not match the log. A modified leaf breaks every checkpoint that covers
     /// it, so consecutive mismatches get one finding. The last matching checkpoint before them shows how far the log is
     /// intact.
-    async fn report_external_heads(
+    async fn report_invalid_external_heads(
         &mut self,
         log: LogSnapshot<'_>,
         claims: &[ClaimedHead],
@@ -191,7 +193,7 @@ impl Audit<'_> {
         (self.report.coverage.checkpoints, self.report.coverage.covered_leaves) = (claims.len() as u64, covered);
         for run in claims.chunk_by(|one, next| one.is_valid == next.is_valid) {
             let Some(first) = run.first().filter(|first| !first.is_valid) else { continue };
-            let mut parts = vec![describe_mismatch("the checkpoint", first.head, size)];
+            let mut parts = vec![describe_head_mismatch("the checkpoint", first.head, size)];
             let intact = matching().filter(|size| *size < first.head.size).max().unwrap_or(0);
             if covered >= first.head.size {
                 parts.push(format!("The checkpoint of size {covered} matches, so two different logs were signed"));
@@ -237,7 +239,7 @@ async fn verify_older_heads(
     Ok(older)
 }
 
-fn describe_mismatch(source: &str, head: Head, size: u64) -> String {
+fn describe_head_mismatch(source: &str, head: Head, size: u64) -> String {
     if head.size > size {
         format!("{source} has the size {}, but the log has only {size} leaves", head.size)
     } else {
@@ -250,16 +252,16 @@ fn describe_mismatch(source: &str, head: Head, size: u64) -> String {
 async fn describe_changed_range(log: LogSnapshot<'_>, leaves: Range<u64>) -> Result<String, StoreError> {
     let end = leaves.end.min(log.state.leaves);
     if end.saturating_sub(leaves.start) > u64::from(MAX_LISTED_LEAVES) {
-        return Ok(format!("The first change is in {}", describe_range(&leaves)));
+        return Ok(format!("The first change is in {}", describe_leaf_range(&leaves)));
     }
-    let page = log.reads.first_leaves(leaves.start..end, MAX_LISTED_LEAVES).await?;
+    let page = log.reads.first_leaves_in_range(leaves.start..end, MAX_LISTED_LEAVES).await?;
     let name = |stored: &StoredLeaf| match Leaf::decode(&stored.bytes) {
         Ok(leaf) => leaf.subject.to_string(),
         Err(_) => "an unreadable leaf".to_owned(),
     };
     let names: Vec<String> = page.iter().map(name).collect();
     let names = if names.is_empty() { "nothing".to_owned() } else { names.join("; ") };
-    Ok(format!("The first change is in {}, where the log has: {names}", describe_range(&leaves)))
+    Ok(format!("The first change is in {}, where the log has: {names}", describe_leaf_range(&leaves)))
 }
 
 fn leaf_range(subtree: &Subtree) -> Range<u64> {
@@ -268,7 +270,7 @@ fn leaf_range(subtree: &Subtree) -> Range<u64> {
     start..start.saturating_add(width)
 }
 
-fn describe_range(leaves: &Range<u64>) -> String {
+fn describe_leaf_range(leaves: &Range<u64>) -> String {
     match leaves.end - leaves.start {
         0 | 1 => format!("leaf {}", leaves.start),
         _ => format!("leaves {} to {}", leaves.start, leaves.end - 1),

@@ -116,7 +116,8 @@ impl Comparison {
         let after = store.report_cursor().await?;
         // Check that the reports' cursor never moved back, as it can after a failover.
         let has_only_grown = self.sizes.values().chain([&self.head.size, &after.head.size]).is_sorted();
-        Ok((after.generation == self.generation && has_only_grown).then(|| self.stored.differences(&self.counted)))
+        Ok((after.generation == self.generation && has_only_grown)
+            .then(|| self.stored.describe_differences(&self.counted)))
     }
 
     async fn read_hands(&mut self, reads: &dyn ReportAudit) -> Result<(), StoreError> {

@@ -64,18 +64,18 @@ impl DailyTotals {
 
     pub fn add_sum(&mut self, StoredSum { id, sum }: &StoredSum) {
         let part = ReportPart::Rake { kind: id.kind, is_day: id.is_day == 1 };
-        self.add(GroupKey::new(&id.currency, id.start, part), id, sum.rake, sum.hands.into());
+        self.add_to_group(GroupKey::new(&id.currency, id.start, part), id, sum.rake, sum.hands.into());
     }
 
     pub fn add_hand(&mut self, row: &StoredHand) {
-        self.add(GroupKey::new(&row.currency, row.at, ReportPart::Hands), row, 0, 1);
+        self.add_to_group(GroupKey::new(&row.currency, row.at, ReportPart::Hands), row, 0, 1);
     }
 
     pub fn add_seat(&mut self, row: &StoredSeat) {
-        self.add(GroupKey::new(&row.currency, row.at, ReportPart::Seats), row, 0, 1);
+        self.add_to_group(GroupKey::new(&row.currency, row.at, ReportPart::Seats), row, 0, 1);
     }
 
-    fn add(&mut self, group: GroupKey, key: &impl Hash, rake: i128, count: i128) {
+    fn add_to_group(&mut self, group: GroupKey, key: &impl Hash, rake: i128, count: i128) {
         let mut bytes = ByteCollector(Vec::with_capacity(256));
         key.hash(&mut bytes);
         let hash = sha256(&[&self.salt, &bytes.0]);
@@ -88,13 +88,13 @@ impl DailyTotals {
     }
 
     /// Describes the first difference between `self` and `counted` for each day and currency.
-    pub fn differences(&self, counted: &DailyTotals) -> Vec<String> {
+    pub fn describe_differences(&self, counted: &DailyTotals) -> Vec<String> {
         let totals = |group: &GroupKey| [self, counted].map(|days| days.totals.get(group).copied().unwrap_or_default());
         let groups: BTreeSet<&GroupKey> = self.totals.keys().chain(counted.totals.keys()).collect();
         let mut wrong: Vec<&GroupKey> =
             groups.into_iter().filter(|group| totals(group)[0] != totals(group)[1]).collect();
         wrong.dedup_by(|next, first| (&next.currency, next.day) == (&first.currency, first.day));
-        wrong.into_iter().map(|group| group.describe(totals(group))).collect()
+        wrong.into_iter().map(|group| group.describe_total_mismatch(totals(group))).collect()
     }
 }
 
@@ -103,7 +103,7 @@ impl GroupKey {
         GroupKey { currency: currency.to_owned(), day: at.div_euclid(DAY), part }
     }
 
-    fn describe(&self, [stored, counted]: [GroupTotal; 2]) -> String {
+    fn describe_total_mismatch(&self, [stored, counted]: [GroupTotal; 2]) -> String {
         let (name, unit) = match self.part {
             ReportPart::Rake { kind, .. } if kind == Scope::Table as i64 => ("the rake report by table", "hands"),
             ReportPart::Rake { kind, .. } if kind == Scope::Player as i64 => ("the rake report by player", "hands"),

@@ -64,7 +64,7 @@ impl Audit<'_> {
     pub(super) async fn check_reports(&mut self) -> Result<(), StoreError> {
         let parts = self.store.parts();
         let (Some(store), Some(reads)) = (parts.reports, parts.report_audit) else { return Ok(()) };
-        if let Some(size) = self.entry_count_if_reports_match(store, reads).await {
+        if let Some(size) = self.verified_entry_count(store, reads).await {
             self.report.coverage.report_leaves = Some(size);
             return Ok(());
         }
@@ -91,7 +91,7 @@ impl Audit<'_> {
 
     /// Returns the number of log entries that the reports include, if the reports match the totals from the table
     /// checks and the audit has no findings.
-    async fn entry_count_if_reports_match(&self, store: &dyn ReportStore, reads: &dyn ReportAudit) -> Option<u64> {
+    async fn verified_entry_count(&self, store: &dyn ReportStore, reads: &dyn ReportAudit) -> Option<u64> {
         let (comparison, log) = (self.comparison?.lock().take()?, self.log?);
         let head = comparison.head;
         // If there are no findings, each leaf was counted exactly once with the right records, and the stored hashes
@@ -131,20 +131,20 @@ impl Audit<'_> {
         let mut tree = Frontier::default();
         while tree.size() < head.size {
             let Some(log) = self.reads else { break };
-            let leaves = log.first_leaves(tree.size()..head.size, PAGE).await?;
+            let leaves = log.first_leaves_in_range(tree.size()..head.size, PAGE).await?;
             let leaves: Vec<Vec<u8>> = leaves.into_iter().map(|leaf| leaf.bytes).collect();
             if leaves.is_empty() {
                 break;
             }
             for page in leaves.chunks(feed::PAGE) {
-                let contents = match feed::read_contents(self.store, page).await {
+                let contents = match feed::read_leaf_contents(self.store, page).await {
                     Ok(contents) if contents.len() == page.len() => contents,
                     Err(LogError::Store(error)) => return Err(error.into()),
                     _ => return Err(SkipReason::Other("they count records of a newer format")),
                 };
                 for (leaf, content) in page.iter().zip(&contents) {
                     let index = tree.size();
-                    comparison.add_log_entry(index, |batch| count::add_entry(batch, index, content));
+                    comparison.add_log_entry(index, |batch| count::add_log_entry(batch, index, content));
                     tree.push(leaf);
                 }
             }

@@ -45,7 +45,7 @@ impl TableReplay<'_> {
 
     /// Restores the replay from `baseline` if the table's row shows no activity since `baseline` was saved. Returns
     /// whether the replay was restored. If it was, only the row needs checking, so no hand is read.
-    pub(super) fn restore_if_idle(&mut self, baseline: &TableBaseline, row: &StoredTable) -> bool {
+    pub(super) fn restore_idle_table(&mut self, baseline: &TableBaseline, row: &StoredTable) -> bool {
         let is_idle = (baseline.logged_record.link, baseline.logged_hand.link) == (baseline.record, baseline.hand)
             && row.hands == baseline.hand.number
             && row.latest.is_none_or(|hand| !hand.is_open);

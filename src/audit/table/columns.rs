@@ -30,7 +30,7 @@ impl Audit<'_> {
             self.compare_time(&at, Micros(stored_at), Micros(columns.created_at));
         }
         if let Some(bank_seq) = columns.bank_seq {
-            self.compare(&at, "`bank_seq` in its row", &bank_seq, &columns.transfer_seq.unwrap_or(0));
+            self.compare_stored_value(&at, "`bank_seq` in its row", &bank_seq, &columns.transfer_seq.unwrap_or(0));
         }
         if let Some(first) = columns.first_seq.filter(|first| *first < 1) {
             let what = format!("there is a record {first}, but the first one should be 1");
@@ -45,23 +45,29 @@ impl Audit<'_> {
 
     fn compare_with_state(&mut self, at: &Place, columns: &TableColumns, state: &TableState) {
         let settings = &state.settings;
-        self.compare(at, "`small_bet` in its row", &columns.small_bet, &settings.hand.stakes.small_bet().units());
-        self.compare(at, "`seat_count` in its row", &columns.seat_count, &settings.seat_count.into());
-        self.compare(at, "`closed` in its row", &columns.closed, &state.closed);
-        self.compare(at, "`leaving` in its row", &columns.leaving, &state.has_leavers());
-        self.compare(at, "`frees_seats` in its row", &columns.frees_seats, &state.frees_seats());
+        self.compare_stored_value(
+            at,
+            "`small_bet` in its row",
+            &columns.small_bet,
+            &settings.hand.stakes.small_bet().units(),
+        );
+        self.compare_stored_value(at, "`seat_count` in its row", &columns.seat_count, &settings.seat_count.into());
+        self.compare_stored_value(at, "`closed` in its row", &columns.closed, &state.closed);
+        self.compare_stored_value(at, "`leaving` in its row", &columns.leaving, &state.has_leavers());
+        self.compare_stored_value(at, "`frees_seats` in its row", &columns.frees_seats, &state.frees_seats());
         let quoted = |guests: Option<String>| format_list(guests.map(|guests| format!("{guests:?}")));
         let [found, expected] = [columns.guests.clone(), settings.guests.as_deref().map(encode_guests)].map(quoted);
-        self.compare(at, "`guests` in its row", &found, &expected);
+        self.compare_stored_value(at, "`guests` in its row", &found, &expected);
         // Postgres sets `deal_after` only with the second record. Until then, the table has no players.
         if columns.seq > 1 || columns.deal_after.is_some() {
-            let (found, expected) = (columns.deal_after.map(cap_millis), settings.deal_after_ms.map(cap_millis));
-            self.compare(at, "`deal_after` in its row", &format_list(found), &format_list(expected));
+            let (found, expected) =
+                (columns.deal_after.map(clamp_millis_to_i32), settings.deal_after_ms.map(clamp_millis_to_i32));
+            self.compare_stored_value(at, "`deal_after` in its row", &format_list(found), &format_list(expected));
         }
     }
 }
 
 /// Caps a number of milliseconds at the largest value that the Postgres column can hold.
-pub(in crate::audit) fn cap_millis(millis: impl Into<i64>) -> i64 {
+pub(in crate::audit) fn clamp_millis_to_i32(millis: impl Into<i64>) -> i64 {
     millis.into().min(i32::MAX.into())
 }

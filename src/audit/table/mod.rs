@@ -4,15 +4,15 @@ mod baseline;
 mod columns;
 mod row;
 
-pub(super) use columns::cap_millis;
+pub(super) use columns::clamp_millis_to_i32;
 
 use super::baselines::TableBaseline;
-use super::conduct::{ActivitySinceDeal, check_same_request};
+use super::conduct::{ActivitySinceDeal, check_transfer_request_matches};
 use super::context::{Audit, format_list};
 use super::deck::PendingDeck;
 use super::hand_columns::ExpectedWakeTimes;
 use super::log::{LeafSequence, LeafSeries};
-use super::resume::{table_after_invalid_hand, table_after_invalid_record};
+use super::resume::{rebuild_table_after_bad_hand, rebuild_table_after_bad_record};
 use super::rows::{PAGE, Rows};
 use super::{Finding, Place};
 use crate::engine::Currency;
@@ -99,10 +99,10 @@ impl Audit<'_> {
     pub(super) async fn check_table(&mut self, id: TableId, row: Option<&StoredTable>) -> Result<Hash, StoreError> {
         let mut replay = TableReplay::new(id, row);
         if let Some(baseline) =
-            self.start_baselines().and_then(|start| start.tables.get(&id)).filter(|it| it.record.number > 0)
+            self.starting_baselines().and_then(|start| start.tables.get(&id)).filter(|it| it.record.number > 0)
         {
             if let Some(row) = row
-                && replay.restore_if_idle(baseline, row)
+                && replay.restore_idle_table(baseline, row)
             {
                 self.compare_with_row(&replay, row).await?;
                 return Ok(self.finish_table(replay));
@@ -173,7 +173,7 @@ impl Audit<'_> {
         self.finish_sequence(record_leaves, None).await?;
         self.finish_sequence(hand_leaves, replay.open).await?;
         if let Some(row) = row {
-            self.check_data_beyond_row(&mut replay, row, readers).await?;
+            self.check_records_newer_than_row(&mut replay, row, readers).await?;
             self.compare_with_row(&replay, row).await?;
         }
         self.check_hand_columns(id, start.hand.number, &replay.wake_times).await?;
@@ -206,7 +206,7 @@ impl Audit<'_> {
             replay.since_deal.set_damaged();
         }
         self.apply_hand(replay, &stored, played.as_ref());
-        replay.wake_times.add(number, played.as_ref());
+        replay.wake_times.add_hand(number, played.as_ref());
         let bond = played.as_ref().map(|played| played.hand.opening().bond);
         // A hand must have a leaf only if it had ended by the time the table's row was read, so let the row decide
         // whether the hand counts as open.
@@ -260,12 +260,12 @@ impl Audit<'_> {
                 // Comparing the transfers as text also compares their currencies. A stored transfer gets its currency
                 // from its wallet's key.
                 let expected = currency_transfer(currency, replay.id, sealed.seq, &record.event);
-                self.compare(&at, "its transfer", &format_list(&moved), &format_list(&expected));
+                self.compare_stored_value(&at, "its transfer", &format_list(&moved), &format_list(&expected));
                 self.warn_if_out_of_order(&at, replay.since_deal.order.check_table_time(table.table.hand(), &record));
                 let before = replay.table.replace(table).map(|before| before.table);
                 let own = transfers.iter().find(|stored| Some(&stored.transfer) == expected.as_ref());
                 let conduct = replay.since_deal.check_table_record(before.as_ref(), &record);
-                if let Err(what) = conduct.and_then(|()| check_same_request(&record, own)) {
+                if let Err(what) = conduct.and_then(|()| check_transfer_request_matches(&record, own)) {
                     self.add_finding(Finding::Replay { at, what });
                 }
                 Some(record)
@@ -273,7 +273,7 @@ impl Audit<'_> {
             Err(wrong) => {
                 let before = replay.table.as_ref().map_or(Tip::default(), |table| table.tip);
                 self.report_invalid_record(&at, &Stream::Table(replay.id), before, sealed, wrong);
-                replay.table = table_after_invalid_record(replay.id, replay.table.take(), sealed, &moved);
+                replay.table = rebuild_table_after_bad_record(replay.id, replay.table.take(), sealed, &moved);
                 None
             }
         };
@@ -314,7 +314,7 @@ impl Audit<'_> {
             _ => Err(None),
         };
         if let Err(wrong) = applied {
-            table.table = table_after_invalid_hand(&table.table, stored, played);
+            table.table = rebuild_table_after_bad_hand(&table.table, stored, played);
             if let Some(wrong) = wrong {
                 self.add_finding(Finding::Replay { at: at.record(wrong.seq), what: wrong.what });
             }

@@ -11,7 +11,7 @@ use crate::store::{StoreError, StoredTable};
 impl Audit<'_> {
     /// Checks that any records, transfers and hands that `row` does not cover were stored after `row` was read. To do
     /// so, reads the table's row again.
-    pub(super) async fn check_data_beyond_row(
+    pub(super) async fn check_records_newer_than_row(
         &mut self,
         replay: &mut TableReplay<'_>,
         row: &StoredTable,
@@ -54,11 +54,11 @@ impl Audit<'_> {
             return Ok(());
         };
         self.compare_tip(&at, row.record.tip(), *tip);
-        self.compare(&at, "the number of hands", &row.hands, &replay.hands);
+        self.compare_stored_value(&at, "the number of hands", &row.hands, &replay.hands);
         let hand = |hand: Option<HandId>| hand.map_or("nothing".to_owned(), |hand| hand.to_string());
         let latest = row.latest.map(|latest| latest.id);
-        self.compare(&at, "the latest hand", &hand(latest), &hand(replay.latest.map(|latest| latest.0)));
-        self.compare(&at, "the hash of the last hand that is over", &row.last_hand, &replay.last_hand);
+        self.compare_stored_value(&at, "the latest hand", &hand(latest), &hand(replay.latest.map(|latest| latest.0)));
+        self.compare_stored_value(&at, "the hash of the last hand that is over", &row.last_hand, &replay.last_hand);
         let state = table.state();
         let chips = table.chips();
         let since =
@@ -67,7 +67,12 @@ impl Audit<'_> {
             let player = state.seats[seat].as_ref().map(|occupant| &occupant.player);
             let at = Place { player: player.cloned(), ..at.clone() };
             let name = |player: Option<&PlayerId>| player.map_or("nobody".to_owned(), ToString::to_string);
-            self.compare(&at, &format!("the player of seat {seat}"), &name(row.players[seat].as_ref()), &name(player));
+            self.compare_stored_value(
+                &at,
+                &format!("the player of seat {seat}"),
+                &name(row.players[seat].as_ref()),
+                &name(player),
+            );
             let expected = chips.seats[seat].units() - since(seat).sum::<i64>();
             self.compare_balance(&at, &format!("the balance of seat {seat}"), row.chips.seats[seat].units(), expected);
         }

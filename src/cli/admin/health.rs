@@ -40,8 +40,8 @@ pub(in crate::cli) async fn run(args: &HealthArgs) -> u8 {
     let check = async {
         let health = if args.live { Health::Live } else { Health::Ready };
         let has_tls = args.tls || args.connect.has_tls();
-        let tls = has_tls.then(|| args.certificate.read()).transpose()?;
-        let target = Target::select(args.connect.clone(), tls, ConnectionOptionSet::Health)?;
+        let tls = has_tls.then(|| args.certificate.read_tls_files()).transpose()?;
+        let target = Target::configure_as_current(args.connect.clone(), tls, ConnectionOptionSet::Health)?;
         check_health(&target.address, None, health).await.with_context(|| args.connect.to_string())
     };
     let result = tokio::time::timeout(TIMEOUT, Box::pin(error_hints::with_error_hints(check))).await;

@@ -9,7 +9,7 @@ use serde_json::json;
 use crate::cli::args::database::{self, Mode};
 use crate::cli::args::deck_keys;
 use crate::cli::exit::{CLEAN, FINDING};
-use crate::cli::output::{warn, with_warnings};
+use crate::cli::output::{warn, with_warnings_printed};
 use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
 use crate::fairness::{self, KeyId, SealingKeys};
 use crate::keyfile;
@@ -86,7 +86,7 @@ impl Place {
         result.with_context(|| format!("database {url}"))
     }
 
-    fn keys(&self) -> anyhow::Result<Option<SealingKeys>> {
+    fn load_deck_keys(&self) -> anyhow::Result<Option<SealingKeys>> {
         deck_keys::available_keys(&DatabaseUrl::parse(&self.database)?, &self.keys)
     }
 }
@@ -105,18 +105,19 @@ pub async fn run(keys: &Keys) -> anyhow::Result<u8> {
             Ok(CLEAN)
         }
         Keys::List { place, json } => {
-            let keys = place.keys()?;
+            let keys = place.load_deck_keys()?;
             place.with_store(Mode::Read, async |store| list_keys(store, keys.as_ref(), *json).await).await
         }
         Keys::Rewrap { place } => {
-            let keys = place.keys()?.context("there is no key to encrypt with; specify one with --key-file")?;
+            let keys =
+                place.load_deck_keys()?.context("there is no key to encrypt with; specify one with --key-file")?;
             place.with_store(Mode::Write, async |store| rewrap_decks(store, &keys).await).await
         }
         Keys::Retire { place, key_id } => {
             // Do not echo the argument in the error, because the user may have pasted a secret key instead of an ID.
             let id = parse_key_id(key_id).context("the key ID is invalid; expected 32 hexadecimal digits")?;
             // The keys are used only to improve the advice on failure, so ignore any error in loading them.
-            let is_current = place.keys().ok().flatten().is_some_and(|keys| keys.current().id() == id);
+            let is_current = place.load_deck_keys().ok().flatten().is_some_and(|keys| keys.current().id() == id);
             place.with_store(Mode::Write, async |store| retire_key(store, id, is_current).await).await
         }
     }
@@ -221,7 +222,7 @@ async fn rewrap_decks(store: &dyn Store, keys: &SealingKeys) -> anyhow::Result<u
 }
 
 async fn retire_key(store: &dyn Store, id: KeyId, is_current: bool) -> anyhow::Result<u8> {
-    match with_warnings(store.retire_key(&id.0)).await {
+    match with_warnings_printed(store.retire_key(&id.0)).await {
         Ok(()) => {
             say!("key {id} is retired. No deck uses it. Only older backups need its file.");
             Ok(CLEAN)

@@ -4,7 +4,7 @@ use anyhow::Context as _;
 
 use crate::cli::args::database::upgrade;
 use crate::cli::exit::CLEAN;
-use crate::cli::output::with_warnings;
+use crate::cli::output::with_warnings_printed;
 use crate::config::DatabaseUrl;
 use crate::store::postgres::{Migrated, PostgresSettings, UpgradeOutcome, wait_for_old_dealers};
 
@@ -29,7 +29,7 @@ pub struct MigrateArgs {
 pub(in crate::cli) async fn run(args: &MigrateArgs) -> anyhow::Result<u8> {
     let url = DatabaseUrl::parse(&args.database)?;
     let UpgradeOutcome { schema: Migrated { from, to }, is_finished, repaired } =
-        with_warnings(migrate(&url, args)).await?;
+        with_warnings_printed(migrate(&url, args)).await?;
     if from == to {
         say!("{url}: the schema already has version {to}");
     } else {

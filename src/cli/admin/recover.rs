@@ -133,7 +133,7 @@ const DUE_INDEX: usize = 2;
 fn describe_wait(waits: Waits, now: Micros) -> (usize, String) {
     match waits {
         Waits::Player(seat) => (0, format!("waits for seat {seat}")),
-        Waits::Cuts(seats) => (0, format!("waits for a cut from {}", seats.describe().unwrap_or_default())),
+        Waits::Cuts(seats) => (0, format!("waits for a cut from {}", seats.format_seat_list().unwrap_or_default())),
         Waits::Settle(due) if due > now => {
             let seconds = (due.0 - now.0) / 1_000_000;
             (1, format!("played out: due for settlement in {seconds} s"))

@@ -101,7 +101,7 @@ fn create_signing_key(path: &Path, jwks: &Path) -> anyhow::Result<u8> {
 
 /// Reads the key set at `path`, or returns an empty set if the file does not exist.
 fn read_key_set(path: &Path) -> anyhow::Result<Value> {
-    match input::read(path) {
+    match input::read_and_decode_file(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(json!({ "keys": [] })),
         read => {
             let text = read?;
@@ -124,7 +124,8 @@ fn replace_atomically(path: &Path, text: &str) -> anyhow::Result<()> {
 }
 
 pub(super) fn read_key(path: &Path) -> anyhow::Result<SigningKey> {
-    let pem = Zeroizing::new(input::read(path).with_context(|| format!("key file {}", path.display()))?);
+    let pem =
+        Zeroizing::new(input::read_and_decode_file(path).with_context(|| format!("key file {}", path.display()))?);
     SigningKey::read(&pem).with_context(|| format!("key file {} does not contain a secret Ed25519 key", path.display()))
 }
 
@@ -141,7 +142,7 @@ pub(super) fn build_caller(name: &str, roles: Vec<Role>, expires: Micros) -> any
 }
 
 impl Claims {
-    pub(super) fn rules(&self) -> anyhow::Result<TokenRules> {
+    pub(super) fn to_token_rules(&self) -> anyhow::Result<TokenRules> {
         ensure!(!self.audience.is_empty(), "--audience is empty: specify a name, such as razz-dealer");
         let issuer = Some(self.issuer.clone()).filter(|issuer| !issuer.is_empty());
         Ok(TokenRules { audience: self.audience.clone(), issuer })
@@ -152,6 +153,10 @@ impl Issue {
     fn sign_token(&self, now: Micros) -> anyhow::Result<String> {
         let key = read_key(&self.key)?;
         let roles = self.role.iter().filter_map(|name| Role::named(name)).collect();
-        Ok(key.issue(&build_caller(&self.name, roles, add_days(now, self.days))?, &self.claims.rules()?, now)?)
+        Ok(key.issue(
+            &build_caller(&self.name, roles, add_days(now, self.days))?,
+            &self.claims.to_token_rules()?,
+            now,
+        )?)
     }
 }

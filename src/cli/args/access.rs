@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 
-use super::error_hints::{ConnectionOptionSet, Target, check_before_retrying};
+use super::error_hints::{ConnectionOptionSet, Target, check_target_connections};
 use super::shell_quote;
 use crate::client::{Address, Client, Tls};
 use crate::config::TokenConfig;
@@ -49,7 +49,7 @@ impl AccessArgs {
     }
 
     /// Formats the connection options as a user would type them, so that another command can reach the same service.
-    pub fn command_line(&self, address: &Address) -> String {
+    pub fn format_connection_options(&self, address: &Address) -> String {
         let files = [
             ("ca", &self.ca),
             ("certificate", &self.certificate.certificate),
@@ -66,23 +66,28 @@ impl AccessArgs {
     /// # Errors
     /// If a certificate or key file cannot be used.
     pub fn with_credentials(&self, address: &Address) -> anyhow::Result<Address> {
-        Ok(self.target(address)?.address)
+        Ok(self.build_target(address)?.address)
     }
 
     /// Connects, and checks the connection options immediately. Use this for commands that continue after a failed
     /// call, because they would otherwise never report a wrong option.
-    pub(in crate::cli) async fn connect_checked(&self, address: &Address) -> anyhow::Result<Client> {
-        let target = self.target(address)?;
+    pub(in crate::cli) async fn connect_and_check_options(&self, address: &Address) -> anyhow::Result<Client> {
+        let target = self.build_target(address)?;
         let client = Box::pin(Client::connect(target.address.clone())).await;
         let client = client.with_context(|| format!("address {address}"))?;
-        check_before_retrying(&[target]).await?;
+        check_target_connections(&[target]).await?;
         Ok(client)
     }
 
-    pub(in crate::cli) fn target(&self, address: &Address) -> anyhow::Result<Target> {
-        let files = || anyhow::Ok(Tls { ca: self.ca.as_deref().map(read).transpose()?, ..self.certificate.read()? });
+    pub(in crate::cli) fn build_target(&self, address: &Address) -> anyhow::Result<Target> {
+        let files =
+            || anyhow::Ok(Tls { ca: self.ca.as_deref().map(read).transpose()?, ..self.certificate.read_tls_files()? });
         let tls = (address.has_tls() || self.ca.is_some()).then(files).transpose()?;
-        Target::select(address.clone().with_token(self.token.token_file.clone()), tls, ConnectionOptionSet::Standard)
+        Target::configure_as_current(
+            address.clone().with_token(self.token.token_file.clone()),
+            tls,
+            ConnectionOptionSet::Standard,
+        )
     }
 }
 
@@ -91,7 +96,7 @@ impl CertificateArgs {
     ///
     /// # Errors
     /// If a file cannot be read.
-    pub fn read(&self) -> anyhow::Result<Tls> {
+    pub fn read_tls_files(&self) -> anyhow::Result<Tls> {
         let files = self.certificate.as_deref().zip(self.certificate_key.as_deref());
         let read = |(certificate, key)| anyhow::Ok((read(certificate)?, read(key)?));
         Ok(Tls { identity: files.map(read).transpose()?, ..Tls::default() })
@@ -99,7 +104,7 @@ impl CertificateArgs {
 }
 
 fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
-    input::read(path).with_context(|| path.display().to_string())
+    input::read_and_decode_file(path).with_context(|| path.display().to_string())
 }
 
 #[cfg(test)]
@@ -111,7 +116,7 @@ mod tests {
         let certificate = CertificateArgs { certificate: None, certificate_key: None };
         let token = TokenConfig { token_file: Some("ada's token".into()) };
         let access = AccessArgs { ca: Some("ca.pem".into()), certificate, token };
-        let line = access.command_line(&"https://dealer:50051".parse().expect("an address"));
+        let line = access.format_connection_options(&"https://dealer:50051".parse().expect("an address"));
         assert_eq!(line, r"--connect https://dealer:50051 --ca 'ca.pem' --token-file 'ada'\''s token'");
     }
 }

@@ -11,7 +11,7 @@ use tracing::subscriber::NoSubscriber;
 
 use crate::config::{DatabaseUrl, PostgresConfig, PostgresUrl};
 use crate::store::postgres::{
-    Migrated, PostgresSettings, PostgresStore, UpgradeOutcome, upgrade as upgrade_schema, url_warnings,
+    Migrated, PostgresSettings, PostgresStore, UpgradeOutcome, upgrade_database_schema as upgrade_schema, url_warnings,
 };
 use crate::store::sqlite::SqliteStore;
 use crate::store::{Store, StoreError};

@@ -32,7 +32,7 @@ pub(in crate::cli) fn configured_keys(config: &KeysConfig) -> anyhow::Result<Opt
         });
     };
     for path in &config.key_file {
-        add(load_existing(path)?);
+        add(load_key_file(path)?);
     }
     if let Some(text) = read_keys_variable()? {
         add(keyfile::from_text(KEYS_VARIABLE, &text)?);
@@ -58,7 +58,7 @@ pub(in crate::cli) fn available_keys(url: &DatabaseUrl, config: &KeysConfig) -> 
 }
 
 /// Loads the keys from a file, and fails if the file does not exist.
-fn load_existing(path: &Path) -> anyhow::Result<SealingKeys> {
+fn load_key_file(path: &Path) -> anyhow::Result<SealingKeys> {
     let advice = "check the path. A key from `razz-dealer keys new` cannot decrypt existing decks";
     let missing = || format!("key file {} does not exist: {advice}", path.display());
     keyfile::load(path)?.with_context(missing)
@@ -66,7 +66,7 @@ fn load_existing(path: &Path) -> anyhow::Result<SealingKeys> {
 
 /// Loads the key file next to an SQLite database, and creates the file if it is missing. There is no race, because only
 /// the one process that writes to the database calls this function.
-pub(in crate::cli) fn load_or_create(path: &Path, is_new: bool, world: &World) -> anyhow::Result<SealingKeys> {
+pub(in crate::cli) fn load_or_create_keys(path: &Path, is_new: bool, world: &World) -> anyhow::Result<SealingKeys> {
     let is_missing = !path.exists();
     if !is_new && is_missing {
         tracing::warn!(

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 
 use tokio_rustls::rustls::CertificateError;
 
-use crate::cli::output::{in_words, reword, warn};
+use crate::cli::output::{in_words, replace_error_message, warn};
 use crate::client::{Address, Diagnosis, Tls, as_failed_call, diagnose};
 use crate::text::escape_line;
 use crate::trust::SIGNATURE_ADVICE;
@@ -65,19 +65,19 @@ pub(in crate::cli) async fn add_hint(error: anyhow::Error) -> anyhow::Error {
         },
         _ => return error,
     };
-    reword(&error, message)
+    replace_error_message(&error, message)
 }
 
 /// Tests the connection to each target before a command starts retrying failed calls. Fails if every target has a
 /// problem that retries cannot fix. Otherwise prints a warning for each problem.
-pub(in crate::cli) async fn check_before_retrying(targets: &[Target]) -> anyhow::Result<()> {
+pub(in crate::cli) async fn check_target_connections(targets: &[Target]) -> anyhow::Result<()> {
     let mut permanent_failures = 0;
     for target in targets {
         let Some((diagnosis, error)) = diagnose(&target.address, &target.tls).await else { continue };
         let message = target.format_message(&target.connection_hint(&diagnosis));
         permanent_failures += usize::from(!diagnosis.may_be_outage());
         if permanent_failures == targets.len() {
-            return Err(reword(&error, message));
+            return Err(replace_error_message(&error, message));
         }
         warn(&message);
     }
@@ -86,14 +86,18 @@ pub(in crate::cli) async fn check_before_retrying(targets: &[Target]) -> anyhow:
 
 impl Target {
     /// Applies the TLS settings, if any, and records this service as the one that later errors refer to.
-    pub fn select(address: Address, tls: Option<Tls>, options: ConnectionOptionSet) -> anyhow::Result<Target> {
+    pub fn configure_as_current(
+        address: Address,
+        tls: Option<Tls>,
+        options: ConnectionOptionSet,
+    ) -> anyhow::Result<Target> {
         let address = match &tls {
             None => Ok(address),
             Some(tls) if options == ConnectionOptionSet::Health => address.with_unverified_tls(tls),
             Some(tls) => address.over(tls),
         };
         let tls = tls.unwrap_or_default();
-        let address = address.map_err(|error| reword(&error.into(), tls_files_error_message(&tls)))?;
+        let address = address.map_err(|error| replace_error_message(&error.into(), tls_files_error_message(&tls)))?;
         let target = Target { address, tls, options };
         _ = TARGET.try_with(|current| current.replace(Some(target.clone())));
         Ok(target)

@@ -8,7 +8,7 @@ use clap::ArgMatches;
 use zeroize::Zeroizing;
 
 use crate::cli::exit::{UNAVAILABLE, UNUSABLE};
-use crate::cli::output::{in_words, reword, warn};
+use crate::cli::output::{in_words, replace_error_message, warn};
 use crate::evidence::{EVIDENCE_FORMAT, Verifier, saved};
 use crate::text::escape_for_terminal;
 
@@ -202,17 +202,18 @@ impl InputFiles {
             self.print_hints();
         }
         outcome.map_err(|error| {
-            self.hints().fold(error, |error, hint| reword(&error, format!("{}\n  {hint}", in_words(&error))))
+            self.wrong_file_kind_hints()
+                .fold(error, |error, hint| replace_error_message(&error, format!("{}\n  {hint}", in_words(&error))))
         })
     }
 
     /// Prints the file type hints to standard error.
     pub fn print_hints(&self) {
-        self.hints().for_each(|hint| warn(&hint));
+        self.wrong_file_kind_hints().for_each(|hint| warn(&hint));
     }
 
     /// Returns a hint for each input file of the wrong kind. Hints never quote a file's contents.
-    fn hints(&self) -> impl Iterator<Item = String> {
+    fn wrong_file_kind_hints(&self) -> impl Iterator<Item = String> {
         // Inspect only regular files, because a pipe cannot be read twice.
         self.0.iter().filter(|(_, path)| path.is_file()).filter_map(|(reader, path)| {
             let mut head = Zeroizing::new(Vec::with_capacity(HEAD_BYTES.into()));

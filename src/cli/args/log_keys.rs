@@ -12,24 +12,24 @@ use crate::evidence::{Signer, Verifier, saved};
 use crate::{input, keyfile};
 
 /// Loads the keys from `--tlog-key-file`. The result is empty if the option is not set.
-pub(in crate::cli) fn load_configured(config: &LogKeysConfig) -> anyhow::Result<Vec<Signer>> {
-    let keys: Vec<_> = config.files().map(load_existing).collect::<Result<_, _>>()?;
-    check_names_and_dedup(keys.concat())
+pub(in crate::cli) fn load_configured_keys(config: &LogKeysConfig) -> anyhow::Result<Vec<Signer>> {
+    let keys: Vec<_> = config.files().map(load_key_file).collect::<Result<_, _>>()?;
+    validate_and_dedup_keys(keys.concat())
 }
 
 /// Loads the keys from the file next to an SQLite database. The result is empty for Postgres or a missing file.
-pub(in crate::cli) fn load_default(url: &DatabaseUrl) -> anyhow::Result<Vec<Signer>> {
+pub(in crate::cli) fn load_default_keys(url: &DatabaseUrl) -> anyhow::Result<Vec<Signer>> {
     DefaultKeyFiles::for_database(url).map_or(Ok(Vec::new()), |default| default.load())
 }
 
 /// Loads the keys from a file, and fails if the file does not exist.
-pub(in crate::cli) fn load_existing(path: &Path) -> anyhow::Result<Vec<Signer>> {
+pub(in crate::cli) fn load_key_file(path: &Path) -> anyhow::Result<Vec<Signer>> {
     let advice = "check the path. For a new log, create a key with `razz-dealer tlog new-key`";
     keyfile::log::load(path)?.with_context(|| format!("key file {} does not exist: {advice}", path.display()))
 }
 
 /// Checks that all keys have the same name, and removes duplicates.
-fn check_names_and_dedup(keys: Vec<Signer>) -> anyhow::Result<Vec<Signer>> {
+fn validate_and_dedup_keys(keys: Vec<Signer>) -> anyhow::Result<Vec<Signer>> {
     let mut distinct: Vec<Signer> = Vec::new();
     for key in keys {
         let first = distinct.first().unwrap_or(&key).verifier().name();
@@ -71,18 +71,18 @@ impl DefaultKeyFiles {
 
     /// Loads the signing keys. The result is empty if the file does not exist.
     pub fn load(&self) -> anyhow::Result<Vec<Signer>> {
-        check_names_and_dedup(keyfile::log::load(&self.secret)?.unwrap_or_default())
+        validate_and_dedup_keys(keyfile::log::load(&self.secret)?.unwrap_or_default())
     }
 
     /// Writes a new key file, and a permit file that allows `serve` to start the log with that key.
     pub fn create(&self, key: &Signer) -> anyhow::Result<()> {
-        write_durably(&self.permit, &verifier_lines(std::slice::from_ref(key)))?;
+        write_durably(&self.permit, &format_verifier_keys(std::slice::from_ref(key)))?;
         keyfile::log::create(&self.secret, key)
     }
 
     /// Returns whether `serve` created these keys and has not yet started the log.
     pub fn may_start_log(&self, keys: &[Signer]) -> bool {
-        input::read_text(&self.permit).is_ok_and(|permit| !keys.is_empty() && permit == verifier_lines(keys))
+        input::read_text(&self.permit).is_ok_and(|permit| !keys.is_empty() && permit == format_verifier_keys(keys))
     }
 
     /// Removes the permit file, if it exists, to record that the log has started.
@@ -96,7 +96,7 @@ impl DefaultKeyFiles {
     }
 
     /// Returns all verifier keys ever published next to the database, except any that were deleted by hand.
-    pub fn load_published(&self) -> anyhow::Result<Vec<Verifier>> {
+    pub fn load_published_keys(&self) -> anyhow::Result<Vec<Verifier>> {
         Ok(verifier_keys::deduplicate(
             [read_verifier_keys(&self.old_keys_path())?, read_verifier_keys(&self.public)?].concat(),
         ))
@@ -104,11 +104,11 @@ impl DefaultKeyFiles {
 
     /// Writes `keys` at the top of the verifier key file. Older keys are kept below them, because older evidence can be
     /// verified only with those keys. The older keys are also written to a second file, whose name ends in `.old`.
-    pub fn publish(&self, keys: &[Signer]) -> anyhow::Result<()> {
-        let mut old = self.load_published()?;
+    pub fn publish_verifier_keys(&self, keys: &[Signer]) -> anyhow::Result<()> {
+        let mut old = self.load_published_keys()?;
         old.retain(|old| keys.iter().all(|key| key.verifier() != old));
         let old = verifier_keys::format_lines(&old);
-        for (path, text) in [(&self.public, verifier_lines(keys) + &old), (&self.old_keys_path(), old)] {
+        for (path, text) in [(&self.public, format_verifier_keys(keys) + &old), (&self.old_keys_path(), old)] {
             if !verifier_keys::read_text_or_empty(path).is_ok_and(|existing| existing == text) {
                 write_durably(path, &text)?;
             }
@@ -127,7 +127,7 @@ fn read_verifier_keys(path: &Path) -> anyhow::Result<Vec<Verifier>> {
     Ok(text.lines().flat_map(saved::find_verifier_keys).flatten().collect())
 }
 
-fn verifier_lines(keys: &[Signer]) -> String {
+fn format_verifier_keys(keys: &[Signer]) -> String {
     verifier_keys::format_lines(keys.iter().map(Signer::verifier))
 }
 

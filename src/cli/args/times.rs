@@ -34,7 +34,7 @@ impl Day {
         }
     }
 
-    fn date(self, now: &ZonedDateTime) -> Result<Date, jiff::Error> {
+    fn resolve_date(self, now: &ZonedDateTime) -> Result<Date, jiff::Error> {
         match self {
             Day::Today => Ok(now.date()),
             Day::Yesterday => now.date().yesterday(),
@@ -65,7 +65,7 @@ impl FromStr for Time {
             .or_else(|| local("%Y-%m-%d %H:%M").or_else(|| local("%Y-%m-%d %H:%M:%S%.f")).map(Time::Local))
             .or_else(|| parse_span(&text.to_ascii_lowercase()).map(Time::Ago))
             .ok_or_else(|| {
-                time_error(
+                invalid_time_message(
                     text,
                     "expected a time such as 2027-01-31, \"2027-01-31 18:00\", 2027-01-31T18:00:00Z, today, \
                      yesterday, now, 2w, 7d, 12h or 30min",
@@ -76,7 +76,7 @@ impl FromStr for Time {
 
 /// Returns the error message for an invalid time. If `text` has a date that does not exist, the message says so.
 /// Otherwise the message is `expected`.
-fn time_error(text: &str, expected: &str) -> String {
+fn invalid_time_message(text: &str, expected: &str) -> String {
     let missing_day = || {
         let date = text.trim().split([' ', 'T', 't']).next()?;
         let [year, month, day] = date.split('-').collect::<Vec<_>>()[..] else { return None };
@@ -111,7 +111,7 @@ impl Time {
         let (zone, name) = (now.time_zone(), zone::name(now.time_zone()));
         let time = match self {
             // If a clock change skips midnight, this gives the first time after the gap.
-            Time::StartOf(day) => zone.to_timestamp(day.date(now)?.at(0, 0, 0, 0)),
+            Time::StartOf(day) => zone.to_timestamp(day.resolve_date(now)?.at(0, 0, 0, 0)),
             Time::Exact(time) => Ok(time),
             Time::Ago(span) => now.checked_sub(span).map(|time| time.timestamp()),
             Time::Local(time) => match zone.to_ambiguous_timestamp(time).offset() {
@@ -159,7 +159,7 @@ impl Period {
             Time::StartOf(day) => day,
             _ => Day::Date(now.time_zone().to_datetime(time.resolve(now).context("--day")?).date()),
         };
-        let next = Day::Date(day.date(now)?.tomorrow().ok().context("--day: the day is out of range")?);
+        let next = Day::Date(day.resolve_date(now)?.tomorrow().ok().context("--day: the day is out of range")?);
         Period::between(Some(Time::StartOf(day)), Some(Time::StartOf(next)), now)
     }
 

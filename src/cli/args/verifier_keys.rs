@@ -38,7 +38,7 @@ fn parse_keys_or_file(value: &str) -> Result<Vec<Verifier>, String> {
         Ok(keys) => Ok(keys),
         Err(why) if !Path::new(value).exists() => Err(format!("{why}. No file has that name either")),
         Err(_) => {
-            let file = input::read_raw(value).map_err(|error| format!("file {value}: {error}"))?;
+            let file = input::read_raw_file(value).map_err(|error| format!("file {value}: {error}"))?;
             saved::find_verifier_keys(&saved::decode_leniently(&file)).map_err(|why| format!("file {value}: {why}"))
         }
     }
@@ -46,7 +46,7 @@ fn parse_keys_or_file(value: &str) -> Result<Vec<Verifier>, String> {
 
 /// Reads a verifier key file as text. Returns an empty string if the file does not exist.
 pub(in crate::cli) fn read_text_or_empty(path: &Path) -> io::Result<String> {
-    match input::read_raw(path) {
+    match input::read_raw_file(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(String::new()),
         read => Ok(saved::decode_leniently(&read?).to_string()),
     }

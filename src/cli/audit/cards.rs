@@ -60,12 +60,12 @@ fn parse_canonical<T: FromStr + ToString>(text: &str) -> Result<T, String> {
 /// If a file cannot be created or read, or an option is not valid.
 pub fn run(cards: &Cards) -> anyhow::Result<u8> {
     match cards {
-        Cards::NewKey { path } => new_key(path),
+        Cards::NewKey { path } => create_card_key(path),
         Cards::Open(open) => open_cards(open),
     }
 }
 
-fn new_key(path: &Path) -> anyhow::Result<u8> {
+fn create_card_key(path: &Path) -> anyhow::Result<u8> {
     let bytes = Zeroizing::new(World::system().random::<32>()?);
     let digits = Zeroizing::new(hex::encode(bytes.as_slice()));
     let text = Zeroizing::new([&digits, "\n"].concat());
@@ -80,7 +80,7 @@ fn new_key(path: &Path) -> anyhow::Result<u8> {
 /// Reads a player's secret key from a file.
 pub(super) fn read_secret(path: &Path) -> anyhow::Result<CardSecret> {
     let context = || format!("key file {}", path.display());
-    let text = saved::decode_leniently(&Zeroizing::new(input::read_raw(path).with_context(context)?));
+    let text = saved::decode_leniently(&Zeroizing::new(input::read_raw_file(path).with_context(context)?));
     let bytes = decode_lowercase_hex(text.trim()).filter(|bytes| bytes.len() == 32);
     let bytes = Zeroizing::new(
         bytes.with_context(|| format!("{}: the key must be 64 lower-case hexadecimal digits", context()))?,

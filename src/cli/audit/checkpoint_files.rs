@@ -74,7 +74,7 @@ pub(super) fn list_files(folder: &Path) -> io::Result<Vec<PathBuf>> {
 pub(super) fn read_checkpoints(path: &Path) -> Vec<anyhow::Result<SavedCheckpoint>> {
     let to_saved =
         |RecoveredCheckpoint { checkpoint, note }| SavedCheckpoint { checkpoint, note, path: path.to_owned() };
-    match input::read_raw(path) {
+    match input::read_raw_file(path) {
         Ok(bytes) => saved::find_checkpoints(&saved::decode_leniently(&bytes))
             .into_iter()
             .map(|found| Ok(to_saved(found?)))

@@ -30,13 +30,16 @@ pub struct OpeningArgs {
 impl OpeningArgs {
     /// Returns `Mode::Write` if a deck will be opened, because the opening must be recorded. Without `--open`, returns
     /// the `otherwise` argument.
-    pub(super) const fn mode_or(&self, otherwise: Mode) -> Mode {
+    pub(super) const fn database_mode(&self, otherwise: Mode) -> Mode {
         if self.open { Mode::Write } else { otherwise }
     }
 
     /// Builds the options for opening the deck, or returns `None` without `--open`. Reuse the result for retries: it
     /// contains the idempotency key, so the opening is recorded only once.
-    pub(super) async fn options(&self, source: &mut HandSource) -> anyhow::Result<Option<pb::OpenDeckOptions>> {
+    pub(super) async fn build_open_deck_options(
+        &self,
+        source: &mut HandSource,
+    ) -> anyhow::Result<Option<pb::OpenDeckOptions>> {
         let Some(reason) = self.reason.clone().filter(|_| self.open) else { return Ok(None) };
         let opened_by = match &self.auditor {
             Some(auditor) => auditor.clone(),

@@ -72,12 +72,12 @@ fn format_opening(opening: &pb::DeckOpening) -> String {
     let time = prost_types::Timestamp { nanos: 0, ..opening.time.unwrap_or_default() };
     let hand = if hand_id.is_empty() { "archived" } else { hand_id };
     let how = if opening.quiet { "opened quietly" } else { "opened" };
-    let caller = if caller_name.is_empty() { "not checked".to_owned() } else { quoted(caller_name) };
-    let opened_by = quoted(opened_by);
-    let reason = quoted(reason);
+    let caller = if caller_name.is_empty() { "not checked".to_owned() } else { quote_and_escape(caller_name) };
+    let opened_by = quote_and_escape(opened_by);
+    let reason = quote_and_escape(reason);
     format!("{time} table {table_id} hand {hand_number} ({hand}) {how} by {opened_by} (caller {caller}): {reason}")
 }
 
-fn quoted(text: &str) -> String {
+fn quote_and_escape(text: &str) -> String {
     format!("\"{}\"", escape_for_history(text, |rest| rest.starts_with('"')))
 }

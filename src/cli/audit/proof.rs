@@ -147,7 +147,7 @@ async fn load_hand(args: &ProofArgs, store: &dyn Store) -> anyhow::Result<(HandI
         (None, None, _) => None,
     };
     let Some(id) = id else {
-        months::check_range(store, months::ALL_HANDS).await.context("the hand was not found")?;
+        months::check_partitions_exist(store, months::ALL_HANDS).await.context("the hand was not found")?;
         anyhow::bail!("there is no such hand");
     };
     let hand = months::find_hand(store, id).await?.with_context(|| format!("there is no hand {id}"))?;

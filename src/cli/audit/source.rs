@@ -69,12 +69,12 @@ pub(super) async fn open_dealer(
 impl SourceArgs {
     /// Connects to the service, or opens the database. Call [`HandSource::close`] when done.
     pub async fn open(&self, mode: Mode) -> anyhow::Result<HandSource> {
-        self.open_with(mode, |_| Ok(Vec::new())).await
+        self.open_with_log_keys(mode, |_| Ok(Vec::new())).await
     }
 
     /// Like `open`, but also loads signing keys with `log_keys`, for a command that may have to sign the database's
     /// log.
-    pub async fn open_with(
+    pub async fn open_with_log_keys(
         &self,
         mode: Mode,
         log_keys: impl FnOnce(&DatabaseUrl) -> anyhow::Result<Vec<Signer>>,

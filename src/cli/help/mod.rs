@@ -4,7 +4,7 @@ mod options;
 
 use clap::builder::StyledStr;
 
-pub(super) use options::shorten;
+pub(super) use options::shorten_option_help;
 
 /// The headings of the command list, each paired with the first command under it.
 const HEADINGS: [(&str, &str); 7] = [
@@ -21,7 +21,7 @@ const HEADINGS: [(&str, &str); 7] = [
 const EXAMPLES: &str = include_str!("examples.txt");
 
 /// Adds option headings and examples to each subcommand, and moves its detailed text from `-h` to `--help`.
-pub(super) fn organize(root: clap::Command) -> clap::Command {
+pub(super) fn organize_help(root: clap::Command) -> clap::Command {
     root.mut_subcommands(|command| organize_subcommand("", command))
 }
 
@@ -42,7 +42,7 @@ fn organize_subcommand(parents: &str, command: clap::Command) -> clap::Command {
 }
 
 /// Builds the top-level help template, which lists the subcommands under their headings.
-pub(super) fn template(commands: &clap::Command) -> StyledStr {
+pub(super) fn build_help_template(commands: &clap::Command) -> StyledStr {
     let style = commands.get_styles().get_header().to_owned();
     let literal = commands.get_styles().get_literal().to_owned();
     let width = commands.get_subcommands().map(|command| command.get_name().len()).max().unwrap_or_default();

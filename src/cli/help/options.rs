@@ -57,8 +57,8 @@ pub(super) fn group_by_heading(mut command: Command) -> Command {
 
 /// Shortens each option's help to its first sentence and hides its environment variable. Use this only for `-h`: `clap`
 /// cannot hide variables in `-h` without also hiding them in `--help`.
-pub(in crate::cli) fn shorten(command: Command) -> Command {
-    command.mut_subcommands(shorten).mut_args(|arg| {
+pub(in crate::cli) fn shorten_option_help(command: Command) -> Command {
+    command.mut_subcommands(shorten_option_help).mut_args(|arg| {
         let help = arg.get_help().map(ToString::to_string).unwrap_or_default();
         let first = help.split(". ").next().unwrap_or_default().to_owned();
         arg.help(first).long_help(help).hide_env(true)

@@ -168,7 +168,7 @@ async fn run_players(args: &LoadArgs, plan: Plan, clock: World) -> anyhow::Resul
     let mut players = Players::seat(plan, clock).await?;
     let mut rounds = Rounds::new(args.repeat);
     let mut code = CLEAN;
-    while rounds.next().await? {
+    while rounds.wait_for_next_round().await? {
         let report = players.measure().await?;
         let mut json = report.json();
         if ["NOT_AUTHENTICATED", "NOT_ALLOWED"].iter().any(|reason| json["errors"].get(reason).is_some()) {
@@ -194,7 +194,7 @@ async fn run_watchers(args: &LoadArgs, watchers: u32, clock: World) -> anyhow::R
     let watchers = Watchers::connect(plan, clock).await?;
     let mut rounds = Rounds::new(args.repeat);
     let mut code = CLEAN;
-    while rounds.next().await? {
+    while rounds.wait_for_next_round().await? {
         let report = watchers.measure().await?;
         say!("{}", if args.json { report.json().to_string() } else { report.text() });
         code = if report.has_errors() { FINDING } else { code };
@@ -219,7 +219,7 @@ impl Rounds {
     }
 
     /// Waits until the next measurement should start. Returns false if there are no more.
-    async fn next(&mut self) -> anyhow::Result<bool> {
+    async fn wait_for_next_round(&mut self) -> anyhow::Result<bool> {
         if !matches!(self, Rounds::ForEachLine) {
             return Ok(matches!(mem::replace(self, Rounds::Done), Rounds::Once));
         }
@@ -229,8 +229,9 @@ impl Rounds {
 }
 
 async fn resolve_addresses(args: &LoadArgs) -> anyhow::Result<Vec<Address>> {
-    let targets = args.connect.iter().map(|address| args.access.target(address)).collect::<Result<Vec<_>, _>>()?;
-    match error_hints::check_before_retrying(&targets).await {
+    let targets =
+        args.connect.iter().map(|address| args.access.build_target(address)).collect::<Result<Vec<_>, _>>()?;
+    match error_hints::check_target_connections(&targets).await {
         // Only warn here, because rejected calls are counted in the load report, and the report determines the exit
         // code.
         Err(error) if args.watchers.is_none() && exit_code(&error) == UNUSABLE => warn(&in_words(&error)),

@@ -54,7 +54,7 @@ async fn find_table(
         Ok(id) => id.map(|id| id.to_string()).unwrap_or_default(),
         Err(name) => {
             let names = TableNames::read_all(service, currency).await?;
-            return Ok((names.find(name)?, names));
+            return Ok((names.find_id_by_name(name)?, names));
         }
     };
     match TableNames::read_newest(service, currency).await {
@@ -139,7 +139,7 @@ pub(in crate::cli) async fn list_hands(args: &HandsArgs) -> anyhow::Result<u8> {
     let row = |hand: pb::HandSummary| service.check_currency(filter.currency.name(), &hand.currency).map(|()| hand);
     let request = pb::ListHandsRequest { filter: Some(wanted), ..Default::default() };
     let (_, pages) = service.list(request, args.list.hand_limit()).await?;
-    let layout = filter.list_layout("Hands", currency).period(&period).names(names);
+    let layout = filter.list_layout("Hands", currency).with_period(&period).with_table_names(names);
     layout.print(args.list.format(), records::HANDS, pages, |page| page.into_iter().map(row).collect()).await
 }
 
@@ -211,7 +211,7 @@ pub(in crate::cli) async fn list_transfers(args: &TransfersArgs) -> anyhow::Resu
     };
     let row = |row: pb::Transfer| service.check_currency(filter.currency.name(), &row.currency).map(|()| row);
     let (_, pages) = service.list(request, args.list.limit()).await?;
-    let layout = filter.list_layout("Transfers", currency).period(&period).names(names);
+    let layout = filter.list_layout("Transfers", currency).with_period(&period).with_table_names(names);
     layout.print(args.list.format(), records::TRANSFERS, pages, |page| page.into_iter().map(row).collect()).await
 }
 
@@ -236,7 +236,7 @@ pub(in crate::cli) async fn list_table_history(args: &TableHistoryArgs) -> anyho
     let service = args.service.connect().await?;
     let (table_id, names) = find_table(&service, Some(&args.table), None).await?;
     let layout = ListLayout::new(&format!("History of table {}", names.label(&table_id)), None)
-        .time_zone(args.time_zone.clone().unwrap_or_else(zone::system_zone));
+        .with_time_zone(args.time_zone.clone().unwrap_or_else(zone::system_zone));
     let request = pb::ListTableChangesRequest { table_id, ..Default::default() };
     let (_, pages) = service.list(request, args.list.limit()).await?;
     layout.print(args.list.format(), records::TABLE_CHANGES, pages, Ok).await
@@ -269,14 +269,14 @@ pub(in crate::cli) struct StaffRecordsArgs {
 pub(in crate::cli) async fn list_staff_records(args: &StaffRecordsArgs) -> anyhow::Result<u8> {
     let layout = match &args.subject {
         Some(subject) => ListLayout::new(&format!("Staff records of {subject}"), None)
-            .hint("the spelling of the subject (case matters, and a pause's subject is its table ID)"),
+            .with_hint("the spelling of the subject (case matters, and a pause's subject is its table ID)"),
         None => ListLayout::new("Staff records", None),
     };
     let service = args.service.connect().await?;
     let request =
         pb::ListStaffRecordsRequest { subject: args.subject.clone().unwrap_or_default(), ..Default::default() };
     let (_, pages) = service.list(request, args.list.limit()).await?;
-    let layout = layout.time_zone(args.time_zone.clone().unwrap_or_else(zone::system_zone));
+    let layout = layout.with_time_zone(args.time_zone.clone().unwrap_or_else(zone::system_zone));
     let columns = records::staff_record_columns(args.with_cases || !matches!(args.list.format(), Format::Csv));
     layout.print(args.list.format(), columns, pages, Ok).await
 }

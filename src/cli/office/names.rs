@@ -26,7 +26,7 @@ impl TableNames {
         TableNames::read(service, currency, MAX_NAMED_TABLES).await
     }
 
-    /// Reads the names of all tables, which [`TableNames::find`] requires.
+    /// Reads the names of all tables, which [`TableNames::find_id_by_name`] requires.
     pub async fn read_all(service: &Service, currency: Option<&str>) -> anyhow::Result<TableNames> {
         TableNames::read(service, currency, NO_LIMIT).await
     }
@@ -69,7 +69,7 @@ impl TableNames {
     }
 
     /// Returns the ID of the table with this name, ignoring case. Fails unless exactly one table matches.
-    pub fn find(&self, name: &str) -> anyhow::Result<String> {
+    pub fn find_id_by_name(&self, name: &str) -> anyhow::Result<String> {
         let wanted = name.trim().to_lowercase();
         let found = self.by_id.iter().filter(|(_, known)| known.trim().to_lowercase() == wanted);
         let ids: Vec<&str> = found.map(|(id, _)| id.as_str()).collect();

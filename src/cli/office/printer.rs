@@ -42,21 +42,24 @@ impl ListLayout {
         ListLayout { title, fields, hints, totals: Vec::new(), zone: TimeZone::UTC, names: TableNames::default() }
     }
 
-    pub fn period(self, period: &Period) -> ListLayout {
+    pub fn with_period(self, period: &Period) -> ListLayout {
         let [from, until] = period.bounds().map(|time| Cell::time(time).to_json(&period.zone, &self.names.by_id));
         let layout = ListLayout { title: format!("{}, {period}", self.title), zone: period.zone.clone(), ..self };
-        layout.field("time_zone", zone::name(&period.zone)).field("from", from).field("until", until)
+        layout
+            .with_json_field("time_zone", zone::name(&period.zone))
+            .with_json_field("from", from)
+            .with_json_field("until", until)
     }
 
     /// Sets the time zone of a list that shows times but has no period.
-    pub fn time_zone(self, zone: TimeZone) -> ListLayout {
+    pub fn with_time_zone(self, zone: TimeZone) -> ListLayout {
         let title = format!("{}, times in {}", self.title, zone::name(&zone));
-        let layout = self.field("time_zone", zone::name(&zone));
+        let layout = self.with_json_field("time_zone", zone::name(&zone));
         ListLayout { title, zone, ..layout }
     }
 
     /// Adds a hint to print if the list is empty.
-    pub fn hint(mut self, hint: &'static str) -> ListLayout {
+    pub fn with_hint(mut self, hint: &'static str) -> ListLayout {
         self.hints.push(hint);
         self
     }
@@ -70,20 +73,20 @@ impl ListLayout {
         self
     }
 
-    pub fn names(self, names: TableNames) -> ListLayout {
+    pub fn with_table_names(self, names: TableNames) -> ListLayout {
         ListLayout { names, ..self }
     }
 
     /// Adds a field to the JSON object.
-    pub fn field(mut self, key: &'static str, value: impl Into<Value>) -> ListLayout {
+    pub fn with_json_field(mut self, key: &'static str, value: impl Into<Value>) -> ListLayout {
         self.fields.push((key, value.into()));
         self
     }
 
     /// Adds a total to the text and JSON output. A CSV list omits totals, so that its columns can be summed.
-    pub fn total(mut self, key: &'static str, label: &str, value: i64) -> ListLayout {
+    pub fn with_total(mut self, key: &'static str, label: &str, value: i64) -> ListLayout {
         self.totals.push(vec![Cell::text(label), Cell::Integer(value)]);
-        self.field(key, value)
+        self.with_json_field(key, value)
     }
 
     /// Prints the title, then `lines`, then the totals.
@@ -97,7 +100,7 @@ impl ListLayout {
     pub fn print_totals(&self, format: Format) {
         match format {
             Format::Text => self.print_text(Vec::new()),
-            Format::Json => say!("{{{}}}", json_members(&self.fields)),
+            Format::Json => say!("{{{}}}", format_json_members(&self.fields)),
             Format::Csv => {
                 let numbers = self.fields.iter().filter(|(_, value)| value.is_number());
                 let (keys, values): (Vec<_>, Vec<_>) = numbers.map(|(key, value)| (*key, value.to_string())).unzip();
@@ -138,7 +141,7 @@ pub(super) fn warn_if_truncated<L: ListCall>(pages: &Pages<'_, L>) {
 }
 
 /// Formats `fields` in order as the members of a JSON object, without the braces.
-fn json_members(fields: &[(&str, Value)]) -> String {
+fn format_json_members(fields: &[(&str, Value)]) -> String {
     let members: Vec<String> = fields.iter().map(|(key, value)| format!("\"{key}\":{value}")).collect();
     escape_json(&members.join(",")).into_owned()
 }
@@ -163,7 +166,7 @@ impl<'a, R> Printer<'a, R> {
         let buffer = match format {
             Format::Text => String::new(),
             Format::Csv => csv_line(&columns.iter().map(|column| column.key).collect::<Vec<_>>()),
-            Format::Json => format!("{{{},\"rows\":[", json_members(&layout.fields)),
+            Format::Json => format!("{{{},\"rows\":[", format_json_members(&layout.fields)),
         };
         let headings = columns.iter().filter_map(|column| column.heading).map(Cell::text).collect();
         Printer { layout, format, columns, buffer, table: vec![headings], is_empty: true }
@@ -180,7 +183,7 @@ impl<'a, R> Printer<'a, R> {
             }
             Format::Json => {
                 let fields: Vec<_> = cells.map(|(key, cell)| (key, cell.to_json(zone, &names.by_id))).collect();
-                self.buffer.extend([if self.is_empty { "\n{" } else { ",\n{" }, &json_members(&fields), "}"]);
+                self.buffer.extend([if self.is_empty { "\n{" } else { ",\n{" }, &format_json_members(&fields), "}"]);
             }
         }
         self.is_empty = false;

@@ -91,7 +91,7 @@ impl Service {
             damaged: Vec::new(),
             remaining: limit,
         };
-        let first = pages.fetch().await?;
+        let first = pages.fetch_page().await?;
         Ok((first, pages))
     }
 
@@ -122,7 +122,7 @@ impl<L: ListCall> Pages<'_, L> {
     pub async fn next(&mut self) -> anyhow::Result<Option<Vec<L::Row>>> {
         // A page can be empty even though more pages follow.
         while self.rows.is_empty() && !self.token.is_empty() {
-            self.fetch().await?;
+            self.fetch_page().await?;
         }
         let count = self.rows.len().min(self.remaining);
         self.remaining -= count;
@@ -134,7 +134,7 @@ impl<L: ListCall> Pages<'_, L> {
         !self.rows.is_empty()
     }
 
-    async fn fetch(&mut self) -> anyhow::Result<L::Response> {
+    async fn fetch_page(&mut self) -> anyhow::Result<L::Response> {
         // Request one row beyond the limit to detect truncation. A page token alone does not prove that more rows
         // exist.
         let size = i32::try_from(self.remaining.saturating_add(1)).unwrap_or(PAGE_SIZE).min(PAGE_SIZE);

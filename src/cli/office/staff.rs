@@ -257,7 +257,7 @@ fn new_request_id() -> anyhow::Result<String> {
 async fn resolve_table_id(service: &Service, id_or_name: &str) -> anyhow::Result<String> {
     match Uuid::try_parse(id_or_name) {
         Ok(id) => Ok(id.to_string()),
-        Err(_) => TableNames::read_all(service, None).await?.find(id_or_name),
+        Err(_) => TableNames::read_all(service, None).await?.find_id_by_name(id_or_name),
     }
 }
 

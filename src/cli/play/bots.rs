@@ -77,7 +77,7 @@ pub(in crate::cli) async fn run(args: BotsArgs) -> anyhow::Result<u8> {
         say!("There is no seat for more than {players} of the {wanted} bots.");
     }
     let bots = if players == 1 { "1 bot plays".to_owned() } else { format!("{players} bots play") };
-    let options = args.access.command_line(&args.connect);
+    let options = args.access.format_connection_options(&args.connect);
     say!("{bots} at table {table_id}. To watch: razz-dealer watch {table_id} {options}");
     say!("Press Ctrl-C to make them leave with their chips.");
     let plan = Plan { table_id, players, buy_in: args.buy_in, pace: args.pace };

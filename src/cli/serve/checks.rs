@@ -55,9 +55,9 @@ impl ConfigErrors {
 
     /// Checks that neither the service nor its console is accidentally exposed to other machines.
     fn check_addresses(&mut self, config: &ServeConfig) {
-        self.record_error(process::check_trust_callers(config));
+        self.record_error(process::check_auth_option_conflict(config));
         self.record_machine_error(process::check_listen_address(config));
-        self.record_machine_error(console::check(config));
+        self.record_machine_error(console::check_console_option(config));
     }
 
     fn add_machine_error(&mut self, error: anyhow::Error) {
@@ -69,8 +69,8 @@ impl ConfigErrors {
 ///
 /// # Errors
 /// One error that lists all problems.
-pub(super) fn check(config: &ServeConfig) -> anyhow::Result<ValidatedConfig> {
-    run_all_checks(config).map_err(combine_errors)
+pub(super) fn validate_config(config: &ServeConfig) -> anyhow::Result<ValidatedConfig> {
+    run_config_checks(config).map_err(combine_errors)
 }
 
 /// Runs the checks of `serve` for `config print`. A configuration file is often written before its keys exist, or for
@@ -78,8 +78,8 @@ pub(super) fn check(config: &ServeConfig) -> anyhow::Result<ValidatedConfig> {
 ///
 /// # Errors
 /// One error that lists all problems.
-pub(in crate::cli) fn check_for_print(config: &ServeConfig, is_strict: bool) -> anyhow::Result<()> {
-    let errors = run_all_checks(config).err().unwrap_or_default();
+pub(in crate::cli) fn validate_for_config_print(config: &ServeConfig, is_strict: bool) -> anyhow::Result<()> {
+    let errors = run_config_checks(config).err().unwrap_or_default();
     if errors.iter().any(|problem| is_strict || !problem.depends_on_machine) {
         return Err(combine_errors(errors));
     }
@@ -101,7 +101,7 @@ fn combine_errors(mut errors: Vec<ConfigError>) -> anyhow::Error {
 ///
 /// # Errors
 /// A separate error for each problem found.
-pub(in crate::cli) fn run_all_checks(config: &ServeConfig) -> Result<ValidatedConfig, Vec<ConfigError>> {
+pub(in crate::cli) fn run_config_checks(config: &ServeConfig) -> Result<ValidatedConfig, Vec<ConfigError>> {
     let mut errors = ConfigErrors::default();
     for error in telemetry_settings(config).check() {
         // All telemetry errors except those in the log filter can depend on the machine's `OTEL_*` variables.
@@ -134,7 +134,7 @@ pub(in crate::cli) fn run_all_checks(config: &ServeConfig) -> Result<ValidatedCo
         // A missing file is not an error, because it is created later.
         errors.record_machine_error(keyfile::load(&path));
     }
-    let log_keys = errors.record_machine_error(log_keys::load_configured(&config.log_keys)).unwrap_or_default();
+    let log_keys = errors.record_machine_error(log_keys::load_configured_keys(&config.log_keys)).unwrap_or_default();
     let old = config.old_verifier_key.iter().filter(|value| !value.trim().is_empty());
     let old_verifier_keys =
         errors.record_machine_error(verifier_keys::load("--old-verifier-key", old)).unwrap_or_default();

@@ -74,9 +74,12 @@ pub(in crate::cli) struct ConsoleArgs {
 
 impl ConsoleArgs {
     fn dealer_address(&self) -> anyhow::Result<Address> {
-        let ca = self.ca.as_deref().map(|path| input::read(path).with_context(|| format!("--ca {}", path.display())));
+        let ca = self
+            .ca
+            .as_deref()
+            .map(|path| input::read_and_decode_file(path).with_context(|| format!("--ca {}", path.display())));
         let tls = (self.connect.has_tls() || self.ca.is_some()).then_some(Tls { ca: ca.transpose()?, identity: None });
-        Ok(Target::select(self.connect.clone(), tls, ConnectionOptionSet::Console)?.address)
+        Ok(Target::configure_as_current(self.connect.clone(), tls, ConnectionOptionSet::Console)?.address)
     }
 
     fn tls_files(&self) -> Option<TlsFiles> {
@@ -108,7 +111,7 @@ pub(in crate::cli) async fn run(args: ConsoleArgs) -> anyhow::Result<u8> {
 
 /// Calls the dealer without a token to find out whether it authenticates callers.
 async fn detect_access_control(pool: &Pool, dealer: &Address) -> anyhow::Result<Access> {
-    match pool.identify(None).await {
+    match pool.identify_token_holder(None).await {
         Ok(caller) if caller.caller_name.is_empty() => Ok(Access::Open),
         Ok(caller) => bail!(
             "a proxy at {dealer} authenticates calls without a token as {:?}, so every console visitor would get that \
@@ -135,7 +138,7 @@ const fn configured_access(config: &ServeConfig) -> Access {
 }
 
 /// Validates the `--console` option of `serve`.
-pub(super) fn check(config: &ServeConfig) -> anyhow::Result<()> {
+pub(super) fn check_console_option(config: &ServeConfig) -> anyhow::Result<()> {
     let Some(address) = config.console else { return Ok(()) };
     ensure!(
         config.tls.client_ca.is_none() || config.identity.token_keys.is_some(),

@@ -67,7 +67,9 @@ async fn set_up_default_key(
     }
     if default.may_start_log(&keys) {
         let log = Log::new(Arc::clone(store), keys.clone());
-        log.start().await.context("the log cannot be started; the dealer will retry when it next starts")?;
+        log.sign_first_checkpoint()
+            .await
+            .context("the log cannot be started; the dealer will retry when it next starts")?;
         default.mark_log_started()?;
         tracing::info!(key_file = %default.secret.display(), "started the signed log with a new key: back it up");
     }
@@ -76,7 +78,7 @@ async fn set_up_default_key(
 }
 
 fn publish_verifier_keys(default: &DefaultKeyFiles, keys: &[Signer]) {
-    if let Err(error) = default.publish(keys) {
+    if let Err(error) = default.publish_verifier_keys(keys) {
         tracing::warn!("the verifier key cannot be written: {}", in_words(&error));
     }
 }
@@ -86,7 +88,7 @@ fn publish_verifier_keys(default: &DefaultKeyFiles, keys: &[Signer]) {
 /// the database could add one.
 pub(super) fn trusted_verifier_keys(url: &DatabaseUrl, signers: &[Signer], old: Vec<Verifier>) -> Vec<Verifier> {
     let published = DefaultKeyFiles::for_database(url)
-        .map_or(Ok(Vec::new()), |default| default.load_published())
+        .map_or(Ok(Vec::new()), |default| default.load_published_keys())
         .unwrap_or_else(|error| {
             tracing::warn!("the old verifier keys cannot be read: {}", in_words(&error));
             Vec::new()

@@ -40,7 +40,7 @@ fn telemetry_settings(config: &ServeConfig) -> telemetry::Settings {
 
 pub(super) async fn run(config: &ServeConfig) -> anyhow::Result<u8> {
     let settings = telemetry_settings(config);
-    let checked = checks::check(config)?;
+    let checked = checks::validate_config(config)?;
     let telemetry = Telemetry::start(&settings, &World::system()).await?;
     process::exit_on_panic();
     let result = serve(config, checked).await;
@@ -66,7 +66,7 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
     let keys = match (keys, url.key_path()) {
         (None, Some(path)) => {
             let is_new = !path.exists() && store.decks(None, 1).await.is_ok_and(|decks| decks.is_empty());
-            deck_keys::load_or_create(&path, is_new, &world)?
+            deck_keys::load_or_create_keys(&path, is_new, &world)?
         }
         (keys, _) => keys.context(deck_keys::NEEDS_KEY_FILE)?,
     };

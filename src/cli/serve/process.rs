@@ -68,7 +68,7 @@ fn has_authentication(config: &ServeConfig) -> bool {
 ///
 /// # Errors
 /// If `--trust-callers` is set together with `--token-keys` or `--client-ca`.
-pub(super) fn check_trust_callers(config: &ServeConfig) -> anyhow::Result<()> {
+pub(super) fn check_auth_option_conflict(config: &ServeConfig) -> anyhow::Result<()> {
     let is_both = has_authentication(config) && config.trust_callers;
     ensure!(!is_both, "--trust-callers conflicts with --token-keys and --client-ca: remove --trust-callers");
     Ok(())

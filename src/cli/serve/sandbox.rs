@@ -120,7 +120,7 @@ async fn temporary_dealer() -> anyhow::Result<(Arc<Dealer>, Verifier)> {
     let verifier = signer.verifier().clone();
     let deck_key = SealingKey::new(world.random()?);
     let dealer = Dealer::sandbox(Arc::new(store), world, deck_key.into()).with_log_keys(vec![signer]);
-    dealer.log().start().await?;
+    dealer.log().sign_first_checkpoint().await?;
     Ok((Arc::new(dealer), verifier))
 }
 

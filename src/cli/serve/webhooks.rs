@@ -33,6 +33,6 @@ pub(super) async fn start(
     let start = if config.webhook_from_now { Start::Now } else { Start::After(Head::default()) };
     // Render the feed for the platform role, not the auditor role, because a receiver must not learn who opened a deck,
     // or why.
-    let as_platform: Render = |entries, cursor| grpc::feed_page(entries, &[], cursor, false);
+    let as_platform: Render = |entries, cursor| grpc::build_feed_response(entries, &[], cursor, false);
     Ok(Webhooks::start(receivers, start, log, as_platform, &World::system()).await?)
 }

@@ -99,7 +99,7 @@ impl Field {
         message.or_else(|| self.reasons.contains(&problem.reason.as_str()).then(|| errors::explain(problem)))
     }
 
-    fn check(&self, values: &Params) -> Option<&'static str> {
+    fn validate_value(&self, values: &Params) -> Option<&'static str> {
         match self.kind {
             _ if !values.has(self.name) => self.is_required.then_some("this field is required"),
             FieldKind::Number if parse_number(values, self.name).is_none() => {
@@ -118,8 +118,9 @@ impl Field {
 
 impl Form {
     /// Rejects missing and malformed values. The dealer validates everything else.
-    pub fn check(&self, values: &Params) -> PageResult<()> {
-        let wrong: Vec<_> = self.fields.iter().filter_map(|field| Some((field.name, field.check(values)?))).collect();
+    pub fn validate_values(&self, values: &Params) -> PageResult<()> {
+        let wrong: Vec<_> =
+            self.fields.iter().filter_map(|field| Some((field.name, field.validate_value(values)?))).collect();
         if wrong.is_empty() { Ok(()) } else { Err(validation_error(&wrong)) }
     }
 }

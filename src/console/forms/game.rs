@@ -71,7 +71,7 @@ pub fn fill_defaults(page: &PageContext, values: &mut Params) {
 }
 
 /// Validates the game before the confirmation page is shown, and adds the deposit to that page.
-pub fn add_preview(values: &Params, details: &mut SubjectDetails) {
+pub fn add_game_preview(values: &Params, details: &mut SubjectDetails) {
     details.heading = Some("New game");
     match parse_game(values) {
         Ok(game) if values.has("request_id") && !values.has("stage") => {
@@ -83,7 +83,7 @@ pub fn add_preview(values: &Params, details: &mut SubjectDetails) {
 
 /// Returns a warning if any of the players is already a guest at one of the newest open tables. The host can start a
 /// second game by accident, because the host's link leads to this form even in the middle of a game.
-pub async fn open_table_warning(page: &PageContext) -> Option<Markup> {
+pub async fn duplicate_game_warning(page: &PageContext) -> Option<Markup> {
     let players = parse_players(page.params.get("players")).ok()?;
     let newest = call!(page, tables.list_tables(pb::ListTablesRequest::default())).ok()?.tables;
     let table = newest.iter().find(|table| {
@@ -98,7 +98,7 @@ pub async fn open_table_warning(page: &PageContext) -> Option<Markup> {
 }
 
 fn parse_game(values: &Params) -> PageResult<Game> {
-    START.check(values)?;
+    START.validate_values(values)?;
     let [small_bet, chips, rebuys] =
         [STAKES, "chips", "rebuys"].map(|name| parse_number(values, name).unwrap_or_default());
     let players = parse_players(values.get("players")).map_err(|why| validation_error(&[("players", &why)]))?;

@@ -75,7 +75,7 @@ async fn open_deck(page: &PageContext) -> PageResult {
 
 /// Renders the opened deck. If the deck was cut, also shows the position from which each card was dealt.
 fn render_deck(opened: &pb::OpenDeckResponse) -> Markup {
-    let Some(dealt) = opened.cut_positions() else {
+    let Some(dealt) = opened.card_positions_by_player() else {
         let deck = html! { div.deck { @for card in &opened.deck { (cards::card(card)) } } };
         return widgets::panel("The deck from the top", Ok(deck));
     };

@@ -41,18 +41,18 @@ const FORMS: [&Form; 18] = [
 
 fn find_form(page: &PageContext, name: &str) -> PageResult<&'static Form> {
     let form = FORMS.into_iter().find(|form| form.name == name).ok_or_else(http::not_found)?;
-    let form = staff::select_variant(page, seats::select_variant(page, &page.params, form));
+    let form = staff::select_form_variant(page, seats::select_form_variant(page, &page.params, form));
     if name == game::START.name {
         page.require_permission("Deposit")?;
     }
     page.require_permission(form.method).map(|()| form)
 }
 
-async fn load_details(page: &PageContext, form: &Form) -> PageResult<subject::SubjectDetails> {
-    let mut details = subject::load(page, form).await?;
+async fn load_subject_details(page: &PageContext, form: &Form) -> PageResult<subject::SubjectDetails> {
+    let mut details = subject::load_details(page, form).await?;
     if form.name == game::START.name {
-        game::add_preview(&page.params, &mut details);
-        details.warning = game::open_table_warning(page).await;
+        game::add_game_preview(&page.params, &mut details);
+        details.warning = game::duplicate_game_warning(page).await;
     }
     if form.subject == Subject::Player {
         staff::describe_case(page, form, &mut details).await?;
@@ -60,37 +60,37 @@ async fn load_details(page: &PageContext, form: &Form) -> PageResult<subject::Su
     Ok(details)
 }
 
-pub(super) async fn show(page: &PageContext, name: &str) -> PageResult {
+pub(super) async fn show_form(page: &PageContext, name: &str) -> PageResult {
     let form = find_form(page, name)?;
     let mut values = page.params.clone();
     if let Some(redirect) = staff::redirect_to_only_case(page, form).await? {
         return Ok(redirect);
     }
-    let details = load_details(page, form).await?;
+    let details = load_subject_details(page, form).await?;
     values.set("request_id", page.id.clone());
     match form.method {
         _ if name == game::START.name => game::fill_defaults(page, &mut values),
         "CreateTable" | "UpdateTable" => settings::fill_settings(&mut values, details.settings.as_ref()),
         "OpenDeck" => values.set("opened_by", page.caller.caller_name.clone()),
-        "TakeSeat" => seats::fill_sitting_out(page, &mut values, details.settings.as_ref()),
+        "TakeSeat" => seats::set_sitting_out_field(page, &mut values, details.settings.as_ref()),
         _ => {}
     }
-    let form = seats::select_variant(page, &values, form);
+    let form = seats::select_form_variant(page, &values, form);
     Ok(render::input_page(page, form, &details, &values, None))
 }
 
-pub(super) async fn submit(page: &PageContext, name: &str) -> PageResult {
+pub(super) async fn submit_form(page: &PageContext, name: &str) -> PageResult {
     let form = find_form(page, name)?;
     let values = &page.params;
     let stage = values.get("stage");
-    let mut problem = form.check(values).err();
+    let mut problem = form.validate_values(values).err();
     if problem.is_none() && stage == "confirmed" {
         match (form.run)(page).await {
             Err(why) if matches!(why.kind, ProblemKind::Refused | ProblemKind::NotAllowed) => problem = Some(why),
             result => return result,
         }
     }
-    let details = load_details(page, form).await?;
+    let details = load_subject_details(page, form).await?;
     Ok(match problem.as_ref().or(details.problem.as_ref()) {
         None if stage != "edit" => render::confirmation_page(page, form, &details, values),
         problem => render::input_page(page, form, &details, values, problem),

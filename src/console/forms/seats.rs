@@ -101,7 +101,7 @@ pub const CLOSE: Form = Form {
 };
 
 /// Returns the variant of `form` that suits the visitor's role and the form's values.
-pub fn select_variant(page: &PageContext, values: &Params, form: &'static Form) -> &'static Form {
+pub fn select_form_variant(page: &PageContext, values: &Params, form: &'static Form) -> &'static Form {
     match form.name {
         "seat" if page.has_role(Role::Player) => &OWN_SEAT,
         "seat" if values.has("sitting_out") => &SEAT_SITTING_OUT,
@@ -115,18 +115,18 @@ pub fn select_variant(page: &PageContext, values: &Params, form: &'static Form) 
 
 /// Sets the form's `sitting_out` value. When staff seat a player at a cash table, the player initially sits out. This
 /// applies only if the console uses tokens, because the player could not otherwise sign in and join the game.
-pub fn fill_sitting_out(page: &PageContext, values: &mut Params, table: Option<&pb::TableSettings>) {
+pub fn set_sitting_out_field(page: &PageContext, values: &mut Params, table: Option<&pb::TableSettings>) {
     let is_cash = table.is_some_and(|table| table.tournament.is_none());
     let sits_out = is_cash && page.console.access == Access::Tokens && !page.has_role(Role::Player);
     values.set("sitting_out", if sits_out { "on" } else { "" });
 }
 
-fn command_ids(page: &PageContext) -> [String; 3] {
+fn table_player_request_ids(page: &PageContext) -> [String; 3] {
     [page.param("table_id"), subject::form_player_id(page), page.param("request_id")]
 }
 
 async fn take_seat(page: &PageContext) -> PageResult {
-    let [table_id, player_id, request_id] = command_ids(page);
+    let [table_id, player_id, request_id] = table_player_request_ids(page);
     let display_name = page.param("display_name");
     let buy_in = parse_number(&page.params, "buy_in").unwrap_or_default();
     let seat = parse_i32(&page.params, "seat");
@@ -142,14 +142,14 @@ async fn take_seat(page: &PageContext) -> PageResult {
 }
 
 async fn add_chips(page: &PageContext) -> PageResult {
-    let [table_id, player_id, request_id] = command_ids(page);
+    let [table_id, player_id, request_id] = table_player_request_ids(page);
     let amount = parse_number(&page.params, "amount").unwrap_or_default();
     let request = pb::AddChipsRequest { table_id, player_id, amount, request_id };
     call!(page, tables.add_chips(request)).map(|_| redirect_to_table(page))
 }
 
 async fn leave_seat(page: &PageContext, play_on: bool) -> PageResult {
-    let [table_id, player_id, request_id] = command_ids(page);
+    let [table_id, player_id, request_id] = table_player_request_ids(page);
     let request = pb::LeaveSeatRequest { table_id, player_id, request_id, after_hand: !play_on, play_on };
     let guests = call!(page, tables.leave_seat(request))?.table.and_then(|table| table.settings?.guests);
     // After leaving, a player who is not a guest can no longer see the private table, so redirect to the start page.
@@ -159,7 +159,7 @@ async fn leave_seat(page: &PageContext, play_on: bool) -> PageResult {
 }
 
 async fn close_table(page: &PageContext) -> PageResult {
-    let [table_id, _, request_id] = command_ids(page);
+    let [table_id, _, request_id] = table_player_request_ids(page);
     let request = pb::CloseTableRequest { table_id, request_id, after_hand: true };
     call!(page, tables.close_table(request)).map(|_| redirect_to_table(page))
 }

@@ -65,7 +65,7 @@ pub const CREATE: Form = Form {
     subject: Subject::Room,
     fields: FIELDS,
     needs_confirmation: false,
-    run: |page| Box::pin(submit_create(page)),
+    run: |page| Box::pin(submit_new_table(page)),
 };
 
 pub const CHANGE: Form = Form {
@@ -76,10 +76,10 @@ pub const CHANGE: Form = Form {
     subject: Subject::Table,
     fields: FIELDS.split_at(FIELDS.len() - 1).0,
     needs_confirmation: false,
-    run: |page| Box::pin(submit_change(page)),
+    run: |page| Box::pin(submit_settings_change(page)),
 };
 
-async fn submit_create(page: &PageContext) -> PageResult {
+async fn submit_new_table(page: &PageContext) -> PageResult {
     let id = create_table(page, parse_settings(&page.params)?).await?;
     Ok(redirect_to_result(page, &format!("/tables/{id}"), &[]))
 }
@@ -102,7 +102,7 @@ pub async fn create_table(page: &PageContext, settings: pb::TableSettings) -> Pa
 
 /// Updates only the settings that differ from the form's initial values. This preserves a colleague's concurrent
 /// change, and any house rules that the form does not show.
-async fn submit_change(page: &PageContext) -> PageResult {
+async fn submit_settings_change(page: &PageContext) -> PageResult {
     let before = Params::parse(page.params.get("before").as_bytes());
     let changed = FIELDS.iter().filter(|field| page.params.get(field.name) != before.get(field.name));
     let changed = changed.map(|field| if field.name == PRIVATE { GUESTS } else { field.name });

@@ -44,7 +44,7 @@ pub const SUSPEND: Form = Form {
     subject: Subject::Player,
     fields: &[REASON, BLOCK_WITHDRAWALS, ALLOW_NO_WALLET],
     needs_confirmation: true,
-    run: |page| Box::pin(suspend(page)),
+    run: |page| Box::pin(suspend_player(page)),
 };
 
 const CHANGE_CASE: Form = Form {
@@ -63,7 +63,7 @@ pub const REINSTATE: Form = Form {
     subject: Subject::Player,
     fields: &[OPTIONAL_REASON],
     needs_confirmation: false,
-    run: |page| Box::pin(reinstate(page)),
+    run: |page| Box::pin(reinstate_player(page)),
 };
 
 pub const REVOKE: Form = Form {
@@ -75,7 +75,7 @@ pub const REVOKE: Form = Form {
     subject: Subject::Name,
     fields: &[NAME, REASON],
     needs_confirmation: true,
-    run: |page| Box::pin(revoke(page)),
+    run: |page| Box::pin(revoke_tokens(page)),
 };
 
 pub const RESTORE: Form = Form {
@@ -87,7 +87,7 @@ pub const RESTORE: Form = Form {
     subject: Subject::Room,
     fields: &[NAME, OPTIONAL_REASON],
     needs_confirmation: true,
-    run: |page| Box::pin(restore(page)),
+    run: |page| Box::pin(restore_tokens(page)),
 };
 
 pub const PAUSE: Form = Form {
@@ -98,7 +98,7 @@ pub const PAUSE: Form = Form {
     subject: Subject::Table,
     fields: &[REASON],
     needs_confirmation: false,
-    run: |page| Box::pin(pause(page)),
+    run: |page| Box::pin(pause_tournament(page)),
 };
 
 pub const RESUME: Form = Form {
@@ -109,10 +109,10 @@ pub const RESUME: Form = Form {
     subject: Subject::Table,
     fields: &[OPTIONAL_REASON],
     needs_confirmation: false,
-    run: |page| Box::pin(resume(page)),
+    run: |page| Box::pin(resume_tournament(page)),
 };
 
-fn common_params(page: &PageContext, subject: &str) -> [String; 3] {
+fn staff_request_params(page: &PageContext, subject: &str) -> [String; 3] {
     [subject, "reason", "request_id"].map(|name| page.param(name))
 }
 
@@ -120,7 +120,7 @@ fn has_case_param(page: &PageContext) -> bool {
     page.params.has("case_id") || page.params.has("shared_case")
 }
 
-pub fn select_variant(page: &PageContext, form: &'static Form) -> &'static Form {
+pub fn select_form_variant(page: &PageContext, form: &'static Form) -> &'static Form {
     if form.name == SUSPEND.name && has_case_param(page) { &CHANGE_CASE } else { form }
 }
 
@@ -130,17 +130,17 @@ pub async fn redirect_to_only_case(page: &PageContext, form: &Form) -> PageResul
     if form.name != REINSTATE.name || has_case_param(page) {
         return Ok(None);
     }
-    let open = cases::list_open(page, page.params.get("player_id")).await?;
+    let open = cases::list_open_cases(page, page.params.get("player_id")).await?;
     let only = open.first().filter(|case| open.len() == 1 && !case.case_id.is_empty());
     Ok(only.map(|case| http::redirect(&page.url_with("case_id", &case.case_id))))
 }
 
 /// Adds the selected case to `details`, with a warning that lists the player's other open cases.
 pub async fn describe_case(page: &PageContext, form: &Form, details: &mut SubjectDetails) -> PageResult<()> {
-    let mut others = cases::list_open(page, page.params.get("player_id")).await?;
+    let mut others = cases::list_open_cases(page, page.params.get("player_id")).await?;
     if form.name == REINSTATE.name || has_case_param(page) {
         let id = page.params.get("case_id");
-        details.facts.push(("Case", cases::render_id(id)));
+        details.facts.push(("Case", cases::render_case_id(id)));
         details.facts.push(match others.iter().position(|case| case.case_id == id) {
             Some(index) => ("Suspended for", format::text(&others.remove(index).reason)),
             None => ("Status", widgets::plain_text("This case is not open.")),
@@ -151,8 +151,8 @@ pub async fn describe_case(page: &PageContext, form: &Form, details: &mut Subjec
     Ok(())
 }
 
-async fn suspend(page: &PageContext) -> PageResult {
-    let [player_id, reason, request_id] = common_params(page, "player_id");
+async fn suspend_player(page: &PageContext) -> PageResult {
+    let [player_id, reason, request_id] = staff_request_params(page, "player_id");
     let [block_withdrawals, allow_no_wallet] =
         [BLOCK_WITHDRAWALS, ALLOW_NO_WALLET].map(|field| page.params.has(field.name));
     let is_new = !has_case_param(page);
@@ -177,33 +177,33 @@ async fn suspend(page: &PageContext) -> PageResult {
     Ok(redirect_to_player(page, if is_shared { "suspend-shared" } else { "suspend" }))
 }
 
-async fn reinstate(page: &PageContext) -> PageResult {
-    let [player_id, reason, request_id] = common_params(page, "player_id");
+async fn reinstate_player(page: &PageContext) -> PageResult {
+    let [player_id, reason, request_id] = staff_request_params(page, "player_id");
     let request = pb::ReinstatePlayerRequest { player_id, reason, request_id, case_id: page.param("case_id") };
     let response = call!(page, staff.reinstate_player(request))?;
     Ok(redirect_to_player(page, if response.open_cases.is_empty() { "reinstate" } else { "end-case" }))
 }
 
-async fn revoke(page: &PageContext) -> PageResult {
-    let [name, reason, request_id] = common_params(page, "name");
+async fn revoke_tokens(page: &PageContext) -> PageResult {
+    let [name, reason, request_id] = staff_request_params(page, "name");
     let request = pb::RevokeTokensRequest { name, reason, request_id };
     call!(page, staff.revoke_tokens(request)).map(|_| redirect_to_result(page, "/staff-records", &[]))
 }
 
-async fn restore(page: &PageContext) -> PageResult {
-    let [name, reason, request_id] = common_params(page, "name");
+async fn restore_tokens(page: &PageContext) -> PageResult {
+    let [name, reason, request_id] = staff_request_params(page, "name");
     let request = pb::RestoreTokensRequest { name, reason, request_id };
     call!(page, staff.restore_tokens(request)).map(|_| redirect_to_result(page, "/staff-records", &[]))
 }
 
-async fn pause(page: &PageContext) -> PageResult {
-    let [table_id, reason, request_id] = common_params(page, "table_id");
+async fn pause_tournament(page: &PageContext) -> PageResult {
+    let [table_id, reason, request_id] = staff_request_params(page, "table_id");
     let request = pb::PauseTournamentRequest { table_id, reason, request_id };
     call!(page, staff.pause_tournament(request)).map(|_| redirect_to_table(page))
 }
 
-async fn resume(page: &PageContext) -> PageResult {
-    let [table_id, reason, request_id] = common_params(page, "table_id");
+async fn resume_tournament(page: &PageContext) -> PageResult {
+    let [table_id, reason, request_id] = staff_request_params(page, "table_id");
     let request = pb::ResumeTournamentRequest { table_id, reason, request_id };
     call!(page, staff.resume_tournament(request)).map(|_| redirect_to_table(page))
 }

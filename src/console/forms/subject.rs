@@ -32,7 +32,7 @@ pub struct SubjectDetails {
     pub suggestions: Suggestions,
 }
 
-pub async fn load(page: &PageContext, form: &Form) -> PageResult<SubjectDetails> {
+pub async fn load_details(page: &PageContext, form: &Form) -> PageResult<SubjectDetails> {
     let mut details = look_up_subject(page, form.subject).await?;
     if form
         .fields

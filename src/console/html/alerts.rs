@@ -38,7 +38,7 @@ pub fn millis_until_expiry(page: &PageContext) -> Option<i64> {
 
 /// Returns the deck root and the visitor's turn as JSON, or an empty object if the visitor is not playing a hand at
 /// this table.
-pub fn seat_state(page: &PageContext, table: &pb::Table) -> Value {
+pub fn own_turn_json(page: &PageContext, table: &pb::Table) -> Value {
     let is_open = |hand: &&pb::Hand| hand.end_time.is_none() && hand.status() != pb::HandStatus::PlayedOut;
     // Check that the visitor is seated, because a spectator's delayed view can show a finished hand as still open.
     let is_seated = table.players.iter().any(|player| player.player_id == page.player());

@@ -132,7 +132,7 @@ pub fn explain(problem: &Problem) -> String {
 /// Returns an explanation that includes values from the error's metadata, or `None` if the metadata lacks them.
 fn explain_with_metadata(problem: &Problem) -> Option<String> {
     let number = |key: &str| problem.metadata_value(key)?.parse::<i64>().ok();
-    let chips = |amount| format::count(amount, "chip");
+    let chips = |amount| format::count_with_noun(amount, "chip");
     Some(match problem.reason.as_str() {
         "BALANCE_TOO_LOW" => format!("That is more than the wallet holds. It has {}.", chips(number("balance")?)),
         "ALREADY_SEATED" => format!("The player already has seat {}.", number("seat")?),

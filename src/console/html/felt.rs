@@ -36,10 +36,10 @@ pub fn render_table(
         let seated = seated.filter(|seated| dealt.is_none_or(|dealt| dealt.player_id == seated.player_id));
         let button = button(number).filter(|_| number <= count);
         let seat = SeatView { number, seated, dealt, shows_id, is_live: true, button };
-        (seat.player().is_some() || seat.button.is_some()).then_some(seat)
+        (seat.occupant_id_name_chips().is_some() || seat.button.is_some()).then_some(seat)
     };
     let no_hand = if table.next_hand_number > 1 { "The last hand is not available" } else { "No hand yet" };
-    let middle = hand.map_or_else(|| html! { p { (no_hand) } }, |hand| render_centre(hand, own));
+    let middle = hand.map_or_else(|| html! { p { (no_hand) } }, |hand| render_table_centre(hand, own));
     render_felt(&(1..=8).filter_map(seat).collect::<Vec<_>>(), hand, actions, own, &middle)
 }
 
@@ -51,7 +51,7 @@ pub fn render_hand(hand: &pb::Hand, actions: &LastActions, own: &str, shows_id: 
         shows_id,
         ..SeatView::default()
     });
-    render_felt(&seats.collect::<Vec<_>>(), Some(hand), actions, own, &render_centre(hand, own))
+    render_felt(&seats.collect::<Vec<_>>(), Some(hand), actions, own, &render_table_centre(hand, own))
 }
 
 fn is_in_showdown(player: &pb::HandPlayer) -> bool {
@@ -79,12 +79,12 @@ struct SeatView<'a> {
 
 impl SeatView<'_> {
     /// Returns the ID, display name and chips of the player in this seat.
-    fn player(&self) -> Option<(&str, &str, i64)> {
+    fn occupant_id_name_chips(&self) -> Option<(&str, &str, i64)> {
         let seated = self.seated.map(|it| (it.player_id.as_str(), it.display_name.as_str(), it.chips));
         seated.or(self.dealt.map(|it| (it.player_id.as_str(), it.display_name.as_str(), it.stack)))
     }
 
-    fn status<'a>(&self, is_playing: bool, low: &'a str) -> &'a str {
+    fn status_label<'a>(&self, is_playing: bool, low: &'a str) -> &'a str {
         match (self.seated, self.dealt) {
             (_, Some(dealt)) if dealt.status() == Status::Folded => "Folded",
             (_, Some(dealt)) if dealt.status() == Status::Mucked => "Mucked",
@@ -108,7 +108,7 @@ fn render_felt(
     own: &str,
     middle: &Markup,
 ) -> Markup {
-    let bottom = seats.iter().position(|seat| seat.player().is_some_and(|(id, ..)| id == own));
+    let bottom = seats.iter().position(|seat| seat.occupant_id_name_chips().is_some_and(|(id, ..)| id == own));
     let positions = POSITIONS[seats.len()].chars().cycle().skip(seats.len() - bottom.unwrap_or(0));
     html! {
         div.felt data-hand=[hand.map(|hand| hand.hand_number)] {
@@ -120,7 +120,7 @@ fn render_felt(
     }
 }
 
-fn render_centre(hand: &pb::Hand, own: &str) -> Markup {
+fn render_table_centre(hand: &pb::Hand, own: &str) -> Markup {
     let stage = match hand.status() {
         HandStatus::Playing | HandStatus::Settled if has_showdown(hand) => "showdown",
         HandStatus::PlayedOut if has_showdown(hand) => "showdown, to be settled",
@@ -147,7 +147,7 @@ fn render_centre(hand: &pb::Hand, own: &str) -> Markup {
 }
 
 fn render_seat(seat: &SeatView<'_>, hand: Option<&pb::Hand>, actions: &LastActions, own: &str) -> Markup {
-    let Some((id, name, chips)) = seat.player() else {
+    let Some((id, name, chips)) = seat.occupant_id_name_chips() else {
         return seat.button.clone().unwrap_or_default();
     };
     let turn = hand.and_then(|hand| hand.turn.as_ref()).filter(|turn| turn.seat == seat.number);
@@ -155,7 +155,7 @@ fn render_seat(seat: &SeatView<'_>, hand: Option<&pb::Hand>, actions: &LastActio
     let stage = hand.map(pb::Hand::status).unwrap_or_default();
     let is_playing = stage == HandStatus::Playing;
     let low = seat.dealt.and_then(cards::low_ranks).unwrap_or_default();
-    let status = seat.status(is_playing, &low);
+    let status = seat.status_label(is_playing, &low);
     let dealt = seat.dealt.filter(|_| stage != HandStatus::Voided);
     let won = dealt.map_or(0, |dealt| dealt.won);
     let has_folded = seat.dealt.is_some_and(|dealt| dealt.status() == Status::Folded);
@@ -211,7 +211,7 @@ pub fn render_level(table: &pb::Table, now_us: i64) -> Markup {
     let (name, verb) = match level.number {
         0 => ("Play".to_owned(), "starts"),
         _ if level.is_break => ("Break".to_owned(), "ends"),
-        position => (format!("Level {}", settings.display_level(position)), "ends"),
+        position => (format!("Level {}", settings.visible_level_number(position)), "ends"),
     };
     html! {
         p.level {

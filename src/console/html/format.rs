@@ -20,7 +20,7 @@ pub fn name(display_name: &str, id: &str) -> Markup {
 }
 
 /// Renders a message as a sentence. For a `Problem`, use [`super::errors::explain`].
-pub fn sentence(message: &str) -> Markup {
+pub fn render_sentence(message: &str) -> Markup {
     text(&as_sentence(message))
 }
 
@@ -44,7 +44,7 @@ pub fn number(number: i64) -> String {
 }
 
 /// Formats a count with a singular or plural noun, such as `1 hand` or `2 hands`.
-pub fn count(how_many: i64, noun: &str) -> String {
+pub fn count_with_noun(how_many: i64, noun: &str) -> String {
     format!("{} {noun}{}", number(how_many), if how_many == 1 { "" } else { "s" })
 }
 
@@ -53,7 +53,7 @@ pub fn gain_or_loss(chips: i64) -> Markup {
     html! { span.gain[chips > 0].loss[chips < 0] { @if chips > 0 { "+" } (number(chips)) } }
 }
 
-pub fn currency(name: &str) -> &str {
+pub fn currency_label(name: &str) -> &str {
     if name.is_empty() { DEFAULT_CURRENCY } else { name }
 }
 
@@ -73,7 +73,7 @@ pub fn stakes_and_level(settings: &pb::TableSettings, level: Option<&pb::Current
         None => stakes(settings.stakes),
         Some(level) if level.is_break => "Break".to_owned(),
         Some(level) if level.number == 0 => "Not started".to_owned(),
-        Some(level) => format!("{}, level {}", stakes(level.stakes), settings.display_level(level.number)),
+        Some(level) => format!("{}, level {}", stakes(level.stakes), settings.visible_level_number(level.number)),
     };
     if level.is_some_and(|level| level.paused) { game + ", paused" } else { game }
 }
@@ -106,7 +106,7 @@ pub fn append_player_ids(events: &mut [pb::GameEvent]) {
 }
 
 /// Renders an event as a line such as `Big C raises to 40`.
-pub fn event(event: &pb::GameEvent) -> Markup {
+pub fn render_event(event: &pb::GameEvent) -> Markup {
     let line = format_event_text(event);
     match line.strip_prefix(&format!("Seat {} ", event.seat)) {
         Some(rest) => html! { b { (name(&event.display_name, &event.player_id)) } " " (rest) },
@@ -144,7 +144,7 @@ pub const fn increases_wager(action: ActionType) -> bool {
 
 /// Renders a note on who made a request, such as `by player ann`. Renders nothing if the dealer withheld the actor.
 pub fn actor_note(actor: Option<&pb::Actor>) -> Markup {
-    html! { @if let Some(actor) = actor { " " small.actor { "by " (text(&actors::describe(actor))) } } }
+    html! { @if let Some(actor) = actor { " " small.actor { "by " (text(&actors::describe_actor(actor))) } } }
 }
 
 /// Returns the button label for an action.

@@ -37,7 +37,7 @@ pub fn example_hands(ids: &[String]) -> Markup {
 }
 
 /// Renders a button that opens a form prefilled with `values`, if the visitor may call `method`.
-pub fn form(page: &PageContext, method: &str, form: &str, label: &str, values: &[(&str, &str)]) -> Markup {
+pub fn form_button(page: &PageContext, method: &str, form: &str, label: &str, values: &[(&str, &str)]) -> Markup {
     html! { @if page.may_call(method) { a.button href=(url(&format!("/do/{form}"), values)) { (label) } } }
 }
 
@@ -66,6 +66,6 @@ pub fn csv_button(list: &str, query: &[(&str, &str)]) -> Markup {
 }
 
 /// Renders a CSV download button that copies the parameters in `names` from the current page.
-pub fn csv_with_params(page: &PageContext, list: &str, names: &[&str]) -> Markup {
+pub fn csv_button_with_params(page: &PageContext, list: &str, names: &[&str]) -> Markup {
     csv_button(list, &names.iter().map(|name| (*name, page.params.get(name))).collect::<Vec<_>>())
 }

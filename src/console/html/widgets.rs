@@ -59,7 +59,7 @@ pub fn amount(number: i64) -> Markup {
 }
 
 /// Renders labelled figures in large type, side by side.
-pub fn figure_row(figures: &[(&str, Markup)]) -> Markup {
+pub fn render_key_figures(figures: &[(&str, Markup)]) -> Markup {
     html! { dl.figures { @for (name, value) in figures { div { dt { (name) } dd { (value) } } } } }
 }
 

@@ -18,7 +18,7 @@ pub fn render(page: &PageContext, table: &pb::Table, settings: &pb::TableSetting
     if let Some((hand, turn)) = hand.and_then(|hand| Some((hand, hand.turn.as_ref()?)))
         && turn.player_id == page.player()
     {
-        return play::form(page, table, &turn_buttons(hand, turn));
+        return play::render_action_form(page, table, &turn_buttons(hand, turn));
     }
     let dealt = hand.and_then(|hand| hand.players.iter().find(|player| player.player_id == page.player()));
     if let Some((hand, dealt)) = hand.zip(dealt)
@@ -43,7 +43,7 @@ pub fn render(page: &PageContext, table: &pb::Table, settings: &pb::TableSetting
                 @if offer.kind == OfferKind::Seat {
                     @let amount = offer.amount.to_string();
                     @let values = [("table_id", &*table.table_id), ("player_id", page.player()), ("buy_in", &amount)];
-                    (links::form(page, "TakeSeat", "seat", "Other amount or name", &values))
+                    (links::form_button(page, "TakeSeat", "seat", "Other amount or name", &values))
                 }
             }
             @if !is_open(table) && hand.is_none() && !page.player().is_empty() {
@@ -60,7 +60,7 @@ pub fn render(page: &PageContext, table: &pb::Table, settings: &pb::TableSetting
             }
         }
     };
-    play::form(page, table, &content)
+    play::render_action_form(page, table, &content)
 }
 
 /// Renders the buttons for the visitor's turn. Each kind of action has a fixed position, regardless of which other

@@ -9,7 +9,7 @@ use serde_json::json;
 use super::lobby::TableNames;
 use crate::client::{Problem, ProblemKind};
 use crate::console::context::PageContext;
-use crate::console::html::format::{self, count};
+use crate::console::html::format::{self, count_with_noun};
 use crate::console::html::{links, widgets};
 use crate::console::http::{self, PageResult};
 use crate::console::layout;
@@ -70,13 +70,13 @@ async fn render_deck_openings(context: &PageContext) -> PageResult<Markup> {
 }
 
 /// Runs `Reconcile`, and streams JSON lines with its progress and finally its outcome.
-pub async fn reconcile(page: &Arc<PageContext>) -> PageResult {
+pub async fn stream_reconciliation(page: &Arc<PageContext>) -> PageResult {
     const LINES: &str = "application/x-ndjson";
     let last = |outcome: Markup| format!("{}\n", json!({ "outcome": outcome.0 }));
     let request = pb::ReconcileRequest { check_decks: page.params.has("decks"), ..Default::default() };
     let stream = match call!(page, audits.reconcile(request)) {
         Err(problem) if problem.kind == ProblemKind::Failed => {
-            return Ok(http::file(LINES, last(widgets::error_notice(&problem))));
+            return Ok(http::file_response(LINES, last(widgets::error_notice(&problem))));
         }
         stream => stream?,
     };
@@ -95,7 +95,7 @@ pub async fn reconcile(page: &Arc<PageContext>) -> PageResult {
         let progress = json!({ "checked": message.records_checked, "total": message.records_total });
         Some((format!("{progress}\n"), Some((page, stream, findings, warnings))))
     });
-    Ok(http::stream(LINES, lines))
+    Ok(http::streaming_response(LINES, lines))
 }
 
 fn render_outcome(
@@ -109,27 +109,30 @@ fn render_outcome(
     let scripted = coverage.scripted_hand_count.unwrap_or(0);
     html! {
         p.notice.good[is_clean].bad[!is_clean] {
-            b { @if is_clean { "No findings" } @else { (count(summary.finding_count, "finding")) } ". " }
-            "Checked: " (count(summary.hand_count, "hand")) ", " (count(summary.table_count, "table")) ", "
-            (count(summary.wallet_count, "wallet")) " and "
-            (count(coverage.opened_deck_count, "deck")) "."
+            b { @if is_clean { "No findings" } @else { (count_with_noun(summary.finding_count, "finding")) } ". " }
+            "Checked: " (count_with_noun(summary.hand_count, "hand")) ", "
+            (count_with_noun(summary.table_count, "table")) ", "
+            (count_with_noun(summary.wallet_count, "wallet")) " and "
+            (count_with_noun(coverage.opened_deck_count, "deck")) "."
             @if coverage.report_leaf_count > Some(0) { " The reports were compared with the records." }
         }
-        @if scripted > 0 { p.notice.warn { "Not random: " (count(scripted, "hand")) " with a scripted deck." } }
+        @if scripted > 0 {
+            p.notice.warn { "Not random: " (count_with_noun(scripted, "hand")) " with a scripted deck." }
+        }
         @for finding in findings {
             p {
-                (format::sentence(&finding.text)) " "
+                (format::render_sentence(&finding.text)) " "
                 @if !finding.hand_id.is_empty() { a href={ "/hands/" (finding.hand_id) } { "See the hand" } }
                 @else if !finding.table_id.is_empty() { a href={ "/tables/" (finding.table_id) } { "See the table" } }
             }
         }
         @if coverage.warning_count > 0 {
-            p.notice.warn { (count(coverage.warning_count, "warning")) ". Listed: " (warnings.len()) "." }
-            @for what in warnings { p { (format::sentence(what)) } }
+            p.notice.warn { (count_with_noun(coverage.warning_count, "warning")) ". Listed: " (warnings.len()) "." }
+            @for what in warnings { p { (format::render_sentence(what)) } }
         }
         p { b { "Not checked:" } }
         ul {
-            @for what in not_checked { li { (format::sentence(what)) } }
+            @for what in not_checked { li { (format::render_sentence(what)) } }
             @if not_checked.is_empty() { li { "The service is too old to say what it leaves out." } }
         }
         p.muted {

@@ -19,7 +19,7 @@ pub async fn fetch_events(page: &PageContext, table: &pb::Table) -> Option<Vec<p
     let may_read =
         |hand: &&pb::Hand| !is_delayed(page, table) && hand.players.iter().any(|it| page.may_see_player(&it.player_id));
     let Some(hand) = table.hand.as_ref().filter(may_read) else { return Some(Vec::new()) };
-    let request = pb::GetHandHistoryRequest { hand_id: hand.hand_id.clone(), as_player: page.as_player() };
+    let request = pb::GetHandHistoryRequest { hand_id: hand.hand_id.clone(), as_player: page.impersonated_player_id() };
     let Ok(mut history) = call!(page, histories.get_hand_history(request)) else { return Some(Vec::new()) };
     history.events.retain(|event| event.r#type() != Type::DeckOpened);
     let is_same = history.hand.is_some_and(|now| now.seq == hand.seq && now.record_hash == hand.record_hash);
@@ -36,5 +36,5 @@ pub async fn fetch_previous_hand(page: &PageContext, table: &pb::Table) -> Optio
 }
 
 pub async fn fetch_hand(page: &PageContext, hand_id: String) -> Option<pb::Hand> {
-    call!(page, dealer.get_hand(pb::GetHandRequest { hand_id, as_player: page.as_player() })).ok()?.hand
+    call!(page, dealer.get_hand(pb::GetHandRequest { hand_id, as_player: page.impersonated_player_id() })).ok()?.hand
 }

@@ -66,7 +66,7 @@ pub struct Offer {
 }
 
 impl Offer {
-    /// Renders the offer's button, for use inside a [`play::form`].
+    /// Renders the offer's button, for use inside a [`play::render_action_form`].
     pub fn button(&self) -> Markup {
         let (name, label) =
             if self.kind == OfferKind::Seat { ("sit-down", "Sit down with") } else { ("rebuy", "Rebuy") };
@@ -89,7 +89,7 @@ pub struct Funds {
 
 impl Funds {
     /// Reloads the amounts if they are stale. Calls the dealer only while a seat or a rebuy can be offered.
-    pub async fn refresh(&mut self, page: &PageContext, table: &pb::Table) {
+    pub async fn refresh_amounts(&mut self, page: &PageContext, table: &pb::Table) {
         let now = page.console.world.now();
         let is_fresh =
             self.read_at.is_some_and(|(seq, at)| seq == table.seq && (0..BALANCE_TTL_US).contains(&(now - at)));
@@ -100,7 +100,7 @@ impl Funds {
         }
     }
 
-    pub fn offer(&self, page: &PageContext, table: &pb::Table) -> Option<Offer> {
+    pub fn current_offer(&self, page: &PageContext, table: &pb::Table) -> Option<Offer> {
         Some(self.build_offer(offer_kind(page, table)?, table.settings.as_ref()?))
     }
 

@@ -36,7 +36,7 @@ macro_rules! lists {
                         sheet.add_rows($context, $rows)?;
                         if $page.next_page_token.is_empty() {
                             let name = format!("{}{}.csv", $name, if sheet.is_complete { "" } else { "-incomplete" });
-                            return Ok(http::download(&name, "text/csv; charset=utf-8", sheet.text));
+                            return Ok(http::download_response(&name, "text/csv; charset=utf-8", sheet.text));
                         }
                         request.page_token = $page.next_page_token;
                     }
@@ -49,15 +49,15 @@ macro_rules! lists {
 
 lists! {
     context, page;
-    "tables": records::TABLES, tables.list_tables(lobby::list_request(context))
-        => (page.tables.into_iter().map(with_settings), page.damaged_table_ids.is_empty());
+    "tables": records::TABLES, tables.list_tables(lobby::list_tables_request(context))
+        => (page.tables.into_iter().map(split_off_settings), page.damaged_table_ids.is_empty());
     "hands": records::HANDS, histories.list_hands(hands_request(context)?)
         => (page.hands, page.damaged_hand_ids.is_empty());
-    "wallets": records::WALLETS, wallets.list_wallets(wallets::list_request(context))
+    "wallets": records::WALLETS, wallets.list_wallets(wallets::list_wallets_request(context))
         => (page.wallets, true);
     "transfers": transfer_columns(context), wallets.list_transfers(player::transfers_request(context))
         => (page.transfers, true);
-    "table-history": records::TABLE_CHANGES, audits.list_table_changes(changes_request(context))
+    "table-history": records::TABLE_CHANGES, audits.list_table_changes(table_changes_request(context))
         => (page.changes, page.damaged_records.is_empty());
     "staff-records": records::staff_record_columns(context.params.has("with_cases")),
         staff.list_staff_records(staff::list_request(context))
@@ -68,13 +68,13 @@ lists! {
         => (page.sessions, is_report_complete(page.coverage));
     "rake": reports::RAKE_BY_DAY, reports.get_rake_report(room::rake_request(context))
         => (page.rows, is_report_complete(page.coverage));
-    "results": reports::RESULTS, reports.list_results(results::list_request(context)?)
+    "results": reports::RESULTS, reports.list_results(results::list_results_request(context)?)
         => (page.results, is_report_complete(page.coverage));
-    "pair": reports::SHARED_HANDS, reports.get_pair_report(pairs::pair_request(context)?)
+    "pair": reports::SHARED_HANDS, reports.get_pair_report(pairs::pair_report_request(context)?)
         => (page.hands, is_report_complete(page.coverage));
-    "suspicious": reports::SUSPICIONS, reports.list_suspicious_pairs(pairs::search_request(context)?)
+    "suspicious": reports::SUSPICIONS, reports.list_suspicious_pairs(pairs::suspicious_pairs_request(context)?)
         => (page.pairs.into_iter().flat_map(reports::suspicion_rows), is_report_complete(page.coverage));
-    "quick-losses": reports::QUICK_LOSSES, reports.list_quick_losses(quick_losses::list_request(context)?)
+    "quick-losses": reports::QUICK_LOSSES, reports.list_quick_losses(quick_losses::quick_losses_request(context)?)
         => (page.losses, is_report_complete(page.coverage));
 }
 
@@ -82,7 +82,7 @@ fn hands_request(page: &PageContext) -> PageResult<pb::ListHandsRequest> {
     Ok(pb::ListHandsRequest { filter: Some(hands::parse_filter(page)?), ..Default::default() })
 }
 
-fn changes_request(page: &PageContext) -> pb::ListTableChangesRequest {
+fn table_changes_request(page: &PageContext) -> pb::ListTableChangesRequest {
     pb::ListTableChangesRequest { table_id: page.param("table"), ..Default::default() }
 }
 
@@ -90,7 +90,7 @@ fn transfer_columns(page: &PageContext) -> &'static [Column<pb::Transfer>] {
     if page.params.has("actors") { records::TRANSFERS } else { records::TRANSFERS_WITHOUT_ACTORS }
 }
 
-fn with_settings(mut table: pb::TableSummary) -> (pb::TableSettings, pb::TableSummary) {
+fn split_off_settings(mut table: pb::TableSummary) -> (pb::TableSettings, pb::TableSummary) {
     (table.settings.take().unwrap_or_default(), table)
 }
 

@@ -7,13 +7,13 @@ use crate::client::{Problem, ProblemKind};
 use crate::console::context::PageContext;
 use crate::console::http::PageResult;
 
-pub fn start_of(page: &PageContext, day: Date) -> Option<Timestamp> {
+pub fn start_of_day(page: &PageContext, day: Date) -> Option<Timestamp> {
     let start = page.console.time_zone.to_timestamp(day.into()).ok()?;
     Some(Timestamp { seconds: start.as_second(), nanos: 0 })
 }
 
 /// Returns the last `count` days, oldest first and ending with today.
-pub fn most_recent(page: &PageContext, count: usize) -> Vec<Date> {
+pub fn recent_days(page: &PageContext, count: usize) -> Vec<Date> {
     let mut days: Vec<_> = std::iter::successors(Some(page.today()), |day| day.yesterday().ok()).take(count).collect();
     days.reverse();
     days
@@ -28,8 +28,9 @@ pub fn parse_period(page: &PageContext) -> PageResult<(Option<Timestamp>, Option
     };
     match (day("from")?, day("to")?) {
         (Some(from), Some(to)) if to < from => Err(wrong("the last day is before the first one")),
-        (from, to) => {
-            Ok((from.and_then(|day| start_of(page, day)), to.and_then(|day| start_of(page, day.tomorrow().ok()?))))
-        }
+        (from, to) => Ok((
+            from.and_then(|day| start_of_day(page, day)),
+            to.and_then(|day| start_of_day(page, day.tomorrow().ok()?)),
+        )),
     }
 }

@@ -23,20 +23,20 @@ pub const EXPORTS: [Export; 4] = [
 ];
 
 pub async fn serve_file(page: &PageContext, id: &str, name: &str) -> PageResult {
-    let request = pb::GetHandRequest { hand_id: id.to_owned(), as_player: page.as_player() };
+    let request = pb::GetHandRequest { hand_id: id.to_owned(), as_player: page.impersonated_player_id() };
     let hand = call!(page, dealer.get_hand(request))?.hand.unwrap_or_default();
     let text = match EXPORTS.iter().find(|export| export.file == name) {
         Some(kind) => export_hand(page, &hand, kind.format).await?,
         None if name == "evidence.json" => fetch_evidence(page, &hand).await?,
         None => return Err(http::not_found()),
     };
-    Ok(http::download(&name.replace('.', &format!("-{}.", hand.hand_id)), "application/octet-stream", text))
+    Ok(http::download_response(&name.replace('.', &format!("-{}.", hand.hand_id)), "application/octet-stream", text))
 }
 
 /// Returns the `as_player` value for this hand. It is empty if the visitor did not play in the hand, so a demo visitor
 /// gets the same view as staff.
 fn viewer_id(page: &PageContext, hand: &pb::Hand) -> String {
-    if page.plays_in(hand) { page.as_player() } else { String::new() }
+    if page.plays_in(hand) { page.impersonated_player_id() } else { String::new() }
 }
 
 pub async fn fetch_evidence(page: &PageContext, hand: &pb::Hand) -> PageResult<String> {

@@ -22,7 +22,7 @@ pub enum Verdict {
     Missing(String),
 }
 
-pub async fn check(page: &PageContext, hand: &pb::Hand) -> Verdict {
+pub async fn verify_hand(page: &PageContext, hand: &pb::Hand) -> Verdict {
     if hand.end_time.is_none() {
         return Verdict::Missing("a hand has evidence once it is over".to_owned());
     }
@@ -38,18 +38,18 @@ pub async fn check(page: &PageContext, hand: &pb::Hand) -> Verdict {
 fn verify_file(file: String, hand: &pb::Hand, keys: &[Verifier]) -> Verdict {
     let unreadable = || Verdict::Missing("this version of the console cannot read the evidence".to_owned());
     let Ok(AnyFile::Evidence(file)) = AnyFile::read(file.into_bytes()) else { return unreadable() };
-    match file.check(TrustedInputs { keys, ..TrustedInputs::default() }) {
+    match file.verify_hand(TrustedInputs { keys, ..TrustedInputs::default() }) {
         Err(failure) if failure.is_newer_format() => unreadable(),
         Err(failure) => Verdict::Invalid(format!("{}: {failure}", failure.name())),
         Ok(checked) if checked.logged.last_hash.0[..] != hand.record_hash => {
             Verdict::Invalid("the evidence is of other records than those on this page".to_owned())
         }
         Ok(_) if keys.is_empty() => Verdict::Unchecked,
-        Ok(checked) => Verdict::Proved { claim: describe_claim(&checked), caveat: describe_caveat(&checked) },
+        Ok(checked) => Verdict::Proved { claim: describe_what_is_proved(&checked), caveat: describe_caveat(&checked) },
     }
 }
 
-fn describe_claim(checked: &CheckedHand) -> &'static str {
+fn describe_what_is_proved(checked: &CheckedHand) -> &'static str {
     if checked.hand.positions().is_some() {
         "The house has signed this hand. The deck was fixed before the first card, and was dealt in the order that \
          the cut gave. Every action and payment followed the rules, as far as the cards in the evidence show"
@@ -91,7 +91,7 @@ impl Verdict {
         html! { a.button.(class) id="verdict" href="#evidence" { (title) } }
     }
 
-    pub fn details(&self, page: &PageContext, hand: &pb::Hand) -> Markup {
+    pub fn render_details(&self, page: &PageContext, hand: &pb::Hand) -> Markup {
         let (class, title) = self.class_and_title();
         let why = match self {
             Verdict::Proved { claim, .. } => *claim,
@@ -103,7 +103,7 @@ impl Verdict {
         let is_settled = hand.status() == pb::HandStatus::Settled;
         html! {
             p.notice.(class) {
-                b { (title) ". " } (format::sentence(why))
+                b { (title) ". " } (format::render_sentence(why))
                 @if let Some(caveat) = caveat { " " (caveat) }
             }
             @if page.plays_in(hand) {

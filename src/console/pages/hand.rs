@@ -19,7 +19,7 @@ const FRAMES_PER_FETCH: usize = 10;
 const LISTED_STEPS: usize = 250;
 
 async fn fetch_history(page: &PageContext, id: &str) -> PageResult<(pb::Hand, Vec<pb::GameEvent>, pb::TableSettings)> {
-    let request = pb::GetHandHistoryRequest { hand_id: id.to_owned(), as_player: page.as_player() };
+    let request = pb::GetHandHistoryRequest { hand_id: id.to_owned(), as_player: page.impersonated_player_id() };
     let history = call!(page, histories.get_hand_history(request))?;
     let hand = history.hand.unwrap_or_default();
     let mut events = history.events;
@@ -36,7 +36,7 @@ pub async fn page(page: &PageContext, id: &str) -> PageResult {
     let (hand, events, settings) = fetch_history(page, id).await?;
     let table = format::table_name(&hand.table_id, Some(&settings));
     let is_over = hand.end_time.is_some();
-    let verdict = evidence::check(page, &hand).await;
+    let verdict = evidence::verify_hand(page, &hand).await;
     let content = html! {
         div.heading {
             div {
@@ -50,8 +50,8 @@ pub async fn page(page: &PageContext, id: &str) -> PageResult {
             }
             div.buttons {
                 (verdict.badge())
-                @if is_over { (links::form(page, "OpenDeck", "open-deck", "Open the deck", &[("hand_id", id)])) }
-                @else { (links::form(page, "VoidHand", "void", "Void this hand", &[("hand_id", id)])) }
+                @if is_over { (links::form_button(page, "OpenDeck", "open-deck", "Open the deck", &[("hand_id", id)])) }
+                @else { (links::form_button(page, "VoidHand", "void", "Void this hand", &[("hand_id", id)])) }
             }
         }
         @if hand.status() == HandStatus::Voided {
@@ -62,7 +62,7 @@ pub async fn page(page: &PageContext, id: &str) -> PageResult {
             }
         }
         (render_replayer(page, &hand, &split_into_steps(&events), settings.self_service))
-        (panel("Evidence", Ok(verdict.details(page, &hand))))
+        (panel("Evidence", Ok(verdict.render_details(page, &hand))))
         @if matches!(hand.status(), HandStatus::Settled | HandStatus::PlayedOut) {
             (panel("Result", Ok(render_results(page, &hand))))
             div.columns { (render_pots(&hand)) }
@@ -79,7 +79,7 @@ pub async fn serve_frames(page: &PageContext, id: &str) -> PageResult {
     let frames = (first..steps.len())
         .take(FRAMES_PER_FETCH)
         .map(|index| (index, render_frame(page, &hand, &steps, index, settings.self_service).0));
-    Ok(http::file("application/json", serde_json::json!(frames.collect::<Vec<_>>()).to_string()))
+    Ok(http::file_response("application/json", serde_json::json!(frames.collect::<Vec<_>>()).to_string()))
 }
 
 /// Returns the index of the step in the query. Defaults to the step that deals the first cards.
@@ -99,7 +99,7 @@ fn render_frame(page: &PageContext, hand: &pb::Hand, steps: &[Step<'_>], index: 
 fn step_caption(step: &Step<'_>) -> Markup {
     html! {
         span {
-            (format::event(step.event))
+            (format::render_event(step.event))
             @if let Some(actors) = actors::describe_event_actors(step.event) {
                 " " small.actor { "by " (format::text(&actors)) }
             }

@@ -16,7 +16,7 @@ use crate::pb;
 
 const ASK_AGAIN: &str = "Ask your host for a new invitation with the same name. Your chips stay yours.";
 
-pub async fn accept(console: &Console, request: &Parts, params: &Params) -> Response {
+pub async fn accept_invitation(console: &Console, request: &Parts, params: &Params) -> Response {
     sign_in(console, request, params).await.unwrap_or_else(|problem| panel_response(&render_error(&problem)))
 }
 
@@ -29,7 +29,7 @@ async fn sign_in(console: &Console, request: &Parts, params: &Params) -> PageRes
     if !guard::is_token(token) {
         return Ok(panel_response(&broken_link_notice()));
     }
-    let invited = context::identify(console, Some(token)).await?;
+    let invited = context::identify_token_holder(console, Some(token)).await?;
     let other = current.filter(|it| (&it.caller_name, &it.player_id) != (&invited.caller_name, &invited.player_id));
     if let Some(other) = other.filter(|_| !params.has("switch")) {
         return Ok(panel_response(&switch_user_prompt(&other.caller_name, &invited.caller_name)));
@@ -42,14 +42,14 @@ async fn sign_in(console: &Console, request: &Parts, params: &Params) -> PageRes
 /// Returns the caller identified by the request's cookie, or `None` if there is no valid cookie.
 async fn current_caller(console: &Console, request: &Parts) -> PageResult<Option<pb::GetServerInfoResponse>> {
     let Some(token) = guard::token_from_cookie(request) else { return Ok(None) };
-    match context::identify(console, Some(&token)).await {
+    match context::identify_token_holder(console, Some(&token)).await {
         Err(problem) if problem.kind == ProblemKind::Failed => Err(problem),
         result => Ok(result.ok()),
     }
 }
 
 fn panel_response(content: &Markup) -> Response {
-    http::html(html! { section.panel.narrow role="alert" { (content) } })
+    http::html_response(html! { section.panel.narrow role="alert" { (content) } })
 }
 
 fn switch_user_prompt(current: &str, invited: &str) -> Markup {
@@ -89,7 +89,7 @@ fn render_error(problem: &Problem) -> Markup {
         } @else {
             h1 { "This link does not work" }
             p { "Ask your host for a new invitation, and show them this:" }
-            p.notice { (format::sentence(&problem.message)) }
+            p.notice { (format::render_sentence(&problem.message)) }
         }
     }
 }

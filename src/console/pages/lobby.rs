@@ -29,7 +29,7 @@ impl TableNames {
     }
 }
 
-pub fn list_request(page: &PageContext) -> pb::ListTablesRequest {
+pub fn list_tables_request(page: &PageContext) -> pb::ListTablesRequest {
     let page_token = page.param("tables");
     let include_closed = page.params.has("closed");
     pb::ListTablesRequest { page_token, include_closed, all_currencies: true, page_size: 25, ..Default::default() }

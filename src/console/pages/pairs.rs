@@ -33,7 +33,7 @@ pub async fn pair_page(page: &PageContext) -> PageResult {
 }
 
 async fn render_shared_hands(page: &PageContext) -> PageResult<Markup> {
-    let request = pair_request(page)?;
+    let request = pair_report_request(page)?;
     let report = call!(page, reports.get_pair_report(request))?;
     let names = TableNames::load(page).await;
     let pair = report.pair.unwrap_or_default();
@@ -53,7 +53,7 @@ async fn render_shared_hands(page: &PageContext) -> PageResult<Markup> {
         @let columns = ["Hand", "Settled", "Table", &result];
         (widgets::data_table(columns, report.hands.iter().map(row), "They shared no hand."))
         (links::pager(page, "hands", &report.next_page_token))
-        @if !report.hands.is_empty() { (links::csv_with_params(page, "pair", &FILTER.map(|(name, _)| name))) }
+        @if !report.hands.is_empty() { (links::csv_button_with_params(page, "pair", &FILTER.map(|(name, _)| name))) }
     })
 }
 
@@ -63,7 +63,7 @@ fn render_summary(page: &PageContext, pair: &pb::PlayerPair) -> Markup {
     let currency = page.params.get("currency");
     html! {
         h2 { (links::player(page, one, currency)) " and " (links::player(page, other, currency)) }
-        (widgets::figure_row(&[
+        (widgets::render_key_figures(&[
             ("Shared hands", amount(pair.hand_count)),
             (&format!("From {one} to {other}"), amount(pair.chips_lost)),
             (&format!("From {other} to {one}"), amount(pair.chips_won)),
@@ -75,7 +75,7 @@ pub async fn suspicious_pairs_page(page: &PageContext) -> PageResult {
     page.require_permission("ListSuspiciousPairs")?;
     if !page.params.has("from") && !page.params.has("to") {
         // Redirect to a URL with an explicit start date, so that a bookmark keeps that date.
-        return Ok(http::redirect(&page.url_with("from", &days::most_recent(page, DEFAULT_DAYS)[0].to_string())));
+        return Ok(http::redirect(&page.url_with("from", &days::recent_days(page, DEFAULT_DAYS)[0].to_string())));
     }
     let content = html! {
         h1 { "Suspicious pairs" }
@@ -91,7 +91,7 @@ pub async fn suspicious_pairs_page(page: &PageContext) -> PageResult {
 }
 
 async fn render_suspicious_pairs(page: &PageContext) -> PageResult<Markup> {
-    let request = search_request(page)?;
+    let request = suspicious_pairs_request(page)?;
     let report = call!(page, reports.list_suspicious_pairs(request))?;
     let [from, to, currency] = ["from", "to", "currency"].map(|name| (name, page.params.get(name)));
     Ok(html! {
@@ -110,8 +110,8 @@ async fn render_suspicious_pairs(page: &PageContext) -> PageResult<Markup> {
         (links::pager(page, "pairs", &report.next_page_token))
         @if !report.pairs.is_empty() { (links::csv_button("suspicious", &[from, to, currency])) }
         p.muted {
-            "Examined: " (format::count(report.hand_count, "hand"))
-            " and " (format::count(report.tested_pair_count, "pair")) "."
+            "Examined: " (format::count_with_noun(report.hand_count, "hand"))
+            " and " (format::count_with_noun(report.tested_pair_count, "pair")) "."
         }
     })
 }
@@ -130,7 +130,7 @@ fn render_suspicion(suspicion: &pb::Suspicion) -> Markup {
     }
 }
 
-pub fn pair_request(page: &PageContext) -> PageResult<pb::GetPairReportRequest> {
+pub fn pair_report_request(page: &PageContext) -> PageResult<pb::GetPairReportRequest> {
     let (start_time, end_time) = days::parse_period(page)?;
     let [player_id, other_player_id, currency, page_token] = ["a", "b", "currency", "hands"].map(|it| page.param(it));
     Ok(pb::GetPairReportRequest {
@@ -144,7 +144,7 @@ pub fn pair_request(page: &PageContext) -> PageResult<pb::GetPairReportRequest> 
     })
 }
 
-pub fn search_request(page: &PageContext) -> PageResult<pb::ListSuspiciousPairsRequest> {
+pub fn suspicious_pairs_request(page: &PageContext) -> PageResult<pb::ListSuspiciousPairsRequest> {
     let (start_time, end_time) = days::parse_period(page)?;
     let currency = page.param("currency");
     let page_token = page.param("pairs");

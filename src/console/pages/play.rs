@@ -21,8 +21,8 @@ pub fn request_id_prefix(page: &PageContext, table_id: &str) -> String {
     format!("{:.23}-{}", page.id, table_id.get(24..).unwrap_or_default())
 }
 
-/// Renders a form that posts to [`submit`].
-pub fn form(page: &PageContext, table: &pb::Table, content: &Markup) -> Markup {
+/// Renders a form that posts to [`handle_button_press`].
+pub fn render_action_form(page: &PageContext, table: &pb::Table, content: &Markup) -> Markup {
     // The ID stays the same until the table changes, so that the form is not redrawn while the visitor taps it.
     let request_id = format!("{}-{}-{}", request_id_prefix(page, &table.table_id), table.seq, table.next_hand_number);
     html! {
@@ -32,7 +32,7 @@ pub fn form(page: &PageContext, table: &pb::Table, content: &Markup) -> Markup {
 
 /// Handles a button press at a table. The player ID in each request is the visitor's own, and never comes from the
 /// form.
-pub async fn submit(page: &PageContext, id: &str) -> PageResult {
+pub async fn handle_button_press(page: &PageContext, id: &str) -> PageResult {
     let table_id = id.to_owned();
     let player_id = page.player().to_owned();
     let request_id = page.param("request_id");
@@ -64,7 +64,7 @@ pub async fn submit(page: &PageContext, id: &str) -> PageResult {
     if !page.params.has("script") {
         return result.map(|()| http::redirect(&format!("/tables/{id}")));
     }
-    Ok(http::html(match result {
+    Ok(http::html_response(match result {
         Ok(()) => html! {},
         Err(problem) => format::text(&errors::explain(&problem)),
     }))
@@ -74,7 +74,7 @@ pub async fn submit(page: &PageContext, id: &str) -> PageResult {
 /// the whole balance.
 async fn buy_in_or_rebuy(page: &PageContext, id: &str) -> PageResult<()> {
     let amount = page.params.get("amount").parse().unwrap_or_default();
-    let request = pb::GetTableRequest { table_id: id.to_owned(), as_player: page.as_player() };
+    let request = pb::GetTableRequest { table_id: id.to_owned(), as_player: page.impersonated_player_id() };
     let table = call!(page, tables.get_table(request))?.table.unwrap_or_default();
     let own = own_seat(page, &table);
     let is_rebuy = page.params.get("move") == "rebuy";

@@ -41,14 +41,16 @@ pub async fn page(page: &PageContext) -> PageResult {
                     @if page.may_call("GetPairReport") {
                         a.button href=(url("/pair", &[("a", id), ("currency", currency)])) { "Compare with a player" }
                     }
-                    (links::form(page, "Deposit", "deposit", "Deposit", &wallet))
+                    (links::form_button(page, "Deposit", "deposit", "Deposit", &wallet))
                 }
                 @if page.has_role(if is_house { Role::Operator } else { Role::Cashier }) {
-                    (links::form(page, "Withdraw", "withdraw", "Withdraw", &wallet))
+                    (links::form_button(page, "Withdraw", "withdraw", "Withdraw", &wallet))
                 }
             }
         }
-        @if page.may_call("ListStaffRecords") && !is_house { (panel("Status", staff::render_status(page, id).await)) }
+        @if page.may_call("ListStaffRecords") && !is_house {
+            (panel("Status", staff::render_suspension_status(page, id).await))
+        }
         (panel("Wallets", Ok(wallets)))
         @if page.may_call("ListSessions") && !is_house { (panel("Sessions", render_sessions(page, &names).await)) }
         (panel("Transfers", render_transfers(page, &names).await))
@@ -97,7 +99,7 @@ async fn render_sessions(context: &PageContext, names: &TableNames) -> PageResul
     Ok(html! {
         (widgets::coverage_warning(page.coverage))
         @if sum(|session| session.hand_count) > 0 {
-            (widgets::figure_row(&figures))
+            (widgets::render_key_figures(&figures))
             @let caption = "The figures and the running result are those of the sessions below.";
             (charts::running_total_chart(results, caption))
         }

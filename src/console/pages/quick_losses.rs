@@ -10,7 +10,7 @@ use crate::console::http::PageResult;
 use crate::pb;
 
 pub async fn render_list(page: &PageContext) -> PageResult<Markup> {
-    let request = list_request(page)?;
+    let request = quick_losses_request(page)?;
     let report = call!(page, reports.list_quick_losses(request))?;
     Ok(html! {
         p.muted {
@@ -22,7 +22,9 @@ pub async fn render_list(page: &PageContext) -> PageResult<Markup> {
         @for one in &report.losses { (render_loss(page, one)) }
         @if report.losses.is_empty() { p.empty { "No quick loss was found." } }
         (links::pager(page, "quick-losses", &report.next_page_token))
-        @if !report.losses.is_empty() { (links::csv_with_params(page, "quick-losses", &["from", "to", "currency"])) }
+        @if !report.losses.is_empty() {
+            (links::csv_button_with_params(page, "quick-losses", &["from", "to", "currency"]))
+        }
     })
 }
 
@@ -35,7 +37,7 @@ fn render_loss(page: &PageContext, loss: &pb::QuickLoss) -> Markup {
                 @for (index, id) in loss.receiver_ids.iter().enumerate() { @if index > 0 { " and " } (player(id)) }
                 "."
             }
-            (widgets::figure_row(&[
+            (widgets::render_key_figures(&[
                 ("Hands", amount(loss.hand_count)),
                 ("Bought in", amount(loss.bought_in)),
                 ("Lost", amount(loss.chips_lost)),
@@ -48,7 +50,7 @@ fn render_loss(page: &PageContext, loss: &pb::QuickLoss) -> Markup {
     }
 }
 
-pub fn list_request(page: &PageContext) -> PageResult<pb::ListQuickLossesRequest> {
+pub fn quick_losses_request(page: &PageContext) -> PageResult<pb::ListQuickLossesRequest> {
     let (start_time, end_time) = days::parse_period(page)?;
     let currency = page.param("currency");
     let page_token = page.param("quick-losses");

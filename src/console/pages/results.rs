@@ -17,7 +17,7 @@ const DEFAULT_DAYS: usize = 7;
 pub async fn page(page: &PageContext) -> PageResult {
     page.require_permission("ListResults")?;
     if !["from", "to", "table"].iter().any(|name| page.params.has(name)) {
-        return Ok(http::redirect(&page.url_with("from", &days::most_recent(page, DEFAULT_DAYS)[0].to_string())));
+        return Ok(http::redirect(&page.url_with("from", &days::recent_days(page, DEFAULT_DAYS)[0].to_string())));
     }
     let content = html! {
         @if page.params.has("table") {
@@ -38,7 +38,7 @@ async fn table_link(page: &PageContext) -> PageResult<Markup> {
     Ok(links::table(page, &table.table_id, &format::table_name(&table.table_id, table.settings.as_ref())))
 }
 
-pub fn list_request(page: &PageContext) -> PageResult<pb::ListResultsRequest> {
+pub fn list_results_request(page: &PageContext) -> PageResult<pb::ListResultsRequest> {
     let (start_time, end_time) = days::parse_period(page)?;
     let table_id = page.param("table");
     let currency = page.param("currency");
@@ -53,7 +53,7 @@ pub fn list_request(page: &PageContext) -> PageResult<pb::ListResultsRequest> {
 }
 
 async fn render_list(page: &PageContext) -> PageResult<Markup> {
-    let report = call!(page, reports.list_results(list_request(page)?))?;
+    let report = call!(page, reports.list_results(list_results_request(page)?))?;
     let row = |row: &pb::PlayerResult| {
         let [hands, bought, cashed, rake] = [row.hand_count, row.bought_in, row.cashed_out, row.rake].map(amount);
         let player = links::player(page, &row.player_id, &report.currency);
@@ -62,7 +62,7 @@ async fn render_list(page: &PageContext) -> PageResult<Markup> {
     let headings = ["Player", "Name", "#Hands", "#Bought in", "#Cashed out", "#Rake", "#Result"];
     Ok(html! {
         (widgets::coverage_warning(report.coverage))
-        (widgets::figure_row(&[
+        (widgets::render_key_figures(&[
             ("Hands", amount(report.hand_count)),
             ("Bought in", amount(report.total_bought_in)),
             ("Cashed out", amount(report.total_cashed_out)),
@@ -75,6 +75,6 @@ async fn render_list(page: &PageContext) -> PageResult<Markup> {
             "A result comes from the hands, and is after the rake. It differs from cash-outs less buy-ins if the "
             "player had a seat at the start or the end of the period."
         }
-        (links::csv_with_params(page, "results", &["table", "from", "to", "currency"]))
+        (links::csv_button_with_params(page, "results", &["table", "from", "to", "currency"]))
     })
 }

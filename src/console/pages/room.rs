@@ -24,9 +24,10 @@ pub async fn page(page: &PageContext) -> PageResult {
         div.heading {
             h1 { "The room" }
             div.buttons {
-                @if page.may_call("Deposit") { (links::form(page, "CreateTable", "new-game", "New game", &[])) }
-                (links::form(page, "CreateTable", "create-table", "New table", &[]))
-                (links::form(page, "Deposit", "deposit", "Deposit", &[("currency", page.params.get("currency"))]))
+                @if page.may_call("Deposit") { (links::form_button(page, "CreateTable", "new-game", "New game", &[])) }
+                (links::form_button(page, "CreateTable", "create-table", "New table", &[]))
+                @let currency = page.params.get("currency");
+                (links::form_button(page, "Deposit", "deposit", "Deposit", &[("currency", currency)]))
             }
         }
         @if page.may_call("ListTables") { (render_tables(page).await?) }
@@ -41,7 +42,7 @@ pub async fn page(page: &PageContext) -> PageResult {
 }
 
 pub async fn render_tables(context: &PageContext) -> PageResult<Markup> {
-    let page = call!(context, tables.list_tables(lobby::list_request(context)))?;
+    let page = call!(context, tables.list_tables(lobby::list_tables_request(context)))?;
     let list = html! {
         (widgets::damage_notices("table", &page.damaged_table_ids))
         (lobby::render_list(context, &page.tables, "No table is open."))
@@ -49,7 +50,7 @@ pub async fn render_tables(context: &PageContext) -> PageResult<Markup> {
         div.below {
             @if context.params.has("closed") { a href="/" { "Hide closed tables" } }
             @else { a href="/?closed=1" { "Show closed tables" } }
-            @if !page.tables.is_empty() { (links::csv_with_params(context, "tables", &["closed"])) }
+            @if !page.tables.is_empty() { (links::csv_button_with_params(context, "tables", &["closed"])) }
         }
     };
     Ok(html! { @if context.is_demo() { (demo_banner(context, &page.tables).await) } (panel("Tables", Ok(list))) })
@@ -90,8 +91,8 @@ pub fn rake_request(page: &PageContext) -> pb::GetRakeReportRequest {
 }
 
 async fn render_rake(page: &PageContext) -> PageResult<Markup> {
-    let days = days::most_recent(page, CHART_DAYS);
-    let request = pb::GetRakeReportRequest { start_time: days::start_of(page, days[0]), ..rake_request(page) };
+    let days = days::recent_days(page, CHART_DAYS);
+    let request = pb::GetRakeReportRequest { start_time: days::start_of_day(page, days[0]), ..rake_request(page) };
     let report = call!(page, reports.get_rake_report(request))?;
     let row = |day: &Date| report.rows.iter().find(|row| row.day == day.to_string()).cloned().unwrap_or_default();
     let bars: Vec<_> = days.iter().map(|day| (day.strftime("%b %-d").to_string(), row(day).rake)).collect();
@@ -100,10 +101,10 @@ async fn render_rake(page: &PageContext) -> PageResult<Markup> {
         [("Hands today", today.hand_count), ("Rake today", today.rake), ("Rake in 7 days", report.total_rake)];
     Ok(html! {
         (widgets::coverage_warning(report.coverage))
-        (widgets::figure_row(&figures.map(|(name, value)| (name, amount(value)))))
+        (widgets::render_key_figures(&figures.map(|(name, value)| (name, amount(value)))))
         @if report.hand_count > 0 { (charts::bar_chart(&bars)) }
         @else { p.empty { "No hand was played in the last 7 days." } }
-        (links::csv_with_params(page, "rake", &["currency"]))
+        (links::csv_button_with_params(page, "rake", &["currency"]))
     })
 }
 
@@ -135,7 +136,7 @@ pub async fn render_checkpoint(page: &PageContext) -> PageResult<Markup> {
         @if keys.is_empty() { p.notice.warn { "Its signature is not checked: the console has no verifier key." } }
         @else if !is_signed { p.notice.bad { "None of the console's verifier keys has signed it." } }
         p {
-            "It seals " (format::count(newest.size, "record")) " of hands, tables and transfers. "
+            "It seals " (format::count_with_noun(newest.size, "record")) " of hands, tables and transfers. "
             "Whoever keeps it can prove that none of them was changed later."
         }
         pre { (newest.checkpoint) }

@@ -58,11 +58,11 @@ fn ignore_not_found<T>(result: PageResult<T>) -> PageResult<Option<T>> {
 
 async fn find_path_by_id(page: &PageContext, text: &str) -> PageResult<Option<String>> {
     let Ok(id) = uuid::Uuid::try_parse(text) else { return Ok(None) };
-    let hand = pb::GetHandHistoryRequest { hand_id: id.to_string(), as_player: page.as_player() };
+    let hand = pb::GetHandHistoryRequest { hand_id: id.to_string(), as_player: page.impersonated_player_id() };
     if ignore_not_found(call!(page, histories.get_hand_history(hand)))?.is_some() {
         return Ok(Some(format!("/hands/{id}")));
     }
-    let table = pb::GetTableRequest { table_id: id.to_string(), as_player: page.as_player() };
+    let table = pb::GetTableRequest { table_id: id.to_string(), as_player: page.impersonated_player_id() };
     Ok(ignore_not_found(call!(page, tables.get_table(table)))?.map(|_| format!("/tables/{id}")))
 }
 

@@ -60,7 +60,7 @@ fn next_url(params: &Params) -> String {
 
 pub async fn submit(console: &Console, request: &Parts, params: &Params) -> Response {
     if params.has("link") {
-        return invitation::accept(console, request, params).await;
+        return invitation::accept_invitation(console, request, params).await;
     }
     let token = params.get("token").trim_start_matches("Bearer ");
     if !guard::is_token(token) {
@@ -70,7 +70,7 @@ pub async fn submit(console: &Console, request: &Parts, params: &Params) -> Resp
             Some("expected a token: one line of up to 4,000 characters that begins with eyJ"),
         );
     }
-    if let Err(problem) = context::identify(console, Some(token)).await {
+    if let Err(problem) = context::identify_token_holder(console, Some(token)).await {
         return render_page(request, params, Some(&problem.message));
     }
     let next = http::redirect(guard::safe_redirect_path(params.get("next")));
@@ -98,7 +98,7 @@ fn render_form(params: &Params, error: Option<&str>) -> Markup {
                 input id="token" name="token" type="password" autocomplete="off" required
                     aria-invalid=[error.map(|_| "true")] aria-describedby="token-note";
                 div id="token-note" {
-                    @if let Some(error) = error { p.error { (format::sentence(error)) } }
+                    @if let Some(error) = error { p.error { (format::render_sentence(error)) } }
                     small { "Whoever runs the dealer gives you one. Its role decides what you can see and do." }
                 }
             }

@@ -30,8 +30,8 @@ pub async fn page(context: &PageContext) -> PageResult {
         div.heading {
             h1 { "Staff records" }
             div.buttons {
-                (links::form(context, "RevokeTokens", "revoke-tokens", "Revoke tokens", &name))
-                (links::form(context, "RestoreTokens", "restore-tokens", "Restore tokens", &name))
+                (links::form_button(context, "RevokeTokens", "revoke-tokens", "Revoke tokens", &name))
+                (links::form_button(context, "RestoreTokens", "restore-tokens", "Restore tokens", &name))
             }
         }
         (filter::render(context, &[("subject", "Player, name, or table id")], &[]).await)
@@ -51,7 +51,7 @@ fn render_row(page: &PageContext, names: &TableNames, record: &pb::StaffRecord) 
         },
         format::text(&record.caller_name),
         format::text(&record.reason),
-        html! { @if is_about_player(record) { (cases::render_id(&record.case_id)) } },
+        html! { @if is_about_player(record) { (cases::render_case_id(&record.case_id)) } },
         widgets::amount(record.number),
     ]
 }
@@ -75,8 +75,8 @@ fn kind_label(record: &pb::StaffRecord) -> &'static str {
 }
 
 /// Renders whether and why a player is suspended, with links to the forms that change the suspension.
-pub async fn render_status(page: &PageContext, player: &str) -> PageResult<Markup> {
-    let open = cases::list_open(page, player).await?;
+pub async fn render_suspension_status(page: &PageContext, player: &str) -> PageResult<Markup> {
+    let open = cases::list_open_cases(page, player).await?;
     let id = ("player_id", player);
     let end = if open.len() > 1 { "End this case" } else { "Reinstate" };
     let add = if open.is_empty() { "Suspend" } else { "Open another case" };
@@ -87,15 +87,15 @@ pub async fn render_status(page: &PageContext, player: &str) -> PageResult<Marku
             p.notice.warn { (cases::render_summary(page, case)) }
             @if page.may_call("SuspendPlayer") {
                 p.buttons {
-                    (links::form(page, "ReinstatePlayer", "reinstate", end, &[id, key]))
-                    (links::form(page, "SuspendPlayer", "suspend", "Change the suspension", &[id, key, block]))
+                    (links::form_button(page, "ReinstatePlayer", "reinstate", end, &[id, key]))
+                    (links::form_button(page, "SuspendPlayer", "suspend", "Change the suspension", &[id, key, block]))
                 }
             }
         }
         @if open.is_empty() { p { "Not suspended." } }
         p.buttons {
-            (links::form(page, "SuspendPlayer", "suspend", add, &[id]))
-            (links::form(page, "RevokeTokens", "revoke-tokens", "Revoke tokens", &[("name", player)]))
+            (links::form_button(page, "SuspendPlayer", "suspend", add, &[id]))
+            (links::form_button(page, "RevokeTokens", "revoke-tokens", "Revoke tokens", &[("name", player)]))
             a.button href=(url("/staff-records", &[("subject", player)])) { "History" }
         }
     })

@@ -20,7 +20,7 @@ pub async fn page(page: &PageContext, id: &str) -> PageResult {
         .await?
         .ok_or_else(|| Problem::new(ProblemKind::Failed, "the stream has ended"))?;
     let mut funds = Funds::default();
-    funds.refresh(page, &table).await;
+    funds.refresh_amounts(page, &table).await;
     let events = backfill::fetch_events(page, &table).await.unwrap_or_default();
     let [(_, mut result), others @ ..] = render_regions(page, &table, &LastActions::from_events(&events), &funds);
     if result.0.is_empty() {
@@ -54,7 +54,7 @@ pub async fn page(page: &PageContext, id: &str) -> PageResult {
 
 async fn fetch_initial_table(page: &PageContext, id: &str) -> PageResult<Option<pb::Table>> {
     let table_id = id.to_owned();
-    let as_player = page.as_player();
+    let as_player = page.impersonated_player_id();
     // For a player, use `GetTable` instead of a stream, because closing the stream would mark them as disconnected.
     if !page.player().is_empty() {
         return Ok(call!(page, tables.get_table(pb::GetTableRequest { table_id, as_player }))?.table);
@@ -74,7 +74,7 @@ pub fn render_regions(
     funds: &Funds,
 ) -> [(&'static str, Markup); 6] {
     let settings = &table.settings.clone().unwrap_or_default();
-    let offer = funds.offer(page, table);
+    let offer = funds.current_offer(page, table);
     [
         ("winners", render_outcome(table, table.hand.as_ref())),
         ("title", render_title(page, table, settings)),
@@ -91,14 +91,14 @@ pub fn render_outcome(table: &pb::Table, hand: Option<&pb::Hand>) -> Markup {
 }
 
 pub fn render_felt(page: &PageContext, table: &pb::Table, actions: &LastActions, funds: &Funds) -> Markup {
-    let offer = funds.offer(page, table);
+    let offer = funds.current_offer(page, table);
     let free_seat = |seat: i32| {
         let amount = offer.as_ref().filter(|offer| offer.kind == OfferKind::Seat)?.amount;
         let button = html! {
             (widgets::hidden_input("amount", &amount.to_string())) (widgets::hidden_input("seat", &seat.to_string()))
             button.free name="move" value="sit-down" { "Take seat " (seat) }
         };
-        Some(play::form(page, table, &button))
+        Some(play::render_action_form(page, table, &button))
     };
     // Keep the level's countdown out of the title region. It changes with every update, so the buttons in that region
     // would be redrawn while the visitor taps them.
@@ -134,7 +134,7 @@ fn render_title(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
     let id = table.table_id.as_str();
     let level = table.level.as_ref();
     let seconds = |time: prost_types::Duration| time.to_string().replace('s', " s");
-    let form = |method, form, label| links::form(page, method, form, label, &[("table_id", id)]);
+    let form = |method, form, label| links::form_button(page, method, form, label, &[("table_id", id)]);
     html! {
         div.heading {
             div.about {
@@ -190,13 +190,13 @@ fn render_seats(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
         let buttons = html! {
             div.buttons {
                 @if is_own && !player.sitting_out {
-                    (play::form(page, table, &html! { button name="move" value="sit-out" { "Sit out" } }))
+                    (play::render_action_form(page, table, &html! { button name="move" value="sit-out" { "Sit out" } }))
                 }
                 @if is_open(table) && (is_staff || is_own && buy_in::can_buy_in_without_staff(page, settings)) {
-                    (links::form(page, "AddChips", "add-chips", "Add chips", &values))
+                    (links::form_button(page, "AddChips", "add-chips", "Add chips", &values))
                 }
                 @if page.may_see_player(&player.player_id) && (!player.leaving || page.may_call("Act")) {
-                    (links::form(page, "LeaveSeat", "remove", if is_own { "Leave" } else { "Remove" }, &values))
+                    (links::form_button(page, "LeaveSeat", "remove", if is_own { "Leave" } else { "Remove" }, &values))
                 }
             }
         };
@@ -211,10 +211,10 @@ fn render_seats(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
         (widgets::data_table(["Seat", "Player", "#Actions"], table.players.iter().map(row), "Nobody sits here."))
         p.buttons {
             @if is_staff && has_free_seat(table, settings) {
-                (links::form(page, "TakeSeat", "seat", "Seat a player", &[("table_id", id)]))
+                (links::form_button(page, "TakeSeat", "seat", "Seat a player", &[("table_id", id)]))
             }
             @if let Some(hand) = hand_in_progress(table) {
-                (links::form(page, "VoidHand", "void", "Void this hand", &[("hand_id", &hand.hand_id)]))
+                (links::form_button(page, "VoidHand", "void", "Void this hand", &[("hand_id", &hand.hand_id)]))
             }
         }
         @if let Some(guests) = &settings.guests {

@@ -24,12 +24,12 @@ pub async fn page(context: &PageContext, id: &str) -> PageResult {
     let row = |change: &pb::TableChange| {
         [
             format::time(context, change.time),
-            widgets::plain_text(&records::change_type(change).replace('_', " ")),
+            widgets::plain_text(&records::format_change_type(change).replace('_', " ")),
             html! {
                 @if !change.player_id.is_empty() { (links::player(context, &change.player_id, &change.currency)) }
             },
-            format::text(&change.actor.as_ref().map(actors::describe).unwrap_or_default()),
-            format::text(&records::change_details(change)),
+            format::text(&change.actor.as_ref().map(actors::describe_actor).unwrap_or_default()),
+            format::text(&records::format_change_details(change)),
             html! { @if change.chips != 0 { (widgets::amount(change.chips)) } },
         ]
     };

@@ -10,11 +10,11 @@ use crate::console::layout;
 use crate::pb;
 
 pub async fn page(page: &PageContext) -> PageResult {
-    let request = list_request(page);
+    let request = list_wallets_request(page);
     let content = html! {
         div.heading {
             h1 { "Players" }
-            (links::form(page, "Deposit", "deposit", "Deposit", &[("currency", page.params.get("currency"))]))
+            (links::form_button(page, "Deposit", "deposit", "Deposit", &[("currency", page.params.get("currency"))]))
         }
         (filter::render(page, &[("currency", "Currency")], &[]).await)
         (widgets::panel("Wallets", render_list(page, request).await))
@@ -28,7 +28,7 @@ pub async fn render_list(context: &PageContext, request: pb::ListWalletsRequest)
     let page = call!(context, wallets.list_wallets(request))?;
     let row = |wallet: &pb::Wallet| {
         let player = links::player(context, &wallet.player_id, &wallet.currency);
-        [player, widgets::plain_text(format::currency(&wallet.currency)), widgets::amount(wallet.balance)]
+        [player, widgets::plain_text(format::currency_label(&wallet.currency)), widgets::amount(wallet.balance)]
     };
     let none = "No wallet yet. A player's first deposit makes one.";
     Ok(html! {
@@ -38,11 +38,11 @@ pub async fn render_list(context: &PageContext, request: pb::ListWalletsRequest)
         } @else { (widgets::data_table(["Player", "Currency", "#Balance"], rows, none)) }
         (links::pager(context, "wallets", &page.next_page_token))
         @if is_for_all_players && !page.wallets.is_empty() {
-            (links::csv_with_params(context, "wallets", &["currency"]))
+            (links::csv_button_with_params(context, "wallets", &["currency"]))
         }
     })
 }
 
-pub fn list_request(page: &PageContext) -> pb::ListWalletsRequest {
+pub fn list_wallets_request(page: &PageContext) -> pb::ListWalletsRequest {
     pb::ListWalletsRequest { currency: page.param("currency"), page_size: 50, ..Default::default() }
 }

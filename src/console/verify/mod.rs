@@ -59,8 +59,8 @@ static SERVED_PAGE: LazyLock<String> = LazyLock::new(|| {
 
 static OFFLINE_PAGE: LazyLock<String> = LazyLock::new(|| {
     let code = MODULES.iter().flat_map(|(_, source)| source.lines()).filter(|line| !line.starts_with("import "));
-    let (script, script_hash) = inline_with_hash(code);
-    let (style, style_hash) = inline_with_hash(STYLE.lines());
+    let (script, script_hash) = inline_text_and_csp_hash(code);
+    let (style, style_hash) = inline_text_and_csp_hash(STYLE.lines());
     let head = format!(
         "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; base-uri 'none'; \
          form-action 'none'; img-src data:; script-src '{script_hash}'; style-src '{style_hash}'\">\n\
@@ -71,7 +71,7 @@ static OFFLINE_PAGE: LazyLock<String> = LazyLock::new(|| {
 
 /// Returns the text of an inline element and its CSP hash. The lines are joined with LF, because browsers normalise
 /// line endings to LF before they hash.
-fn inline_with_hash<'a>(lines: impl Iterator<Item = &'a str>) -> (String, String) {
+fn inline_text_and_csp_hash<'a>(lines: impl Iterator<Item = &'a str>) -> (String, String) {
     let text = lines.collect::<Vec<_>>().join("\n");
     let hash = format!("sha256-{}", STANDARD.encode(Sha256::digest(&text)));
     (text, hash)

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use super::MAX_ATTEMPTS;
 use super::commit::commit;
 use super::context::{RequestContext, request_hash};
-use super::prepare::prepare_table;
+use super::prepare::prepare_table_commit;
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
 use crate::dealer::limits::lock_with_timeout;
@@ -82,9 +82,9 @@ pub(super) async fn copy_clock_to_table(
         return Ok(false);
     }
     let context = RequestContext::for_dealer(&format!("tournament clock {}", cached.tip.seq.0));
-    let origin = context.origin(request_hash("CopyClock", &[&stops.version.to_be_bytes()]), state.now());
+    let origin = context.build_origin(request_hash("CopyClock", &[&stops.version.to_be_bytes()]), state.now());
     let event = TableEvent::SettingsChanged(table.settings.with_clock_stops(stops));
-    let prepared = prepare_table(state, cached, &context, origin, event, None).await?;
+    let prepared = prepare_table_commit(state, cached, &context, origin, event, None).await?;
     match commit(dealer, slot, cached, prepared).await {
         Ok(_) | Err(StoreError::Conflict | StoreError::DuplicateRequest) => Ok(true),
         Err(error) => Err(error.into()),

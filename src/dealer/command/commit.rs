@@ -38,7 +38,7 @@ pub(super) async fn commit(
     };
     if is_action && result == Err(StoreError::Busy) {
         // Record an outage, because the player acted in time and must not be timed out (R40).
-        dealer.state.outages.record(dealer.state.now());
+        dealer.state.outages.record_outage(dealer.state.now());
     }
     result.map(|()| after)
 }
@@ -67,7 +67,7 @@ impl InFlightCommit {
         }
         state.store.announce(after.id);
         record_slow_turn_start(state, before, &after);
-        let is_only_change = slot.publish(Arc::clone(&after));
+        let is_only_change = slot.publish_committed_table(Arc::clone(&after));
         if is_deal {
             state.cache.update_entry(&after);
         }
@@ -82,7 +82,7 @@ impl InFlightCommit {
         if is_only_change {
             state.timers.update_after_commit(before, &after);
         } else {
-            state.timers.check_soon(after.id);
+            state.timers.schedule_table_recheck(after.id);
         }
         hub.publish(after.id, change);
         *is_committed = true;
@@ -95,12 +95,12 @@ impl InFlightCommit {
 impl Drop for InFlightCommit {
     fn drop(&mut self) {
         if !self.is_committed {
-            self.slot.invalidate(&self.before);
+            self.slot.invalidate_snapshot(&self.before);
             if self.must_follow {
                 self.state.timers.follow(&self.before);
             }
             if self.before.next_task().is_some() {
-                self.state.timers.check_soon(self.before.id);
+                self.state.timers.schedule_table_recheck(self.before.id);
             }
             self.hub.schedule_catch_up(self.before.id);
         }

@@ -81,7 +81,7 @@ impl RequestContext {
     }
 
     /// Checks that `found` is the hand that the request specifies, if it specifies one.
-    pub(super) fn check_hand(&self, found: HandId) -> Result<(), DealerError> {
+    pub(super) fn check_hand_id_matches(&self, found: HandId) -> Result<(), DealerError> {
         match self.hand {
             Some(requested) if requested != found => Err(DealerError::HandUnknown(requested)),
             _ => Ok(()),
@@ -94,7 +94,7 @@ impl RequestContext {
     }
 
     /// Returns the `Origin` for a record that this request creates.
-    pub(super) fn origin(&self, request_hash: RequestHash, at: Micros) -> Origin {
+    pub(super) fn build_origin(&self, request_hash: RequestHash, at: Micros) -> Origin {
         Origin {
             at,
             actor: self.actor.clone(),

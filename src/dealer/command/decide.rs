@@ -25,7 +25,7 @@ pub(super) enum Effect {
 /// if a timer is no longer due. `arrived` is the time at which an action reached the dealer, if known.
 ///
 /// An audit checks a record against its timestamp, so all time-dependent decisions use this one reading of the clock.
-pub(super) async fn decide(
+pub(super) async fn decide_request(
     state: &State,
     cached: &CachedTable,
     context: &RequestContext,
@@ -48,7 +48,7 @@ pub(super) async fn decide(
 /// Whether a request that the dealer itself issued is still due. While the request waited for the table's lock, a
 /// player may have returned or disconnected, or the settings may have changed.
 fn is_still_due(cached: &CachedTable, request: &TableRequest, now: Micros) -> bool {
-    let due = cached.hand_task().filter(|scheduled| cached.waits_until(*scheduled, now).is_none());
+    let due = cached.scheduled_hand_task().filter(|scheduled| cached.pending_due_time(*scheduled, now).is_none());
     match request {
         // Compare the times directly. Setting the system clock back makes all tasks due, but must not end a turn.
         TableRequest::TimeOut { .. } => due.is_some_and(|scheduled| scheduled.at <= now),
@@ -91,15 +91,15 @@ async fn decide_effect(
             if let Some(expected) = expected_seq {
                 // Accept a caller who has missed only a restart of the turn clock, because that does not change the
                 // play.
-                check_seq(state, latest, Seq(*expected), latest.log.acted)?;
+                check_seq_is_current(state, latest, Seq(*expected), latest.log.acted)?;
             }
             let seat = latest.seat_of(player).ok_or(DealerError::NotInHand)?;
             let command = Command::Act { seat, action: *action, to: None };
-            Some(decide_turn(state, cached, latest, &command, arrived, false).await?)
+            Some(decide_action_or_timeout(state, cached, latest, &command, arrived, false).await?)
         }
         TableRequest::TimeOut { hand, seq } => {
             let latest = hand_awaiting_action(cached, *hand)?;
-            check_seq(state, latest, *seq, latest.log.tip.seq)?;
+            check_seq_is_current(state, latest, *seq, latest.log.tip.seq)?;
             let is_expired = !latest.waits_for().is_some_and(|seat| table.is_absent(seat));
             // The time-out may have been queued behind other commands. If the player acted in time meanwhile and that
             // action failed, they must get a chance to retry it.
@@ -107,11 +107,11 @@ async fn decide_effect(
             {
                 return Err(DealerError::Busy);
             }
-            Some(decide_turn(state, cached, latest, &Command::TimeOut, None, is_expired).await?)
+            Some(decide_action_or_timeout(state, cached, latest, &Command::TimeOut, None, is_expired).await?)
         }
         TableRequest::RestartClock { hand, seq } => {
             let latest = hand_awaiting_action(cached, *hand)?;
-            check_seq(state, latest, *seq, latest.log.tip.seq)?;
+            check_seq_is_current(state, latest, *seq, latest.log.tip.seq)?;
             hand_effect(table.end(*hand, &Command::RestartClock)?)
         }
         TableRequest::Cut { hand, player, cut, next_pledge } => hand_effect(
@@ -132,10 +132,10 @@ async fn decide_effect(
         TableRequest::Table(command) => {
             let caller = caller_kind(state, context, command).await?;
             let now = state.now_for_comparison();
-            let event = table.decide_for(caller, command, now)?;
+            let event = table.decide_for_caller(caller, command, now)?;
             if let Some(TableEvent::DeckOpened { hand, .. }) = &event {
                 // If the deck cannot be loaded, do not record that it was opened.
-                Box::pin(show::opened_hand(state, cached, *hand)).await?;
+                Box::pin(show::load_hand_with_deck(state, cached, *hand)).await?;
             }
             event.map(|event| (Effect::Table(event), now.at))
         }
@@ -163,7 +163,7 @@ async fn caller_kind(
 /// Returns the hand with this number, or an error if it is not the table's latest hand.
 fn latest_hand(cached: &CachedTable, hand: u64) -> Result<BorrowedHand<'_>, DealerError> {
     cached.table.check_number(hand)?;
-    cached.latest().ok_or(DealerError::HandArchived { table: cached.id, hand })
+    cached.latest_hand().ok_or(DealerError::HandArchived { table: cached.id, hand })
 }
 
 /// Returns the hand with this number, or an error if it is not waiting for a player to act.
@@ -175,7 +175,7 @@ fn hand_awaiting_action(cached: &CachedTable, hand: u64) -> Result<BorrowedHand<
 
 /// Checks that the hand has not changed since the caller saw record `expected`. Any record from `oldest` onwards counts
 /// as up to date.
-fn check_seq(state: &State, hand: BorrowedHand<'_>, expected: Seq, oldest: Seq) -> Result<(), DealerError> {
+fn check_seq_is_current(state: &State, hand: BorrowedHand<'_>, expected: Seq, oldest: Seq) -> Result<(), DealerError> {
     if (oldest..=hand.log.tip.seq).contains(&expected) {
         return Ok(());
     }
@@ -184,7 +184,7 @@ fn check_seq(state: &State, hand: BorrowedHand<'_>, expected: Seq, oldest: Seq) 
 }
 
 /// Returns the effect of an action or a time-out, including any charge to the player's time bank.
-async fn decide_turn(
+async fn decide_action_or_timeout(
     state: &State,
     cached: &CachedTable,
     hand: BorrowedHand<'_>,
@@ -205,7 +205,7 @@ async fn decide_turn(
             TurnFairness::Stalled => is_expired,
             TurnFairness::Interrupted => false,
         };
-        events.splice(0..0, cached.time_bank_used(now).filter(is_charged));
+        events.splice(0..0, cached.time_bank_charge(now).filter(is_charged));
     }
     Ok((Effect::Hand(events), at))
 }

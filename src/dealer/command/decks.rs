@@ -34,11 +34,16 @@ impl Dealer {
         reason: Arc<str>,
         context: &RequestContext,
     ) -> Result<OpenedHand, DealerError> {
-        self.open_deck_with(table, hand, DeckRequest { auditor, reason, quiet: false, context: context.clone() }).await
+        self.open_deck_with_options(
+            table,
+            hand,
+            DeckRequest { auditor, reason, quiet: false, context: context.clone() },
+        )
+        .await
     }
 
     /// Like [`Dealer::open_deck`], but can also hide the opening from the table's watchers.
-    pub(crate) async fn open_deck_with(
+    pub(crate) async fn open_deck_with_options(
         &self,
         table: TableId,
         hand: u64,
@@ -51,8 +56,9 @@ impl Dealer {
             TableCommand::OpenDeck { hand, auditor, reason }
         };
         let done = execute(self, table, &context, &TableRequest::Table(command)).await?;
-        let opened = show::opened_hand(&self.state, &done.table, hand).await.map_err(DealerError::after_commit)?;
-        context.check_hand(opened.hand.id).map(|()| opened)
+        let opened =
+            show::load_hand_with_deck(&self.state, &done.table, hand).await.map_err(DealerError::after_commit)?;
+        context.check_hand_id_matches(opened.hand.id).map(|()| opened)
     }
 
     /// Returns the evidence for a hand, including its whole deck.
@@ -65,7 +71,7 @@ impl Dealer {
         // Open the deck last. An opening is recorded permanently, so a rejected request must not cause one.
         let mut evidence = HandEvidence::collect(&self.state, self.log(), hand, viewer).await?;
         request.context.hand = Some(hand);
-        evidence.add_deck(self.open_deck_with(evidence.table, evidence.number, request).await?);
+        evidence.add_deck(self.open_deck_with_options(evidence.table, evidence.number, request).await?);
         Ok(evidence)
     }
 }

@@ -6,8 +6,8 @@ use super::MAX_ATTEMPTS;
 use super::clock_copy::copy_clock_to_table;
 use super::commit::commit;
 use super::context::RequestContext;
-use super::decide::{Effect, decide};
-use super::prepare::{prepare_deal, prepare_hand, prepare_table, transfer_for_event};
+use super::decide::{Effect, decide_request};
+use super::prepare::{prepare_deal, prepare_hand_commit, prepare_table_commit, transfer_for_event};
 use super::request::TableRequest;
 use super::retry::{self, RequestIdScope};
 use super::rights::Rights;
@@ -73,7 +73,7 @@ pub(super) async fn execute_with_rights(
         .inspect_err(|error| timely_actions::record_overload_delay(state, table, request, arrived, error))?;
     let mut was_locked = false;
     for _ in 0..MAX_ATTEMPTS {
-        match command.attempt(&mut was_locked).await {
+        match command.try_execute_once(&mut was_locked).await {
             Ok(None) => {}
             Ok(Some(done)) => return Ok(done),
             Err(error) => {
@@ -107,13 +107,13 @@ type AttemptResult = Result<Option<CommandResult>, DealerError>;
 impl Command<'_> {
     /// Tries once to decide and commit the command. `was_locked` records whether an earlier attempt failed because its
     /// settlement had to wait for the table's row.
-    async fn attempt(&self, was_locked: &mut bool) -> AttemptResult {
+    async fn try_execute_once(&self, was_locked: &mut bool) -> AttemptResult {
         let cached = match self.slot.latest() {
             Some(cached) => cached,
             None => Box::pin(self.state.load_into_slot(self.table, self.slot)).await?,
         };
         let span = telemetry::Step::decide();
-        telemetry::describe_call(|call| self.request.describe(self.table, call));
+        telemetry::describe_call(|call| self.request.add_to_call_details(self.table, call));
         if let Some(hand) = self.retried_or_mismatched_hand(&cached) {
             return Box::pin(self.handle_retry_or_wrong_hand(&cached, hand)).await;
         }
@@ -122,14 +122,15 @@ impl Command<'_> {
         {
             return Ok(None);
         }
-        let (mut effect, at) = match decide(self.state, &cached, self.context, self.request, self.arrived).await {
+        let (mut effect, at) = match decide_request(self.state, &cached, self.context, self.request, self.arrived).await
+        {
             Ok(Some(decided)) => decided,
             no_effect => return Box::pin(self.handle_no_effect(cached, no_effect.err())).await,
         };
         if let Err(refusal) = self.check_rights(&cached, &effect) {
             return Box::pin(self.handle_no_effect(cached, Some(refusal))).await;
         }
-        if depends_on_connection_state(&cached, &effect) && Box::pin(self.is_stale(&cached)).await? {
+        if depends_on_connection_state(&cached, &effect) && Box::pin(self.is_snapshot_stale(&cached)).await? {
             return Ok(None);
         }
         let settles = timely_actions::defer_settlement(self.state, &cached, self.request, &mut effect, *was_locked);
@@ -147,8 +148,8 @@ impl Command<'_> {
     /// Returns the latest hand if the request specifies that hand's number but must not run against it. That is the
     /// case if the hand already contains the request ID, or if the request specifies a different hand ID.
     fn retried_or_mismatched_hand<'a>(&self, cached: &'a CachedTable) -> Option<BorrowedHand<'a>> {
-        let hand = cached.latest().filter(|latest| self.request.hand() == Some(latest.number()))?;
-        (self.context.check_hand(hand.log.id).is_err() || retry::original_seq(hand, self.context).is_some())
+        let hand = cached.latest_hand().filter(|latest| self.request.hand() == Some(latest.number()))?;
+        (self.context.check_hand_id_matches(hand.log.id).is_err() || retry::original_seq(hand, self.context).is_some())
             .then_some(hand)
     }
 
@@ -161,7 +162,7 @@ impl Command<'_> {
     /// Checks that the caller may cause `effect`. Only table events need this check.
     fn check_rights(&self, cached: &CachedTable, effect: &Effect) -> Result<(), DealerError> {
         match effect {
-            Effect::Table(event) => self.rights.check(cached.table.state(), event),
+            Effect::Table(event) => self.rights.check_event_allowed(cached.table.state(), event),
             Effect::Hand(_) | Effect::Deal(..) => Ok(()),
         }
     }
@@ -175,12 +176,12 @@ impl Command<'_> {
         span: telemetry::Step,
     ) -> Result<Arc<CachedTable>, DealerError> {
         let Command { dealer, state, context, .. } = *self;
-        let origin = context.origin(self.hash, at);
+        let origin = context.build_origin(self.hash, at);
         let (prepared, _wallet_guard) = match effect {
-            Effect::Hand(events) => (prepare_hand(state, cached, origin, events).await?, None),
+            Effect::Hand(events) => (prepare_hand_commit(state, cached, origin, events).await?, None),
             Effect::Deal(events, deck) => (Box::pin(prepare_deal(state, cached, origin, events, *deck)).await?, None),
             Effect::Table(event) => match transfer_for_event(cached, &event) {
-                None => (Box::pin(prepare_table(state, cached, context, origin, event, None)).await?, None),
+                None => (Box::pin(prepare_table_commit(state, cached, context, origin, event, None)).await?, None),
                 Some(transfer) => {
                     let key = transfer.wallet();
                     let guard = Box::pin(dealer.wallet_locks.lock(&key)).await?;
@@ -188,7 +189,8 @@ impl Command<'_> {
                     // Take a new timestamp, because the wait for the wallet can last seconds. Never go below the time
                     // of the decision.
                     let origin = Origin { at: state.now().max(at), ..origin };
-                    let prepared = prepare_table(state, cached, context, origin, event, Some((transfer, &wallet)));
+                    let prepared =
+                        prepare_table_commit(state, cached, context, origin, event, Some((transfer, &wallet)));
                     (Box::pin(prepared).await?, Some(guard))
                 }
             },
@@ -201,31 +203,31 @@ impl Command<'_> {
 /// The slow paths. They compare the cached table with the store before they rely on it, because another dealer may have
 /// changed the table, or a failover may have lost its last records.
 impl Command<'_> {
-    async fn is_stale(&self, cached: &Arc<CachedTable>) -> Result<bool, DealerError> {
+    async fn is_snapshot_stale(&self, cached: &Arc<CachedTable>) -> Result<bool, DealerError> {
         Ok(!Arc::ptr_eq(&self.state.snapshot_from_slot(self.table, self.slot).await?, cached))
     }
 
     /// Handles a request that is a retry within the latest hand, or that specifies the ID of a different hand.
     async fn handle_retry_or_wrong_hand(&self, cached: &Arc<CachedTable>, hand: BorrowedHand<'_>) -> AttemptResult {
-        if self.is_stale(cached).await? {
+        if self.is_snapshot_stale(cached).await? {
             return Ok(None);
         }
-        self.context.check_hand(hand.log.id)?;
+        self.context.check_hand_id_matches(hand.log.id)?;
         self.find_original_result(RequestIdScope::Hand(hand), cached).await
     }
 
     /// Handles a request that was rejected or has nothing to change. In both cases it may be a retry of a request that
     /// succeeded.
     async fn handle_no_effect(&self, cached: Arc<CachedTable>, refusal: Option<DealerError>) -> AttemptResult {
-        if self.is_stale(&cached).await? {
+        if self.is_snapshot_stale(&cached).await? {
             return Ok(None);
         }
-        if let Some(done) = self.find_original_in_table(&cached).await? {
+        if let Some(done) = self.find_original_table_result(&cached).await? {
             return Ok(Some(done));
         }
         match refusal {
             Some(DealerError::Rejected { why, .. }) => {
-                let latest = cached.latest().filter(|_| self.request.hand().is_some());
+                let latest = cached.latest_hand().filter(|_| self.request.hand().is_some());
                 let turn = latest.and_then(|latest| latest.turn(self.state.turn_clock(&cached))).map(Box::new);
                 Err(DealerError::Rejected { why, hand: cached.stored.map(|latest| latest.id), turn })
             }
@@ -252,14 +254,17 @@ impl Command<'_> {
             | DealerError::UpgradeNotFinished(_)
             | DealerError::Store(StoreError::DuplicateRequest | StoreError::Suspended) => {
                 let current = self.state.snapshot_from_slot(self.table, self.slot).await?;
-                self.find_original_in_table(&current).await?.ok_or(error).map(Some)
+                self.find_original_table_result(&current).await?.ok_or(error).map(Some)
             }
             error => Err(error),
         }
     }
 
     /// Looks for an earlier execution of the request in the table's stream. Requests to a hand are never stored there.
-    async fn find_original_in_table(&self, current: &Arc<CachedTable>) -> Result<Option<CommandResult>, DealerError> {
+    async fn find_original_table_result(
+        &self,
+        current: &Arc<CachedTable>,
+    ) -> Result<Option<CommandResult>, DealerError> {
         if self.request.hand().is_some() {
             Ok(None)
         } else {

@@ -8,7 +8,7 @@ use super::retry::{self, RequestIdScope};
 use super::timely_actions::deferred_settlement;
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
-use crate::dealer::view::commands::{AccessCheck, check_command};
+use crate::dealer::view::commands::{AccessCheck, check_command_access};
 use crate::dealer::view::{HandAnswer, delay, guests, show};
 use crate::engine::{Outcome, Rejection, Viewer};
 use crate::ledger::TableId;
@@ -27,7 +27,7 @@ impl Dealer {
         request: &TableRequest,
         viewer: &Viewer,
     ) -> Result<HandAnswer, DealerError> {
-        let check = |access: AccessCheck| check_command(&self.state, table, context.hand, viewer, access);
+        let check = |access: AccessCheck| check_command_access(&self.state, table, context.hand, viewer, access);
         check(AccessCheck::GuestListAndDelay).await?;
         let done = match self.execute_and_settle(table, context, request).await {
             Err(DealerError::Rejected {
@@ -40,9 +40,9 @@ impl Dealer {
             }
             done => done?,
         };
-        match done.table.latest() {
+        match done.table.latest_hand() {
             Some(latest) if request.hand() == Some(latest.number()) => {
-                guests::check_hand(&done.table, latest, viewer).map_err(DealerError::after_commit)?;
+                guests::check_hand_access(&done.table, latest, viewer).map_err(DealerError::after_commit)?;
                 show::hand_view(&self.state, latest, viewer).await.map_err(DealerError::after_commit)
             }
             // The request is a retry, and another dealer has since dealt the next hand.
@@ -101,8 +101,8 @@ impl Dealer {
         let epoch = self.state.snapshot(table).await?.epoch;
         let loaded = self.state.load_hand_by_number(table, hand).await?;
         let ended = loaded.as_borrowed();
-        context.check_hand(ended.log.id)?;
-        delay::check_hand(&self.state, ended, viewer).await?;
+        context.check_hand_id_matches(ended.log.id)?;
+        delay::check_hand_visible(&self.state, ended, viewer).await?;
         if let Some(original) =
             retry::find_original_request(&self.state, RequestIdScope::Hand(ended), context, request.hash()).await?
         {

@@ -10,7 +10,7 @@ use crate::engine::{Chips, Event, PlayerId, TableEvent};
 use crate::fairness::DeckSecret;
 use crate::ledger::{HandId, Transfer, currency_transfer, results};
 use crate::record::{HandRecord, HandStart, Origin, Sealed, Stream, TableRecord, WalletRecord};
-use crate::store::{Act, Commit, Deal, End, LatestHand, NewTransfer, StoredWallet, TableChange, wake_after_ms};
+use crate::store::{Act, Commit, Deal, End, LatestHand, NewTransfer, StoredWallet, TableChange, idle_check_delay_ms};
 
 /// A commit and the resulting table. A table is large, so it is built on the heap and never moved.
 pub(super) type Prepared = (Commit, Arc<CachedTable>);
@@ -33,12 +33,12 @@ pub(super) async fn prepare_deal(
     // record.
     let is_settlement = |event: &Event| matches!(event, Event::HandSettled { .. });
     let (settlement, events): (Vec<Event>, Vec<Event>) = events.into_iter().partition(is_settlement);
-    let record = add_record(state, next, events, Some(start), &origin, None).await?;
+    let record = append_hand_record(state, next, events, Some(start), &origin, None).await?;
     let end = if settlement.is_empty() {
         None
     } else {
-        let origin = RequestContext::for_settlement().origin(origin.request_hash, origin.at);
-        let record = add_record(state, next, settlement, None, &origin, Some(&deck.secret)).await?;
+        let origin = RequestContext::for_settlement().build_origin(origin.request_hash, origin.at);
+        let record = append_hand_record(state, next, settlement, None, &origin, Some(&deck.secret)).await?;
         Some(end_hand(next, id, record))
     };
     let deal = Deal {
@@ -48,14 +48,14 @@ pub(super) async fn prepare_deal(
         hand: id,
         record,
         deck: deck.sealed,
-        wake_after_ms: wake_after_ms(next.table.hand().opening()),
+        wake_after_ms: idle_check_delay_ms(next.table.hand().opening()),
         end,
     };
     Ok((Commit::Deal(Box::new(deal)), after))
 }
 
 /// Prepares the commit that adds events to the latest hand.
-pub(super) async fn prepare_hand(
+pub(super) async fn prepare_hand_commit(
     state: &State,
     cached: &CachedTable,
     origin: Origin,
@@ -63,7 +63,7 @@ pub(super) async fn prepare_hand(
 ) -> Result<Prepared, DealerError> {
     let mut after = Arc::new(cached.clone());
     let next = Arc::make_mut(&mut after);
-    let record = add_record(state, next, events, None, &origin, None).await?;
+    let record = append_hand_record(state, next, events, None, &origin, None).await?;
     let archived = || DealerError::HandArchived { table: cached.id, hand: cached.table.hand().number() };
     let hand = next.latest.as_ref().ok_or_else(archived)?.log.id;
     let commit = if next.table.hand().is_open() {
@@ -75,7 +75,7 @@ pub(super) async fn prepare_hand(
 }
 
 /// Applies events to the latest hand, and appends their record to its hash chain.
-async fn add_record(
+async fn append_hand_record(
     state: &State,
     next: &mut CachedTable,
     events: Vec<Event>,
@@ -88,7 +88,7 @@ async fn add_record(
         next.table.apply_to_hand(event).map_err(DealerError::Broken)?;
     }
     let archived = || DealerError::HandArchived { table: next.id, hand: next.table.hand().number() };
-    let proof = build_proof(state, next.latest().ok_or_else(archived)?, was_over, &events, new_deck).await?;
+    let proof = build_proof(state, next.latest_hand().ok_or_else(archived)?, was_over, &events, new_deck).await?;
     let record = HandRecord { origin: origin.clone(), start, events, proof };
     let latest = next.latest.as_mut().ok_or(DealerError::Busy)?;
     let sealed = state.chain(&Stream::Hand(latest.log.id), latest.log.tip, &record).await?;
@@ -98,7 +98,7 @@ async fn add_record(
 }
 
 /// Prepares the commit for a table event, including the wallet transfer if chips move.
-pub(super) async fn prepare_table(
+pub(super) async fn prepare_table_commit(
     state: &State,
     cached: &CachedTable,
     context: &RequestContext,

@@ -129,7 +129,7 @@ impl TableRequest {
     }
 
     /// Adds the request's table, hand and action to the call's telemetry.
-    pub(super) fn describe(&self, table: TableId, call: &mut CallDetails) {
+    pub(super) fn add_to_call_details(&self, table: TableId, call: &mut CallDetails) {
         call.table = Some(table.0);
         call.hand = self.hand();
         if let TableRequest::Act { action, .. } = self {

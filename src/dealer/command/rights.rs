@@ -23,7 +23,7 @@ impl Rights {
 
     /// Checks that these rights allow `event`. `before` is the table state from which the event was decided. If that
     /// state is stale, the commit will fail.
-    pub(super) fn check(self, before: &TableState, event: &TableEvent) -> Result<(), DealerError> {
+    pub(super) fn check_event_allowed(self, before: &TableState, event: &TableEvent) -> Result<(), DealerError> {
         let refused = match event {
             _ if self == Rights::Full => None,
             TableEvent::SettingsChanged(new) => {

@@ -27,7 +27,7 @@ impl Dealer {
             // Any other reason not to deal is temporary, so accept the script.
             _ => scripts.set(&cached, hand, script)?,
         }
-        if cached.hand_task().is_some_and(|scheduled| scheduled.task == Task::Deal) {
+        if cached.scheduled_hand_task().is_some_and(|scheduled| scheduled.task == Task::Deal) {
             // Wake the timer, because an automatic deal may be waiting for a script that matches the seats.
             state.timers.set(table, state.now(), None);
         }

@@ -13,7 +13,7 @@ use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
 use crate::dealer::limits::lock_with_timeout;
 use crate::dealer::state::CachedTable;
-use crate::dealer::view::commands::{AccessCheck, check_command};
+use crate::dealer::view::commands::{AccessCheck, check_command_access};
 use crate::dealer::view::{TableAnswer, TableChanged, delay, guests, show};
 use crate::engine::{Stops, Table, TableCommand, TableEvent, TableSettings, Viewer};
 use crate::ledger::TableId;
@@ -32,12 +32,12 @@ impl Dealer {
         settings: TableSettings,
         context: &RequestContext,
     ) -> Result<TableAnswer, DealerError> {
-        self.create_with_hashed_settings(id, &settings, &settings, context).await
+        self.create_table_with_hash_input(id, &settings, &settings, context).await
     }
 
     /// Like `create_table`, but the request hash is computed from `hashed` instead of `settings`, so that it can match
     /// the hash of earlier versions.
-    pub(crate) async fn create_with_hashed_settings(
+    pub(crate) async fn create_table_with_hash_input(
         &self,
         id: TableId,
         settings: &TableSettings,
@@ -65,7 +65,7 @@ impl Dealer {
         let now = self.state.now();
         let mut new = CachedTable::new(id, Table::new(settings, now));
         let state = new.table.state().clone();
-        let record = TableRecord { origin: context.origin(hash, now), event: TableEvent::TableCreated, state };
+        let record = TableRecord { origin: context.build_origin(hash, now), event: TableEvent::TableCreated, state };
         let sealed = self.state.chain(&Stream::Table(id), Tip::default(), &record).await?;
         let change = build_table_change(&new, &new, sealed, context, None);
         (new.tip, new.public_tip) = (change.record.tip(), change.record.tip());
@@ -118,10 +118,10 @@ impl Dealer {
         context: &RequestContext,
     ) -> Result<TableChanged, DealerError> {
         let caller = context.player().unwrap_or(Viewer::Public);
-        check_command(&self.state, table, None, &caller, AccessCheck::GuestList).await?;
+        check_command_access(&self.state, table, None, &caller, AccessCheck::GuestList).await?;
         let done = execute_with_rights(rights, self, table, context, request).await;
         if done.as_ref().map_or_else(guests::leaks_table_details, |done| !done.is_new) {
-            check_command(&self.state, table, None, &caller, AccessCheck::GuestList).await?;
+            check_command_access(&self.state, table, None, &caller, AccessCheck::GuestList).await?;
         }
         let mut done = done?;
         if request.changes_settings() {
@@ -143,7 +143,7 @@ impl Dealer {
         }
         // Apply the spectator delay to the response if necessary, because a player can retry a request after leaving
         // the table.
-        let viewer = if delay::applies_to_calls(&done.table, &caller) { caller } else { Viewer::Public };
+        let viewer = if delay::delays_unary_calls(&done.table, &caller) { caller } else { Viewer::Public };
         let table = show::table_view(&self.state, &done.table, &viewer).await.map_err(DealerError::after_commit)?;
         Ok(TableChanged { table, event: done.event })
     }

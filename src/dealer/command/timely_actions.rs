@@ -60,8 +60,8 @@ pub(super) async fn lock_table<'a>(
 /// Records a delay if the commit that started a turn was slow. The turn begins at its record's timestamp, but the
 /// player cannot see it until the commit completes.
 pub(super) fn record_slow_turn_start(state: &State, before: &CachedTable, after: &CachedTable) {
-    let Some(hand) = after.latest().filter(|_| after.has_clock()) else { return };
-    let is_new = before.latest().is_none_or(|before| before.log.tip != hand.log.tip);
+    let Some(hand) = after.latest_hand().filter(|_| after.has_clock()) else { return };
+    let is_new = before.latest_hand().is_none_or(|before| before.log.tip != hand.log.tip);
     if let Some(player) = hand.waits_for().filter(|_| is_new).and_then(|seat| hand.player_id(seat))
         && state.now().0.saturating_sub(hand.moved_at.0) > MAX_TURN_START_DELAY
     {
@@ -112,6 +112,6 @@ pub(super) fn defer_settlement(
 
 /// Returns the number of the latest hand, if its settlement was deferred and is still outstanding.
 pub(super) fn deferred_settlement(table: &CachedTable) -> Option<u64> {
-    let hand = table.latest()?;
+    let hand = table.latest_hand()?;
     (hand.is_open() && hand.is_played_out() && hand.opening().settings.settle_after_ms == 0).then(|| hand.number())
 }

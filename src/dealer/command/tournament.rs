@@ -48,7 +48,8 @@ impl Dealer {
     /// Accounts for any outage, and copies the tournament's clock to each table that has an older version.
     pub(in crate::dealer) async fn copy_clock_to_tables(&self, key: &TournamentKey) -> Result<(), DealerError> {
         let version = update_clock(&self.state, key, &|clock, _| clock).await?.stops.version;
-        let stale = find_tables(&self.state, key, usize::MAX, &|table| table.stops().version < version).await?;
+        let stale =
+            find_tournament_tables(&self.state, key, usize::MAX, &|table| table.stops().version < version).await?;
         let mut result = Ok(());
         for tables in stale.chunks(MAX_CONCURRENT_COPIES) {
             let copies: Vec<_> = tables.iter().map(|id| catch_panic(Box::pin(sync_table_clock(self, *id)))).collect();
@@ -67,13 +68,13 @@ impl Dealer {
     /// Stops a clock's heartbeats, unless an open table has `stops_in_outage`.
     pub(in crate::dealer) async fn stop_unneeded_heartbeats(&self, key: &TournamentKey) -> Result<(), DealerError> {
         let state = &*self.state;
-        if !find_tables(state, key, 1, &TableSettings::stops_in_outage).await?.is_empty() {
+        if !find_tournament_tables(state, key, 1, &TableSettings::stops_in_outage).await?.is_empty() {
             return Ok(());
         }
         update_clock(state, key, &|clock, now| clock.with_heartbeats(false, now)).await?;
         // A table that needs heartbeats may have been created in the meantime. Syncing that table's clock restarts
         // them.
-        let created = find_tables(state, key, 1, &TableSettings::stops_in_outage).await?.pop();
+        let created = find_tournament_tables(state, key, 1, &TableSettings::stops_in_outage).await?.pop();
         let Some(created) = created else { return Ok(()) };
         sync_table_clock(self, created).await.map(drop)
     }
@@ -99,7 +100,7 @@ async fn store_pause(state: &State, key: &TournamentKey, request: &StaffRequest)
         let (old, now) = read_clock(state, key).await?;
         let new = if request.kind == StaffKind::Pause { old.pause(now) } else { old.resume(now) };
         // Write the clock even if it is unchanged. Otherwise the latest staff record could contradict the clock.
-        match state.clock_store()?.change_clock_with_record(ClockChange { key, old, new }, request).await {
+        match state.clock_store()?.change_clock_as_staff(ClockChange { key, old, new }, request).await {
             Err(StoreError::Conflict) => {}
             stored => return stored,
         }
@@ -109,7 +110,7 @@ async fn store_pause(state: &State, key: &TournamentKey, request: &StaffRequest)
 
 /// Finds the tables that follow this clock and satisfy `test`, stopping once there are at least `enough`. An unreadable
 /// table in the same currency is included, because it might match.
-async fn find_tables(
+async fn find_tournament_tables(
     state: &State,
     key: &TournamentKey,
     enough: usize,

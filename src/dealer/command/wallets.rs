@@ -58,7 +58,7 @@ impl Dealer {
         let _guard = self.wallet_locks.lock(player).await?;
         for _ in 0..MAX_ATTEMPTS {
             let (epoch, wallet) = state.store.wallet(player).await?;
-            let origin = context.origin(hash, state.now());
+            let origin = context.build_origin(hash, state.now());
             let error = match prepare_transfer(state, transfer.clone(), &wallet, context, origin).await {
                 Ok(new) => {
                     let balance = wallet.balance + transfer.gain();

@@ -36,7 +36,7 @@ impl Dealer {
         // The semaphore is never closed.
         while let Ok(permit) = Arc::clone(&permits).acquire_owned().await {
             // Tick once per table, so that a long queue of timers is not mistaken for a stalled process.
-            let now = self.tick();
+            let now = self.record_clock_tick();
             if let Some((table, timer)) = timers.take_due(now) {
                 let dealer = Arc::clone(self);
                 tokio::spawn(async move {
@@ -58,7 +58,7 @@ impl Dealer {
     /// manually.
     pub async fn do_due(&self) -> usize {
         Box::pin(self.poll_followed_hands()).await;
-        let now = self.tick();
+        let now = self.record_clock_tick();
         let due: Vec<_> = std::iter::from_fn(|| self.state.timers.take_due(now)).collect();
         for (table, timer) in &due {
             self.fire_timer(*table, *timer).await;
@@ -66,9 +66,9 @@ impl Dealer {
         due.len()
     }
 
-    fn tick(&self) -> Micros {
+    fn record_clock_tick(&self) -> Micros {
         let now = self.state.now();
-        self.state.outages.tick(now);
+        self.state.outages.detect_clock_jump(now);
         now
     }
 
@@ -109,7 +109,7 @@ impl Dealer {
                 continue;
             }
             let now = state.now();
-            if let Some(until) = cached.waits_until(scheduled, now) {
+            if let Some(until) = cached.pending_due_time(scheduled, now) {
                 // Set a timer for this task, which also retries any task that failed above. If the table has changed in
                 // the meantime, it already has a timer.
                 let at = until.min(Micros(now.0.saturating_add(RECHECK_DELAY)));

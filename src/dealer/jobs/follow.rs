@@ -38,12 +38,12 @@ impl Dealer {
         let moved = moved.inspect_err(|error| tracing::debug!(%error, "cannot poll the followed hands"));
         for (table, seen) in moved.unwrap_or_default() {
             match catch_panic(self.state.snapshot(table)).await {
-                Ok(current) => timers.update_followed(seen, &current),
+                Ok(current) => timers.update_followed_timer(seen, &current),
                 Err(error) if error.is_transient() => tracing::debug!(%table, %error, "cannot load a followed hand"),
                 // Leave the table to the clock job, which logs the error and backs off.
                 Err(_) => {
                     timers.unfollow(table);
-                    timers.check_soon(table);
+                    timers.schedule_table_recheck(table);
                 }
             }
         }
@@ -52,7 +52,7 @@ impl Dealer {
     /// Corrects the timers of tournament tables that another dealer has changed, in case that dealer died while
     /// following the hand. The takeover job's query does not cover this, because it finds players who are leaving but
     /// not players who are sitting out.
-    pub(super) async fn check_tournament_timers(&self) -> Result<(), DealerError> {
+    pub(super) async fn correct_tournament_timers(&self) -> Result<(), DealerError> {
         let state = &self.state;
         if !state.store.is_shared() {
             return Ok(());

@@ -53,7 +53,7 @@ async fn check_deck_keys(dealer: &Dealer) -> Result<(), StoreError> {
 async fn keys_of_ended_hands(store: &dyn Store) -> Result<BTreeMap<Vec<u8>, u64>, StoreError> {
     let mut keys = BTreeMap::new();
     let mut after = None;
-    let Some(newest) = store.hands(&HandQuery::everything(), None, 1).await?.pop() else { return Ok(keys) };
+    let Some(newest) = store.hands(&HandQuery::match_all_hands(), None, 1).await?.pop() else { return Ok(keys) };
     for left in (1..=2 * PAGES).rev() {
         let decks = store.decks(after, PAGE).await?;
         let Some(last) = decks.last().map(|last| last.hand) else { break };
@@ -81,7 +81,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn page_cursor_advances_in_order_then_skips_ahead_to_newest_hand() {
+    fn page_cursor_eventually_skips_to_the_newest_hand() {
         let at = |second: i64| HandId::first_at(Micros(second * 1_000_000));
         for (left, expected) in [(5, 10), (4, 35), (2, 60), (1, 110)] {
             assert_eq!(next_page_cursor(at(10), at(110), left, 4), at(expected), "{left} left");

@@ -47,7 +47,7 @@ impl Dealer {
             Box::pin(panic_on_exit("takeover", takeover::run(Arc::clone(&self)))),
             Box::pin(panic_on_exit("maintenance", maintain_store(Arc::clone(&self)))),
             Box::pin(panic_on_exit("log", async move { log.run().await })),
-            Box::pin(panic_on_exit("reports", self.reports.clone().run())),
+            Box::pin(panic_on_exit("reports", self.reports.clone().run_update_loop())),
             Box::pin(update_gauges(Arc::clone(&self))),
             Box::pin(keys::log_missing_keys(self)),
         ];
@@ -56,7 +56,7 @@ impl Dealer {
 
     /// Runs only the job that updates the reports. Never returns.
     pub(crate) async fn update_reports(&self) {
-        Box::pin(self.reports.clone().run()).await;
+        Box::pin(self.reports.clone().run_update_loop()).await;
     }
 }
 

@@ -64,7 +64,7 @@ impl PlayerStreams {
     }
 
     /// Removes a stream, and returns whether it was the player's last one.
-    fn remove(&self, key: &PlayerKey) -> bool {
+    fn remove_stream(&self, key: &PlayerKey) -> bool {
         let mut all = self.by_player.lock();
         let Some(streams) = all.get_mut(key) else { return false };
         streams.count -= 1;
@@ -137,7 +137,7 @@ impl Drop for Presence {
         let is_closed_by_dealer = Arc::clone(&self.is_closed_by_dealer);
         runtime.spawn(async move {
             tokio::time::sleep(RECONNECT_GRACE).await;
-            if dealer.player_streams.remove(&key) && !is_closed_by_dealer() {
+            if dealer.player_streams.remove_stream(&key) && !is_closed_by_dealer() {
                 dealer.report_connection(&key, None).await;
             }
         });

@@ -12,7 +12,7 @@ use crate::dealer::error::{DealerError, catch_panic};
 use crate::dealer::state::{CachedTable, MAX_LAG, QueueWait, Task};
 use crate::ledger::{HandId, Seq, TableId};
 use crate::record::Micros;
-use crate::store::{OpenHand, wake_after_cuts_ms};
+use crate::store::{OpenHand, turn_check_delay_ms};
 use crate::telemetry;
 
 /// The interval between searches.
@@ -62,14 +62,14 @@ struct IdleHand {
 
 impl IdleHands {
     /// Marks the hand as seen in this round, and returns whether its check can be skipped for now.
-    fn can_skip(&mut self, open: &OpenHand, now: i64, round: u64) -> bool {
+    fn can_skip_hand(&mut self, open: &OpenHand, now: i64, round: u64) -> bool {
         let same = |idle: &&mut IdleHand| idle.hand == open.hand && idle.seq == open.seq;
         let Some(idle) = self.0.get_mut(&open.table).filter(same) else { return false };
         idle.round = round;
         idle.retry.is_none_or(|(at, _)| at > now)
     }
 
-    fn skip_until(&mut self, open: &OpenHand, until: Option<Micros>, round: u64) {
+    fn skip_hand_until(&mut self, open: &OpenHand, until: Option<Micros>, round: u64) {
         let retry = until.map(|until| (until.0, MIN_BACKOFF));
         self.0.insert(open.table, IdleHand { hand: open.hand, seq: open.seq, retry, round });
     }
@@ -137,13 +137,16 @@ impl Dealer {
             let Some(last) = page.last() else { break };
             after = Some(last.table);
             for open in &page {
-                if idle.can_skip(open, now, round) || self.has_timer(open) || self.is_reported_overdue_too_soon(open) {
+                if idle.can_skip_hand(open, now, round)
+                    || self.has_timer(open)
+                    || self.is_reported_overdue_too_soon(open)
+                {
                     continue;
                 }
-                match catch_panic(self.check_idle_hand(open.table, open.number)).await {
+                match catch_panic(self.settle_or_take_over_hand(open.table, open.number)).await {
                     Ok(IdleCheck::Settled) => done.settled += 1,
                     Ok(IdleCheck::AlreadyEnded) => {}
-                    Ok(IdleCheck::NotDue(until)) => idle.skip_until(open, until, round),
+                    Ok(IdleCheck::NotDue(until)) => idle.skip_hand_until(open, until, round),
                     Err(error) => {
                         if done.add_failure(open.table, open.number, error)? {
                             idle.back_off(open, now, round);
@@ -163,7 +166,7 @@ impl Dealer {
     pub async fn settle_due(&self, hands: &[(TableId, u64)]) -> Result<Round, DealerError> {
         let mut done = Round::default();
         for &(table, hand) in hands {
-            match self.check_idle_hand(table, hand).await {
+            match self.settle_or_take_over_hand(table, hand).await {
                 Ok(checked) => done.settled += u32::from(matches!(checked, IdleCheck::Settled)),
                 Err(error) => _ = done.add_failure(table, hand, error)?,
             }
@@ -190,7 +193,7 @@ impl Dealer {
         loop {
             let page = state.store.idle_tables(after, PAGE).await.map_err(DealerError::from);
             let page = page.inspect_err(|error| state.record_if_outage(error))?;
-            let Some(last) = page.last() else { return self.check_tournament_timers().await };
+            let Some(last) = page.last() else { return self.correct_tournament_timers().await };
             after = Some(*last);
             for table in page {
                 if !state.timers.is_scheduled(table, soon) {
@@ -205,7 +208,7 @@ impl Dealer {
     fn has_timer(&self, open: &OpenHand) -> bool {
         self.state.cache.peek(open.table).is_some_and(|cached| {
             let is_current =
-                cached.latest().is_some_and(|hand| hand.log.id == open.hand && hand.log.tip.seq == open.seq);
+                cached.latest_hand().is_some_and(|hand| hand.log.id == open.hand && hand.log.tip.seq == open.seq);
             is_current && cached.is_clock_running() && self.state.timers.has_timer_for(&cached)
         })
     }
@@ -214,20 +217,20 @@ impl Dealer {
     /// it has been idle for `cut_time`, but that time limit applies only until the deck is cut.
     fn is_reported_overdue_too_soon(&self, open: &OpenHand) -> bool {
         self.state.cache.peek(open.table).is_some_and(|cached| {
-            let cut = cached.latest().filter(|hand| hand.log.id == open.hand && hand.positions().is_some());
+            let cut = cached.latest_hand().filter(|hand| hand.log.id == open.hand && hand.positions().is_some());
             // After a failover, the store can be behind the cache.
             cut.filter(|hand| hand.log.tip.seq <= open.seq)
-                .is_some_and(|hand| open.idle.as_millis() < wake_after_cuts_ms(&hand.opening().settings).into())
+                .is_some_and(|hand| open.idle.as_millis() < turn_check_delay_ms(&hand.opening().settings).into())
         })
     }
 
     /// Settles a hand if it is due, or takes over its timer if it is waiting for a player.
-    async fn check_idle_hand(&self, table: TableId, hand: u64) -> Result<IdleCheck, DealerError> {
+    async fn settle_or_take_over_hand(&self, table: TableId, hand: u64) -> Result<IdleCheck, DealerError> {
         let cached = self.state.snapshot(table).await?;
-        if cached.latest().is_some_and(|latest| !latest.is_played_out()) {
+        if cached.latest_hand().is_some_and(|latest| !latest.is_played_out()) {
             return Ok(IdleCheck::NotDue(self.take_over_clock(&cached)));
         }
-        let settles_at = cached.latest().and_then(|latest| latest.settles_at());
+        let settles_at = cached.latest_hand().and_then(|latest| latest.settles_at());
         if let Some(at) = settles_at.filter(|at| !cached.is_due(*at, self.state.now())) {
             return Ok(IdleCheck::NotDue(Some(at)));
         }
@@ -240,7 +243,7 @@ impl Dealer {
 
     /// Sets a timer for an overdue turn that no dealer has ended. Returns the time of the next check.
     fn take_over_clock(&self, cached: &CachedTable) -> Option<Micros> {
-        let due = cached.next_task()?.at.max(cached.latest()?.moved_at);
+        let due = cached.next_task()?.at.max(cached.latest_hand()?.moved_at);
         // Wait until `MAX_LAG` after the due time, because the dealer that holds the timer may only be slow.
         let lost = Micros(due.0.saturating_add(MAX_LAG));
         let now = self.state.now();

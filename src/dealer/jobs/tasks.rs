@@ -52,12 +52,12 @@ fn build_request(cached: &CachedTable, task: Task, restarts_clock: bool) -> Opti
         Task::Settle(hand) => (RequestContext::for_settlement(), TableRequest::Settle { hand }),
         Task::Deal => (RequestContext::for_dealer("deal"), TableRequest::Deal { hand: cached.table.next_number() }),
         Task::EndCut => {
-            let latest = cached.latest()?;
+            let latest = cached.latest_hand()?;
             let context = RequestContext { hand: Some(latest.log.id), ..RequestContext::for_dealer("cut") };
             (context, TableRequest::EndCut { hand: latest.number() })
         }
         Task::ActForAbsent | Task::TimeOut => {
-            let latest = cached.latest()?;
+            let latest = cached.latest_hand()?;
             let hand = latest.number();
             let seq = latest.log.tip.seq;
             let context = RequestContext::for_dealer(&format!("clock {}", seq.0));

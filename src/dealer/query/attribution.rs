@@ -60,7 +60,7 @@ fn is_dealer(origin: &Origin) -> bool {
 impl Dealer {
     /// Returns who is responsible for each event of a hand. The caller must have replayed the records successfully, and
     /// must hold a permit.
-    pub(super) async fn hand_actors(&self, records: &[Sealed]) -> Result<HandActors, DealerError> {
+    pub(super) async fn attribute_hand_records(&self, records: &[Sealed]) -> Result<HandActors, DealerError> {
         let mut reader = TableReader::new(&*self.state.store);
         let mut hand = Hand::default();
         let mut actors = HandActors::default();
@@ -72,7 +72,7 @@ impl Dealer {
             start = start.or(record.start);
             let mut requester = Some(match (find_time_out(&record), start) {
                 (Some((seat, true)), Some(start)) => {
-                    reader.absence_actor(start, seat, at, hand.has_missed_turns(seat)).await?
+                    reader.attribute_absent_action(start, seat, at, hand.has_missed_turns(seat)).await?
                 }
                 _ => Attribution::Direct(record.origin),
             });
@@ -94,26 +94,34 @@ impl Dealer {
     }
 
     /// Returns who is responsible for each transfer.
-    pub(crate) async fn transfer_actors(&self, transfers: &[StoredTransfer]) -> Result<Vec<Attribution>, DealerError> {
+    pub(crate) async fn attribute_transfers(
+        &self,
+        transfers: &[StoredTransfer],
+    ) -> Result<Vec<Attribution>, DealerError> {
         let mut reader = TableReader::new(&*self.state.store);
         let mut actors = Vec::new();
         let _permit = self.state.permits.acquire_list().await?;
         for transfer in transfers {
-            actors.push(reader.transfer_actor(&WalletRecord::decode(&transfer.stored.record.bytes)?).await?);
+            actors.push(reader.attribute_transfer(&WalletRecord::decode(&transfer.stored.record.bytes)?).await?);
         }
         Ok(actors)
     }
 
     /// Returns the actor of each feed entry, or `None` for an entry that has no single actor or cannot be read. The
     /// caller must hold a permit.
-    pub(super) async fn entry_actors(&self, entries: &[Entry]) -> Result<Vec<Option<Attribution>>, StoreError> {
+    pub(super) async fn attribute_log_entries(
+        &self,
+        entries: &[Entry],
+    ) -> Result<Vec<Option<Attribution>>, StoreError> {
         let mut reader = TableReader::new(&*self.state.store);
         let mut actors = Vec::new();
         for entry in entries {
             actors.push(match &entry.content {
                 Content::Hand(_, events, last) => is_voided(events).then(|| Attribution::Direct(last.clone())),
-                Content::Table { table, seq, record } => Some(reader.change_actor(*table, *seq, record).await?),
-                Content::Transfer { record, .. } => Some(reader.transfer_actor(record).await?),
+                Content::Table { table, seq, record } => {
+                    Some(reader.attribute_table_change(*table, *seq, record).await?)
+                }
+                Content::Transfer { record, .. } => Some(reader.attribute_transfer(record).await?),
                 Content::Unreadable { .. } | Content::Unknown => None,
             });
         }
@@ -122,7 +130,7 @@ impl Dealer {
 }
 
 impl TableReader<'_> {
-    pub async fn change_actor(
+    pub async fn attribute_table_change(
         &mut self,
         table: TableId,
         seq: Seq,
@@ -153,17 +161,17 @@ impl TableReader<'_> {
         }
     }
 
-    async fn transfer_actor(&mut self, record: &WalletRecord) -> Result<Attribution, StoreError> {
+    async fn attribute_transfer(&mut self, record: &WalletRecord) -> Result<Attribution, StoreError> {
         let Some((table, seq)) = record.transfer.kind.table().filter(|_| is_dealer(&record.origin)) else {
             return Ok(Attribution::Direct(record.origin.clone()));
         };
-        let Some(change) = self.get(table, seq.0).await? else { return Ok(Attribution::CauseUnknown) };
-        self.change_actor(table, seq, &change).await
+        let Some(change) = self.read_record(table, seq.0).await? else { return Ok(Attribution::CauseUnknown) };
+        self.attribute_table_change(table, seq, &change).await
     }
 
     /// Finds the request that caused the dealer to act for an absent player. A hand and its table are separate streams,
     /// so only timestamps show which table records preceded the action.
-    async fn absence_actor(
+    async fn attribute_absent_action(
         &mut self,
         start: HandStart,
         seat: Seat,
@@ -173,7 +181,7 @@ impl TableReader<'_> {
         let first = start.table_tip.seq.0;
         let mut last_away = None;
         for seq in (first..).take(SEARCH_LIMIT) {
-            match self.get(start.table, seq).await? {
+            match self.read_record(start.table, seq).await? {
                 Some(record) if seq == first || record.origin.at <= at => {
                     // Unless the player missed enough turns to count as absent, the dealer can only have acted because
                     // they were away. So keep an absence that has already ended: the player's return raced with the
@@ -181,7 +189,7 @@ impl TableReader<'_> {
                     let earlier = last_away.filter(|_| !has_missed_turns);
                     last_away = record.state.is_away(seat).then_some(seq).or(earlier);
                 }
-                None if !self.ends_before(start.table, seq) => break,
+                None if !self.is_past_end_of_stream(start.table, seq) => break,
                 _ => match last_away {
                     Some(away) => {
                         return self.find_causing_request(start.table, away, |state| state.is_away(seat)).await;
@@ -203,7 +211,7 @@ impl TableReader<'_> {
     ) -> Result<Attribution, StoreError> {
         let mut earliest = None;
         for seq in (1..=last).rev().take(SEARCH_LIMIT) {
-            let Some(record) = self.get(table, seq).await? else { break };
+            let Some(record) = self.read_record(table, seq).await? else { break };
             if !holds(&record.state) {
                 return Ok(earliest.map_or(Attribution::Dealer, Attribution::Indirect));
             }

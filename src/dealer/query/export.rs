@@ -204,7 +204,7 @@ impl Dealer {
     /// Returns whether the hand was played at a private table that the viewer has no access to.
     async fn is_private_hand(&self, hand: HandId, viewer: &Viewer) -> Result<bool, DealerError> {
         let table = self.state.load_hand(hand).await?.as_borrowed().table;
-        Ok(guests::check_table(&*self.state.snapshot(table).await?, viewer).is_err())
+        Ok(guests::check_table_access(&*self.state.snapshot(table).await?, viewer).is_err())
     }
 
     /// Builds the export of one finished hand from its records.
@@ -219,8 +219,11 @@ impl Dealer {
         if history.hand.ended_at.is_none() {
             return Err(DealerError::Corrupt(format!("hand {id}: its last record is missing")));
         }
-        let actors =
-            if export.has_actors { Box::pin(self.hand_actors(&records)).await? } else { HandActors::default() };
+        let actors = if export.has_actors {
+            Box::pin(self.attribute_hand_records(&records)).await?
+        } else {
+            HandActors::default()
+        };
         let Some(first) = records.first().filter(|_| (export.needs_table)(&history)) else {
             return Ok(ExportedHand { actors, ..history.into() });
         };
@@ -269,7 +272,8 @@ impl Dealer {
         if cursor == HandEnd::default() {
             return Ok(());
         }
-        let query = HandQuery { from: Some(began), until: Some(Micros(began.0 + 1000)), ..HandQuery::everything() };
+        let query =
+            HandQuery { from: Some(began), until: Some(Micros(began.0 + 1000)), ..HandQuery::match_all_hands() };
         let found = self.state.store.ends(&query, cursor.number.saturating_sub(1), cursor.number, 1).await?;
         if found == [cursor] { Ok(()) } else { Err(DealerError::PlaceUnknown) }
     }

@@ -66,9 +66,9 @@ impl Dealer {
             // Also load the table, because an open hand's clock depends on it.
             cached = Some(self.state.snapshot(open.table).await?);
         }
-        let latest = cached.as_ref().and_then(|cached| cached.latest()).filter(|latest| latest.log.id == hand);
+        let latest = cached.as_ref().and_then(|cached| cached.latest_hand()).filter(|latest| latest.log.id == hand);
         let found = latest.or(stored).ok_or(DealerError::HandUnknown(hand))?;
-        let Some(part) = delay::visible_prefix(&self.state, found, viewer).await? else {
+        let Some(part) = delay::load_visible_records(&self.state, found, viewer).await? else {
             return show::hand_view(&self.state, found, viewer).await;
         };
         show::hand_view(&self.state, self.state.replay_hand(hand, &part, Duration::ZERO)?.as_borrowed(), viewer).await

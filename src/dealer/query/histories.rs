@@ -177,7 +177,7 @@ impl Dealer {
             // A spectator gets only the part of the hand whose delay has passed.
             Err(DealerError::HandUnknown(_)) => {
                 let whole = self.state.replay_hand(id, &stored.records, stored.idle)?;
-                let part = delay::visible_prefix(&self.state, whole.as_borrowed(), viewer).await?;
+                let part = delay::load_visible_records(&self.state, whole.as_borrowed(), viewer).await?;
                 self.build_history(id, &part.unwrap_or(stored.records), Duration::ZERO, viewer).await
             }
             history => history,
@@ -189,7 +189,7 @@ impl Dealer {
         let _permit = self.state.permits.acquire_hand_read(id, self.state.store.now()).await?;
         let stored = self.state.read_hand_records(id).await?;
         let history = self.build_history(id, &stored.records, stored.idle, &Viewer::Public).await?;
-        Ok((history, Box::pin(self.hand_actors(&stored.records)).await?))
+        Ok((history, Box::pin(self.attribute_hand_records(&stored.records)).await?))
     }
 
     /// Builds a hand's history from its records.
@@ -203,7 +203,7 @@ impl Dealer {
         let (played, events) = of_records(id, records).map_err(|why| DealerError::from_hand_error(id, &why))?;
         let loaded = self.state.wrap_replayed_hand(played, idle);
         let played = loaded.as_borrowed();
-        delay::check_hand(&self.state, played, viewer).await?;
+        delay::check_hand_visible(&self.state, played, viewer).await?;
         let hand = show::hand_view(&self.state, played, viewer).await?;
         let known = show::known_cards(played, viewer);
         Ok(HandHistory { hand, events, known, played: Hand::clone(&played), table_name: Arc::default() })

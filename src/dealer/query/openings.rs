@@ -85,7 +85,7 @@ impl Dealer {
     ) -> Result<OpeningPage, DealerError> {
         let (SearchRange { table, number, cursors }, allows_quiet) = {
             let _permit = self.state.permits.acquire_list().await?;
-            (self.search_range(filter, before).await?, self.state.allows_quiet_deck_openings().await?)
+            (self.resolve_search_range(filter, before).await?, self.state.allows_quiet_deck_openings().await?)
         };
         let mut openings = Vec::new();
         let mut end = cursors.end.min(before.unwrap_or(u64::MAX));
@@ -120,7 +120,11 @@ impl Dealer {
         Ok(OpeningPage { openings, next: (end > cursors.start).then_some(end), allows_quiet, damaged })
     }
 
-    async fn search_range(&self, filter: OpeningFilter, before: Option<u64>) -> Result<SearchRange, DealerError> {
+    async fn resolve_search_range(
+        &self,
+        filter: OpeningFilter,
+        before: Option<u64>,
+    ) -> Result<SearchRange, DealerError> {
         let store = &self.state.store;
         let (table, number, after) = match (filter.hand, filter.table) {
             (Some(id), _) => {
@@ -135,7 +139,7 @@ impl Dealer {
                 if before.is_none() {
                     self.append_queued_leaves().await?;
                 }
-                let leaves = self.log().log_store()?.state().await?.leaves;
+                let leaves = self.log().log_store()?.read_log_state().await?.leaves;
                 return Ok(SearchRange { table: None, number: None, cursors: 0..leaves });
             }
         };
@@ -149,10 +153,10 @@ impl Dealer {
         let log = self.log().log_store()?;
         let (tries, pause) = APPEND_TRIES;
         for _ in 0..tries {
-            if !log.state().await?.has_queued {
+            if !log.read_log_state().await?.has_queued {
                 return Ok(());
             }
-            match log.append_queued(APPEND_BATCH).await? {
+            match log.append_queued_leaves(APPEND_BATCH).await? {
                 0 => sleep(pause).await,
                 moved if moved < APPEND_BATCH.into() => return Ok(()),
                 _ => {}
@@ -178,7 +182,7 @@ impl Dealer {
                 subjects.push(subject);
             }
         }
-        let records = places.into_iter().zip(log.records(&subjects).await?);
+        let records = places.into_iter().zip(log.load_subject_records(&subjects).await?);
         Ok(records.map(|((index, table), linked)| (index, table, linked.map(|linked| linked.record))).collect())
     }
 }

@@ -34,7 +34,7 @@ impl Dealer {
     /// If there is no such hand, or its deck cannot be read.
     pub async fn card_proofs(&self, hand: HandId, viewer: &Viewer) -> Result<CardProofs, DealerError> {
         let _permit = self.state.permits.acquire_hand_read(hand, self.state.store.now()).await?;
-        match self.state.snapshot_with_hand(hand).await?.as_ref().and_then(|cached| cached.latest()) {
+        match self.state.snapshot_with_hand(hand).await?.as_ref().and_then(|cached| cached.latest_hand()) {
             Some(latest) => self.build_proofs(latest, viewer).await,
             None => self.build_proofs(self.state.load_hand(hand).await?.as_borrowed(), viewer).await,
         }
@@ -42,7 +42,7 @@ impl Dealer {
 
     async fn build_proofs(&self, hand: BorrowedHand<'_>, viewer: &Viewer) -> Result<CardProofs, DealerError> {
         let id = hand.log.id;
-        let part = delay::visible_prefix(&self.state, hand, viewer).await?;
+        let part = delay::load_visible_records(&self.state, hand, viewer).await?;
         let released = part.map(|part| self.state.replay_hand(id, &part, Duration::ZERO)).transpose()?;
         let hand = released.as_ref().map_or(hand, LoadedHand::as_borrowed);
         let mut records = self.state.read_hand_records(id).await?.records;

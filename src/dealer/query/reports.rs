@@ -12,7 +12,7 @@ use crate::reports::quick_losses::QuickLosses;
 use crate::reports::suspicion::{Detector, Verdict};
 use crate::reports::{Coverage, Grouping, PairReport, Period, RakeReport, Session, Snapshot};
 use crate::store::reports::{Books, damaged_row_error};
-use crate::world::panics::catch;
+use crate::world::panics::run_catching_panics;
 
 /// The parameters common to all reports.
 #[derive(Clone)]
@@ -30,14 +30,14 @@ pub(crate) struct ReportQuery {
 pub(crate) struct ReportPage {
     pub coverage: Coverage,
     pub offset: usize,
-    /// The table in the previous page's last row, if that table has no hands. See [`ReportQuery::seek`].
+    /// The table in the previous page's last row, if that table has no hands. See [`ReportQuery::seek_to_page_start`].
     pub after: Option<TableId>,
 }
 
 impl ReportQuery {
     /// Finds the start of the page by table ID instead of by offset. A table without hands is listed only while it has
     /// uncollected rake, so its offset can change between pages. Such tables come last in the report, ordered by ID.
-    pub fn seek(&mut self, report: &RakeReport) {
+    pub fn seek_to_page_start(&mut self, report: &RakeReport) {
         if let Some(ReportPage { offset, after: Some(table), .. }) = &mut self.page {
             let after = table.to_string();
             *offset = report.rows.partition_point(|row| row.sum.hands > 0 || row.name <= after);
@@ -46,12 +46,12 @@ impl ReportQuery {
 
     /// Returns the rows of the requested page.
     pub fn page_rows<'a, T>(&self, rows: &'a mut [T]) -> &'a mut [T] {
-        let range = self.range(rows.len());
+        let range = self.page_index_range(rows.len());
         &mut rows[range]
     }
 
     /// Returns the index range of the requested page in a report with `rows` rows.
-    pub fn range(&self, rows: usize) -> Range<usize> {
+    pub fn page_index_range(&self, rows: usize) -> Range<usize> {
         let end = self.page_end().min(rows);
         self.page.map_or(0, |page| page.offset.min(end))..end
     }
@@ -93,18 +93,18 @@ impl Dealer {
     pub(crate) async fn suspicious_pairs(&self, query: &ReportQuery) -> WithCoverage<Verdict> {
         let _search_permit = self.state.permits.acquire_search().await?;
         let snapshot = self.report_snapshot(query).await?;
-        let mut scan = snapshot.scan(&query.currency, &query.period);
+        let mut scan = snapshot.scan_hands(&query.currency, &query.period);
         let mut detector = Detector::default();
         loop {
             // Acquiring a permit for each read lets other calls interleave, and stops the search if its caller has
             // gone.
             let _permit = self.state.permits.acquire_report().await?;
-            let Some(hands) = scan.next().await? else { break };
+            let Some(hands) = scan.next_hands().await? else { break };
             for (row, facts) in &hands {
                 detector.add_hand(row.hand, facts);
             }
         }
-        let verdict = spawn_blocking(|| catch(|| detector.finish())).await.ok().flatten();
+        let verdict = spawn_blocking(|| run_catching_panics(|| detector.into_verdict())).await.ok().flatten();
         Ok((verdict.ok_or_else(damaged_row_error)?, self.finish_report(snapshot).await?))
     }
 
@@ -150,7 +150,7 @@ impl Dealer {
             None => self.reports.catch_up().await,
         };
         let _permit = self.state.permits.acquire_report().await?;
-        let snapshot = self.reports.snapshot(wanted).await?;
+        let snapshot = self.reports.take_snapshot(wanted).await?;
         let Some(page) = query.page else { return Ok(snapshot) };
         snapshot.rewind(page.coverage).ok_or_else(|| {
             let expected = "no token: the reports were discarded after it was issued, so start from the first page";

@@ -28,12 +28,12 @@ impl Dealer {
         let currency = self.currency_of_results(&query.currency, table).await?;
         let snapshot = self.report_snapshot(query).await?;
         let _permit = self.state.permits.acquire_report().await?;
-        let selection = snapshot.select(&currency, table, &query.period);
+        let selection = snapshot.build_selection(&currency, table, &query.period);
         let results = match query.page.and_then(|_| self.reports.results.get(&snapshot, &selection)) {
             Some(cached) => cached,
             None => Arc::new(snapshot.results(&selection).await?),
         };
-        let page = query.range(results.rows.len());
+        let page = query.page_index_range(results.rows.len());
         if page.end < results.rows.len() {
             self.reports.results.insert(&snapshot, &selection, &results);
         }

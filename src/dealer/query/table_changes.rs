@@ -41,12 +41,12 @@ impl Dealer {
         for number in (1..=from.unwrap_or(last).0.min(last.0)).rev().take(limit as usize) {
             let seq = Seq(number);
             page.next = (number > 1).then_some(Seq(number - 1));
-            let Some(record) = reader.get(table, number).await? else {
+            let Some(record) = reader.read_record(table, number).await? else {
                 page.damaged.push(seq);
                 continue;
             };
-            let actor = reader.change_actor(table, seq, &record).await?;
-            let previous = reader.get(table, number - 1).await?;
+            let actor = reader.attribute_table_change(table, seq, &record).await?;
+            let previous = reader.read_record(table, number - 1).await?;
             page.changes.push(ListedChange { seq, record, previous, actor });
         }
         Ok(page)

@@ -25,11 +25,11 @@ impl<'a> TableReader<'a> {
     }
 
     /// Returns `None` if the record is missing, cannot be decoded, or does not continue the hash chain.
-    pub async fn get(&mut self, table: TableId, seq: u64) -> Result<Option<Arc<TableRecord>>, StoreError> {
+    pub async fn read_record(&mut self, table: TableId, seq: u64) -> Result<Option<Arc<TableRecord>>, StoreError> {
         if !self.cache.contains_key(&(table, seq)) {
             // One damaged row fails the whole block, so fall back to reading the single record.
             for (first, count) in [(seq - seq % u64::from(BLOCK), BLOCK), (seq, 1)] {
-                match self.load(table, first, count).await {
+                match self.load_records(table, first, count).await {
                     Ok(()) => break,
                     Err(StoreError::Corrupt(_)) => {}
                     Err(error) => return Err(error),
@@ -40,12 +40,12 @@ impl<'a> TableReader<'a> {
     }
 
     /// Returns whether the record has not been written yet, as opposed to being damaged. Call this after
-    /// [`TableReader::get`] returns `None`.
-    pub fn ends_before(&self, table: TableId, seq: u64) -> bool {
+    /// [`TableReader::read_record`] returns `None`.
+    pub fn is_past_end_of_stream(&self, table: TableId, seq: u64) -> bool {
         self.ends.get(&table).is_some_and(|last| *last < seq)
     }
 
-    async fn load(&mut self, table: TableId, first: u64, count: u32) -> Result<(), StoreError> {
+    async fn load_records(&mut self, table: TableId, first: u64, count: u32) -> Result<(), StoreError> {
         // Also read the preceding record, whose hash is needed to verify the first one.
         let rows = self.store.table_records(table, Seq(first.saturating_sub(2)), count + 1).await?;
         if rows.len() <= count as usize {

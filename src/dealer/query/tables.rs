@@ -26,7 +26,7 @@ impl Dealer {
     pub async fn table(&self, table: TableId, viewer: &Viewer) -> Result<TableAnswer, DealerError> {
         let _permit = self.state.permits.acquire_read().await?;
         let cached = self.state.snapshot(table).await?;
-        guests::check_table(&cached, viewer)?;
+        guests::check_table_access(&cached, viewer)?;
         show::table_view(&self.state, &cached, viewer).await
     }
 

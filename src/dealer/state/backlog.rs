@@ -78,15 +78,15 @@ impl SpectatorBacklog {
     }
 
     /// Adds the hidden hands that precede this snapshot's latest hand, and drops the hands whose delay has passed.
-    async fn update(&mut self, state: &State, table: &CachedTable, now: Now) -> Result<(), DealerError> {
+    async fn update_hidden_hands(&mut self, state: &State, table: &CachedTable, now: Now) -> Result<(), DealerError> {
         if self.epoch != table.epoch {
             *self = SpectatorBacklog { epoch: table.epoch, ..SpectatorBacklog::default() };
         }
-        self.read_delays(state, table, now).await?;
+        self.refresh_max_delay(state, table, now).await?;
         let before_latest = table.table.next_number().saturating_sub(2);
         let mut new = Vec::new();
         // Correct timestamps from a clock that was ahead, using the fact that a hand ends before the next one begins.
-        let mut next_began = table.latest().map_or(Micros(i64::MAX), |latest| latest.log.began_at);
+        let mut next_began = table.latest_hand().map_or(Micros(i64::MAX), |latest| latest.log.began_at);
         for number in (self.known_up_to + 1..=before_latest).rev().take_while(|_| self.max_delay_ms > 0) {
             let hand = match state.load_hand_by_number(table.id, number).await {
                 Err(DealerError::HandArchived { .. }) => break,
@@ -116,7 +116,7 @@ impl SpectatorBacklog {
 
     /// Updates `max_delay_ms` from the table's records. Reads backwards, and stops at records older than
     /// `MAX_DELAY_MS`.
-    async fn read_delays(&mut self, state: &State, table: &CachedTable, now: Now) -> Result<(), DealerError> {
+    async fn refresh_max_delay(&mut self, state: &State, table: &CachedTable, now: Now) -> Result<(), DealerError> {
         self.max_delay_ms = self.max_delay_ms.max(current_max_delay_ms(table));
         let mut last = table.tip.seq.0.saturating_sub(1);
         while last > self.read_up_to.0 {
@@ -143,7 +143,7 @@ fn current_max_delay_ms(table: &CachedTable) -> u32 {
 
 impl State {
     /// Whether the cache alone shows that spectators may see this whole snapshot. Does not read from the store.
-    pub fn is_known_fully_released(&self, table: &CachedTable) -> bool {
+    pub fn is_known_public_from_cache(&self, table: &CachedTable) -> bool {
         let slot = self.cache.slot(table.id);
         let Ok(mut backlog) = slot.backlog.try_lock() else { return false };
         let is_without_delay = backlog.has_no_delayed_hands(table);
@@ -155,12 +155,14 @@ impl State {
 
     /// Returns the hidden part of this snapshot, or `None` if spectators may see all of it.
     pub async fn hidden_history(&self, table: &CachedTable) -> Result<Option<HiddenHistory>, DealerError> {
-        let Some(latest) = table.latest().filter(|_| !self.is_known_fully_released(table)) else { return Ok(None) };
+        let Some(latest) = table.latest_hand().filter(|_| !self.is_known_public_from_cache(table)) else {
+            return Ok(None);
+        };
         let slot = self.cache.slot(table.id);
         let mut backlog = lock_with_timeout(&slot.backlog).await?;
         let now = self.now_for_comparison();
         let latest = HandSummary::from_hand(latest);
-        backlog.update(self, table, now).await?;
+        backlog.update_hidden_hands(self, table, now).await?;
         // The snapshot may be older than the backlog, so ignore any later hands.
         let earlier = backlog.hidden.partition_point(|hand| hand.number < latest.number);
         if earlier == 0 && backlog.is_released(&latest, now) {
@@ -181,16 +183,16 @@ impl State {
     }
 
     /// Returns the time until spectators may see all hands before `hand`, in microseconds.
-    pub async fn remaining_delay_before(&self, table: &CachedTable, hand: u64) -> Result<i64, DealerError> {
+    pub async fn delay_left_for_earlier_hands(&self, table: &CachedTable, hand: u64) -> Result<i64, DealerError> {
         if self.hidden_history(table).await?.is_none_or(|hidden| hidden.hand >= hand) {
             return Ok(0);
         }
         let slot = self.cache.slot(table.id);
         let mut backlog = lock_with_timeout(&slot.backlog).await?;
         let now = self.now_for_comparison();
-        let latest = table.latest().map(HandSummary::from_hand);
+        let latest = table.latest_hand().map(HandSummary::from_hand);
         // Update again, because the cache may have evicted the slot in the meantime.
-        backlog.update(self, table, now).await?;
+        backlog.update_hidden_hands(self, table, now).await?;
         let earlier = backlog.hidden.iter().chain(&latest).filter(|earlier| earlier.number < hand);
         Ok(earlier.map(|earlier| earlier.remaining_delay(now)).max().unwrap_or(0))
     }

@@ -80,7 +80,7 @@ impl Slot {
     /// An action and a table change can commit concurrently, because they do not conflict. The snapshot may then
     /// contain only one of them, and `after` only the other. Neither is current in that case, so this drops the
     /// snapshot and returns `false`.
-    pub fn publish(&self, after: Arc<CachedTable>) -> bool {
+    pub fn publish_committed_table(&self, after: Arc<CachedTable>) -> bool {
         let mut snapshot = self.snapshot.lock();
         let ours = TablePlace::at_end_of(&after);
         let known = snapshot.latest.as_deref().map(TablePlace::at_end_of);
@@ -95,19 +95,19 @@ impl Slot {
 
     /// Drops the snapshot after a commit that failed or has an unknown outcome. The store may be ahead of both the
     /// snapshot and any load in progress.
-    pub fn invalidate(&self, before: &CachedTable) {
+    pub fn invalidate_snapshot(&self, before: &CachedTable) {
         self.snapshot.lock().generation += 1;
-        self.discard(before);
+        self.discard_stale_snapshot(before);
     }
 
-    /// Returns the slot's generation. Read it before a load, and pass it to [`Slot::publish_loaded`].
+    /// Returns the slot's generation. Read it before a load, and pass it to [`Slot::publish_loaded_table`].
     pub(super) fn generation(&self) -> u64 {
         self.snapshot.lock().generation
     }
 
     /// Makes a loaded table the current snapshot, unless the slot has a newer one or was invalidated since the load
     /// began.
-    pub(super) fn publish_loaded(&self, table: Arc<CachedTable>, generation: u64) {
+    pub(super) fn publish_loaded_table(&self, table: Arc<CachedTable>, generation: u64) {
         let mut snapshot = self.snapshot.lock();
         if snapshot.generation == generation {
             snapshot.replace_unless_older(table);
@@ -116,7 +116,7 @@ impl Slot {
 
     /// Drops the current snapshot, unless it is newer than `stale`. Call this when `stale` is known to differ from the
     /// store.
-    pub(super) fn discard(&self, stale: &CachedTable) {
+    pub(super) fn discard_stale_snapshot(&self, stale: &CachedTable) {
         let mut snapshot = self.snapshot.lock();
         if snapshot.latest.as_ref().is_some_and(|latest| latest.version() <= stale.version()) {
             snapshot.latest = None;
@@ -125,12 +125,12 @@ impl Slot {
 
     /// Returns how many checks against the store have started. Any check with a higher number is recent enough for the
     /// calling reader to reuse.
-    pub(super) fn started_check_count(&self) -> u64 {
+    pub(super) fn freshness_check_count(&self) -> u64 {
         self.snapshot.lock().checks
     }
 
     /// Registers the start of a check, and returns its number.
-    pub(super) fn begin_check(&self) -> u64 {
+    pub(super) fn begin_freshness_check(&self) -> u64 {
         let mut snapshot = self.snapshot.lock();
         snapshot.checks += 1;
         snapshot.checks
@@ -279,15 +279,15 @@ mod tests {
 
     /// A reader and a command load the table concurrently, and then the command's caller stops waiting.
     #[test]
-    fn invalidation_drops_snapshot_and_discards_loads_in_progress() {
+    fn invalidation_prevents_caching_of_stale_snapshots() {
         let slot = Slot::default();
         let by_command = new_cached_table();
         let generation = slot.generation();
-        slot.publish_loaded(Arc::clone(&by_command), generation);
-        slot.publish_loaded(new_cached_table(), generation);
-        slot.invalidate(&by_command);
+        slot.publish_loaded_table(Arc::clone(&by_command), generation);
+        slot.publish_loaded_table(new_cached_table(), generation);
+        slot.invalidate_snapshot(&by_command);
         assert!(slot.latest().is_none(), "the snapshot must be dropped, because the commit may have succeeded");
-        slot.publish_loaded(new_cached_table(), generation);
+        slot.publish_loaded_table(new_cached_table(), generation);
         assert!(slot.latest().is_none(), "a load that began before the invalidation must not be cached");
     }
 }

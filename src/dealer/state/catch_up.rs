@@ -16,7 +16,7 @@ impl State {
     /// Reads the table's position in the store. If the hand is open and the store supports it, also reads the hand's
     /// records after this snapshot.
     pub(super) async fn read_progress(&self, cached: &CachedTable) -> Result<Option<Progress>, StoreError> {
-        let open = cached.latest().filter(|latest| latest.is_open());
+        let open = cached.latest_hand().filter(|latest| latest.is_open());
         if let Some((reads, hand)) = self.store.parts().catch_up.zip(open) {
             return reads.read_progress(cached.id, hand.log.id, hand.log.tip.seq).await;
         }
@@ -29,7 +29,7 @@ impl State {
     ///
     /// Returns `None` if anything other than the open hand has changed, or if a record does not follow from the
     /// previous one. A full load then finds the new state or reports the damage.
-    pub(super) fn catch_up(&self, cached: &CachedTable, progress: &Progress) -> Option<CachedTable> {
+    pub(super) fn apply_new_records(&self, cached: &CachedTable, progress: &Progress) -> Option<CachedTable> {
         // The seats and chips are unchanged as long as the table's last record and its open hand are the same. This
         // holds only within one epoch, because a failover can lose records.
         if progress.position != (Position { hand: progress.position.hand, ..cached.position() }) {
@@ -40,7 +40,7 @@ impl State {
         let mut hand = table.hand().clone();
         let mut log = latest.log.clone();
         for sealed in &progress.added.records {
-            log.take(&mut hand, sealed).ok()?;
+            log.verify_and_apply_record(&mut hand, sealed).ok()?;
         }
         if log.tip != progress.position.hand || !hand.is_open() {
             return None;

@@ -90,7 +90,7 @@ impl State {
         let id = hand.log.id;
         let number = hand.number();
         let Some(stored) = self.store.deck(id).await? else {
-            return Err(match months::check_hand_month(&*self.store, id).await {
+            return Err(match months::require_partition_for_hand(&*self.store, id).await {
                 Err(StoreError::Corrupt(why)) => deck_unreadable_error(number, &why),
                 _ => deck_unreadable_error(number, "it is not in the database"),
             });

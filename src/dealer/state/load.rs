@@ -34,7 +34,7 @@ impl State {
         {
             return Ok(latest);
         }
-        let arrived = slot.started_check_count();
+        let arrived = slot.freshness_check_count();
         let mut last = lock_with_timeout(&slot.checking).await?;
         if last.number > arrived {
             if let Some(outage) = &last.outage {
@@ -44,7 +44,7 @@ impl State {
                 return Ok(latest);
             }
         }
-        let number = slot.begin_check();
+        let number = slot.begin_freshness_check();
         let checked = self.refresh_snapshot(table, slot).await;
         last.number = number;
         last.outage = match &checked {
@@ -58,7 +58,7 @@ impl State {
     pub async fn snapshot_with_hand(&self, hand: HandId) -> Result<Option<Arc<CachedTable>>, DealerError> {
         let Some((table, _)) = self.cache.locate_hand(hand) else { return Ok(None) };
         let cached = self.snapshot(table).await?;
-        let is_latest = cached.latest().is_some_and(|latest| latest.log.id == hand);
+        let is_latest = cached.latest_hand().is_some_and(|latest| latest.log.id == hand);
         Ok(is_latest.then_some(cached))
     }
 
@@ -71,10 +71,10 @@ impl State {
         if progress.as_ref().is_some_and(|progress| progress.position == cached.position()) {
             return Ok(cached);
         }
-        let caught_up = progress.and_then(|progress| self.catch_up(&cached, &progress));
+        let caught_up = progress.and_then(|progress| self.apply_new_records(&cached, &progress));
         // Discard the stale snapshot first. If the new one is not published, readers that share this comparison must
         // not fall back to the old one.
-        slot.discard(&cached);
+        slot.discard_stale_snapshot(&cached);
         if let Some(caught_up) = caught_up {
             return Ok(self.cache_table(caught_up, slot, generation));
         }
@@ -102,7 +102,7 @@ impl State {
     /// Caches a table. `generation` is the slot's generation from before the store was read.
     fn cache_table(&self, table: CachedTable, slot: &Slot, generation: u64) -> Arc<CachedTable> {
         let cached = Arc::new(table);
-        slot.publish_loaded(Arc::clone(&cached), generation);
+        slot.publish_loaded_table(Arc::clone(&cached), generation);
         self.cache.update_entry(&cached);
         cached
     }

@@ -35,7 +35,7 @@ impl Outages {
     /// The longest time between two ticks of a healthy dealer, in microseconds.
     pub const TICK: i64 = 1_000_000;
 
-    pub fn record(&self, now: Micros) {
+    pub fn record_outage(&self, now: Micros) {
         self.latest.fetch_max(now.0, Ordering::Relaxed);
     }
 
@@ -54,7 +54,7 @@ impl Outages {
 
     /// Records an outage if the last tick is too far from `now`. That means that the process was paused or has just
     /// started, or that the clock was changed.
-    pub fn tick(&self, now: Micros) {
+    pub fn detect_clock_jump(&self, now: Micros) {
         let since = now.0.saturating_sub(self.last_tick.swap(now.0, Ordering::Relaxed));
         if !(-MAX_LAG..=Outages::TICK + MAX_LAG).contains(&since) {
             self.latest.store(now.0, Ordering::Relaxed);
@@ -66,14 +66,14 @@ impl State {
     /// Records an outage if `error` indicates one.
     pub fn record_if_outage(&self, error: &DealerError) {
         if error.is_outage() {
-            self.outages.record(self.now());
+            self.outages.record_outage(self.now());
         }
     }
 
     /// Decides whether the current player has had a fair chance to act before `now`. A turn without a clock is always
     /// fair.
     pub fn turn_fairness(&self, table: &CachedTable, now: Micros, queued: QueueWait) -> TurnFairness {
-        let (Some(hand), Some(clock)) = (table.latest(), table.turn_clock(now)) else { return TurnFairness::Fair };
+        let (Some(hand), Some(clock)) = (table.latest_hand(), table.turn_clock(now)) else { return TurnFairness::Fair };
         assess_fairness(&FairnessInputs {
             turn_began: hand.moved_at,
             deadline: clock.deadline,

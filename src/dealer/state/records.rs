@@ -5,7 +5,7 @@ use super::cursor::TablePlace;
 use super::table::LoadedHand;
 use crate::dealer::error::DealerError;
 use crate::engine::{Hand, TableEvent, TableState};
-use crate::history::{GameEvent, of_hand, table_event};
+use crate::history::{GameEvent, of_hand, table_record_to_event};
 use crate::ledger::{HandId, Seq, TableId};
 use crate::record::{HandStart, Micros, Sealed, TableRecord, Tip};
 use crate::replay::{PlayedHand, PlayedTable, Wrong};
@@ -22,7 +22,7 @@ pub(crate) struct HandTail {
 
 impl State {
     /// Returns the hand that follows the one at `from`, or `None` if there is no such hand up to `end`.
-    pub async fn hand_after(
+    pub async fn find_next_hand(
         &self,
         table: TableId,
         from: &TablePlace,
@@ -76,7 +76,7 @@ impl State {
                 read = stored.record.tip();
                 if !record.event.is_quiet_deck_opening() {
                     tip = read;
-                    events.extend(table_event(before.as_ref(), &record));
+                    events.extend(table_record_to_event(before.as_ref(), &record));
                 }
                 before = Some(record.state);
             }

@@ -63,11 +63,11 @@ impl CachedTable {
             .table
             .auto_commands()
             .map(|(at, command)| ScheduledTask { at: at.unwrap_or(IMMEDIATELY), task: Task::AutoCommand(command) });
-        auto_commands.chain(self.hand_task())
+        auto_commands.chain(self.scheduled_hand_task())
     }
 
     /// Returns the time until which a task must wait, or `None` if it is due.
-    pub fn waits_until(&self, scheduled: ScheduledTask, now: Micros) -> Option<Micros> {
+    pub fn pending_due_time(&self, scheduled: ScheduledTask, now: Micros) -> Option<Micros> {
         match scheduled.task {
             // Do not use `is_due`, so that no player loses a seat early because the clock was set back.
             Task::AutoCommand(_) => (scheduled.at > now).then_some(scheduled.at),
@@ -79,9 +79,9 @@ impl CachedTable {
     }
 
     /// Returns the scheduled task for the open hand or, if there is none, for the next deal.
-    pub fn hand_task(&self) -> Option<ScheduledTask> {
+    pub fn scheduled_hand_task(&self) -> Option<ScheduledTask> {
         let table = &self.table;
-        let Some(latest) = self.latest().filter(|latest| latest.is_open()) else { return self.next_deal_task() };
+        let Some(latest) = self.latest_hand().filter(|latest| latest.is_open()) else { return self.next_deal_task() };
         if let Some(at) = latest.cut_deadline() {
             return Some(ScheduledTask { at, task: Task::EndCut });
         }
@@ -89,7 +89,7 @@ impl CachedTable {
             None => Some(ScheduledTask { at: latest.settles_at()?, task: Task::Settle(latest.number()) }),
             Some(seat) if table.is_absent(seat) => Some(ScheduledTask { at: IMMEDIATELY, task: Task::ActForAbsent }),
             Some(_) => {
-                let (began, time) = self.turn_time()?;
+                let (began, time) = self.turn_start_and_allowance()?;
                 Some(ScheduledTask { at: Micros(began.0.saturating_add(time.free + time.bank)), task: Task::TimeOut })
             }
         }
@@ -117,18 +117,18 @@ impl CachedTable {
 
     /// Whether a player must act, and their clock is running.
     pub fn is_clock_running(&self) -> bool {
-        self.turn_time().is_some()
+        self.turn_start_and_allowance().is_some()
     }
 
     /// Returns when the current turn began, and how much time the player has. Returns `None` if there is no clock.
-    fn turn_time(&self) -> Option<(Micros, TurnTime)> {
+    fn turn_start_and_allowance(&self) -> Option<(Micros, TurnTime)> {
         let began = self.latest.as_ref()?.moved_at;
         Some((began, self.table.turn_time(began)?))
     }
 
     /// Returns the clock of the player to act, as of `now`.
     pub(super) fn turn_clock(&self, now: Micros) -> Option<TurnClock> {
-        let (began, time) = self.turn_time()?;
+        let (began, time) = self.turn_start_and_allowance()?;
         let deadline = began.0.saturating_add(time.free + time.bank);
         let left = deadline.saturating_sub(now.0).clamp(0, time.free + time.bank);
         let duration = |micros: i64| Duration::from_micros(micros.unsigned_abs());
@@ -136,9 +136,9 @@ impl CachedTable {
     }
 
     /// Returns the time bank charge for the player to act if they act at `now`, or `None` if there is no charge.
-    pub fn time_bank_used(&self, now: Micros) -> Option<Event> {
+    pub fn time_bank_charge(&self, now: Micros) -> Option<Event> {
         let seat = self.table.hand().waits_for()?;
-        let (began, time) = self.turn_time()?;
+        let (began, time) = self.turn_start_and_allowance()?;
         // Do not charge an absent player for the time that the dealer takes to act for them.
         let until = if self.table.is_absent(seat) { now.min(self.changed_at) } else { now };
         let millis = time.bank_used_ms(until.0.saturating_sub(began.0));

@@ -51,7 +51,7 @@ impl Scripts {
         check_no_cut(&cached.table)?;
         let ready = cached.table.ready_seats();
         if ready != script.seats {
-            let [wanted, ready] = [script.seats, ready].map(|seats| seats.describe().unwrap_or_default());
+            let [wanted, ready] = [script.seats, ready].map(|seats| seats.format_seat_list().unwrap_or_default());
             return Err(DealerError::ScriptMismatch(format!(
                 "the script of hand {hand} is for {wanted}, but {ready} would be dealt in: change the seats or the \
                  script"

@@ -59,7 +59,7 @@ impl CachedHand {
         CachedHand { log: HandLog::new(id), moved_at: Micros(0), deck: deck.into() }
     }
 
-    fn borrow_with<'a>(
+    fn as_borrowed<'a>(
         &'a self,
         table: TableId,
         hand: &'a Hand,
@@ -78,7 +78,7 @@ pub(crate) struct LoadedHand {
 
 impl LoadedHand {
     pub fn as_borrowed(&self) -> BorrowedHand<'_> {
-        self.cached.borrow_with(self.table, &self.hand, None)
+        self.cached.as_borrowed(self.table, &self.hand, None)
     }
 }
 
@@ -150,8 +150,8 @@ impl CachedTable {
     }
 
     /// The latest hand.
-    pub fn latest(&self) -> Option<BorrowedHand<'_>> {
-        Some(self.latest.as_ref()?.borrow_with(self.id, self.table.hand(), Some(self)))
+    pub fn latest_hand(&self) -> Option<BorrowedHand<'_>> {
+        Some(self.latest.as_ref()?.as_borrowed(self.id, self.table.hand(), Some(self)))
     }
 
     /// Returns the position that the store must report if this copy is current.

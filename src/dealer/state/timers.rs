@@ -73,7 +73,7 @@ impl Queue {
 
     /// Detects a long pause since the last poll, and makes all timers due if the clock was set back. Small backward
     /// steps are normal, because the dealer regularly resynchronises with the database's clock.
-    fn poll(&mut self, now: Micros) {
+    fn detect_stall_or_rewind(&mut self, now: Micros) {
         let pause = now.0.saturating_sub(mem::replace(&mut self.polled_at, now).0);
         if !(-MAX_LAG..=MAX_STALL).contains(&pause) {
             self.moving_since = now;
@@ -113,7 +113,7 @@ impl Timers {
 
     /// Schedules a check after a commit that failed or has an unknown outcome. This never postpones an earlier timer,
     /// because a player could otherwise stop the clock with failing calls.
-    pub fn check_soon(&self, table: TableId) {
+    pub fn schedule_table_recheck(&self, table: TableId) {
         let mut queue = self.queue.lock();
         let soon = Micros(queue.polled_at.0.saturating_add(MIN_BACKOFF));
         let at = queue.by_table.get(&table).map_or(soon, |timer| timer.at.min(soon));
@@ -146,7 +146,7 @@ impl Timers {
     /// appear to lack a timer.
     pub fn take_due(&self, now: Micros) -> Option<(TableId, Timer)> {
         let mut queue = self.queue.lock();
-        queue.poll(now);
+        queue.detect_stall_or_rewind(now);
         let &(_, table) = queue.by_time.first().filter(|(at, _)| *at <= now)?;
         let timer = queue.remove(table)?;
         Some((table, Timer { queued: queue.queue_wait(&timer), ..timer }))
@@ -183,7 +183,7 @@ impl Timers {
 impl Timers {
     /// Starts following the table's hand if it is open, and otherwise stops following the table.
     pub fn follow(&self, table: &CachedTable) {
-        if table.latest().is_some_and(|hand| hand.is_open()) {
+        if table.latest_hand().is_some_and(|hand| hand.is_open()) {
             self.queue.lock().followed.insert(table.id, TablePlace::at_end_of(table));
         } else {
             self.unfollow(table.id);
@@ -199,7 +199,7 @@ impl Timers {
     }
 
     /// Sets the timer of a followed table whose position has advanced from `seen`.
-    pub fn update_followed(&self, seen: TablePlace, current: &CachedTable) {
+    pub fn update_followed_timer(&self, seen: TablePlace, current: &CachedTable) {
         let table = current.id;
         let cursor = TablePlace::at_end_of(current);
         let mut queue = self.queue.lock();

@@ -77,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn r40_clock_restarts_at_most_once_when_overload_rejects_an_action() {
+    fn r40_overload_restarts_the_clock_at_most_once() {
         let cases = [(9_999, false, Fair), (15_000, false, Interrupted), (15_000, true, Fair), (20_001, false, Fair)];
         for (refused, was_restarted, expected) in cases {
             let inputs = FairnessInputs {

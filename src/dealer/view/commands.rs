@@ -19,7 +19,7 @@ pub(crate) enum AccessCheck {
 /// table already shows that the check passes.
 ///
 /// The cache can be stale. A rejected command or a retry refreshes it, so check the guest list again after either.
-pub(crate) async fn check_command(
+pub(crate) async fn check_command_access(
     state: &State,
     table: TableId,
     hand: Option<HandId>,
@@ -31,7 +31,7 @@ pub(crate) async fn check_command(
     }
     let known = state.cache.slot(table).latest();
     let may_wait = check == AccessCheck::GuestListAndDelay
-        && known.as_ref().is_none_or(|known| delay::applies_to_calls(known, viewer));
+        && known.as_ref().is_none_or(|known| delay::delays_unary_calls(known, viewer));
     if known.is_some_and(|known| !may_wait && !guests::is_excluded(&known, viewer)) {
         return Ok(());
     }
@@ -42,8 +42,8 @@ pub(crate) async fn check_command(
             return Err(DealerError::HandUnknown(hand.unwrap_or_default()));
         }
         match hand.filter(|_| guests::is_excluded(&table, viewer)) {
-            Some(hand) => guests::check_hand(&table, state.load_hand(hand).await?.as_borrowed(), viewer),
-            None => guests::check_table(&table, viewer),
+            Some(hand) => guests::check_hand_access(&table, state.load_hand(hand).await?.as_borrowed(), viewer),
+            None => guests::check_table_access(&table, viewer),
         }
     })
     .await

@@ -43,7 +43,7 @@ pub(crate) fn is_spectator(cached: &CachedTable, viewer: &Viewer) -> bool {
 
 /// Returns whether the delay applies to this viewer's unary calls. It does only for a player who is spectating. The
 /// platform runs the table, so only its streams are delayed.
-pub(crate) fn applies_to_calls(table: &CachedTable, viewer: &Viewer) -> bool {
+pub(crate) fn delays_unary_calls(table: &CachedTable, viewer: &Viewer) -> bool {
     matches!(viewer, Viewer::Player(_)) && is_spectator(table, viewer)
 }
 
@@ -54,7 +54,7 @@ pub(crate) fn delay_ms(table: &CachedTable, hand: Option<&BorrowedHand<'_>>) -> 
 
 /// Returns the records of a hand, up to `last`, whose delay has passed. Assumes that spectators may already see all
 /// earlier hands.
-pub(crate) fn released_records(
+pub(crate) fn filter_released_records(
     state: &State,
     id: HandId,
     mut records: Vec<Sealed>,
@@ -73,7 +73,7 @@ pub(crate) fn released_records(
 }
 
 /// Returns the records of a hand that spectators may see, or `None` if they may see the whole hand.
-pub(crate) async fn released_prefix(
+pub(crate) async fn load_released_records(
     state: &State,
     table: &CachedTable,
     hand: BorrowedHand<'_>,
@@ -86,7 +86,7 @@ pub(crate) async fn released_prefix(
     }
     let id = hand.log.id;
     let last = hand.log.tip.seq;
-    let records = released_records(state, id, state.store.hand(id).await?.records, last)?;
+    let records = filter_released_records(state, id, state.store.hand(id).await?.records, last)?;
     Ok(Some(records).filter(|records| records.last().is_none_or(|record| record.seq < last)))
 }
 
@@ -94,33 +94,37 @@ pub(crate) async fn released_prefix(
 ///
 /// # Errors
 /// [`DealerError::HandUnknown`] if the viewer may see no records, which includes having no access to a private table.
-pub(crate) async fn visible_prefix(
+pub(crate) async fn load_visible_records(
     state: &State,
     hand: BorrowedHand<'_>,
     viewer: &Viewer,
 ) -> Result<Option<Vec<Sealed>>, DealerError> {
-    if guests::is_exempt(hand, viewer) {
+    if guests::is_exempt_from_guest_list(hand, viewer) {
         return Ok(None);
     }
     let table = state.snapshot(hand.table).await?;
-    guests::check_hand(&table, hand, viewer)?;
+    guests::check_hand_access(&table, hand, viewer)?;
     let longest_ms = hand.opening().settings.spectator_delay_ms.max(MAX_DELAY_MS);
     if !is_spectator(&table, viewer) || remaining_delay(state.now_for_comparison(), hand.log.at, longest_ms) == 0 {
         return Ok(None);
     }
-    let part = released_prefix(state, &table, hand).await?;
+    let part = load_released_records(state, &table, hand).await?;
     if part.as_ref().is_some_and(Vec::is_empty) { Err(DealerError::HandUnknown(hand.log.id)) } else { Ok(part) }
 }
 
 /// Checks that the viewer may see the whole hand, and reports the hand as unknown otherwise.
-pub(crate) async fn check_hand(state: &State, hand: BorrowedHand<'_>, viewer: &Viewer) -> Result<(), DealerError> {
-    visible_prefix(state, hand, viewer).await?.map_or(Ok(()), |_| Err(DealerError::HandUnknown(hand.log.id)))
+pub(crate) async fn check_hand_visible(
+    state: &State,
+    hand: BorrowedHand<'_>,
+    viewer: &Viewer,
+) -> Result<(), DealerError> {
+    load_visible_records(state, hand, viewer).await?.map_or(Ok(()), |_| Err(DealerError::HandUnknown(hand.log.id)))
 }
 
 /// Returns whether the spectator delay would hide the response to a hand command from this viewer.
 pub(super) async fn hides_response(state: &State, table: &CachedTable, viewer: &Viewer) -> Result<bool, DealerError> {
-    let has_delay = delay_ms(table, table.latest().filter(|latest| latest.is_open()).as_ref()) > 0;
-    Ok(applies_to_calls(table, viewer) && (has_delay || state.hidden_history(table).await?.is_some()))
+    let has_delay = delay_ms(table, table.latest_hand().filter(|latest| latest.is_open()).as_ref()) > 0;
+    Ok(delays_unary_calls(table, viewer) && (has_delay || state.hidden_history(table).await?.is_some()))
 }
 
 /// Returns the cursor just before the first record that is hidden from spectators, or `None` if nothing is hidden.
@@ -141,14 +145,14 @@ pub(crate) async fn cursor_before_hidden(
 pub(super) async fn spectator_state(state: &State, table: &CachedTable) -> Result<Option<SpectatorState>, DealerError> {
     let Some(HiddenHistory { hand: number, mut chips }) = state.hidden_history(table).await? else { return Ok(None) };
     let missing = || DealerError::HandArchived { table: table.id, hand: number };
-    let (id, last) = match table.latest().filter(|latest| latest.number() == number) {
+    let (id, last) = match table.latest_hand().filter(|latest| latest.number() == number) {
         Some(latest) => (latest.log.id, latest.log.tip.seq),
         None => (state.store.hand_id(table.id, number).await?.ok_or_else(missing)?, Seq(u64::MAX)),
     };
     let records = state.store.hand(id).await?.records;
     let first = HandRecord::decode(&records.first().ok_or_else(missing)?.bytes)?;
     let began_with = first.start.map_or(table.tip, |start| start.table_tip);
-    let records = released_records(state, id, records, last)?;
+    let records = filter_released_records(state, id, records, last)?;
     if records.is_empty() {
         let last = match state.load_hand_by_number(table.id, number - 1).await {
             Err(DealerError::HandArchived { .. }) => None,
@@ -157,13 +161,13 @@ pub(super) async fn spectator_state(state: &State, table: &CachedTable) -> Resul
         return Ok(Some(SpectatorState { chips, last, hands: number - 1, began_with }));
     }
     let begun = state.replay_hand(id, &records, Duration::ZERO)?;
-    set_stacks(&mut chips, table, begun.as_borrowed());
+    copy_stacks_from_hand(&mut chips, table, begun.as_borrowed());
     Ok(Some(SpectatorState { chips, last: Some(begun), hands: number, began_with }))
 }
 
 /// Sets each player's entry in `chips` to their stack in `hand`. Players are matched by ID, because they may have
 /// changed seats since.
-pub(super) fn set_stacks(chips: &mut PerSeat<Chips>, table: &CachedTable, hand: BorrowedHand<'_>) {
+pub(super) fn copy_stacks_from_hand(chips: &mut PerSeat<Chips>, table: &CachedTable, hand: BorrowedHand<'_>) {
     let in_play = hand.players().map(|(seat, player)| (seat, player.stack));
     for (seat, stack) in if hand.is_open() { in_play.collect() } else { hand.stacks() } {
         if let Some(seat) = hand.player_id(seat).and_then(|id| table.table.seat_of(id)) {

@@ -34,7 +34,7 @@ impl HandEvidence {
     ) -> Result<HandEvidence, DealerError> {
         let _permit = state.permits.acquire_list().await?;
         let records = state.read_hand_records(id).await?.records;
-        check_viewer(state, id, &records, viewer).await?;
+        check_viewer_dealt_in(state, id, &records, viewer).await?;
         let loaded = state.replay_hand(id, &records, Duration::ZERO)?;
         let hand = loaded.as_borrowed();
         let table = hand.table;
@@ -54,8 +54,8 @@ impl HandEvidence {
             });
         }
         // The replay computed this hash from the record bytes, so the proof covers exactly the records in the file.
-        let ended = log.prove(&Leaf { subject, hash: hand.log.tip.hash }).await?.to_string();
-        let HiddenCards { cards, sealed_cards, sealed_paths } = hidden_cards(state, hand, viewer).await?;
+        let ended = log.prove_inclusion(&Leaf { subject, hash: hand.log.tip.hash }).await?.to_string();
+        let HiddenCards { cards, sealed_cards, sealed_paths } = collect_hidden_cards(state, hand, viewer).await?;
         let player = if let Viewer::Player(player) = viewer { Some(player.clone()) } else { None };
         let records = records.into_iter().map(|record| record.bytes).collect();
         let evidence = Evidence { hand: id, player, records, ended, cards, sealed_cards, sealed_paths, deck: None };
@@ -86,7 +86,12 @@ impl HandEvidence {
 
 /// Rejects a player who was not dealt in. Only the first record is examined, so the error reveals nothing about later
 /// records.
-async fn check_viewer(state: &State, id: HandId, records: &[Sealed], viewer: &Viewer) -> Result<(), DealerError> {
+async fn check_viewer_dealt_in(
+    state: &State,
+    id: HandId,
+    records: &[Sealed],
+    viewer: &Viewer,
+) -> Result<(), DealerError> {
     let first = records.get(..1).ok_or(DealerError::HandUnknown(id))?;
     let Viewer::Player(player) = viewer else { return Ok(()) };
     let begun = state.replay_hand(id, first, Duration::ZERO)?;
@@ -94,7 +99,7 @@ async fn check_viewer(state: &State, id: HandId, records: &[Sealed], viewer: &Vi
         return Ok(());
     }
     // A spectator must not learn of a hand before its delay has passed.
-    delay::check_hand(state, begun.as_borrowed(), viewer).await?;
+    delay::check_hand_visible(state, begun.as_borrowed(), viewer).await?;
     Err(DealerError::NotInHand)
 }
 
@@ -107,7 +112,11 @@ struct HiddenCards {
     sealed_paths: Vec<[Node; PATH_NODES]>,
 }
 
-async fn hidden_cards(state: &State, hand: BorrowedHand<'_>, viewer: &Viewer) -> Result<HiddenCards, DealerError> {
+async fn collect_hidden_cards(
+    state: &State,
+    hand: BorrowedHand<'_>,
+    viewer: &Viewer,
+) -> Result<HiddenCards, DealerError> {
     let mut clear = Vec::new();
     let mut sealed = Vec::new();
     for (seat, player) in hand.players() {

@@ -12,19 +12,23 @@ pub(super) fn is_excluded(table: &CachedTable, viewer: &Viewer) -> bool {
     matches!(viewer, Viewer::Player(player) if !table.table.state().is_visible_to(player))
 }
 
-pub(crate) fn check_table(table: &CachedTable, viewer: &Viewer) -> Result<(), DealerError> {
+pub(crate) fn check_table_access(table: &CachedTable, viewer: &Viewer) -> Result<(), DealerError> {
     if is_excluded(table, viewer) { Err(DealerError::TableUnknown(table.id)) } else { Ok(()) }
 }
 
 /// Returns whether the viewer may see this hand regardless of the table's guest list.
-pub(crate) fn is_exempt(hand: BorrowedHand<'_>, viewer: &Viewer) -> bool {
+pub(crate) fn is_exempt_from_guest_list(hand: BorrowedHand<'_>, viewer: &Viewer) -> bool {
     !matches!(viewer, Viewer::Player(player) if hand.seat_of(player).is_none())
 }
 
 /// Checks that the viewer has access to a hand. The error mentions only the hand, because the table's ID is also
 /// secret.
-pub(crate) fn check_hand(table: &CachedTable, hand: BorrowedHand<'_>, viewer: &Viewer) -> Result<(), DealerError> {
-    let is_hidden = is_excluded(table, viewer) && !is_exempt(hand, viewer);
+pub(crate) fn check_hand_access(
+    table: &CachedTable,
+    hand: BorrowedHand<'_>,
+    viewer: &Viewer,
+) -> Result<(), DealerError> {
+    let is_hidden = is_excluded(table, viewer) && !is_exempt_from_guest_list(hand, viewer);
     if is_hidden { Err(DealerError::HandUnknown(hand.log.id)) } else { Ok(()) }
 }
 

@@ -63,9 +63,13 @@ pub(crate) fn sealed_cards(
 }
 
 /// Returns a hand with its entire deck. Call this only for an auditor, and only after the opening has been recorded.
-pub(crate) async fn opened_hand(state: &State, table: &CachedTable, number: u64) -> Result<OpenedHand, DealerError> {
+pub(crate) async fn load_hand_with_deck(
+    state: &State,
+    table: &CachedTable,
+    number: u64,
+) -> Result<OpenedHand, DealerError> {
     let earlier;
-    let hand = if let Some(latest) = table.latest().filter(|latest| latest.number() == number) {
+    let hand = if let Some(latest) = table.latest_hand().filter(|latest| latest.number() == number) {
         latest
     } else {
         earlier = state.load_hand_by_number(table.id, number).await?;
@@ -87,17 +91,17 @@ pub(crate) async fn table_view(
     table: &CachedTable,
     viewer: &Viewer,
 ) -> Result<TableAnswer, DealerError> {
-    if !delay::applies_to_calls(table, viewer) {
-        return table_with_hand(state, table, table.latest(), viewer).await;
+    if !delay::delays_unary_calls(table, viewer) {
+        return table_view_with_hand(state, table, table.latest_hand(), viewer).await;
     }
-    let mut response = Box::pin(delayed_table(state, table, viewer)).await?;
+    let mut response = Box::pin(delayed_table_view(state, table, viewer)).await?;
     // Show chips that were added during a hand only after the hand ends. Otherwise they would vanish from the view
     // whenever a new action is still delayed.
     let is_shown = |latest: &BorrowedHand<'_>| response.hand.as_ref().is_some_and(|shown| shown.tip == latest.log.tip);
-    if let Some(open) = table.latest().filter(|latest| latest.is_open() && is_shown(latest))
+    if let Some(open) = table.latest_hand().filter(|latest| latest.is_open() && is_shown(latest))
         && delay::delay_ms(table, Some(&open)) > 0
     {
-        delay::set_stacks(&mut response.chips, table, open);
+        delay::copy_stacks_from_hand(&mut response.chips, table, open);
     }
     Ok(response)
 }
@@ -106,25 +110,25 @@ pub(crate) async fn table_view(
 ///
 /// Pledges are omitted whenever there is a delay. Each pledge is for one hand, so seeing it appear or disappear would
 /// reveal a hidden deal.
-pub(crate) async fn delayed_table(
+pub(crate) async fn delayed_table_view(
     state: &State,
     table: &CachedTable,
     viewer: &Viewer,
 ) -> Result<TableAnswer, DealerError> {
     let Some(past) = delay::spectator_state(state, table).await? else {
-        let mut response = table_with_hand(state, table, table.latest(), viewer).await?;
-        let open = table.latest().filter(|latest| latest.is_open());
+        let mut response = table_view_with_hand(state, table, table.latest_hand(), viewer).await?;
+        let open = table.latest_hand().filter(|latest| latest.is_open());
         if delay::delay_ms(table, None).max(delay::delay_ms(table, open.as_ref())) > 0 {
             response.pledges = PerSeat::default();
         }
         return Ok(response);
     };
-    let response = table_with_hand(state, table, past.last.as_ref().map(LoadedHand::as_borrowed), viewer).await?;
+    let response = table_view_with_hand(state, table, past.last.as_ref().map(LoadedHand::as_borrowed), viewer).await?;
     Ok(TableAnswer { chips: past.chips, next_hand: past.hands + 1, pledges: PerSeat::default(), ..response })
 }
 
 /// Returns a view of the table with `shown` as its hand. The caller must already have checked `spectator_delay`.
-pub(crate) async fn table_with_hand(
+pub(crate) async fn table_view_with_hand(
     state: &State,
     table: &CachedTable,
     shown: Option<BorrowedHand<'_>>,

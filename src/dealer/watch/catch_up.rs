@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tokio::time::sleep;
 
-use super::missed::next_change;
+use super::missed::read_next_change;
 use crate::dealer::Dealer;
 use crate::dealer::error::{DealerError, catch_panic};
 use crate::ledger::TableId;
@@ -25,24 +25,24 @@ const SLOW_POLL: Duration = Duration::from_secs(5);
 impl Dealer {
     /// Publishes other dealers' changes to this dealer's watchers. Must run for as long as the dealer is serving.
     pub async fn feed_watchers(self: Arc<Dealer>) {
-        tokio::join!(self.start_catch_ups(), self.poll_watched());
+        tokio::join!(self.run_catch_up_loop(), self.poll_watched_tables());
     }
 
-    async fn start_catch_ups(self: &Arc<Dealer>) {
+    async fn run_catch_up_loop(self: &Arc<Dealer>) {
         loop {
             let moved = tokio::select! {
-                stale = self.hub.take_stale() => stale,
+                stale = self.hub.wait_for_stale_tables() => stale,
                 moved = self.state.store.announced() => moved,
             };
             for table in moved {
                 let dealer = Arc::clone(self);
-                tokio::spawn(async move { dealer.catch_up(table).await });
+                tokio::spawn(async move { dealer.publish_missed_changes(table).await });
             }
         }
     }
 
     /// Polls the store in batches for watched tables that have changed.
-    async fn poll_watched(&self) {
+    async fn poll_watched_tables(&self) {
         while self.state.store.is_shared() {
             let watched = self.hub.watched_tables();
             if watched.is_empty() {
@@ -51,12 +51,12 @@ impl Dealer {
             let batches = u32::try_from(watched.len().div_ceil(BATCH)).unwrap_or(u32::MAX);
             for batch in watched.chunks(BATCH) {
                 let round = if self.state.store.gets_announcements() { SLOW_POLL } else { FAST_POLL };
-                tokio::join!(self.poll_batch(batch), sleep(MAX_POLL_DELAY.min(round / batches)));
+                tokio::join!(self.poll_table_batch(batch), sleep(MAX_POLL_DELAY.min(round / batches)));
             }
         }
     }
 
-    async fn poll_batch(&self, tables: &[TableId]) {
+    async fn poll_table_batch(&self, tables: &[TableId]) {
         let seen = |&table: &TableId| {
             let channel = self.hub.channel(table)?;
             let cursor = channel.cursor();
@@ -71,13 +71,13 @@ impl Dealer {
     }
 
     /// Publishes the table's stored changes that have not been sent yet.
-    async fn catch_up(&self, table: TableId) {
+    async fn publish_missed_changes(&self, table: TableId) {
         let Some(channel) = self.hub.channel(table) else { return };
         let _guard = channel.catching_up.lock().await;
         let read = async {
             let mut sent = channel.cursor();
             let goal = self.state.snapshot(table).await?;
-            while let Some(change) = next_change(&self.state, sent, &goal).await? {
+            while let Some(change) = read_next_change(&self.state, sent, &goal).await? {
                 sent = change.to;
                 if !channel.send(change) {
                     // A local commit published this change first. Schedule another read in case more changes are

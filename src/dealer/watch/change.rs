@@ -9,7 +9,7 @@ use crate::dealer::error::DealerError;
 use crate::dealer::state::{BorrowedHand, CachedTable, LoadedHand, State, TablePlace, remaining_delay};
 use crate::dealer::view::{TableAnswer, delay, show};
 use crate::engine::{Hand, Micros, TableState, Viewer};
-use crate::history::{GameEvent, KnownCards, of_hand, table_event};
+use crate::history::{GameEvent, KnownCards, of_hand, table_record_to_event};
 use crate::record::{HandRecord, Stream, TableRecord};
 use crate::store::Commit;
 
@@ -66,18 +66,18 @@ impl Change {
     }
 
     /// Returns an empty change positioned at the end of this one.
-    pub(super) fn empty_at_end(&self) -> Change {
-        self.remainder(self.to, Vec::new())
+    pub(super) fn empty_change_at_end(&self) -> Change {
+        self.remainder_after(self.to, Vec::new())
     }
 
     /// Returns the part of this change after the cursor `from`. `events` must be the events of that part.
-    pub(super) fn remainder(&self, from: TablePlace, events: Vec<GameEvent>) -> Change {
+    pub(super) fn remainder_after(&self, from: TablePlace, events: Vec<GameEvent>) -> Change {
         Change { earlier: self.earlier.clone(), ..Change::new(from, self.to, Arc::clone(&self.table), None, events) }
     }
 
     /// Returns the hand that the events belong to, or `None` before the table's first hand.
     pub(super) fn hand(&self) -> Option<BorrowedHand<'_>> {
-        let latest = || self.table.latest().filter(|latest| self.to.hand == Some(latest.log.id));
+        let latest = || self.table.latest_hand().filter(|latest| self.to.hand == Some(latest.log.id));
         self.earlier.as_deref().map(LoadedHand::as_borrowed).or_else(latest)
     }
 
@@ -111,7 +111,7 @@ impl Change {
             Viewer::Public => true,
             Viewer::Player(player) => {
                 delay::is_spectator(&self.table, viewer)
-                    && delay::delay_ms(&self.table, self.table.latest().as_ref()) == 0
+                    && delay::delay_ms(&self.table, self.table.latest_hand().as_ref()) == 0
                     && self.hand().is_none_or(|hand| hand.seat_of(player).is_none())
             }
             Viewer::Auditor => false,
@@ -132,14 +132,14 @@ impl Change {
         let table = if delay::is_spectator(&self.table, viewer) && !is_released {
             // `self.table` can be newer than the events. Its delayed view may then have to read earlier hands, which
             // needs a permit.
-            let _permit = if state.is_known_fully_released(&self.table) {
+            let _permit = if state.is_known_public_from_cache(&self.table) {
                 None
             } else {
                 Some(state.permits.acquire_read().await?)
             };
-            show::delayed_table(state, &self.table, viewer).await?
+            show::delayed_table_view(state, &self.table, viewer).await?
         } else {
-            show::table_with_hand(state, &self.table, self.table.latest(), viewer).await?
+            show::table_view_with_hand(state, &self.table, self.table.latest_hand(), viewer).await?
         };
         if let Some(earlier) = &self.earlier {
             // Called only to load the hand's deck, in case the viewer may see some of its cards.
@@ -175,7 +175,7 @@ fn decode_events(table: &TableState, mut hand: Hand, commit: &Commit) -> Result<
             }
             Stream::Table(_) => {
                 let record = TableRecord::decode(&sealed.bytes)?;
-                events.extend(table_event(latest.as_ref().or(Some(table)), &record));
+                events.extend(table_record_to_event(latest.as_ref().or(Some(table)), &record));
                 latest = Some(record.state);
             }
             Stream::Wallet(_) => {}

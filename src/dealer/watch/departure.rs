@@ -34,7 +34,7 @@ pub(super) async fn table_at_departure(
     let mut end = TablePlace { table: tip, hands, ..TablePlace::default() };
     loop {
         let _permit = state.permits.acquire_read().await?;
-        match state.hand_after(now.id, &end, &present).await? {
+        match state.find_next_hand(now.id, &end, &present).await? {
             // Reject an inconsistent cursor: it would replay a hand that was dealt before the cursor's own table
             // record.
             Some((_, start)) if end.hands >= from.hands && start.table_tip.seq < from.table.seq => return Ok(None),

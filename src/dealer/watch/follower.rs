@@ -11,7 +11,7 @@ use tokio::sync::broadcast::error::RecvError;
 use super::change::Change;
 use super::departure::table_at_departure;
 use super::hub::Hub;
-use super::missed::{next_change, split_off_released};
+use super::missed::{read_next_change, split_off_released_events};
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{BorrowedHand, CachedTable, LoadedHand, State, TablePlace};
 use crate::dealer::view::delay::is_spectator;
@@ -43,10 +43,12 @@ enum StreamSubject {
 }
 
 impl StreamSubject {
-    fn check(self, table: &CachedTable, viewer: &Viewer) -> Result<(), DealerError> {
+    fn check_viewer_access(self, table: &CachedTable, viewer: &Viewer) -> Result<(), DealerError> {
         match self {
-            StreamSubject::Table => guests::check_table(table, viewer),
-            StreamSubject::Hand(hand) => guests::check_table(table, viewer).map_err(|_| DealerError::HandUnknown(hand)),
+            StreamSubject::Table => guests::check_table_access(table, viewer),
+            StreamSubject::Hand(hand) => {
+                guests::check_table_access(table, viewer).map_err(|_| DealerError::HandUnknown(hand))
+            }
             StreamSubject::OwnHand | StreamSubject::LeftTable => Ok(()),
         }
     }
@@ -106,7 +108,7 @@ impl Follower {
         let now = state.snapshot(table).await?;
         let subject = match hand {
             None => StreamSubject::Table,
-            Some(hand) if guests::is_exempt(hand, viewer) => StreamSubject::OwnHand,
+            Some(hand) if guests::is_exempt_from_guest_list(hand, viewer) => StreamSubject::OwnHand,
             Some(hand) => StreamSubject::Hand(hand.log.id),
         };
         let follower = Follower {
@@ -135,7 +137,7 @@ impl Follower {
     /// seat, the check does not fail. Instead, the stream is set to end at that point, and the table is returned as it
     /// was then.
     pub async fn check_access(&mut self, newest: Arc<CachedTable>) -> Result<Arc<CachedTable>, DealerError> {
-        let Err(refusal) = self.subject.check(&newest, &self.viewer) else { return Ok(newest) };
+        let Err(refusal) = self.subject.check_viewer_access(&newest, &self.viewer) else { return Ok(newest) };
         let (StreamSubject::Table, Viewer::Player(player)) = (self.subject, &self.viewer) else { return Err(refusal) };
         let mut sent = self.pending.front().map_or(self.cursor, |first| first.from);
         let last = Box::pin(table_at_departure(&self.state, &newest, player, sent)).await?.ok_or(refusal)?;
@@ -155,9 +157,9 @@ impl Follower {
     /// Holds back a spectator's stream until the delay has passed for all hands before `hand`. This is needed because a
     /// stream can start at any hand, and that hand's stacks reveal how earlier hands ended.
     pub async fn hold_until_hand(&mut self, now: &CachedTable, hand: u64) -> Result<(), DealerError> {
-        if is_spectator(now, &self.viewer) && !self.state.is_known_fully_released(now) {
+        if is_spectator(now, &self.viewer) && !self.state.is_known_public_from_cache(now) {
             let _permit = self.state.permits.acquire_read().await?;
-            let left = self.state.remaining_delay_before(now, hand).await?;
+            let left = self.state.delay_left_for_earlier_hands(now, hand).await?;
             self.hold = (Stopwatch::start(), Duration::from_micros(left.unsigned_abs()));
         }
         Ok(())
@@ -185,14 +187,14 @@ impl Follower {
                     self.is_released = is_seated;
                     return Ok(self.pending.pop_front());
                 }
-                Step::ReadMissed => Box::pin(self.read_missed()).await?,
+                Step::ReadMissed => Box::pin(self.read_missed_change()).await?,
                 Step::Split => Box::pin(self.split_first_change()).await?,
                 Step::Wait(limit) => {
                     let until_heartbeat = HEARTBEAT.saturating_sub(silent.elapsed());
                     if until_heartbeat.is_zero() {
                         return Ok(None);
                     }
-                    self.receive(limit.min(until_heartbeat)).await?;
+                    self.receive_change(limit.min(until_heartbeat)).await?;
                 }
             }
         }
@@ -204,7 +206,7 @@ impl Follower {
         // only `goal` has that state.
         let newest = self.goal.as_ref().or(self.pending.back().map(|last| &last.table));
         // End a removed guest's stream immediately, even if delayed changes are still pending.
-        if let Some(closed) = newest.filter(|newest| self.subject.check(newest, &self.viewer).is_err()) {
+        if let Some(closed) = newest.filter(|newest| self.subject.check_viewer_access(newest, &self.viewer).is_err()) {
             return Step::CheckAccess(Arc::clone(closed));
         }
         let has_left = matches!(self.subject, StreamSubject::LeftTable);
@@ -236,10 +238,10 @@ impl Follower {
 
     /// Waits up to `timeout` for a change from the hub, and queues it. If the change does not follow the cursor, or the
     /// queue is full, sets `goal` so that it is read from the store instead.
-    async fn receive(&mut self, timeout: Duration) -> Result<(), DealerError> {
+    async fn receive_change(&mut self, timeout: Duration) -> Result<(), DealerError> {
         let Ok(received) = tokio::time::timeout(timeout, self.receiver.recv()).await else { return Ok(()) };
         match received {
-            Ok(change) if change.from == self.cursor && self.pending.len() < MAX_PENDING => self.push(change),
+            Ok(change) if change.from == self.cursor && self.pending.len() < MAX_PENDING => self.queue_change(change),
             // Skip a change that was already read from the store.
             Ok(change) if self.cursor.covers(&change.to) => {}
             Ok(_) => self.goal = Some(Box::pin(self.state.snapshot(self.table)).await?),
@@ -261,7 +263,7 @@ impl Follower {
         let Some(first) = self.pending.front() else { return Ok(()) };
         let parts = {
             let _permit = self.state.permits.acquire_read().await?;
-            split_off_released(&self.state, first).await?
+            split_off_released_events(&self.state, first).await?
         };
         self.last_split = Some(Stopwatch::start());
         if let Some([released, rest]) = parts {
@@ -272,20 +274,20 @@ impl Follower {
     }
 
     /// Reads the next missed change from the store, if there is one.
-    async fn read_missed(&mut self) -> Result<(), DealerError> {
+    async fn read_missed_change(&mut self) -> Result<(), DealerError> {
         let Some(goal) = &self.goal else { return Ok(()) };
         let next = {
             let _permit = self.state.permits.acquire_read().await?;
-            next_change(&self.state, self.cursor, goal).await?
+            read_next_change(&self.state, self.cursor, goal).await?
         };
         match next {
-            Some(change) => self.push(Arc::new(change)),
+            Some(change) => self.queue_change(Arc::new(change)),
             None => self.goal = None,
         }
         Ok(())
     }
 
-    fn push(&mut self, change: Arc<Change>) {
+    fn queue_change(&mut self, change: Arc<Change>) {
         self.cursor = change.to;
         self.pending.push_back(change);
     }

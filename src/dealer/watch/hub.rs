@@ -80,7 +80,7 @@ impl Hub {
     }
 
     /// Waits until catch-up reads are scheduled, and returns their tables. This method is cancel safe.
-    pub(super) async fn take_stale(&self) -> Vec<TableId> {
+    pub(super) async fn wait_for_stale_tables(&self) -> Vec<TableId> {
         self.on_stale.notified().await;
         std::mem::take(&mut *self.stale.lock()).into_iter().collect()
     }

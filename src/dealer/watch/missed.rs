@@ -14,7 +14,7 @@ use crate::record::Tip;
 ///
 /// # Errors
 /// [`DealerError::PlaceUnknown`] if the cursor is not part of the table's history.
-pub(super) async fn next_change(
+pub(super) async fn read_next_change(
     state: &State,
     from: TablePlace,
     goal: &Arc<CachedTable>,
@@ -29,7 +29,7 @@ pub(super) async fn next_change(
         return Err(DealerError::PlaceUnknown);
     }
     // First, return the rest of the cursor's hand, with all table records up to the start of the next hand.
-    let next = state.hand_after(table, &from, &end).await?;
+    let next = state.find_next_hand(table, &from, &end).await?;
     let until = next.map_or(end.table.seq, |(_, start)| start.table_tip.seq);
     let (tip, table_events) = state.read_table_events(table, from.table, until, |_| true).await?;
     let tail = if from.hand.is_some() { Some(state.load_hand_tail_at_cursor(table, &from, &end).await?) } else { None };
@@ -43,7 +43,7 @@ pub(super) async fn next_change(
     let Some((hand, _)) = next else { return Err(DealerError::PlaceUnknown) };
     let tail = state.load_hand_tail(hand, Tip::default(), &end).await?;
     let to = TablePlace { hands: from.hands + 1, hand: Some(hand), hand_tip: tail.tip, ..from };
-    let after = state.hand_after(table, &to, &end).await?;
+    let after = state.find_next_hand(table, &to, &end).await?;
     let until = after.map_or(end.table.seq, |(_, start)| start.table_tip.seq);
     let (tip, table_events) = state.read_table_events(table, from.table, until, |_| true).await?;
     let earlier = (Some(hand) != end.hand).then_some(tail.hand);
@@ -57,7 +57,10 @@ pub(super) async fn next_change(
 ///
 /// A change read from the store can span a whole hand. Without a split, spectators would see none of that hand until
 /// the delay of its last record had passed.
-pub(super) async fn split_off_released(state: &State, whole: &Change) -> Result<Option<[Change; 2]>, DealerError> {
+pub(super) async fn split_off_released_events(
+    state: &State,
+    whole: &Change,
+) -> Result<Option<[Change; 2]>, DealerError> {
     let from = whole.from;
     let table = &whole.table;
     let delay_ms = whole.delay_ms();
@@ -68,7 +71,8 @@ pub(super) async fn split_off_released(state: &State, whole: &Change) -> Result<
     let mut hand_events = Vec::new();
     if let Some(id) = whole.to.hand {
         let after = if from.hand == Some(id) { from.hand_tip } else { Tip::default() };
-        let released = delay::released_records(state, id, state.store.hand(id).await?.records, whole.to.hand_tip.seq)?;
+        let released =
+            delay::filter_released_records(state, id, state.store.hand(id).await?.records, whole.to.hand_tip.seq)?;
         let Some(last) = released.last().filter(|last| last.seq >= after.seq) else { return Ok(None) };
         split = TablePlace { table: tip, hand_tip: last.tip(), ..whole.to };
         let tail = state.load_hand_tail(id, after, &split).await?;
@@ -79,7 +83,7 @@ pub(super) async fn split_off_released(state: &State, whole: &Change) -> Result<
     }
     let mut taken = [hand_events.iter().peekable(), table_events.iter().peekable()];
     let mut is_taken = |event: &GameEvent| taken.iter_mut().any(|events| events.next_if_eq(&event).is_some());
-    let rest = whole.remainder(split, whole.events.iter().filter(|event| !is_taken(event)).cloned().collect());
+    let rest = whole.remainder_after(split, whole.events.iter().filter(|event| !is_taken(event)).cloned().collect());
     Ok(Some([Change::new(from, split, Arc::clone(table), hand, merge_by_time(hand_events, table_events)), rest]))
 }
 

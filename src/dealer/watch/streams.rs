@@ -65,13 +65,13 @@ impl Dealer {
         let (mut follower, now) = Follower::start(&self.state, &self.hub, table, None, viewer).await?;
         follower.seek(from.unwrap_or(follower.cursor), &now);
         let now = follower.check_access(now).await?;
-        let hidden = if from.is_none() && delay::is_spectator(&now, viewer) && !self.state.is_known_fully_released(&now)
-        {
-            let _permit = self.state.permits.acquire_read().await?;
-            Box::pin(delay::cursor_before_hidden(&self.state, &now)).await?
-        } else {
-            None
-        };
+        let hidden =
+            if from.is_none() && delay::is_spectator(&now, viewer) && !self.state.is_known_public_from_cache(&now) {
+                let _permit = self.state.permits.acquire_read().await?;
+                Box::pin(delay::cursor_before_hidden(&self.state, &now)).await?
+            } else {
+                None
+            };
         if let Some(cursor) = hidden {
             follower.seek(cursor, &now);
         } else if follower.cursor == TablePlace::at_public_end_of(&now) {
@@ -80,7 +80,7 @@ impl Dealer {
         if let Some(from) = from {
             // The cursor is untrusted, so wait until the delay has passed for all earlier hands. If the cursor points
             // into a hand, the rest of that hand is delayed as usual.
-            let is_open = now.latest().is_some_and(|latest| latest.number() == from.hands && latest.is_open());
+            let is_open = now.latest_hand().is_some_and(|latest| latest.number() == from.hands && latest.is_open());
             Box::pin(follower.hold_until_hand(&now, from.hands + u64::from(!is_open))).await?;
         }
         let last = Change::new(follower.cursor, follower.cursor, now, None, Vec::new());
@@ -114,7 +114,7 @@ impl Dealer {
         Box::pin(follower.hold_until_hand(&now, number)).await?;
         if sent == tip {
             // Prefer the table's copy of the latest hand, which also has the clock.
-            let is_latest = now.latest().is_some_and(|latest| latest.log.tip == tip);
+            let is_latest = now.latest_hand().is_some_and(|latest| latest.log.tip == tip);
             follower.queue_initial_state(now, (!is_latest).then_some(loaded));
         }
         let shows_start = waiting.as_ref().is_some_and(|shown| from.is_none() && shown.tip != Tip::default());
@@ -138,11 +138,11 @@ impl Dealer {
         viewer: &Viewer,
         from: Option<Tip>,
     ) -> Result<Option<HandAnswer>, DealerError> {
-        if !delay::is_spectator(table, viewer) || self.state.is_known_fully_released(table) {
+        if !delay::is_spectator(table, viewer) || self.state.is_known_public_from_cache(table) {
             return Ok(None);
         }
         let _permit = self.state.permits.acquire_read().await?;
-        let Some(mut part) = delay::released_prefix(&self.state, table, hand).await? else { return Ok(None) };
+        let Some(mut part) = delay::load_released_records(&self.state, table, hand).await? else { return Ok(None) };
         part.retain(|record| from.is_none_or(|from| record.seq <= from.seq));
         if part.is_empty() {
             return Ok(Some(HandAnswer::placeholder(hand)));
@@ -167,7 +167,7 @@ impl TableWatch {
         } else {
             Arc::new(Box::pin(change.build_update(state, viewer, *is_released)).await?)
         };
-        self.last = change.empty_at_end();
+        self.last = change.empty_change_at_end();
         Ok(update)
     }
 }

@@ -64,7 +64,7 @@ impl Hand {
         if let Some(seat) = acting.filter(|_| self.outcome.is_none()) {
             self.end_turn(seat);
         }
-        self.due = self.advance();
+        self.due = self.advance_to_due_step();
         Ok(())
     }
 
@@ -90,8 +90,8 @@ impl Hand {
                 self.apply_dealt_card(*seat, *position, *card, wrong)?;
             }
             Event::CommonCardDealt { position, card } if self.due == Due::CommonCard => {
-                self.consume_position(*position, wrong)?;
-                self.mark_seen(*card)?;
+                self.consume_deck_position(*position, wrong)?;
+                self.mark_card_seen(*card)?;
                 self.common = Some(*card);
             }
             Event::Folded { seat }
@@ -108,7 +108,7 @@ impl Hand {
             Event::ShowOffered { seat } if self.due == Due::Reveal(*seat) => {
                 self.player_mut(*seat).ok_or(not_due)?.showing = Showing::Offered;
             }
-            Event::HandShown { seat, cards } if self.due.showing_seat() == Some(*seat) => {
+            Event::HandShown { seat, cards } if self.due.seat_due_to_show() == Some(*seat) => {
                 self.apply_shown_cards(*seat, cards, wrong)?;
             }
             Event::HandMucked { seat } if self.due == Due::Choice(*seat) => {
@@ -142,7 +142,7 @@ impl Hand {
             if is_duplicate || dealt.stack.is_zero() || self.players[dealt.seat].is_some() {
                 return Err(Impossible::Opening(count));
             }
-            self.players[dealt.seat] = Some(Player::dealt_in(dealt));
+            self.players[dealt.seat] = Some(Player::from_dealt_in(dealt));
         }
         for (seat, used) in &opening.time_used {
             if let Some(player) = self.player_mut(*seat) {
@@ -165,7 +165,7 @@ impl Hand {
         let due = self.ante_of(seat)?;
         let player = self.player_mut(seat).filter(|_| amount == due)?;
         player.anted = true;
-        player.wager_to(amount);
+        player.increase_wager_to(amount);
         Some(())
     }
 
@@ -174,7 +174,7 @@ impl Hand {
     }
 
     /// Checks that `position` is the deck position of the next card (R3, R47), and counts the card as dealt.
-    fn consume_position(&mut self, position: u8, wrong: Impossible) -> Result<(), Impossible> {
+    fn consume_deck_position(&mut self, position: u8, wrong: Impossible) -> Result<(), Impossible> {
         if Some(position) != self.next_card_position() || usize::from(position) >= Card::COUNT {
             return Err(wrong);
         }
@@ -182,7 +182,7 @@ impl Hand {
         Ok(())
     }
 
-    fn mark_seen(&mut self, card: Card) -> Result<(), Impossible> {
+    fn mark_card_seen(&mut self, card: Card) -> Result<(), Impossible> {
         if self.seen.insert(card) { Ok(()) } else { Err(Impossible::CardTwice) }
     }
 
@@ -207,9 +207,9 @@ impl Hand {
         if self.is_next_card_face_up(seat) != card.is_some() {
             return Err(wrong);
         }
-        self.consume_position(position, wrong)?;
+        self.consume_deck_position(position, wrong)?;
         if let Some(card) = card {
-            self.mark_seen(card)?;
+            self.mark_card_seen(card)?;
         }
         let street = self.street;
         let player = self.player_mut(seat).ok_or(wrong)?;
@@ -242,7 +242,7 @@ impl Hand {
             return Err(wrong);
         }
         for &(_, card) in cards {
-            self.mark_seen(card)?;
+            self.mark_card_seen(card)?;
         }
         let player = self.player_mut(seat).ok_or(wrong)?;
         player.showing = Showing::Shown;

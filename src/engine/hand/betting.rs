@@ -30,7 +30,7 @@ impl Legal {
     /// Builds the legal actions of `seat` from the offers that a client has received. Keeps at most three offers.
     pub fn of(seat: Option<Seat>, offers: impl Iterator<Item = Offer>) -> Legal {
         let mut legal = Legal { seat, ..Legal::default() };
-        offers.for_each(|offer| legal.add(offer.action, offer.to, offer.all_in));
+        offers.for_each(|offer| legal.add_offer(offer.action, offer.to, offer.all_in));
         legal
     }
 
@@ -45,20 +45,20 @@ impl Legal {
         self.offers().find(|offer| offer.action == action)
     }
 
-    fn add(&mut self, action: Action, to: Chips, all_in: bool) {
+    fn add_offer(&mut self, action: Action, to: Chips, all_in: bool) {
         if let Some(free) = self.offers.iter_mut().find(|offer| offer.is_none()) {
             *free = Some(Offer { action, to, all_in });
         }
     }
 
-    fn add_without_chips(&mut self, action: Action) {
-        self.add(action, Chips::ZERO, false);
+    fn add_offer_without_chips(&mut self, action: Action) {
+        self.add_offer(action, Chips::ZERO, false);
     }
 }
 
 impl Round {
     /// Starts the betting round for the hand's current street.
-    pub(in crate::engine) fn begin(hand: &Hand) -> Round {
+    pub(in crate::engine) fn for_current_street(hand: &Hand) -> Round {
         let heads_up = hand.rules().heads_up_cap == HeadsUpCap::NotHeadsUp && hand.able().len() == 2;
         Round { uncapped: heads_up, opened: hand.street > Street::Third, ..Round::default() }
     }
@@ -97,8 +97,8 @@ impl Hand {
             Due::Bet(seat) => self.legal_bets(seat),
             Due::Choice(seat) => {
                 let mut legal = Legal { seat: Some(seat), ..Legal::default() };
-                legal.add_without_chips(Action::Show);
-                legal.add_without_chips(Action::Muck);
+                legal.add_offer_without_chips(Action::Show);
+                legal.add_offer_without_chips(Action::Muck);
                 legal
             }
             _ => Legal::default(),
@@ -114,18 +114,18 @@ impl Hand {
         }
         let price = self.call_amount(seat);
         if player.wager < price {
-            legal.add_without_chips(Action::Fold);
-            legal.add(Action::Call, price.min(all_in_total), all_in_total <= price);
+            legal.add_offer_without_chips(Action::Fold);
+            legal.add_offer(Action::Call, price.min(all_in_total), all_in_total <= price);
         } else {
             if self.rules().fold_without_bet {
-                legal.add_without_chips(Action::Fold);
+                legal.add_offer_without_chips(Action::Fold);
             }
-            legal.add_without_chips(Action::Check);
+            legal.add_offer_without_chips(Action::Check);
         }
         if self.raise_restriction(seat).is_none() {
             let bet = self.street_bet();
             let to = (self.round.full_level + bet).min(all_in_total);
-            legal.add(self.round.classify_raise(to, bet, self.street), to, to == all_in_total);
+            legal.add_offer(self.round.classify_raise(to, bet, self.street), to, to == all_in_total);
         }
         legal
     }
@@ -133,13 +133,13 @@ impl Hand {
     /// Returns the opener's choices on third street (R12). Completing raises the wager to the small bet.
     fn legal_bring_in_actions(&self, mut legal: Legal, all_in_total: Chips) -> Legal {
         if self.rules().bring_in_may_fold {
-            legal.add_without_chips(Action::Fold);
+            legal.add_offer_without_chips(Action::Fold);
         }
         let bring_in = self.stakes().bring_in();
         let small_bet = self.stakes().small_bet();
-        legal.add(Action::BringIn, bring_in.min(all_in_total), all_in_total <= bring_in);
+        legal.add_offer(Action::BringIn, bring_in.min(all_in_total), all_in_total <= bring_in);
         if all_in_total > bring_in {
-            legal.add(Action::Complete, small_bet.min(all_in_total), all_in_total <= small_bet);
+            legal.add_offer(Action::Complete, small_bet.min(all_in_total), all_in_total <= small_bet);
         }
         legal
     }
@@ -167,7 +167,7 @@ impl Hand {
     pub(super) fn record_wager(&mut self, seat: Seat, action: Action, to: Chips) {
         let bet = self.street_bet();
         if let Some(player) = self.player_mut(seat) {
-            player.wager_to(to);
+            player.increase_wager_to(to);
         }
         self.mark_acted(seat);
         match action {

@@ -67,7 +67,7 @@ fn run_command(hand: &Hand, deck: Option<&Deck>, command: &Command) -> Result<Ve
         Command::Settle => play.settle()?,
         Command::Void { reason } => play.void(reason)?,
     }
-    play.advance()?;
+    play.run_dealer_steps()?;
     Ok(play.events)
 }
 
@@ -115,7 +115,7 @@ impl HandDraft<'_> {
         if let Some(given) = to.filter(|&given| given != offer.to) {
             return Err(Rejection::WrongAmount { action, given, right: offer.to, legal }.into());
         }
-        self.perform_offer(seat, offer)
+        self.play_offered_action(seat, offer)
     }
 
     fn illegal_action_rejection(&self, seat: Seat, action: Action, legal: Legal) -> Rejection {
@@ -129,7 +129,7 @@ impl HandDraft<'_> {
         }
     }
 
-    fn perform_offer(&mut self, seat: Seat, offer: Offer) -> Result<(), Refused> {
+    fn play_offered_action(&mut self, seat: Seat, offer: Offer) -> Result<(), Refused> {
         let event = match offer.action {
             Action::Show => self.hand_shown_event(seat)?,
             Action::Muck => Event::HandMucked { seat },
@@ -144,7 +144,7 @@ impl HandDraft<'_> {
     fn time_out(&mut self) -> Result<(), Refused> {
         let seat = self.hand.to_act()?;
         self.emit(Event::TimedOut { seat, away: false })?;
-        self.hand.action_on_time_out().map_or(Ok(()), |offer| self.perform_offer(seat, offer))
+        self.hand.action_on_time_out().map_or(Ok(()), |offer| self.play_offered_action(seat, offer))
     }
 
     fn settle(&mut self) -> Result<(), Refused> {
@@ -174,7 +174,7 @@ impl HandDraft<'_> {
     }
 
     /// Takes the dealer's steps, such as dealing cards and awarding pots, until the hand needs another command.
-    fn advance(&mut self) -> Result<(), Refused> {
+    fn run_dealer_steps(&mut self) -> Result<(), Refused> {
         while let Some(event) = self.next_dealer_event()? {
             self.emit(event)?;
         }

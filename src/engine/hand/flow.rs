@@ -13,7 +13,7 @@ use crate::engine::values::seat::Seat;
 
 impl Hand {
     /// Moves the hand forward to the first stage that needs an event, and returns the step that is due there.
-    pub(super) fn advance(&mut self) -> Due {
+    pub(super) fn advance_to_due_step(&mut self) -> Due {
         loop {
             let due = match self.stage {
                 Stage::Unopened => Some(Due::Opening),
@@ -32,12 +32,12 @@ impl Hand {
             };
             match due {
                 Some(due) => return due,
-                None => self.leave_stage(),
+                None => self.enter_next_stage(),
             }
         }
     }
 
-    fn leave_stage(&mut self) {
+    fn enter_next_stage(&mut self) {
         self.stage = match self.stage {
             Stage::Unopened => Stage::Cut,
             Stage::Cut => Stage::Antes,
@@ -129,7 +129,7 @@ impl Hand {
                 player.betting_closed = false;
             }
         }
-        self.round = Round::begin(self);
+        self.round = Round::for_current_street(self);
         self.first_to_bet = self.round_opener();
     }
 

@@ -137,7 +137,7 @@ impl Due {
     }
 
     /// Returns the seat whose cards may be shown in this step.
-    const fn showing_seat(self) -> Option<Seat> {
+    const fn seat_due_to_show(self) -> Option<Seat> {
         match self {
             Due::Table(seat) | Due::Reveal(seat) | Due::Choice(seat) => Some(seat),
             _ => None,

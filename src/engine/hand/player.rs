@@ -56,7 +56,7 @@ pub enum Showing {
 }
 
 impl Player {
-    pub(in crate::engine) fn dealt_in(dealt: &DealtIn) -> Player {
+    pub(in crate::engine) fn from_dealt_in(dealt: &DealtIn) -> Player {
         Player { brought: dealt.stack, stack: dealt.stack, ..Player::default() }
     }
 
@@ -91,7 +91,7 @@ impl Player {
     }
 
     /// Moves chips from the stack to the pot, so that the player's total in this round becomes `to`.
-    pub(super) fn wager_to(&mut self, to: Chips) {
+    pub(super) fn increase_wager_to(&mut self, to: Chips) {
         let more = to - self.wager;
         self.stack -= more;
         self.wager = to;

@@ -45,7 +45,7 @@ impl Table {
         let absent = self.occupants().filter(|(seat, _)| self.must_sit_out(*seat));
         let absent = absent.map(|(seat, _)| (None, AutoCommand::SitOut(seat)));
         let seat_commands = self.occupants().filter_map(|(seat, occupant)| {
-            if self.due_leave_cause(seat, EARLIEST_TIME).is_some() {
+            if self.reason_to_free_seat(seat, EARLIEST_TIME).is_some() {
                 return Some((None, AutoCommand::FreeSeat(seat)));
             }
             if self.is_newly_out_of_chips(seat) {
@@ -66,10 +66,10 @@ impl Table {
 
     /// Returns the reason why the dealer must free this seat now, if there is one. A player who is both eliminated
     /// (R44) and being moved to another table (R45) counts as eliminated.
-    pub(super) fn due_leave_cause(&self, seat: Seat, now: Micros) -> Option<LeaveCause> {
+    pub(super) fn reason_to_free_seat(&self, seat: Seat, now: Micros) -> Option<LeaveCause> {
         let occupant = self.state.seats[seat].as_ref().filter(|_| !self.is_dealt_in(seat))?;
         let is_idle = || self.idle_deadline(occupant).is_some_and(|at| at <= now);
-        self.elimination(seat)
+        self.elimination_cause(seat)
             .or_else(|| occupant.leaving.then_some(LeaveCause::Asked))
             .or_else(|| (self.state.closing && !self.hand.is_open()).then_some(LeaveCause::Closed))
             .or_else(|| is_idle().then_some(LeaveCause::Idle))
@@ -77,7 +77,7 @@ impl Table {
 
     /// Returns `LeaveCause::Eliminated` if the player at `seat` has lost their last chip in a tournament (R44). The
     /// result refers to the latest hand, because no hand is dealt while an eliminated player is seated.
-    pub(super) fn elimination(&self, seat: Seat) -> Option<LeaveCause> {
+    pub(super) fn elimination_cause(&self, seat: Seat) -> Option<LeaveCause> {
         let is_out = self.is_tournament() && self.state.seats[seat].is_some() && self.chips.seats[seat].is_zero();
         let stack = || self.hand.player(seat).map_or(Chips::ZERO, |player| player.brought);
         is_out.then(|| LeaveCause::Eliminated { hand: self.hands, stack: stack() })
@@ -99,7 +99,7 @@ impl Table {
     /// idle, because the system clock can be set back.
     pub(super) fn is_valid_leave_cause(&self, seat: Seat, cause: LeaveCause) -> bool {
         let is_missing = self.hand.number() != self.hands;
-        match (self.elimination(seat), cause) {
+        match (self.elimination_cause(seat), cause) {
             (Some(_), LeaveCause::Eliminated { hand, .. }) if is_missing => hand == self.hands,
             (Some(elimination), _) => elimination == cause,
             (None, LeaveCause::Asked) => true,

@@ -23,7 +23,7 @@ impl TurnTime {
 impl Table {
     /// Returns each player's used time bank and missed turns, to be carried into the next hand. The result is empty if
     /// the table was restored without its latest hand.
-    pub(super) fn time_used_to_carry_over(&self) -> Vec<(Seat, TimeUsed)> {
+    pub(super) fn carried_over_time_usage(&self) -> Vec<(Seat, TimeUsed)> {
         let used =
             self.occupants().filter(|(_, occupant)| occupant.first_hand <= self.hands).map(|(seat, occupant)| {
                 let used = self.hand.time_used(seat);

@@ -35,7 +35,7 @@ impl Table {
     }
 
     /// Builds the `Opening` of the next hand. Returns `None` if `level` is a break or is not valid for this table.
-    fn next_opening(&self, bond: DeckBond, rules_revision: u32, level: Option<u32>) -> Option<Opening> {
+    fn build_next_opening(&self, bond: DeckBond, rules_revision: u32, level: Option<u32>) -> Option<Opening> {
         let settings = &self.state.settings;
         let stakes = match (&settings.tournament, level) {
             (None, None) => settings.hand.stakes,
@@ -57,7 +57,7 @@ impl Table {
             settings: Settings { stakes, ..settings.hand },
             cut_time_ms: self.cut_time_ms(&dealt_in),
             dealt_in,
-            time_used: self.time_used_to_carry_over(),
+            time_used: self.carried_over_time_usage(),
             bond,
             currency: settings.currency.clone(),
             level,
@@ -92,13 +92,13 @@ impl Table {
         if ready < 2 {
             return Err(Rejection::TooFewStacks { ready: u32::from(ready == 1) });
         }
-        let out = Seat::all().find(|seat| self.elimination(*seat).is_some());
+        let out = Seat::all().find(|seat| self.elimination_cause(*seat).is_some());
         out.map_or(Ok(()), |seat| Err(Rejection::EliminationPending { seat }))
     }
 
     /// Returns the first time at or after `at` when the tournament schedule allows a deal (R43).
     pub(crate) fn earliest_deal_time(&self, at: Micros) -> Micros {
-        self.state.settings.tournament.as_ref().map_or(at, |tournament| tournament.next_play(at))
+        self.state.settings.tournament.as_ref().map_or(at, |tournament| tournament.next_playable_time(at))
     }
 
     /// Returns the number of the level in force at time `at`, or `None` at a cash table.
@@ -151,7 +151,7 @@ impl Table {
         bond: DeckBond,
     ) -> Result<Vec<Event>, Refused> {
         self.ready_to_deal(number)?;
-        let opening = self.next_opening(bond, revision, self.level_number(now));
+        let opening = self.build_next_opening(bond, revision, self.level_number(now));
         let opening = opening.ok_or_else(|| {
             self.check_not_paused().err().unwrap_or(Rejection::TournamentPaused { until: self.earliest_deal_time(now) })
         })?;
@@ -163,7 +163,8 @@ impl Table {
         let impossible = Impossible::Table { event: "HandOpened" };
         // Trust the revision and the level in `opening`. The revision depends on the engine that played the hand, and
         // the level on the record's timestamp. All other fields must match what this table would produce now.
-        let mut next = self.next_opening(opening.bond, opening.rules_revision, opening.level).ok_or(impossible)?;
+        let mut next =
+            self.build_next_opening(opening.bond, opening.rules_revision, opening.level).ok_or(impossible)?;
         if self.hand.number() != self.hands {
             // The previous hand is missing, so trust `opening` for what that hand passes on: time usage and pledges.
             next.time_used.clone_from(&opening.time_used);
@@ -175,7 +176,7 @@ impl Table {
         if next.dealt_in.iter().zip(&opening.dealt_in).any(|(a, b)| a.seat == b.seat && a.cut_pledge != b.cut_pledge) {
             return Err(Impossible::Table { event: "a cut_pledge of HandOpened" });
         }
-        let is_blocked = self.state.closing || Seat::all().any(|seat| self.elimination(seat).is_some());
+        let is_blocked = self.state.closing || Seat::all().any(|seat| self.elimination_cause(seat).is_some());
         if self.hand.is_open() || is_blocked || next != *opening {
             return Err(impossible);
         }

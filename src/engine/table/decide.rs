@@ -43,11 +43,11 @@ impl Table {
     /// # Errors
     /// Returns a [`Rejection`] if the command conflicts with the seated players or an open hand.
     pub fn decide(&self, command: &TableCommand, now: Micros) -> Result<Option<TableEvent>, Rejection> {
-        self.decide_for(CallerKind::Unspecified, command, Now { at: now, set_at: now })
+        self.decide_for_caller(CallerKind::Unspecified, command, Now { at: now, set_at: now })
     }
 
     /// Like [`Table::decide`], but applies the restrictions for the given kind of caller.
-    pub(crate) fn decide_for(
+    pub(crate) fn decide_for_caller(
         &self,
         caller: CallerKind,
         command: &TableCommand,
@@ -61,24 +61,24 @@ impl Table {
         }
         let seat_of = |player: &PlayerId| self.seat_of(player).ok_or(Rejection::NotSeated);
         Ok(Some(match command {
-            TableCommand::ChangeSettings(settings) => self.change_settings(settings)?,
+            TableCommand::ChangeSettings(settings) => self.decide_settings_change(settings)?,
             TableCommand::TakeSeat { seat, player, chips } => {
-                self.take_seat(*seat, player, *chips, None, false, now)?
+                self.decide_take_seat(*seat, player, *chips, None, false, now)?
             }
             TableCommand::TakeSeatAs { seat, player, chips, name } => {
-                self.take_seat(*seat, player, *chips, Some(name), false, now)?
+                self.decide_take_seat(*seat, player, *chips, Some(name), false, now)?
             }
             TableCommand::TakeSeatSittingOut { seat, player, chips, name } => {
-                self.take_seat(*seat, player, *chips, name.as_ref(), true, now)?
+                self.decide_take_seat(*seat, player, *chips, name.as_ref(), true, now)?
             }
-            TableCommand::AddChips { player, chips } => self.add_chips(seat_of(player)?, player, *chips)?,
+            TableCommand::AddChips { player, chips } => self.decide_add_chips(seat_of(player)?, player, *chips)?,
             TableCommand::LeaveSeat { player, after_hand } => {
-                self.leave(caller, player, if *after_hand { IfDealtIn::Fold } else { IfDealtIn::Refuse })?
+                self.decide_leave(caller, player, if *after_hand { IfDealtIn::Fold } else { IfDealtIn::Refuse })?
             }
-            TableCommand::LeaveAfterPlay { player } => self.leave(caller, player, IfDealtIn::PlayOn)?,
-            TableCommand::Suspend { player } => return self.suspend(player),
+            TableCommand::LeaveAfterPlay { player } => self.decide_leave(caller, player, IfDealtIn::PlayOn)?,
+            TableCommand::Suspend { player } => return self.decide_suspension(player),
             TableCommand::FreeSeat { seat } => {
-                let leaves = self.state.seats[*seat].as_ref().zip(self.due_leave_cause(*seat, now.at));
+                let leaves = self.state.seats[*seat].as_ref().zip(self.reason_to_free_seat(*seat, now.at));
                 return Ok(leaves.map(|(occupant, cause)| self.seat_left_event(*seat, &occupant.player, cause)));
             }
             TableCommand::NoteNoChips { seat } => {
@@ -93,12 +93,12 @@ impl Table {
                 TableEvent::ConnectionChanged { seat: seat_of(player)?, connected: *connected }
             }
             TableCommand::SetSittingOut { player, sitting_out } => {
-                self.sit_out(caller, seat_of(player)?, *sitting_out)?
+                self.decide_sit_out(caller, seat_of(player)?, *sitting_out)?
             }
             TableCommand::SetCardKey { player, card_key } => {
                 TableEvent::CardKeySet { seat: seat_of(player)?, card_key: card_key.clone() }
             }
-            TableCommand::PledgeCut { player, pledge } => self.pledge(seat_of(player)?, pledge)?,
+            TableCommand::PledgeCut { player, pledge } => self.decide_pledge(seat_of(player)?, pledge)?,
             // Produce an event even if there is no rake, so that a late retry cannot collect rake from later hands.
             TableCommand::CollectRake => TableEvent::RakeCollected { chips: self.chips.rake },
             TableCommand::OpenDeck { hand, auditor, reason }
@@ -110,7 +110,7 @@ impl Table {
                 let quiet = matches!(command, TableCommand::OpenDeckQuietly { .. });
                 TableEvent::DeckOpened { hand: *hand, auditor: Arc::clone(auditor), reason: Arc::clone(reason), quiet }
             }
-            TableCommand::Close => return self.close(),
+            TableCommand::Close => return self.decide_close(),
             TableCommand::CloseAfterHand => {
                 let is_done = self.state.closed && self.occupants().next().is_none() && self.chips.rake.is_zero();
                 return Ok((!self.state.closing && !is_done).then_some(TableEvent::ClosesAfterHand));
@@ -118,7 +118,7 @@ impl Table {
         }))
     }
 
-    fn sit_out(&self, caller: CallerKind, seat: Seat, sitting_out: bool) -> Result<TableEvent, Rejection> {
+    fn decide_sit_out(&self, caller: CallerKind, seat: Seat, sitting_out: bool) -> Result<TableEvent, Rejection> {
         let is_removed = self.state.seats[seat].as_ref().is_some_and(Occupant::is_barred);
         if is_removed && !sitting_out && caller == CallerKind::Player {
             return Err(Rejection::Removed);
@@ -126,12 +126,12 @@ impl Table {
         Ok(TableEvent::SatOut { seat, sitting_out })
     }
 
-    fn pledge(&self, seat: Seat, pledge: &Pledge) -> Result<TableEvent, Rejection> {
+    fn decide_pledge(&self, seat: Seat, pledge: &Pledge) -> Result<TableEvent, Rejection> {
         let event = TableEvent::CutPledged { seat, pledge: pledge.clone() };
         if self.state.settings.cut_time_ms > 0 { Ok(event) } else { Err(Rejection::NoCutTime) }
     }
 
-    fn close(&self) -> Result<Option<TableEvent>, Rejection> {
+    fn decide_close(&self) -> Result<Option<TableEvent>, Rejection> {
         if self.hand.is_open() {
             return Err(Rejection::HandOpen { hand: self.hands });
         }
@@ -140,7 +140,7 @@ impl Table {
         Ok(closes.then_some(TableEvent::TableClosed))
     }
 
-    fn change_settings(&self, settings: &TableSettings) -> Result<TableEvent, Rejection> {
+    fn decide_settings_change(&self, settings: &TableSettings) -> Result<TableEvent, Rejection> {
         if let Some(setting) = self.state.settings.changed_immutable_setting(settings) {
             return Err(Rejection::SettingFixed { setting });
         }
@@ -151,16 +151,16 @@ impl Table {
         Ok(TableEvent::SettingsChanged(settings.with_clock_stops(self.state.settings.stops())))
     }
 
-    fn add_chips(&self, seat: Seat, player: &PlayerId, chips: Chips) -> Result<TableEvent, Rejection> {
+    fn decide_add_chips(&self, seat: Seat, player: &PlayerId, chips: Chips) -> Result<TableEvent, Rejection> {
         // An eliminated player loses their seat as soon as the hand is paid (R44), even before the dealer frees it.
-        if self.elimination(seat).is_some() {
+        if self.elimination_cause(seat).is_some() {
             return Err(Rejection::NotSeated);
         }
         check_buy_in(self.max_stack_after_hand(seat) + chips, Chips::ZERO, self.state.settings.max_buy_in)?;
         Ok(TableEvent::ChipsAdded { seat, player: player.clone(), chips })
     }
 
-    fn take_seat(
+    fn decide_take_seat(
         &self,
         seat: Option<Seat>,
         player: &PlayerId,
@@ -192,13 +192,18 @@ impl Table {
         if (1..=latest).contains(&hand) { Ok(()) } else { Err(Rejection::HandUnknown { hand, latest }) }
     }
 
-    fn leave(&self, caller: CallerKind, player: &PlayerId, if_dealt_in: IfDealtIn) -> Result<TableEvent, Rejection> {
+    fn decide_leave(
+        &self,
+        caller: CallerKind,
+        player: &PlayerId,
+        if_dealt_in: IfDealtIn,
+    ) -> Result<TableEvent, Rejection> {
         let seat = self.seat_of(player).ok_or(Rejection::NotSeated)?;
         if self.is_tournament() && caller == CallerKind::Player {
             return Err(Rejection::StaysInTournament);
         }
         if !self.is_dealt_in(seat) {
-            return Ok(self.seat_left_event(seat, player, self.elimination(seat).unwrap_or(LeaveCause::Asked)));
+            return Ok(self.seat_left_event(seat, player, self.elimination_cause(seat).unwrap_or(LeaveCause::Asked)));
         }
         // A player whom the platform has removed cannot choose to finish the hand.
         let is_removed =
@@ -212,7 +217,7 @@ impl Table {
         }
     }
 
-    fn suspend(&self, player: &PlayerId) -> Result<Option<TableEvent>, Rejection> {
+    fn decide_suspension(&self, player: &PlayerId) -> Result<Option<TableEvent>, Rejection> {
         match self.occupants().find(|(_, occupant)| occupant.player == *player) {
             Some((seat, occupant)) if self.is_tournament() => {
                 Ok((!occupant.sitting_out).then_some(TableEvent::SatOut { seat, sitting_out: true }))
@@ -220,7 +225,7 @@ impl Table {
             // The player is already leaving, so keep that request. If it set `after_hand`, the dealer is already acting
             // for the player (R38).
             Some((seat, occupant)) if occupant.leaving && self.is_dealt_in(seat) => Ok(None),
-            Some(_) => self.leave(CallerKind::Platform, player, IfDealtIn::PlayOn).map(Some),
+            Some(_) => self.decide_leave(CallerKind::Platform, player, IfDealtIn::PlayOn).map(Some),
             None => Ok(None),
         }
     }

@@ -23,7 +23,7 @@ impl Stops {
     }
 
     /// Whether these values are possible for a clock that starts at `start`.
-    pub(crate) fn are_valid(self, start: Micros) -> bool {
+    pub(crate) fn is_valid_for_start_time(self, start: Micros) -> bool {
         let times_fit = self.effective_start(start).is_in_range() && self.pause_time.is_none_or(Micros::is_in_range);
         self == Stops::default() || self.version > 0 && self.paused_ms >= 0 && times_fit
     }

@@ -127,7 +127,7 @@ impl Tournament {
 
     /// Returns the time left in the current level of a paused tournament, in microseconds. Returns `None` if the
     /// tournament is not paused, has not started, or is in its last level.
-    pub(crate) fn time_left(&self) -> Option<i64> {
+    pub(crate) fn time_left_in_paused_level(&self) -> Option<i64> {
         let since = self.stops.pause_time?;
         let level = self.level_ignoring_pause(since);
         level.ends_at.filter(|_| level.number > 0).map(|end| end.0.saturating_sub(since.0))
@@ -153,7 +153,7 @@ impl Tournament {
 
     /// Returns the first time at or after `at` when a hand can be dealt. The end of a pause is unknown, so during a
     /// pause the result is `at`.
-    pub fn next_play(&self, mut at: Micros) -> Micros {
+    pub fn next_playable_time(&self, mut at: Micros) -> Micros {
         while let CurrentLevel { stakes: None, ends_at: Some(end), .. } = self.level_at(at) {
             at = end;
         }

@@ -165,13 +165,13 @@ impl CardSet {
     /// The empty set.
     pub const EMPTY: CardSet = CardSet(0);
 
-    const fn bit(card: Card) -> u64 {
+    const fn card_bit(card: Card) -> u64 {
         1 << (card.suit() as u32 * 16 + card.rank().0 as u32)
     }
 
     /// Adds a card, and returns `false` if it was already in the set.
     pub const fn insert(&mut self, card: Card) -> bool {
-        let bit = Self::bit(card);
+        let bit = Self::card_bit(card);
         let new = self.0 & bit == 0;
         self.0 |= bit;
         new
@@ -180,12 +180,12 @@ impl CardSet {
     /// Returns a copy of the set with `card` added.
     #[must_use]
     pub const fn with(self, card: Card) -> CardSet {
-        CardSet(self.0 | Self::bit(card))
+        CardSet(self.0 | Self::card_bit(card))
     }
 
     /// Whether the set contains `card`.
     pub const fn contains(self, card: Card) -> bool {
-        self.0 & Self::bit(card) != 0
+        self.0 & Self::card_bit(card) != 0
     }
 
     /// Returns the number of cards in the set.
@@ -200,18 +200,18 @@ impl CardSet {
 
     /// Returns the ranks present in one suit, as a mask in which bit `n` is the rank with index `n`.
     pub const fn ranks_of(self, suit: Suit) -> u16 {
-        low_bits(self.0 >> (suit as u32 * 16))
+        lowest_suit_bits(self.0 >> (suit as u32 * 16))
     }
 
     /// Returns the ranks present in any suit, as a mask in which bit `n` is the rank with index `n`.
     pub const fn ranks(self) -> u16 {
         let halves = self.0 | self.0 >> 32;
-        low_bits(halves | halves >> 16)
+        lowest_suit_bits(halves | halves >> 16)
     }
 }
 
 /// Extracts the lowest 13 bits, which hold the ranks of one suit.
-const fn low_bits(bits: u64) -> u16 {
+const fn lowest_suit_bits(bits: u64) -> u16 {
     (bits & 0x1fff) as u16
 }
 

@@ -50,7 +50,7 @@ pub enum Currencies {
 
 impl Currencies {
     /// Returns the selected currency, or `None` if the filter matches every currency.
-    pub const fn only(&self) -> Option<&Currency> {
+    pub const fn single_currency(&self) -> Option<&Currency> {
         match self {
             Currencies::One(currency) => Some(currency),
             Currencies::All => None,

@@ -103,7 +103,7 @@ impl SeatSet {
     }
 
     /// Formats the set as `seat 2` or `seats 2, 5`, or returns `None` if it is empty.
-    pub(crate) fn describe(self) -> Option<String> {
+    pub(crate) fn format_seat_list(self) -> Option<String> {
         let numbers: Vec<String> = self.iter().map(|seat| seat.to_string()).collect();
         let plural = if numbers.len() > 1 { "s" } else { "" };
         (!numbers.is_empty()).then(|| format!("seat{plural} {}", numbers.join(", ")))

@@ -131,7 +131,7 @@ impl View {
                 stack: stack(seat, player),
                 wager: player.wager,
                 put_in: player.put_in,
-                standing: standing(player),
+                standing: player_standing(player),
                 down_count: player.down().count(),
                 showing: player.showing(),
                 best_hand: describe_best_hand(board.iter().chain(&down).copied().chain(hand.common()).collect()),
@@ -149,7 +149,7 @@ impl View {
             stakes: *hand.stakes(),
             currency: hand.opening().currency.clone(),
             level: hand.opening().level,
-            status: status(hand),
+            status: hand_status(hand),
             street: hand.street(),
             confidential: seats.iter().any(is_secret),
             seats,
@@ -195,7 +195,7 @@ fn describe_best_hand(cards: CardSet) -> Option<String> {
     (cards.len() >= 5).then(|| low_in_words(Low::of(cards)))
 }
 
-fn status(hand: &Hand) -> Status {
+fn hand_status(hand: &Hand) -> Status {
     match hand.outcome() {
         Some(Outcome::Settled) => Status::Settled,
         Some(Outcome::Voided(reason)) => Status::Voided(reason.to_string()),
@@ -204,7 +204,7 @@ fn status(hand: &Hand) -> Status {
     }
 }
 
-fn standing(player: &Player) -> Standing {
+fn player_standing(player: &Player) -> Standing {
     if player.folded {
         Standing::Folded
     } else if player.is_all_in() {

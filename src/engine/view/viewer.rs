@@ -1,7 +1,7 @@
 //! Decides who may see which down cards, and when (R32, and promise 3 in `docs/guarantees.md`). This module never reads
 //! a card.
 
-use super::{Status, status};
+use super::{Status, hand_status};
 use crate::engine::hand::Hand;
 use crate::engine::hand::opening::CardKey;
 use crate::engine::hand::player::Showing;
@@ -46,7 +46,7 @@ impl Hand {
         if player.showing() == Showing::Shown {
             return Sight::Open;
         }
-        let status = status(self);
+        let status = hand_status(self);
         let is_opened = status == Status::Settled && self.opening().settings.open_decks;
         if is_opened || *viewer == Viewer::Auditor {
             return Sight::Clear;

@@ -27,13 +27,13 @@ impl Deal {
     }
 
     /// Returns the seat that received the card at `position`, or `None` for the common card.
-    pub(crate) fn seat_of(&self, position: u8) -> Result<Option<Seat>, Failure> {
+    pub(crate) fn recipient_seat(&self, position: u8) -> Result<Option<Seat>, Failure> {
         let found = self.dealt.iter().find(|(dealt, _)| *dealt == position);
         found.map(|(_, seat)| *seat).ok_or(Failure::NotDealt(position))
     }
 
     /// Returns the deck positions dealt to `seat`, in order.
-    pub(crate) fn positions(&self, seat: Seat) -> impl Iterator<Item = u8> {
+    pub(crate) fn positions_dealt_to(&self, seat: Seat) -> impl Iterator<Item = u8> {
         self.dealt.iter().filter(move |(_, to)| *to == Some(seat)).map(|(position, _)| *position)
     }
 }
@@ -52,15 +52,15 @@ pub(crate) enum SealedCards {
 }
 
 /// Returns the player for whom the file was created, if that player was dealt in.
-fn viewer<'a>(file: &EvidenceFile, records: &'a Records) -> Option<&'a DealtIn> {
+fn find_viewing_player<'a>(file: &EvidenceFile, records: &'a Records) -> Option<&'a DealtIn> {
     records.opening.dealt_in.iter().find(|dealt| Some(&dealt.player) == file.player.as_ref())
 }
 
 /// Returns the seat of the player for whom the file was created. If the file specifies no player and the deck is not
 /// open, returns the seat that received all of the file's hidden cards, if there is such a seat.
-pub(super) fn own_seat(file: &EvidenceFile, records: &Records) -> Option<Seat> {
+pub(super) fn find_own_seat(file: &EvidenceFile, records: &Records) -> Option<Seat> {
     if file.player.is_some() || file.deck.is_some() || records.opening.settings.open_decks {
-        return viewer(file, records).map(|dealt| dealt.seat);
+        return find_viewing_player(file, records).map(|dealt| dealt.seat);
     }
     let positions = file.cards.iter().flat_map(ProofFile::cards).map(|(position, _)| position);
     let hidden = positions.filter(|&position| !records.cards.is_open(position));
@@ -79,7 +79,7 @@ pub(super) fn verify_card_proofs(
         if is_same { Ok(()) } else { Err(Failure::OtherHand(part.to_owned())) }
     };
     let sees_all = file.player.is_none() || file.deck.is_some() || records.opening.settings.open_decks;
-    let own = viewer(file, records).map(|dealt| dealt.seat);
+    let own = find_viewing_player(file, records).map(|dealt| dealt.seat);
     let mucked =
         records.seats_from_events(|event| if let Event::HandMucked { seat } = event { Some(*seat) } else { None });
     let mut proved = Vec::new();
@@ -87,9 +87,9 @@ pub(super) fn verify_card_proofs(
         for (position, card) in proof.cards() {
             let part = format!("the proof of position {position}");
             check_hand(proof, &part)?;
-            proof.verify().map_err(Failure::proof_error_in(&part))?;
+            proof.verify().map_err(Failure::proof_error_mapper(&part))?;
             let is_hidden = !sees_all && !records.cards.is_open(position);
-            match deal.seat_of(position)? {
+            match deal.recipient_seat(position)? {
                 Some(seat) if is_hidden && own != Some(seat) && !mucked.contains(seat) => {
                     return Err(Failure::WrongSeat { position, seat });
                 }
@@ -113,7 +113,8 @@ pub(super) fn open_sealed_cards(
 ) -> Result<SealedCards, Failure> {
     let Some(sealed) = &file.sealed_cards else { return Ok(SealedCards::Absent) };
     let Some(secret) = secret else { return Ok(SealedCards::NoKey) };
-    let Some(&DealtIn { seat, .. }) = viewer(file, records).filter(|dealt| dealt.card_key == Some(secret.card_key()))
+    let Some(&DealtIn { seat, .. }) =
+        find_viewing_player(file, records).filter(|dealt| dealt.card_key == Some(secret.card_key()))
     else {
         return Ok(SealedCards::OtherKey);
     };
@@ -131,7 +132,7 @@ pub(super) fn open_sealed_cards(
     for (&revealed, &path) in cards.iter().zip(&file.sealed_paths) {
         CardProof { revealed, path }
             .verify(records.hand_ref(), records.root())
-            .map_err(Failure::proof_error_in("the sealed cards"))?;
+            .map_err(Failure::proof_error_mapper("the sealed cards"))?;
         proved.push((revealed.position, revealed.card));
     }
     Ok(SealedCards::Proved)

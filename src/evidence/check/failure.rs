@@ -88,7 +88,7 @@ impl Failure {
     }
 
     /// Returns a closure for `map_err` that attributes a proof error to `part` of the file.
-    pub(super) fn proof_error_in(part: &str) -> impl FnOnce(ProofError) -> Failure {
+    pub(super) fn proof_error_mapper(part: &str) -> impl FnOnce(ProofError) -> Failure {
         move |error| Failure::Proof { part: part.to_owned(), error }
     }
 }

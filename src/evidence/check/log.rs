@@ -29,7 +29,7 @@ pub(crate) struct LogPosition {
 impl EvidenceFile {
     /// Verifies the checkpoint's signatures (check 1), and returns the keys that signed it, as `NAME+ID`. Verifies
     /// nothing if `keys` is empty.
-    pub(crate) fn signers(&self, keys: &[Verifier]) -> Result<Vec<String>, Failure> {
+    pub(crate) fn verify_signatures(&self, keys: &[Verifier]) -> Result<Vec<String>, Failure> {
         let checkpoint = self.ended.checkpoint();
         let mut signers = Vec::new();
         for key in keys {
@@ -48,7 +48,7 @@ impl EvidenceFile {
 
 pub(super) fn check_inclusion(file: &EvidenceFile, keys: &[Verifier]) -> Result<LogPosition, Failure> {
     let checkpoint = file.ended.checkpoint();
-    let signers = file.signers(keys)?;
+    let signers = file.verify_signatures(keys)?;
     let origin = checkpoint.origin().to_owned();
     let (table, number) =
         file.records.first().and_then(|first| read_table_and_hand_number(first)).ok_or(Failure::NotInLog)?;
@@ -58,7 +58,7 @@ pub(super) fn check_inclusion(file: &EvidenceFile, keys: &[Verifier]) -> Result<
         Tip { seq, hash: chain(tip.hash, &stream, seq, bytes) }
     });
     let leaf = Leaf { subject: Subject::Hand { table, number, hand: file.hand }, hash: last.hash };
-    let heads = file.ended.proved_heads(&leaf.encode()).ok_or(Failure::NotInLog)?;
+    let heads = file.ended.derive_tree_heads(&leaf.encode()).ok_or(Failure::NotInLog)?;
     Ok(LogPosition {
         origin,
         signers,

@@ -13,7 +13,7 @@ pub(crate) use self::cards::{Deal, SealedCards};
 pub(crate) use self::failure::Failure;
 pub(crate) use self::log::LogPosition;
 use self::records::Records;
-use self::warning::{Warning, check_origins};
+use self::warning::{Warning, check_record_origins};
 use super::note::Verifier;
 use super::read::{AnyFile, EvidenceFile};
 use super::receipts::Receipts;
@@ -21,7 +21,7 @@ use crate::engine::{Hand, PlayerId, Seat, SeatSet};
 use crate::fairness::{CardSecret, Root};
 use crate::ledger::HandId;
 use crate::record::{HandRecord, HandStart};
-use crate::replay::{KnownDeck, check_play, find_time_out};
+use crate::replay::{KnownDeck, check_hand_follows_rules, find_time_out};
 
 /// Inputs that the user obtained independently of the evidence file.
 #[derive(Clone, Copy, Default)]
@@ -67,7 +67,7 @@ impl CheckedHand {
 
 impl EvidenceFile {
     /// Runs all checks in their specified order.
-    pub(crate) fn check(&self, trusted: TrustedInputs<'_>) -> Result<CheckedHand, Failure> {
+    pub(crate) fn verify_hand(&self, trusted: TrustedInputs<'_>) -> Result<CheckedHand, Failure> {
         let logged = log::check_inclusion(self, trusted.keys)?;
         let records = Records::decode(self.hand, &self.records)?;
         let mut proved = records.verify_proofs()?;
@@ -79,12 +79,12 @@ impl EvidenceFile {
         }
         proved.extend(cards::verify_card_proofs(self, &records, &deal)?);
         let sealed = cards::open_sealed_cards(self, &records, trusted.card_secret, &mut proved)?;
-        let known = KnownDeck::from_cards(records.revealed().chain(proved.iter().copied()))?;
-        let hand = check_play(&records.all, &known)?;
-        let warnings = check_origins(&records.all)?;
+        let known = KnownDeck::from_cards(records.revealed_cards().chain(proved.iter().copied()))?;
+        let hand = check_hand_follows_rules(&records.all, &known)?;
+        let warnings = check_record_origins(&records.all)?;
         // Trust the seat in the receipts over the seat in the file. Otherwise the house could show a player the cards
         // of another seat, and later give the player the evidence for that seat.
-        let file_seat = cards::own_seat(self, &records);
+        let file_seat = cards::find_own_seat(self, &records);
         let receipt = receipts.iter().find(|receipt| Some(receipt.seat) == file_seat).or(receipts.first());
         Ok(CheckedHand {
             id: self.hand,
@@ -111,7 +111,7 @@ pub fn verdict_name(bytes: Vec<u8>, keys: &[Verifier]) -> &'static str {
 /// Like [`verdict_name`], but also returns the names of the warnings.
 pub fn verdict_with_warnings(bytes: Vec<u8>, keys: &[Verifier]) -> (&'static str, Vec<&'static str>) {
     let Ok(AnyFile::Evidence(file)) = AnyFile::read(bytes) else { return ("UNREADABLE", Vec::new()) };
-    match file.check(TrustedInputs { keys, ..TrustedInputs::default() }) {
+    match file.verify_hand(TrustedInputs { keys, ..TrustedInputs::default() }) {
         Err(failure) if failure.is_newer_format() => ("UNREADABLE", Vec::new()),
         Err(failure) => (failure.name(), Vec::new()),
         Ok(_) if keys.is_empty() => ("UNCHECKED", Vec::new()),

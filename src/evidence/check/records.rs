@@ -44,7 +44,7 @@ impl Records {
         self.all.iter().flat_map(|record| &record.events)
     }
 
-    pub(super) fn revealed(&self) -> impl Iterator<Item = (u8, Card)> {
+    pub(super) fn revealed_cards(&self) -> impl Iterator<Item = (u8, Card)> {
         self.events().flat_map(Event::revealed)
     }
 
@@ -69,8 +69,8 @@ impl Records {
         // deck's key.
         let is_played_out = |event: &Event| matches!(event, Event::PotAwarded(_) | Event::HandSettled { .. });
         if !proof.nodes.is_empty() || self.events().any(is_played_out) {
-            proof.verify(self.hand_ref(), self.root()).map_err(Failure::proof_error_in("the revealed cards"))?;
-            proved.extend(self.revealed());
+            proof.verify(self.hand_ref(), self.root()).map_err(Failure::proof_error_mapper("the revealed cards"))?;
+            proved.extend(self.revealed_cards());
         }
         if let Some(deck) = self.cards.opened_deck() {
             proved.extend(self.verify_deck(&deck, "the deck in the records")?);
@@ -82,7 +82,7 @@ impl Records {
         if matches!(deck.from, OpenedFrom::Script { .. }) != (self.cards.bond.origin == DeckOrigin::Scripted) {
             return Err(Failure::WrongDeckOrigin);
         }
-        deck.verify(self.hand_ref(), self.root()).map_err(Failure::proof_error_in(part))?;
+        deck.verify(self.hand_ref(), self.root()).map_err(Failure::proof_error_mapper(part))?;
         Ok((0..).zip(deck.order.iter().copied()).collect())
     }
 

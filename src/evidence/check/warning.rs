@@ -17,8 +17,8 @@ pub(crate) enum Warning {
 }
 
 /// Checks who requested each record (check 12), and returns the warnings for the hand. The records must already have
-/// passed `check_play`.
-pub(super) fn check_origins(records: &[HandRecord]) -> Result<Vec<Warning>, Failure> {
+/// passed `check_hand_follows_rules`.
+pub(super) fn check_record_origins(records: &[HandRecord]) -> Result<Vec<Warning>, Failure> {
     let mut hand = Hand::default();
     let mut moved_at = None;
     let mut warnings = Vec::new();
@@ -26,8 +26,8 @@ pub(super) fn check_origins(records: &[HandRecord]) -> Result<Vec<Warning>, Fail
     for (seq, record) in (1..).map(Seq).zip(records) {
         check_hand_actor(&hand, record).map_err(|why| Failure::WrongActor(Wrong::new(seq, &why)))?;
         let times = moved_at.replace(record.origin.at).map(|at| [records[0].origin.at, at]);
-        let mistimed = times.and_then(|times| TimingAnomaly::detect(&hand, times, record, 0));
-        let step_back = timeline.advance(record.origin.at);
+        let mistimed = times.and_then(|times| TimingAnomaly::detect_in_record(&hand, times, record, 0));
+        let step_back = timeline.observe_timestamp(record.origin.at);
         warnings.extend(mistimed.or(step_back).map(|mistimed| Warning::Mistimed(seq, mistimed)));
         for event in &record.events {
             hand.apply(event).map_err(|why| Failure::BadRecord(Wrong::new(seq, &why)))?;

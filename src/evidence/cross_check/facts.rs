@@ -48,7 +48,7 @@ pub(super) enum FactValue {
 
 /// Returns all facts about a hand. Only the first contradiction is reported, so the facts that give the clearest
 /// message come first.
-pub(super) fn extract(checked: &CheckedHand, log: LogId) -> Vec<(FactKey, FactValue)> {
+pub(super) fn extract_facts(checked: &CheckedHand, log: LogId) -> Vec<(FactKey, FactValue)> {
     let CheckedHand { id, logged, start, hand, .. } = checked;
     let table = start.table;
     let opening = hand.opening();

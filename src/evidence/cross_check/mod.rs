@@ -11,7 +11,7 @@ use crate::engine::{Card, Event};
 use crate::fairness::Root;
 use crate::ledger::{HandId, TableId};
 use crate::record::HandRecord;
-use crate::replay::{KnownDeck, check_play};
+use crate::replay::{KnownDeck, check_hand_follows_rules};
 
 /// The combined claims of all files accepted so far. `F` identifies a file.
 pub(crate) struct CrossCheck<F> {
@@ -54,7 +54,7 @@ impl<F: Copy> CrossCheck<F> {
         let next_log = self.logs.len();
         let log = *self.logs.entry(checked.logged.origin.clone()).or_insert(next_log);
         let mut new_facts = Vec::new();
-        for (topic, value) in facts::extract(checked, log) {
+        for (topic, value) in facts::extract_facts(checked, log) {
             match self.facts.get(&topic) {
                 Some((known, other)) if *known != value => return Err(two_versions(*other, topic.to_string())),
                 Some(_) => {}
@@ -103,7 +103,7 @@ impl<F: Copy> CrossCheck<F> {
             return Ok(());
         }
         if !deck.records.is_empty() {
-            check_play(&deck.records, &known).map_err(|why| contradiction(why.into()))?;
+            check_hand_follows_rules(&deck.records, &known).map_err(|why| contradiction(why.into()))?;
         } else if records.iter().any(|record| matches!(record.events.last(), Some(Event::ShowOffered { .. }))) {
             deck.records = records.to_vec();
         }

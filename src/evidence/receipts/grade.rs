@@ -62,7 +62,7 @@ impl Receipts {
     }
 
     /// Grades how well the user's cut protected this hand. The same receipts must have been used to check the hand.
-    pub fn grade(&self, checked: &CheckedHand) -> CutGrade {
+    pub fn grade_cut(&self, checked: &CheckedHand) -> CutGrade {
         let hand = &checked.hand;
         let own = self.own_seats(checked);
         let sent = || self.for_hand(checked.id).iter().filter_map(|receipt| Some((receipt.seat, receipt.pledge()?)));
@@ -87,7 +87,7 @@ impl Receipts {
     pub fn downgrade_reason(&self, checked: &CheckedHand) -> Option<DowngradeReason> {
         let hand = &checked.hand;
         let own = self.own_seats(checked);
-        let grade = self.grade(checked);
+        let grade = self.grade_cut(checked);
         let timed_out = [false, true].map(|away| checked.timed_out_seats(away));
         let causes = [
             (hand.outcome() != Some(&Outcome::Settled), DowngradeReason::Voided),

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::engine::{PlayerId, Pledge, Seat};
-use crate::evidence::fields::{Fields, FormatResult, expected_error};
+use crate::evidence::fields::{Fields, FormatResult, format_error_expecting};
 use crate::ledger::{HandId, TableId};
 use crate::record::Hash;
 
@@ -55,31 +55,31 @@ impl Receipt {
 
     pub(super) fn read(line: Value) -> FormatResult<Receipt> {
         let mut fields = Fields::from_value(line, "a JSON object")?;
-        let table = TableId(fields.id("table_id")?);
+        let table = TableId(fields.take_uuid("table_id")?);
         let number = read_hand_number(&mut fields, "hand_number")?;
-        let player = PlayerId::new(&fields.text("player_id")?);
-        let player = player.ok_or_else(|| expected_error("\"player_id\" to be a player's id"))?;
-        let seat = fields.take("seat")?.as_u64().and_then(|number| Seat::new(number.try_into().ok()?));
-        let seat = seat.ok_or_else(|| expected_error("\"seat\" to be a whole number from 1 to 8"))?;
-        let hand = fields.optional("hand_id", Fields::id)?.map(HandId);
-        let mut hash = |name| fields.optional(name, Fields::hex::<32>);
+        let player = PlayerId::new(&fields.take_string("player_id")?);
+        let player = player.ok_or_else(|| format_error_expecting("\"player_id\" to be a player's id"))?;
+        let seat = fields.take_value("seat")?.as_u64().and_then(|number| Seat::new(number.try_into().ok()?));
+        let seat = seat.ok_or_else(|| format_error_expecting("\"seat\" to be a whole number from 1 to 8"))?;
+        let hand = fields.take_optional("hand_id", Fields::take_uuid)?.map(HandId);
+        let mut hash = |name| fields.take_optional(name, Fields::take_hex::<32>);
         let kind = match (hand, hash("opening")?, hash("pledge")?, hash("other_opening")?) {
             (None, None, None, None) => ReceiptKind::NotShown,
             (Some(id), None, None, None) => ReceiptKind::Hand(id),
             (Some(id), Some(opening), Some(pledge), None) => ReceiptKind::Cut(id, Hash(opening), Pledge::new(pledge)),
             (Some(id), None, None, Some(other)) => ReceiptKind::OtherOpening(id, Hash(other)),
             _ => {
-                return Err(expected_error(
+                return Err(format_error_expecting(
                     "\"hand_id\" with both \"opening\" and \"pledge\", or with \"other_opening\"",
                 ));
             }
         };
-        let mut bound = |name| fields.optional(name, read_hand_number);
+        let mut bound = |name| fields.take_optional(name, read_hand_number);
         let kind = match (kind, bound("not_counted_from")?, bound("not_counted_to")?) {
             (kind, None, None) => kind,
             (ReceiptKind::NotShown, Some(first), Some(last)) if first <= last => ReceiptKind::NotCounted(first, last),
             _ => {
-                return Err(expected_error(
+                return Err(format_error_expecting(
                     "a range from \"not_counted_from\" to \"not_counted_to\", without \"hand_id\"",
                 ));
             }
@@ -89,8 +89,8 @@ impl Receipt {
 }
 
 fn read_hand_number(fields: &mut Fields, name: &str) -> FormatResult<u64> {
-    let number = fields.take(name)?.as_u64().filter(|number| (1..1 << 31).contains(number));
-    number.ok_or_else(|| expected_error(&format!("\"{name}\" to be a whole number from 1")))
+    let number = fields.take_value(name)?.as_u64().filter(|number| (1..1 << 31).contains(number));
+    number.ok_or_else(|| format_error_expecting(&format!("\"{name}\" to be a whole number from 1")))
 }
 
 /// Formats the receipt as one line of JSON, without a line feed.

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(crate) use self::grade::{CutGrade, DowngradeReason, UncutReason};
 pub(crate) use self::line::{Receipt, ReceiptKind};
 pub(crate) use self::tally::{TableHandNumber, Tally};
-use super::fields::expected_error;
+use super::fields::format_error_expecting;
 use crate::engine::{PlayerId, Pledge};
 use crate::ledger::{HandId, TableId};
 use crate::record::Hash;
@@ -52,16 +52,17 @@ impl Receipts {
                     self.torn_lines += 1;
                 }
                 json => {
-                    let receipt =
-                        json.map_err(|_| expected_error("one JSON object in each line")).and_then(Receipt::read);
-                    self.add(receipt.map_err(|why| format!("line {number} is not a receipt: {why}"))?);
+                    let receipt = json
+                        .map_err(|_| format_error_expecting("one JSON object in each line"))
+                        .and_then(Receipt::read);
+                    self.add_receipt(receipt.map_err(|why| format!("line {number} is not a receipt: {why}"))?);
                 }
             }
         }
         Ok(())
     }
 
-    fn add(&mut self, receipt: Receipt) {
+    fn add_receipt(&mut self, receipt: Receipt) {
         if let ReceiptKind::NotCounted(first, last) = receipt.kind {
             let ranges = self.not_counted.entry((receipt.table, receipt.player)).or_default();
             let adjacent = ranges.pop_if(|before| before.1 + 1 == first);
@@ -98,7 +99,7 @@ impl Receipts {
     }
 
     /// Returns the first and last hand of each range in which the house showed a player as not playing.
-    pub fn uncounted_range_bounds(&self) -> impl Iterator<Item = TableHandNumber> {
+    pub fn not_playing_range_bounds(&self) -> impl Iterator<Item = TableHandNumber> {
         self.not_counted.iter().flat_map(|(&(table, _), ranges)| {
             ranges.iter().flat_map(move |&(first, last)| [(table, first), (table, last)])
         })

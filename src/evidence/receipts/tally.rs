@@ -31,11 +31,11 @@ struct ProvedHand {
 
 impl Tally {
     /// Adds a file that failed verification or whose signature was not checked.
-    pub fn add_unproved(&mut self, hand: HandId, is_false: bool) {
+    pub fn add_unproved_hand(&mut self, hand: HandId, is_false: bool) {
         self.0.entry(hand).or_default().is_false |= is_false;
     }
 
-    pub fn add_proved(&mut self, checked: &CheckedHand, receipts: &Receipts) {
+    pub fn add_proved_hand(&mut self, checked: &CheckedHand, receipts: &Receipts) {
         let at = (checked.start.table, checked.hand.number());
         let unproved = receipts.unproved_seats(checked);
         let files = self.0.entry(checked.id).or_default();
@@ -49,7 +49,7 @@ impl Tally {
     ///
     /// An entry's first value is the reason why the user's cut did not fully protect the hand, or `None` if it did. The
     /// second is the hand's table and number, if known.
-    pub fn hands(&self, receipts: &Receipts) -> Vec<(Option<DowngradeReason>, Option<TableHandNumber>)> {
+    pub fn downgrade_reasons(&self, receipts: &Receipts) -> Vec<(Option<DowngradeReason>, Option<TableHandNumber>)> {
         // Two proved hands never share a table and number, because the second would fail with `TWO_VERSIONS`.
         let proved: BTreeSet<TableHandNumber> =
             self.0.values().filter_map(|files| Some(files.proved.as_ref()?.at)).collect();

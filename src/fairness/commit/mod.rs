@@ -37,7 +37,7 @@ pub struct HandRef(pub [u8; 16]);
 pub struct Root(pub [u8; 32]);
 
 impl Root {
-    fn check_matches(self, computed: Node) -> Result<(), ProofError> {
+    fn check_matches_computed(self, computed: Node) -> Result<(), ProofError> {
         let computed = Root(computed);
         if computed == self { Ok(()) } else { Err(ProofError::RootMismatch { computed, root: self }) }
     }
@@ -155,7 +155,7 @@ impl CardProof {
             let is_right = position >> level & 1 == 1;
             node = if is_right { inner_hash(sibling, &node) } else { inner_hash(&node, sibling) };
         }
-        root.check_matches(node)
+        root.check_matches_computed(node)
     }
 }
 

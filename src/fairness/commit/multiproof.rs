@@ -2,7 +2,7 @@
 //! revealed.
 
 use super::error::check_no_duplicate_cards;
-use super::tree::{PADDING_LEAVES, inner_hash, leaf_hash, leaves_below, padding_hash, proof_nodes};
+use super::tree::{PADDING_LEAVES, inner_hash, leaf_hash, leaf_mask_below, padding_hash, proof_nodes};
 use super::{HandRef, Node, ProofError, Revealed, Root};
 use crate::engine::Card;
 
@@ -34,7 +34,7 @@ impl Multiproof {
         if found > needed {
             return Err(ProofError::ExtraNodes { needed, found });
         }
-        root.check_matches(
+        root.check_matches_computed(
             RootBuilder { of, known, cards: self.cards.iter(), nodes: self.nodes.iter() }.compute_node(1),
         )?;
         check_no_duplicate_cards(self.cards.iter().map(|shown| (shown.position, shown.card)))
@@ -73,7 +73,7 @@ struct RootBuilder<'a> {
 
 impl RootBuilder<'_> {
     fn compute_node(&mut self, node: usize) -> Node {
-        let below = leaves_below(node);
+        let below = leaf_mask_below(node);
         if below & self.known == 0 {
             let Some(given) = self.nodes.next() else { unreachable!("the number of nodes was checked") };
             *given

@@ -51,7 +51,7 @@ impl OpenedDeck {
             OpenedFrom::Script { salts } => salts.clone(),
         };
         let Root(computed) = Tree::new(of, cards, &salts.salts()).root();
-        root.check_matches(computed)?;
+        root.check_matches_computed(computed)?;
         check_no_duplicate_cards((0..).zip(cards.iter().copied()))
     }
 }

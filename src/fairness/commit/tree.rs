@@ -33,7 +33,7 @@ pub(super) fn padding_hash(node: usize) -> Option<Node> {
             .take(PATH_NODES)
             .collect()
     });
-    (leaves_below(node) & !PADDING_LEAVES == 0).then(|| BY_HEIGHT[PATH_NODES - node.ilog2() as usize])
+    (leaf_mask_below(node) & !PADDING_LEAVES == 0).then(|| BY_HEIGHT[PATH_NODES - node.ilog2() as usize])
 }
 
 pub(super) fn inner_hash(left: &Node, right: &Node) -> Node {
@@ -41,7 +41,7 @@ pub(super) fn inner_hash(left: &Node, right: &Node) -> Node {
 }
 
 /// Returns a bitmask of the leaves below `node`.
-pub(super) const fn leaves_below(node: usize) -> u64 {
+pub(super) const fn leaf_mask_below(node: usize) -> u64 {
     let width = LEAVES >> node.ilog2();
     let first = node * width - LEAVES;
     (u64::MAX >> (64 - width)) << first
@@ -53,7 +53,7 @@ pub(super) fn proof_nodes(known: u64) -> Vec<usize> {
     let mut found = Vec::new();
     let mut below = vec![1];
     while let Some(node) = below.pop() {
-        if leaves_below(node) & known == 0 {
+        if leaf_mask_below(node) & known == 0 {
             found.push(node);
         } else if node < LEAVES {
             // Push the left child last, so that it is visited first.

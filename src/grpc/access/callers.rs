@@ -126,12 +126,12 @@ impl NotAuthenticated {
 
 impl Callers {
     fn new(mode: AuthMode) -> Callers {
-        Callers { mode, lookup_method: methods::lookup }
+        Callers { mode, lookup_method: methods::lookup_method }
     }
 
     /// Allows calls to `SandboxService` in addition to the usual services.
     pub(crate) fn allow_sandbox(self) -> Callers {
-        Callers { lookup_method: methods::lookup_in_sandbox, ..self }
+        Callers { lookup_method: methods::lookup_sandbox_method, ..self }
     }
 
     /// Turns authentication off, so that every call is allowed.
@@ -164,7 +164,7 @@ impl Callers {
         let source = KeySource::new(path, proxy).context("token keys")?;
         let context = || format!("token keys {source}");
         let text = source.read_blocking().with_context(context)?;
-        let keys = TokenKeys::read_usable(&text).with_context(context)?;
+        let keys = TokenKeys::parse_usable_keys(&text).with_context(context)?;
         Ok(Callers::new(AuthMode::with_auth(world, Some(TokenConfig { source, rules, claims }), text, keys)))
     }
 
@@ -175,7 +175,7 @@ impl Callers {
 
     /// Identifies the caller of a request. A token takes precedence over a certificate. The `CallPermit` is `None` if
     /// authentication is off.
-    pub(super) fn identify(
+    pub(super) fn identify_caller(
         &self,
         headers: &HeaderMap,
         certificate: Option<&[u8]>,
@@ -192,7 +192,7 @@ impl Callers {
         // Subscribe before verifying, so that a change in between is not missed.
         let changes = auth.changes.subscribe();
         let now = auth.world.now();
-        let accepted = auth.verify_cached(credential)?;
+        let accepted = auth.verify_with_cache(credential)?;
         auth.revocations.read().check(&accepted.verified)?;
         let caller = Arc::clone(&accepted.verified.caller);
         let expires_in = match caller.expires.map(|Micros(expires)| u64::try_from(expires.saturating_sub(now))) {
@@ -222,7 +222,7 @@ impl Callers {
 
     /// Requests a key download from the provider if the request's token has an unknown key ID. Returns a future if the
     /// call should wait for the download.
-    pub(super) fn refresh_keys_for(&self, headers: &HeaderMap) -> Option<BoxFuture<()>> {
+    pub(super) fn refresh_keys_if_unknown(&self, headers: &HeaderMap) -> Option<BoxFuture<()>> {
         let (tokens, Authenticator { state, .. }) = self.tokens()?;
         let KeySource::Provider(provider) = &tokens.source else { return None };
         let token = bearer_token(headers)?;
@@ -241,7 +241,7 @@ impl Callers {
         // Log the skipped keys only now, because the initial key set was read before logging was set up.
         log_skipped_keys(&tokens.source, &state.lock().keys);
         let update = |read| {
-            if state.lock().update(&tokens.source, read) {
+            if state.lock().update_keys(&tokens.source, read) {
                 changes.send_replace(());
             }
         };
@@ -262,7 +262,7 @@ impl AuthMode {
 
 impl Authenticator {
     /// Returns the caller for this token or certificate from the cache. On a cache miss, verifies the credential first.
-    fn verify_cached(&self, credential: Credential<'_>) -> Result<Arc<ValidCredential>, NotAuthenticated> {
+    fn verify_with_cache(&self, credential: Credential<'_>) -> Result<Arc<ValidCredential>, NotAuthenticated> {
         const IS_FORGED: NotAuthenticated = NotAuthenticated::Token(TokenError::Unverified(Unverified::WrongSignature));
         let bytes = match credential {
             Credential::Token(token) => token.as_bytes(),
@@ -321,7 +321,7 @@ impl CallPermit {
     fn revalidate(&mut self) -> Result<(), NotAuthenticated> {
         let current = Arc::clone(&self.auth.state.lock().keys);
         if let Some((token, _)) = self.accepted.token.as_ref().filter(|(_, keys)| !Arc::ptr_eq(keys, &current)) {
-            self.accepted = self.auth.verify_cached(Credential::Token(token))?;
+            self.accepted = self.auth.verify_with_cache(Credential::Token(token))?;
         }
         Ok(self.auth.revocations.read().check(&self.accepted.verified)?)
     }
@@ -330,12 +330,12 @@ impl CallPermit {
 impl KeyCache {
     /// Applies the result of reading the key set, and returns whether it differs from the previous result. An unusable
     /// set is logged once, and the old keys stay in use.
-    fn update(&mut self, source: &KeySource, read: Result<Vec<u8>, String>) -> bool {
+    fn update_keys(&mut self, source: &KeySource, read: Result<Vec<u8>, String>) -> bool {
         if read == self.last_read {
             return false;
         }
         let keys = match &read {
-            Ok(text) => TokenKeys::read_usable(text).map_err(|error| format!("{error:#}")),
+            Ok(text) => TokenKeys::parse_usable_keys(text).map_err(|error| format!("{error:#}")),
             Err(error) => Err(error.clone()),
         };
         match keys {

@@ -84,7 +84,7 @@ impl<B: Body> Body for ExpiringBody<B> {
             return this.inner.poll_frame(cx);
         };
         *this.has_ended = true;
-        Poll::Ready(Some(Ok(Frame::trailers(status::trailers(&status)))))
+        Poll::Ready(Some(Ok(Frame::trailers(status::status_to_trailers(&status)))))
     }
 
     fn is_end_stream(&self) -> bool {

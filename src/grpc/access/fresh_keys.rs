@@ -45,7 +45,7 @@ where
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
-        let Some(refreshed) = self.callers.refresh_keys_for(request.headers()) else {
+        let Some(refreshed) = self.callers.refresh_keys_if_unknown(request.headers()) else {
             return Either::Left(self.inner.call(request));
         };
         let inner = self.inner.clone();

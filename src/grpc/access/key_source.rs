@@ -73,7 +73,7 @@ impl KeySource {
     /// it would look healthy while rejecting every player and folding their hands.
     pub fn read_blocking(&self) -> anyhow::Result<Vec<u8>> {
         match self {
-            KeySource::File(path) => Ok(input::read(path)?),
+            KeySource::File(path) => Ok(input::read_and_decode_file(path)?),
             // Download on a new thread, because the current one may belong to a runtime, and runtimes cannot nest.
             KeySource::Provider(provider) => std::thread::scope(|scope| scope.spawn(|| provider.download()).join())
                 .map_err(|_| anyhow!("the download thread panicked"))?,
@@ -86,7 +86,7 @@ impl KeySource {
             KeySource::File(path) => loop {
                 sleep(FILE_RELOAD_INTERVAL).await;
                 let path = path.clone();
-                let read = tokio::task::spawn_blocking(move || input::read(path)).await;
+                let read = tokio::task::spawn_blocking(move || input::read_and_decode_file(path)).await;
                 update(read.map_err(std::io::Error::other).flatten().map_err(|error| error.to_string()));
             },
             KeySource::Provider(provider) => provider.reload_forever(update).await,

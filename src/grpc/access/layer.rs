@@ -69,7 +69,7 @@ impl AccessError {
 impl<S> AccessService<S> {
     /// Checks a request and adds its caller to the extensions, unless the method is open to anybody. If a credential
     /// was checked, returns the `CredentialExpiry` that can end the call early.
-    fn admit(&self, request: &mut Request<Body>) -> Result<Option<CredentialExpiry>, AccessError> {
+    fn admit_request(&self, request: &mut Request<Body>) -> Result<Option<CredentialExpiry>, AccessError> {
         let Method { kind, allowed, .. } = (self.callers.lookup_method)(request.uri().path());
         let peer = request.extensions().get::<Peer>();
         if allowed == AllowedCallers::Anybody {
@@ -78,7 +78,8 @@ impl<S> AccessService<S> {
             }
             return Ok(None);
         }
-        let identity = self.callers.identify(request.headers(), peer.and_then(|peer| peer.certificate.as_deref()));
+        let identity =
+            self.callers.identify_caller(request.headers(), peer.and_then(|peer| peer.certificate.as_deref()));
         let (caller, permit) = identity.map_err(|why| {
             // Count a bad token against the connection's read rate, because verifying a token costs more than sending
             // it.
@@ -117,7 +118,7 @@ where
     }
 
     fn call(&mut self, mut request: Request<Body>) -> AccessFuture<S::Future> {
-        match self.admit(&mut request) {
+        match self.admit_request(&mut request) {
             Ok(cutoff) => AccessFuture::Allowed { cutoff, inner: self.inner.call(request) },
             Err(refusal) => AccessFuture::Refused { refusal },
         }

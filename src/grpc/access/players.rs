@@ -38,11 +38,11 @@ impl Requester {
     }
 
     /// Builds the request context that is stored in a command's record.
-    pub fn context(&self, request_id: &str) -> Result<RequestContext, BadRequest> {
+    pub fn build_request_context(&self, request_id: &str) -> Result<RequestContext, BadRequest> {
         let id = convert::parse_request_id(request_id);
         telemetry::describe_call(|call| call.is_command(id.as_ref().map_or("", RequestId::as_str)));
         // Store the trace context only if it is valid.
-        let trace = convert::trace_parent(self.metadata.as_ref()).map(|span| span.to_string()).unwrap_or_default();
+        let trace = convert::parse_traceparent(self.metadata.as_ref()).map(|span| span.to_string()).unwrap_or_default();
         let (actor, caller) = match &self.caller.player {
             Some(player) => (format!("{PLAYER}{player}"), String::new()),
             None => (PLATFORM.to_owned(), self.caller.name.clone()),
@@ -64,11 +64,11 @@ pub(in crate::grpc) fn authorise<T: PlayerFields>(request: Request<T>) -> Result
         if let Some(named) = message.player()
             && !named.is_empty()
         {
-            require_own_id(own, named)?;
+            require_own_player_id(own, named)?;
         }
         for optional in [PlayerFields::only_player, PlayerFields::as_player] {
             if let Some(named) = optional(&mut message) {
-                require_own_id(own, named)?;
+                require_own_player_id(own, named)?;
             }
         }
     } else if !caller.is(Role::Platform) && message.as_player().is_some_and(|named| !named.is_empty()) {
@@ -85,7 +85,7 @@ pub(in crate::grpc) fn authorise<T: PlayerFields>(request: Request<T>) -> Result
     Ok((requester, message))
 }
 
-fn require_own_id(own: &PlayerId, named: &mut String) -> Result<(), Status> {
+fn require_own_player_id(own: &PlayerId, named: &mut String) -> Result<(), Status> {
     if named.is_empty() {
         own.as_str().clone_into(named);
     }

@@ -28,14 +28,14 @@ impl RevocationPoller {
     pub async fn run(&self) {
         loop {
             sleep(POLL_INTERVAL).await;
-            self.load().await;
+            self.load_revocations().await;
         }
     }
 
     /// Loads the revocations, retrying until it succeeds.
-    pub async fn load(&self) {
+    pub async fn load_revocations(&self) {
         let mut is_logged = false;
-        while let Err(error) = self.catch_up().await {
+        while let Err(error) = self.apply_new_revocations().await {
             if !std::mem::replace(&mut is_logged, true) {
                 tracing::warn!(%error, "cannot read token revocations; those already loaded still apply");
             }
@@ -44,7 +44,7 @@ impl RevocationPoller {
     }
 
     /// Applies all staff records committed so far that revoke or restore a caller's tokens.
-    pub async fn catch_up(&self) -> Result<(), DealerError> {
+    pub async fn apply_new_revocations(&self) -> Result<(), DealerError> {
         if !self.callers.requires_auth() {
             return Ok(());
         }

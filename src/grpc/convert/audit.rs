@@ -33,7 +33,7 @@ pub fn audit_summary(report: &Report) -> pb::ReconcileSummary {
         hand_count: saturating_count(hands),
         wallet_count: saturating_count(wallets),
         total_chips: saturating_chips(report.records.chips),
-        coverage: Some(coverage(&report.coverage)),
+        coverage: Some(coverage_to_proto(&report.coverage)),
     }
 }
 
@@ -46,7 +46,7 @@ pub fn currency_totals(report: &Report) -> Vec<pb::CurrencyTotal> {
     report.currencies.iter().map(total).collect()
 }
 
-fn coverage(coverage: &Coverage) -> pb::ReconcileCoverage {
+fn coverage_to_proto(coverage: &Coverage) -> pb::ReconcileCoverage {
     pb::ReconcileCoverage {
         leaf_count: saturating_count(coverage.leaves),
         log_hashed: coverage.is_hashed,
@@ -65,7 +65,7 @@ fn coverage(coverage: &Coverage) -> pb::ReconcileCoverage {
 /// Returns the findings about the records, followed by the findings about the signed log.
 pub fn audit_findings(report: &Report) -> Vec<pb::Finding> {
     let record_finding = |found: &Finding| {
-        let message = finding(finding_type(found), found.to_string(), found.place().unwrap_or(&Place::default()));
+        let message = build_finding(finding_type(found), found.to_string(), found.place().unwrap_or(&Place::default()));
         match found {
             Finding::CurrencyTotal { currency, .. } => pb::Finding { currency: currency.clone(), ..message },
             _ => message,
@@ -76,12 +76,12 @@ pub fn audit_findings(report: &Report) -> Vec<pb::Finding> {
             Witness::Database => pb::FindingType::Log,
             Witness::Checkpoint => pb::FindingType::Checkpoint,
         };
-        finding(kind, found.to_string(), &found.at)
+        build_finding(kind, found.to_string(), &found.at)
     };
     report.records.findings.iter().map(record_finding).chain(report.log.iter().map(log_finding)).collect()
 }
 
-fn finding(kind: pb::FindingType, text: String, at: &Place) -> pb::Finding {
+fn build_finding(kind: pb::FindingType, text: String, at: &Place) -> pb::Finding {
     pb::Finding {
         r#type: kind.into(),
         text,

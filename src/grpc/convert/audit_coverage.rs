@@ -14,7 +14,7 @@ const NOT_CHECKED_BY_OLD_SERVICE: &str =
     "actors, time-outs, scripted decks, and the columns of lists, exports and timers: the service is too old for that";
 
 /// Lists what the audit checked in addition to the records.
-pub fn describe_checked(coverage: &pb::ReconcileCoverage) -> Vec<String> {
+pub fn describe_completed_checks(coverage: &pb::ReconcileCoverage) -> Vec<String> {
     let leaves = pluralise(coverage.leaf_count, "leaf");
     let covered = coverage.covered_leaf_count;
     let checkpoints = pluralise(coverage.checkpoint_count, "checkpoint");
@@ -42,7 +42,7 @@ pub struct AuditInputs {
 
 impl AuditInputs {
     /// Lists what an audit with these inputs did not check.
-    pub fn describe_skipped(self, summary: &pb::ReconcileSummary) -> Vec<String> {
+    pub fn describe_skipped_checks(self, summary: &pb::ReconcileSummary) -> Vec<String> {
         let is_old = summary.coverage.is_none_or(|coverage| coverage.scripted_hand_count.is_none());
         let always = is_old.then_some(NOT_CHECKED_BY_OLD_SERVICE).into_iter().chain(NEVER_CHECKED).map(str::to_owned);
         let others = self.skipped_extra_checks(summary.coverage.unwrap_or_default());

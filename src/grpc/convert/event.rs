@@ -1,14 +1,14 @@
 //! Converts game events and their actors into API messages, hiding the cards that the viewer may not see.
 
 use super::hand::HIDDEN_CARD;
-use super::tables::{chips, display_name, leave_reason, saturating_i32, seat_number, timestamp};
+use super::tables::{chips_to_i64, display_name, leave_reason, saturating_i32, seat_number, timestamp};
 use crate::dealer::Attribution;
 use crate::engine::{Card, LeaveCause};
 use crate::history::{GameEvent, KnownCards, Missing, What};
 use crate::pb::{self, ActorType, Coded, GameEventType as Type};
 use crate::record::Actor;
 
-pub fn event(event: &GameEvent, known: &KnownCards) -> pb::GameEvent {
+pub fn event_to_proto(event: &GameEvent, known: &KnownCards) -> pb::GameEvent {
     let about = event.about.as_ref();
     let card = |card: Option<Card>| card.map_or_else(|| HIDDEN_CARD.to_owned(), |card| card.to_string());
     let mut message = pb::GameEvent {
@@ -23,10 +23,10 @@ pub fn event(event: &GameEvent, known: &KnownCards) -> pb::GameEvent {
     };
     match &event.what {
         What::StreetDealt(street) => message.street = street.code(),
-        What::AntePaid { chips: paid, all_in } => (message.chips, message.all_in) = (chips(*paid), *all_in),
+        What::AntePaid { chips: paid, all_in } => (message.chips, message.all_in) = (chips_to_i64(*paid), *all_in),
         What::Acted { action, chips: moved, total_bet, all_in, missing } => {
             message.action = action.code();
-            (message.chips, message.total_bet) = (chips(*moved), chips(*total_bet));
+            (message.chips, message.total_bet) = (chips_to_i64(*moved), chips_to_i64(*total_bet));
             message.all_in = *all_in;
             message.timed_out = *missing == Some(Missing::TimedOut);
             message.away = *missing == Some(Missing::Away);
@@ -35,14 +35,14 @@ pub fn event(event: &GameEvent, known: &KnownCards) -> pb::GameEvent {
         | What::PotWon { chips: moved, .. }
         | What::HandSettled(moved)
         | What::SeatTaken(moved)
-        | What::ChipsAdded(moved) => message.chips = chips(*moved),
+        | What::ChipsAdded(moved) => message.chips = chips_to_i64(*moved),
         What::SeatLeft(moved) => {
-            (message.chips, message.leave_reason) = (chips(*moved), leave_reason(LeaveCause::Asked).into());
+            (message.chips, message.leave_reason) = (chips_to_i64(*moved), leave_reason(LeaveCause::Asked).into());
         }
         What::SeatLost(moved, cause) => {
-            (message.chips, message.leave_reason) = (chips(*moved), leave_reason(*cause).into());
+            (message.chips, message.leave_reason) = (chips_to_i64(*moved), leave_reason(*cause).into());
             if let LeaveCause::Eliminated { hand, stack } = *cause {
-                (message.hand_number, message.starting_stack) = (saturating_i32(hand), chips(stack));
+                (message.hand_number, message.starting_stack) = (saturating_i32(hand), chips_to_i64(stack));
             }
         }
         _ => {}
@@ -80,7 +80,7 @@ const fn event_type(what: &What) -> Type {
     }
 }
 
-pub fn actor(attribution: &Attribution) -> pb::Actor {
+pub fn actor_to_proto(attribution: &Attribution) -> pb::Actor {
     let (kind, name) = match attribution {
         Attribution::Direct(origin) | Attribution::Indirect(origin) => match Actor::parse(&origin.actor) {
             Actor::Player(id) => (ActorType::Player, id),

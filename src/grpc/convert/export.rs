@@ -67,10 +67,10 @@ impl ExportFormat {
         let ExportedHand { history, actors, seat_count, sitting_out, level } = hand;
         match self {
             ExportFormat::Unspecified => None,
-            ExportFormat::JsonLines => json_line(&history_with_actors(&history, &actors)),
-            ExportFormat::Phh => phh::write_table_at_level(&ended_hand(history, viewer)?, level),
+            ExportFormat::JsonLines => history_to_json_line(&history_with_actors(&history, &actors)),
+            ExportFormat::Phh => phh::write_table_with_level(&ended_hand(history, viewer)?, level),
             ExportFormat::Pokerstars => {
-                pokerstars::write_at_table(&ended_hand(history, viewer)?, seat_count, sitting_out, level)
+                pokerstars::write_with_table_details(&ended_hand(history, viewer)?, seat_count, sitting_out, level)
             }
             ExportFormat::Csv if *currencies == Currencies::All => {
                 Some(csv::write_with_currency(&ended_hand(history, viewer)?))
@@ -92,7 +92,7 @@ impl ExportFormat {
         for player in &mut response.hand.as_mut()?.players {
             player.low_cards.clear();
         }
-        json_line(&response).filter(|line| line.len() == partial.length)
+        history_to_json_line(&response).filter(|line| line.len() == partial.length)
     }
 }
 
@@ -119,7 +119,7 @@ static HISTORY_DESCRIPTOR: LazyLock<Option<MessageDescriptor>> = LazyLock::new(|
 });
 
 /// Serialises a hand history as one line of proto3 JSON.
-fn json_line(history: &pb::GetHandHistoryResponse) -> Option<String> {
+fn history_to_json_line(history: &pb::GetHandHistoryResponse) -> Option<String> {
     let message = DynamicMessage::decode(HISTORY_DESCRIPTOR.clone()?, history.encode_to_vec().as_slice()).ok()?;
     let mut json = serde_json::Serializer::new(Vec::new());
     message.serialize_with_options(&mut json, &SerializeOptions::new()).ok()?;

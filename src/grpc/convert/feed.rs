@@ -1,10 +1,12 @@
 //! Converts the entries and checkpoints of the signed log into API messages.
 
-use super::event::actor;
+use super::event::actor_to_proto;
 use super::fields::{BadRequest, invalid_field};
 use super::history::hand_summary;
 use super::resume::{decode_log_cursor, encode_log_cursor};
-use super::tables::{chips, display_name, leave_reason, saturating_i32, seat_number, timestamp, transfer_from_record};
+use super::tables::{
+    chips_to_i64, display_name, leave_reason, saturating_i32, seat_number, timestamp, transfer_from_record,
+};
 use crate::dealer::{Attribution, ListedHand};
 use crate::engine::{Chips, LeaveCause, Seat, TableEvent};
 use crate::evidence::{Head, Subject, Verifier};
@@ -27,7 +29,7 @@ pub fn parse_feed_start(request: &pb::WatchLogRequest) -> Option<Start> {
 
 /// Builds a `WatchLog` response. `actors` says who requested each of the `entries`, in the same order. It is empty if
 /// the caller may not see that.
-pub fn feed_page(
+pub fn build_feed_response(
     entries: Vec<Entry>,
     actors: &[Option<Attribution>],
     cursor: Head,
@@ -38,18 +40,22 @@ pub fn feed_page(
         index: entry.index().cast_signed(),
         resume_token: encode_log_cursor(entry.cursor),
         leaf: entry.leaf,
-        kind: entry_kind(entry.content, actors.next().and_then(Option::as_ref).map(actor), is_auditor),
+        kind: entry_content_to_proto(
+            entry.content,
+            actors.next().and_then(Option::as_ref).map(actor_to_proto),
+            is_auditor,
+        ),
     };
     pb::WatchLogResponse { entries: entries.into_iter().map(entry).collect(), resume_token: encode_log_cursor(cursor) }
 }
 
-fn entry_kind(content: Content, actor: Option<pb::Actor>, is_auditor: bool) -> Option<Kind> {
+fn entry_content_to_proto(content: Content, actor: Option<pb::Actor>, is_auditor: bool) -> Option<Kind> {
     match content {
         Content::Hand(played, ..) => {
             Some(Kind::Hand(pb::HandSummary { voided_by: actor, ..public_hand_summary(&played) }))
         }
         Content::Table { table, seq, record } => {
-            table_change(table, seq, &record, actor, is_auditor).map(Kind::TableChange)
+            table_change_to_proto(table, seq, &record, actor, is_auditor).map(Kind::TableChange)
         }
         Content::Transfer { seq, record, stored_at } => {
             Some(Kind::Transfer(pb::Transfer { actor, ..transfer_from_record(*record, seq, stored_at) }))
@@ -69,7 +75,7 @@ fn public_hand_summary(played: &PlayedHand) -> pb::HandSummary {
 }
 
 /// Converts a table record into a `TableChange`. Returns `None` if the change is hidden from the caller.
-pub(super) fn table_change(
+pub(super) fn table_change_to_proto(
     table: TableId,
     seq: Seq,
     record: &TableRecord,
@@ -86,7 +92,7 @@ pub(super) fn table_change(
         time: Some(timestamp(origin.at)),
         player_id: occupant.map(|occupant| occupant.player.to_string()).unwrap_or_default(),
         seat: seat.map_or(0, seat_number),
-        chips: chips(moved),
+        chips: chips_to_i64(moved),
         request_id: origin.request_id.clone(),
         currency: state.settings.currency.to_string(),
         actor,
@@ -102,7 +108,7 @@ pub(super) fn table_change(
         TableEvent::SeatLeft { player, cause, .. } => {
             (change.player_id, change.leave_reason) = (player.to_string(), leave_reason(*cause).into());
             if let LeaveCause::Eliminated { hand, stack } = *cause {
-                (change.hand_number, change.starting_stack) = (saturating_i32(hand), chips(stack));
+                (change.hand_number, change.starting_stack) = (saturating_i32(hand), chips_to_i64(stack));
             }
         }
         TableEvent::LeavesAfterPlay { .. } => change.plays_on = true,

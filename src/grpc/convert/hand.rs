@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::tables::{chips, display_name, saturating_i32, seat_number, timestamp};
+use super::tables::{chips_to_i64, display_name, saturating_i32, seat_number, timestamp};
 use crate::dealer::{CutWait, HandAnswer, Turn, TurnClock};
 use crate::engine::{Award, Card, Chips, Legal, Low, Seat, SeatView, Showing, Standing, Status, View};
 use crate::pb::{self, Coded};
@@ -13,7 +13,7 @@ pub(super) const HIDDEN_CARD: &str = "??";
 /// The number of down cards that a player is dealt before the up cards.
 const INITIAL_DOWN_CARDS: usize = 2;
 
-pub fn hand(answer: &HandAnswer) -> pb::Hand {
+pub fn hand_to_proto(answer: &HandAnswer) -> pb::Hand {
     let view = &answer.view;
     if view.seats.is_empty() {
         // The view has no seats while the spectator delay hides the whole hand, so return only the hand's identifiers.
@@ -31,13 +31,13 @@ pub fn hand(answer: &HandAnswer) -> pb::Hand {
         seq: saturating_i32(answer.tip.seq.0),
         status: status.into(),
         street: if has_cards { view.street.code() } else { pb::Street::Unspecified.into() },
-        turn: turn.map(|seat| turn_message(seat.player.as_str(), seat.wager, &view.legal, answer.clock)),
+        turn: turn.map(|seat| build_turn_message(seat.player.as_str(), seat.wager, &view.legal, answer.clock)),
         players: view.seats.iter().map(|seat| hand_player(answer, seat)).collect(),
-        pots: pots(view),
-        total_pot: chips(view.total_pot),
+        pots: pots_to_proto(view),
+        total_pot: chips_to_i64(view.total_pot),
         common_card: view.common.map(|card| card.to_string()).unwrap_or_default(),
         result: view.result_in_words(),
-        rake: chips(view.awards.iter().map(|award| award.rake).sum()),
+        rake: chips_to_i64(view.awards.iter().map(|award| award.rake).sum()),
         stakes: Some(pb::stakes(&view.stakes)),
         confidential: view.confidential || answer.sealed.is_some(),
         start_time: Some(timestamp(answer.began_at)),
@@ -48,11 +48,11 @@ pub fn hand(answer: &HandAnswer) -> pb::Hand {
         record_hash: answer.tip.hash.0.to_vec(),
         currency: view.currency.as_str().to_owned(),
         tournament_level: view.level.map_or(0, |level| saturating_i32(level.into())),
-        cut: answer.cut.as_deref().map(hand_cut),
+        cut: answer.cut.as_deref().map(cut_wait_to_proto),
     }
 }
 
-fn hand_cut(wait: &CutWait) -> pb::HandCut {
+fn cut_wait_to_proto(wait: &CutWait) -> pb::HandCut {
     let awaited = wait
         .awaited
         .iter()
@@ -73,16 +73,16 @@ fn hand_status(status: &Status) -> (pb::HandStatus, String) {
     }
 }
 
-pub fn turn(turn: &Turn) -> pb::Turn {
-    turn_message(turn.player.as_str(), turn.wager, &turn.legal, turn.clock)
+pub fn turn_to_proto(turn: &Turn) -> pb::Turn {
+    build_turn_message(turn.player.as_str(), turn.wager, &turn.legal, turn.clock)
 }
 
-fn turn_message(player: &str, wager: Chips, legal: &Legal, clock: Option<TurnClock>) -> pb::Turn {
+fn build_turn_message(player: &str, wager: Chips, legal: &Legal, clock: Option<TurnClock>) -> pb::Turn {
     let duration = |time: Duration| time.try_into().ok();
     let action = |offer: crate::engine::Offer| pb::LegalAction {
         action: offer.action.code(),
-        chips: chips(offer.to.less(wager)),
-        total_bet: chips(offer.to),
+        chips: chips_to_i64(offer.to.less(wager)),
+        total_bet: chips_to_i64(offer.to),
         all_in: offer.all_in,
     };
     pb::Turn {
@@ -103,14 +103,14 @@ fn hand_player(answer: &HandAnswer, seat: &SeatView) -> pb::HandPlayer {
         player_id: seat.player.as_str().to_owned(),
         display_name: display_name(seat.name.as_ref()),
         status: player_status(seat).into(),
-        stack: chips(seat.stack),
-        bet: chips(seat.wager),
+        stack: chips_to_i64(seat.stack),
+        bet: chips_to_i64(seat.wager),
         cards: cards_in_deal_order(seat),
         best_hand: seat.best_hand.clone().unwrap_or_default(),
         low_cards: low_cards(seat, answer.view.common),
-        starting_stack: chips(seat.brought),
-        paid_in: chips(seat.put_in),
-        won: chips(shares.filter(|share| share.0 == seat.seat).map(|share| share.1).sum()),
+        starting_stack: chips_to_i64(seat.brought),
+        paid_in: chips_to_i64(seat.put_in),
+        won: chips_to_i64(shares.filter(|share| share.0 == seat.seat).map(|share| share.1).sum()),
         sealed_cards: sealed.map(|(_, text)| text.clone()).unwrap_or_default(),
     }
 }
@@ -139,14 +139,15 @@ fn low_cards(seat: &SeatView, common: Option<Card>) -> Vec<String> {
     Low::best_cards(visible).map(|card| card.to_string()).collect()
 }
 
-fn pots(view: &View) -> Vec<pb::Pot> {
+fn pots_to_proto(view: &View) -> Vec<pb::Pot> {
     let award = |index: usize| view.awards.iter().find(|award| usize::from(award.pot) == index);
-    let winner = |&(seat, amount): &(Seat, Chips)| pb::PotWinner { seat: seat_number(seat), amount: chips(amount) };
+    let winner =
+        |&(seat, amount): &(Seat, Chips)| pb::PotWinner { seat: seat_number(seat), amount: chips_to_i64(amount) };
     let winners = |award: &Award| award.shares.iter().map(winner).collect();
     let pots = view.pots.iter().enumerate().map(|(index, pot)| pb::Pot {
-        amount: chips(pot.amount),
+        amount: chips_to_i64(pot.amount),
         seats: pot.seats.iter().map(seat_number).collect(),
-        rake: award(index).map_or(0, |award| chips(award.rake)),
+        rake: award(index).map_or(0, |award| chips_to_i64(award.rake)),
         winners: award(index).map(winners).unwrap_or_default(),
     });
     pots.collect()

@@ -1,11 +1,11 @@
 //! Converts past hands into API messages, and parses the filters and page tokens of requests that list hands.
 
-use super::event::{actor, event};
+use super::event::{actor_to_proto, event_to_proto};
 use super::fields::{BadRequest, ValidateAll};
-use super::hand::hand;
+use super::hand::hand_to_proto;
 use super::ids::{parse_player_id, parse_uuid};
 use super::pages::{decode_token, encode_token, parse_currencies, parse_optional, parse_timestamp};
-use super::tables::{chips, seat_number};
+use super::tables::{chips_to_i64, seat_number};
 use crate::dealer::{HandActors, HandHistory, ListedHand};
 use crate::ledger::{HandId, PlayerResult, TableId};
 use crate::pb;
@@ -36,7 +36,7 @@ pub fn encode_hand_token(hand: HandId) -> String {
 }
 
 pub fn hand_summary(listed: &ListedHand) -> pb::HandSummary {
-    let hand = hand(&listed.hand);
+    let hand = hand_to_proto(&listed.hand);
     // A voided hand has no pot, because all chips were returned.
     let (total_pot, result) = match hand.status() {
         pb::HandStatus::Voided => (0, format!("The hand was voided: {}", hand.void_reason)),
@@ -47,9 +47,9 @@ pub fn hand_summary(listed: &ListedHand) -> pb::HandSummary {
         seat: seat_number(result.seat),
         player_id: result.player.to_string(),
         display_name: name_at(seat_number(result.seat)).unwrap_or_default(),
-        paid_in: chips(result.put_in),
-        won: chips(result.won),
-        rake: chips(result.rake),
+        paid_in: chips_to_i64(result.put_in),
+        won: chips_to_i64(result.won),
+        rake: chips_to_i64(result.rake),
     };
     pb::HandSummary {
         hand_id: hand.hand_id,
@@ -71,8 +71,8 @@ pub fn hand_summary(listed: &ListedHand) -> pb::HandSummary {
 /// Builds the `GetHandHistory` response: a hand and all its events.
 pub fn hand_history(history: &HandHistory) -> pb::GetHandHistoryResponse {
     pb::GetHandHistoryResponse {
-        hand: Some(hand(&history.hand)),
-        events: history.events.iter().map(|game_event| event(game_event, &history.known)).collect(),
+        hand: Some(hand_to_proto(&history.hand)),
+        events: history.events.iter().map(|game_event| event_to_proto(game_event, &history.known)).collect(),
         rules: Some(pb::house_rules(history.played.rules())),
     }
 }
@@ -81,9 +81,9 @@ pub fn hand_history(history: &HandHistory) -> pb::GetHandHistoryResponse {
 pub fn history_with_actors(history: &HandHistory, actors: &HandActors) -> pb::GetHandHistoryResponse {
     let mut response = hand_history(history);
     for (index, event) in response.events.iter_mut().enumerate() {
-        event.actor = actors.events.get(&index).map(actor);
+        event.actor = actors.events.get(&index).map(actor_to_proto);
         if event.r#type() == pb::GameEventType::DeckCut {
-            event.cut_actors = actors.cuts.values().map(actor).collect();
+            event.cut_actors = actors.cuts.values().map(actor_to_proto).collect();
         }
     }
     response

@@ -23,7 +23,7 @@ pub fn parse_request_id(text: &str) -> Result<RequestId, BadRequest> {
 }
 
 /// Returns the caller's tracing span, if the request has exactly one valid `traceparent` header.
-pub fn trace_parent(headers: &HeaderMap) -> Option<telemetry::Caller> {
+pub fn parse_traceparent(headers: &HeaderMap) -> Option<telemetry::Caller> {
     let mut given = headers.get_all("traceparent").iter();
     let only = given.next().filter(|_| given.next().is_none())?;
     telemetry::Caller::read(only.to_str().ok()?)
@@ -62,7 +62,7 @@ pub fn parse_display_name(text: &str) -> Result<Option<PlayerName>, BadRequest> 
 }
 
 /// Parses the `player_id` of a request that needs a real player. The reserved ID `house` is rejected.
-pub fn parse_non_house_id(text: &str) -> Result<PlayerId, BadRequest> {
+pub fn parse_real_player_id(text: &str) -> Result<PlayerId, BadRequest> {
     let player = parse_player_id("player_id", text)?;
     if text == HOUSE {
         Err(invalid_field("player_id", "a player; \"house\" is the wallet of the house"))

@@ -29,37 +29,37 @@ mod wallets;
 
 pub(crate) use audit::{audit_findings, audit_summary};
 pub(super) use audit::{currency_totals, parse_audit_request, progress_response};
-pub(super) use event::{actor, event};
+pub(super) use event::{actor_to_proto, event_to_proto};
 pub(super) use export::{
     ExportCursor, PartialHand, SkippedHands, decode_export_token, encode_export_token, parse_export_format,
 };
 pub use export::{ended_hand, hands_in_format, head_of_format};
-pub(crate) use feed::feed_page;
+pub(crate) use feed::build_feed_response;
 pub(super) use feed::{checkpoint_response, parse_feed_start, parse_old_size};
 pub use fields::BadRequest;
 pub(super) use fields::ValidateAll;
-pub(super) use hand::{hand, turn};
+pub(super) use hand::{hand_to_proto, turn_to_proto};
 pub use history::hand_history;
 pub(crate) use history::history_with_actors;
 pub(super) use history::{decode_hand_token, encode_hand_token, hand_summary, parse_hand_filter};
 pub(super) use ids::{
     parse_action, parse_card_key, parse_chips, parse_connected, parse_currency, parse_cut, parse_display_name,
-    parse_expected_seq, parse_hand_id, parse_hand_number, parse_non_house_id, parse_player_id, parse_pledge,
-    parse_reason, parse_request_id, parse_seat, parse_staff_name, parse_table_id, parse_viewer, trace_parent,
+    parse_expected_seq, parse_hand_id, parse_hand_number, parse_player_id, parse_pledge, parse_real_player_id,
+    parse_reason, parse_request_id, parse_seat, parse_staff_name, parse_table_id, parse_traceparent, parse_viewer,
 };
 pub(super) use openings::{
-    deck_openings, decode_opening_token, decode_record_token, hand_records, parse_opening_filter,
+    deck_openings_response, decode_opening_token, decode_record_token, hand_records_response, parse_opening_filter,
 };
 pub(super) use pages::{
     decode_lobby_token, encode_lobby_token, encode_transfer_token, parse_lobby_filter, parse_page_size,
 };
-pub(super) use proofs::{card_proofs, opened_deck};
+pub(super) use proofs::{card_proofs_response, open_deck_response};
 pub(super) use resume::{decode_hand_cursor, decode_table_cursor, encode_hand_cursor, encode_table_cursor};
 pub(super) use script::parse_script;
-pub(super) use server::{deck_keys, decode_key_token, server_info};
-pub(super) use settings::{parse_settings, settings_to_hash};
-pub(super) use table_changes::{decode_change_token, table_changes};
-pub(super) use tables::{table, table_summary, transfer, wallet};
+pub(super) use server::{deck_keys_response, decode_key_token, server_info};
+pub(super) use settings::{parse_settings, settings_for_request_hash};
+pub(super) use table_changes::{decode_change_token, table_changes_response};
+pub(super) use tables::{table_summary, table_to_proto, transfer_to_proto, wallet_to_proto};
 pub(super) use update::parse_update;
 pub(super) use wallets::{
     TransferPageQuery, decode_wallet_token, encode_transfer_cursor, encode_wallet_token, parse_deposit,

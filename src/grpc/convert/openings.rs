@@ -25,9 +25,12 @@ pub fn decode_opening_token(request: &pb::ListDeckOpeningsRequest) -> Result<Opt
     parse_optional(&request.page_token, |token| decode_token(token, token_prefix(request)).map(u64::from_be_bytes))
 }
 
-pub fn deck_openings(request: &pb::ListDeckOpeningsRequest, page: OpeningPage) -> pb::ListDeckOpeningsResponse {
+pub fn deck_openings_response(
+    request: &pb::ListDeckOpeningsRequest,
+    page: OpeningPage,
+) -> pb::ListDeckOpeningsResponse {
     pb::ListDeckOpeningsResponse {
-        openings: page.openings.into_iter().map(deck_opening).collect(),
+        openings: page.openings.into_iter().map(deck_opening_to_proto).collect(),
         next_page_token: page
             .next
             .map(|next| encode_token(token_prefix(request), &next.to_be_bytes()))
@@ -37,7 +40,7 @@ pub fn deck_openings(request: &pb::ListDeckOpeningsRequest, page: OpeningPage) -
     }
 }
 
-fn deck_opening(opening: DeckOpening) -> pb::DeckOpening {
+fn deck_opening_to_proto(opening: DeckOpening) -> pb::DeckOpening {
     pb::DeckOpening {
         hand_id: opening.hand.map(|hand| hand.to_string()).unwrap_or_default(),
         table_id: opening.table.to_string(),
@@ -57,7 +60,7 @@ pub fn decode_record_token(token: &str) -> Result<u64, BadRequest> {
     parse_optional(token, |token| decode_token(token, 'r').map(u64::from_be_bytes)).map(Option::unwrap_or_default)
 }
 
-pub fn hand_records(page: RecordPage) -> pb::GetHandRecordsResponse {
+pub fn hand_records_response(page: RecordPage) -> pb::GetHandRecordsResponse {
     let record = |Sealed { seq, hash, bytes }| pb::StoredRecord {
         seq: saturating_i32(seq.0),
         record_hash: hash.0.to_vec(),

@@ -1,28 +1,28 @@
 //! Converts card proofs and opened decks into API messages.
 
-use super::hand::hand;
+use super::hand::hand_to_proto;
 use crate::dealer::{CardProofs, OpenedHand};
 use crate::engine::{Card, DeckBond, DeckOrigin, Positions};
 use crate::fairness::{CardProof, DeckSecret, OpenedFrom};
 use crate::pb;
 
 /// Builds the `GetCardProofs` response, with the proofs of the cards that the viewer may see.
-pub fn card_proofs(proofs: &CardProofs) -> pb::GetCardProofsResponse {
+pub fn card_proofs_response(proofs: &CardProofs) -> pb::GetCardProofsResponse {
     let seed = match proofs.public.opened_deck().map(|deck| deck.from) {
         Some(OpenedFrom::Seed(seed)) => seed.bytes().to_vec(),
         Some(OpenedFrom::Script { .. }) | None => Vec::new(),
     };
     pb::GetCardProofsResponse {
         hand_id: proofs.hand.to_string(),
-        commitment: Some(commitment(&proofs.bond, seed, proofs.public.positions.as_ref())),
-        cards: proofs.cards.iter().map(|proof| card_proof(proofs, proof)).collect(),
+        commitment: Some(build_deck_commitment(&proofs.bond, seed, proofs.public.positions.as_ref())),
+        cards: proofs.cards.iter().map(|proof| card_proof_to_proto(proofs, proof)).collect(),
         sealed_cards: proofs.sealed.as_ref().map(|(_, text)| text.clone()).unwrap_or_default(),
     }
 }
 
 /// Converts the proof of one card. If the viewer receives the card sealed, the card and its salt are omitted. The
 /// Merkle path reveals nothing about the card.
-fn card_proof(proofs: &CardProofs, proof: &CardProof) -> pb::CardProof {
+fn card_proof_to_proto(proofs: &CardProofs, proof: &CardProof) -> pb::CardProof {
     let revealed = &proof.revealed;
     let seat = proofs.public.seat_of(revealed.position);
     let is_sealed =
@@ -37,7 +37,7 @@ fn card_proof(proofs: &CardProofs, proof: &CardProof) -> pb::CardProof {
     }
 }
 
-fn commitment(bond: &DeckBond, seed: Vec<u8>, positions: Option<&Positions>) -> pb::DeckCommitment {
+fn build_deck_commitment(bond: &DeckBond, seed: Vec<u8>, positions: Option<&Positions>) -> pb::DeckCommitment {
     pb::DeckCommitment {
         deck_root: bond.root.to_vec(),
         seed,
@@ -47,14 +47,14 @@ fn commitment(bond: &DeckBond, seed: Vec<u8>, positions: Option<&Positions>) -> 
 }
 
 /// Builds the `OpenDeck` response: the whole deck, and the hand with all cards revealed.
-pub fn opened_deck(opened: &OpenedHand) -> pb::OpenDeckResponse {
+pub fn open_deck_response(opened: &OpenedHand) -> pb::OpenDeckResponse {
     let seed = match &opened.secret {
         DeckSecret::Seed(seed) => seed.bytes().to_vec(),
         DeckSecret::Script { .. } => Vec::new(),
     };
     pb::OpenDeckResponse {
-        hand: Some(hand(&opened.hand)),
+        hand: Some(hand_to_proto(&opened.hand)),
         deck: opened.deck.order().iter().map(Card::to_string).collect(),
-        commitment: Some(commitment(&opened.bond, seed, opened.positions.as_ref())),
+        commitment: Some(build_deck_commitment(&opened.bond, seed, opened.positions.as_ref())),
     }
 }

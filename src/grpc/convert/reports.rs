@@ -17,7 +17,7 @@ use crate::reports::{Coverage, Grouping, PairReport, Period, PlayerTotals, RakeR
 use crate::store::reports::{Books, saturating_i64};
 
 /// Parses the request fields that all reports share.
-pub fn parse_query(
+pub fn parse_report_query(
     name: &str,
     times: [Option<Timestamp>; 2],
     size: i32,
@@ -92,7 +92,7 @@ pub fn parse_table_filter(request: &pb::ListResultsRequest) -> Result<Option<Tab
     parse_optional(&request.table_id, parse_table_id)
 }
 
-const fn coverage(counted: Coverage) -> pb::ReportCoverage {
+const fn coverage_to_proto(counted: Coverage) -> pb::ReportCoverage {
     pb::ReportCoverage {
         entry_count: counted.entries.cast_signed(),
         pending_count: counted.pending.cast_signed(),
@@ -117,7 +117,7 @@ pub fn rake_response(
             uncollected_rake: row.uncollected,
         }
     };
-    query.seek(&report);
+    query.seek_to_page_start(&report);
     let last = query.page_rows(&mut report.rows).last().filter(|row| row.sum.hands == 0);
     let after = last.and_then(|row| parse_table_id(&row.name).ok());
     let next = query.next_page(report.rows.len(), counted).map(|page| ReportPage { after, ..page });
@@ -127,7 +127,7 @@ pub fn rake_response(
         hand_count: report.total.hands,
         uncollected_rake: saturating_i64(report.uncollected),
         next_page_token: encode_page_token(next),
-        coverage: Some(coverage(counted)),
+        coverage: Some(coverage_to_proto(counted)),
     }
 }
 
@@ -144,7 +144,7 @@ pub fn results_response(query: &ReportQuery, named: &ResultsWithNames, counted: 
     let rows = &named.results.rows;
     let total = named.results.total;
     pb::ListResultsResponse {
-        results: rows[query.range(rows.len())].iter().map(row).collect(),
+        results: rows[query.page_index_range(rows.len())].iter().map(row).collect(),
         next_page_token: encode_page_token(query.next_page(rows.len(), counted)),
         currency: named.currency.to_string(),
         hand_count: total.played.hands,
@@ -152,7 +152,7 @@ pub fn results_response(query: &ReportQuery, named: &ResultsWithNames, counted: 
         total_cashed_out: saturating_i64(total.cashed_out),
         total_result: saturating_i64(total.result),
         total_rake: saturating_i64(total.played.rake),
-        coverage: Some(coverage(counted)),
+        coverage: Some(coverage_to_proto(counted)),
     }
 }
 
@@ -176,7 +176,7 @@ pub fn sessions_response(
     pb::ListSessionsResponse {
         sessions: query.page_rows(&mut sessions).iter().map(session).collect(),
         next_page_token: encode_page_token(query.next_page(sessions.len(), counted)),
-        coverage: Some(coverage(counted)),
+        coverage: Some(coverage_to_proto(counted)),
     }
 }
 
@@ -194,14 +194,19 @@ pub fn pair_response(
         net_flow: saturating_i64(hand.net_flow),
     };
     pb::GetPairReportResponse {
-        pair: Some(player_pair(players.map(PlayerId::as_str), report.hands.len() as u64, report.lost, report.won)),
+        pair: Some(build_player_pair(
+            players.map(PlayerId::as_str),
+            report.hands.len() as u64,
+            report.lost,
+            report.won,
+        )),
         hands: query.page_rows(&mut report.hands).iter().map(hand).collect(),
         next_page_token: encode_page_token(query.next_page(report.hands.len(), counted)),
-        coverage: Some(coverage(counted)),
+        coverage: Some(coverage_to_proto(counted)),
     }
 }
 
-fn player_pair([one, other]: [&str; 2], hands: u64, lost: i128, won: i128) -> pb::PlayerPair {
+fn build_player_pair([one, other]: [&str; 2], hands: u64, lost: i128, won: i128) -> pb::PlayerPair {
     pb::PlayerPair {
         player_id: one.to_owned(),
         other_player_id: other.to_owned(),
@@ -219,19 +224,19 @@ pub fn suspicious_pairs_response(
     counted: Coverage,
 ) -> pb::ListSuspiciousPairsResponse {
     let pair = |pair: &SuspiciousPair| pb::PlayerPair {
-        suspicions: pair.suspicions.iter().map(suspicion).collect(),
-        ..player_pair([&pair.player, &pair.other], pair.hands, pair.lost.into(), pair.won.into())
+        suspicions: pair.suspicions.iter().map(suspicion_to_proto).collect(),
+        ..build_player_pair([&pair.player, &pair.other], pair.hands, pair.lost.into(), pair.won.into())
     };
     pb::ListSuspiciousPairsResponse {
         pairs: query.page_rows(&mut verdict.pairs).iter().map(pair).collect(),
         hand_count: verdict.hands.cast_signed(),
         tested_pair_count: verdict.tested_pairs.cast_signed(),
         next_page_token: encode_page_token(query.next_page(verdict.pairs.len(), counted)),
-        coverage: Some(coverage(counted)),
+        coverage: Some(coverage_to_proto(counted)),
     }
 }
 
-fn suspicion(suspicion: &Suspicion) -> pb::Suspicion {
+fn suspicion_to_proto(suspicion: &Suspicion) -> pb::Suspicion {
     let kind = match suspicion.kind {
         Kind::ChipDumping => pb::SuspicionType::ChipDumping,
         Kind::SoftPlay => pb::SuspicionType::SoftPlay,
@@ -269,7 +274,7 @@ pub fn quick_losses_response(
         losses: query.page_rows(&mut found.losses).iter().map(row).collect(),
         next_page_token: encode_page_token(query.next_page(found.losses.len(), counted)),
         hand_count: found.hands,
-        coverage: Some(coverage(counted)),
+        coverage: Some(coverage_to_proto(counted)),
     }
 }
 

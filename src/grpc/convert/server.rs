@@ -34,7 +34,7 @@ pub fn decode_key_token(token: &str) -> Result<Option<[u8; 16]>, BadRequest> {
 }
 
 /// Returns the page of at most `size` keys that follows the key with the ID `after`.
-pub fn deck_keys(keys: &[DeckKey], after: Option<[u8; 16]>, size: u32) -> pb::ListDeckKeysResponse {
+pub fn deck_keys_response(keys: &[DeckKey], after: Option<[u8; 16]>, size: u32) -> pb::ListDeckKeysResponse {
     let begin = after.and_then(|after| keys.iter().position(|key| key.id == after)).map_or(0, |last| last + 1);
     let rest = &keys[begin..];
     let page = &rest[..rest.len().min(size as usize)];

@@ -83,7 +83,7 @@ pub fn parse_settings(given: Option<&pb::TableSettings>) -> Result<TableSettings
 /// Returns the settings to use in the request hash of `CreateTable`. Earlier versions gave tournament tables the same
 /// default `heads_up_cap` as cash tables. The hash still uses that default, so that a retry is recognised even if a
 /// different version executed the original request.
-pub fn settings_to_hash(request: &pb::CreateTableRequest, resolved: &TableSettings) -> TableSettings {
+pub fn settings_for_request_hash(request: &pb::CreateTableRequest, resolved: &TableSettings) -> TableSettings {
     let mut hashed = resolved.clone();
     if request.settings.as_ref().and_then(|given| given.rules).is_some_and(|rules| rules.heads_up_cap == 0) {
         hashed.hand.rules.heads_up_cap = hashed.hand.rules.preset.rules().heads_up_cap;

@@ -45,14 +45,14 @@ pub fn records_response(
     open: Vec<StaffRecord>,
 ) -> pb::ListStaffRecordsResponse {
     pb::ListStaffRecordsResponse {
-        records: records.into_iter().map(record).collect(),
-        open_cases: open_cases(open),
+        records: records.into_iter().map(staff_record_to_proto).collect(),
+        open_cases: open_cases_to_proto(open),
         next_page_token: next.map(|next| encode_token('f', &next.to_be_bytes())).unwrap_or_default(),
     }
 }
 
 /// Converts open cases into API messages. `open` holds the newest record of each case.
-pub fn open_cases(open: Vec<StaffRecord>) -> Vec<pb::OpenCase> {
+pub fn open_cases_to_proto(open: Vec<StaffRecord>) -> Vec<pb::OpenCase> {
     let case = |StaffRecord { at, request, .. }| pb::OpenCase {
         case_id: request.case_id,
         reason: request.reason,
@@ -63,7 +63,7 @@ pub fn open_cases(open: Vec<StaffRecord>) -> Vec<pb::OpenCase> {
     open.into_iter().map(case).collect()
 }
 
-pub fn record(StaffRecord { number, at, request, effective_kind }: StaffRecord) -> pb::StaffRecord {
+pub fn staff_record_to_proto(StaffRecord { number, at, request, effective_kind }: StaffRecord) -> pb::StaffRecord {
     let case_status = match request.kind {
         StaffKind::Suspend => pb::CaseStatus::Open,
         StaffKind::Freeze => pb::CaseStatus::Blocking,

@@ -7,8 +7,8 @@ use prost::Message;
 use prost_reflect::{DescriptorPool, DynamicMessage, MessageDescriptor, SerializeOptions};
 use serde_json::Value;
 
-use super::event::actor;
-use super::feed::table_change;
+use super::event::actor_to_proto;
+use super::feed::table_change_to_proto;
 use super::fields::BadRequest;
 use super::pages::{decode_token, encode_token, parse_optional};
 use crate::dealer::{ChangePage, ListedChange};
@@ -25,9 +25,10 @@ pub fn decode_change_token(token: &str) -> Result<Option<Seq>, BadRequest> {
     parse_optional(token, |token| decode_token(token, 'c').map(u64::from_be_bytes).map(Seq))
 }
 
-pub fn table_changes(table: TableId, page: &ChangePage, is_auditor: bool) -> pb::ListTableChangesResponse {
+pub fn table_changes_response(table: TableId, page: &ChangePage, is_auditor: bool) -> pb::ListTableChangesResponse {
     let convert = |listed: &ListedChange| {
-        let mut change = table_change(table, listed.seq, &listed.record, Some(actor(&listed.actor)), is_auditor)?;
+        let mut change =
+            table_change_to_proto(table, listed.seq, &listed.record, Some(actor_to_proto(&listed.actor)), is_auditor)?;
         if let (TableEvent::SettingsChanged(new), Some(previous)) = (&listed.record.event, &listed.previous) {
             change.changed_settings = describe_differences(&previous.state.settings, new);
         }
@@ -42,11 +43,16 @@ pub fn table_changes(table: TableId, page: &ChangePage, is_auditor: bool) -> pb:
 
 fn describe_differences(old: &TableSettings, new: &TableSettings) -> Vec<String> {
     let mut lines = Vec::new();
-    collect_differences("", &to_json(old).unwrap_or_default(), &to_json(new).unwrap_or_default(), &mut lines);
+    collect_differences(
+        "",
+        &settings_to_json(old).unwrap_or_default(),
+        &settings_to_json(new).unwrap_or_default(),
+        &mut lines,
+    );
     lines
 }
 
-fn to_json(settings: &TableSettings) -> Option<Value> {
+fn settings_to_json(settings: &TableSettings) -> Option<Value> {
     let message =
         DynamicMessage::decode(SETTINGS_DESCRIPTOR.clone()?, &*pb::table_settings(settings).encode_to_vec()).ok()?;
     let options =

@@ -1,6 +1,6 @@
 //! Converts tables, wallets and transfers into API messages.
 
-use super::hand::hand;
+use super::hand::hand_to_proto;
 use crate::dealer::{DealerError, TableAnswer, WalletAnswer};
 use crate::engine::{Chips, CurrentLevel, LeaveCause, Micros, Occupant, PlayerName, Seat, TableState, Tournament};
 use crate::ledger::{Seq, TableId, TransferKind};
@@ -9,7 +9,7 @@ pub(super) use crate::pb::timestamp;
 use crate::record::WalletRecord;
 use crate::store::StoredTransfer;
 
-pub(super) const fn chips(chips: Chips) -> i64 {
+pub(super) const fn chips_to_i64(chips: Chips) -> i64 {
     chips.units()
 }
 
@@ -37,12 +37,12 @@ pub(super) fn display_name(name: Option<&PlayerName>) -> String {
     name.map(|name| name.as_str().to_owned()).unwrap_or_default()
 }
 
-pub fn table(answer: &TableAnswer) -> pb::Table {
+pub fn table_to_proto(answer: &TableAnswer) -> pb::Table {
     let state = &answer.state;
     let player = |seat: Seat, occupant: &Occupant| pb::TablePlayer {
         seat: seat_number(seat),
         player_id: occupant.player.to_string(),
-        chips: chips(answer.chips[seat]),
+        chips: chips_to_i64(answer.chips[seat]),
         sitting_out: occupant.sitting_out,
         leaving: occupant.leaving,
         disconnected: occupant.disconnected,
@@ -57,7 +57,7 @@ pub fn table(answer: &TableAnswer) -> pb::Table {
         status: table_status(state).into(),
         settings: Some(pb::table_settings(&state.settings)),
         players: players.collect(),
-        hand: answer.hand.as_ref().map(hand),
+        hand: answer.hand.as_ref().map(hand_to_proto),
         next_hand_number: saturating_i32(answer.next_hand),
         seq: saturating_i32(answer.tip.seq.0),
         record_hash: answer.tip.hash.0.to_vec(),
@@ -79,7 +79,7 @@ fn current_level(tournament: &Tournament, level: CurrentLevel) -> pb::CurrentLev
         is_break: level.number > 0 && level.stakes.is_none(),
         next_level_time: level.ends_at.map(timestamp),
         paused: tournament.stops().pause_time.is_some(),
-        time_left: tournament.time_left().map(pb::duration_from_micros),
+        time_left: tournament.time_left_in_paused_level().map(pb::duration_from_micros),
     }
 }
 
@@ -99,7 +99,7 @@ pub fn table_summary((table, state): &(TableId, TableState), now: Micros) -> pb:
     }
 }
 
-pub fn wallet(wallet: &WalletAnswer) -> pb::Wallet {
+pub fn wallet_to_proto(wallet: &WalletAnswer) -> pb::Wallet {
     pb::Wallet {
         player_id: wallet.player.owner().to_string(),
         currency: wallet.player.currency().to_string(),
@@ -109,7 +109,7 @@ pub fn wallet(wallet: &WalletAnswer) -> pb::Wallet {
     }
 }
 
-pub fn transfer(stored: &StoredTransfer) -> Result<pb::Transfer, DealerError> {
+pub fn transfer_to_proto(stored: &StoredTransfer) -> Result<pb::Transfer, DealerError> {
     let record = WalletRecord::decode(&stored.stored.record.bytes)?;
     Ok(transfer_from_record(record, stored.stored.record.seq, stored.stored.stored_at))
 }

@@ -24,12 +24,12 @@ pub(super) fn parse_stakes_and_schedule(
     // Allow `stakes` if it equals the stakes of the first level. Responses include that value, and callers may copy a
     // table's settings from a response to create another table.
     if given.stakes.is_some() && parse_stakes("settings.stakes", given.stakes.as_ref(), preset).ok() != Some(first) {
-        return Err(stakes_not_allowed());
+        return Err(stakes_not_allowed_error());
     }
     Ok((first, Some(Arc::new(tournament.with_clock(schedule.stops_in_outage, Stops::default())))))
 }
 
-pub(super) fn stakes_not_allowed() -> BadRequest {
+pub(super) fn stakes_not_allowed_error() -> BadRequest {
     invalid_field("settings.stakes", super::expected::TOURNAMENT_STAKES)
 }
 

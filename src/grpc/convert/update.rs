@@ -7,7 +7,7 @@ use prost::Message;
 
 use super::fields::{BadRequest, invalid_field};
 use super::settings::parse_settings;
-use super::tournament::stakes_not_allowed;
+use super::tournament::stakes_not_allowed_error;
 use crate::dealer::SettingsUpdate;
 use crate::engine::HouseRules;
 use crate::pb::{self, Coded};
@@ -53,7 +53,7 @@ pub fn parse_update(request: &pb::UpdateTableRequest) -> Result<SettingsUpdate, 
         }
         if current.tournament.is_some() {
             if paths.iter().any(|path| path.split('.').next() == Some("stakes")) {
-                return Err(stakes_not_allowed());
+                return Err(stakes_not_allowed_error());
             }
             // Clear the stakes, because they are derived from the first level, which may have changed.
             after.stakes = None;

@@ -74,7 +74,11 @@ pub fn parse_transfer_page(request: &pb::ListTransfersRequest) -> Result<Transfe
         });
     }
     let (query, currency, after) = (query, currency, decode_transfer_token(&request.page_token)).all()?;
-    Ok(TransferPageQuery::InCurrency { query, currency: currency.only().cloned().unwrap_or_default(), after })
+    Ok(TransferPageQuery::InCurrency {
+        query,
+        currency: currency.single_currency().cloned().unwrap_or_default(),
+        after,
+    })
 }
 
 /// Encodes the token of the page that starts after the wallet `key`.
@@ -83,7 +87,7 @@ pub fn encode_wallet_token(key: &PlayerId) -> String {
 }
 
 pub fn decode_wallet_token(token: &str) -> Result<Option<PlayerId>, BadRequest> {
-    parse_optional(token, |token| decode_variable_token(token, 'w', decode_wallet_key))
+    parse_optional(token, |token| decode_variable_length_token(token, 'w', decode_wallet_key))
 }
 
 /// Encodes the token of the page that starts after the given transfer.
@@ -92,7 +96,7 @@ pub fn encode_transfer_cursor(TransferCursor { stored_at, wallet, seq }: &Transf
 }
 
 fn decode_transfer_cursor(token: &str) -> Result<TransferCursor, BadRequest> {
-    decode_variable_token(token, 'y', |bytes| {
+    decode_variable_length_token(token, 'y', |bytes| {
         let (&at, rest) = bytes.split_first_chunk()?;
         let (&seq, key) = rest.split_first_chunk()?;
         let stored_at = Micros(i64::from_be_bytes(at));
@@ -106,7 +110,11 @@ fn decode_wallet_key(bytes: &[u8]) -> Option<PlayerId> {
 }
 
 /// Decodes a variable-length page token.
-fn decode_variable_token<T>(token: &str, kind: char, read: impl FnOnce(&[u8]) -> Option<T>) -> Result<T, BadRequest> {
+fn decode_variable_length_token<T>(
+    token: &str,
+    kind: char,
+    read: impl FnOnce(&[u8]) -> Option<T>,
+) -> Result<T, BadRequest> {
     let value = token.strip_prefix(kind).and_then(|digits| read(&hex::decode(digits).ok()?));
     value.ok_or_else(|| {
         invalid_field("page_token", "the next_page_token of the previous page, or no value for the first page")

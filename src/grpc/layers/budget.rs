@@ -55,7 +55,7 @@ impl<S> BudgetService<S> {
         // Health checks are exempt from the limits.
         let callers = self.callers.as_ref().filter(|_| !kind.is_health());
         let caller = request.extensions().get::<Arc<Caller>>().map(|caller| &**caller);
-        callers.map(|callers| callers.begin(caller, peer.address, kind.is_endless())).transpose()
+        callers.map(|callers| callers.try_begin_call(caller, peer.address, kind.is_endless())).transpose()
     }
 }
 
@@ -77,7 +77,7 @@ where
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
         let peer: Peer = request.extensions().get().cloned().unwrap_or_default();
-        let kind = methods::lookup(request.uri().path()).kind;
+        let kind = methods::lookup_method(request.uri().path()).kind;
         let counted = self.count_call(&request, &peer, kind);
         // Use the service on which `poll_ready` was called, and leave the clone in its place.
         let clone = self.inner.clone();
@@ -107,7 +107,7 @@ where
             let end = kind.is_endless().then(|| Box::pin(closing.wait().map(final_status)) as BoxFuture<Status>);
             // A reflection call may keep its request stream open, so `REQUEST_TIMEOUT` does not apply. The size limit
             // applies to the total of its messages.
-            let request = request.map(|body| RequestBody::limit(body, &budget, kind != Kind::Reflection));
+            let request = request.map(|body| RequestBody::wrap_with_limits(body, &budget, kind != Kind::Reflection));
             let response = match (kind, &counted) {
                 (Kind::Lobby | Kind::List | Kind::SlowReport, Some(counted)) => {
                     // Read the request before taking a permit. Otherwise a slow client could block other clients that
@@ -116,7 +116,7 @@ where
                         Ok(request) => request,
                         Err(status) => return Ok(status::add_error_reason(status.into_http())),
                     };
-                    let permit = counted.begin_list(kind).await;
+                    let permit = counted.acquire_list_permit(kind).await;
                     run_call(kind, inner.call(request).inspect(move |_| drop(permit))).await
                 }
                 _ => run_call(kind, inner.call(request)).await,
@@ -160,7 +160,7 @@ pub(super) async fn read_to_end(mut body: Body) -> Result<Vec<u8>, Status> {
     // Check the declared length before reading, so that a client that waits for `100 Continue` never sends an oversized
     // body.
     if body.size_hint().lower() > (MESSAGE_HEADER_BYTES + MAX_REQUEST_BYTES) as u64 {
-        return Err(request_too_long());
+        return Err(request_too_long_error());
     }
     let mut bytes = Vec::new();
     while let Some(frame) = body.frame().await {
@@ -170,7 +170,7 @@ pub(super) async fn read_to_end(mut body: Body) -> Result<Vec<u8>, Status> {
 }
 
 /// Returns the error for an oversized request. [`status::add_error_reason`] later adds the size limit to the error.
-fn request_too_long() -> Status {
+fn request_too_long_error() -> Status {
     Status::out_of_range("the request is too long")
 }
 
@@ -185,7 +185,7 @@ struct RequestBody {
 }
 
 impl RequestBody {
-    fn limit(body: Body, budget: &Arc<Budget>, has_timeout: bool) -> Body {
+    fn wrap_with_limits(body: Body, budget: &Arc<Budget>, has_timeout: bool) -> Body {
         Body::new(RequestBody { body, budget: Arc::clone(budget), bytes: 0, has_timeout, timeout: None })
     }
 
@@ -193,7 +193,7 @@ impl RequestBody {
         self.bytes += bytes;
         let has_room = self.budget.add_partial_request(bytes);
         if self.bytes > MESSAGE_HEADER_BYTES + MAX_REQUEST_BYTES {
-            return Err(request_too_long());
+            return Err(request_too_long_error());
         }
         // Accept short requests even if the budget is used up, because other clients may share this connection, for
         // example through a proxy.
@@ -251,7 +251,7 @@ impl HttpBody for ResponseBody {
     fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
         let Poll::Ready(frame) = Pin::new(&mut self.body).poll_frame(cx) else {
             let Some(end) = &mut self.end else { return Poll::Pending };
-            let trailers = status::trailers(&ready!(end.as_mut().poll(cx)));
+            let trailers = status::status_to_trailers(&ready!(end.as_mut().poll(cx)));
             (self.end, self.body) = (None, Body::empty());
             return Poll::Ready(Some(Ok(Frame::trailers(trailers))));
         };
@@ -282,7 +282,7 @@ mod tests {
     const WAIT: Duration = Duration::from_millis(200);
     const LIST: &str = "/razz.dealer.v1.TableService/ListTables";
 
-    fn request(path: &str, peer: &Peer) -> Request<Body> {
+    fn empty_request(path: &str, peer: &Peer) -> Request<Body> {
         let mut request = Request::new(Body::empty());
         *request.uri_mut() = path.parse().expect("a path");
         request.extensions_mut().insert(peer.clone());
@@ -294,11 +294,11 @@ mod tests {
     async fn cancelled_call_counts_against_read_rate_limit() {
         let peer = Peer::default();
         let silent = BudgetLayer::default().layer(service_fn(|_| pending::<Result<Response<Body>, Infallible>>()));
-        assert!(silent.oneshot(request("/any", &peer)).now_or_never().is_none());
+        assert!(silent.oneshot(empty_request("/any", &peer)).now_or_never().is_none());
         assert!(peer.budget.take_wasted_bytes() > 0);
         let quick =
             BudgetLayer::default().layer(service_fn(|_| ready(Ok::<_, Infallible>(Response::new(Body::empty())))));
-        assert!(quick.oneshot(request("/any", &peer)).now_or_never().is_some());
+        assert!(quick.oneshot(empty_request("/any", &peer)).now_or_never().is_some());
         assert_eq!(peer.budget.take_wasted_bytes(), 0);
     }
 
@@ -314,7 +314,7 @@ mod tests {
         });
         let service = BudgetLayer(Some(callers)).layer(slow);
         // Use a separate connection for each call, because each connection also limits its list calls.
-        let call = || tokio::spawn(service.clone().oneshot(request(LIST, &Peer::default())));
+        let call = || tokio::spawn(service.clone().oneshot(empty_request(LIST, &Peer::default())));
         let calls: Vec<_> = (0..4).map(|_| call()).collect();
         for _ in 0..3 {
             timeout(REQUEST_TIMEOUT, lists.recv()).await.expect("the list begins");
@@ -332,7 +332,14 @@ mod tests {
         let callers = Arc::new(CallerLimits::new(Allowances { player: all, platform: all, lists: 1 }));
         let list = service_fn(|_| ready(Ok::<_, Infallible>(Response::new(Body::empty()))));
         let service = BudgetLayer(Some(Arc::clone(&callers))).layer(list);
-        let _unread = service.oneshot(request(LIST, &Peer::default())).await.expect("a response");
-        assert!(callers.begin(None, None, false).expect("a call").begin_list(Kind::Lobby).now_or_never().is_some());
+        let _unread = service.oneshot(empty_request(LIST, &Peer::default())).await.expect("a response");
+        assert!(
+            callers
+                .try_begin_call(None, None, false)
+                .expect("a call")
+                .acquire_list_permit(Kind::Lobby)
+                .now_or_never()
+                .is_some()
+        );
     }
 }

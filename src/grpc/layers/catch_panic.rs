@@ -35,7 +35,7 @@ where
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
-        panics::catch_async(self.0.clone().oneshot(request)).map(|result| match result {
+        panics::catch_panics(self.0.clone().oneshot(request)).map(|result| match result {
             Some(result) => Ok(result?.map(|body| Body::new(CatchPanicBody(body)))),
             None => Ok(status::internal_error().into_http()),
         })
@@ -49,9 +49,9 @@ impl HttpBody for CatchPanicBody {
     type Error = Status;
 
     fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
-        panics::catch(|| Pin::new(&mut self.0).poll_frame(cx)).unwrap_or_else(|| {
+        panics::run_catching_panics(|| Pin::new(&mut self.0).poll_frame(cx)).unwrap_or_else(|| {
             self.0 = Body::empty();
-            Poll::Ready(Some(Ok(Frame::trailers(status::trailers(&status::internal_error())))))
+            Poll::Ready(Some(Ok(Frame::trailers(status::status_to_trailers(&status::internal_error())))))
         })
     }
 
@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn panic_in_handler_or_body_returns_internal() {
+    async fn panic_is_reported_as_an_internal_error() {
         let service = CatchPanic(service_fn(|request: Request<Body>| async move {
             assert!(request.uri() == "/stream", "a planted panic");
             let frames = poll_fn(|_| -> Poll<Option<Result<Frame<Bytes>, Status>>> { panic!("a planted panic") });

@@ -30,7 +30,7 @@ const STATUS_HEADERS: [HeaderName; 4] = [
 const MAX_AGE: Duration = Duration::from_hours(2);
 
 /// Returns a CORS layer that lets pages from these origins make calls and read error details.
-pub(in crate::grpc) fn layer(origins: &[HeaderValue]) -> CorsLayer {
+pub(in crate::grpc) fn build_cors_layer(origins: &[HeaderValue]) -> CorsLayer {
     CorsLayer::new()
         .allow_origin(AllowOrigin::list(origins.iter().cloned()))
         .allow_methods([Method::POST])
@@ -78,6 +78,6 @@ where
         }
         let message = "calls from this origin are not allowed: add the origin to --grpc-web-origin";
         let error = status::access::not_allowed("WRONG_ORIGIN", message.to_owned());
-        Box::pin(connect::reject(request, StatusCode::FORBIDDEN, error).map(Ok))
+        Box::pin(connect::reject_request(request, StatusCode::FORBIDDEN, error).map(Ok))
     }
 }

@@ -96,7 +96,7 @@ pub(super) struct ListPermit {
 
 impl CallGuard {
     /// Waits until the caller may start another list call of this kind.
-    pub async fn begin_list(&self, kind: Kind) -> ListPermit {
+    pub async fn acquire_list_permit(&self, kind: Kind) -> ListPermit {
         let [lobby, reports, others] = &self.usage.lists;
         let limit = match kind {
             Kind::Lobby => lobby,
@@ -111,7 +111,7 @@ impl CallGuard {
 
 impl Drop for CallGuard {
     fn drop(&mut self) {
-        self.usage.in_progress(self.is_stream).fetch_sub(1, Ordering::Relaxed);
+        self.usage.in_progress_counter(self.is_stream).fetch_sub(1, Ordering::Relaxed);
     }
 }
 
@@ -125,16 +125,21 @@ pub(super) struct LimitExceeded {
 }
 
 impl Usage {
-    const fn in_progress(&self, is_stream: bool) -> &AtomicU32 {
+    const fn in_progress_counter(&self, is_stream: bool) -> &AtomicU32 {
         if is_stream { &self.streams } else { &self.calls }
     }
 
     /// Counts a call if `allowance` permits it. This runs with the map of callers locked, so no other call can begin
     /// concurrently, although one can end.
-    fn begin(self: &Arc<Usage>, allowance: &Allowance, now: u64, is_stream: bool) -> Result<CallGuard, LimitExceeded> {
+    fn try_begin_call(
+        self: &Arc<Usage>,
+        allowance: &Allowance,
+        now: u64,
+        is_stream: bool,
+    ) -> Result<CallGuard, LimitExceeded> {
         let (what, limit) =
             if is_stream { ("open streams", allowance.streams) } else { ("concurrent calls", allowance.calls) };
-        let in_progress = self.in_progress(is_stream);
+        let in_progress = self.in_progress_counter(is_stream);
         if in_progress.load(Ordering::Relaxed) >= limit {
             return Err(LimitExceeded { what, limit, retry_after: RETRY_AFTER });
         }
@@ -164,13 +169,13 @@ impl CallerLimits {
     }
 
     /// Counts a call, or returns an error if its caller has reached a limit.
-    pub(super) fn begin(
+    pub(super) fn try_begin_call(
         &self,
         caller: Option<&Caller>,
         address: Option<IpAddr>,
         is_stream: bool,
     ) -> Result<CallGuard, LimitExceeded> {
-        let owner = QuotaOwner::identify(caller, address);
+        let owner = QuotaOwner::for_caller(caller, address);
         let Allowances { player, platform, lists } = &self.allowances;
         // A player never needs more than one list call at a time.
         let (allowance, lists) = if owner.is_player() { (player, 1) } else { (platform, *lists) };
@@ -181,7 +186,7 @@ impl CallerLimits {
             usages.next_sweep = 2 * usages.by_caller.len() + 1_000;
         }
         let usage = usages.by_caller.entry(owner).or_insert_with(|| Arc::new(Usage::new(lists)));
-        usage.begin(allowance, now, is_stream)
+        usage.try_begin_call(allowance, now, is_stream)
     }
 }
 
@@ -203,7 +208,7 @@ mod tests {
         CallerLimits::new(Allowances { player, platform, lists: 3 })
     }
 
-    fn caller(name: &str, player: bool) -> Caller {
+    fn new_caller(name: &str, player: bool) -> Caller {
         let player = if player { PlayerId::new(name) } else { None };
         let role = if player.is_some() { Role::Player } else { Role::Platform };
         Caller { name: name.to_owned(), roles: vec![role], player, expires: None }
@@ -213,26 +218,26 @@ mod tests {
     fn call_and_stream_limits_apply_per_caller() {
         let low = Allowance { rate: 0, calls: 2, streams: 1 };
         let callers = caller_limits(low, Allowance { calls: 3, ..low });
-        let ann = caller("ann", true);
-        let bob = caller("bob", true);
-        let platform = caller("ann", false);
+        let ann = new_caller("ann", true);
+        let bob = new_caller("bob", true);
+        let platform = new_caller("ann", false);
         let home = |last: u16| Some(IpAddr::from([0x2001, 0xdb8, 0, 7, 0, 0, 0, last]));
         let other = Some(IpAddr::from(Ipv4Addr::LOCALHOST));
         let rows = [(Some(&ann), None, 2), (Some(&bob), None, 2), (Some(&platform), None, 3), (None, other, 3)];
         for (caller, address, most) in rows {
-            let mut open: Vec<_> = (0..most).map(|_| callers.begin(caller, address, false).ok()).collect();
+            let mut open: Vec<_> = (0..most).map(|_| callers.try_begin_call(caller, address, false).ok()).collect();
             assert!(open.iter().all(Option::is_some), "{caller:?}");
-            let exceeded = callers.begin(caller, address, false).err().expect("one too many");
+            let exceeded = callers.try_begin_call(caller, address, false).err().expect("one too many");
             assert_eq!((exceeded.what, exceeded.limit), ("concurrent calls", most));
-            let stream = callers.begin(caller, address, true);
+            let stream = callers.try_begin_call(caller, address, true);
             assert!(stream.is_ok(), "streams are counted separately");
-            assert!(callers.begin(caller, address, true).is_err());
+            assert!(callers.try_begin_call(caller, address, true).is_err());
             drop((open.pop(), stream));
-            assert!(callers.begin(caller, address, false).is_ok(), "a call that has ended makes room");
-            assert!(callers.begin(caller, address, true).is_ok());
+            assert!(callers.try_begin_call(caller, address, false).is_ok(), "a call that has ended makes room");
+            assert!(callers.try_begin_call(caller, address, true).is_ok());
         }
         // IPv6 addresses in the same /64 count as one caller, because one household has many of them.
-        let all: Vec<_> = (0..4).map(|last| callers.begin(None, home(last), false).ok()).collect();
+        let all: Vec<_> = (0..4).map(|last| callers.try_begin_call(None, home(last), false).ok()).collect();
         assert_eq!(all.iter().flatten().count(), 3);
     }
 
@@ -243,26 +248,27 @@ mod tests {
         let callers = caller_limits(many, many);
         let mut held = Vec::new();
         for (name, is_player, most) in [("lobby", false, 3), ("ann", true, 1), ("bob", true, 1)] {
-            let call = |_| callers.begin(Some(&caller(name, is_player)), None, false).expect("a call");
+            let call = |_| callers.try_begin_call(Some(&new_caller(name, is_player)), None, false).expect("a call");
             let calls: Vec<_> = (0..100).map(call).collect();
-            let lists: Vec<_> = calls.iter().map_while(|call| call.begin_list(Kind::List).now_or_never()).collect();
+            let lists: Vec<_> =
+                calls.iter().map_while(|call| call.acquire_list_permit(Kind::List).now_or_never()).collect();
             assert_eq!(lists.len(), most, "{name}");
             held.push(lists);
         }
     }
 
     #[test]
-    fn rate_limit_allows_burst_from_idle_caller() {
+    fn rate_limit_allows_a_burst_after_idling() {
         let slow = Allowance { rate: 1, calls: 100, streams: 100 };
         let callers = caller_limits(slow, Allowance { rate: 0, ..slow });
-        let ann = caller("ann", true);
-        let platform = caller("platform", false);
-        assert!((0..2).all(|_| callers.begin(Some(&ann), None, false).is_ok()));
-        let exceeded = callers.begin(Some(&ann), None, false).err().expect("too fast");
+        let ann = new_caller("ann", true);
+        let platform = new_caller("platform", false);
+        assert!((0..2).all(|_| callers.try_begin_call(Some(&ann), None, false).is_ok()));
+        let exceeded = callers.try_begin_call(Some(&ann), None, false).err().expect("too fast");
         assert!(
             exceeded.retry_after > Duration::ZERO && exceeded.retry_after <= Duration::from_secs(1),
             "{exceeded:?}"
         );
-        assert!((0..10_000).all(|_| callers.begin(Some(&platform), None, false).is_ok()), "0 is no limit");
+        assert!((0..10_000).all(|_| callers.try_begin_call(Some(&platform), None, false).is_ok()), "0 is no limit");
     }
 }

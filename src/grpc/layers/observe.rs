@@ -10,7 +10,7 @@ use tonic::codegen::{Body, Service};
 use tower::Layer;
 
 use super::deadline;
-use crate::grpc::convert::trace_parent;
+use crate::grpc::convert::parse_traceparent;
 use crate::grpc::methods::{self, AllowedCallers};
 use crate::telemetry::{Call, Method};
 
@@ -44,11 +44,11 @@ where
 
     fn call(&mut self, request: Request<A>) -> ObservedFuture<S::Future> {
         let headers = request.headers();
-        let method = methods::lookup(request.uri().path());
+        let method = methods::lookup_method(request.uri().path());
         // Health checks and reflection are not traced.
         let is_traced = matches!(method.allowed, AllowedCallers::Roles(_));
         let method = method.name.map_or(Method::OTHER, |name| Method { name, is_traced });
-        let call = Call::begin(method, trace_parent(headers).as_ref(), deadline::parse_timeout(headers));
+        let call = Call::begin(method, parse_traceparent(headers).as_ref(), deadline::parse_timeout(headers));
         ObservedFuture { call, inner: self.0.call(request) }
     }
 }

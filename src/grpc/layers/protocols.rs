@@ -43,7 +43,7 @@ enum Route {
 }
 
 impl Protocols {
-    fn route(self, request: &Request<Body>) -> Route {
+    fn choose_route(self, request: &Request<Body>) -> Route {
         let unsupported = |why| Route::Rejected(StatusCode::UNSUPPORTED_MEDIA_TYPE, why);
         let header = request.headers().get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
         // Reject a header that lists several content types, because a browser might go by a type other than the first.
@@ -59,7 +59,7 @@ impl Protocols {
             unsupported(GRPC_NEEDS_HTTP2)
         } else if request.method() != Method::POST {
             Route::Rejected(StatusCode::METHOD_NOT_ALLOWED, NOT_A_POST)
-        } else if methods::lookup(request.uri().path()).kind.is_stream() {
+        } else if methods::lookup_method(request.uri().path()).kind.is_stream() {
             unsupported(NOT_UNARY)
         } else {
             Codec::from_media_type(media_type.trim()).map_or(unsupported(UNKNOWN_TYPE), Route::Connect)
@@ -95,15 +95,19 @@ where
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
-        Either::Right(match self.protocols.route(&request) {
+        Either::Right(match self.protocols.choose_route(&request) {
             Route::Grpc => return Either::Left(self.inner.call(request)),
             Route::Connect(codec) => {
                 // Turn a panic into a gRPC status here, so that it is translated like any other error.
                 let inner = CatchPanic(self.inner.clone());
-                connect::call(request, codec, |request| inner.oneshot(request).boxed()).map(Ok).boxed()
+                connect::handle_connect_request(request, codec, |request| inner.oneshot(request).boxed())
+                    .map(Ok)
+                    .boxed()
             }
             Route::Rejected(http, why) => {
-                connect::reject(request, http, status::unreadable_request(Code::Unimplemented, why)).map(Ok).boxed()
+                connect::reject_request(request, http, status::unreadable_request(Code::Unimplemented, why))
+                    .map(Ok)
+                    .boxed()
             }
         })
     }

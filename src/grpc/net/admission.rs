@@ -43,7 +43,7 @@ pub(in crate::grpc) enum QuotaOwner {
 impl QuotaOwner {
     /// Returns the `QuotaOwner` against which a call is counted. If authentication is off, callers have no names and
     /// are distinguished by address.
-    pub fn identify(caller: Option<&Caller>, address: Option<IpAddr>) -> QuotaOwner {
+    pub fn for_caller(caller: Option<&Caller>, address: Option<IpAddr>) -> QuotaOwner {
         match caller {
             Some(Caller { player: Some(player), .. }) => QuotaOwner::Player(player.clone()),
             Some(Caller { name, .. }) if !name.is_empty() => QuotaOwner::Name(name.clone()),
@@ -133,7 +133,7 @@ impl ConnectionGroup {
 
     /// Picks a connection to evict so that `newcomer` can have one more. The result is always the newest connection of
     /// the caller that loses it.
-    fn pick_victim(&self, newcomer: &QuotaOwner) -> Option<Id> {
+    fn pick_connection_to_evict(&self, newcomer: &QuotaOwner) -> Option<Id> {
         let own = self.by_owner.get(newcomer).map_or(0, BTreeSet::len);
         let players = self.player_owned;
         let others = self.owned - self.player_owned;
@@ -227,7 +227,7 @@ impl Admission {
         // Check the address limit first, because an eviction at the same address makes room under both limits.
         let groups = [(group, per_address, Limit::Address(per_address)), (&self.all, total, Limit::Total(total))];
         for (group, most, limit) in groups.into_iter().filter(|(group, most, _)| group.owned >= *most as usize) {
-            match group.pick_victim(owner) {
+            match group.pick_connection_to_evict(owner) {
                 Some(victim) => return Ok(Some((victim, limit))),
                 None if group.owned < most as usize + extra => {}
                 None => return Err(limit),
@@ -238,7 +238,7 @@ impl Admission {
 
     /// Evicts the connections that exceed a limit and have not made their first call in time, oldest first. Call this
     /// every second.
-    pub fn tick(&mut self) -> Vec<Eviction> {
+    pub fn evict_overdue_connections(&mut self) -> Vec<Eviction> {
         self.ticks += 1;
         let Limits { total, per_address, .. } = self.limits;
         let mut evictions = Vec::new();
@@ -294,7 +294,7 @@ mod tests {
 
     /// Connects and admits the client that `word` describes, such as `a1`. The letter is the caller, and the digit is
     /// the address. Lower-case letters are players.
-    fn connect(admission: &mut Admission, word: &str) -> (Id, Result<Option<Eviction>, Limit>) {
+    fn connect_client(admission: &mut Admission, word: &str) -> (Id, Result<Option<Eviction>, Limit>) {
         let (name, address) = word.split_at(1);
         let (id, _) = admission.accept(IpAddr::from([10, 0, 0, address.parse().expect("a digit")]));
         let player = PlayerId::new(name).filter(|_| name == name.to_lowercase());
@@ -302,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn at_connection_limit_new_connection_evicts_heavier_user_or_is_rejected() {
+    fn only_heavier_users_are_evicted_at_the_connection_limit() {
         let total = Limit::Total(6);
         let address = Limit::Address(4);
         let player = Limit::Player(3);
@@ -323,24 +323,24 @@ mod tests {
         ];
         for (before, newcomer, expected) in rows {
             let mut admission = Admission::new(LIMITS);
-            before.split(' ').for_each(|word| _ = connect(&mut admission, word));
-            let (_, admitted) = connect(&mut admission, newcomer);
+            before.split(' ').for_each(|word| _ = connect_client(&mut admission, word));
+            let (_, admitted) = connect_client(&mut admission, newcomer);
             let admitted = admitted.map(|victim| victim.map(|victim| (victim.id, victim.limit)));
             assert_eq!(admitted, expected, "{newcomer} after {before}");
         }
     }
 
     #[test]
-    fn connection_shared_with_platform_is_exempt_from_player_limit() {
+    fn player_limit_ignores_a_connection_shared_with_the_platform() {
         let mut admission = Admission::new(LIMITS);
         for _ in 0..4 {
-            let (id, admitted) = connect(&mut admission, "a1");
+            let (id, admitted) = connect_client(&mut admission, "a1");
             assert_eq!((admitted, admission.admit(id, QuotaOwner::Name("lobby".to_owned()))), (Ok(None), Ok(None)));
         }
     }
 
     #[test]
-    fn idle_connections_are_bounded_and_evict_only_each_other() {
+    fn idle_connections_evict_only_each_other() {
         let mut admission = Admission::new(LIMITS);
         let (probe, _) = admission.accept(IpAddr::from([10, 0, 1, 1]));
         admission.record_health_check(probe);
@@ -351,7 +351,7 @@ mod tests {
             assert!(max_connections_for(admission.all.len() as u64) <= u64::from(LIMITS.total));
         }
         assert_eq!(admission.admit(slow, QuotaOwner::Name("lobby".to_owned())), Ok(None));
-        (0..FIRST_CALL_TIMEOUT_TICKS).for_each(|_| _ = admission.tick());
+        (0..FIRST_CALL_TIMEOUT_TICKS).for_each(|_| _ = admission.evict_overdue_connections());
         assert_eq!(admission.all.len(), LIMITS.total as usize);
         assert!(admission.connections.contains_key(&probe));
         (0..=admission.next).for_each(|id| _ = admission.remove(id));

@@ -22,7 +22,7 @@ use super::socket::{CloseCounts, Connection, FailureCounter, Socket};
 use super::ticket::{Ticket, TicketIssuer};
 use super::tls::Tls;
 use crate::telemetry::{Fault, count_closed};
-use crate::world::panics::catch_async;
+use crate::world::panics::catch_panics;
 
 /// How long calls in progress may continue after the stop signal, or after their connection is evicted. The period is
 /// longer than a command's longest wait for the database. It is limited so that an unresponsive client cannot block
@@ -96,7 +96,7 @@ impl ListenerState {
             Some(tls) => tokio::select! {
                 accepted = tls.accept(socket) => match accepted {
                     Ok((stream, certificate)) => (Box::new(stream), certificate),
-                    Err(error) => return self.closed.no_tls.add(error),
+                    Err(error) => return self.closed.no_tls.record_bytes_read(error),
                 },
                 () = &mut end => return,
             },
@@ -144,7 +144,7 @@ impl Acceptor {
             let accepted = tokio::select! {
                 accepted = listener.accept() => accepted,
                 _ = every_second.tick() => {
-                    self.tickets.tick();
+                    self.tickets.evict_overdue_connections();
                     continue;
                 }
                 _ = log_timer.tick() => {
@@ -157,7 +157,7 @@ impl Acceptor {
                 // The client closed the connection before it was accepted.
                 Err(error) if matches!(error.kind(), ErrorKind::ConnectionAborted | ErrorKind::ConnectionReset) => {}
                 Err(error) => {
-                    self.failed.add(error);
+                    self.failed.record_bytes_read(error);
                     sleep(RETRY_DELAY).await;
                 }
             }
@@ -187,7 +187,7 @@ impl Acceptor {
                 }
             };
             tokio::select! {
-                _ = catch_async(shared.serve(socket, address, Arc::clone(&ticket), end)) => {}
+                _ = catch_panics(shared.serve(socket, address, Arc::clone(&ticket), end)) => {}
                 () = ticket.wait_for_eviction(true).then(|()| sleep(GRACE_PERIOD)) => {}
                 () = ticket.wait_for_eviction(false) => {}
             }
@@ -216,7 +216,7 @@ impl Acceptor {
             tracing::warn!(count, limit, "connections over {which}");
         }
         let closed = &self.shared.closed;
-        if let Some((error, count)) = closed.no_tls.take() {
+        if let Some((error, count)) = closed.no_tls.take_failures() {
             count_closed(Fault::Tls, count);
             tracing::warn!(error = error.to_string(), count, "connections were closed: the TLS handshake failed");
         }
@@ -231,7 +231,7 @@ impl Acceptor {
                 tracing::warn!(count, "connections were closed: their clients did not {what}");
             }
         }
-        if let Some((error, count)) = self.failed.take() {
+        if let Some((error, count)) = self.failed.take_failures() {
             tracing::error!(%error, count, "connections could not be accepted");
         }
     }

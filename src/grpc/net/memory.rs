@@ -82,7 +82,7 @@ impl Default for Budget {
 /// The permits that a list call or a stream holds until the client has read its whole response.
 pub(in crate::grpc) type Permit = Option<Arc<[OwnedSemaphorePermit]>>;
 
-async fn acquire_all(limits: &[Arc<Semaphore>]) -> Permit {
+async fn acquire_all_permits(limits: &[Arc<Semaphore>]) -> Permit {
     let mut permits = Vec::new();
     for limit in limits {
         // The semaphore is never closed.
@@ -138,9 +138,9 @@ impl Budget {
     /// If the call is a stream, and the connection has reached its limit on streams.
     pub async fn begin_call(&self, kind: Kind) -> Result<Permit, TooManyStreams> {
         let (streams, limit) = match kind {
-            Kind::SlowReport => return Ok(acquire_all(&self.lists).await),
-            Kind::List => return Ok(acquire_all(&self.lists[1..]).await),
-            Kind::Lobby => return Ok(acquire_all(&self.lists[2..]).await),
+            Kind::SlowReport => return Ok(acquire_all_permits(&self.lists).await),
+            Kind::List => return Ok(acquire_all_permits(&self.lists[1..]).await),
+            Kind::Lobby => return Ok(acquire_all_permits(&self.lists[2..]).await),
             Kind::Watch => (&self.streams, MAX_STREAMS),
             Kind::Export | Kind::Reflection => (&self.long_streams, MAX_LONG_STREAMS),
             Kind::Unary | Kind::Read | Kind::ReportStream | Kind::Health | Kind::HealthWatch => return Ok(None),
@@ -180,7 +180,7 @@ impl Budget {
 
     /// Starts a new read period. Returns `false` if the client left a response unread for the whole period that just
     /// ended.
-    pub fn start_next_period(&self) -> bool {
+    pub fn start_next_read_period(&self) -> bool {
         let period = self.period.fetch_add(1, Ordering::Relaxed) + 1;
         self.unread[period % 2].load(Ordering::Relaxed) == 0
     }

@@ -55,7 +55,7 @@ impl ReadThrottle {
         Poll::Ready(())
     }
 
-    fn add(&mut self, bytes: usize) {
+    fn record_bytes_read(&mut self, bytes: usize) {
         let now = self.clock.elapsed();
         self.until = self.until.max(now) + Duration::from_micros(bytes as u64 * 1_000_000 / READ_RATE);
         let ahead = self.until.saturating_sub(now);
@@ -81,13 +81,13 @@ pub(in crate::grpc) struct CloseCounts {
 pub(super) struct FailureCounter(Mutex<Option<(io::Error, u64)>>);
 
 impl FailureCounter {
-    pub fn add(&self, error: io::Error) {
+    pub fn record_bytes_read(&self, error: io::Error) {
         let mut failures = self.0.lock();
         let count = failures.as_ref().map_or(0, |(_, count)| *count);
         *failures = Some((error, count + 1));
     }
 
-    pub fn take(&self) -> Option<(io::Error, u64)> {
+    pub fn take_failures(&self) -> Option<(io::Error, u64)> {
         self.0.lock().take()
     }
 }
@@ -138,7 +138,7 @@ impl Connection {
 
     /// Returns an error if the client has stalled. Every read and write calls this, and `every_second` wakes the
     /// transport so that the check also runs on an idle connection.
-    fn check_stalled(&mut self, cx: &mut Context<'_>) -> io::Result<()> {
+    fn check_client_not_stalled(&mut self, cx: &mut Context<'_>) -> io::Result<()> {
         while self.every_second.poll_tick(cx).is_ready() {
             self.seconds += 1;
             if self.missing_preface > 0 {
@@ -152,7 +152,7 @@ impl Connection {
             if self.seconds >= period {
                 self.seconds = 0;
                 self.blocked += u32::from(self.blocked > 0);
-                if !self.budget.start_next_period() || self.blocked > 2 {
+                if !self.budget.start_next_read_period() || self.blocked > 2 {
                     self.closed.not_reading.fetch_add(1, Ordering::Relaxed);
                     return Err(io::Error::new(ErrorKind::TimedOut, "the client is not reading its responses"));
                 }
@@ -161,12 +161,12 @@ impl Connection {
         Ok(())
     }
 
-    fn write(
+    fn write_with_stall_check(
         &mut self,
         cx: &mut Context<'_>,
         write: impl FnOnce(Pin<&mut Socket>, &mut Context<'_>) -> Poll<io::Result<usize>>,
     ) -> Poll<io::Result<usize>> {
-        self.check_stalled(cx)?;
+        self.check_client_not_stalled(cx)?;
         let written = write(Pin::new(&mut self.stream), cx);
         self.blocked = if written.is_pending() { self.blocked.max(1) } else { 0 };
         written
@@ -175,7 +175,7 @@ impl Connection {
 
 impl AsyncRead for Connection {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        self.check_stalled(cx)?;
+        self.check_client_not_stalled(cx)?;
         ready!(self.limit.poll_pause(cx));
         let before = buffer.filled().len();
         let read = Pin::new(&mut self.stream).poll_read(cx, buffer);
@@ -186,7 +186,7 @@ impl AsyncRead for Connection {
         self.missing_preface = self.missing_preface.saturating_sub(bytes);
         if bytes > 0 {
             let wasted = self.budget.take_wasted_bytes();
-            self.limit.add(bytes + wasted);
+            self.limit.record_bytes_read(bytes + wasted);
         }
         read
     }
@@ -194,7 +194,7 @@ impl AsyncRead for Connection {
 
 impl AsyncWrite for Connection {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        self.write(cx, |stream, cx| stream.poll_write(cx, bytes))
+        self.write_with_stall_check(cx, |stream, cx| stream.poll_write(cx, bytes))
     }
 
     fn poll_write_vectored(
@@ -202,7 +202,7 @@ impl AsyncWrite for Connection {
         cx: &mut Context<'_>,
         slices: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        self.write(cx, |stream, cx| stream.poll_write_vectored(cx, slices))
+        self.write_with_stall_check(cx, |stream, cx| stream.poll_write_vectored(cx, slices))
     }
 
     fn is_write_vectored(&self) -> bool {
@@ -245,9 +245,9 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn reads_pause_when_client_exceeds_rate() {
         let mut limit = ReadThrottle::new();
-        limit.add(64 * 1024);
+        limit.record_bytes_read(64 * 1024);
         assert!(limit.pause.is_none(), "a long request is normal");
-        (0..20).for_each(|_| limit.add(64 * 1024));
+        (0..20).for_each(|_| limit.record_bytes_read(64 * 1024));
         assert!(limit.pause.is_some());
     }
 }

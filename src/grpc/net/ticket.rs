@@ -54,9 +54,9 @@ impl TicketIssuer {
 
     /// While a connection limit is exceeded, evicts connections that have not made their first call in time. Call this
     /// every second.
-    pub fn tick(&self) {
+    pub fn evict_overdue_connections(&self) {
         let mut shared = self.0.lock();
-        let victims = shared.admission.tick();
+        let victims = shared.admission.evict_overdue_connections();
         shared.evict(victims);
     }
 
@@ -97,7 +97,7 @@ impl Ticket {
         let is_admitted = if is_player { &self.admits_players } else { &self.admits_others };
         if !is_admitted.load(Ordering::Relaxed) {
             let mut shared = self.tickets.0.lock();
-            let victim = shared.admission.admit(self.id, QuotaOwner::identify(caller, Some(self.address)))?;
+            let victim = shared.admission.admit(self.id, QuotaOwner::for_caller(caller, Some(self.address)))?;
             shared.evict(victim);
             is_admitted.store(true, Ordering::Relaxed);
         }

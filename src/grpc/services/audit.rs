@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
-use super::chunks::size_limited_page;
+use super::chunks::build_size_limited_page;
 use super::reconcile;
 use crate::dealer::{Dealer, DeckRequest, RequestContext};
 use crate::grpc::access;
@@ -20,7 +20,7 @@ impl AuditService for AuditApi {
     async fn open_deck(&self, request: Request<pb::OpenDeckRequest>) -> Result<Response<pb::OpenDeckResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
         let (context, hand, auditor, reason) = (
-            requester.context(&request.request_id),
+            requester.build_request_context(&request.request_id),
             convert::parse_hand_id(&request.hand_id),
             convert::parse_staff_name("opened_by", &request.opened_by),
             convert::parse_reason(&request.reason),
@@ -29,7 +29,7 @@ impl AuditService for AuditApi {
         let (table, number) = self.0.locate(hand).await?;
         let context = RequestContext { hand: Some(hand), ..context };
         let deck = DeckRequest { auditor, reason, quiet: request.quiet, context };
-        Ok(Response::new(convert::opened_deck(&self.0.open_deck_with(table, number, deck).await?)))
+        Ok(Response::new(convert::open_deck_response(&self.0.open_deck_with_options(table, number, deck).await?)))
     }
 
     async fn list_deck_openings(
@@ -44,8 +44,8 @@ impl AuditService for AuditApi {
         )
             .all()?;
         let request = &request;
-        size_limited_page(size, |size| async move {
-            Ok(convert::deck_openings(request, self.0.deck_openings(filter, before, size).await?))
+        build_size_limited_page(size, |size| async move {
+            Ok(convert::deck_openings_response(request, self.0.deck_openings(filter, before, size).await?))
         })
         .await
     }
@@ -61,7 +61,7 @@ impl AuditService for AuditApi {
             convert::decode_record_token(&request.page_token),
         )
             .all()?;
-        Ok(Response::new(convert::hand_records(self.0.hand_records(hand, skip, size).await?)))
+        Ok(Response::new(convert::hand_records_response(self.0.hand_records(hand, skip, size).await?)))
     }
 
     async fn list_table_changes(
@@ -76,8 +76,8 @@ impl AuditService for AuditApi {
         )
             .all()?;
         let is_auditor = requester.caller.is(Role::Auditor);
-        size_limited_page(size, |size| async move {
-            Ok(convert::table_changes(table, &self.0.table_changes(table, from, size).await?, is_auditor))
+        build_size_limited_page(size, |size| async move {
+            Ok(convert::table_changes_response(table, &self.0.table_changes(table, from, size).await?, is_auditor))
         })
         .await
     }
@@ -89,6 +89,6 @@ impl AuditService for AuditApi {
         request: Request<pb::ReconcileRequest>,
     ) -> Result<Response<Self::ReconcileStream>, Status> {
         let (_, request) = access::authorise(request)?;
-        Ok(Response::new(reconcile::start(Arc::clone(&self.0), &request)?))
+        Ok(Response::new(reconcile::start_reconciliation(Arc::clone(&self.0), &request)?))
     }
 }

@@ -25,7 +25,7 @@ pub(super) async fn convert_in_chunks<T: Sync, M: Send>(rows: &[T], message: imp
 /// Responds with a page of at most `size` rows. In the rare case that the encoded page is too large, builds it again
 /// with fewer rows. This approach works with any kind of page token. A list does not need this function if its rows are
 /// always under 2 kB.
-pub(super) async fn size_limited_page<M: Message, F: Future<Output = Result<M, Status>>>(
+pub(super) async fn build_size_limited_page<M: Message, F: Future<Output = Result<M, Status>>>(
     mut size: u32,
     build_page: impl Fn(u32) -> F,
 ) -> Result<Response<M>, Status> {

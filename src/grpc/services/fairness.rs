@@ -23,7 +23,7 @@ impl FairnessService for FairnessApi {
         let (hand, viewer) =
             (convert::parse_hand_id(&request.hand_id), convert::parse_viewer(&request.as_player)).all()?;
         let proofs = self.0.card_proofs(hand, &viewer).await?;
-        Ok(Response::new(convert::card_proofs(&proofs)))
+        Ok(Response::new(convert::card_proofs_response(&proofs)))
     }
 
     async fn set_card_key(
@@ -32,9 +32,9 @@ impl FairnessService for FairnessApi {
     ) -> Result<Response<pb::SetCardKeyResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
         let (context, table, player, card_key) = (
-            requester.context(&request.request_id),
+            requester.build_request_context(&request.request_id),
             convert::parse_table_id(&request.table_id),
-            convert::parse_non_house_id(&request.player_id),
+            convert::parse_real_player_id(&request.player_id),
             convert::parse_card_key(&request.card_key),
         )
             .all()?;
@@ -50,9 +50,9 @@ impl FairnessService for FairnessApi {
     ) -> Result<Response<pb::PledgeCutResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
         let (context, table, player, pledge) = (
-            requester.context(&request.request_id),
+            requester.build_request_context(&request.request_id),
             convert::parse_table_id(&request.table_id),
-            convert::parse_non_house_id(&request.player_id),
+            convert::parse_real_player_id(&request.player_id),
             convert::parse_pledge("pledge", &request.pledge),
         )
             .all()?;
@@ -65,7 +65,7 @@ impl FairnessService for FairnessApi {
     async fn cut(&self, request: Request<pb::CutRequest>) -> Result<Response<pb::CutResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
         let (context, id, player, cut, next_pledge) = (
-            requester.context(&request.request_id),
+            requester.build_request_context(&request.request_id),
             convert::parse_hand_id(&request.hand_id),
             convert::parse_player_id("player_id", &request.player_id),
             convert::parse_cut(&request.cut),

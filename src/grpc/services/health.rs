@@ -91,14 +91,14 @@ async fn monitor_database(reporter: &HealthReporter, dealer: &Dealer, writable: 
 /// description of the problem and its cause.
 async fn check_database(dealer: &Dealer, writable: Option<&dyn Writable>) -> Result<(), (&'static str, String)> {
     // No poker table has this ID. The lookup only serves to force a database query.
-    with_timeout(dealer.store().position(TableId([0; 16]), None))
+    run_probe_with_timeout(dealer.store().position(TableId([0; 16]), None))
         .await
         .map_err(|error| ("is not responding", error))?;
     let Some(writable) = writable else { return Ok(()) };
-    with_timeout(writable.check_writable()).await.map_err(|error| ("does not accept writes", error))
+    run_probe_with_timeout(writable.check_writable()).await.map_err(|error| ("does not accept writes", error))
 }
 
-async fn with_timeout<T>(check: impl Future<Output = Result<T, StoreError>>) -> Result<(), String> {
+async fn run_probe_with_timeout<T>(check: impl Future<Output = Result<T, StoreError>>) -> Result<(), String> {
     let checked =
         timeout(TIMEOUT, check).await.map_err(|_| format!("timed out after {} seconds", TIMEOUT.as_secs()))?;
     checked.map(drop).map_err(|error| error.to_string())

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
-use super::chunks::{convert_in_chunks, size_limited_page};
+use super::chunks::{build_size_limited_page, convert_in_chunks};
 use super::export;
 use crate::dealer::{Dealer, DealerError, ListedHand};
 use crate::grpc::convert::{self, ValidateAll};
@@ -29,10 +29,10 @@ impl HistoryService for HistoryApi {
             .all()?;
         let query = &query;
         let sees_actors = requester.can_see_actors();
-        size_limited_page(size, |size| async move {
+        build_size_limited_page(size, |size| async move {
             let (page, damaged, voids) = self.0.hand_page(query, after, size).await?;
             let summary = |listed: &ListedHand| pb::HandSummary {
-                voided_by: voids.get(&listed.hand.id).filter(|_| sees_actors).map(convert::actor),
+                voided_by: voids.get(&listed.hand.id).filter(|_| sees_actors).map(convert::actor_to_proto),
                 ..convert::hand_summary(listed)
             };
             Ok(pb::ListHandsResponse {
@@ -64,7 +64,7 @@ impl HistoryService for HistoryApi {
                 Err(error) => !matches!(error, DealerError::HandUnknown(_)),
             };
             if !is_own {
-                return Err(status::access::not_own_hand());
+                return Err(status::access::not_dealt_in_status());
             }
         }
         Ok(Response::new(convert::hand_history(&history?)))
@@ -77,6 +77,6 @@ impl HistoryService for HistoryApi {
         request: Request<pb::ExportHandsRequest>,
     ) -> Result<Response<Self::ExportHandsStream>, Status> {
         let (requester, request) = access::authorise(request)?;
-        Ok(Response::new(export::start(&self.0, &request, requester.can_see_actors())?))
+        Ok(Response::new(export::start_export(&self.0, &request, requester.can_see_actors())?))
     }
 }

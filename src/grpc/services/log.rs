@@ -61,7 +61,7 @@ async fn get_evidence(
     match evidence {
         // Treat an unknown hand like another player's hand, so that the error does not reveal whether it exists.
         Err(DealerError::HandUnknown(_) | DealerError::NotInHand) if requester.caller.player.is_some() => {
-            Err(status::access::not_own_hand())
+            Err(status::access::not_dealt_in_status())
         }
         Err(error) => Err(error.into()),
         Ok(evidence) => {
@@ -72,7 +72,7 @@ async fn get_evidence(
 
 fn parse_deck_request(requester: &Requester, options: &pb::OpenDeckOptions) -> Result<DeckRequest, BadRequest> {
     let fields = (
-        requester.context(&options.request_id),
+        requester.build_request_context(&options.request_id),
         convert::parse_staff_name("opened_by", &options.opened_by),
         convert::parse_reason(&options.reason),
     );
@@ -95,6 +95,6 @@ async fn watch_log(dealer: &Arc<Dealer>, request: Request<pb::WatchLogRequest>) 
     let watch = Arc::clone(dealer).watch_log(start).await?;
     Ok(Box::pin(try_unfold(watch, move |watch| async move {
         let (entries, actors, watch) = watch.next(sees_actors).await?;
-        Ok(Some((convert::feed_page(entries, &actors, watch.cursor(), is_auditor), watch)))
+        Ok(Some((convert::build_feed_response(entries, &actors, watch.cursor(), is_auditor), watch)))
     })))
 }

@@ -43,7 +43,7 @@ use crate::pb::table_service_server::TableServiceServer;
 use crate::pb::wallet_service_server::WalletServiceServer;
 
 /// Builds the routes of all services, including health checks and reflection.
-pub(super) fn routes(
+pub(super) fn build_routes(
     dealer: &Arc<Dealer>,
     revocations: Arc<RevocationPoller>,
     health: HealthServer<impl Health>,

@@ -12,7 +12,7 @@ use crate::grpc::convert::audit_coverage::AuditInputs;
 use crate::grpc::{convert, status};
 use crate::pb;
 use crate::world::World;
-use crate::world::panics::catch_async;
+use crate::world::panics::catch_panics;
 
 type ReconcileItem = Result<pb::ReconcileResponse, Status>;
 
@@ -35,7 +35,10 @@ const TOTALS_PER_MESSAGE: usize = 10_000;
 ///
 /// # Errors
 /// If the request is invalid, or another reconciliation is running.
-pub(in crate::grpc) fn start(dealer: Arc<Dealer>, request: &pb::ReconcileRequest) -> Result<ResponseStream, Status> {
+pub(in crate::grpc) fn start_reconciliation(
+    dealer: Arc<Dealer>,
+    request: &pb::ReconcileRequest,
+) -> Result<ResponseStream, Status> {
     let (only, checkpoints) = convert::parse_audit_request(request)?;
     let keys = request.check_decks.then(|| dealer.sealing_keys().clone());
     let salt = World::system().random().map_err(|_| DealerError::NoEntropy)?;
@@ -45,7 +48,7 @@ pub(in crate::grpc) fn start(dealer: Arc<Dealer>, request: &pb::ReconcileRequest
     tokio::spawn(async move {
         let _permit = permit;
         tokio::select! {
-            result = catch_async(Box::pin(reconcile_and_send(&dealer, &scope, &sender))) => if result.is_none() {
+            result = catch_panics(Box::pin(stream_audit(&dealer, &scope, &sender))) => if result.is_none() {
                 _ = sender.send(Err(status::internal_error())).await;
             },
             () = sender.closed() => {}
@@ -54,7 +57,7 @@ pub(in crate::grpc) fn start(dealer: Arc<Dealer>, request: &pb::ReconcileRequest
     Ok(ReceiverStream::new(receiver))
 }
 
-async fn reconcile_and_send(dealer: &Dealer, scope: &Scope, sender: &mpsc::Sender<ReconcileItem>) {
+async fn stream_audit(dealer: &Dealer, scope: &Scope, sender: &mpsc::Sender<ReconcileItem>) {
     let mut on_progress = |progress: Progress| {
         let _ = sender.try_send(Ok(convert::progress_response(&progress)));
     };
@@ -84,7 +87,7 @@ async fn reconcile_and_send(dealer: &Dealer, scope: &Scope, sender: &mpsc::Sende
         (Ok(_), _) => Ok(pb::ReconcileResponse {
             summary: Some(summary),
             warnings: warnings.next().unwrap_or_default(),
-            not_checked: inputs.describe_skipped(&summary),
+            not_checked: inputs.describe_skipped_checks(&summary),
             ..totals.next_back().unwrap_or_else(|| progress.clone())
         }),
     };

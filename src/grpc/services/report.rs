@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
-use super::chunks::size_limited_page;
+use super::chunks::build_size_limited_page;
 use crate::dealer::{Dealer, ReportQuery};
 use crate::grpc::access;
 use crate::grpc::convert::{self, ValidateAll, reports};
@@ -21,7 +21,7 @@ impl ReportService for ReportApi {
     ) -> Result<Response<pb::GetRakeReportResponse>, Status> {
         let (_, request) = access::authorise(request)?;
         let times = [request.start_time, request.end_time];
-        let query = reports::parse_query(&request.currency, times, request.page_size, &request.page_token);
+        let query = reports::parse_report_query(&request.currency, times, request.page_size, &request.page_token);
         let (query, by) = (query, reports::parse_grouping(&request)).all()?;
         let (report, coverage) = self.0.rake_report(&query, &by).await?;
         Ok(Response::new(reports::rake_response(query, &by, report, coverage)))
@@ -33,7 +33,7 @@ impl ReportService for ReportApi {
     ) -> Result<Response<pb::ListResultsResponse>, Status> {
         let (_, request) = access::authorise(request)?;
         let times = [request.start_time, request.end_time];
-        let query = reports::parse_query(&request.currency, times, request.page_size, &request.page_token);
+        let query = reports::parse_report_query(&request.currency, times, request.page_size, &request.page_token);
         let (query, table) = (query, reports::parse_table_filter(&request)).all()?;
         let (results, coverage) = self.0.results(&query, table).await?;
         Ok(Response::new(reports::results_response(&query, &results, coverage)))
@@ -45,7 +45,7 @@ impl ReportService for ReportApi {
     ) -> Result<Response<pb::ListSessionsResponse>, Status> {
         let (_, request) = access::authorise(request)?;
         let times = [request.start_time, request.end_time];
-        let query = reports::parse_query(&request.currency, times, request.page_size, &request.page_token);
+        let query = reports::parse_report_query(&request.currency, times, request.page_size, &request.page_token);
         let (player, query) = (convert::parse_player_id("player_id", &request.player_id), query).all()?;
         let (sessions, coverage) = self.0.sessions(&query, &player).await?;
         Ok(Response::new(reports::sessions_response(&query, &player, sessions, coverage)))
@@ -57,7 +57,7 @@ impl ReportService for ReportApi {
     ) -> Result<Response<pb::GetPairReportResponse>, Status> {
         let (_, request) = access::authorise(request)?;
         let times = [request.start_time, request.end_time];
-        let query = reports::parse_query(&request.currency, times, request.page_size, &request.page_token);
+        let query = reports::parse_report_query(&request.currency, times, request.page_size, &request.page_token);
         let (players, query) = (reports::parse_player_pair(&request), query).all()?;
         let (report, coverage) = self.0.pair_report(&query, players.each_ref()).await?;
         Ok(Response::new(reports::pair_response(&query, players.each_ref(), report, coverage)))
@@ -69,9 +69,9 @@ impl ReportService for ReportApi {
     ) -> Result<Response<pb::ListSuspiciousPairsResponse>, Status> {
         let (_, request) = access::authorise(request)?;
         let times = [request.start_time, request.end_time];
-        let query = reports::parse_query(&request.currency, times, request.page_size, &request.page_token)?;
+        let query = reports::parse_report_query(&request.currency, times, request.page_size, &request.page_token)?;
         let (verdict, coverage) = self.0.suspicious_pairs(&query).await?;
-        size_limited_page(convert::parse_page_size(request.page_size)?, |size| {
+        build_size_limited_page(convert::parse_page_size(request.page_size)?, |size| {
             let query = ReportQuery { size: size as usize, ..query.clone() };
             std::future::ready(Ok(reports::suspicious_pairs_response(&query, verdict.clone(), coverage)))
         })
@@ -84,7 +84,7 @@ impl ReportService for ReportApi {
     ) -> Result<Response<pb::ListQuickLossesResponse>, Status> {
         let (_, request) = access::authorise(request)?;
         let times = [request.start_time, request.end_time];
-        let query = reports::parse_query(&request.currency, times, request.page_size, &request.page_token)?;
+        let query = reports::parse_report_query(&request.currency, times, request.page_size, &request.page_token)?;
         let (found, coverage) = self.0.quick_losses(&query).await?;
         Ok(Response::new(reports::quick_losses_response(&query, found, coverage)))
     }

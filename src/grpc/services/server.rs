@@ -29,6 +29,6 @@ impl ServerService for ServerApi {
         let (_, request) = access::authorise(request)?;
         let (after, size) =
             (convert::decode_key_token(&request.page_token), convert::parse_page_size(request.page_size)).all()?;
-        Ok(Response::new(convert::deck_keys(&self.0.deck_keys().await?, after, size)))
+        Ok(Response::new(convert::deck_keys_response(&self.0.deck_keys().await?, after, size)))
     }
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
-use super::chunks::size_limited_page;
+use super::chunks::build_size_limited_page;
 use crate::dealer::{Dealer, DealerError, RequestContext, to_the_end};
 use crate::grpc::access::{self, RevocationPoller};
 use crate::grpc::convert::{self, BadRequest, ValidateAll, staff};
@@ -29,7 +29,7 @@ impl StaffApi {
     ) -> Result<(pb::StaffRecord, Vec<pb::OpenCase>), Status> {
         let (context, player, reason, case_id) = (
             context,
-            convert::parse_non_house_id(player),
+            convert::parse_real_player_id(player),
             staff::parse_reason(kind, reason),
             staff::parse_case_id(case_id),
         )
@@ -38,7 +38,7 @@ impl StaffApi {
         let request = context.staff_request(kind, player.as_str(), &reason, case_id);
         let (record, open) =
             to_the_end(async move { dealer.change_suspension(&player, &request, allow_no_wallet).await }).await?;
-        Ok((staff::record(record), staff::open_cases(open)))
+        Ok((staff::staff_record_to_proto(record), staff::open_cases_to_proto(open)))
     }
 
     async fn change_revocation(
@@ -54,8 +54,8 @@ impl StaffApi {
         let request = context.staff_request(kind, &name, &reason, "");
         let record = to_the_end(async move { dealer.change_revocation(&request).await }).await?;
         // Apply the change on this dealer immediately. Other dealers see it at their next poll.
-        self.revocations.catch_up().await.map_err(DealerError::after_commit)?;
-        Ok(staff::record(record))
+        self.revocations.apply_new_revocations().await.map_err(DealerError::after_commit)?;
+        Ok(staff::staff_record_to_proto(record))
     }
 
     async fn change_pause(
@@ -71,7 +71,7 @@ impl StaffApi {
         let request = context.staff_request(kind, &table.to_string(), &reason, "");
         let (table, record) =
             to_the_end(Box::pin(async move { dealer.pause_or_resume(table, &request).await })).await?;
-        Ok((convert::table(&table), staff::record(record)))
+        Ok((convert::table_to_proto(&table), staff::staff_record_to_proto(record)))
     }
 }
 
@@ -82,7 +82,7 @@ impl StaffService for StaffApi {
         request: Request<pb::SuspendPlayerRequest>,
     ) -> Result<Response<pb::SuspendPlayerResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
-        let context = requester.context(&request.request_id);
+        let context = requester.build_request_context(&request.request_id);
         let kind = if request.block_withdrawals { StaffKind::Freeze } else { StaffKind::Suspend };
         let pb::SuspendPlayerRequest { player_id, case_id, reason, allow_no_wallet, .. } = request;
         let (record, open_cases) =
@@ -95,7 +95,7 @@ impl StaffService for StaffApi {
         request: Request<pb::ReinstatePlayerRequest>,
     ) -> Result<Response<pb::ReinstatePlayerResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
-        let context = requester.context(&request.request_id);
+        let context = requester.build_request_context(&request.request_id);
         let pb::ReinstatePlayerRequest { player_id, case_id, reason, .. } = request;
         let (record, open_cases) =
             self.change_suspension(StaffKind::Reinstate, &player_id, &case_id, &reason, false, context).await?;
@@ -107,7 +107,7 @@ impl StaffService for StaffApi {
         request: Request<pb::RevokeTokensRequest>,
     ) -> Result<Response<pb::RevokeTokensResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
-        let context = requester.context(&request.request_id);
+        let context = requester.build_request_context(&request.request_id);
         let record = self.change_revocation(StaffKind::Revoke, &request.name, &request.reason, context).await?;
         Ok(Response::new(pb::RevokeTokensResponse { record: Some(record) }))
     }
@@ -117,7 +117,7 @@ impl StaffService for StaffApi {
         request: Request<pb::RestoreTokensRequest>,
     ) -> Result<Response<pb::RestoreTokensResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
-        let context = requester.context(&request.request_id);
+        let context = requester.build_request_context(&request.request_id);
         let record = self.change_revocation(StaffKind::Restore, &request.name, &request.reason, context).await?;
         Ok(Response::new(pb::RestoreTokensResponse { record: Some(record) }))
     }
@@ -127,7 +127,7 @@ impl StaffService for StaffApi {
         request: Request<pb::PauseTournamentRequest>,
     ) -> Result<Response<pb::PauseTournamentResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
-        let context = requester.context(&request.request_id);
+        let context = requester.build_request_context(&request.request_id);
         let (table, record) = self.change_pause(StaffKind::Pause, &request.table_id, &request.reason, context).await?;
         Ok(Response::new(pb::PauseTournamentResponse { table: Some(table), record: Some(record) }))
     }
@@ -137,7 +137,7 @@ impl StaffService for StaffApi {
         request: Request<pb::ResumeTournamentRequest>,
     ) -> Result<Response<pb::ResumeTournamentResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
-        let context = requester.context(&request.request_id);
+        let context = requester.build_request_context(&request.request_id);
         let (table, record) = self.change_pause(StaffKind::Resume, &request.table_id, &request.reason, context).await?;
         Ok(Response::new(pb::ResumeTournamentResponse { table: Some(table), record: Some(record) }))
     }
@@ -154,7 +154,7 @@ impl StaffService for StaffApi {
         )
             .all()?;
         let subject = &*subject;
-        size_limited_page(size, |size| async move {
+        build_size_limited_page(size, |size| async move {
             let records = self.dealer.staff_records(subject, before, size).await?;
             Ok(staff::records_response(records, self.dealer.list_open_cases(subject).await?))
         })

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
-use super::chunks::{convert_in_chunks, size_limited_page};
-use super::wallet::wallet_after_commit;
+use super::chunks::{build_size_limited_page, convert_in_chunks};
+use super::wallet::read_wallet_after_commit;
 use crate::dealer::{Dealer, DealerError, RequestContext, Rights, TableChanged, TableRequest, to_the_end};
 use crate::engine::{PlayerId, Rejection, TableCommand, TableEvent, Viewer};
 use crate::grpc::access::{self, Requester};
@@ -24,10 +24,10 @@ impl TableApi {
         command: TableCommand,
         context: RequestContext,
     ) -> Result<TableChanged, DealerError> {
-        self.run_with_rights(Rights::Full, table, TableRequest::Table(command), context).await
+        self.run_command_with_rights(Rights::Full, table, TableRequest::Table(command), context).await
     }
 
-    async fn run_with_rights(
+    async fn run_command_with_rights(
         &self,
         rights: Rights,
         table: TableId,
@@ -39,13 +39,13 @@ impl TableApi {
     }
 
     /// Reads the player's wallet in the table's currency.
-    async fn wallet_for_table(
+    async fn read_wallet_in_table_currency(
         &self,
         player: &PlayerId,
         changed: &TableChanged,
     ) -> Result<Option<pb::Wallet>, DealerError> {
         let key = player.wallet_key(&changed.table.state.settings.currency);
-        Ok(Some(convert::wallet(&wallet_after_commit(&self.0, &key).await?)))
+        Ok(Some(convert::wallet_to_proto(&read_wallet_after_commit(&self.0, &key).await?)))
     }
 }
 
@@ -56,7 +56,8 @@ fn parse_seat_request(
     table: &str,
     player: &str,
 ) -> Result<(RequestContext, TableId, PlayerId), BadRequest> {
-    (requester.context(request_id), convert::parse_table_id(table), convert::parse_non_house_id(player)).all()
+    (requester.build_request_context(request_id), convert::parse_table_id(table), convert::parse_real_player_id(player))
+        .all()
 }
 
 #[tonic::async_trait]
@@ -67,17 +68,17 @@ impl TableService for TableApi {
     ) -> Result<Response<pb::CreateTableResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
         let (context, table, settings) = (
-            requester.context(&request.request_id),
+            requester.build_request_context(&request.request_id),
             convert::parse_table_id(&request.table_id),
             convert::parse_settings(request.settings.as_ref()),
         )
             .all()?;
         let dealer = Arc::clone(&self.0);
-        let hashed = convert::settings_to_hash(&request, &settings);
+        let hashed = convert::settings_for_request_hash(&request, &settings);
         let table =
-            to_the_end(async move { dealer.create_with_hashed_settings(table, &settings, &hashed, &context).await })
+            to_the_end(async move { dealer.create_table_with_hash_input(table, &settings, &hashed, &context).await })
                 .await?;
-        Ok(Response::new(pb::CreateTableResponse { table: Some(convert::table(&table)) }))
+        Ok(Response::new(pb::CreateTableResponse { table: Some(convert::table_to_proto(&table)) }))
     }
 
     async fn get_table(&self, request: Request<pb::GetTableRequest>) -> Result<Response<pb::GetTableResponse>, Status> {
@@ -85,7 +86,7 @@ impl TableService for TableApi {
         let (table, viewer) =
             (convert::parse_table_id(&request.table_id), convert::parse_viewer(&request.as_player)).all()?;
         let table = self.0.table(table, &viewer).await?;
-        Ok(Response::new(pb::GetTableResponse { table: Some(convert::table(&table)) }))
+        Ok(Response::new(pb::GetTableResponse { table: Some(convert::table_to_proto(&table)) }))
     }
 
     async fn list_tables(
@@ -101,7 +102,7 @@ impl TableService for TableApi {
             .all()?;
         let filter = &filter;
         let now = self.0.time();
-        size_limited_page(size, |size| async move {
+        build_size_limited_page(size, |size| async move {
             let (lobby, damaged) = self.0.lobby_page(filter, before, size, now).await?;
             Ok(pb::ListTablesResponse {
                 tables: convert_in_chunks(&lobby.tables, |table| convert::table_summary(table, now)).await,
@@ -118,13 +119,14 @@ impl TableService for TableApi {
     ) -> Result<Response<pb::UpdateTableResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
         let (context, table, update) = (
-            requester.context(&request.request_id),
+            requester.build_request_context(&request.request_id),
             convert::parse_table_id(&request.table_id),
             convert::parse_update(&request),
         )
             .all()?;
-        let table = self.run_with_rights(requester.rights(), table, TableRequest::Update(update), context).await?.table;
-        Ok(Response::new(pb::UpdateTableResponse { table: Some(convert::table(&table)) }))
+        let table =
+            self.run_command_with_rights(requester.rights(), table, TableRequest::Update(update), context).await?.table;
+        Ok(Response::new(pb::UpdateTableResponse { table: Some(convert::table_to_proto(&table)) }))
     }
 
     async fn close_table(
@@ -133,7 +135,7 @@ impl TableService for TableApi {
     ) -> Result<Response<pb::CloseTableResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
         let (context, table) =
-            (requester.context(&request.request_id), convert::parse_table_id(&request.table_id)).all()?;
+            (requester.build_request_context(&request.request_id), convert::parse_table_id(&request.table_id)).all()?;
         let command = if request.after_hand { TableCommand::CloseAfterHand } else { TableCommand::Close };
         let closed = self.run_command(table, command, context).await;
         if let Err(DealerError::Rejected { why: Rejection::HandOpen { hand: number }, hand, .. }) = closed
@@ -143,10 +145,10 @@ impl TableService for TableApi {
                 .await
                 .is_ok_and(|current| current.state.settings.deal_after_ms.is_some() && !current.state.closing)
         {
-            return Err(rejection::close_mid_hand_error(number, hand));
+            return Err(rejection::cannot_close_mid_hand(number, hand));
         }
         let closed = closed?;
-        Ok(Response::new(pb::CloseTableResponse { table: Some(convert::table(&closed.table)) }))
+        Ok(Response::new(pb::CloseTableResponse { table: Some(convert::table_to_proto(&closed.table)) }))
     }
 
     async fn take_seat(&self, request: Request<pb::TakeSeatRequest>) -> Result<Response<pb::TakeSeatResponse>, Status> {
@@ -170,8 +172,8 @@ impl TableService for TableApi {
             Some(TableEvent::SeatTaken { seat, .. }) => i32::from(seat.number()),
             _ => 0,
         };
-        let table = Some(convert::table(&taken.table));
-        let wallet = self.wallet_for_table(&player, &taken).await?;
+        let table = Some(convert::table_to_proto(&taken.table));
+        let wallet = self.read_wallet_in_table_currency(&player, &taken).await?;
         Ok(Response::new(pb::TakeSeatResponse { table, wallet, seat }))
     }
 
@@ -183,9 +185,9 @@ impl TableService for TableApi {
         )
             .all()?;
         let added = self.run_command(table, TableCommand::AddChips { player: player.clone(), chips }, context).await;
-        let added = added.map_err(|error| rejection::status_for_add_chips(error, chips))?;
-        let table = Some(convert::table(&added.table));
-        let wallet = self.wallet_for_table(&player, &added).await?;
+        let added = added.map_err(|error| rejection::convert_add_chips_error(error, chips))?;
+        let table = Some(convert::table_to_proto(&added.table));
+        let wallet = self.read_wallet_in_table_currency(&player, &added).await?;
         Ok(Response::new(pb::AddChipsResponse { table, wallet }))
     }
 
@@ -201,13 +203,14 @@ impl TableService for TableApi {
         } else {
             TableCommand::LeaveSeat { player: player.clone(), after_hand: request.after_hand }
         };
-        let left = self.run_with_rights(requester.rights(), table, TableRequest::Table(command), context).await?;
+        let left =
+            self.run_command_with_rights(requester.rights(), table, TableRequest::Table(command), context).await?;
         let amount = match left.event {
             Some(TableEvent::SeatLeft { chips, .. }) => chips.units(),
             _ => 0,
         };
-        let table = Some(convert::table(&left.table));
-        let wallet = self.wallet_for_table(&player, &left).await?;
+        let table = Some(convert::table_to_proto(&left.table));
+        let wallet = self.read_wallet_in_table_currency(&player, &left).await?;
         Ok(Response::new(pb::LeaveSeatResponse { table, wallet, amount }))
     }
 
@@ -217,7 +220,7 @@ impl TableService for TableApi {
             parse_seat_request(&request.request_id, &requester, &request.table_id, &request.player_id)?;
         let command = TableCommand::SetSittingOut { player, sitting_out: true };
         let changed = self.run_command(table, command, context).await?;
-        Ok(Response::new(pb::SitOutResponse { table: Some(convert::table(&changed.table)) }))
+        Ok(Response::new(pb::SitOutResponse { table: Some(convert::table_to_proto(&changed.table)) }))
     }
 
     async fn sit_in(&self, request: Request<pb::SitInRequest>) -> Result<Response<pb::SitInResponse>, Status> {
@@ -226,7 +229,7 @@ impl TableService for TableApi {
             parse_seat_request(&request.request_id, &requester, &request.table_id, &request.player_id)?;
         let command = TableCommand::SetSittingOut { player, sitting_out: false };
         let changed = self.run_command(table, command, context).await?;
-        Ok(Response::new(pb::SitInResponse { table: Some(convert::table(&changed.table)) }))
+        Ok(Response::new(pb::SitInResponse { table: Some(convert::table_to_proto(&changed.table)) }))
     }
 
     async fn set_connected(

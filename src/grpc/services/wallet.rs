@@ -26,7 +26,7 @@ impl WalletApi {
     ) -> Result<Option<pb::Wallet>, DealerError> {
         let dealer = Arc::clone(&self.0);
         let wallet = to_the_end(async move { dealer.execute_transfer(&transfer, &context).await }).await?;
-        Ok(Some(convert::wallet(&wallet)))
+        Ok(Some(convert::wallet_to_proto(&wallet)))
     }
 
     /// Returns a page of transfers and the token of the next page.
@@ -64,14 +64,15 @@ impl WalletApi {
 impl WalletService for WalletApi {
     async fn deposit(&self, request: Request<pb::DepositRequest>) -> Result<Response<pb::DepositResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
-        let (context, transfer) = (requester.context(&request.request_id), convert::parse_deposit(&request)).all()?;
+        let (context, transfer) =
+            (requester.build_request_context(&request.request_id), convert::parse_deposit(&request)).all()?;
         Ok(Response::new(pb::DepositResponse { wallet: self.run_transfer(transfer, context).await? }))
     }
 
     async fn withdraw(&self, request: Request<pb::WithdrawRequest>) -> Result<Response<pb::WithdrawResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
         let (context, transfer) =
-            (requester.context(&request.request_id), convert::parse_withdrawal(&request)).all()?;
+            (requester.build_request_context(&request.request_id), convert::parse_withdrawal(&request)).all()?;
         Ok(Response::new(pb::WithdrawResponse { wallet: self.run_transfer(transfer, context).await? }))
     }
 
@@ -81,7 +82,7 @@ impl WalletService for WalletApi {
     ) -> Result<Response<pb::GetWalletResponse>, Status> {
         let (_, request) = access::authorise(request)?;
         let wallet = self.0.wallet(&convert::parse_wallet_key(&request)?).await?;
-        Ok(Response::new(pb::GetWalletResponse { wallet: Some(convert::wallet(&wallet)) }))
+        Ok(Response::new(pb::GetWalletResponse { wallet: Some(convert::wallet_to_proto(&wallet)) }))
     }
 
     async fn list_wallets(
@@ -96,7 +97,7 @@ impl WalletService for WalletApi {
         )
             .all()?;
         let (wallets, next) = self.0.wallets(&filter, after.as_ref(), size).await?;
-        let wallets = convert_in_chunks(&wallets, convert::wallet).await;
+        let wallets = convert_in_chunks(&wallets, convert::wallet_to_proto).await;
         let next_page_token = next.as_ref().map(convert::encode_wallet_token).unwrap_or_default();
         Ok(Response::new(pb::ListWalletsResponse { wallets, next_page_token }))
     }
@@ -111,12 +112,12 @@ impl WalletService for WalletApi {
         let (mut stored, mut next) = self.read_transfer_page(list, size).await?;
         // A client must never miss a transfer without noticing. So end the page before a damaged transfer, and fail the
         // request for the next page.
-        let mut transfers = convert_in_chunks(&stored, convert::transfer).await;
+        let mut transfers = convert_in_chunks(&stored, convert::transfer_to_proto).await;
         while let Some(at) = (0_u32..).zip(&transfers).find_map(|(at, one)| one.is_err().then_some(at))
             && stored.len() > 1
         {
             (stored, next) = self.read_transfer_page(convert::parse_transfer_page(&request)?, at.max(1)).await?;
-            transfers = convert_in_chunks(&stored, convert::transfer).await;
+            transfers = convert_in_chunks(&stored, convert::transfer_to_proto).await;
         }
         let next_page_token = next.unwrap_or_default();
         let mut transfers: Vec<pb::Transfer> = match (transfers.into_iter().collect(), stored.first()) {
@@ -126,9 +127,9 @@ impl WalletService for WalletApi {
             (transfers, _) => transfers?,
         };
         if requester.can_see_actors() {
-            let actors = self.0.transfer_actors(&stored).await?;
+            let actors = self.0.attribute_transfers(&stored).await?;
             for (transfer, actor) in transfers.iter_mut().zip(&actors) {
-                transfer.actor = Some(convert::actor(actor));
+                transfer.actor = Some(convert::actor_to_proto(actor));
             }
         }
         Ok(Response::new(pb::ListTransfersResponse { transfers, next_page_token }))
@@ -140,7 +141,7 @@ impl WalletService for WalletApi {
     ) -> Result<Response<pb::CollectRakeResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
         let (context, table) =
-            (requester.context(&request.request_id), convert::parse_table_id(&request.table_id)).all()?;
+            (requester.build_request_context(&request.request_id), convert::parse_table_id(&request.table_id)).all()?;
         let dealer = Arc::clone(&self.0);
         let collected =
             to_the_end(async move { dealer.change_table(table, TableCommand::CollectRake, &context).await }).await?;
@@ -150,7 +151,7 @@ impl WalletService for WalletApi {
         };
         let currency = &collected.table.state.settings.currency;
         let wallet = match PlayerId::new(HOUSE).map(|house| house.wallet_key(currency)) {
-            Some(house) => Some(convert::wallet(&wallet_after_commit(&self.0, &house).await?)),
+            Some(house) => Some(convert::wallet_to_proto(&read_wallet_after_commit(&self.0, &house).await?)),
             None => None,
         };
         Ok(Response::new(pb::CollectRakeResponse { amount, wallet }))
@@ -170,6 +171,6 @@ fn damaged_transfer_status(transfer: &StoredTransfer, why: &str, next_page_token
 
 /// Reads a wallet after a command has moved its chips. If the read fails, the error says that the command was
 /// committed.
-pub(super) async fn wallet_after_commit(dealer: &Dealer, player: &PlayerId) -> Result<WalletAnswer, DealerError> {
+pub(super) async fn read_wallet_after_commit(dealer: &Dealer, player: &PlayerId) -> Result<WalletAnswer, DealerError> {
     dealer.wallet(player).await.map_err(DealerError::after_commit)
 }

@@ -85,7 +85,7 @@ async fn watch_table(dealer: Arc<Dealer>, request: Request<pb::WatchTableRequest
         if let Some(presence) = &mut presence {
             presence.update(&update.table);
         }
-        let message = update.message.get_or_init(|| table_response(&update).encode_to_vec().into());
+        let message = update.message.get_or_init(|| encode_table_update(&update).encode_to_vec().into());
         Ok(Some((Arc::clone(message), (watch, presence))))
     }))))
 }
@@ -96,25 +96,25 @@ async fn watch_hand(dealer: Arc<Dealer>, request: Request<pb::WatchHandRequest>)
     let from = convert::decode_hand_cursor(&request.resume_token, hand)?;
     let watch = dealer.watch_hand(hand, &viewer, from).await?;
     Ok(Response::new(Box::pin(try_unfold(watch, |mut watch| async move {
-        Ok(watch.next().await?.map(|update| (hand_response(&update).encode_to_vec().into(), watch)))
+        Ok(watch.next().await?.map(|update| (encode_hand_update(&update).encode_to_vec().into(), watch)))
     }))))
 }
 
-fn table_response(update: &TableUpdate) -> pb::WatchTableResponse {
+fn encode_table_update(update: &TableUpdate) -> pb::WatchTableResponse {
     let hand = update.place.hand.filter(|_| update.events.iter().any(|event| event.what.is_in_hand()));
     pb::WatchTableResponse {
-        table: Some(convert::table(&update.table)),
-        events: update.events.iter().map(|event| convert::event(event, &update.known)).collect(),
+        table: Some(convert::table_to_proto(&update.table)),
+        events: update.events.iter().map(|event| convert::event_to_proto(event, &update.known)).collect(),
         resume_token: convert::encode_table_cursor(update.table.id, &update.place),
         events_hand_id: hand.map(|id| id.to_string()).unwrap_or_default(),
         events_hand_number: hand.map_or(0, |_| i32::try_from(update.place.hands).unwrap_or(i32::MAX)),
     }
 }
 
-fn hand_response(update: &HandUpdate) -> pb::WatchHandResponse {
+fn encode_hand_update(update: &HandUpdate) -> pb::WatchHandResponse {
     pb::WatchHandResponse {
-        hand: Some(convert::hand(&update.hand)),
-        events: update.events.iter().map(|event| convert::event(event, &update.known)).collect(),
+        hand: Some(convert::hand_to_proto(&update.hand)),
+        events: update.events.iter().map(|event| convert::event_to_proto(event, &update.known)).collect(),
         resume_token: convert::encode_hand_cursor(update.hand.id, update.hand.tip),
     }
 }

@@ -32,11 +32,11 @@ pub(in crate::grpc) fn role_missing(needed: &[Role], message: String) -> Status 
 }
 
 /// Returns the status for a player who requests a hand that they did not play, or that does not exist.
-pub(in crate::grpc) fn not_own_hand() -> Status {
+pub(in crate::grpc) fn not_dealt_in_status() -> Status {
     not_allowed("NOT_OWN_HAND", "you may only request hands that you were dealt into".to_owned())
 }
 
-pub(super) fn platform_only_parts(what: &str) -> StatusParts {
+pub(super) fn platform_only_error(what: &str) -> StatusParts {
     permission_denied(match what {
         Rights::SHORTEN_CLOCK => "SHORTER_CLOCK",
         Rights::SHOW_MORE_CARDS => "MORE_CARDS_SHOWN",

@@ -67,7 +67,7 @@ impl StatusParts {
     }
 
     fn with_turn(mut self, turn: Option<&Turn>) -> StatusParts {
-        self.details.extend(turn.map(|turn| pack_any("razz.dealer.v1.Turn", &convert::turn(turn))));
+        self.details.extend(turn.map(|turn| pack_any("razz.dealer.v1.Turn", &convert::turn_to_proto(turn))));
         self
     }
 
@@ -185,7 +185,7 @@ const fn describe_limit(limit: Limit) -> (u32, &'static str) {
 }
 
 /// Encodes a status as response trailers.
-pub(super) fn trailers(status: &Status) -> HeaderMap {
+pub(super) fn status_to_trailers(status: &Status) -> HeaderMap {
     let mut trailers = HeaderMap::new();
     add_status_headers(&mut trailers, status);
     trailers
@@ -201,13 +201,13 @@ fn add_status_headers(headers: &mut HeaderMap, status: &Status) {
 /// reached its service.
 pub(super) fn add_error_reason(mut response: Response<Body>) -> Response<Body> {
     let bare = Status::from_header_map(response.headers()).filter(|status| status.details().is_empty());
-    let Some(status) = bare.as_ref().and_then(transport_error) else { return response };
+    let Some(status) = bare.as_ref().and_then(convert_transport_error) else { return response };
     add_status_headers(response.headers_mut(), &status);
     response
 }
 
 /// Converts a transport error into a status with a reason. Returns `None` if the code is not that of a transport error.
-fn transport_error(status: &Status) -> Option<Status> {
+fn convert_transport_error(status: &Status) -> Option<Status> {
     let original = status.message().to_owned();
     Some(match status.code() {
         Code::Internal => unreadable_request(Code::InvalidArgument, original),
@@ -253,7 +253,7 @@ impl From<DealerError> for Status {
         let is_routine = matches!(error, DealerError::Closed | DealerError::Log(LogError::NotLoggedYet));
         if parts.code == Code::Unavailable && !is_routine {
             // Rate-limit the log line, because clients keep retrying such calls.
-            outages::log_throttled(parts.reason, &error.to_string());
+            outages::log_error_throttled(parts.reason, &error.to_string());
         } else if is_fault && !is_routine {
             // Log server errors once, here. Rejected requests are not server errors.
             tracing::error!(reason = parts.reason.as_str_name(), "{error}");
@@ -286,7 +286,7 @@ fn dealer_error_parts(error: &DealerError) -> StatusParts {
         DealerError::ScriptMismatch(_) => StatusParts::failed_precondition(ErrorReason::ScriptMismatch),
         DealerError::TableExists(_) => StatusParts::new(Code::AlreadyExists, ErrorReason::TableAlreadyExists),
         DealerError::HandUnknown(_) => StatusParts::new(Code::NotFound, ErrorReason::HandNotFound),
-        DealerError::PlatformOnly(what) => access::platform_only_parts(what),
+        DealerError::PlatformOnly(what) => access::platform_only_error(what),
         DealerError::NotInHand => StatusParts::failed_precondition(ErrorReason::NotInHand),
         DealerError::HandChanged { latest, turn, .. } => StatusParts::new(Code::Aborted, ErrorReason::HandChanged)
             .with_metadata("seq", latest)

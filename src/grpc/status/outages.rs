@@ -19,7 +19,7 @@ static LOGGED: Mutex<BTreeMap<String, (Stopwatch, u64)>> = Mutex::new(BTreeMap::
 
 /// Logs an error, unless the same error or `MAX_DISTINCT_ERRORS` others were logged within `INTERVAL`. The line
 /// includes the number of repeats that were suppressed since the error was last logged.
-pub(super) fn log_throttled(reason: ErrorReason, error: &str) {
+pub(super) fn log_error_throttled(reason: ErrorReason, error: &str) {
     let mut logged = LOGGED.lock();
     let is_recent = |(since, _): &(Stopwatch, u64)| since.elapsed() < INTERVAL;
     if let Some((_, left_out)) = logged.get_mut(error).filter(|line| is_recent(line)) {

@@ -73,7 +73,7 @@ pub(super) fn rejection_parts(why: &Rejection, hand: Option<HandId>) -> StatusPa
 
 /// Converts an error of `AddChips` into a status. The engine reports the limit on the player's total stack, so this
 /// function computes what the caller needs to know: how many chips can still be added.
-pub(in crate::grpc) fn status_for_add_chips(error: DealerError, amount: Chips) -> Status {
+pub(in crate::grpc) fn convert_add_chips_error(error: DealerError, amount: Chips) -> Status {
     let DealerError::Rejected { why: why @ Rejection::BuyInOutOfRange { chips, max: Some(max), .. }, .. } = error
     else {
         return error.into();
@@ -89,7 +89,7 @@ pub(in crate::grpc) fn status_for_add_chips(error: DealerError, amount: Chips) -
 
 /// Returns the status for a `CloseTable` call that arrives during a hand, at a table that has `deal_after` set. The
 /// usual advice to wait for the hand to end would not help, because the next hand is dealt automatically.
-pub(in crate::grpc) fn close_mid_hand_error(number: u64, hand: Option<HandId>) -> Status {
+pub(in crate::grpc) fn cannot_close_mid_hand(number: u64, hand: Option<HandId>) -> Status {
     rejection_parts(&Rejection::HandOpen { hand: number }, hand).into_status(format!(
         "hand {number} is still open, and this table deals automatically: set after_hand, or clear deal_after with \
          UpdateTable and close the table when the hand has ended"

@@ -46,7 +46,7 @@ pub struct Actions<'a> {
 }
 
 /// Parses and checks the actions of a hand, each given with its line number.
-pub fn read<'a>(players: &[Player], unit: Unit, actions: &[(usize, &'a str)]) -> LineResult<Actions<'a>> {
+pub fn parse_actions<'a>(players: &[Player], unit: Unit, actions: &[(usize, &'a str)]) -> LineResult<Actions<'a>> {
     let hands = vec![Vec::new(); players.len()];
     let mut reader = Reader {
         actions: Actions { hands, ..Actions::default() },
@@ -79,7 +79,7 @@ fn normalise_action(action: &str) -> String {
 }
 
 fn read_cards(action: &str, cards: &str) -> Result<Vec<CardPattern>, Problem> {
-    cards::read(cards).map_err(|card| Problem::Card { text: normalise_action(action), card: card.to_owned() })
+    cards::parse_cards(cards).map_err(|card| Problem::Card { text: normalise_action(action), card: card.to_owned() })
 }
 
 /// What a player does in an `sm` (show or muck) action.
@@ -104,7 +104,7 @@ struct Reader<'a> {
     first_lines: [Option<usize>; Card::COUNT],
 }
 
-fn deal_error(text: &str, reason: impl Into<String>, expected: impl Into<String>) -> Problem {
+fn invalid_deal_error(text: &str, reason: impl Into<String>, expected: impl Into<String>) -> Problem {
     Problem::Deal { text: normalise_action(text), reason: reason.into(), expected: expected.into() }
 }
 
@@ -123,7 +123,7 @@ impl<'a> Reader<'a> {
             }
             ["d", "db", cards] => match read_cards(action, cards)?[..] {
                 [card] => self.deal_common_card(DealtCard { card, line, action }),
-                _ => Err(deal_error(action, "there is at most one common card", "one card")),
+                _ => Err(invalid_deal_error(action, "there is at most one common card", "one card")),
             },
             [name, "sm"] => self.read_show(line, action, name, None),
             [name, "sm", cards] => self.read_show(line, action, name, Some(cards)),
@@ -171,7 +171,7 @@ impl<'a> Reader<'a> {
         let incomplete = self.players_still_in().find(|&player| self.actions.hands[player].len() < cards);
         incomplete.map_or(Ok(()), |player| {
             let reason = format!("p{} does not have all cards of {} yet", player + 1, self.street().words());
-            Err(deal_error(text, reason, "a card for every player still in the hand first (R9, R24)"))
+            Err(invalid_deal_error(text, reason, "a card for every player still in the hand first (R9, R24)"))
         })
     }
 
@@ -182,7 +182,7 @@ impl<'a> Reader<'a> {
 
     /// Checks that a known card has not been dealt before, and records its line.
     fn check_card_is_new(&mut self, card: CardPattern, line: usize) -> Result<(), Problem> {
-        let Some(card) = card.known() else { return Ok(()) };
+        let Some(card) = card.known_card() else { return Ok(()) };
         let first = self.first_lines[usize::from(card.index())].replace(line);
         first.map_or(Ok(()), |first| Err(Problem::DuplicateCard { card, first }))
     }
@@ -190,7 +190,7 @@ impl<'a> Reader<'a> {
     fn deal_card(&mut self, dealt: DealtCard<'a>, player: usize) -> Result<(), Problem> {
         if self.folded[player] {
             let reason = format!("p{} has folded", player + 1);
-            return Err(deal_error(dealt.action, reason, "cards only for players still in the hand (R24)"));
+            return Err(invalid_deal_error(dealt.action, reason, "cards only for players still in the hand (R24)"));
         }
         self.check_no_player_has_mucked(dealt.action)?;
         if self.actions.hands[player].len() >= self.street {
@@ -205,14 +205,18 @@ impl<'a> Reader<'a> {
         self.check_street_is_dealt(text)?;
         let players: Vec<usize> = self.players_still_in().collect();
         if players.len() < 2 {
-            return Err(deal_error(text, "all other players have folded", "no more cards (R23)"));
+            return Err(invalid_deal_error(text, "all other players have folded", "no more cards (R23)"));
         }
         if self.street == SEVENTH_STREET_CARDS {
-            return Err(deal_error(text, "seventh street is already dealt", "at most seven cards for a player (R24)"));
+            return Err(invalid_deal_error(
+                text,
+                "seventh street is already dealt",
+                "at most seven cards for a player (R24)",
+            ));
         }
         if self.street == SEVENTH_STREET_CARDS - 1 && self.cards_left() < players.len() {
             let reason = format!("the deck has only {} cards left for {} players", self.cards_left(), players.len());
-            return Err(deal_error(text, reason, "one common card, d db CARD (R27)"));
+            return Err(invalid_deal_error(text, reason, "one common card, d db CARD (R27)"));
         }
         self.street += 1;
         self.actions.later_streets.push(players);
@@ -227,7 +231,7 @@ impl<'a> Reader<'a> {
             let reason =
                 format!("no common card is due (cards left: {}, players still in: {players})", self.cards_left());
             let expected = "a common card only on seventh street, and only if there are too few cards (R27)";
-            return Err(deal_error(dealt.action, reason, expected));
+            return Err(invalid_deal_error(dealt.action, reason, expected));
         }
         self.check_card_is_new(dealt.card, dealt.line)?;
         self.street += 1;
@@ -252,13 +256,13 @@ impl<'a> Reader<'a> {
     fn check_no_player_has_mucked(&self, text: &str) -> Result<(), Problem> {
         let mucker = self.players_still_in().find(|&player| self.last_shows[player] == Some(ShowKind::Muck));
         mucker.map_or(Ok(()), |player| {
-            Err(deal_error(text, format!("p{} has mucked", player + 1), "all cards before the first muck"))
+            Err(invalid_deal_error(text, format!("p{} has mucked", player + 1), "all cards before the first muck"))
         })
     }
 
     /// Records an `sm` (show or muck) action, and checks it against the player's earlier `sm` actions. A player may
     /// show more than once, because some programs repeat the show after an all-in.
-    fn record_show(&mut self, action: &str, player: usize, kind: ShowKind) -> Result<(), Problem> {
+    fn record_show_or_muck(&mut self, action: &str, player: usize, kind: ShowKind) -> Result<(), Problem> {
         let done = match (self.last_shows[player], kind) {
             (Some(ShowKind::Muck), _) => "mucked",
             (Some(ShowKind::Full), ShowKind::Muck) => "shown",
@@ -279,7 +283,7 @@ impl<'a> Reader<'a> {
         let cards = match shown {
             None => None,
             Some("-") => {
-                let dealt: Option<Vec<Card>> = hand.iter().map(|dealt| dealt.card.known()).collect();
+                let dealt: Option<Vec<Card>> = hand.iter().map(|dealt| dealt.card.known_card()).collect();
                 let reason = "a dash stands for the cards that were dealt";
                 Some(dealt.ok_or_else(|| Problem::UnknownCard { text: normalise_action(action), reason })?)
             }
@@ -288,23 +292,27 @@ impl<'a> Reader<'a> {
                 let most = held + usize::from(self.actions.common_card.is_some());
                 if written.len() > most {
                     let reason = format!("{name} shows {} cards", written.len());
-                    return Err(deal_error(action, reason, format!("at most the {most} that were dealt")));
+                    return Err(invalid_deal_error(action, reason, format!("at most the {most} that were dealt")));
                 }
-                let mut known: Vec<Card> = written.iter().filter_map(|card| card.known()).collect();
+                let mut known: Vec<Card> = written.iter().filter_map(|card| card.known_card()).collect();
                 let is_partial = known.len() < written.len();
-                let common = self.actions.common_card.and_then(|dealt| dealt.card.known());
+                let common = self.actions.common_card.and_then(|dealt| dealt.card.known_card());
                 known.retain(|&card| Some(card) != common);
                 let fits = self.fill_in_unknown_cards(line, player, &known)?;
                 if is_partial {
                     // A partial show does not affect the result, so it is not added to `shows`.
-                    self.record_show(action, player, ShowKind::Partial)?;
+                    self.record_show_or_muck(action, player, ShowKind::Partial)?;
                     let reason = || format!("{name} does not have these cards");
-                    return if fits { Ok(()) } else { Err(deal_error(action, reason(), "cards that were dealt")) };
+                    return if fits {
+                        Ok(())
+                    } else {
+                        Err(invalid_deal_error(action, reason(), "cards that were dealt"))
+                    };
                 }
                 Some(known)
             }
         };
-        self.record_show(action, player, if cards.is_some() { ShowKind::Full } else { ShowKind::Muck })?;
+        self.record_show_or_muck(action, player, if cards.is_some() { ShowKind::Full } else { ShowKind::Muck })?;
         self.actions.shows.push(Show { line, player, cards, held });
         Ok(())
     }
@@ -313,11 +321,11 @@ impl<'a> Reader<'a> {
     /// contradict the cards dealt.
     fn fill_in_unknown_cards(&mut self, line: usize, player: usize, shown: &[Card]) -> Result<bool, Problem> {
         let mut hand = self.actions.hands[player].clone();
-        let is_new = |card: &Card| hand.iter().all(|dealt| dealt.card.known() != Some(*card));
+        let is_new = |card: &Card| hand.iter().all(|dealt| dealt.card.known_card() != Some(*card));
         let new: Vec<Card> = shown.iter().copied().filter(is_new).collect();
         for &card in &new {
             // Match partly known cards such as `K?` first, so that each gets the first shown card that fits.
-            let unknown = hand.iter_mut().filter(|dealt| dealt.card.known().is_none() && dealt.card.matches(card));
+            let unknown = hand.iter_mut().filter(|dealt| dealt.card.known_card().is_none() && dealt.card.matches(card));
             let Some(dealt) = unknown.min_by_key(|dealt| matches!(dealt.card, CardPattern::Unknown)) else {
                 return Ok(false);
             };
@@ -332,7 +340,7 @@ impl<'a> Reader<'a> {
 
     /// Checks that all public cards are known, and records how far the hand progressed.
     fn finish(mut self) -> LineResult<Actions<'a>> {
-        let is_unknown = |dealt: &&DealtCard<'a>| dealt.card.known().is_none();
+        let is_unknown = |dealt: &&DealtCard<'a>| dealt.card.known_card().is_none();
         let mut up_cards = self.actions.hands.iter().flat_map(|hand| hand.iter().skip(2).take(4));
         if let Some(dealt) = up_cards.find(is_unknown) {
             return Err(dealt.unknown_card_error("up cards decide who acts first"));

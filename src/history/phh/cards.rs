@@ -25,7 +25,7 @@ impl CardPattern {
         }
     }
 
-    pub const fn known(self) -> Option<Card> {
+    pub const fn known_card(self) -> Option<Card> {
         if let CardPattern::Known(card) = self { Some(card) } else { None }
     }
 
@@ -41,7 +41,7 @@ impl CardPattern {
 }
 
 /// Parses cards such as `6dKd??`. On failure, returns the text that is not a card.
-pub fn read(mut cards: &str) -> Result<Vec<CardPattern>, &str> {
+pub fn parse_cards(mut cards: &str) -> Result<Vec<CardPattern>, &str> {
     let mut read = Vec::new();
     while !cards.is_empty() {
         let name;

@@ -7,7 +7,7 @@ use crate::engine::{Card, CardSet, Deck};
 /// Builds the deck in dealing order: third street one card at a time in seat order, then one card for each player still
 /// in the hand, then the common card. Unknown cards and cards that were never dealt are filled in from the remaining
 /// cards, always in the same order. Returns the deck and these fillers.
-pub fn build(players: &[Player], actions: &Actions<'_>) -> LineResult<(Deck, CardSet)> {
+pub fn build_deck(players: &[Player], actions: &Actions<'_>) -> LineResult<(Deck, CardSet)> {
     let mut by_seat: Vec<usize> = (0..players.len()).collect();
     by_seat.sort_by_key(|&player| players[player].seat);
     let everybody: Vec<usize> = (0..players.len()).collect();
@@ -15,9 +15,9 @@ pub fn build(players: &[Player], actions: &Actions<'_>) -> LineResult<(Deck, Car
     let mut order = Vec::with_capacity(Card::COUNT);
     for (round, dealt_to) in third_street.chain(&actions.later_streets).enumerate() {
         let players = by_seat.iter().filter(|player| dealt_to.contains(player));
-        order.extend(players.map(|&player| actions.hands[player].get(round)?.card.known()));
+        order.extend(players.map(|&player| actions.hands[player].get(round)?.card.known_card()));
     }
-    order.extend(actions.common_card.as_ref().map(|dealt| dealt.card.known()));
+    order.extend(actions.common_card.as_ref().map(|dealt| dealt.card.known_card()));
     let known: CardSet = order.iter().copied().flatten().collect();
     let deck = Deck::starting_with(&order);
     // This cannot fail, because the reader has checked that no card is dealt twice and that there are enough cards.

@@ -141,7 +141,7 @@ impl LineIndex<'_> {
     }
 
     /// Returns the line number in the file for a byte offset in the text.
-    pub fn line_of(&self, position: usize) -> usize {
+    pub fn line_at_offset(&self, position: usize) -> usize {
         self.first + self.starts.partition_point(|&start| start <= position)
     }
 }

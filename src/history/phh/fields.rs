@@ -55,13 +55,18 @@ pub struct Field<'a> {
 }
 
 impl Field<'_> {
-    fn error(&self, line: usize, found: impl Into<String>, expected: impl Into<String>) -> (usize, Problem) {
+    fn invalid_field_error(
+        &self,
+        line: usize,
+        found: impl Into<String>,
+        expected: impl Into<String>,
+    ) -> (usize, Problem) {
         (line, Problem::Field { field: self.name, found: found.into(), expected: expected.into() })
     }
 
     /// Returns the error for an invalid value of the field as a whole.
     pub fn value_error(&self, expected: &str) -> (usize, Problem) {
-        self.error(self.line, format_on_one_line(self.value), expected)
+        self.invalid_field_error(self.line, format_on_one_line(self.value), expected)
     }
 }
 
@@ -100,7 +105,7 @@ impl<'a> Fields<'a> {
     fn read_chips(&self, field: Field<'_>, line: usize, value: &Value) -> LineResult<i64> {
         let wrong = |expected| {
             let written = value.span().filter(|_| value.is_float()).and_then(|span| self.lines.text.get(span));
-            field.error(line, written.map_or_else(|| format_on_one_line(value), str::to_owned), expected)
+            field.invalid_field_error(line, written.map_or_else(|| format_on_one_line(value), str::to_owned), expected)
         };
         self.unit
             .amount_to_chips(self.read_decimal(value).ok_or_else(|| wrong(EXPECTED_AMOUNT))?)
@@ -108,15 +113,15 @@ impl<'a> Fields<'a> {
     }
 
     /// Returns the line number of a value, or `default` if the parser recorded no position.
-    fn line_of(&self, value: &Value, default: usize) -> usize {
-        value.span().map_or(default, |span| self.lines.line_of(span.start))
+    fn line_number_of(&self, value: &Value, default: usize) -> usize {
+        value.span().map_or(default, |span| self.lines.line_at_offset(span.start))
     }
 
-    pub fn find(&self, name: &'static str) -> LineResult<Option<Field<'a>>> {
+    pub fn find_field(&self, name: &'static str) -> LineResult<Option<Field<'a>>> {
         let Some((key, item)) = self.table.get_key_value(name) else { return Ok(None) };
-        let line = key.span().map_or(self.line, |span| self.lines.line_of(span.start));
+        let line = key.span().map_or(self.line, |span| self.lines.line_at_offset(span.start));
         match item {
-            Item::Value(value) => Ok(Some(Field { name, value, line: self.line_of(value, line) })),
+            Item::Value(value) => Ok(Some(Field { name, value, line: self.line_number_of(value, line) })),
             _ => Err((
                 line,
                 Problem::Field { field: name, found: "a TOML table".to_owned(), expected: "a value".to_owned() },
@@ -124,8 +129,8 @@ impl<'a> Fields<'a> {
         }
     }
 
-    pub fn require(&self, field: &'static str, expected: &'static str) -> LineResult<Field<'a>> {
-        self.find(field)?.ok_or((self.line, Problem::MissingField { field, expected }))
+    pub fn require_field(&self, field: &'static str, expected: &'static str) -> LineResult<Field<'a>> {
+        self.find_field(field)?.ok_or((self.line, Problem::MissingField { field, expected }))
     }
 
     pub fn read_amount(&self, field: Field<'_>) -> LineResult<i64> {
@@ -139,7 +144,7 @@ impl<'a> Fields<'a> {
     /// Returns the elements of an array, each with its line number.
     fn read_array(&self, field: Field<'a>, expected: &str) -> LineResult<Vec<(usize, &'a Value)>> {
         let array = field.value.as_array().ok_or_else(|| field.value_error(expected))?;
-        Ok(array.iter().map(|value| (self.line_of(value, field.line), value)).collect())
+        Ok(array.iter().map(|value| (self.line_number_of(value, field.line), value)).collect())
     }
 
     /// Returns the elements of an array, and checks that there is one for each player.
@@ -154,7 +159,7 @@ impl<'a> Fields<'a> {
             return Ok(elements);
         }
         let found = format!("an array of length {}", elements.len());
-        Err(field.error(field.line, found, format!("{players} values, one for each player")))
+        Err(field.invalid_field_error(field.line, found, format!("{players} values, one for each player")))
     }
 
     fn read_amounts(&self, field: Field<'a>, players: usize) -> LineResult<Vec<i64>> {
@@ -174,7 +179,8 @@ impl<'a> Fields<'a> {
     /// Returns the strings in an array, each with its line number.
     fn read_strings(&self, field: Field<'a>) -> LineResult<Vec<(usize, &'a str)>> {
         let read = |(line, value): (usize, &'a Value)| {
-            let text = value.as_str().ok_or_else(|| field.error(line, format_on_one_line(value), "a string"))?;
+            let text =
+                value.as_str().ok_or_else(|| field.invalid_field_error(line, format_on_one_line(value), "a string"))?;
             Ok((line, text))
         };
         self.read_array(field, EXPECTED_STRINGS)?.into_iter().map(read).collect()
@@ -182,17 +188,17 @@ impl<'a> Fields<'a> {
 
     /// Reads the stakes and the players, and checks the variant.
     pub fn read_setup(&self) -> LineResult<Setup> {
-        let variant = self.require("variant", "'FR' (fixed-limit Razz)")?;
+        let variant = self.require_field("variant", "'FR' (fixed-limit Razz)")?;
         if variant.value.as_str() != Some("FR") {
             return Err((variant.line, Problem::Variant(format_on_one_line(variant.value))));
         }
-        let trims_antes = self.find("ante_trimming_status")?.map(Self::read_bool).transpose()?.unwrap_or(false);
+        let trims_antes = self.find_field("ante_trimming_status")?.map(Self::read_bool).transpose()?.unwrap_or(false);
         let stacks = self.read_starting_stacks()?;
         let seats = self.read_seats(stacks.len())?;
         let ante = self.read_ante(&stacks)?;
-        let bring_in = self.read_amount(self.require("bring_in", EXPECTED_AMOUNT)?)?;
-        let small_bet = self.read_amount(self.require("small_bet", EXPECTED_AMOUNT)?)?;
-        let big_bet = self.require("big_bet", EXPECTED_AMOUNT)?;
+        let bring_in = self.read_amount(self.require_field("bring_in", EXPECTED_AMOUNT)?)?;
+        let small_bet = self.read_amount(self.require_field("small_bet", EXPECTED_AMOUNT)?)?;
+        let big_bet = self.require_field("big_bet", EXPECTED_AMOUNT)?;
         if self.read_amount(big_bet)? != small_bet * 2 {
             return Err(big_bet.value_error(&format!("{}, twice small_bet (R5)", self.unit.format(small_bet * 2))));
         }
@@ -210,7 +216,7 @@ impl<'a> Fields<'a> {
     /// Reads the ante, which must be the same for all players. For a player who cannot cover the ante, the file may
     /// give that player's whole stack instead (R8).
     fn read_ante(&self, stacks: &[Option<i64>]) -> LineResult<i64> {
-        let field = self.require("antes", EXPECTED_AMOUNTS)?;
+        let field = self.require_field("antes", EXPECTED_AMOUNTS)?;
         let antes = self.read_amounts(field, stacks.len())?;
         let highest = antes.iter().copied().max().unwrap_or(0);
         let is_full = |&(player, &ante): &(usize, &i64)| ante == highest || stacks[player] != Some(ante);
@@ -220,61 +226,65 @@ impl<'a> Fields<'a> {
         let ante = self.unit.format(ante);
         let other = self.unit.format(other);
         let found = format!("{ante} for p{} and {other} for p{}", first + 1, second + 1);
-        Err(field.error(field.line, found, "the same ante for every player (R6)"))
+        Err(field.invalid_field_error(field.line, found, "the same ante for every player (R6)"))
     }
 
     fn read_starting_stacks(&self) -> LineResult<Vec<Option<i64>>> {
-        let field = self.require("starting_stacks", EXPECTED_AMOUNTS)?;
+        let field = self.require_field("starting_stacks", EXPECTED_AMOUNTS)?;
         let count = self.read_array(field, EXPECTED_AMOUNTS)?.len();
         if !(2..=Seat::COUNT).contains(&count) {
-            return Err(field.error(field.line, format!("an array of length {count}"), "2 to 8 players (R1)"));
+            return Err(field.invalid_field_error(
+                field.line,
+                format!("an array of length {count}"),
+                "2 to 8 players (R1)",
+            ));
         }
         let stacks = self.read_stacks(field, count)?;
         if let Some(player) = stacks.iter().position(|&stack| stack == Some(0)) {
             let expected = format!("at least {} for every player", self.unit.format(1));
-            return Err(field.error(field.line, format!("0 for p{}", player + 1), expected));
+            return Err(field.invalid_field_error(field.line, format!("0 for p{}", player + 1), expected));
         }
         Ok(stacks)
     }
 
     fn read_seats(&self, players: usize) -> LineResult<Vec<Seat>> {
-        let Some(field) = self.find("seats")? else { return Ok(Seat::all().take(players).collect()) };
+        let Some(field) = self.find_field("seats")? else { return Ok(Seat::all().take(players).collect()) };
         let mut seats = Vec::new();
         for (line, value) in self.read_player_array(field, players, "an array of seats")? {
             let seat = value.as_integer().and_then(|number| Seat::new(u8::try_from(number).ok()?));
             let seat = seat.filter(|seat| !seats.contains(seat));
             let expected = "a seat from 1 to 8 that no other player has";
-            seats.push(seat.ok_or_else(|| field.error(line, format_on_one_line(value), expected))?);
+            seats.push(seat.ok_or_else(|| field.invalid_field_error(line, format_on_one_line(value), expected))?);
         }
         Ok(seats)
     }
 
     /// Returns the actions, each with its line number.
     pub fn read_actions(&self) -> LineResult<Vec<(usize, &'a str)>> {
-        self.read_strings(self.require("actions", EXPECTED_STRINGS)?)
+        self.read_strings(self.require_field("actions", EXPECTED_STRINGS)?)
     }
 
     /// Reads `finishing_stacks`. A player's entry is `None` if their starting or finishing stack is unknown.
     pub fn read_finishing_stacks(&self, setup: &Setup) -> LineResult<Option<Vec<Option<i64>>>> {
-        let Some(field) = self.find("finishing_stacks")? else { return Ok(None) };
+        let Some(field) = self.find_field("finishing_stacks")? else { return Ok(None) };
         let stacks = self.read_stacks(field, setup.players.len())?.into_iter().zip(&setup.players);
         Ok(Some(stacks.map(|(stack, player)| stack.filter(|_| !setup.unknown_stacks.contains(player.seat))).collect()))
     }
 
     pub fn read_winnings(&self, players: usize) -> LineResult<Option<Vec<i64>>> {
-        self.find("winnings")?.map(|field| self.read_amounts(field, players)).transpose()
+        self.find_field("winnings")?.map(|field| self.read_amounts(field, players)).transpose()
     }
 
     /// Reads the results that the replay is compared with. The stacks are included only if all are known.
     pub fn read_expected_results(&self, stacks: Option<&[Option<i64>]>) -> LineResult<Expected> {
-        let legal = self.find("_legal")?.map(|field| self.read_strings(field)).transpose()?;
+        let legal = self.find_field("_legal")?.map(|field| self.read_strings(field)).transpose()?;
         let string =
             |field: Field<'_>| field.value.as_str().map(str::to_owned).ok_or_else(|| field.value_error("a string"));
         Ok(Expected {
             stacks: stacks.and_then(|stacks| stacks.iter().copied().collect()),
-            rake: self.find("_rake")?.map(|rake| self.read_amount(rake)).transpose()?,
+            rake: self.find_field("_rake")?.map(|rake| self.read_amount(rake)).transpose()?,
             legal: legal.map(|lines| lines.into_iter().map(|(line, text)| (line, text.to_owned())).collect()),
-            show_order: self.find("_show_order")?.map(string).transpose()?,
+            show_order: self.find_field("_show_order")?.map(string).transpose()?,
         })
     }
 }

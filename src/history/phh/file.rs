@@ -50,7 +50,7 @@ pub enum ParsedEntry {
 impl ParsedEntry {
     fn from_table(lines: &LineIndex<'_>, table: &Table, line: usize) -> ParsedEntry {
         let fields = Fields::new(lines, table, line);
-        if let Ok(Some(variant)) = fields.find("variant")
+        if let Ok(Some(variant)) = fields.find_field("variant")
             && let Some(code) = OTHER_GAMES.into_iter().find(|code| variant.value.as_str() == Some(code))
         {
             return ParsedEntry::OtherGame(variant.line, code);
@@ -101,11 +101,11 @@ impl<R: Read> HandReader<R> {
         }
     }
 
-    fn read_part(&mut self, part: &Part) {
+    fn parse_and_queue_hands(&mut self, part: &Part) {
         let lines = LineIndex::new(&part.text, part.line);
-        let document = part.problem.clone().map_or_else(|| parse(&lines), |problem| Err((part.line, problem)));
+        let document = part.problem.clone().map_or_else(|| parse_toml(&lines), |problem| Err((part.line, problem)));
         match document {
-            Ok(document) if part.is_first => self.read_top_level(&lines, document.as_table()),
+            Ok(document) if part.is_first => self.read_top_level_fields(&lines, document.as_table()),
             Ok(document) => self.read_tables(&lines, document.as_table()),
             Err(error) if part.is_first => {
                 let foreign = detect_other_format(&part.text);
@@ -114,15 +114,15 @@ impl<R: Read> HandReader<R> {
                 }
                 self.ready.push_back((None, ParsedEntry::from_error(foreign.map_or(error, |problem| (1, problem)))));
             }
-            Err(error) => self.ready.push_back((name_in_header(&part.text), ParsedEntry::from_error(error))),
+            Err(error) => self.ready.push_back((parse_hand_name(&part.text), ParsedEntry::from_error(error))),
         }
     }
 
     /// Reads the fields before the first table header.
-    fn read_top_level(&mut self, lines: &LineIndex<'_>, root: &Table) {
+    fn read_top_level_fields(&mut self, lines: &LineIndex<'_>, root: &Table) {
         let has_tables = root.iter().any(|(_, item)| item.is_table() || item.is_array_of_tables());
         let is_whole_file = self.parts.is_done();
-        let nested = nested::find_in_table(lines, &[], root);
+        let nested = nested::find_hand_in_table(lines, &[], root);
         if is_hand(root) || (is_whole_file && !self.is_phhs && !has_tables && nested.is_none()) {
             self.has_top_level_hand = true;
             self.ready.push_back((Some("1".to_owned()), ParsedEntry::from_table(lines, root, 1)));
@@ -139,17 +139,17 @@ impl<R: Read> HandReader<R> {
     fn read_tables(&mut self, lines: &LineIndex<'_>, root: &Table) {
         for (name, item) in root {
             if self.has_top_level_hand && !item.as_table().is_some_and(is_hand) {
-                self.queue_error(nested::find_in_field(lines, &[], root, name));
+                self.queue_error(nested::find_hand_in_field(lines, &[], root, name));
                 continue;
             }
-            let line = lines.line_of(root.key(name).and_then(Key::span).map_or(0, |span| span.start));
+            let line = lines.line_at_offset(root.key(name).and_then(Key::span).map_or(0, |span| span.start));
             let Some(table) = item.as_table() else {
                 // Report only the first stray field, because further ones usually have the same cause.
-                let inline = nested::find_in_field(lines, &[], root, name).filter(|_| item.is_value());
+                let inline = nested::find_hand_in_field(lines, &[], root, name).filter(|_| item.is_value());
                 self.queue_error(inline.or_else(|| Some((line, Problem::NotAHand(name.to_owned())))));
                 break;
             };
-            let nested = nested::find_in_table(lines, &[name], table);
+            let nested = nested::find_hand_in_table(lines, &[name], table);
             if nested.is_some() && !is_hand(table) {
                 self.queue_error(nested);
                 continue;
@@ -172,7 +172,7 @@ impl<R: Read> HandReader<R> {
     fn fill_queue(&mut self) -> bool {
         while self.ready.is_empty() {
             let Some(part) = self.parts.next() else { return false };
-            self.read_part(&part);
+            self.parse_and_queue_hands(&part);
         }
         true
     }
@@ -198,11 +198,11 @@ fn is_hand(table: &Table) -> bool {
     ["variant", "actions", "starting_stacks"].iter().any(|field| table.contains_key(field))
 }
 
-fn parse<'a>(lines: &LineIndex<'a>) -> LineResult<Document<&'a str>> {
+fn parse_toml<'a>(lines: &LineIndex<'a>) -> LineResult<Document<&'a str>> {
     Document::parse(lines.text).map_err(|error| {
         // Attribute an error at the end of the text to the last non-empty line.
         let position = error.span().map_or(0, |span| span.start).min(lines.text.trim_end().len());
-        (lines.line_of(position), Problem::NotToml(error.message().trim().replace('\n', ", ")))
+        (lines.line_at_offset(position), Problem::NotToml(error.message().trim().replace('\n', ", ")))
     })
 }
 
@@ -223,7 +223,7 @@ fn detect_other_format(text: &str) -> Option<Problem> {
 }
 
 /// Extracts the hand's name from the table header of text that is not valid TOML.
-fn name_in_header(text: &str) -> Option<String> {
+fn parse_hand_name(text: &str) -> Option<String> {
     let header = Document::parse(text.lines().next()?).ok()?;
     let (name, item) = header.as_table().iter().next()?;
     item.is_table().then(|| name.to_owned())

@@ -41,7 +41,7 @@ impl ExceededLimit {
 }
 
 /// Returns the byte offset of the first header, such as `[1]`, at or after `from`.
-pub fn find(text: &str, from: usize) -> Result<Option<usize>, ExceededLimit> {
+pub fn find_next_header(text: &str, from: usize) -> Result<Option<usize>, ExceededLimit> {
     let tokens = Source::new(text).lex();
     let mut headers =
         HeaderScanner { tokens, count: 0, keys: 0, line: Vec::new(), arrays: 0, tables: 0, possible_header: None };

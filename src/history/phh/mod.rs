@@ -24,7 +24,7 @@ pub use error::{PhhError, Problem};
 pub use file::{Entry, read};
 pub(crate) use file::{HandReader, ParsedEntry};
 pub use write::{write, write_table};
-pub(crate) use write::{write_at_level, write_table_at_level};
+pub(crate) use write::{write_table_with_level, write_with_level};
 
 use crate::engine::{Card, CardSet, Deck, HouseRules, Seat, SeatSet, Street};
 use fields::Fields;
@@ -180,8 +180,8 @@ type LineResult<T> = Result<T, (usize, Problem)>;
 
 fn read_hand(fields: &Fields<'_>) -> LineResult<ParsedHand> {
     let setup = fields.read_setup()?;
-    let actions = actions::read(&setup.players, fields.unit, &fields.read_actions()?)?;
-    let (deck, fillers) = deck::build(&setup.players, &actions)?;
+    let actions = actions::parse_actions(&setup.players, fields.unit, &fields.read_actions()?)?;
+    let (deck, fillers) = deck::build_deck(&setup.players, &actions)?;
     let stacks = fields.read_finishing_stacks(&setup)?;
     Ok(ParsedHand {
         unit: fields.unit,
@@ -201,7 +201,7 @@ fn read_hand(fields: &Fields<'_>) -> LineResult<ParsedHand> {
             moves: actions.moves,
             shows: actions.shows,
             expected: fields.read_expected_results(stacks.as_deref())?,
-            rules: rules::read(fields)?,
+            rules: rules::read_house_rules(fields)?,
             rake: rules::read_rake(fields)?,
             players: setup.players,
         },

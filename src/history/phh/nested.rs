@@ -7,13 +7,13 @@ use super::Problem;
 use super::error::LineIndex;
 
 /// Returns the error for the first hand nested in `table`, at any depth. `path` holds the keys that lead to `table`.
-pub fn find_in_table(lines: &LineIndex<'_>, path: &[&str], table: &dyn TableLike) -> Option<(usize, Problem)> {
-    table.iter().find_map(|(name, _)| find_in_field(lines, path, table, name))
+pub fn find_hand_in_table(lines: &LineIndex<'_>, path: &[&str], table: &dyn TableLike) -> Option<(usize, Problem)> {
+    table.iter().find_map(|(name, _)| find_hand_in_field(lines, path, table, name))
 }
 
 /// Returns the error for the first hand nested in the field `name`. User-defined fields, whose names begin with `_`,
 /// may contain anything.
-pub fn find_in_field(
+pub fn find_hand_in_field(
     lines: &LineIndex<'_>,
     path: &[&str],
     table: &dyn TableLike,
@@ -29,11 +29,11 @@ pub fn find_in_field(
     };
     tables.into_iter().find_map(|table| {
         if !table.contains_key("variant") && !table.contains_key("actions") {
-            return find_in_table(lines, &path, table);
+            return find_hand_in_table(lines, &path, table);
         }
         let found = format!("in the {kind} {}", path.join("."));
         let expected = "a separate header for each hand, such as [1]".to_owned();
-        let line = lines.line_of(key.span().map_or(0, |span| span.start));
+        let line = lines.line_at_offset(key.span().map_or(0, |span| span.start));
         Some((line, Problem::Field { field: "a hand", found, expected }))
     })
 }

@@ -54,39 +54,39 @@ impl<R: Read> Parts<R> {
         self.is_done = true;
     }
 
-    fn rest(&self) -> &str {
+    fn remaining_text(&self) -> &str {
         &self.window[self.start..]
     }
 
     /// Returns the rest of the window, excluding a last line that may be incomplete.
     fn complete_lines(&self) -> &str {
-        let rest = self.rest();
+        let rest = self.remaining_text();
         if self.has_more_input { &rest[..rest.rfind('\n').map_or(0, |end| end + 1)] } else { rest }
     }
 
-    fn read_more(&mut self) -> io::Result<()> {
+    fn fill_buffer(&mut self) -> io::Result<()> {
         self.window.drain(..std::mem::take(&mut self.start));
         self.has_more_input = self.decoder.read_into(&mut self.window)?;
         Ok(())
     }
 
-    fn advance(&mut self, bytes: usize) {
-        self.line += self.rest()[..bytes].matches('\n').count();
+    fn consume_bytes(&mut self, bytes: usize) {
+        self.line += self.remaining_text()[..bytes].matches('\n').count();
         self.start += bytes;
     }
 
     /// Reads until the next part is in the window, and returns its length.
-    fn buffer_next_part(&mut self) -> io::Result<Result<usize, ExceededLimit>> {
+    fn buffer_until_next_header(&mut self) -> io::Result<Result<usize, ExceededLimit>> {
         loop {
             // Every part except the first begins with its own header, which the search must skip.
-            let length = match headers::find(self.complete_lines(), usize::from(!self.is_first)) {
+            let length = match headers::find_next_header(self.complete_lines(), usize::from(!self.is_first)) {
                 Err(limit) => return Ok(Err(limit)),
                 Ok(Some(length)) => length,
-                Ok(None) if self.has_more_input && self.rest().len() <= MAX_BYTES => {
-                    self.read_more()?;
+                Ok(None) if self.has_more_input && self.remaining_text().len() <= MAX_BYTES => {
+                    self.fill_buffer()?;
                     continue;
                 }
-                Ok(None) => self.rest().len(),
+                Ok(None) => self.remaining_text().len(),
             };
             return Ok(if length > MAX_BYTES { Err(ExceededLimit::Bytes) } else { Ok(length) });
         }
@@ -99,7 +99,7 @@ impl<R: Read> Parts<R> {
         while skipped <= MAX_SKIPPED_BYTES {
             let lines = self.complete_lines();
             if let Some((end, _)) = lines.match_indices('\n').find(|(end, _)| begins_with_header(&lines[end + 1..])) {
-                self.advance(end + 1);
+                self.consume_bytes(end + 1);
                 return Ok(true);
             }
             if !self.has_more_input {
@@ -107,28 +107,28 @@ impl<R: Read> Parts<R> {
                 return Ok(true);
             }
             // Keep the incomplete last line, because it may turn out to be a header. A long line is dropped anyway.
-            let rest = self.rest();
+            let rest = self.remaining_text();
             let dropped = rest.rfind('\n').filter(|end| rest.len() - end <= EXCERPT_BYTES).unwrap_or(rest.len());
             skipped += dropped;
-            self.advance(dropped);
-            self.read_more()?;
+            self.consume_bytes(dropped);
+            self.fill_buffer()?;
         }
         Ok(false)
     }
 
-    fn read_part(&mut self) -> io::Result<Part> {
+    fn read_until_next_header(&mut self) -> io::Result<Part> {
         let line = self.line;
         let is_first = self.is_first;
-        let limit = match self.buffer_next_part()? {
+        let limit = match self.buffer_until_next_header()? {
             Ok(length) => {
-                let text = self.rest()[..length].to_owned();
-                self.advance(length);
-                self.is_done = self.rest().is_empty();
+                let text = self.remaining_text()[..length].to_owned();
+                self.consume_bytes(length);
+                self.is_done = self.remaining_text().is_empty();
                 return Ok(Part { text, line, is_first, problem: None });
             }
             Err(limit) => limit,
         };
-        let text = self.rest()[..self.rest().floor_char_boundary(EXCERPT_BYTES)].to_owned();
+        let text = self.remaining_text()[..self.remaining_text().floor_char_boundary(EXCERPT_BYTES)].to_owned();
         let (found, mut expected) = limit.describe();
         if is_first {
             self.stop();
@@ -153,7 +153,7 @@ impl<R: Read> Iterator for Parts<R> {
         if self.is_done {
             return None;
         }
-        let part = self.read_part().unwrap_or_else(|error| {
+        let part = self.read_until_next_header().unwrap_or_else(|error| {
             self.stop();
             let problem = Some(Problem::NotReadable(error.to_string()));
             Part { text: String::new(), line: self.line, is_first: self.is_first, problem }

@@ -31,7 +31,7 @@ const MUCKED_HANDS: &ValueNames<MuckedHands> =
 const ODD_CHIP: &ValueNames<OddChip> = &[(OddChip::LowestSeat, "lowest_seat"), (OddChip::HighCard, "high_card")];
 
 /// Writes the rules and the rake of a hand.
-pub fn write(hand: &Hand) -> String {
+pub fn write_house_rules(hand: &Hand) -> String {
     let rules = hand.rules();
     let usual = hand.rules().preset.rules();
     let mut lines = vec![format!("_rules = '{}'", rules.preset.name())];
@@ -80,15 +80,15 @@ fn write_rake(rake: &Rake, hand: &Hand) -> String {
 }
 
 /// Reads the house rules, without the rake.
-pub fn read(fields: &Fields<'_>) -> LineResult<Option<HouseRules>> {
-    let Some(field) = fields.find("_rules")? else { return Ok(None) };
+pub fn read_house_rules(fields: &Fields<'_>) -> LineResult<Option<HouseRules>> {
+    let Some(field) = fields.find_field("_rules")? else { return Ok(None) };
     let expected = || format!("one of {}", Preset::ALL.map(Preset::name).join(", "));
     let preset = field.value.as_str().and_then(Preset::named).ok_or_else(|| field.value_error(&expected()))?;
     let mut rules = preset.rules();
     read_enum(fields, "_suit_order", SUIT_ORDER, &mut rules.suit_order)?;
     read_bool(fields, "_bring_in_may_fold", &mut rules.bring_in_may_fold)?;
     read_bool(fields, "_fold_without_bet", &mut rules.fold_without_bet)?;
-    if let Some(field) = fields.find("_max_raises")? {
+    if let Some(field) = fields.find_field("_max_raises")? {
         let raises = field.value.as_integer().and_then(|raises| u8::try_from(raises).ok());
         let raises = raises.filter(|raises| (1..=20).contains(raises));
         rules.max_raises = raises.ok_or_else(|| field.value_error("1 to 20 (R17)"))?;
@@ -103,14 +103,14 @@ pub fn read(fields: &Fields<'_>) -> LineResult<Option<HouseRules>> {
 }
 
 fn read_bool(fields: &Fields<'_>, name: &'static str, rule: &mut bool) -> LineResult<()> {
-    if let Some(field) = fields.find(name)? {
+    if let Some(field) = fields.find_field(name)? {
         *rule = Fields::read_bool(field)?;
     }
     Ok(())
 }
 
 fn read_enum<T: Copy>(fields: &Fields<'_>, name: &'static str, words: &ValueNames<T>, rule: &mut T) -> LineResult<()> {
-    let Some(field) = fields.find(name)? else { return Ok(()) };
+    let Some(field) = fields.find_field(name)? else { return Ok(()) };
     let found = words.iter().find(|(_, word)| field.value.as_str() == Some(word));
     let expected = || words.iter().map(|(_, word)| *word).collect::<Vec<_>>().join(" or ");
     *rule = found.ok_or_else(|| field.value_error(&expected()))?.0;
@@ -119,9 +119,9 @@ fn read_enum<T: Copy>(fields: &Fields<'_>, name: &'static str, words: &ValueName
 
 /// Reads the rake rules. If any of their fields is present, both `_rake_amount` and `_rake_step` are required.
 pub fn read_rake(fields: &Fields<'_>) -> LineResult<Option<RecordedRake>> {
-    let Some(amount) = fields.find("_rake_amount")? else {
+    let Some(amount) = fields.find_field("_rake_amount")? else {
         for name in ["_rake_step", "_rake_cap", "_no_rake_on_third"] {
-            if let Some(field) = fields.find(name)? {
+            if let Some(field) = fields.find_field(name)? {
                 let expected = "an amount, because other rake fields are present";
                 return Err((field.line, Problem::MissingField { field: "_rake_amount", expected }));
             }
@@ -130,8 +130,12 @@ pub fn read_rake(fields: &Fields<'_>) -> LineResult<Option<RecordedRake>> {
     };
     Ok(Some(RecordedRake {
         amount: fields.read_amount(amount)?,
-        step: fields.read_amount(fields.require("_rake_step", EXPECTED_AMOUNT)?)?,
-        cap: fields.find("_rake_cap")?.map(|cap| fields.read_amount(cap)).transpose()?,
-        none_on_third_street: fields.find("_no_rake_on_third")?.map(Fields::read_bool).transpose()?.unwrap_or(false),
+        step: fields.read_amount(fields.require_field("_rake_step", EXPECTED_AMOUNT)?)?,
+        cap: fields.find_field("_rake_cap")?.map(|cap| fields.read_amount(cap)).transpose()?,
+        none_on_third_street: fields
+            .find_field("_no_rake_on_third")?
+            .map(Fields::read_bool)
+            .transpose()?
+            .unwrap_or(false),
     }))
 }

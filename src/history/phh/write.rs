@@ -15,11 +15,11 @@ use crate::text::escape_json;
 /// A card that the viewer may not see is written as `??`. The `level` field counts tournament breaks as levels, because
 /// a hand does not record the tournament's schedule.
 pub fn write(ended: &EndedHand) -> Option<String> {
-    write_at_level(ended, ended.hand.opening().level)
+    write_with_level(ended, ended.hand.opening().level)
 }
 
 /// Like [`write()`], but with the given tournament level.
-pub(crate) fn write_at_level(ended: &EndedHand, level: Option<u32>) -> Option<String> {
+pub(crate) fn write_with_level(ended: &EndedHand, level: Option<u32>) -> Option<String> {
     if ended.is_voided() {
         return None;
     }
@@ -32,9 +32,9 @@ pub(crate) fn write_at_level(ended: &EndedHand, level: Option<u32>) -> Option<St
     let month = began.month();
     let day = began.day();
     let time = began.strftime("%H:%M:%S");
-    let (actions, show_order) = ActionWriter::write_all(ended);
+    let (actions, show_order) = ActionWriter::format_actions_and_show_order(ended);
     let ids = format_array(players.clone().map(|(_, player)| player.as_str()));
-    let names = display_names(ended);
+    let names = format_display_names(ended);
     let mut text = format!(
         "variant = 'FR'\n\
          ante_trimming_status = true\n\
@@ -75,7 +75,7 @@ pub(crate) fn write_at_level(ended: &EndedHand, level: Option<u32>) -> Option<St
     if names.is_some() {
         let _ = writeln!(text, "_player_ids = {ids}");
     }
-    text += &rules::write(hand);
+    text += &rules::write_house_rules(hand);
     if !show_order.is_empty() {
         let _ = writeln!(text, "_show_order = '{show_order}'");
     }
@@ -84,12 +84,12 @@ pub(crate) fn write_at_level(ended: &EndedHand, level: Option<u32>) -> Option<St
 
 /// Writes a hand as one TOML table of a `.phhs` file, with the hand's ID as its name. Returns `None` for a voided hand.
 pub fn write_table(ended: &EndedHand) -> Option<String> {
-    write_table_at_level(ended, ended.hand.opening().level)
+    write_table_with_level(ended, ended.hand.opening().level)
 }
 
 /// Like [`write_table`], but with the given tournament level.
-pub(crate) fn write_table_at_level(ended: &EndedHand, level: Option<u32>) -> Option<String> {
-    Some(format!("[{}]\n{}\n", ended.id, write_at_level(ended, level)?))
+pub(crate) fn write_table_with_level(ended: &EndedHand, level: Option<u32>) -> Option<String> {
+    Some(format!("[{}]\n{}\n", ended.id, write_with_level(ended, level)?))
 }
 
 fn format_array<T: Into<Value>>(values: impl Iterator<Item = T>) -> String {
@@ -97,7 +97,7 @@ fn format_array<T: Into<Value>>(values: impl Iterator<Item = T>) -> String {
 }
 
 /// Returns the players' labels as a TOML array, or `None` if no player has a display name.
-fn display_names(ended: &EndedHand) -> Option<String> {
+fn format_display_names(ended: &EndedHand) -> Option<String> {
     ended.player_labels().find_map(PlayerLabel::name)?;
     // Quote the names as JSON strings, which are also valid TOML and never span lines.
     let quoted = ended
@@ -124,7 +124,7 @@ struct ActionWriter {
 
 impl ActionWriter {
     /// Returns the lines of the `actions` array, and the value of `_show_order`.
-    fn write_all(ended: &EndedHand) -> (String, String) {
+    fn format_actions_and_show_order(ended: &EndedHand) -> (String, String) {
         let mut actions = ActionWriter::default();
         for event in &ended.story {
             actions.add_event(ended, event);

@@ -8,7 +8,7 @@ use crate::history::EndedHand;
 use crate::history::times::to_new_york_time;
 
 /// Writes both header lines. The currency goes at the end, where trackers ignore it.
-pub(super) fn write(ended: &EndedHand, seat_count: u8, level: Option<u32>) -> String {
+pub(super) fn write_header(ended: &EndedHand, seat_count: u8, level: Option<u32>) -> String {
     let opening = ended.hand.opening();
     let stakes = ended.hand.stakes();
     let bets = format!("{}/{}", format_amount(ended, stakes.small_bet()), format_amount(ended, stakes.big_bet()));

@@ -19,11 +19,11 @@ use crate::ledger::HandId;
 /// The output assumes that the table has eight seats and that no player was sitting out at the deal. The level number
 /// counts tournament breaks as levels, because a hand does not record the tournament's schedule.
 pub fn write(ended: &EndedHand) -> Option<String> {
-    write_at_table(ended, Seat::LAST.number(), SeatSet::default(), ended.hand.opening().level)
+    write_with_table_details(ended, Seat::LAST.number(), SeatSet::default(), ended.hand.opening().level)
 }
 
 /// Like [`write()`], but with the given table size, tournament level, and seats that were sitting out at the deal.
-pub(crate) fn write_at_table(
+pub(crate) fn write_with_table_details(
     ended: &EndedHand,
     seat_count: u8,
     sitting_out: SeatSet,
@@ -32,7 +32,7 @@ pub(crate) fn write_at_table(
     if ended.is_voided() {
         return None;
     }
-    let mut text = header::write(ended, seat_count, level);
+    let mut text = header::write_header(ended, seat_count, level);
     let names = names::player_names(ended);
     for (seat, _) in ended.players() {
         let player = &names[seat];
@@ -46,7 +46,7 @@ pub(crate) fn write_at_table(
         play.write_event(event);
     }
     play.write_showdown();
-    Some(play.text + &play.winnings_text + &summary::write(ended, &names, &play.outcomes) + "\n\n\n")
+    Some(play.text + &play.winnings_text + &summary::write_summary(ended, &names, &play.outcomes) + "\n\n\n")
 }
 
 /// Derives the number that trackers use to identify a hand. It must fit into 63 bits, whereas a hand ID has 128.
@@ -266,7 +266,7 @@ impl<'a> HandWriter<'a> {
             }
             let line = match hand.shown_low(seat).filter(|_| is_shown) {
                 Some(low) => {
-                    let cards = all_cards(self.ended, seat).unwrap_or_default();
+                    let cards = visible_player_cards(self.ended, seat).unwrap_or_default();
                     format!("{player}: shows [{}] ({})", format_cards(&cards), format_low(low))
                 }
                 None => format!("{player}: mucks hand"),
@@ -295,7 +295,7 @@ const fn all_in_suffix(all_in: bool) -> &'static str {
 }
 
 /// Returns a player's cards in the order dealt, excluding the common card, or `None` if the viewer may not see them.
-fn all_cards(ended: &EndedHand, seat: Seat) -> Option<Vec<Card>> {
+fn visible_player_cards(ended: &EndedHand, seat: Seat) -> Option<Vec<Card>> {
     let player = ended.hand.player(seat)?;
     let down: Vec<Card> = player.down().map(|position| ended.known.card(position)).collect::<Option<_>>()?;
     let (first, last) = down.split_at_checked(2)?;

@@ -2,12 +2,12 @@
 
 use std::fmt::Write;
 
-use super::{PlayerOutcome, all_cards, format_amount, format_cards, format_low};
+use super::{PlayerOutcome, format_amount, format_cards, format_low, visible_player_cards};
 use crate::engine::{Award, Chips, PerSeat, Player, Seat, Showing, Street};
 use crate::history::EndedHand;
 
 /// Writes the summary section: the pot, the rake and each player's outcome.
-pub fn write(ended: &EndedHand, names: &PerSeat<String>, outcomes: &PerSeat<PlayerOutcome>) -> String {
+pub fn write_summary(ended: &EndedHand, names: &PerSeat<String>, outcomes: &PerSeat<PlayerOutcome>) -> String {
     let hand = &ended.hand;
     let pot = format_amount(ended, hand.total_pot());
     let rake = format_amount(ended, hand.rake_taken());
@@ -48,7 +48,7 @@ fn describe_outcome(ended: &EndedHand, seat: Seat, outcome: &PlayerOutcome) -> S
         return format!("folded on the {street_name}{did_not_bet}");
     }
     let showing = ended.hand.player(seat).map(Player::showing);
-    let cards = all_cards(ended, seat).map(|cards| format_cards(&cards));
+    let cards = visible_player_cards(ended, seat).map(|cards| format_cards(&cards));
     let won = format_amount(ended, outcome.won);
     match (showing, cards, ended.hand.shown_low(seat)) {
         // A side pot can be won without showing, and trackers read that win only from this line.

@@ -99,7 +99,7 @@ impl TableBots {
     pub async fn play(mut self, stop: impl Future<Output = ()>, lost: fn(&Failed)) -> Result<(), Failed> {
         // Watch the table under the first bot's player ID, because updates to a spectator may be delayed.
         let viewer = self.players.first().copied().unwrap_or_default();
-        let mut latest = watch_latest_table(follow(self.client.inner(), &self.plan.table_id, viewer), lost);
+        let mut latest = track_latest_table_state(follow(self.client.inner(), &self.plan.table_id, viewer), lost);
         let mut cutters = None;
         tokio::pin!(stop);
         loop {
@@ -108,7 +108,7 @@ impl TableBots {
                 return self.leave_table().await;
             }
             if cutters.is_none() && has_cut_time(&table) {
-                cutters = self.start_cutters();
+                cutters = self.spawn_deck_cutters();
             }
             if let Some(step) = next_step(&table, self.players) {
                 tokio::select! {
@@ -134,7 +134,7 @@ impl TableBots {
 
     /// Starts a task for each bot that cuts the deck. The tasks are separate from play, so that thinking time never
     /// delays a cut.
-    fn start_cutters(&self) -> Option<JoinSet<anyhow::Result<()>>> {
+    fn spawn_deck_cutters(&self) -> Option<JoinSet<anyhow::Result<()>>> {
         let table = TableId(uuid::Uuid::try_parse(&self.plan.table_id).ok()?.into_bytes());
         let players = self.players.iter().copied().filter_map(PlayerId::new).collect();
         Some(spawn_bot_cutters(self.client.inner(), table, players))
@@ -246,7 +246,7 @@ fn ignore_lost_race(result: Result<Done, Failed>) -> Result<(), Failed> {
 type LatestTable = watch::Receiver<Result<Arc<pb::Table>, Failed>>;
 
 /// Turns a stream of table updates into a channel that holds only the latest state.
-fn watch_latest_table(
+fn track_latest_table_state(
     mut updates: mpsc::Receiver<Result<pb::WatchTableResponse, Failed>>,
     lost: fn(&Failed),
 ) -> LatestTable {

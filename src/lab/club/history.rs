@@ -123,7 +123,8 @@ impl HistoryGenerator {
     /// Plays one hand. The bots share the auditor's view, which saves one read per action. This is harmless, because
     /// scripted decks are not secret and a [`Turn`] uses only the acting player's down cards.
     async fn play_hand(&mut self, table: TableId, number: u64) -> Result<()> {
-        let mut hand = self.client.play(table, TableRequest::Deal { hand: number }, &Viewer::Auditor).await?;
+        let mut hand =
+            self.client.send_hand_request(table, TableRequest::Deal { hand: number }, &Viewer::Auditor).await?;
         while let Some((bot, seat)) = bot_to_act(&hand.view) {
             let request = if (table, number) == VOIDED_HAND && hand.tip.seq.0 > 2 {
                 self.advance_clock(20);
@@ -134,7 +135,7 @@ impl HistoryGenerator {
                 self.advance_clock(if is_hard { 6 } else { 2 });
                 action_request(&hand, seat, action)
             };
-            hand = self.client.play(table, request, &Viewer::Auditor).await?;
+            hand = self.client.send_hand_request(table, request, &Viewer::Auditor).await?;
         }
         Ok(())
     }

@@ -83,7 +83,7 @@ async fn run_table_bots(client: LocalClient, id: TableId, mut random: ChaCha8Rng
         sleep(TABLE_POLL_INTERVAL).await;
         let result = match client.get_table(id, &Viewer::Public).await {
             Ok(table) if table.state.closed => return,
-            Ok(table) => Box::pin(take_next_step(&client, &table, &mut random)).await,
+            Ok(table) => Box::pin(advance_table(&client, &table, &mut random)).await,
             Err(error) => Err(error),
         };
         if let Err(error) = result {
@@ -94,7 +94,7 @@ async fn run_table_bots(client: LocalClient, id: TableId, mut random: ChaCha8Rng
 
 /// Plays one bot's turn, or prepares the table if no hand is open. A bot decides from its own view, so it never sees
 /// the visitor's down cards.
-async fn take_next_step(client: &LocalClient, table: &TableAnswer, random: &mut ChaCha8Rng) -> Result<()> {
+async fn advance_table(client: &LocalClient, table: &TableAnswer, random: &mut ChaCha8Rng) -> Result<()> {
     let Some(hand) = table.hand.as_ref().filter(|hand| hand.ended_at.is_none()) else {
         client.prepare_bots(table).await?;
         return reseat_bot_if_needed(client, table).await;
@@ -104,7 +104,7 @@ async fn take_next_step(client: &LocalClient, table: &TableAnswer, random: &mut 
     let action = bot.style.choose_action(&Turn::from_view(&own.view).context("the hand has no player to act")?, random);
     let millis = random.random_range(if table.id == LOW_STAKES.id { 150..450 } else { 400..1300 });
     sleep(Duration::from_millis(millis)).await;
-    client.play(table.id, action_request(hand, seat, action), &Viewer::Public).await.map(drop)
+    client.send_hand_request(table.id, action_request(hand, seat, action), &Viewer::Public).await.map(drop)
 }
 
 /// Seats a bot again after it was removed from its usual cash table, but only if that table has too few players for a

@@ -45,7 +45,12 @@ impl LocalClient {
         Ok(())
     }
 
-    pub async fn play(&self, table: TableId, request: TableRequest, viewer: &Viewer) -> Result<HandAnswer> {
+    pub async fn send_hand_request(
+        &self,
+        table: TableId,
+        request: TableRequest,
+        viewer: &Viewer,
+    ) -> Result<HandAnswer> {
         Ok(Box::pin(self.dealer.play(table, &self.request_context()?, &request, viewer)).await?)
     }
 

@@ -57,7 +57,7 @@ impl Connections {
                 Err(failed) if failed.again => failed,
                 result => return Ok(result),
             };
-            metrics.add_retry(&failed.reason);
+            metrics.count_retry(&failed.reason);
             if self.clock.now() - start > RETRY_TIMEOUT {
                 return Err(failed).context("the service has not responded for a minute");
             }

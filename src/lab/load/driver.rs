@@ -122,7 +122,7 @@ impl Driver {
     ///
     /// # Errors
     /// If the services do not respond for a minute, a response cannot be decoded, or the journal cannot be written.
-    pub async fn play(mut self, goal: StopCondition) -> anyhow::Result<Driver> {
+    pub async fn play_until(mut self, goal: StopCondition) -> anyhow::Result<Driver> {
         let run = Arc::clone(&self.run);
         let _permit = match goal {
             StopCondition::Seated => Some(run.setups.acquire().await?),
@@ -155,7 +155,7 @@ impl Driver {
             match self.connections.send(&request, &run.metrics).await? {
                 Ok(done) => self.handle_response(&request, done, sent)?,
                 Err(refusal) => {
-                    run.metrics.add_error(&refusal.reason);
+                    run.metrics.count_error(&refusal.reason);
                     self.refusals += 1;
                     self.handle_refusal(&refusal.reason).await?;
                 }
@@ -169,9 +169,9 @@ impl Driver {
 
     fn handle_response(&mut self, request: &Request, done: Done, sent: i64) -> anyhow::Result<()> {
         if matches!(request, Request::Act(_)) {
-            self.run.metrics.add_act_latency(self.run.clock.now() - sent);
+            self.run.metrics.record_act_latency(self.run.clock.now() - sent);
         }
-        self.run.metrics.add_command();
+        self.run.metrics.count_command();
         if let Some(journal) = &self.run.journal {
             journal.append(request, &done)?;
         }
@@ -191,7 +191,7 @@ impl Driver {
             .ok_or_else(|| anyhow!("table {}: the service sent a hand that cannot be read", self.table_id))?;
         let was_finished = |before: &View| before.number == view.number && is_finished(before);
         if is_finished(&view) && !self.hand.as_ref().is_some_and(|(_, before)| was_finished(before)) {
-            self.run.metrics.add_hand();
+            self.run.metrics.count_hand();
             self.finished_hands += 1;
             let broke = view.seats.iter().filter(|seat| seat.stack == Chips::ZERO);
             for seat in broke.map(|seat| seat.seat) {
@@ -213,7 +213,7 @@ impl Driver {
             Ok(Done { hand, .. }) => hand.map_or(Ok(()), |hand| self.update_hand(&hand)),
             Err(refusal) if refusal.reason == "TABLE_NOT_FOUND" => Ok(()),
             Err(refusal) => {
-                self.run.metrics.add_error(&refusal.reason);
+                self.run.metrics.count_error(&refusal.reason);
                 Ok(())
             }
         }

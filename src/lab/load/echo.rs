@@ -82,7 +82,7 @@ impl EchoService {
                         return anyhow::Ok(());
                     }
                     connections.send(&request, &metrics).await?.map_err(|refusal| anyhow!(refusal))?;
-                    metrics.add_act_latency(clock.now() - sent);
+                    metrics.record_act_latency(clock.now() - sent);
                 }
             });
         }

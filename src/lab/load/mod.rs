@@ -181,7 +181,7 @@ impl Players {
 async fn run_drivers(drivers: Vec<Driver>, goal: StopCondition) -> anyhow::Result<Vec<Driver>> {
     let mut tasks = JoinSet::new();
     for driver in drivers {
-        tasks.spawn(driver.play(goal));
+        tasks.spawn(driver.play_until(goal));
     }
     let mut drivers = Vec::new();
     // Return at the first error. That drops the other tasks, and so ends the run.
@@ -196,7 +196,7 @@ async fn run_drivers(drivers: Vec<Driver>, goal: StopCondition) -> anyhow::Resul
 async fn sample_responses(tables: &mut Vec<Driver>) -> anyhow::Result<Vec<crate::pb::Hand>> {
     let mut driver = tables.remove(0);
     driver.responses = Some(Vec::new());
-    let mut driver = driver.play(StopCondition::Hands(SAMPLE_HANDS)).await?;
+    let mut driver = driver.play_until(StopCondition::Hands(SAMPLE_HANDS)).await?;
     let responses = driver.responses.take().unwrap_or_default();
     tables.insert(0, driver);
     anyhow::ensure!(!responses.is_empty(), "cannot sample responses for the echo service: no Act call succeeded");

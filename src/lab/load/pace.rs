@@ -74,7 +74,7 @@ mod tests {
     const SECOND: i64 = 1_000_000;
 
     #[test]
-    fn tables_do_not_all_act_at_once_at_start_or_after_resuming() {
+    fn tables_act_at_staggered_times() {
         let start = World::scripted(0, 0, 0);
         let later = World::scripted(3600 * SECOND, 0, 0);
         let new = |table| Pace::new(Duration::from_secs(10), Dice::new(1, table), start.clone());

@@ -49,24 +49,24 @@ impl Metrics {
     }
 
     /// Records the latency of an `Act` call, in microseconds.
-    pub fn add_act_latency(&self, micros: i64) {
+    pub fn record_act_latency(&self, micros: i64) {
         // The latency is negative if the clock was set back, and is then recorded as 0.
         self.0.lock().acts.saturating_record(u64::try_from(micros).unwrap_or_default());
     }
 
-    pub fn add_command(&self) {
+    pub fn count_command(&self) {
         self.0.lock().commands += 1;
     }
 
-    pub fn add_hand(&self) {
+    pub fn count_hand(&self) {
         self.0.lock().hands += 1;
     }
 
-    pub fn add_error(&self, reason: &str) {
+    pub fn count_error(&self, reason: &str) {
         count_reason(&mut self.0.lock().errors, reason);
     }
 
-    pub fn add_retry(&self, reason: &str) {
+    pub fn count_retry(&self, reason: &str) {
         count_reason(&mut self.0.lock().retries, reason);
     }
 

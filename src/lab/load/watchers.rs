@@ -181,7 +181,8 @@ async fn wait_for_tables(plan: &WatchPlan) -> anyhow::Result<Vec<String>> {
     let mut most = 0;
     let mut attempts = 0;
     while attempts < MAX_ATTEMPTS {
-        let tables = newest_tables(&mut client, plan.tables).await.with_context(|| format!("service {address}"))?;
+        let tables =
+            list_newest_tables(&mut client, plan.tables).await.with_context(|| format!("service {address}"))?;
         if tables.len() == plan.tables {
             return Ok(tables);
         }
@@ -192,7 +193,7 @@ async fn wait_for_tables(plan: &WatchPlan) -> anyhow::Result<Vec<String>> {
     anyhow::bail!("the service has only {most} of {} tables: start another `load` process to create them", plan.tables)
 }
 
-async fn newest_tables(client: &mut Client, limit: usize) -> anyhow::Result<Vec<String>> {
+async fn list_newest_tables(client: &mut Client, limit: usize) -> anyhow::Result<Vec<String>> {
     let mut request = pb::ListTablesRequest { page_size: 1000, ..pb::ListTablesRequest::default() };
     let mut tables = Vec::new();
     loop {

@@ -3,6 +3,6 @@
 mod play;
 mod service;
 
-pub(crate) use play::play_parsed;
+pub(crate) use play::replay_parsed_hand;
 pub use play::{Played, ReplayError, play};
 pub use service::Service;

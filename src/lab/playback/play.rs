@@ -32,7 +32,7 @@ pub enum ReplayError {
 pub async fn play(service: &mut Service, hand: &RecordedHand) -> Result<Played, ReplayError> {
     let parsed = ParsedHand::from_recorded(hand.clone());
     let fallback = FallbackRules::Chosen(service.default_rules());
-    let replayed = play_parsed(Some(service), &parsed, fallback).await?;
+    let replayed = replay_parsed_hand(Some(service), &parsed, fallback).await?;
     // `Played` cannot represent an unfinished hand, so report the missing action as an error.
     if replayed.unfinished.is_some() && replayed.difference.is_none() {
         let (line, problem) = replayed.game.missing_action_error(hand);
@@ -44,7 +44,7 @@ pub async fn play(service: &mut Service, hand: &RecordedHand) -> Result<Played, 
 
 /// Plays a hand in the engine, and then again through `service` if one is given. The service's default rules must match
 /// `fallback`.
-pub(crate) async fn play_parsed(
+pub(crate) async fn replay_parsed_hand(
     service: Option<&mut Service>,
     parsed: &ParsedHand,
     fallback: FallbackRules,
@@ -83,11 +83,11 @@ async fn replay_through_service(
     if game.hand.is_played_out() {
         view = table.settle().await?;
         // Read the stacks from the table instead of the hand, so that the comparison also checks the payout.
-        stacks = table.stacks().await?;
+        stacks = table.fetch_stacks().await?;
     }
     let expected: Vec<_> = game.hand.stacks().iter().map(|(seat, stack)| (seat.number(), stack.units())).collect();
     let rake = view.awards.iter().map(|award| award.rake).sum();
-    Ok(describe_mismatch("the order of showing", &table.showdown().await?, &game.showdown)
+    Ok(describe_mismatch("the order of showing", &table.read_showdown_order().await?, &game.showdown)
         .or_else(|| describe_mismatch("the stacks", &stacks, &expected))
         .or_else(|| describe_mismatch("the rake", &rake, &game.hand.rake_taken())))
 }

@@ -171,7 +171,7 @@ impl Table<'_> {
     }
 
     /// Returns the seats that have shown or mucked their cards, in the order in which they did so.
-    pub async fn showdown(&self) -> Result<Vec<Seat>, CallError> {
+    pub async fn read_showdown_order(&self) -> Result<Vec<Seat>, CallError> {
         let id = Uuid::try_parse(&self.hand.hand_id).map_err(|error| CallError::Failed(error.into()))?;
         let stored = self.store.hand(HandId(id.into_bytes())).await.map_err(|error| CallError::Failed(error.into()))?;
         let mut seats = Vec::new();
@@ -186,7 +186,7 @@ impl Table<'_> {
     }
 
     /// Returns each seat and its chips after the hand, in seat order.
-    pub async fn stacks(&mut self) -> Result<Vec<(u8, i64)>, CallError> {
+    pub async fn fetch_stacks(&mut self) -> Result<Vec<(u8, i64)>, CallError> {
         let get = pb::GetTableRequest { table_id: self.id.clone(), as_player: String::new() };
         let players = self.client.tables.get_table(get).await?.into_inner().table.unwrap_or_default().players;
         Ok(players.iter().filter_map(|player| Some((u8::try_from(player.seat).ok()?, player.chips))).collect())

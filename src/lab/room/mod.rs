@@ -83,7 +83,7 @@ impl Plan {
     ///
     /// # Panics
     /// If the room has too few players or hands for its pairs.
-    pub fn play(&self) -> impl Iterator<Item = (Hand, Vec<Event>)> {
+    pub fn simulate_hands(&self) -> impl Iterator<Item = (Hand, Vec<Event>)> {
         let sessions = self.hands.div_ceil(SESSION_HANDS);
         let shared = self.shared_hands / SESSION_HANDS;
         assert!(self.players >= 3.max(2 * self.pairs.len()), "too few players");

@@ -68,7 +68,7 @@ impl Newcomer {
     ///
     /// # Panics
     /// If a table cannot have this number of seats or these amounts.
-    pub fn play(&self, seed: u64) -> Vec<(Hand, Vec<Event>)> {
+    pub fn simulate_hands(&self, seed: u64) -> Vec<(Hand, Vec<Event>)> {
         let mut random = ChaCha8Rng::seed_from_u64(seed);
         let mut hands = Vec::new();
         for (table, &small_bet) in self.tables.iter().enumerate() {

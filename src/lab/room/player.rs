@@ -50,16 +50,16 @@ impl Turn {
     }
 
     /// Returns the first of `actions` that is legal.
-    fn first_legal(&self, actions: &[Action]) -> Option<Action> {
+    fn first_legal_action(&self, actions: &[Action]) -> Option<Action> {
         actions.iter().copied().find(|&action| self.legal.offer(action).is_some())
     }
 
     fn check_or_fold(&self) -> Action {
-        self.first_legal(&[Action::Check, Action::BringIn, Action::Show]).unwrap_or(Action::Fold)
+        self.first_legal_action(&[Action::Check, Action::BringIn, Action::Show]).unwrap_or(Action::Fold)
     }
 
     pub(super) fn check_or_call(&self) -> Action {
-        self.first_legal(&[Action::Call]).unwrap_or_else(|| self.check_or_fold())
+        self.first_legal_action(&[Action::Call]).unwrap_or_else(|| self.check_or_fold())
     }
 
     /// Checks or calls. On seventh street, folds instead of calling unless the player has five different ranks from the
@@ -70,7 +70,7 @@ impl Turn {
     }
 
     fn bet_or_raise(&self) -> Action {
-        self.first_legal(&[Action::BringIn, Action::Complete, Action::Bet, Action::Raise])
+        self.first_legal_action(&[Action::BringIn, Action::Complete, Action::Bet, Action::Raise])
             .unwrap_or_else(|| self.check_or_call())
     }
 }

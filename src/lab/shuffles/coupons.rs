@@ -11,13 +11,14 @@ const MAX_LENGTH: usize = 1500;
 /// The number of groups into which the lengths are divided. The groups are about equally likely.
 const GROUPS: u32 = 10;
 
-pub(super) const FAMILY: TestFamily = TestFamily { cells: MAX_LENGTH + 1, count, outcomes };
+pub(super) const FAMILY: TestFamily =
+    TestFamily { cells: MAX_LENGTH + 1, count: count_collection_lengths, outcomes: compute_test_results };
 
 /// The mean number of hands in a collection, which is 52 (1 + 1/2 + ... + 1/52). `DEVIATION` is the standard deviation.
 const MEAN: f64 = 235.978;
 const DEVIATION: f64 = 64.5;
 
-fn count(counts: &mut [u64], block: &[Cards]) {
+fn count_collection_lengths(counts: &mut [u64], block: &[Cards]) {
     let wanted = guaranteed_event_count(block.len(), MEAN, DEVIATION);
     let mut found = 0;
     let mut hands = 0;
@@ -58,7 +59,7 @@ fn length_probabilities() -> Vec<f64> {
     probabilities
 }
 
-fn outcomes(counts: &[u64]) -> Vec<Outcome> {
+fn compute_test_results(counts: &[u64]) -> Vec<Outcome> {
     let mut observed = vec![0];
     let mut expected = vec![0.0];
     let mut total = 0.0;

@@ -20,7 +20,7 @@ impl Counts {
         Counts(FAMILIES.iter().map(|family| vec![0; family.cells]).collect())
     }
 
-    fn count_block(&mut self, block: &[Cards]) {
+    fn count_shuffles(&mut self, block: &[Cards]) {
         for (family, counts) in FAMILIES.iter().zip(&mut self.0) {
             (family.count)(counts, block);
         }
@@ -57,7 +57,7 @@ pub fn examine<E: Send>(
                 // On an error, move `next_block` to the end so that no thread starts another block.
                 block.push(deal(hand).inspect_err(|_| next_block.store(shuffles, Ordering::Relaxed))?);
             }
-            counts.count_block(&block);
+            counts.count_shuffles(&block);
             progress(block.len() as u64);
         }
     };

@@ -7,7 +7,8 @@ use crate::engine::{Card, Suit};
 /// Gaps of this length or more are counted together.
 const MAX_LENGTH: usize = 20;
 
-pub(super) const FAMILY: TestFamily = TestFamily { cells: MAX_LENGTH + 1, count, outcomes };
+pub(super) const FAMILY: TestFamily =
+    TestFamily { cells: MAX_LENGTH + 1, count: count_gap_lengths, outcomes: compute_test_results };
 
 /// The probability that a card's suit is clubs.
 const CLUB_PROBABILITY: f64 = 0.25;
@@ -16,7 +17,7 @@ const CLUB_PROBABILITY: f64 = 0.25;
 const MEAN: f64 = 4.0;
 const DEVIATION: f64 = 3.465;
 
-fn count(counts: &mut [u64], block: &[Cards]) {
+fn count_gap_lengths(counts: &mut [u64], block: &[Cards]) {
     let wanted = guaranteed_event_count(block.len(), MEAN, DEVIATION);
     let mut found = 0;
     let mut gap = 0;
@@ -36,7 +37,7 @@ fn count(counts: &mut [u64], block: &[Cards]) {
     counts[MAX_LENGTH] += (wanted - found) as u64;
 }
 
-fn outcomes(counts: &[u64]) -> Vec<Outcome> {
+fn compute_test_results(counts: &[u64]) -> Vec<Outcome> {
     let mut expected = Vec::new();
     let mut rest = 1.0;
     for _ in 0..MAX_LENGTH {

@@ -5,9 +5,10 @@ use super::chance::to_float;
 use super::family::{Cards, Outcome, TestFamily};
 use super::table::{CELLS, cell_index};
 
-pub(super) const FAMILY: TestFamily = TestFamily { cells: CELLS, count, outcomes };
+pub(super) const FAMILY: TestFamily =
+    TestFamily { cells: CELLS, count: count_adjacent_cards, outcomes: compute_test_results };
 
-fn count(counts: &mut [u64], block: &[Cards]) {
+fn count_adjacent_cards(counts: &mut [u64], block: &[Cards]) {
     for cards in block {
         let mut before = cards[cards.len() - 1];
         for &card in cards {
@@ -20,7 +21,7 @@ fn count(counts: &mut [u64], block: &[Cards]) {
 /// Computes the chi-square statistic of adjacent cards. Each pair of cards has two counts, one for each order. The sums
 /// of the two counts have 1274 degrees of freedom, and the same variance as independent counts. The differences have
 /// 1275 degrees of freedom, and 52/50 times that variance.
-fn outcomes(counts: &[u64]) -> Vec<Outcome> {
+fn compute_test_results(counts: &[u64]) -> Vec<Outcome> {
     let expected = to_float(counts.iter().sum()) / (52.0 * 51.0);
     let mut statistic = 0.0;
     for low in 0..52 {

@@ -6,9 +6,10 @@ use super::table::uniformity_chi_square;
 
 const GROUP_SIZE: usize = 5;
 
-pub(super) const FAMILY: TestFamily = TestFamily { cells: 120, count, outcomes };
+pub(super) const FAMILY: TestFamily =
+    TestFamily { cells: 120, count: count_permutations, outcomes: compute_test_results };
 
-fn count(counts: &mut [u64], block: &[Cards]) {
+fn count_permutations(counts: &mut [u64], block: &[Cards]) {
     for cards in block.iter().flat_map(|cards| cards.chunks_exact(GROUP_SIZE)) {
         counts[permutation_index(cards)] += 1;
     }
@@ -25,6 +26,6 @@ fn permutation_index(cards: &[u8]) -> usize {
     number
 }
 
-fn outcomes(counts: &[u64]) -> Vec<Outcome> {
+fn compute_test_results(counts: &[u64]) -> Vec<Outcome> {
     vec![Outcome::chi_square("permutations of five", uniformity_chi_square(counts), 119)]
 }

@@ -14,9 +14,9 @@ const GROUPS: usize = 10;
 const HANDS_BY_PAIRS: [(usize, u32); 6] =
     [(0, 1_317_888), (1, 1_098_240), (2, 123_552), (3, 54_912), (4, 3744), (6, 624)];
 
-pub(super) const FAMILY: TestFamily = TestFamily { cells: 7, count, outcomes };
+pub(super) const FAMILY: TestFamily = TestFamily { cells: 7, count: count_poker_hands, outcomes: compute_test_results };
 
-fn count(counts: &mut [u64], block: &[Cards]) {
+fn count_poker_hands(counts: &mut [u64], block: &[Cards]) {
     for (cards, group) in block.iter().zip((0..GROUPS).cycle()) {
         let cards = &cards[group * GROUP_SIZE..][..GROUP_SIZE];
         let rank = |card: &u8| card / 4;
@@ -26,7 +26,7 @@ fn count(counts: &mut [u64], block: &[Cards]) {
     }
 }
 
-fn outcomes(counts: &[u64]) -> Vec<Outcome> {
+fn compute_test_results(counts: &[u64]) -> Vec<Outcome> {
     let observed = HANDS_BY_PAIRS.map(|(pairs, _)| counts[pairs]);
     let expected = HANDS_BY_PAIRS.map(|(_, hands)| f64::from(hands) / 2_598_960.0);
     vec![Outcome::chi_square("pairs and triplets in five", chi_square(&observed, &expected), 5)]

@@ -12,9 +12,10 @@ const COMPARED_CARDS: usize = 20;
 /// The probability that two hands are identical by chance: 32! / 52!.
 const IDENTICAL_PROBABILITY: f64 = 3.262_295_934e-33;
 
-pub(super) const FAMILY: TestFamily = TestFamily { cells: MAX_MATCHES + 3, count, outcomes };
+pub(super) const FAMILY: TestFamily =
+    TestFamily { cells: MAX_MATCHES + 3, count: count_repeated_cards, outcomes: compute_test_results };
 
-fn count(counts: &mut [u64], block: &[Cards]) {
+fn count_repeated_cards(counts: &mut [u64], block: &[Cards]) {
     for (cards, next) in block.iter().zip(block.iter().skip(1)) {
         let same = cards.iter().zip(next).filter(|(card, other)| card == other).count();
         counts[same.min(MAX_MATCHES)] += 1;
@@ -33,7 +34,7 @@ fn pack_first_cards(cards: &Cards) -> u128 {
 
 /// Computes the results. The number of matching positions follows a Poisson distribution with mean 1. The error of this
 /// approximation is below 10^-60.
-fn outcomes(counts: &[u64]) -> Vec<Outcome> {
+fn compute_test_results(counts: &[u64]) -> Vec<Outcome> {
     let mut expected = vec![(-1.0f64).exp()];
     for cards in 1..6 {
         expected.push(expected[expected.len() - 1] / f64::from(cards));

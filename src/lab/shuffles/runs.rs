@@ -12,7 +12,8 @@ const MAX_LENGTH: usize = 6;
 const FALLING: usize = MAX_LENGTH;
 const TURNS: usize = 2 * MAX_LENGTH;
 
-pub(super) const FAMILY: TestFamily = TestFamily { cells: TURNS + 3, count, outcomes };
+pub(super) const FAMILY: TestFamily =
+    TestFamily { cells: TURNS + 3, count: count_rising_and_falling_runs, outcomes: compute_test_results };
 
 /// The mean length of a run, including the hand that ends it. `DEVIATION` is the standard deviation, the square root of
 /// e (3 - e).
@@ -22,7 +23,7 @@ const DEVIATION: f64 = 0.876;
 /// The minimum number of hands for which the distribution of the number of runs is known.
 const MIN_HANDS: usize = 3;
 
-fn count(counts: &mut [u64], block: &[Cards]) {
+fn count_rising_and_falling_runs(counts: &mut [u64], block: &[Cards]) {
     let numbers: Vec<u64> = block.iter().map(sort_key).collect();
     let rises: Vec<bool> = numbers.windows(2).map(|pair| pair[0] < pair[1]).collect();
     count_run_lengths(&mut counts[..FALLING], &rises, true);
@@ -63,7 +64,7 @@ fn count_run_lengths(counts: &mut [u64], rises: &[bool], rising: bool) {
 
 /// Computes the results. A run has length r with probability 1 / r! - 1 / (r + 1)!. In n hands, the number of direction
 /// changes has mean 2 (n - 2) / 3 and variance (16 n - 29) / 90.
-fn outcomes(counts: &[u64]) -> Vec<Outcome> {
+fn compute_test_results(counts: &[u64]) -> Vec<Outcome> {
     let mut expected: Vec<f64> = [1.0, 2.0, 6.0, 24.0, 120.0]
         .iter()
         .zip([2.0, 6.0, 24.0, 120.0, 720.0])

@@ -5,9 +5,10 @@ use super::family::{Cards, Outcome, TestFamily};
 use super::table::{CELLS, cell_index, independence_chi_square, uniformity_chi_square};
 use crate::engine::Card;
 
-pub(super) const FAMILY: TestFamily = TestFamily { cells: 3 * CELLS, count, outcomes };
+pub(super) const FAMILY: TestFamily =
+    TestFamily { cells: 3 * CELLS, count: count_serial_pairs, outcomes: compute_test_results };
 
-fn count(counts: &mut [u64], block: &[Cards]) {
+fn count_serial_pairs(counts: &mut [u64], block: &[Cards]) {
     let (firsts, rest) = counts.split_at_mut(CELLS);
     let (last_to_first, ends) = rest.split_at_mut(CELLS);
     let last = |cards: &Cards| cards[Card::COUNT - 1];
@@ -20,14 +21,14 @@ fn count(counts: &mut [u64], block: &[Cards]) {
     }
 }
 
-fn outcomes(counts: &[u64]) -> Vec<Outcome> {
+fn compute_test_results(counts: &[u64]) -> Vec<Outcome> {
     let (firsts, rest) = counts.split_at(CELLS);
     let (last_to_first, ends) = rest.split_at(CELLS);
     // The same card cannot be both first and last.
     let is_possible = |&(cell, _): &(usize, &u64)| cell / Card::COUNT != cell % Card::COUNT;
     let pairs: Vec<u64> = ends.iter().enumerate().filter(is_possible).map(|(_, &count)| count).collect();
     vec![
-        Outcome::normal("first card, serial correlation", correlation(firsts)),
+        Outcome::normal("first card, serial correlation", correlation_z_score(firsts)),
         Outcome::chi_square("first card against the next hand's first", independence_chi_square(firsts), 51 * 51),
         Outcome::chi_square("last card against the next hand's first", independence_chi_square(last_to_first), 51 * 51),
         Outcome::chi_square("first card against the same hand's last", uniformity_chi_square(&pairs), 52 * 51 - 1),
@@ -37,7 +38,7 @@ fn outcomes(counts: &[u64]) -> Vec<Outcome> {
 /// Returns the correlation between the two card indexes of the pairs counted in `table`. It is multiplied by the square
 /// root of the number of pairs, so that it has the standard normal distribution. An index has the exact mean 51 / 2 and
 /// variance (52 * 52 - 1) / 12, so neither is estimated from the sample.
-fn correlation(table: &[u64]) -> f64 {
+fn correlation_z_score(table: &[u64]) -> f64 {
     let mut sum = 0.0;
     for row in 0..52 {
         for column in 0..52 {

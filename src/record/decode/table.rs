@@ -2,7 +2,8 @@
 
 use super::settings::decode_table_settings;
 use super::{
-    Decoded, decode_chips, decode_key, decode_name, decode_player, decode_pledge, decode_seat, fault, required,
+    Decoded, decode_chips, decode_key, decode_name, decode_player, decode_pledge, decode_seat, field_fault,
+    require_field,
 };
 use crate::engine::{Departure, LeaveCause, Micros, Occupant, PerSeat, Seat, TableEvent, TableState};
 use crate::pb::record as pb;
@@ -12,7 +13,7 @@ use crate::pb::record::table_event::Kind;
 /// are taken from `state`, the table's state after the event.
 pub(super) fn decode_event(kind: &Kind, state: &TableState) -> Decoded<TableEvent> {
     let occupant = |field: &'static str, seat: Seat| {
-        state.seats[seat].as_ref().ok_or_else(|| fault(field, "a seat that is occupied in the state"))
+        state.seats[seat].as_ref().ok_or_else(|| field_fault(field, "a seat that is occupied in the state"))
     };
     Ok(match kind {
         Kind::TableCreated(pb::TableCreated {}) => TableEvent::TableCreated,
@@ -46,7 +47,7 @@ pub(super) fn decode_event(kind: &Kind, state: &TableState) -> Decoded<TableEven
         Kind::Removed(removed) => {
             let seat = decode_seat("removed.seat", removed.seat)?;
             if !occupant("removed.seat", seat)?.removed {
-                return Err(fault("removed.seat", "a seat whose player is removed in the state"));
+                return Err(field_fault("removed.seat", "a seat whose player is removed in the state"));
             }
             TableEvent::Removed { seat }
         }
@@ -77,7 +78,8 @@ pub(super) fn decode_event(kind: &Kind, state: &TableState) -> Decoded<TableEven
         Kind::CutPledged(pledged) => {
             let seat = decode_seat("cut_pledged.seat", pledged.seat)?;
             let pledge = occupant("cut_pledged.seat", seat)?.cut_pledge.clone();
-            let (pledge, _) = pledge.ok_or_else(|| fault("cut_pledged.seat", "a seat with a pledge in the state"))?;
+            let (pledge, _) =
+                pledge.ok_or_else(|| field_fault("cut_pledged.seat", "a seat with a pledge in the state"))?;
             TableEvent::CutPledged { seat, pledge }
         }
     })
@@ -102,12 +104,12 @@ pub(super) fn decode_state(state: &pb::TableState) -> Decoded<TableState> {
     for occupant in &state.occupants {
         let seat = decode_seat("state.occupants.seat", occupant.seat)?;
         if seat.number() < next {
-            return Err(fault("state.occupants", "in the order of their seats"));
+            return Err(field_fault("state.occupants", "in the order of their seats"));
         }
         next = seat.number() + 1;
         let cut_pledge = decode_pledge("state.occupants.cut_pledge", &occupant.cut_pledge)?;
         if cut_pledge.is_some() != (occupant.pledged_for_hand > 0) {
-            return Err(fault("state.occupants.pledged_for_hand", "set if there is a cut_pledge, and only then"));
+            return Err(field_fault("state.occupants.pledged_for_hand", "set if there is a cut_pledge, and only then"));
         }
         seats[seat] = Some(Occupant {
             player: decode_player("state.occupants.player_id", &occupant.player_id)?,
@@ -134,7 +136,7 @@ pub(super) fn decode_state(state: &pb::TableState) -> Decoded<TableState> {
         })
     };
     Ok(TableState {
-        settings: decode_table_settings(required("state.settings", state.settings.as_ref())?)?,
+        settings: decode_table_settings(require_field("state.settings", state.settings.as_ref())?)?,
         seats,
         departures: state.departures.iter().map(departure).collect::<Decoded<_>>()?,
         closed: state.closed,

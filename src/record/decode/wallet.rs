@@ -1,6 +1,8 @@
 //! Decodes the transfers in wallet records.
 
-use super::{Decoded, decode_chips, decode_currency, decode_player, decode_seat, decode_table_id, fault, required};
+use super::{
+    Decoded, decode_chips, decode_currency, decode_player, decode_seat, decode_table_id, field_fault, require_field,
+};
 use crate::ledger::{Seq, Transfer, TransferKind};
 use crate::pb::record as pb;
 use crate::pb::record::transfer::Kind;
@@ -8,9 +10,9 @@ use crate::pb::record::transfer::Kind;
 pub(super) fn decode_transfer(transfer: &pb::Transfer) -> Decoded<Transfer> {
     let moved = decode_chips("transfer.chips", transfer.chips)?;
     if moved.is_zero() {
-        return Err(fault("transfer.chips", "at least 1"));
+        return Err(field_fault("transfer.chips", "at least 1"));
     }
-    let kind = decode_transfer_kind(required("transfer.kind", transfer.kind.as_ref())?)?;
+    let kind = decode_transfer_kind(require_field("transfer.kind", transfer.kind.as_ref())?)?;
     Ok(Transfer {
         player: decode_player("transfer.player_id", &transfer.player_id)?,
         chips: moved,
@@ -38,6 +40,6 @@ fn decode_transfer_kind(kind: &Kind) -> Decoded<TransferKind> {
             let (table, seq) = table(at)?;
             TransferKind::Rake { table, seq }
         }
-        Kind::Rake(_) => return Err(fault("transfer.seat", "0, because rake comes from no seat")),
+        Kind::Rake(_) => return Err(field_fault("transfer.seat", "0, because rake comes from no seat")),
     })
 }

@@ -60,18 +60,19 @@ impl QuickLossFinder {
     /// Adds a seat change.
     pub fn add_seat_change(&mut self, at: Micros, table: TableId, player: &str, change: SeatChange, chips: i64) {
         let number = self.player_index(player);
-        self.players[number].1.change_seat(at, table, change, chips);
+        self.players[number].1.apply_seat_change(at, table, change, chips);
     }
 
     /// Adds a settled hand.
     pub fn add_hand(&mut self, at: Micros, table: TableId, id: HandId, facts: &Facts) {
         let at = (at >= self.start).then_some(at);
         self.hands += i64::from(at.is_some());
-        let dealt_in: Vec<_> = facts.results().map(|(player, gain, _)| (self.player_index(player), gain)).collect();
+        let dealt_in: Vec<_> =
+            facts.player_results().map(|(player, gain, _)| (self.player_index(player), gain)).collect();
         let mut paid = Vec::with_capacity(dealt_in.len());
         for (index, &(number, gain)) in dealt_in.iter().enumerate() {
             paid.clear();
-            for flow in facts.flows().filter(|flow| flow.from == index || flow.to == index) {
+            for flow in facts.chip_flows().filter(|flow| flow.from == index || flow.to == index) {
                 let (other, chips) = if flow.from == index { (flow.to, flow.chips) } else { (flow.from, -flow.chips) };
                 paid.extend(dealt_in.get(other).map(|&(opponent, _)| (opponent, chips)));
             }
@@ -100,14 +101,14 @@ impl QuickLossFinder {
         })
     }
 
-    fn add_slice(&mut self, slice: &Slice) -> Result<(), StoreError> {
+    fn add_hands_and_seat_changes(&mut self, slice: &Slice) -> Result<(), StoreError> {
         enum Row<'a> {
             Hand(HandId, &'a [u8]),
             Seat((&'a str, SeatChange, i64)),
         }
-        let hands = slice.hand_places()?.into_iter().zip(slice.facts()?);
+        let hands = slice.hand_locations()?.into_iter().zip(slice.facts()?);
         let mut rows: Vec<_> = hands.map(|((place, hand), bytes)| (place, Row::Hand(hand, bytes))).collect();
-        rows.extend(slice.seat_places()?.into_iter().zip(slice.seats()?.into_iter().map(Row::Seat)));
+        rows.extend(slice.seat_change_locations()?.into_iter().zip(slice.seat_changes()?.into_iter().map(Row::Seat)));
         rows.sort_by_key(|(place, _)| *place);
         let mut facts = Facts::default();
         for (([at, _], table), row) in rows {
@@ -129,12 +130,12 @@ impl Snapshot<'_> {
     pub async fn quick_losses(&self, currency: &Currency, period: &Period) -> Result<QuickLosses, StoreError> {
         let start = period.0.start;
         let longer = Period::new(Some(Micros(start.0 - LOOK_BACK)), Some(period.0.end));
-        let selection = Selection { has_places: true, ..self.select(currency, None, &longer) };
+        let selection = Selection { has_places: true, ..self.build_selection(currency, None, &longer) };
         Ok(self
             .fold_slices(
                 &selection,
                 QuickLossFinder { start, ..QuickLossFinder::default() },
-                QuickLossFinder::add_slice,
+                QuickLossFinder::add_hands_and_seat_changes,
             )
             .await?
             .finish())

@@ -41,7 +41,7 @@ struct StakesRange {
 }
 
 impl LossTracker {
-    pub fn change_seat(&mut self, at: Micros, table: TableId, change: SeatChange, chips: i64) {
+    pub fn apply_seat_change(&mut self, at: Micros, table: TableId, change: SeatChange, chips: i64) {
         match change {
             SeatChange::Taken => {
                 // Remove vacated seats now rather than when the player leaves, because the player's last hand may be
@@ -69,7 +69,7 @@ impl LossTracker {
             if let Some(seat) = seat {
                 let counted = range.counted.insert(table, seat.bought_in);
                 if let (None, Some(at)) = (counted, seat.taken_at) {
-                    range.windows.open(at);
+                    range.windows.open_window(at);
                 }
                 range.windows.add_buy_in(seat.bought_in - counted.unwrap_or(0));
             }

@@ -76,7 +76,7 @@ struct LossWindow {
 pub(super) struct LossWindows(Vec<LossWindow>);
 
 impl LossWindows {
-    pub fn open(&mut self, at: Micros) {
+    pub fn open_window(&mut self, at: Micros) {
         self.0.reserve_exact(1);
         self.0.push(LossWindow { at, ..LossWindow::default() });
     }
@@ -111,7 +111,7 @@ impl LossWindows {
             window.bets += bets;
             window.squares += bets * bets;
             if window.chips > largest.as_ref().map_or(0, |largest| largest.chips)
-                && let Some(loss) = hand.at.and_then(|at| qualifying_loss(&self.0[index..], at))
+                && let Some(loss) = hand.at.and_then(|at| detect_quick_loss(&self.0[index..], at))
             {
                 *largest = Some(Box::new(loss));
             }
@@ -121,7 +121,7 @@ impl LossWindows {
 }
 
 /// Returns the loss in the first of `windows`, if it meets the rule.
-fn qualifying_loss(windows: &[LossWindow], ended_at: Micros) -> Option<Loss> {
+fn detect_quick_loss(windows: &[LossWindow], ended_at: Micros) -> Option<Loss> {
     let &LossWindow { at: began_at, hands, bought_in, chips, bets, squares, .. } = windows.first()?;
     if bets + TOLERANCE < MIN_BETS || 2 * chips < bought_in {
         return None;
@@ -130,7 +130,7 @@ fn qualifying_loss(windows: &[LossWindow], ended_at: Micros) -> Option<Loss> {
     if steadiness + TOLERANCE < MIN_STEADINESS {
         return None;
     }
-    let (receivers, share) = find_receivers(windows, chips)?;
+    let (receivers, share) = find_main_chip_recipients(windows, chips)?;
     let mut examples: Vec<_> = windows.iter().flat_map(|window| &window.examples).collect();
     examples.sort_by_key(|example| Reverse(example.0));
     let examples = examples.iter().take(MAX_EXAMPLES).map(|example| example.1).collect();
@@ -139,7 +139,7 @@ fn qualifying_loss(windows: &[LossWindow], ended_at: Micros) -> Option<Loss> {
 
 /// Returns the smallest set of opponents who together received at least `MIN_SHARE` of a loss, and the fraction that
 /// they received. Returns `None` if the set would have more than `MAX_RECEIVERS` opponents.
-fn find_receivers(windows: &[LossWindow], lost: i128) -> Option<(Vec<usize>, f64)> {
+fn find_main_chip_recipients(windows: &[LossWindow], lost: i128) -> Option<(Vec<usize>, f64)> {
     let mut paid = Vec::new();
     for window in windows {
         add_payments(&mut paid, &window.paid);

@@ -54,14 +54,14 @@ type SuspicionsByPair = BTreeMap<[u32; 2], Vec<(PairTest, Suspicion)>>;
 impl Detector {
     /// Adds a hand. It is skipped unless it has 2 to 8 different players.
     pub fn add_hand(&mut self, hand: HandId, facts: &Facts) {
-        let Some(players) = self.player_numbers(facts) else { return };
+        let Some(players) = self.intern_player_ids(facts) else { return };
         self.hands += 1;
         for (index, &one) in players.iter().enumerate() {
             for &other in &players[..index] {
                 self.pair_totals_mut(one, other).hands += 1;
             }
         }
-        for flow in facts.flows() {
+        for flow in facts.chip_flows() {
             if let (Some(&from), Some(&to)) = (players.get(flow.from), players.get(flow.to)) {
                 let lost = &mut self.pair_totals_mut(from, to).lost[usize::from(from > to)];
                 *lost = lost.saturating_add(flow.chips);
@@ -74,15 +74,15 @@ impl Detector {
         self.totals.entry([one.min(other), one.max(other)]).or_default()
     }
 
-    fn player_numbers(&mut self, facts: &Facts) -> Option<Vec<u32>> {
+    fn intern_player_ids(&mut self, facts: &Facts) -> Option<Vec<u32>> {
         let mut players = Vec::with_capacity(Seat::COUNT);
         for id in facts.players().take(Seat::COUNT + 1) {
-            players.push(self.player_number(id).filter(|number| !players.contains(number))?);
+            players.push(self.intern_player_id(id).filter(|number| !players.contains(number))?);
         }
         (2..=Seat::COUNT).contains(&players.len()).then_some(players)
     }
 
-    fn player_number(&mut self, id: &str) -> Option<u32> {
+    fn intern_player_id(&mut self, id: &str) -> Option<u32> {
         if let Some(&number) = self.numbers.get(id) {
             return Some(number);
         }
@@ -93,7 +93,7 @@ impl Detector {
     }
 
     /// Tests all pairs and returns the verdict. The same hands always give the same verdict.
-    pub fn finish(mut self) -> Verdict {
+    pub fn into_verdict(mut self) -> Verdict {
         self.spots.sort_unstable_by_key(|spot| (spot.pair(), spot.hand));
         // Low-stakes hands could dilute a pair's signals, or make the suspicious play look like a player's normal
         // style. So repeat the tests for each order of magnitude of the stakes, excluding the hands at lower stakes.
@@ -107,7 +107,7 @@ impl Detector {
         let mut found = SuspicionsByPair::new();
         for (index, min_magnitude) in magnitudes.into_iter().enumerate() {
             self.spots.retain(|spot| spot.magnitude >= min_magnitude);
-            self.test_pairs((index > 0).then_some(min_magnitude), tests, &mut found);
+            self.test_pairs_for_fraud((index > 0).then_some(min_magnitude), tests, &mut found);
         }
         let mut pairs: Vec<_> =
             found.into_iter().map(|(pair, suspicions)| self.build_suspicious_pair(pair, suspicions)).collect();
@@ -127,7 +127,7 @@ impl Detector {
     }
 
     /// Tests the pairs on the remaining heads-up spots. `tests` is the number of tests in the whole report.
-    fn test_pairs(&self, min_magnitude: Option<u8>, tests: f64, found: &mut SuspicionsByPair) {
+    fn test_pairs_for_fraud(&self, min_magnitude: Option<u8>, tests: f64, found: &mut SuspicionsByPair) {
         let all: Vec<&[HeadsUpSpot]> = self.spots_by_pair().collect();
         let tested: Vec<&[HeadsUpSpot]> = all.iter().copied().filter(|spots| spots.len() >= MIN_SPOTS).collect();
         for signal in FraudSignal::ALL {
@@ -139,7 +139,7 @@ impl Detector {
                 if signal.kind() == Kind::ChipDumping && !self.has_net_loss(spots, side) {
                     continue;
                 }
-                let Some(comparison) = model.compare(spots, side) else { continue };
+                let Some(comparison) = model.compare_with_prediction(spots, side) else { continue };
                 // Apply the Bonferroni correction, which is valid even though the tests depend on each other.
                 let chance = comparison.chance * tests;
                 if chance <= MAX_REPORTED_CHANCE {
@@ -184,7 +184,7 @@ impl Detector {
             100.0 * usual,
         );
         let mut shown: Vec<&HeadsUpSpot> =
-            spots.iter().filter(|spot| signal.is_present(spot, side) == Some(true)).collect();
+            spots.iter().filter(|spot| signal.is_signal_present(spot, side) == Some(true)).collect();
         let rough_chips = |spot: &HeadsUpSpot| u128::from(spot.sides[side].lost) * power_of_ten(spot.magnitude);
         match signal.kind() {
             Kind::ChipDumping => shown.sort_by_key(|spot| Reverse((rough_chips(spot), spot.hand))),

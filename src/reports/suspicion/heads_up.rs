@@ -8,7 +8,7 @@ use crate::reports::facts::Facts;
 
 /// Ace to eight are low cards.
 const LOW_RANKS: u8 = 8;
-/// The number of distinct values that [`HeadsUpSpot::situation_code`] returns.
+/// The number of distinct values that [`HeadsUpSpot::encode_situation`] returns.
 pub(super) const SITUATIONS: usize = 5 * 3 * 3;
 
 /// The part of a hand in which two players face each other alone. A hand has such a spot if fourth street or a later
@@ -51,8 +51,8 @@ impl HeadsUpSpot {
     pub fn from_hand(hand: HandId, facts: &Facts, players: &[u32]) -> Option<HeadsUpSpot> {
         let two = last_two_players(&facts.conduct, players.len())?;
         let mut sides = two.map(|index| Side { player: players[index], ..Side::default() });
-        let street = record_actions(&facts.conduct, players.len(), two, &mut sides)?;
-        for flow in facts.flows().filter(|flow| two.contains(&flow.from) && two.contains(&flow.to)) {
+        let street = collect_heads_up_actions(&facts.conduct, players.len(), two, &mut sides)?;
+        for flow in facts.chip_flows().filter(|flow| two.contains(&flow.from) && two.contains(&flow.to)) {
             let bets = flow.chips / facts.small_bet.max(1);
             sides[usize::from(flow.from == two[1])].lost = bets.try_into().unwrap_or(u8::MAX);
         }
@@ -68,7 +68,7 @@ impl HeadsUpSpot {
 
     /// Encodes how the spot began, from the viewpoint of the player on `side`. The code combines the street, the table
     /// size, and which player had the better board.
-    pub fn situation_code(&self, side: usize) -> u8 {
+    pub fn encode_situation(&self, side: usize) -> u8 {
         let own = self.sides[side].low_cards;
         let other = self.sides[1 - side].low_cards;
         (self.street as u8 * 3 + self.table_size) * 3 + u8::from(own >= other) + u8::from(own > other)
@@ -87,7 +87,7 @@ fn last_two_players(conduct: &[u8], players: usize) -> Option<[usize; 2]> {
 
 /// Fills `sides` with the actions of the last two players in the hand. Returns the value for [`HeadsUpSpot::street`],
 /// or `None` if they had no heads-up spot or if either of them timed out.
-fn record_actions(conduct: &[u8], mut live: usize, two: [usize; 2], sides: &mut [Side; 2]) -> Option<Street> {
+fn collect_heads_up_actions(conduct: &[u8], mut live: usize, two: [usize; 2], sides: &mut [Side; 2]) -> Option<Street> {
     let mut street = Street::Third;
     let mut began_alone = false;
     let mut first = None;

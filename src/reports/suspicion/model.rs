@@ -33,11 +33,11 @@ struct Trial {
 }
 
 /// Returns a trial for each of a pair's heads-up spots to which `signal` applies. `side` selects the player, 0 or 1.
-fn side_trials(signal: FraudSignal, spots: &[HeadsUpSpot], side: usize) -> impl Iterator<Item = Trial> {
+fn trials_for_player(signal: FraudSignal, spots: &[HeadsUpSpot], side: usize) -> impl Iterator<Item = Trial> {
     let weight = 1.0 / (1.0 + to_float(spots.len()) / MAX_OPPONENT_WEIGHT);
     spots.iter().filter_map(move |spot| {
-        let keys = [spot.situation_code(side).into(), spot.sides[side].player, spot.sides[1 - side].player];
-        Some(Trial { keys, hit: signal.is_present(spot, side)?, weight })
+        let keys = [spot.encode_situation(side).into(), spot.sides[side].player, spot.sides[1 - side].player];
+        Some(Trial { keys, hit: signal.is_signal_present(spot, side)?, weight })
     })
 }
 
@@ -49,7 +49,7 @@ struct NewtonSums {
 }
 
 impl NewtonSums {
-    fn add(&mut self, trial: Trial, odds: f64) {
+    fn add_trial(&mut self, trial: Trial, odds: f64) {
         let expected = odds_to_probability(odds);
         self.excess += trial.weight * (f64::from(trial.hit) - expected);
         self.information += trial.weight * expected * (1.0 - expected);
@@ -95,7 +95,7 @@ impl<'a> Model<'a> {
             for (side, player) in spots[0].pair().into_iter().enumerate() {
                 model.spots[player as usize].push(spots);
                 model.counts[player as usize] += spots.len();
-                all.extend(side_trials(signal, spots, side));
+                all.extend(trials_for_player(signal, spots, side));
             }
         }
         // Initialise each situation with its odds in the whole room, so that a factor of 1 means an average player.
@@ -107,7 +107,7 @@ impl<'a> Model<'a> {
         for role in [PLAYER, OPPONENT, SITUATION].repeat(NEWTON_ROUNDS) {
             let mut fits = vec![NewtonSums::default(); model.factors[role].len()];
             for &trial in &all {
-                fits[trial.keys[role] as usize].add(trial, model.odds(trial));
+                fits[trial.keys[role] as usize].add_trial(trial, model.odds(trial));
             }
             let prior = if role == SITUATION { SITUATION_VARIANCE } else { PLAYER_VARIANCE };
             for (factor, fit) in model.factors[role].iter_mut().zip(fits) {
@@ -123,11 +123,11 @@ impl<'a> Model<'a> {
 
     /// Compares how often the player on `side` showed the signal with what both players' play against others predicts.
     /// Returns `None` if the pair is clearly ordinary.
-    pub fn compare(&self, spots: &[HeadsUpSpot], side: usize) -> Option<Comparison> {
+    pub fn compare_with_prediction(&self, spots: &[HeadsUpSpot], side: usize) -> Option<Comparison> {
         let pair = spots[0].pair();
-        let own = || side_trials(self.signal, spots, side);
+        let own = || trials_for_player(self.signal, spots, side);
         let mut fit = NewtonSums::default();
-        own().for_each(|trial| fit.add(Trial { weight: 1.0, ..trial }, self.odds(trial)));
+        own().for_each(|trial| fit.add_trial(Trial { weight: 1.0, ..trial }, self.odds(trial)));
         // Skip clearly ordinary pairs to save time. If a pair accounts for many of a player's spots, it has biased the
         // model in its own favour. Such a pair is skipped only if it has no more hits than expected.
         let is_large = pair.iter().any(|&player| 10 * spots.len() > self.counts[player as usize]);
@@ -151,14 +151,14 @@ impl<'a> Model<'a> {
     fn refit_without(&self, pair: [u32; 2], role: usize, player: u32) -> (f64, f64) {
         let others = self.spots[player as usize].iter().filter(|spots| spots[0].pair() != pair);
         let side = |spots: &[HeadsUpSpot]| usize::from((spots[0].sides[1].player == player) == (role == PLAYER));
-        let others: Vec<Trial> = others.flat_map(|spots| side_trials(self.signal, spots, side(spots))).collect();
+        let others: Vec<Trial> = others.flat_map(|spots| trials_for_player(self.signal, spots, side(spots))).collect();
         let old = self.factors[role][player as usize];
         let mut ratio = 1.0;
         let mut fit = NewtonSums::default();
         for _ in 0..NEWTON_ROUNDS {
             fit = NewtonSums::default();
             for &trial in &others {
-                fit.add(trial, self.odds(trial) * ratio);
+                fit.add_trial(trial, self.odds(trial) * ratio);
             }
             ratio = fit.newton_step(old * ratio, PLAYER_VARIANCE) / old;
         }

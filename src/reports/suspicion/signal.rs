@@ -46,7 +46,7 @@ impl FraudSignal {
     }
 
     /// Returns whether the player on `side` shows the signal in `spot`, or `None` if the signal does not apply there.
-    pub fn is_present(self, spot: &HeadsUpSpot, side: usize) -> Option<bool> {
+    pub fn is_signal_present(self, spot: &HeadsUpSpot, side: usize) -> Option<bool> {
         let own = spot.sides[side];
         let other = spot.sides[1 - side];
         match self {

@@ -27,7 +27,7 @@ impl Clock {
     /// Sets the clock from a time that the database returned. `round_trip` must have been started when the query was
     /// sent. The database is assumed to have read its clock halfway through the round trip. A reading that is less
     /// precise than the current estimate is ignored.
-    pub fn set(&self, database_time: Micros, round_trip: Stopwatch) {
+    pub fn set_from_database_time(&self, database_time: Micros, round_trip: Stopwatch) {
         let max_error = round_trip.elapsed() / 2;
         let new =
             ClockReading { at: Micros(database_time.0 + to_micros(max_error)), since: Stopwatch::start(), max_error };

@@ -8,7 +8,7 @@ use sqlx::types::Uuid;
 use super::PostgresStore;
 use super::link::pool::TypedQuery;
 use super::link::waits;
-use super::read::hand_lists::check_months;
+use super::read::hand_lists::check_partitions_exist;
 use super::values::{from_i32, uuid};
 use crate::ledger::{HandId, TableId};
 use crate::store::months::ALL_HANDS;
@@ -51,7 +51,7 @@ impl DeckKeys for PostgresStore {
         let page = self.pool.read(|| stored_decks_query(after, limit)).await?;
         // An empty page tells the caller that there are no more decks, so check that no partition is missing.
         if page.is_empty() {
-            check_months(&self.pool, ALL_HANDS).await?;
+            check_partitions_exist(&self.pool, ALL_HANDS).await?;
         }
         page.into_iter().map(decode_deck).collect()
     }
@@ -79,7 +79,7 @@ impl DeckKeys for PostgresStore {
     /// the key's `retired` flag. Then waits for deals that began before the flag was set, and searches the decks again.
     async fn retire_key(&self, key_id: &[u8]) -> Result<(), StoreError> {
         // Decks in a missing partition might still need the key.
-        check_months(&self.pool, ALL_HANDS).await?;
+        check_partitions_exist(&self.pool, ALL_HANDS).await?;
         if self.is_key_needed(key_id).await? {
             // Clear the `retired` flag, in case an earlier attempt set it and was then interrupted.
             return self.cancel_retirement(key_id).await;
@@ -105,7 +105,7 @@ impl PostgresStore {
     /// usual statement timeout.
     async fn is_key_needed(&self, key_id: &[u8]) -> Result<bool, StoreError> {
         let sql = "SELECT EXISTS (SELECT FROM hands WHERE key_id = $1)";
-        let search = self.shares.lists.read_slow::<(bool,)>(sqlx::query_as(sql).bind(key_id.to_vec()));
+        let search = self.shares.lists.run_slow_read::<(bool,)>(sqlx::query_as(sql).bind(key_id.to_vec()));
         let notice = "still searching all hands for this key: check pg_stat_activity for a lock wait";
         Ok(waits::warn_if_slow(notice, search).await? == [(true,)])
     }

@@ -34,7 +34,7 @@ use tokio::task::AbortHandle;
 
 pub(crate) use migrate::old_dealers::wait_for_old_dealers;
 pub use migrate::{Migrated, migrate};
-pub(crate) use migrate::{UpgradeOutcome, upgrade};
+pub(crate) use migrate::{UpgradeOutcome, upgrade_database_schema};
 pub use settings::PostgresSettings;
 
 use crate::ledger::HandId;
@@ -62,7 +62,7 @@ pub(crate) fn url_warnings(settings: &PostgresSettings) -> BTreeSet<String> {
 
 /// Validates the URLs and the files that they refer to, without connecting.
 pub(crate) fn check_urls(settings: &PostgresSettings) -> Result<(), StoreError> {
-    settings.urls.iter().try_for_each(|url| Endpoint::check(settings, url)).map_err(StoreError::Unusable)
+    settings.urls.iter().try_for_each(|url| Endpoint::validate_url(settings, url)).map_err(StoreError::Unusable)
 }
 
 /// A store backed by a Postgres database.
@@ -98,11 +98,11 @@ impl PostgresStore {
         let notifier = Arc::default();
         let mut store =
             PostgresStore { shares: PoolShares::new(&pool), pool, writers, clock, notifier, tasks: Vec::new() };
-        let monitor = |index| tokio::spawn(Arc::clone(&servers).monitor(index)).abort_handle();
+        let monitor = |index| tokio::spawn(Arc::clone(&servers).monitor_server(index)).abort_handle();
         let monitored = if servers.settings.needs_primary { servers.settings.urls.len() } else { 1 };
         store.tasks.extend((0..monitored).map(monitor));
-        store.pool.start().await.map_err(Failure::into_read_error)?;
-        migrate::check_schema(&store.pool).await?;
+        store.pool.open_first_connection().await.map_err(Failure::into_read_error)?;
+        migrate::check_database_at_startup(&store.pool).await?;
         store.sync_clock().await?;
         // A pooler does not forward notifications, so only listen on a direct connection.
         if !servers.settings.pooler {
@@ -120,7 +120,7 @@ impl PostgresStore {
 
     /// Lets lists and audits use all connections. This is for subcommands that do not run any games.
     pub(crate) fn without_list_limit(mut self) -> PostgresStore {
-        self.shares.lists = self.pool.new_share(vec![Arc::new(Semaphore::new(Semaphore::MAX_PERMITS))]);
+        self.shares.lists = self.pool.new_limited_handle(vec![Arc::new(Semaphore::new(Semaphore::MAX_PERMITS))]);
         self
     }
 
@@ -144,7 +144,7 @@ impl PostgresStore {
         let round_trip = Stopwatch::start();
         let sql = "SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint";
         if let Some((now,)) = self.pool.read(|| sqlx::query_as::<_, (i64,)>(sql)).await?.pop() {
-            self.clock.set(Micros(now), round_trip);
+            self.clock.set_from_database_time(Micros(now), round_trip);
         }
         Ok(())
     }

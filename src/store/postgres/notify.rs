@@ -105,7 +105,7 @@ impl Notifier {
     }
 
     /// Waits until other dealers announce changed tables, and returns their IDs.
-    pub async fn wait_for_announced(&self) -> Vec<TableId> {
+    pub async fn wait_for_announced_tables(&self) -> Vec<TableId> {
         loop {
             let arrived = std::mem::take(&mut *self.incoming.lock());
             if !arrived.is_empty() {
@@ -125,7 +125,7 @@ impl Notifier {
         hello.into_iter().chain(watching).chain(tables.chunks(TABLES_PER_MESSAGE).map(ids)).collect()
     }
 
-    fn receive(&self, message: &str, is_own: bool) {
+    fn handle_notification(&self, message: &str, is_own: bool) {
         match message {
             WATCHING if is_own => self.outgoing.lock().watching_echoed = Some(Stopwatch::start()),
             _ if is_own => {}
@@ -136,11 +136,11 @@ impl Notifier {
                 drop(outgoing);
                 self.to_send.notify_one();
             }
-            tables => self.receive_tables(tables),
+            tables => self.queue_announced_tables(tables),
         }
     }
 
-    fn receive_tables(&self, message: &str) {
+    fn queue_announced_tables(&self, message: &str) {
         let ids = message.as_bytes().chunks(32).filter_map(|id| FromHex::from_hex(id).ok());
         self.incoming.lock().extend(ids.map(TableId));
         self.arrived.notify_one();
@@ -149,9 +149,11 @@ impl Notifier {
     /// Sends and receives notifications over one connection, until the task is aborted.
     pub async fn run(self: Arc<Notifier>, servers: Arc<Servers>) {
         loop {
-            let server = servers.primary().await;
+            let server = servers.wait_for_primary().await;
             tokio::select! {
-                Err(error) = self.run_once(&servers, server) => tracing::debug!(%error, "notification listener failed"),
+                Err(error) = self.run_listener_session(&servers, server) => {
+                    tracing::debug!(%error, "notification listener failed");
+                }
                 () = servers.wait_while_in_use(server) => {}
             }
             self.outgoing.lock().watching_echoed = None;
@@ -159,16 +161,18 @@ impl Notifier {
         }
     }
 
-    async fn run_once(&self, servers: &Servers, server: Primary) -> Result<(), Failure> {
+    async fn run_listener_session(&self, servers: &Servers, server: Primary) -> Result<(), Failure> {
         let limit = servers.settings.statement_timeout;
-        let opened = tokio::time::timeout(limit, servers.endpoint(server).open(Workload::Reads, connect)).await;
+        let opened =
+            tokio::time::timeout(limit, servers.endpoint(server).open_connection(Workload::Reads, connect_listener))
+                .await;
         let opened = opened.map_err(|_| servers.connect_timeout_error("the database does not accept connections"))?;
         let mut listener = opened.map_err(Failure::NotExecuted)?;
         let own_pid = servers.with_timeout(server, limit, listen(&mut listener)).await?;
         self.outgoing.lock().send_hello = true;
         loop {
             for message in self.take_messages() {
-                servers.with_timeout(server, limit, send(&mut listener, Some(&message))).await?;
+                servers.with_timeout(server, limit, notify_or_ping(&mut listener, Some(&message))).await?;
             }
             let due = async {
                 let is_idle = tokio::time::timeout(IDLE_CHECK_INTERVAL, self.to_send.notified()).await.is_err();
@@ -176,25 +180,25 @@ impl Notifier {
                 is_idle
             };
             tokio::select! {
-                Err(error) = self.receive_all(&mut listener, own_pid) => return Err(error.into()),
+                Err(error) = self.receive_notifications(&mut listener, own_pid) => return Err(error.into()),
                 is_idle = due => if is_idle {
-                    servers.with_timeout(server, limit, send(&mut listener, None)).await?;
+                    servers.with_timeout(server, limit, notify_or_ping(&mut listener, None)).await?;
                 }
             }
         }
     }
 
     /// Receives notifications until the connection is lost. Cancelling this future loses no message.
-    async fn receive_all(&self, listener: &mut PgListener, own_pid: u32) -> Result<(), sqlx::Error> {
+    async fn receive_notifications(&self, listener: &mut PgListener, own_pid: u32) -> Result<(), sqlx::Error> {
         // Use `try_recv`, because `recv` would reconnect automatically and hide that notifications were lost.
         while let Some(message) = listener.try_recv().await? {
-            self.receive(message.payload(), message.process_id() == own_pid);
+            self.handle_notification(message.payload(), message.process_id() == own_pid);
         }
         Err(sqlx::Error::Io(std::io::ErrorKind::ConnectionAborted.into()))
     }
 }
 
-async fn connect(options: PgConnectOptions) -> Result<PgListener, sqlx::Error> {
+async fn connect_listener(options: PgConnectOptions) -> Result<PgListener, sqlx::Error> {
     let pool = PgPoolOptions::new().max_connections(1).max_lifetime(None).idle_timeout(None);
     let mut listener = PgListener::connect_with(&pool.connect_lazy_with(options)).await?;
     listener.eager_reconnect(false);
@@ -210,7 +214,7 @@ async fn listen(listener: &mut PgListener) -> Result<u32, sqlx::Error> {
 
 /// Sends `message`, or just checks the connection if it is `None`. The repeated `LISTEN` has no effect, but identifies
 /// the session's purpose in `pg_stat_activity`.
-async fn send(listener: &mut PgListener, message: Option<&str>) -> Result<(), sqlx::Error> {
+async fn notify_or_ping(listener: &mut PgListener, message: Option<&str>) -> Result<(), sqlx::Error> {
     // Messages contain only letters and digits, so they need no escaping.
     let notify = message.map(|message| format!("; NOTIFY {CHANNEL}, '{message}'")).unwrap_or_default();
     sqlx::raw_sql(AssertSqlSafe(format!("LISTEN {CHANNEL}{notify}"))).execute(listener).await.map(drop)

@@ -24,8 +24,9 @@ impl PostgresStore {
         // suspension case.
         first.push(query("SELECT pg_advisory_xact_lock(hashtext('razz_staff_records'))"));
         let StaffRequest { kind, subject, reason, caller, id, hash, case_id } = request.clone();
-        let insert = query_as(staff::insert_sql(STORED_AT_MICROS)).bind(kind.name()).bind(subject).bind(reason);
-        let mut rows = self.pool.write_guarded(first, insert.bind(caller).bind(id).bind(hash).bind(case_id)).await?;
+        let insert = query_as(staff::build_insert_sql(STORED_AT_MICROS)).bind(kind.name()).bind(subject).bind(reason);
+        let mut rows =
+            self.pool.write_with_preconditions(first, insert.bind(caller).bind(id).bind(hash).bind(case_id)).await?;
         staff::decode_record(rows.pop().ok_or(StoreError::Conflict)?)
     }
 }
@@ -40,7 +41,7 @@ impl StaffStore for PostgresStore {
 
     async fn staff_records(&self, query: StaffQuery<'_>, limit: u32) -> Result<Vec<StaffRecord>, StoreError> {
         let select = || {
-            let (sql, number, subject, id) = query.select_sql(STORED_AT_MICROS, staff::CASE_COLUMNS);
+            let (sql, number, subject, id) = query.build_select_sql(STORED_AT_MICROS, staff::CASE_COLUMNS);
             query_as(sql).bind(number).bind(subject.to_owned()).bind(id.to_owned()).bind(i64::from(limit))
         };
         // Force index order. Without statistics, as after a restore, the planner would sort all rows for each page.

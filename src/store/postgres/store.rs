@@ -9,7 +9,7 @@ use tokio::task::AbortHandle;
 use super::PostgresStore;
 use super::error::Failure;
 use super::link::servers::confirm_commits;
-use super::migrate::{check_version, oldest_dealer_query};
+use super::migrate::{check_schema_version, oldest_dealer_query};
 use super::read::{audit, hand_lists, lists, state};
 use super::values::{decode_record, decode_tip, uuid};
 use crate::engine::PlayerId;
@@ -162,11 +162,11 @@ impl Store for PostgresStore {
     }
 
     async fn confirm(&self, epoch: Epoch) -> Result<(), StoreError> {
-        let mut borrowed = self.pool.borrow_checked().await.map_err(Failure::into_read_error)?;
+        let mut borrowed = self.pool.borrow_pinged_connection().await.map_err(Failure::into_read_error)?;
         let session = &mut borrowed.session;
         let limit = self.pool.servers.settings.statement_timeout;
         let confirmed = self.pool.servers.with_timeout(session.server, limit, confirm_commits(&mut session.conn)).await;
-        self.pool.give_back(borrowed, &confirmed);
+        self.pool.return_connection(borrowed, &confirmed);
         match confirmed {
             Ok(start) if Epoch(start) == epoch => Ok(()),
             Ok(_) => Err(StoreError::Conflict),
@@ -181,7 +181,7 @@ impl Store for PostgresStore {
     }
 
     async fn announced(&self) -> Vec<TableId> {
-        self.notifier.wait_for_announced().await
+        self.notifier.wait_for_announced_tables().await
     }
 
     fn gets_announcements(&self) -> bool {
@@ -199,7 +199,7 @@ impl Store for PostgresStore {
     }
 
     fn parts(&self) -> Parts<'_> {
-        Parts { catch_up: Some(self), months: Some(self), ..Parts::common(self) }
+        Parts { catch_up: Some(self), months: Some(self), ..Parts::for_sql_store(self) }
     }
 
     fn wallet_lists(&self) -> Option<&dyn WalletLists> {
@@ -212,7 +212,7 @@ impl Store for PostgresStore {
 
     async fn maintain(&self) -> Result<(), StoreError> {
         self.sync_clock().await?;
-        check_version(&self.pool).await?;
+        check_schema_version(&self.pool).await?;
         // The function returns `void`, so select a constant to have a row to decode.
         let sql = "SELECT 1::bigint FROM razz_make_months($1)";
         self.pool.write(sqlx::query_as::<_, (i64,)>(sql).bind(MONTHS_AHEAD)).await.map(|_| ())
@@ -241,8 +241,8 @@ impl Writable for PostgresStore {
 
 #[async_trait]
 impl MonthlyPartitions for PostgresStore {
-    async fn check_range(&self, ids: (HandId, HandId)) -> Result<(), StoreError> {
-        hand_lists::check_months(&self.pool, ids).await
+    async fn check_partitions_exist(&self, ids: (HandId, HandId)) -> Result<(), StoreError> {
+        hand_lists::check_partitions_exist(&self.pool, ids).await
     }
 }
 
@@ -286,7 +286,8 @@ impl AuditReads for PostgresStore {
             }
         }
         for (what, missing, sql) in audit::RECORD_ORPHAN_CHECKS {
-            let names: Vec<(String,)> = self.shares.lists.read_slow(sqlx::query_as(sql).bind(i64::from(limit))).await?;
+            let names: Vec<(String,)> =
+                self.shares.lists.run_slow_read(sqlx::query_as(sql).bind(i64::from(limit))).await?;
             strays.extend(names.into_iter().map(|(name,)| Stray { what: format!("{what} {name}"), missing }));
         }
         Ok(strays)
@@ -296,7 +297,7 @@ impl AuditReads for PostgresStore {
         // Use the long timeout, because this query scans all deposits and withdrawals.
         self.shares
             .lists
-            .read_slow(audit::default_total_query())
+            .run_slow_read(audit::default_currency_total_query())
             .await?
             .pop()
             .map_or(Ok(Total::default()), audit::decode_total)
@@ -306,7 +307,7 @@ impl AuditReads for PostgresStore {
 #[async_trait]
 impl HandLists for PostgresStore {
     async fn hands(&self, query: &HandQuery, after: Option<HandId>, limit: u32) -> Result<Vec<HandId>, StoreError> {
-        hand_lists::search(&self.shares.lists, self.now(), query, after, limit).await
+        hand_lists::search_hands(&self.shares.lists, self.now(), query, after, limit).await
     }
 
     async fn last_end(&self) -> Result<u64, StoreError> {
@@ -314,7 +315,7 @@ impl HandLists for PostgresStore {
     }
 
     async fn ends(&self, query: &HandQuery, after: u64, until: u64, limit: u32) -> Result<Vec<HandEnd>, StoreError> {
-        hand_lists::check_months(&self.shares.lists, query.ids(None)).await?;
+        hand_lists::check_partitions_exist(&self.shares.lists, query.ids(None)).await?;
         hand_search::find_ended_hands(&self.shares.lists, query, [after, until], limit).await
     }
 

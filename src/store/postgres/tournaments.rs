@@ -10,7 +10,7 @@ use crate::engine::{Micros, TournamentClock, TournamentKey};
 use crate::store::StoreError;
 use crate::store::staff::{StaffRecord, StaffRequest};
 use crate::store::tournaments::{
-    ClockChange, ClockStore, MARK_COPIED, RECORD_HEARTBEAT, SWAP_CLOCK, StoredClock, decode_clocks, select_clocks_sql,
+    ClockChange, ClockStore, MARK_COPIED, RECORD_HEARTBEAT, SWAP_CLOCK, StoredClock, build_clocks_query, decode_clocks,
 };
 
 const NOW_MICROS: &str = "(extract(epoch FROM clock_timestamp()) * 1000000)::bigint";
@@ -19,25 +19,27 @@ const NOW_MICROS: &str = "(extract(epoch FROM clock_timestamp()) * 1000000)::big
 impl ClockStore for PostgresStore {
     async fn clocks(&self, key: Option<&TournamentKey>) -> Result<Vec<StoredClock>, StoreError> {
         let select = || match key {
-            Some(key) => query_as(select_clocks_sql(true, NOW_MICROS)).bind(key.currency.to_string()).bind(key.start.0),
-            None => query_as(select_clocks_sql(false, NOW_MICROS)),
+            Some(key) => {
+                query_as(build_clocks_query(true, NOW_MICROS)).bind(key.currency.to_string()).bind(key.start.0)
+            }
+            None => query_as(build_clocks_query(false, NOW_MICROS)),
         };
         decode_clocks(self.pool.read(select).await?, key.is_some())
     }
 
     async fn change_clock(&self, change: ClockChange<'_>) -> Result<bool, StoreError> {
         let swap = query_as::<_, (i64,)>(SWAP_CLOCK).bind(change.key.currency.to_string());
-        let swap = change.swap_parameters().into_iter().fold(swap, QueryAs::bind);
+        let swap = change.to_sql_parameters().into_iter().fold(swap, QueryAs::bind);
         Ok(!self.pool.write(swap).await?.is_empty())
     }
 
-    async fn change_clock_with_record(
+    async fn change_clock_as_staff(
         &self,
         change: ClockChange<'_>,
         request: &StaffRequest,
     ) -> Result<StaffRecord, StoreError> {
         let swap = change
-            .swap_parameters()
+            .to_sql_parameters()
             .into_iter()
             .fold(query(SWAP_CLOCK).bind(change.key.currency.to_string()), Query::bind);
         self.write_with_staff_record(vec![swap], request).await
@@ -47,7 +49,7 @@ impl ClockStore for PostgresStore {
         let heartbeat = query_as::<_, ()>(RECORD_HEARTBEAT).bind(now.0).bind(TournamentClock::MAX_GAP);
         // Serialise heartbeats, because two dealers could otherwise lock the rows in different orders and deadlock.
         let lock = query("SELECT pg_advisory_xact_lock(hashtext('razz_tournament_clocks'))");
-        self.pool.write_guarded(vec![lock], heartbeat).await.map(drop)
+        self.pool.write_with_preconditions(vec![lock], heartbeat).await.map(drop)
     }
 
     async fn mark_clock_copied(&self, key: &TournamentKey, version: u32) -> Result<(), StoreError> {

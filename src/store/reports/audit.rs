@@ -150,7 +150,7 @@ impl StoredHand {
     }
 
     /// Returns the key at which the page after `row` starts.
-    pub fn next_key(row: Option<&StoredHand>) -> i64 {
+    pub fn next_page_key(row: Option<&StoredHand>) -> i64 {
         row.map_or(i64::MIN, |row| row.index + 1)
     }
 }
@@ -168,7 +168,7 @@ impl StoredSeat {
     }
 
     /// Returns the key at which the page after `row` starts.
-    pub fn next_key(row: Option<&StoredSeat>) -> (&str, &str, i64) {
+    pub fn next_page_key(row: Option<&StoredSeat>) -> (&str, &str, i64) {
         row.map_or(("", "", i64::MIN), |row| (&row.currency, &row.player, row.index + 1))
     }
 }

@@ -195,7 +195,12 @@ pub trait ReportStore: Send + Sync {
 
     /// Reads the sums for the room and for `scope`. The four `bounds` divide the period into three parts. The middle
     /// part uses daily sums, and the first and last parts use quarter-hour sums.
-    async fn sums(&self, currency: &Currency, scope: Scope, bounds: [Micros; 4]) -> Result<Sums, StoreError>;
+    async fn read_period_sums(
+        &self,
+        currency: &Currency,
+        scope: Scope,
+        bounds: [Micros; 4],
+    ) -> Result<Sums, StoreError>;
 
     /// Lists the hands from `first` up to but excluding `end`, ordered by time and log index.
     async fn hands_by_time(
@@ -221,7 +226,7 @@ pub trait ReportStore: Send + Sync {
 
     /// Reads a few thousand hands and seat changes. `first` is [`Selection::first_key`], or the previous slice's
     /// `next`.
-    async fn read_slice(&self, selection: &Selection, first: i64) -> Result<Slice, StoreError>;
+    async fn read_selection_slice(&self, selection: &Selection, first: i64) -> Result<Slice, StoreError>;
 
     /// Loads, for each player, the table record of the last time that they took a seat before the selected period
     /// ended.

@@ -117,8 +117,8 @@ impl Slice {
     }
 
     /// Returns each hand's time, log index, table and ID. Empty unless the selection sets `has_places`.
-    pub(crate) fn hand_places(&self) -> Result<Vec<(Place, HandId)>, StoreError> {
-        let places = decode_places(self.hand_places.as_deref(), &self.hand_tables)?;
+    pub(crate) fn hand_locations(&self) -> Result<Vec<(Place, HandId)>, StoreError> {
+        let places = decode_locations(self.hand_places.as_deref(), &self.hand_tables)?;
         if self.hands.len() != places.len() * size_of::<HandId>() {
             return Err(damaged_row_error());
         }
@@ -126,7 +126,7 @@ impl Slice {
     }
 
     /// Returns the player, kind and chip amount of each seat change.
-    pub(crate) fn seats(&self) -> Result<Vec<(&str, SeatChange, i64)>, StoreError> {
+    pub(crate) fn seat_changes(&self) -> Result<Vec<(&str, SeatChange, i64)>, StoreError> {
         let players = split_values(self.players.as_deref());
         let changes = parse_pairs(self.changes.as_deref())?;
         if players.clone().count() != changes.len() {
@@ -136,8 +136,8 @@ impl Slice {
     }
 
     /// Returns each seat change's time, log index and table. Empty unless the selection sets `has_places`.
-    pub(crate) fn seat_places(&self) -> Result<Vec<Place>, StoreError> {
-        decode_places(self.seat_places.as_deref(), &self.seat_tables)
+    pub(crate) fn seat_change_locations(&self) -> Result<Vec<Place>, StoreError> {
+        decode_locations(self.seat_places.as_deref(), &self.seat_tables)
     }
 }
 
@@ -145,7 +145,7 @@ fn split_values(column: Option<&str>) -> std::str::SplitAsciiWhitespace<'_> {
     column.unwrap_or_default().split_ascii_whitespace()
 }
 
-fn decode_places(column: Option<&str>, tables: &[u8]) -> Result<Vec<Place>, StoreError> {
+fn decode_locations(column: Option<&str>, tables: &[u8]) -> Result<Vec<Place>, StoreError> {
     let times = parse_pairs(column)?;
     if tables.len() != times.len() * size_of::<TableId>() {
         return Err(damaged_row_error());

@@ -4,7 +4,7 @@ use async_trait::async_trait;
 use sqlx::sqlite::SqliteRow;
 use sqlx::{Connection as _, FromRow, Row as _, SqliteConnection, query_as};
 
-use super::error::store_error;
+use super::error::to_store_error;
 use super::types::to_integer;
 use super::{SqliteStore, orphans};
 use crate::engine::{Chips, PlayerId, Seat};
@@ -25,7 +25,7 @@ impl AuditReads for SqliteStore {
     async fn hands_of(&self, table: TableId, after: u64, limit: u32) -> Result<Vec<AuditedHand>, StoreError> {
         let mut connection = self.connection.lock().await;
         let hands = loop {
-            let hands = hands_of(connection.get().await?, table, after, limit).await;
+            let hands = hands_of(connection.get_or_reconnect().await?, table, after, limit).await;
             if !connection.is_outdated() {
                 break hands;
             }
@@ -47,7 +47,7 @@ impl AuditReads for SqliteStore {
 
     async fn total(&self) -> Result<Total, StoreError> {
         let query = query_as(concat!(include_str!("total.sql"), "HAVING currency = ''"));
-        Ok(self.read_slow(query).await?.pop().unwrap_or_default())
+        Ok(self.run_slow_read(query).await?.pop().unwrap_or_default())
     }
 }
 
@@ -59,20 +59,20 @@ async fn hands_of(
     after: u64,
     limit: u32,
 ) -> Result<Vec<AuditedHand>, StoreError> {
-    let mut snapshot = conn.begin().await.map_err(store_error)?;
+    let mut snapshot = conn.begin().await.map_err(to_store_error)?;
     let sql = "SELECT hand, number FROM hands WHERE table_id = ? AND number > ? ORDER BY number LIMIT ?";
     let query = query_as(sql).bind(table).bind(to_integer(after)).bind(limit);
-    let hands: Vec<(HandId, u64)> = query.fetch_all(&mut *snapshot).await.map_err(store_error)?;
+    let hands: Vec<(HandId, u64)> = query.fetch_all(&mut *snapshot).await.map_err(to_store_error)?;
     let last = to_integer(hands.last().map_or(0, |(_, number)| *number));
     let sql = "SELECT number, seq, hash, bytes, stored_at FROM hands JOIN hand_records USING (hand) \
                WHERE table_id = ? AND number > ? AND number <= ? ORDER BY number, seq";
     let query = query_as(sql).bind(table).bind(to_integer(after)).bind(last);
-    let records: Vec<RecordRow> = query.fetch_all(&mut *snapshot).await.map_err(store_error)?;
+    let records: Vec<RecordRow> = query.fetch_all(&mut *snapshot).await.map_err(to_store_error)?;
     let sql = "SELECT number, player, seat, put_in, won, rake FROM hands JOIN hand_players USING (hand) \
                WHERE table_id = ? AND number > ? AND number <= ? ORDER BY number, seat";
     let query = query_as(sql).bind(table).bind(to_integer(after)).bind(last);
-    let results: Vec<ResultRow> = query.fetch_all(&mut *snapshot).await.map_err(store_error)?;
-    snapshot.rollback().await.map_err(store_error)?;
+    let results: Vec<ResultRow> = query.fetch_all(&mut *snapshot).await.map_err(to_store_error)?;
+    snapshot.rollback().await.map_err(to_store_error)?;
     let mut records = records.into_iter().peekable();
     let mut results = results.into_iter().peekable();
     let audited = |(id, number)| {

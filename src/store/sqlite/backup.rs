@@ -6,7 +6,7 @@ use std::path::Path;
 use sqlx::{query, query_as};
 
 use super::connection::Connection;
-use super::error::store_error;
+use super::error::to_store_error;
 use super::file::{self, Schema};
 use crate::store::StoreError;
 
@@ -22,7 +22,7 @@ pub(crate) struct BackupSummary {
 /// Copies all committed data into the empty file `to`, and checks the copy's pages, indexes and constraints. The caller
 /// must sync the file.
 pub(crate) async fn back_up(from: &Path, to: &Path) -> Result<BackupSummary, StoreError> {
-    file::check_existing(from)?;
+    file::validate_database_file(from)?;
     let (mut source, _, _copy) = Connection::open_reader(from).await?;
     let written = write_copy(&mut source, to).await;
     source.close().await;
@@ -49,10 +49,10 @@ async fn write_copy(source: &mut Connection, to: &Path) -> Result<(), StoreError
 async fn try_write_copy(source: &mut Connection, to: &Path) -> Result<(), StoreError> {
     let to = file::absolute_path(to)?;
     let to = to.to_str().ok_or_else(|| StoreError::Unusable("the backup path is not valid UTF-8".to_owned()))?;
-    let conn = source.get().await?;
+    let conn = source.get_or_reconnect().await?;
     // Turn off `query_only`, because it also forbids writing to the copy.
-    query("PRAGMA query_only = OFF").execute(&mut *conn).await.map_err(store_error)?;
-    query("VACUUM INTO ?").bind(to).execute(conn).await.map(drop).map_err(store_error)
+    query("PRAGMA query_only = OFF").execute(&mut *conn).await.map_err(to_store_error)?;
+    query("VACUUM INTO ?").bind(to).execute(conn).await.map(drop).map_err(to_store_error)
 }
 
 async fn inspect_copy(target: &mut Connection, schema: Schema) -> Result<BackupSummary, StoreError> {

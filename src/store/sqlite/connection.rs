@@ -7,7 +7,7 @@ use sqlx::query::QueryAs;
 use sqlx::sqlite::{SqliteArguments, SqliteConnectOptions, SqliteLockingMode, SqliteRow, SqliteSynchronous};
 use sqlx::{ConnectOptions, Connection as _, Execute as _, FromRow, Sqlite, SqliteConnection, Transaction};
 
-use super::error::{is_busy, store_error};
+use super::error::{is_busy, to_store_error};
 use super::file::{self, Schema};
 use super::lock::{WriterLock, has_writer};
 use super::read_only::{self, FileStats, PrivateCopy};
@@ -72,7 +72,7 @@ fn reader_options(path: &Path) -> SqliteConnectOptions {
 /// Rejects a file that another process has open under a different name: through a hard link, a single-file mount, or
 /// the name that the file had before a move. Each name has a separate lock and write-ahead log. The check is skipped if
 /// the `-shm` file exists, which shows that the file was opened under this name.
-async fn check_no_alias(path: &Path) -> Result<(), StoreError> {
+async fn reject_aliased_file(path: &Path) -> Result<(), StoreError> {
     if file::may_be_open(path) {
         return Ok(());
     }
@@ -83,7 +83,7 @@ async fn check_no_alias(path: &Path) -> Result<(), StoreError> {
         .connect()
         .await
     {
-        Ok(exclusive) => exclusive.close().await.map_err(store_error),
+        Ok(exclusive) => exclusive.close().await.map_err(to_store_error),
         Err(error) if is_busy(&error) && !file::may_be_open(path) => Err(StoreError::Held),
         // Ignore other errors, because the real connection will report them.
         Err(_) => Ok(()),
@@ -120,10 +120,10 @@ impl Connection {
     /// exclusive lock, while every connection here holds the shared lock, so whichever process starts second is
     /// rejected.
     pub async fn open_writer(path: &Path) -> Result<Connection, StoreError> {
-        let path = file::create(path)?;
+        let path = file::create_file_if_missing(path)?;
         file::check_not_read_only(&path)?;
         let lock = WriterLock::acquire(&path).await?;
-        check_no_alias(&path).await?;
+        reject_aliased_file(&path).await?;
         let options = base_options(&path)
             .foreign_keys(true)
             // Run a WAL checkpoint every 64 MiB instead of the default 4 MiB. A batch changes hundreds of pages, and
@@ -134,7 +134,7 @@ impl Connection {
             // longer than running it.
             .statement_cache_capacity(512);
         let mut connection = Connection::new(options, Some(lock));
-        if let Err(error) = file::migrate(connection.get().await?).await {
+        if let Err(error) = file::migrate(connection.get_or_reconnect().await?).await {
             connection.disconnect().await;
             return Err(error);
         }
@@ -155,7 +155,7 @@ impl Connection {
             };
             let options = reader_options(&copy.as_ref().map_or_else(|| path.clone(), PrivateCopy::path));
             let mut connection = Connection { must_not_modify: copy.is_none(), ..Connection::new(options, None) };
-            let schema = file::detect_schema(connection.get().await?).await;
+            let schema = file::detect_schema(connection.get_or_reconnect().await?).await;
             let is_outdated = connection.is_outdated();
             if schema.is_err() || is_outdated {
                 connection.disconnect().await;
@@ -183,7 +183,7 @@ impl Connection {
             if let Some(copy) = copy {
                 Connection::open_writer(&copy.path()).await?.close().await;
                 let mut connection = Connection::new(reader_options(&copy.path()), None);
-                connection.get().await?;
+                connection.get_or_reconnect().await?;
                 return Ok((connection, Some(copy)));
             }
         }
@@ -200,7 +200,10 @@ impl Connection {
 
     /// See [`super::SqliteStore::use_simulated_clock`].
     pub async fn use_simulated_clock(&mut self, clock: World) -> Result<(), StoreError> {
-        sqlx::query("PRAGMA synchronous = OFF").execute(self.get().await?).await.map_err(store_error)?;
+        sqlx::query("PRAGMA synchronous = OFF")
+            .execute(self.get_or_reconnect().await?)
+            .await
+            .map_err(to_store_error)?;
         self.clock = Some(clock);
         Ok(())
     }
@@ -219,7 +222,7 @@ impl Connection {
     }
 
     /// Returns the underlying connection, reopening it if necessary.
-    pub async fn get(&mut self) -> Result<&mut SqliteConnection, StoreError> {
+    pub async fn get_or_reconnect(&mut self) -> Result<&mut SqliteConnection, StoreError> {
         if self.is_closed {
             return Err(StoreError::Unreachable(format!("{} is closed", self.path().display())));
         }
@@ -252,8 +255,8 @@ impl Connection {
     }
 
     async fn connect_with(&mut self, options: &SqliteConnectOptions) -> Result<SqliteConnection, StoreError> {
-        self.check_file().await?;
-        let refused = |error| if is_busy(&error) { StoreError::Held } else { store_error(error) };
+        self.check_file_not_replaced().await?;
+        let refused = |error| if is_busy(&error) { StoreError::Held } else { to_store_error(error) };
         let mut open = options.connect().await.map_err(refused)?;
         let settings = if self.is_writer() { WRITER_SETTINGS } else { READER_SETTINGS };
         if let Err(error) = sqlx::raw_sql(settings).execute(&mut open).await {
@@ -269,12 +272,12 @@ impl Connection {
 
     /// Fails if the file has been deleted or replaced since it was opened, because further commits would go to the
     /// unlinked file and be lost. Reacquires the writer's lock if the lock file was deleted.
-    pub async fn check_file(&mut self) -> Result<(), StoreError> {
+    pub async fn check_file_not_replaced(&mut self) -> Result<(), StoreError> {
         if self.identity.is_some() && file::file_id(self.path()) != self.identity {
             let path = self.path().display();
             return Err(StoreError::Unusable(format!("{path} was deleted or replaced while the dealer was running")));
         }
-        if self.lock.as_ref().is_some_and(|lock| !lock.is_in_place()) {
+        if self.lock.as_ref().is_some_and(|lock| !lock.is_lock_file_unchanged()) {
             // Disconnect, so that nothing is written until the lock is reacquired.
             self.disconnect().await;
             self.lock = Some(WriterLock::acquire(self.options.get_filename()).await?);
@@ -310,7 +313,7 @@ impl Connection {
         let rows = if self.must_not_modify {
             Box::pin(self.fetch_rows_with_retry(query)).await
         } else {
-            query.fetch_all(self.get().await?).await.map_err(store_error)
+            query.fetch_all(self.get_or_reconnect().await?).await.map_err(to_store_error)
         };
         if rows.as_ref().is_err_and(StoreError::is_outage) {
             self.disconnect().await;
@@ -325,12 +328,14 @@ impl Connection {
     where
         R: for<'r> FromRow<'r, SqliteRow> + Send + Unpin,
     {
-        let arguments = query.take_arguments().map_err(sqlx::Error::Encode).map_err(store_error)?.unwrap_or_default();
+        let arguments =
+            query.take_arguments().map_err(sqlx::Error::Encode).map_err(to_store_error)?.unwrap_or_default();
         let sql = query.sql();
         loop {
-            let rows = sqlx::query_as_with(sql.clone(), arguments.clone()).fetch_all(self.get().await?).await;
+            let rows =
+                sqlx::query_as_with(sql.clone(), arguments.clone()).fetch_all(self.get_or_reconnect().await?).await;
             if !self.is_outdated() {
-                return rows.map_err(store_error);
+                return rows.map_err(to_store_error);
             }
         }
     }

@@ -26,7 +26,7 @@ const KNOWN_VIOLATIONS: [(&str, StoreError); 4] = [
 
 /// Converts an sqlx error to a `StoreError`.
 #[expect(clippy::needless_pass_by_value, reason = "what `map_err` takes")]
-pub(super) fn store_error(error: sqlx::Error) -> StoreError {
+pub(super) fn to_store_error(error: sqlx::Error) -> StoreError {
     if let Some(cause) = write_failure_cause(&error) {
         return StoreError::Unreachable(cause.to_owned());
     }

@@ -11,7 +11,7 @@ use rustix::io::Errno;
 use sqlx::SqliteConnection;
 use sqlx::migrate::{MigrateError, Migrator};
 
-use super::error::store_error;
+use super::error::to_store_error;
 use crate::store::{StoreError, migrations};
 
 static MIGRATIONS: LazyLock<Migrator> = LazyLock::new(migrations::sqlite_migrator);
@@ -55,7 +55,7 @@ pub(super) fn absolute_path(path: &Path) -> Result<PathBuf, StoreError> {
 }
 
 /// Creates the file with owner-only permissions if it does not exist. Returns its absolute path.
-pub(super) fn create(path: &Path) -> Result<PathBuf, StoreError> {
+pub(super) fn create_file_if_missing(path: &Path) -> Result<PathBuf, StoreError> {
     let path = absolute_path(path)?;
     check_not_truncated(&path)?;
     match OpenOptions::new().write(true).create_new(true).mode(0o600).open(&path) {
@@ -100,7 +100,7 @@ pub(crate) fn read_only_error(path: &Path) -> StoreError {
 }
 
 /// Rejects a file that is not a complete database of this service, before SQLite can modify it.
-pub(super) fn check_existing(path: &Path) -> Result<(), StoreError> {
+pub(super) fn validate_database_file(path: &Path) -> Result<(), StoreError> {
     if is_blank(path) {
         return Err(StoreError::Corrupt("it is not a database of this service: it is empty".to_owned()));
     }
@@ -156,17 +156,17 @@ pub(super) async fn detect_schema(conn: &mut SqliteConnection) -> Result<Schema,
     let sql = "SELECT application_id, EXISTS ( \
                    SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name <> '_sqlx_migrations' \
                ) FROM pragma_application_id";
-    let (id, has_tables): (i64, bool) = sqlx::query_as(sql).fetch_one(&mut *conn).await.map_err(store_error)?;
+    let (id, has_tables): (i64, bool) = sqlx::query_as(sql).fetch_one(&mut *conn).await.map_err(to_store_error)?;
     if !has_tables {
         return Ok(Schema::Older);
     }
     if id != APPLICATION_ID {
         return Err(StoreError::Corrupt("it is a database of another program".to_owned()));
     }
-    let checksums = sqlx::query_as(migrations::SELECT_CHECKSUMS).fetch_all(&mut *conn).await.map_err(store_error)?;
-    migrations::reject_pre_release(&checksums)?;
+    let checksums = sqlx::query_as(migrations::SELECT_CHECKSUMS).fetch_all(&mut *conn).await.map_err(to_store_error)?;
+    migrations::reject_pre_release_schema(&checksums)?;
     let sql = "SELECT version, checksum FROM _sqlx_migrations ORDER BY version DESC";
-    let applied: Vec<(i64, Vec<u8>)> = sqlx::query_as(sql).fetch_all(conn).await.map_err(store_error)?;
+    let applied: Vec<(i64, Vec<u8>)> = sqlx::query_as(sql).fetch_all(conn).await.map_err(to_store_error)?;
     for (version, checksum) in &applied {
         let Some(known) = MIGRATIONS.iter().find(|known| known.version == *version) else {
             return Err(StoreError::NewerFormat { found: *version, known: migrations::newest_version(&MIGRATIONS) });
@@ -187,7 +187,7 @@ pub(super) async fn migrate(conn: &mut SqliteConnection) -> Result<(), StoreErro
     detect_schema(conn).await?;
     match MIGRATIONS.run_direct(None, conn, false).await {
         Ok(()) => Ok(()),
-        Err(MigrateError::Execute(error) | MigrateError::ExecuteMigration(error, _)) => Err(store_error(error)),
+        Err(MigrateError::Execute(error) | MigrateError::ExecuteMigration(error, _)) => Err(to_store_error(error)),
         Err(error) => Err(StoreError::Corrupt(error.to_string())),
     }
 }

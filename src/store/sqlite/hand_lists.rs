@@ -15,7 +15,7 @@ use crate::store::hand_search::{self, HandAttributes, HandIndexes, ScanResult, T
 use crate::store::{HandEnd, HandLists, HandQuery, RecordsOf, StoreError};
 
 /// Encodes hand IDs as a JSON array, which is the only way to bind a list in SQLite.
-fn json_list(hands: &[HandId]) -> String {
+fn hand_ids_to_json(hands: &[HandId]) -> String {
     hands.iter().map(|hand| hex::encode(hand.0)).collect::<Value>().to_string()
 }
 
@@ -27,7 +27,8 @@ impl HandLists for SqliteStore {
     }
 
     async fn last_end(&self) -> Result<u64, StoreError> {
-        let last: Vec<(Seq,)> = self.read_list(query_as("SELECT coalesce(max(ended), 0) FROM hand_players")).await?;
+        let last: Vec<(Seq,)> =
+            self.read_list_page(query_as("SELECT coalesce(max(ended), 0) FROM hand_players")).await?;
         Ok(last.first().map_or(0, |(last,)| last.0))
     }
 
@@ -38,7 +39,8 @@ impl HandLists for SqliteStore {
     async fn records_of(&self, hands: &[HandId]) -> Result<Vec<RecordsOf>, StoreError> {
         let sql = "SELECT hand, seq, hash, bytes FROM hand_records \
                    WHERE hand IN (SELECT unhex(value) FROM json_each(?)) ORDER BY hand, seq";
-        let rows: Vec<(HandId, Seq, Hash, Vec<u8>)> = self.read_list(query_as(sql).bind(json_list(hands))).await?;
+        let rows: Vec<(HandId, Seq, Hash, Vec<u8>)> =
+            self.read_list_page(query_as(sql).bind(hand_ids_to_json(hands))).await?;
         Ok(group_by_hand(rows.into_iter().map(|(hand, seq, hash, bytes)| (hand, Sealed { seq, hash, bytes }))))
     }
 }
@@ -51,7 +53,7 @@ impl HandIndexes for SqliteStore {
         } else {
             "SELECT hand FROM hands WHERE hand >= ?1 AND hand < ?2 ORDER BY hand DESC LIMIT ?3"
         };
-        let rows = self.read_list(query_as(sql).bind(ids.start).bind(ids.end).bind(limit).bind(player)).await?;
+        let rows = self.read_list_page(query_as(sql).bind(ids.start).bind(ids.end).bind(limit).bind(player)).await?;
         Ok(rows.into_iter().map(|(hand,)| hand).collect())
     }
 
@@ -67,7 +69,7 @@ impl HandIndexes for SqliteStore {
                        ORDER BY hand DESC LIMIT ?3 \
                    )";
         let requested: Value = tables.iter().map(|(id, before)| (hex::encode(id.0), hex::encode(before.0))).collect();
-        self.read_list(query_as(sql).bind(requested.to_string()).bind(first).bind(limit)).await
+        self.read_list_page(query_as(sql).bind(requested.to_string()).bind(first).bind(limit)).await
     }
 
     async fn hands_by_end_number(
@@ -78,7 +80,7 @@ impl HandIndexes for SqliteStore {
     ) -> ScanResult<HandEnd> {
         let sql = "SELECT ended, hand FROM hand_players WHERE ended BETWEEN ? AND ? ORDER BY ended LIMIT ?";
         let query = query_as(sql).bind(Seq(*numbers.start())).bind(Seq(*numbers.end())).bind(limit);
-        Ok(self.read_list(query).await?.into_iter().map(|(Seq(number), hand)| HandEnd { number, hand }).collect())
+        Ok(self.read_list_page(query).await?.into_iter().map(|(Seq(number), hand)| HandEnd { number, hand }).collect())
     }
 
     async fn tables_in_currency(
@@ -90,7 +92,7 @@ impl HandIndexes for SqliteStore {
         let sql = "SELECT created_at, id FROM tables WHERE currency = ? AND (created_at, id) < (?, ?) \
                    ORDER BY created_at DESC, id DESC LIMIT ?";
         let (at, id) = before.unwrap_or((Micros(i64::MAX), TableId([u8::MAX; 16])));
-        self.read_list(query_as(sql).bind(currency.as_str()).bind(at).bind(id).bind(limit)).await
+        self.read_list_page(query_as(sql).bind(currency.as_str()).bind(at).bind(id).bind(limit)).await
     }
 
     async fn tables_of_wallet(&self, wallet: &PlayerId, before: Option<TableId>, limit: u32) -> ScanResult<TableId> {
@@ -98,14 +100,14 @@ impl HandIndexes for SqliteStore {
                    ORDER BY table_id DESC LIMIT ?";
         // A 17-byte value sorts after every 16-byte ID.
         let before = before.map_or_else(|| vec![u8::MAX; 17], |id| id.0.to_vec());
-        let rows = self.read_list(query_as(sql).bind(wallet).bind(before).bind(limit)).await?;
+        let rows = self.read_list_page(query_as(sql).bind(wallet).bind(before).bind(limit)).await?;
         Ok(rows.into_iter().map(|(table,)| table).collect())
     }
 
     async fn open_hands_of(&self, player: &PlayerId) -> ScanResult<HandId> {
         let sql = "SELECT hand FROM tables INDEXED BY tables_with_open_hands WHERE hand_open AND hand IS NOT NULL \
                    AND ? IN (player1, player2, player3, player4, player5, player6, player7, player8)";
-        Ok(self.read_list(query_as(sql).bind(player)).await?.into_iter().map(|(hand,)| hand).collect())
+        Ok(self.read_list_page(query_as(sql).bind(player)).await?.into_iter().map(|(hand,)| hand).collect())
     }
 
     async fn hand_attributes(&self, hands: &[HandId], player: Option<&PlayerId>) -> ScanResult<HandAttributes> {
@@ -113,7 +115,7 @@ impl HandIndexes for SqliteStore {
                        (SELECT ended FROM hand_players WHERE hand = unhex(value) AND (?2 IS NULL OR player = ?2)) \
                    FROM json_each(?1) \
                    LEFT JOIN hands ON hands.hand = unhex(value) LEFT JOIN tables ON tables.id = table_id";
-        let rows = self.read_list(query_as(sql).bind(json_list(hands)).bind(player)).await?;
+        let rows = self.read_list_page(query_as(sql).bind(hand_ids_to_json(hands)).bind(player)).await?;
         Ok(rows
             .into_iter()
             .map(|(hand, table, currency, ended)| HandAttributes { hand, table, currency, ended })

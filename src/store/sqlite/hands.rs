@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use sqlx::{QueryBuilder, SqliteConnection};
 
-use super::error::store_error;
+use super::error::to_store_error;
 use super::types::to_integer;
 use crate::ledger::HandId;
 use crate::record::{Hash, Micros, Sealed};
@@ -79,7 +79,7 @@ async fn insert_hands(conn: &mut SqliteConnection, deals: &[&Deal]) -> Result<BT
          WHERE tables.id = column2 AND tables.hands = column3 - 1 AND tables.hash = column6 AND NOT tables.hand_open \
          ON CONFLICT DO NOTHING RETURNING hand",
     );
-    let hands = sql.build_query_scalar().fetch_all(conn).await.map_err(store_error)?;
+    let hands = sql.build_query_scalar().fetch_all(conn).await.map_err(to_store_error)?;
     Ok(hands.into_iter().collect())
 }
 
@@ -103,7 +103,7 @@ async fn insert_records(
         }
     });
     sql.push(" ON CONFLICT DO NOTHING RETURNING hash");
-    let hashes: Vec<Hash> = sql.build_query_scalar().fetch_all(conn).await.map_err(store_error)?;
+    let hashes: Vec<Hash> = sql.build_query_scalar().fetch_all(conn).await.map_err(to_store_error)?;
     Ok(hashes.into_iter().map(|hash| hash.0).collect())
 }
 
@@ -114,7 +114,7 @@ async fn end_hands(conn: &mut SqliteConnection, ends: &[&End]) -> Result<(), Sto
         return Ok(());
     }
     let next = sqlx::query_scalar("SELECT coalesce(max(ended), 0) + 1 FROM hand_players").fetch_one(&mut *conn);
-    let next: i64 = next.await.map_err(store_error)?;
+    let next: i64 = next.await.map_err(to_store_error)?;
     let numbered = (next..).zip(ends);
     let results = numbered.flat_map(|(ended, end)| end.results.iter().map(move |result| (ended, end.hand, result)));
     let mut sql = QueryBuilder::new("INSERT INTO hand_players (hand, seat, player, put_in, won, rake, ended) ");
@@ -128,9 +128,9 @@ async fn end_hands(conn: &mut SqliteConnection, ends: &[&End]) -> Result<(), Sto
             .push_bind(ended);
     });
     sql.push(" ON CONFLICT DO NOTHING");
-    sql.build().execute(&mut *conn).await.map_err(store_error)?;
+    sql.build().execute(&mut *conn).await.map_err(to_store_error)?;
     let hands: Vec<String> = ends.iter().map(|end| end.hand.to_string()).collect();
     let query = sqlx::query(include_str!("end_hands.sql")).bind(serde_json::json!(hands).to_string());
-    let ended = query.execute(conn).await.map_err(store_error)?.rows_affected();
+    let ended = query.execute(conn).await.map_err(to_store_error)?.rows_affected();
     if ended == ends.len() as u64 { Ok(()) } else { Err(StoreError::Conflict) }
 }

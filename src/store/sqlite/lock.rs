@@ -61,14 +61,14 @@ impl WriterLock {
             };
         match file.try_lock() {
             // The previous holder may have deleted the file since we opened it.
-            Ok(()) => Ok(Some(WriterLock { path: path.to_owned(), file }).filter(WriterLock::is_in_place)),
+            Ok(()) => Ok(Some(WriterLock { path: path.to_owned(), file }).filter(WriterLock::is_lock_file_unchanged)),
             Err(TryLockError::WouldBlock) => Ok(None),
             Err(TryLockError::Error(error)) => Err(error),
         }
     }
 
     /// Whether the lock's path still refers to the locked file.
-    pub fn is_in_place(&self) -> bool {
+    pub fn is_lock_file_unchanged(&self) -> bool {
         self.file.metadata().is_ok_and(|locked| file::file_id(&self.path) == Some((locked.dev(), locked.ino())))
     }
 }
@@ -76,7 +76,7 @@ impl WriterLock {
 impl Drop for WriterLock {
     /// Deletes the lock file while it is still locked. A leftover file is harmless.
     fn drop(&mut self) {
-        if self.is_in_place() {
+        if self.is_lock_file_unchanged() {
             let _ = fs::remove_file(&self.path);
         }
     }

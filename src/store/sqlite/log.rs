@@ -8,7 +8,7 @@ use sqlx::{AssertSqlSafe, SqliteConnection, query, query_as, raw_sql};
 
 use super::SqliteStore;
 use super::connection::begin_write;
-use super::error::store_error;
+use super::error::to_store_error;
 use super::rows::EPOCH;
 use crate::evidence::{Subject, Subtree};
 use crate::store::log::{decode_leaves, decode_linked_records, decode_state, decode_subtrees, to_bigint};
@@ -18,38 +18,40 @@ use crate::store::{HeadUpdate, LinkedRecord, LogAudit, LogStore, Store, StoreErr
 
 #[async_trait]
 impl LogStore for SqliteStore {
-    async fn state(&self) -> Result<StoredLog, StoreError> {
+    async fn read_log_state(&self) -> Result<StoredLog, StoreError> {
         let sql = "SELECT size, root, checkpoint, (SELECT coalesce(max(n) + 1, 0) FROM tlog_leaves), false, ? \
                    FROM tlog_head WHERE one = 1";
         decode_state(self.connection.lock().await.fetch_rows(query_as(sql).bind(EPOCH.0)).await?.pop())
     }
 
-    async fn append_queued(&self, _limit: u32) -> Result<u64, StoreError> {
+    async fn append_queued_leaves(&self, _limit: u32) -> Result<u64, StoreError> {
         Ok(0)
     }
 
     async fn update_head(&self, from: &StoredLog, to: &HeadUpdate) -> Result<bool, StoreError> {
         let mut connection = self.connection.lock().await;
-        let advanced = advance(connection.get().await?, from, to).await.map_err(store_error);
+        let advanced = try_update_head(connection.get_or_reconnect().await?, from, to).await.map_err(to_store_error);
         if advanced.as_ref().is_err_and(StoreError::is_outage) {
             connection.disconnect().await;
         }
         advanced
     }
 
-    async fn reset(&self) -> Result<(), StoreError> {
-        reset(self.connection.lock().await.get().await?).await.map_err(store_error)
+    async fn reset_tree(&self) -> Result<(), StoreError> {
+        reset(self.connection.lock().await.get_or_reconnect().await?).await.map_err(to_store_error)
     }
 
     async fn leaves(&self, indexes: Range<u64>) -> Result<Vec<StoredLeaf>, StoreError> {
         let sql = "SELECT n, CAST(leaf AS BLOB) FROM tlog_leaves WHERE n >= ? AND n < ? ORDER BY n";
-        decode_leaves(self.read_list(query_as(sql).bind(to_bigint(indexes.start)).bind(to_bigint(indexes.end))).await?)
+        decode_leaves(
+            self.read_list_page(query_as(sql).bind(to_bigint(indexes.start)).bind(to_bigint(indexes.end))).await?,
+        )
     }
 
     async fn subtrees(&self, level: u32, indexes: Range<u64>) -> Result<Vec<Subtree>, StoreError> {
         let sql = "SELECT n, hash FROM tlog_hashes WHERE level = ? AND n >= ? AND n < ? ORDER BY n";
         let query = query_as(sql).bind(level).bind(to_bigint(indexes.start)).bind(to_bigint(indexes.end));
-        decode_subtrees(level, self.read_list(query).await?)
+        decode_subtrees(level, self.read_list_page(query).await?)
     }
 
     async fn find_leaves(&self, subject: &Subject) -> Result<Vec<StoredLeaf>, StoreError> {
@@ -59,7 +61,7 @@ impl LogStore for SqliteStore {
         decode_leaves(self.connection.lock().await.fetch_rows(query_as(sql).bind(subject.key())).await?)
     }
 
-    async fn records(&self, subjects: &[Subject]) -> Result<Vec<Option<LinkedRecord>>, StoreError> {
+    async fn load_subject_records(&self, subjects: &[Subject]) -> Result<Vec<Option<LinkedRecord>>, StoreError> {
         let entry = |subject: &Subject| match subject {
             Subject::Hand { .. } => json!([]),
             Subject::Table { table, seq } => json!([hex::encode(table.0), null, to_bigint(seq.0)]),
@@ -68,11 +70,11 @@ impl LogStore for SqliteStore {
         let requested = subjects.iter().map(entry).collect::<Value>().to_string();
         decode_linked_records(
             subjects.len(),
-            self.read_list(query_as(include_str!("log_records.sql")).bind(requested)).await?,
+            self.read_list_page(query_as(include_str!("log_records.sql")).bind(requested)).await?,
         )
     }
 
-    fn audit(&self) -> Option<&dyn LogAudit> {
+    fn as_log_audit(&self) -> Option<&dyn LogAudit> {
         self.parts().log_audit
     }
 
@@ -96,7 +98,7 @@ async fn reset(conn: &mut SqliteConnection) -> Result<(), sqlx::Error> {
     transaction.commit().await
 }
 
-async fn advance(conn: &mut SqliteConnection, from: &StoredLog, to: &HeadUpdate) -> Result<bool, sqlx::Error> {
+async fn try_update_head(conn: &mut SqliteConnection, from: &StoredLog, to: &HeadUpdate) -> Result<bool, sqlx::Error> {
     let mut transaction = begin_write(conn).await?;
     let sql = "UPDATE tlog_head SET size = ?, root = ?, checkpoint = coalesce(?, checkpoint) \
                WHERE size = ? AND checkpoint IS ?";

@@ -23,10 +23,10 @@ const LEAVES_BY_KEY: &str = "SELECT n, leaf FROM ( \
 
 #[async_trait]
 impl LogAudit for SqliteStore {
-    async fn first_leaves(&self, indexes: Range<u64>, limit: u32) -> Result<Vec<StoredLeaf>, StoreError> {
+    async fn first_leaves_in_range(&self, indexes: Range<u64>, limit: u32) -> Result<Vec<StoredLeaf>, StoreError> {
         let sql = "SELECT n, leaf FROM tlog_leaves WHERE n >= ? AND n < ? ORDER BY n LIMIT ?";
         let query = query_as(sql).bind(to_bigint(indexes.start)).bind(to_bigint(indexes.end)).bind(limit);
-        decode_leaves(self.read_slow(query).await?)
+        decode_leaves(self.run_slow_read(query).await?)
     }
 
     async fn leaves_by_key(
@@ -36,7 +36,7 @@ impl LogAudit for SqliteStore {
         limit: u32,
     ) -> Result<Vec<KnownLeaf>, StoreError> {
         let query = query_as(LEAVES_BY_KEY).bind(keys.start).bind(keys.end).bind(limit);
-        Ok(decode_known_leaves(self.read_slow(query).await?))
+        Ok(decode_known_leaves(self.run_slow_read(query).await?))
     }
 
     async fn queued_leaves(&self, _after: i64, _limit: u32) -> Result<Vec<(i64, Vec<u8>)>, StoreError> {
@@ -46,18 +46,18 @@ impl LogAudit for SqliteStore {
     async fn decks_of(&self, hands: &[HandId]) -> Result<Vec<(HandId, SealedDeck)>, StoreError> {
         let sql = "SELECT hand, key_id, sealed FROM json_each(?) CROSS JOIN hands ON hand = unhex(value)";
         let requested = hands.iter().map(|hand| hex::encode(hand.0)).collect::<Value>().to_string();
-        let rows = self.read_slow(query_as(sql).bind(requested)).await?;
+        let rows = self.run_slow_read(query_as(sql).bind(requested)).await?;
         Ok(rows.into_iter().map(|(hand, key_id, sealed)| (hand, SealedDeck { key_id, sealed })).collect())
     }
 
-    async fn totals(&self) -> Result<BTreeMap<String, Total>, StoreError> {
-        let rows = self.read_slow(query_as(include_str!("total.sql"))).await?;
+    async fn chip_totals_by_currency(&self) -> Result<BTreeMap<String, Total>, StoreError> {
+        let rows = self.run_slow_read(query_as(include_str!("total.sql"))).await?;
         Ok(rows.into_iter().map(|CurrencyTotal(currency, total)| (currency, total)).collect())
     }
 
     async fn table_columns(&self, table: TableId) -> Result<Option<TableColumns>, StoreError> {
         let query = query_as(include_str!("table_columns.sql")).bind(table);
-        Ok(self.read_slow(query).await?.pop())
+        Ok(self.run_slow_read(query).await?.pop())
     }
 
     async fn hand_columns(
@@ -67,10 +67,10 @@ impl LogAudit for SqliteStore {
         limit: u32,
     ) -> Result<Vec<HandColumns>, StoreError> {
         let query = query_as(include_str!("hand_columns.sql")).bind(table).bind(after.0).bind(after.1).bind(limit);
-        self.read_slow(query).await
+        self.run_slow_read(query).await
     }
 
-    async fn ended_hands_from(&self, first: i64, limit: u32) -> Result<Vec<(i64, Uuid)>, StoreError> {
-        self.read_slow(query_as(ENDS_FROM).bind(first).bind(limit)).await
+    async fn hands_from_end_number(&self, first: i64, limit: u32) -> Result<Vec<(i64, Uuid)>, StoreError> {
+        self.run_slow_read(query_as(ENDS_FROM).bind(first).bind(limit)).await
     }
 }

@@ -40,7 +40,7 @@ use sqlx::sqlite::{SqliteArguments, SqliteRow};
 use sqlx::{FromRow, Sqlite, query_as};
 use tokio::sync::{Mutex, mpsc};
 
-use super::batch::{PendingCommit, QUEUE_CAPACITY, submit, validate_commit};
+use super::batch::{PendingCommit, QUEUE_CAPACITY, submit_commit, validate_commit};
 use super::{
     Commit, Epoch, InPlay, ListedTable, LobbyFilter, LogStore, OpenHand, Parts, Position, RequestKey, Row, SealedDeck,
     Store, StoreError, StoredHand, StoredTable, StoredTransfer, StoredWallet, TransferQuery, WalletLists,
@@ -90,7 +90,7 @@ impl SqliteStore {
     /// # Errors
     /// The same as [`SqliteStore::open`], and `Corrupt` if the file is empty.
     pub async fn open_existing(path: &Path) -> Result<SqliteStore, StoreError> {
-        file::check_existing(path)?;
+        file::validate_database_file(path)?;
         SqliteStore::open(path).await
     }
 
@@ -102,7 +102,7 @@ impl SqliteStore {
     /// version or has opened the file under another name.
     #[doc(hidden)]
     pub async fn open_reader(path: &Path) -> Result<SqliteStore, StoreError> {
-        file::check_existing(path)?;
+        file::validate_database_file(path)?;
         let (connection, _copy) = Box::pin(Connection::open_migrated_reader(path)).await?;
         SqliteStore::from_connection(connection).await
     }
@@ -116,18 +116,18 @@ impl SqliteStore {
     async fn from_connection(connection: Connection) -> Result<SqliteStore, StoreError> {
         let mut lists = Mutex::new(connection.new_reader());
         let mut slow_reads = Mutex::new(connection.new_reader());
-        lists.get_mut().get().await?;
+        lists.get_mut().get_or_reconnect().await?;
         // Connect now, because a temporary database is deleted as soon as it has been opened.
-        slow_reads.get_mut().get().await?;
+        slow_reads.get_mut().get_or_reconnect().await?;
         let is_writer = connection.is_writer();
         let connection = Arc::new(Mutex::new(connection));
         let (queue, received) = mpsc::channel(QUEUE_CAPACITY);
-        tokio::spawn(writer::run(Arc::clone(&connection), received));
+        tokio::spawn(writer::run_writer(Arc::clone(&connection), received));
         Ok(SqliteStore { connection, lists, slow_reads, is_writer, queue, has_failed: AtomicBool::default() })
     }
 
     /// Reads one page of a list, without blocking commands.
-    async fn read_list<R>(&self, query: QueryAs<'_, Sqlite, R, SqliteArguments>) -> Result<Vec<R>, StoreError>
+    async fn read_list_page<R>(&self, query: QueryAs<'_, Sqlite, R, SqliteArguments>) -> Result<Vec<R>, StoreError>
     where
         R: for<'r> FromRow<'r, SqliteRow> + Send + Unpin,
     {
@@ -136,7 +136,7 @@ impl SqliteStore {
 
     /// Runs a slow read without blocking commands or lists. Dropping the future cancels the read. The caller must not
     /// hold the lock on `connection`.
-    async fn read_slow<R>(&self, query: QueryAs<'_, Sqlite, R, SqliteArguments>) -> Result<Vec<R>, StoreError>
+    async fn run_slow_read<R>(&self, query: QueryAs<'_, Sqlite, R, SqliteArguments>) -> Result<Vec<R>, StoreError>
     where
         R: for<'r> FromRow<'r, SqliteRow> + Send + Unpin,
     {
@@ -149,9 +149,9 @@ impl SqliteStore {
         // the next read.
         let caller = Arc::new(());
         let is_wanted = Arc::downgrade(&caller);
-        let handle = slow_reads.get().await?.lock_handle().await;
+        let handle = slow_reads.get_or_reconnect().await?.lock_handle().await;
         handle
-            .map_err(error::store_error)?
+            .map_err(error::to_store_error)?
             .set_progress_handler(STEPS_PER_CANCEL_CHECK, move || is_wanted.strong_count() > 0);
         slow_reads.fetch_rows(query).await
     }
@@ -227,7 +227,7 @@ impl Store for SqliteStore {
         after: Option<Seq>,
         limit: u32,
     ) -> Result<Vec<StoredTransfer>, StoreError> {
-        self.read_list(lists::transfers_query(query, after, limit)).await
+        self.read_list_page(lists::transfers_query(query, after, limit)).await
     }
 
     async fn lobby(
@@ -236,7 +236,7 @@ impl Store for SqliteStore {
         before: Option<(Micros, TableId)>,
         limit: u32,
     ) -> Result<Vec<Row<(Micros, TableId), ListedTable>>, StoreError> {
-        self.read_list(lists::lobby_query(filter, before, limit)).await
+        self.read_list_page(lists::lobby_query(filter, before, limit)).await
     }
 
     async fn tables(&self, after: Option<TableId>, limit: u32) -> Result<Vec<Row<TableId, StoredTable>>, StoreError> {
@@ -280,7 +280,7 @@ impl Store for SqliteStore {
 
     async fn commit(&self, epoch: Epoch, commit: Commit) -> Result<(), StoreError> {
         validate_commit(&commit)?;
-        let outcome = submit(&self.queue, epoch, commit).await;
+        let outcome = submit_commit(&self.queue, epoch, commit).await;
         if outcome.as_ref().is_err_and(StoreError::is_outage) {
             self.has_failed.store(true, Ordering::Relaxed);
         }
@@ -288,7 +288,7 @@ impl Store for SqliteStore {
     }
 
     fn parts(&self) -> Parts<'_> {
-        Parts::common(self)
+        Parts::for_sql_store(self)
     }
 
     fn wallet_lists(&self) -> Option<&dyn WalletLists> {

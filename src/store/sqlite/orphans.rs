@@ -72,12 +72,12 @@ pub(super) async fn find_orphans(store: &SqliteStore, limit: u32) -> Result<Vec<
         strays.extend(hands.into_iter().map(|hand| Stray { what: format!("{what} of hand {hand}"), missing }));
     }
     for (what, sql) in TABLE_SEARCHES {
-        let tables: Vec<(TableId,)> = store.read_slow(query_as(sql).bind(limit)).await?;
+        let tables: Vec<(TableId,)> = store.run_slow_read(query_as(sql).bind(limit)).await?;
         let stray = |(table,)| Stray { what: format!("{what} of table {table}"), missing: "table" };
         strays.extend(tables.into_iter().map(stray));
     }
     for (what, missing, sql) in WALLET_SEARCHES {
-        let keys: Vec<(String,)> = store.read_slow(query_as(sql).bind(limit)).await?;
+        let keys: Vec<(String,)> = store.run_slow_read(query_as(sql).bind(limit)).await?;
         strays.extend(keys.into_iter().map(|(key,)| Stray { what: format!("{what} of {key}"), missing }));
     }
     Ok(strays)
@@ -87,10 +87,10 @@ async fn find_orphaned_hands(store: &SqliteStore, sql: &'static str, limit: u32)
     let mut found = Vec::new();
     let mut after = None;
     loop {
-        let next: Option<(HandId,)> = store.read_slow(query_as(SELECT_STEP_END).bind(after)).await?.pop();
+        let next: Option<(HandId,)> = store.run_slow_read(query_as(SELECT_STEP_END).bind(after)).await?.pop();
         let next = next.map(|(hand,)| hand);
         let query = query_as(sql).bind(after).bind(next).bind(limit);
-        found.extend(store.read_slow(query).await?.into_iter().map(|(hand,): (HandId,)| hand));
+        found.extend(store.run_slow_read(query).await?.into_iter().map(|(hand,): (HandId,)| hand));
         if next.is_none() || found.len() >= limit as usize {
             found.truncate(limit as usize);
             return Ok(found);

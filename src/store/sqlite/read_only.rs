@@ -31,7 +31,7 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(25);
 /// The sizes and modification times of a database's files.
 pub(super) struct FileStats([(PathBuf, Option<(u64, SystemTime)>); 4]);
 
-fn size_and_time(path: &Path) -> Option<(u64, SystemTime)> {
+fn file_size_and_mtime(path: &Path) -> Option<(u64, SystemTime)> {
     fs::metadata(path).and_then(|file| Ok((file.len(), file.modified()?))).ok()
 }
 
@@ -39,7 +39,7 @@ impl FileStats {
     fn capture(path: &Path) -> FileStats {
         FileStats(["", WAL, SHM, JOURNAL].map(|suffix| {
             let path = file::auxiliary_path(path, suffix);
-            let found = size_and_time(&path);
+            let found = file_size_and_mtime(&path);
             (path, found)
         }))
     }
@@ -47,7 +47,7 @@ impl FileStats {
     /// Whether any of the files has changed. The main file is checked last, because a dealer that is shutting down
     /// modifies the main file before deleting the others.
     pub fn has_changed(&self) -> bool {
-        self.0.iter().rev().any(|(path, found)| size_and_time(path) != *found)
+        self.0.iter().rev().any(|(path, found)| file_size_and_mtime(path) != *found)
     }
 }
 
@@ -63,7 +63,7 @@ enum DatabaseState {
     NeedsRecovery,
 }
 
-fn detect_state(path: &Path) -> DatabaseState {
+fn detect_database_state(path: &Path) -> DatabaseState {
     let stats = FileStats::capture(path);
     let [_, wal, shm, journal] = stats.0.each_ref().map(|(_, found)| found.map(|(bytes, _)| bytes));
     match (wal > Some(WAL_HEADER_BYTES), shm.is_some()) {
@@ -79,7 +79,7 @@ fn detect_state(path: &Path) -> DatabaseState {
 pub(super) fn connect_options(usual: &SqliteConnectOptions) -> (SqliteConnectOptions, Option<Box<FileStats>>) {
     let path = usual.get_filename();
     let options = usual.clone();
-    match (detect_state(path), path.to_str()) {
+    match (detect_database_state(path), path.to_str()) {
         (DatabaseState::Stopped(stats), _) => (options.read_only(true).immutable(true), Some(stats)),
         // With `readonly_shm`, SQLite builds the write-ahead log's index in memory. SQLite still takes locks, and
         // notices if a dealer starts.
@@ -93,7 +93,7 @@ pub(super) fn connect_options(usual: &SqliteConnectOptions) -> (SqliteConnectOpt
 
 /// Whether reading would modify the database, so that a [`PrivateCopy`] must be read instead.
 pub(super) fn needs_copy(path: &Path) -> bool {
-    matches!(detect_state(path), DatabaseState::NeedsRecovery)
+    matches!(detect_database_state(path), DatabaseState::NeedsRecovery)
 }
 
 /// Rejects a file whose latest commits a reader would miss. This happens in two cases:

@@ -167,5 +167,5 @@ impl FromRow<'_, SqliteRow> for Row<String, StoredWallet> {
 
 /// Decodes one row of a page into a separate `Result`, so that a damaged row does not fail the others.
 fn decode_page_row<T: for<'r> FromRow<'r, SqliteRow>>(row: &SqliteRow) -> Result<T, StoreError> {
-    T::from_row(row).map_err(super::error::store_error)
+    T::from_row(row).map_err(super::error::to_store_error)
 }

@@ -7,7 +7,7 @@ use sqlx::{Sqlite, SqliteConnection, query, query_as};
 
 use super::SqliteStore;
 use super::connection::begin_write;
-use super::error::{store_error, write_failure_cause};
+use super::error::{to_store_error, write_failure_cause};
 use crate::engine::PlayerId;
 use crate::store::staff::{self, PendingSuspension, StaffQuery, StaffRecord, StaffRequest, StaffStore};
 use crate::store::suspension::{SELECT_SUSPENSION_STATE, SuspensionCheck, SuspensionVerdict};
@@ -22,10 +22,10 @@ const FIRST_SCHEMA_WITH_STAFF: i64 = 17;
 pub(super) async fn check_suspension(conn: &mut SqliteConnection, commit: &Commit) -> Result<(), StoreError> {
     let Some(check) = SuspensionCheck::for_commit(commit) else { return Ok(()) };
     let suspension = query_as(SELECT_SUSPENSION_STATE).bind(&check.player).bind(&check.wallet);
-    match check.verdict(suspension.fetch_optional(&mut *conn).await.map_err(store_error)?) {
+    match check.verdict(suspension.fetch_optional(&mut *conn).await.map_err(to_store_error)?) {
         SuspensionVerdict::Allowed => Ok(()),
         SuspensionVerdict::TournamentMove => {
-            query(staff::ADD_PENDING).bind(check.player).execute(conn).await.map(drop).map_err(store_error)
+            query(staff::ADD_PENDING).bind(check.player).execute(conn).await.map(drop).map_err(to_store_error)
         }
         SuspensionVerdict::Forbidden => Err(StoreError::Suspended),
     }
@@ -41,20 +41,23 @@ impl SqliteStore {
     ) -> Result<StaffRecord, StoreError> {
         let mut connection = self.connection.lock().await;
         let added = async {
-            let mut transaction = begin_write(connection.get().await?).await.map_err(store_error)?;
+            let mut transaction = begin_write(connection.get_or_reconnect().await?).await.map_err(to_store_error)?;
             for statement in first {
-                if statement.execute(&mut *transaction).await.map_err(store_error)?.rows_affected() == 0 {
+                if statement.execute(&mut *transaction).await.map_err(to_store_error)?.rows_affected() == 0 {
                     return Err(StoreError::Conflict);
                 }
             }
             let StaffRequest { kind, subject, reason, caller, id, hash, case_id } = request;
-            let insert =
-                query_as(staff::insert_sql(TIME_COLUMN)).bind(kind.name()).bind(subject).bind(reason).bind(caller);
+            let insert = query_as(staff::build_insert_sql(TIME_COLUMN))
+                .bind(kind.name())
+                .bind(subject)
+                .bind(reason)
+                .bind(caller);
             let mut rows =
-                insert.bind(id).bind(hash).bind(case_id).fetch_all(&mut *transaction).await.map_err(store_error)?;
+                insert.bind(id).bind(hash).bind(case_id).fetch_all(&mut *transaction).await.map_err(to_store_error)?;
             match transaction.commit().await {
                 Ok(()) => staff::decode_record(rows.pop().ok_or(StoreError::OutcomeUnknown)?),
-                Err(error) if write_failure_cause(&error).is_some() => Err(store_error(error)),
+                Err(error) if write_failure_cause(&error).is_some() => Err(to_store_error(error)),
                 Err(_) => Err(StoreError::OutcomeUnknown),
             }
         };
@@ -84,7 +87,7 @@ impl StaffStore for SqliteStore {
                 _ => {}
             }
         }
-        let (sql, number, subject, id) = query.select_sql(TIME_COLUMN, cases);
+        let (sql, number, subject, id) = query.build_select_sql(TIME_COLUMN, cases);
         let select = query_as(sql).bind(number).bind(subject).bind(id).bind(limit);
         self.connection.lock().await.fetch_rows(select).await?.into_iter().map(staff::decode_record).collect()
     }

@@ -2,7 +2,7 @@
 
 use sqlx::{SqliteConnection, query_as, query_scalar};
 
-use super::error::store_error;
+use super::error::to_store_error;
 use crate::engine::Seat;
 use crate::ledger::TableId;
 use crate::record::{Hash, Micros, Seq};
@@ -20,7 +20,7 @@ pub(super) async fn write_table_change(
     let query = sqlx::query(sql).bind(change.table).bind(change.record.seq);
     let query = query.bind(&change.request.actor).bind(&change.request.id);
     let query = query.bind(change.record.hash).bind(&change.record.bytes[..]).bind(at);
-    query.execute(&mut *conn).await.map_err(store_error)?;
+    query.execute(&mut *conn).await.map_err(to_store_error)?;
     // The database moves chips only for a seated player, so write a cash-out before updating the table, and a buy-in
     // afterwards.
     let (outgoing, incoming) = match &change.transfer {
@@ -38,7 +38,7 @@ pub(super) async fn write_table_change(
     for (_, player) in change.players.iter() {
         query = query.bind(player.as_ref().map(|player| player.as_str().to_owned()));
     }
-    query.bind(at).execute(&mut *conn).await.map_err(store_error)?;
+    query.bind(at).execute(&mut *conn).await.map_err(to_store_error)?;
     if let Some(transfer) = incoming {
         self::write_transfer(conn, transfer, at).await?;
     }
@@ -49,11 +49,11 @@ pub(super) async fn write_table_change(
 async fn check_preconditions(conn: &mut SqliteConnection, change: &TableChange) -> Result<(), StoreError> {
     let sql = "SELECT EXISTS (SELECT 1 FROM table_records WHERE table_id = ? AND actor = ? AND request_id = ?)";
     let query = query_scalar(sql).bind(change.table).bind(&change.request.actor).bind(&change.request.id);
-    if query.fetch_one(&mut *conn).await.map_err(store_error)? {
+    if query.fetch_one(&mut *conn).await.map_err(to_store_error)? {
         return Err(StoreError::DuplicateRequest);
     }
     let sql = "SELECT hash, hand, hand_open FROM tables WHERE id = ?";
-    let row = query_as(sql).bind(change.table).fetch_optional(conn).await.map_err(store_error)?;
+    let row = query_as(sql).bind(change.table).fetch_optional(conn).await.map_err(to_store_error)?;
     let (hash, latest) = match row {
         Some((hash, hand, is_open)) => (hash, Option::map(hand, |id| LatestHand { id, is_open })),
         None => (Hash::default(), None),
@@ -77,12 +77,12 @@ pub(super) async fn write_transfer(
                        WHERE player = ? AND actor = ? AND request_id = ? AND table_id IS NULL \
                    )";
         let query = query_scalar(sql).bind(player).bind(&new.request.actor).bind(&new.request.id);
-        if query.fetch_one(&mut *conn).await.map_err(store_error)? {
+        if query.fetch_one(&mut *conn).await.map_err(to_store_error)? {
             return Err(StoreError::DuplicateRequest);
         }
     }
     let query = query_scalar("SELECT hash FROM wallets WHERE player = ?").bind(player);
-    let hash: Option<Hash> = query.fetch_optional(&mut *conn).await.map_err(store_error)?;
+    let hash: Option<Hash> = query.fetch_optional(&mut *conn).await.map_err(to_store_error)?;
     if hash.unwrap_or_default() != new.previous {
         return Err(StoreError::Conflict);
     }
@@ -93,6 +93,6 @@ pub(super) async fn write_transfer(
     // A collection of rake is stored with seat number 0.
     let seat = table.map(|_| kind.seat().map_or(0, Seat::number));
     let query = query.bind(new.transfer.gain()).bind(table).bind(table_seq).bind(seat);
-    query.bind(new.record.hash).bind(&new.record.bytes[..]).bind(at).execute(conn).await.map_err(store_error)?;
+    query.bind(new.record.hash).bind(&new.record.bytes[..]).bind(at).execute(conn).await.map_err(to_store_error)?;
     Ok(())
 }

@@ -27,11 +27,11 @@ async fn new_store() -> (SqliteStore, tempfile::TempDir) {
 }
 
 #[tokio::test]
-async fn commands_run_concurrently_with_lists_and_slow_reads() {
+async fn long_reads_do_not_block_commands() {
     let (store, _folder) = new_store().await;
     let mut slow = store.slow_reads.lock().await;
     let read = raw_sql("BEGIN; SELECT * FROM hand_records");
-    read.execute(slow.get().await.expect("a connection")).await.expect("an open read transaction");
+    read.execute(slow.get_or_reconnect().await.expect("a connection")).await.expect("an open read transaction");
     let list = store.lists.lock().await;
     commit_action(&store, 2, 10).await.expect("a command");
     drop(list);
@@ -40,19 +40,19 @@ async fn commands_run_concurrently_with_lists_and_slow_reads() {
 }
 
 #[tokio::test]
-async fn slow_read_sees_every_commit_and_cannot_write() {
+async fn slow_read_sees_every_commit() {
     let (store, _folder) = new_store().await;
     for seq in 2..4 {
         commit_action(&store, seq, 10).await.expect("a command");
-        assert_eq!(store.read_slow(query_as("SELECT count(*) FROM hand_records")).await, Ok(vec![(seq,)]));
-        assert!(store.read_slow::<()>(query_as("CREATE TABLE notes (text)")).await.is_err());
+        assert_eq!(store.run_slow_read(query_as("SELECT count(*) FROM hand_records")).await, Ok(vec![(seq,)]));
+        assert!(store.run_slow_read::<()>(query_as("CREATE TABLE notes (text)")).await.is_err());
     }
 }
 
 #[tokio::test]
 async fn dropping_slow_read_cancels_its_query() {
     let (store, _folder) = new_store().await;
-    let read = |sql, millis| timeout(Duration::from_millis(millis), store.read_slow::<(i64,)>(query_as(sql)));
+    let read = |sql, millis| timeout(Duration::from_millis(millis), store.run_slow_read::<(i64,)>(query_as(sql)));
     let endless = "WITH RECURSIVE ones (one) AS (SELECT 1 UNION ALL SELECT 1 FROM ones) SELECT count(*) FROM ones";
     assert!(read(endless, 200).await.is_err());
     assert_eq!(read("SELECT 7", 60_000).await, Ok(Ok(vec![(7,)])));
@@ -77,7 +77,7 @@ async fn store_recovers_after_failed_commit() {
     let (store, _folder) = new_store().await;
     {
         let mut connection = store.connection.lock().await;
-        let conn = connection.get().await.expect("a connection");
+        let conn = connection.get_or_reconnect().await.expect("a connection");
         conn.lock_handle().await.expect("its handle").set_commit_hook(|| !FAILS.load(Ordering::Relaxed));
     }
     commit_action(&store, 2, 10).await.expect("the hook lets it pass");
@@ -94,7 +94,7 @@ async fn store_recovers_after_full_disk() {
     let (store, _folder) = new_store().await;
     {
         let mut connection = store.connection.lock().await;
-        let conn = connection.get().await.expect("a connection");
+        let conn = connection.get_or_reconnect().await.expect("a connection");
         sqlx::query("PRAGMA max_page_count = 1").fetch_all(conn).await.expect("the page limit is set");
     }
     let full = commit_action(&store, 2, 200_000).await;

@@ -9,32 +9,32 @@ use crate::engine::{Micros, TournamentClock, TournamentKey};
 use crate::store::StoreError;
 use crate::store::staff::{StaffRecord, StaffRequest};
 use crate::store::tournaments::{
-    ClockChange, ClockStore, MARK_COPIED, RECORD_HEARTBEAT, SWAP_CLOCK, StoredClock, decode_clocks, select_clocks_sql,
+    ClockChange, ClockStore, MARK_COPIED, RECORD_HEARTBEAT, SWAP_CLOCK, StoredClock, build_clocks_query, decode_clocks,
 };
 
 #[async_trait]
 impl ClockStore for SqliteStore {
     async fn clocks(&self, key: Option<&TournamentKey>) -> Result<Vec<StoredClock>, StoreError> {
         let select = match key {
-            Some(key) => query_as(select_clocks_sql(true, "NULL")).bind(key.currency.to_string()).bind(key.start.0),
-            None => query_as(select_clocks_sql(false, "NULL")),
+            Some(key) => query_as(build_clocks_query(true, "NULL")).bind(key.currency.to_string()).bind(key.start.0),
+            None => query_as(build_clocks_query(false, "NULL")),
         };
         decode_clocks(self.connection.lock().await.fetch_rows(select).await?, key.is_some())
     }
 
     async fn change_clock(&self, change: ClockChange<'_>) -> Result<bool, StoreError> {
         let swap = query_as::<_, (i64,)>(SWAP_CLOCK).bind(change.key.currency.to_string());
-        let swap = change.swap_parameters().into_iter().fold(swap, QueryAs::bind);
+        let swap = change.to_sql_parameters().into_iter().fold(swap, QueryAs::bind);
         Ok(!self.connection.lock().await.fetch_rows(swap).await?.is_empty())
     }
 
-    async fn change_clock_with_record(
+    async fn change_clock_as_staff(
         &self,
         change: ClockChange<'_>,
         request: &StaffRequest,
     ) -> Result<StaffRecord, StoreError> {
         let swap = change
-            .swap_parameters()
+            .to_sql_parameters()
             .into_iter()
             .fold(query(SWAP_CLOCK).bind(change.key.currency.to_string()), Query::bind);
         self.write_with_staff_record(vec![swap], request).await

@@ -33,7 +33,7 @@ impl WalletLists for SqliteStore {
         };
         let sql = format!("SELECT * FROM wallets WHERE {condition} AND player > ?2 ORDER BY player LIMIT ?3");
         let query = query_as(AssertSqlSafe(sql)).bind(value).bind(after.map_or("", PlayerId::as_str));
-        self.read_list(query.bind(limit)).await
+        self.read_list_page(query.bind(limit)).await
     }
 
     async fn player_transfers(
@@ -70,6 +70,6 @@ impl WalletLists for SqliteStore {
             .bind(after.map(|after| after.wallet.as_str()))
             .bind(after.map(|after| after.seq))
             .bind(limit);
-        self.read_list(rows).await
+        self.read_list_page(rows).await
     }
 }

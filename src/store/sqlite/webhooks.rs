@@ -13,7 +13,7 @@ use crate::store::webhooks::{LeaseHolder, StoredWebhook, TimeCorrection, Webhook
 
 #[async_trait]
 impl WebhookStore for SqliteStore {
-    async fn webhook(&self, holder: &LeaseHolder) -> Result<Option<StoredWebhook>, StoreError> {
+    async fn load_webhook(&self, holder: &LeaseHolder) -> Result<Option<StoredWebhook>, StoreError> {
         let sql = "SELECT size, root, post_end, failures, not_before - unixepoch('subsec'), \
                        unixepoch('subsec') - behind_since, false \
                    FROM webhooks WHERE name = ?";
@@ -27,13 +27,19 @@ impl WebhookStore for SqliteStore {
             .transpose()
     }
 
-    async fn register(&self, name: &str, cursor: Head) -> Result<(), StoreError> {
+    async fn register_webhook(&self, name: &str, cursor: Head) -> Result<(), StoreError> {
         let sql = "INSERT INTO webhooks (name, size, root) VALUES (?, ?, ?) ON CONFLICT DO NOTHING";
         let query = query_as::<_, ()>(sql).bind(name).bind(to_bigint(cursor.size)).bind(&cursor.root.0[..]);
         self.connection.lock().await.fetch_rows(query).await.map(drop)
     }
 
-    async fn claim(&self, holder: &LeaseHolder, from: Head, end: u64, _lease: Duration) -> Result<bool, StoreError> {
+    async fn claim_delivery(
+        &self,
+        holder: &LeaseHolder,
+        from: Head,
+        end: u64,
+        _lease: Duration,
+    ) -> Result<bool, StoreError> {
         let sql = "UPDATE webhooks SET post_end = ?3, behind_since = coalesce(behind_since, unixepoch('subsec')) \
                    WHERE name = ?1 AND root = ?2 AND coalesce(post_end, ?3) = ?3 AND not_before <= unixepoch('subsec') \
                    RETURNING size";
@@ -41,7 +47,7 @@ impl WebhookStore for SqliteStore {
         Ok(!self.connection.lock().await.fetch_rows(query).await?.is_empty())
     }
 
-    async fn acknowledge(&self, holder: &LeaseHolder, to: Head, is_caught_up: bool) -> Result<(), StoreError> {
+    async fn acknowledge_delivery(&self, holder: &LeaseHolder, to: Head, is_caught_up: bool) -> Result<(), StoreError> {
         let sql = "UPDATE webhooks SET size = ?2, root = ?3, post_end = NULL, failures = 0, not_before = 0, \
                        behind_since = CASE WHEN NOT ?4 THEN behind_since END \
                    WHERE name = ?1 AND post_end = ?2";
@@ -55,7 +61,7 @@ impl WebhookStore for SqliteStore {
         self.connection.lock().await.fetch_rows(query).await.map(drop)
     }
 
-    async fn release(&self, _holder: &LeaseHolder) -> Result<(), StoreError> {
+    async fn release_lease(&self, _holder: &LeaseHolder) -> Result<(), StoreError> {
         Ok(())
     }
 
@@ -64,7 +70,12 @@ impl WebhookStore for SqliteStore {
         self.connection.lock().await.fetch_rows(query.bind(new.map(to_bigint)).bind(&holder.webhook)).await.map(drop)
     }
 
-    async fn correct_times(&self, name: &str, _seen: &StoredWebhook, to: TimeCorrection) -> Result<(), StoreError> {
+    async fn apply_time_correction(
+        &self,
+        name: &str,
+        _seen: &StoredWebhook,
+        to: TimeCorrection,
+    ) -> Result<(), StoreError> {
         let sql = "UPDATE webhooks SET not_before = coalesce(min(not_before, unixepoch('subsec') + ?), not_before), \
                        behind_since = coalesce(unixepoch('subsec') - ?, behind_since) \
                    WHERE name = ?";

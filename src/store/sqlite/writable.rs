@@ -7,7 +7,7 @@ use sqlx::SqliteConnection;
 
 use super::SqliteStore;
 use super::connection::begin_write;
-use super::error::store_error;
+use super::error::to_store_error;
 use crate::store::writable::TRIAL_WRITE_BYTES;
 use crate::store::{StoreError, Writable};
 
@@ -15,18 +15,19 @@ use crate::store::{StoreError, Writable};
 impl Writable for SqliteStore {
     async fn check_writable(&self) -> Result<(), StoreError> {
         let mut connection = self.connection.lock().await;
-        connection.check_file().await?;
-        let checked = try_write(connection.get().await?, self.has_failed.load(Ordering::Relaxed)).await;
+        connection.check_file_not_replaced().await?;
+        let checked =
+            probe_write_access(connection.get_or_reconnect().await?, self.has_failed.load(Ordering::Relaxed)).await;
         self.has_failed.store(checked.is_err(), Ordering::Relaxed);
         if checked.is_err() {
             // Reconnect, because a connection that was opened while the file was read-only stays read-only.
             connection.disconnect().await;
         }
-        checked.map_err(store_error)
+        checked.map_err(to_store_error)
     }
 }
 
-async fn try_write(conn: &mut SqliteConnection, needs_trial_write: bool) -> Result<(), sqlx::Error> {
+async fn probe_write_access(conn: &mut SqliteConnection, needs_trial_write: bool) -> Result<(), sqlx::Error> {
     let mut transaction = begin_write(conn).await?;
     if !needs_trial_write {
         sqlx::query("DELETE FROM old_keys WHERE false").execute(&mut *transaction).await?;

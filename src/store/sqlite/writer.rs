@@ -8,15 +8,15 @@ use sqlx::{Connection as _, SqliteConnection};
 use tokio::sync::{Mutex, mpsc};
 
 use super::connection::{Connection, begin_write};
-use super::error::{store_error, write_failure_cause};
+use super::error::{to_store_error, write_failure_cause};
 use super::{hands, staff, tables};
 use crate::record::Micros;
-use crate::store::batch::{CommitResult, PendingCommit, drain_queue, next_batch};
+use crate::store::batch::{CommitResult, PendingCommit, drain_queue, take_next_batch};
 use crate::store::{Commit, StoreError};
 use crate::telemetry::Batch;
 
 /// Writes queued commands in batches, until all senders have been dropped.
-pub(super) async fn run(connection: Arc<Mutex<Connection>>, mut queue: mpsc::Receiver<PendingCommit>) {
+pub(super) async fn run_writer(connection: Arc<Mutex<Connection>>, mut queue: mpsc::Receiver<PendingCommit>) {
     let mut waiting = VecDeque::new();
     loop {
         if waiting.is_empty() {
@@ -27,7 +27,7 @@ pub(super) async fn run(connection: Arc<Mutex<Connection>>, mut queue: mpsc::Rec
         tokio::task::yield_now().await;
         let mut connection = connection.lock().await;
         drain_queue(&mut waiting, &mut queue);
-        let mut batch = next_batch(&mut waiting);
+        let mut batch = take_next_batch(&mut waiting);
         batch.sort_by_key(|member| !is_hand_commit(&member.commit));
         let measured = Batch::begin(batch.iter_mut().map(|member| &mut member.step));
         let commits: Vec<&Commit> = batch.iter().map(|member| &member.commit).collect();
@@ -55,7 +55,7 @@ const fn is_hand_commit(commit: &Commit) -> bool {
 /// Writes a batch in one transaction. Hand commits must come first in `commits`. On error, nothing was written.
 async fn write_batch(connection: &mut Connection, commits: &[&Commit]) -> Result<Vec<CommitResult>, StoreError> {
     let at = connection.simulated_time();
-    let mut transaction = begin_write(connection.get().await?).await.map_err(store_error)?;
+    let mut transaction = begin_write(connection.get_or_reconnect().await?).await.map_err(to_store_error)?;
     let (hand_commits, others) = commits.split_at(commits.partition_point(|commit| is_hand_commit(commit)));
     let mut outcomes = Vec::with_capacity(commits.len());
     if !hand_commits.is_empty() {
@@ -66,7 +66,7 @@ async fn write_batch(connection: &mut Connection, commits: &[&Commit]) -> Result
     }
     if let Err(error) = transaction.commit().await {
         if write_failure_cause(&error).is_some() {
-            return Err(store_error(error));
+            return Err(to_store_error(error));
         }
         tracing::error!(%error, "a commit failed, and its outcome is not known");
         connection.disconnect().await;
@@ -81,7 +81,7 @@ async fn write_in_savepoint(
     commits: &[&Commit],
     at: Option<Micros>,
 ) -> Result<Vec<CommitResult>, StoreError> {
-    let mut savepoint = conn.begin().await.map_err(store_error)?;
+    let mut savepoint = conn.begin().await.map_err(to_store_error)?;
     let admitted = if let [commit] = commits { staff::check_suspension(&mut savepoint, commit).await } else { Ok(()) };
     let written = match commits {
         _ if admitted.is_err() => admitted.map(|()| Vec::new()),
@@ -93,13 +93,13 @@ async fn write_in_savepoint(
     };
     let refusal = match written {
         Ok(outcomes) => {
-            savepoint.commit().await.map_err(store_error)?;
+            savepoint.commit().await.map_err(to_store_error)?;
             return Ok(outcomes);
         }
         Err(error) if error.is_outage() => return Err(error),
         Err(error) => error,
     };
-    savepoint.rollback().await.map_err(store_error)?;
+    savepoint.rollback().await.map_err(to_store_error)?;
     if commits.len() == 1 {
         return Ok(vec![Err(refusal)]);
     }

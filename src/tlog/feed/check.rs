@@ -104,7 +104,7 @@ pub(super) fn decode_hand(
     if (played.start.table, played.hand.number()) != (table, number) || played.hand.is_open() {
         return Err(Fault::Invalid.into());
     }
-    check_times([played.log.began_at, played.log.at], Fault::Invalid)?;
+    check_timestamps_in_range([played.log.began_at, played.log.at], Fault::Invalid)?;
     Ok(Content::Hand(Box::new(played), events, origin))
 }
 
@@ -114,19 +114,19 @@ pub(super) fn decode_record(stream: &Stream, record: &Sealed, stored_at: Micros)
     if let Stream::Table(table) = *stream {
         let record = Box::new(TableRecord::decode(bytes)?);
         let start = record.state.settings.tournament.iter().map(|tournament| tournament.start());
-        check_times(start.chain([record.origin.at]), Fault::Invalid)?;
+        check_timestamps_in_range(start.chain([record.origin.at]), Fault::Invalid)?;
         return Ok(Content::Table { table, seq, record });
     }
     let record = Box::new(WalletRecord::decode(bytes)?);
     if *stream != Stream::Wallet(record.transfer.wallet()) {
         return Err(Fault::Invalid.into());
     }
-    check_times([stored_at], Fault::Changed)?;
+    check_timestamps_in_range([stored_at], Fault::Changed)?;
     Ok(Content::Transfer { seq, record, stored_at })
 }
 
 /// Checks that timestamps are in range. Every timestamp in an entry must pass this check, because a feed reader would
 /// get stuck on a value that it cannot convert.
-fn check_times(times: impl IntoIterator<Item = Micros>, fault: Fault) -> Result<(), Fault> {
+fn check_timestamps_in_range(times: impl IntoIterator<Item = Micros>, fault: Fault) -> Result<(), Fault> {
     if times.into_iter().all(Micros::is_in_range) { Ok(()) } else { Err(fault) }
 }

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use tokio::sync::watch;
 
 pub(crate) use check::{Content, Fault};
-pub(crate) use records::read_contents;
+pub(crate) use records::read_leaf_contents;
 
 use super::tiles::Tiles;
 use super::{HashedHead, Log, LogError};
@@ -82,12 +82,12 @@ impl Feed {
     ///
     /// # Errors
     /// `Forked` if a leaf cannot be proved, including an old leaf that `Log::run_once` would never read again.
-    pub async fn check(log: &Arc<Log>) -> Result<(), LogError> {
+    pub async fn verify_feed_is_readable(log: &Arc<Log>) -> Result<(), LogError> {
         log.catch_up().await?;
         let end = log.status().size;
         let mut feed = Feed::open(Arc::clone(log), Start::After(Head::default())).await?;
         while feed.tree.size() < end {
-            feed.prove_leaves().await.inspect_err(|error| log.recheck_if_forked(feed.tree.size(), error))?;
+            feed.prove_leaves().await.inspect_err(|error| log.schedule_recheck_if_forked(feed.tree.size(), error))?;
             for leaf in feed.proved.drain(..) {
                 feed.tree.push(&leaf);
             }
@@ -100,7 +100,7 @@ impl Feed {
         self.tree.head()
     }
 
-    /// Waits until [`Feed::read`] would return entries or an error. Does not access the store, and is cancel
+    /// Waits until [`Feed::read_next_page`] would return entries or an error. Does not access the store, and is cancel
     /// safe.
     pub async fn wait_until_ready(&mut self) {
         let size = self.tree.size();
@@ -114,16 +114,16 @@ impl Feed {
     /// # Errors
     /// After a fork, `CursorUnknown` if entries that were already returned are lost, and `Forked` otherwise. `TooNew`
     /// if the next entry needs a newer dealer version.
-    pub async fn read(&mut self) -> Result<Vec<Entry>, LogError> {
+    pub async fn read_next_page(&mut self) -> Result<Vec<Entry>, LogError> {
         if let Err(error) = self.prove_leaves().await {
-            self.log.recheck_if_forked(self.tree.size(), &error);
+            self.log.schedule_recheck_if_forked(self.tree.size(), &error);
             if matches!(error, LogError::Forked(_)) {
                 tree_at_cursor(&self.log, self.cursor()).await?;
             }
             return Err(error);
         }
         let count = self.proved.len().min(PAGE);
-        let contents = read_contents(&*self.log.store, &self.proved.make_contiguous()[..count]).await?;
+        let contents = read_leaf_contents(&*self.log.store, &self.proved.make_contiguous()[..count]).await?;
         let entries = self.proved.drain(..contents.len()).zip(contents).map(|(leaf, content)| {
             self.tree.push(&leaf);
             Entry { leaf, cursor: self.tree.head(), content }

@@ -21,7 +21,7 @@ struct Rows {
 ///
 /// # Errors
 /// `TooNew` if the first leaf of the page has such a format.
-pub(crate) async fn read_contents(store: &dyn Store, leaves: &[Vec<u8>]) -> Result<Vec<Content>, LogError> {
+pub(crate) async fn read_leaf_contents(store: &dyn Store, leaves: &[Vec<u8>]) -> Result<Vec<Content>, LogError> {
     let leaves: Vec<_> = leaves.iter().map(|leaf| Leaf::decode(leaf)).collect();
     let subjects: Vec<Subject> = leaves.iter().flatten().map(|leaf| leaf.subject.clone()).collect();
     let rows = read_rows(store, &subjects).await?;
@@ -30,7 +30,7 @@ pub(crate) async fn read_contents(store: &dyn Store, leaves: &[Vec<u8>]) -> Resu
         contents.push(match leaf {
             Err(LeafError::UnknownKind) => Content::Unknown,
             Err(LeafError::Malformed) => Content::Unreadable { subject: None, fault: Fault::Invalid },
-            Ok(leaf) => match read_content(store, &leaf, rows.as_ref()).await? {
+            Ok(leaf) => match read_single_leaf_content(store, &leaf, rows.as_ref()).await? {
                 Ok(content) => content,
                 Err(DecodeFailure::Fault(fault)) => Content::Unreadable { subject: Some(leaf.subject), fault },
                 Err(DecodeFailure::TooNew(format)) if contents.is_empty() => return Err(LogError::TooNew(format)),
@@ -57,7 +57,7 @@ async fn read_rows(store: &dyn Store, subjects: &[Subject]) -> Result<Option<Row
             rows.hands.extend(store.records_of(&hands).await?);
         }
         if !others.is_empty() {
-            let records = log_store(store)?.records(&others).await?;
+            let records = log_store(store)?.load_subject_records(&others).await?;
             rows.others.extend(others.into_iter().zip(records).filter_map(|(subject, found)| Some((subject, found?))));
         }
         Ok(rows)
@@ -70,7 +70,7 @@ async fn read_rows(store: &dyn Store, subjects: &[Subject]) -> Result<Option<Row
 
 /// Returns the content of one leaf. `page` is `None` if the page's rows could not be read together. The leaf's rows are
 /// then read separately, so that a damaged row affects only one entry.
-async fn read_content(
+async fn read_single_leaf_content(
     store: &dyn Store,
     leaf: &Leaf,
     page: Option<&Rows>,

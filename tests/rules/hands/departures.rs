@@ -26,7 +26,7 @@ fn sit_down(table: &mut Table, number: i64, units: i64, now: Micros) -> Result<(
 }
 
 #[test]
-fn table_forgets_departed_player_with_smallest_stack_when_list_is_full() {
+fn full_departure_list_drops_the_smallest_stack() {
     let stakes = Stakes::new(chips(1), chips(2), chips(10)).expect("valid stakes");
     let hand = Settings::new(stakes, Preset::Pokerstars.rules());
     let settings = TableSettings { return_window_ms: 60_000, ..hand.into() };

@@ -123,7 +123,7 @@ fn every_rejection_is_covered_by_a_script() {
 /// For each rule on which two presets differ, some script must end differently under the two values. See "Presets" in
 /// `docs/rules.md`.
 #[test]
-fn every_difference_between_presets_changes_the_result_of_some_script() {
+fn every_preset_difference_is_covered_by_a_script() {
     let mut wanted: BTreeSet<(String, String, String)> = BTreeSet::new();
     let mut values: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
     for preset in Preset::ALL {
@@ -239,7 +239,7 @@ fn script_errors_report_file_and_line() {
 }
 
 #[test]
-fn hand_script_must_cite_its_rules_and_include_a_manual_calculation() {
+fn hand_script_requires_a_complete_header() {
     assert!(Script::parse("sample", "deal\n").is_err_and(|problem| problem.starts_with("sample:1: the header")));
     assert!(Script::parse("sample", "# R12: a\ndeal\n").is_err_and(|problem| problem.contains("By hand")));
     let script = Script::parse("sample", "# R12 R41: a\n# By hand: b\n").expect("it can be read");

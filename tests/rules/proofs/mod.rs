@@ -112,7 +112,7 @@ fn generated_proofs_match_test_vectors() {
 }
 
 #[test]
-fn proof_vectors_get_expected_verdicts_and_cover_spec() {
+fn proof_vectors_get_their_expected_verdicts() {
     let vectors = vectors();
     let mut seen = BTreeSet::new();
     for vector in array_field(&vectors, "proofs") {

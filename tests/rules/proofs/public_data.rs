@@ -89,7 +89,7 @@ fn hidden_leaves_cannot_be_derived_from_public_data() {
 
 /// Two commitments to the same deck with different salts share only the padding leaves.
 #[test]
-fn commitments_to_same_deck_with_different_salts_share_no_card_leaves() {
+fn different_salts_give_different_card_leaves() {
     let deck = order(&Seed::new([1; 32]));
     let [one, other] = [[1; 32], [2; 32]].map(|key| Commitment::new(HAND_REF, &deck, &SaltsKey::new(key)));
     let leaves: BTreeSet<&[u8; 32]> = one.leaves()[..52].iter().collect();

@@ -109,14 +109,14 @@ fn quick_loss_is_flagged_exactly_at_each_threshold() {
 }
 
 #[test]
-fn quick_loss_cites_hands_that_lost_most_chips_as_examples() {
+fn quick_loss_examples_are_the_costliest_hands() {
     let steps = [Sit(9), Lose(40, 25, "b"), Lose(2, 40, "b"), Sit(9), Stakes(1), Lose(1, 5, "b"), Lose(1, 26, "b")];
     assert_eq!(find_losses(&steps)[0].loss.examples, [2, 2, 6, 1, 1].map(|step| HandId([step; 16])));
 }
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn most_simulated_chip_dumpers_but_few_novices_are_flagged() {
+fn most_simulated_chip_dumpers_are_flagged() {
     for (manner, expected) in [
         (NewcomerStrategy::DumpByFolding, 16..=20),
         (NewcomerStrategy::DumpByCalling, 16..=20),

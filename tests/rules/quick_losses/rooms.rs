@@ -45,5 +45,5 @@ pub fn count_flagged(newcomer: &Newcomer, seeds: Range<u64>) -> usize {
         let mut accomplices = (1..=newcomer.accomplices).map(player_id);
         found.player == player_id(0) && (is_honest || accomplices.any(|id| found.receivers.contains(&id)))
     };
-    seeds.filter(|seed| examine(newcomer.play(*seed)).iter().any(counts)).count()
+    seeds.filter(|seed| examine(newcomer.simulate_hands(*seed)).iter().any(counts)).count()
 }

@@ -46,7 +46,7 @@ fn tiny_stakes_steps(random: &mut ChaCha8Rng) -> [Step; 4] {
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn play_at_tiny_stakes_does_not_affect_whether_large_loss_is_flagged() {
+fn tiny_stakes_do_not_hide_a_large_loss() {
     let mut listed = 0;
     for seed in 0..300 {
         let random = &mut ChaCha8Rng::seed_from_u64(seed);

@@ -128,7 +128,7 @@ fn invalid_field_of_hand_record_is_named_in_error() {
 
 /// The first record of a hand links the hand to its table and to the previous hand. No other record has these links.
 #[test]
-fn start_field_is_required_in_first_hand_record_and_forbidden_in_others() {
+fn only_a_hands_first_record_has_a_start_field() {
     let link = |edit: fn(&mut pb::HandStart)| start_error(|message| edit(message.start.as_mut().expect("a start")));
     let set = "start must be set if the record opens a hand, and only then";
     assert_errors_contain(&[

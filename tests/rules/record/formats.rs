@@ -129,7 +129,7 @@ fn format_number(bytes: &[u8]) -> u8 {
 }
 
 #[test]
-fn record_with_new_fields_uses_newer_format_and_is_invalid_in_older_ones() {
+fn record_with_new_fields_requires_the_newer_format() {
     let newest =
         super::cut::format_5_records().into_iter().chain(with_clocks()).chain(with_guests()).map(|record| (5, record));
     for (number, record) in format_4_records().into_iter().map(|record| (4, record)).chain(newest) {

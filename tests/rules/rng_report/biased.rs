@@ -135,7 +135,7 @@ fn shuffle_that_sorts_adjacent_cards_is_rejected() {
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn sorting_consecutive_decks_in_pairs_fails_the_runs_tests() {
+fn ordering_consecutive_decks_is_detected_as_bias() {
     let sorted = |hand: u64| {
         let mut two = [fair_shuffle(10, hand & !1), fair_shuffle(10, hand | 1)];
         two.sort_unstable();
@@ -177,7 +177,7 @@ fn dependence_on_last_card_of_previous_deck_is_detected() {
 /// between them are all equal.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn club_as_first_card_of_every_fourth_hand_fails_gap_test() {
+fn evenly_spaced_clubs_fail_the_gap_test() {
     let regular = |hand: u64| {
         let mut cards = fair_shuffle(13, hand);
         let at = cards.iter().position(|card| (card % 4 == 0) == hand.is_multiple_of(4)).expect("there are both");
@@ -191,7 +191,7 @@ fn club_as_first_card_of_every_fourth_hand_fails_gap_test() {
 /// coupon collector never completes a set.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn first_card_that_repeats_in_a_cycle_fails_coupon_collector_test() {
+fn cyclic_first_card_fails_the_coupon_collector_test() {
     let first = |hand, first: u8| {
         let mut cards = fair_shuffle(14, hand);
         let at = cards.iter().position(|&card| card == first).expect("all are there");

@@ -71,7 +71,7 @@ fn rng_report_begins_with_verdict() {
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn exit_code_distinguishes_pass_finding_and_error() {
+fn each_rng_report_outcome_has_its_own_exit_code() {
     assert_eq!(report_code(&run_report(100_000, |hand| cards(&numbered_seed(1, hand)))), 0);
     assert_eq!(report_code(&run_report(100_000, |_| unshuffled())), 1);
     let failed = World::without_entropy().random::<1>().expect_err("it fails");

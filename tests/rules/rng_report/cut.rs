@@ -11,7 +11,7 @@ const HANDS: u64 = 100_000;
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn unshuffled_deck_passes_rng_report_only_if_a_player_cuts_randomly() {
+fn random_cut_makes_an_unshuffled_deck_random() {
     let seats: Vec<Seat> = Seat::all().take(Cut::MAX_SEATS.into()).collect();
     // The antes put all seats all-in, so the last cut deals 49 cards.
     let mut waiting = CutHand::open(&seats, 1, true);

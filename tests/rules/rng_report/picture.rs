@@ -39,7 +39,7 @@ fn xml_element_names(text: &str) -> Vec<String> {
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn svg_heat_map_is_well_formed_and_highlights_card_that_never_moves() {
+fn heat_map_highlights_a_card_that_never_moves() {
     let report = run_report(100_000, |hand| {
         let mut cards = unshuffled();
         Dice::new(1, hand).shuffle(&mut cards[..51]);

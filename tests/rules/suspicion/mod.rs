@@ -15,7 +15,7 @@ fn club_with_pair(bond: Relationship) -> Plan {
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn detector_finds_at_least_8_of_10_blatant_pairs_for_each_kind_of_cheating() {
+fn detector_finds_most_blatantly_cheating_pairs() {
     let score = score([room(101, 1000, 1.0)]);
     assert!(score.found.iter().all(|&found| found >= 8) && score.honest <= 1, "{score:?}");
 }
@@ -37,7 +37,7 @@ fn suspicion_includes_statistics_and_example_hands() {
         let [pair] = &verdict.pairs[..] else { panic!("{verdict:?}") };
         let moved = |hand: &Facts, from: &str, to: &str| -> i64 {
             let ids: Vec<&str> = hand.players().collect();
-            hand.flows().filter(|flow| (ids[flow.from], ids[flow.to]) == (from, to)).map(|flow| flow.chips).sum()
+            hand.chip_flows().filter(|flow| (ids[flow.from], ids[flow.to]) == (from, to)).map(|flow| flow.chips).sum()
         };
         let total = |from, to| hands.iter().map(|hand| moved(hand, from, to)).sum::<i64>();
         assert_eq!((verdict.hands, pair.hands), (1500, 500));
@@ -93,8 +93,8 @@ fn tiny_stakes_do_not_hide_chip_dumping() {
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn automatic_checks_on_timeout_do_not_count_as_soft_play() {
-    let verdict = examine(club_with_pair(Relationship::SoftPlay).play().map(|(hand, events)| {
+fn timeouts_do_not_count_as_soft_play() {
+    let verdict = examine(club_with_pair(Relationship::SoftPlay).simulate_hands().map(|(hand, events)| {
         let absent = |event| match event {
             Event::Checked { seat } if hand.player_id(seat).is_some_and(|id| id.as_str() == player_id(0)) => {
                 vec![Event::TimedOut { seat, away: true }, event]
@@ -133,8 +133,8 @@ fn detector_tolerates_damaged_hand_facts() {
 }
 
 #[test]
-fn simulator_derives_same_turn_from_public_view_as_from_full_hand() {
-    for (_, events) in club_with_pair(Relationship::Friends).play().step_by(30) {
+fn simulator_can_derive_the_turn_from_the_public_view() {
+    for (_, events) in club_with_pair(Relationship::Friends).simulate_hands().step_by(30) {
         let mut hand = Hand::default();
         for event in &events {
             hand.apply(event).expect("a real event");

@@ -24,7 +24,7 @@ pub fn room(seed: u64, shared_hands: usize, cheating: f64) -> Plan {
 }
 
 pub fn facts(plan: &Plan) -> impl Iterator<Item = Facts> {
-    plan.play().map(|(hand, events)| Facts::from_hand(&hand, &events))
+    plan.simulate_hands().map(|(hand, events)| Facts::from_hand(&hand, &events))
 }
 
 /// Runs the detector on `hands`, using each hand's index as its ID.
@@ -33,7 +33,7 @@ pub fn examine(hands: impl IntoIterator<Item = Facts>) -> Verdict {
     for (index, facts) in (0_u128..).zip(hands) {
         detector.add_hand(HandId(index.to_be_bytes()), &facts);
     }
-    detector.finish()
+    detector.into_verdict()
 }
 
 #[derive(Default, Debug)]

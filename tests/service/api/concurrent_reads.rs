@@ -105,7 +105,7 @@ async fn read_failure_after_commit_returns_outcome_unknown(db: &TestDb) {
     service.shut_down().await.expect("a clean end");
 }
 
-async fn action_on_earlier_hand_is_rejected_as_already_settled_or_voided(db: &TestDb) {
+async fn action_on_an_earlier_hand_is_rejected(db: &TestDb) {
     let mut dealer = TestDealer::with_table(db, settings(), 3).await;
     dealer.play_hand().await;
     let voided = dealer.deal().await.view.number;
@@ -186,6 +186,6 @@ on_both_stores!(
     pending_command_does_not_block_reads,
     concurrent_reads_share_store_lookups,
     read_failure_after_commit_returns_outcome_unknown,
-    action_on_earlier_hand_is_rejected_as_already_settled_or_voided,
+    action_on_an_earlier_hand_is_rejected,
     overloaded_table_does_not_block_other_tables,
 );

@@ -46,7 +46,7 @@ fn enable_cuts() -> pb::UpdateTableRequest {
 }
 
 #[tokio::test]
-async fn cut_time_setting_requires_turn_clock_and_at_most_seven_seats() {
+async fn cut_time_is_rejected_with_incompatible_settings() {
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
     let new = |settings| change!(tables.create_table(create(UNKNOWN_ID, settings)));
     let seven = || invalid_field("settings.seat_count", "from 2 to 7 seats, or no value for 7: with cut_time");

@@ -16,7 +16,7 @@ async fn start_with_three_players(settings: pb::TableSettings) -> TestServer {
 }
 
 #[tokio::test]
-async fn close_table_error_advises_clearing_deal_after() {
+async fn error_explains_how_to_close_an_auto_dealing_table() {
     let deal_after = Some(prost_types::Duration::default());
     let mut s =
         start_with_three_players(pb::TableSettings { deal_after, ..settings(pb::RulesPreset::Pokerstars) }).await;

@@ -30,7 +30,7 @@ async fn start_with_open_hand(db: &TestDb) -> (TestServer, String) {
 /// Starts the signed log as another dealer would, and signs all existing entries.
 async fn sign_log(s: &TestServer) -> Log {
     let log = Log::new(Arc::clone(&s.store), vec![signer()]);
-    log.start().await.expect("started");
+    log.sign_first_checkpoint().await.expect("started");
     log.catch_up().await.expect("signed");
     log
 }
@@ -140,7 +140,7 @@ async fn log_and_audit_calls_reject_invalid_fields() {
 
 #[tokio::test]
 #[ignore = "needs Postgres: tests/run"]
-async fn opening_deck_with_quiet_flag_is_rejected_during_upgrade() {
+async fn quiet_deck_opening_is_rejected_during_an_upgrade() {
     let db = TestDb::postgres().await;
     run(&db.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 2").await;
     let (mut s, hand) = start_with_open_hand(&db).await;

@@ -114,7 +114,7 @@ async fn action_is_visible_after_caller_disconnects_on_postgres() {
 /// A retry returns the hand that the request specifies, even from a dealer that has not yet seen the next hand.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn retry_returns_requested_hand_even_if_dealer_has_stale_cache() {
+async fn dealer_with_a_stale_cache_handles_retries_correctly() {
     let database = Database::create().await;
     let mut behind = TestServer::with_store(database.store().await).await;
     let mut other = TestServer::with_store(database.store().await).await;

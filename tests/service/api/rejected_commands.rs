@@ -103,10 +103,10 @@ async fn invalid_seat_and_wallet_commands_are_rejected() {
     s.stop().await;
 }
 
-support::on_both_stores!(wallet_and_table_accept_chips_up_to_the_limit_but_no_more);
+support::on_both_stores!(wallets_and_tables_enforce_the_chip_limit);
 
 /// A wallet and a table can hold exactly 10^15 chips, but not one unit more.
-async fn wallet_and_table_accept_chips_up_to_the_limit_but_no_more(db: &TestDb) {
+async fn wallets_and_tables_enforce_the_chip_limit(db: &TestDb) {
     const LIMIT: i64 = 1_000_000_000_000_000;
     let mut s = TestServer::with_store(db.store().await).await;
     s.seat_three(pb::RulesPreset::Pokerstars, false).await;
@@ -150,7 +150,7 @@ async fn wallet_and_table_accept_chips_up_to_the_limit_but_no_more(db: &TestDb) 
 }
 
 #[tokio::test]
-async fn closed_table_rejects_play_but_lets_players_leave() {
+async fn closed_table_only_lets_players_leave() {
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     s.client.tables.close_table(close_table()).await.expect("closed");
     let closed = || refusal!("TABLE_CLOSED", "closed");

@@ -244,7 +244,7 @@ async fn retry_succeeds_even_if_wallet_could_not_pay_a_second_time() {
 /// A retry may change `as_player`, which is not part of the request's content. It may not change `expected_seq`,
 /// because that would be a new action.
 #[tokio::test]
-async fn retry_may_change_viewer_but_not_expected_seq() {
+async fn retry_may_specify_a_different_viewer() {
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     let dealt = s.deal().await;
     let act = s.choose_action(&dealt).expect("an act");

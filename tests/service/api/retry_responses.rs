@@ -72,7 +72,7 @@ async fn concurrent_deals_open_only_one_hand() {
 /// A request ID is scoped to the hand that the call specifies. Without a hand it is scoped to the table, and without a
 /// table to the wallet.
 #[tokio::test]
-async fn request_id_is_scoped_to_wallet_table_or_hand() {
+async fn request_id_is_scoped_to_the_commands_target() {
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     let id = || "one".to_owned();
     for number in 1..=2 {
@@ -130,7 +130,7 @@ async fn list_transfers_is_identical_for_any_page_size() {
 
 /// A request is recorded even if it changes nothing, so that a late retry cannot undo later changes.
 #[tokio::test]
-async fn late_retry_of_no_op_does_not_undo_later_changes() {
+async fn retrying_a_no_op_does_not_undo_later_changes() {
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     let out = sit_out(1);
     let again = sit_out(1);

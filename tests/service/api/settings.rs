@@ -230,7 +230,7 @@ async fn update_preserves_settings_outside_mask() {
 }
 
 #[tokio::test]
-async fn update_with_invalid_mask_or_invalid_resulting_settings_is_rejected() {
+async fn invalid_settings_update_is_rejected() {
     let mut s = TestServer::start().await;
     s.create_table(full_settings()).await;
     let bare = pb::TableSettings::default;

@@ -88,7 +88,7 @@ async fn invalid_tournament_settings_are_reported_by_field() {
 }
 
 #[tokio::test]
-async fn tournament_table_reports_current_level_and_deals_at_its_stakes() {
+async fn tournament_table_uses_the_current_levels_stakes() {
     let mut s = TestServer::start().await;
     let table = s.create_table(tournament_settings()).await;
     assert_eq!(table.level, Some(pb::CurrentLevel { next_level_time: FAR_FUTURE, ..pb::CurrentLevel::default() }));
@@ -134,7 +134,7 @@ async fn display_name_accepts_only_visible_text() {
 }
 
 #[tokio::test]
-async fn closing_idle_table_with_after_hand_flag_pays_out_immediately() {
+async fn idle_table_closes_immediately_when_after_hand_is_set() {
     for was_closed in [false, true] {
         let mut s = TestServer::with_table(pb::RulesPreset::Club, true).await;
         let total = s.total_chips().await;

@@ -137,7 +137,7 @@ async fn lists_cover_one_currency_unless_all_are_requested(db: &TestDb) {
 }
 
 #[tokio::test]
-async fn request_id_is_scoped_to_wallet_and_retry_must_have_same_reference() {
+async fn request_id_is_scoped_to_one_wallet() {
     let mut s = TestServer::start().await;
     let request_id = "payment-1".to_owned();
     let reference = "Rückzahlung für Hand 7";

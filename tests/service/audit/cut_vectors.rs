@@ -157,7 +157,7 @@ fn cut_vectors_give_expected_positions_cards_and_verdict() {
 
 #[test]
 #[ignore = "needs ../shared and a build of a release: tests/upgrade/release"]
-fn released_verifier_passes_cut_vectors_or_reports_them_as_unsupported() {
+fn released_verifier_never_misjudges_a_cut_vector() {
     let release = std::env::var("RAZZ_RELEASED_DEALER").expect("the release");
     let supports_cuts =
         Process::spawn(command_for(&release, &["verify", "--help"])).finish(TIMEOUT).out.contains("--receipts");

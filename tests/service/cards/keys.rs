@@ -17,11 +17,11 @@ use support::wait::eventually;
 on_both_stores!(
     hidden_cards_are_unreadable_without_deck_key,
     rewrapped_decks_are_readable_without_old_key,
-    retiring_a_key_fails_if_it_is_in_use_or_unknown,
+    only_a_known_unused_key_can_be_retired,
     retired_key_cannot_encrypt_decks,
     concurrent_rewraps_leave_all_decks_readable,
     keys_list_shows_deck_counts_per_key,
-    list_deck_keys_returns_loaded_missing_and_retired_keys
+    deck_key_list_includes_missing_and_retired_keys
 );
 
 /// Writes a key file in the format of `keys new`, with one key for each of `bytes`, and returns its path.
@@ -145,7 +145,7 @@ async fn concurrent_rewraps_leave_all_decks_readable(db: &TestDb) {
     store.close().await;
 }
 
-async fn retiring_a_key_fails_if_it_is_in_use_or_unknown(db: &TestDb) {
+async fn only_a_known_unused_key_can_be_retired(db: &TestDb) {
     let mut dealer = TestDealer::with_table(db, settings(), 3).await;
     dealer.play_hand().await;
     dealer.close().await;
@@ -233,7 +233,7 @@ async fn keys_list_shows_deck_counts_per_key(db: &TestDb) {
 }
 
 /// `ListDeckKeys` returns the dealer's loaded keys in their configured order, and then the other keys sorted by ID.
-async fn list_deck_keys_returns_loaded_missing_and_retired_keys(db: &TestDb) {
+async fn deck_key_list_includes_missing_and_retired_keys(db: &TestDb) {
     let dealer = TestDealer::with_table(db, settings(), 3).await;
     dealer.deal().await;
     dealer.close().await;

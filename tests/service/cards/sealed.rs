@@ -281,7 +281,7 @@ async fn proofs_verify_sealed_cards_without_revealing_them() {
 /// R32: a player with a card key neither reveals their own mucked hands nor sees those of other players.
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn r32_player_with_card_key_neither_reveals_nor_sees_mucked_hands() {
+async fn r32_card_key_opts_a_player_out_of_sharing_mucked_hands() {
     let secret = CardSecret::new([0x44; 32]);
     let mut s = start_with_card_key(&secret).await;
     let mut of_keyed = 0;

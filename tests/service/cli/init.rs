@@ -129,7 +129,7 @@ async fn second_init_changes_nothing(db: &TestDb) {
     dir.init(&[], 2, "is missing: restore it from a backup");
     fs::remove_file(dir.path("razz.toml")).expect("lost");
     dir.init(&[], 2, "already in use");
-    assert_eq!(db.store().await.log().expect("a log").state().await.expect("its state").checkpoint, None);
+    assert_eq!(db.store().await.log().expect("a log").read_log_state().await.expect("its state").checkpoint, None);
 }
 
 async fn init_rejects_database_in_use(db: &TestDb) {
@@ -160,7 +160,7 @@ async fn concurrent_inits_agree_on_one_set_of_keys(db: &TestDb) {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn init_resumes_after_kill_at_any_file() {
+async fn init_can_resume_after_writing_any_file() {
     for file in FILES.into_iter().chain(["", "razz.db", "razz.db-wal", "razz.db.created"]) {
         let dir = InitDir::new(&[]);
         let mut running = Process::spawn(dir.command(&[]));
@@ -175,7 +175,7 @@ async fn init_resumes_after_kill_at_any_file() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn init_resumes_after_kill_at_any_sql_statement() {
+async fn init_can_resume_after_any_sql_statement() {
     for statement in ["to_regclass", "CREATE TABLE tlog_head", "IMMUTABLE RETURN 2", "razz-dealer/"] {
         let database = Database::create().await;
         drop_schema(&database.owner_url()).await;
@@ -220,7 +220,7 @@ async fn init_explains_wrong_urls_and_missing_privileges() {
 }
 
 #[test]
-fn init_rejects_invalid_options_and_makes_paths_absolute() {
+fn init_rejects_invalid_options() {
     let dir = InitDir::new(&[]);
     let [key, key_set] = ["own.pem", "own.json"].map(|file| dir.0.path().join(file).display().to_string());
     assert_eq!(run(&["tokens", "new-key", &key, "--jwks", &key_set]).code, Some(0));

@@ -89,7 +89,7 @@ async fn load_test_plays_through_several_dealer_addresses() {
 
 #[test]
 #[ignore = "needs an idle machine: tests/run"]
-fn load_test_watchers_receive_updates_from_separate_load_test() {
+fn load_test_can_watch_another_load_tests_tables() {
     let folder = tempfile::tempdir().expect("a folder");
     let serve = ServeProcess::start(&folder.path().join("load.db"));
     let addr = serve.addr().to_string();
@@ -113,7 +113,7 @@ fn load_test_watchers_receive_updates_from_separate_load_test() {
 }
 
 #[test]
-fn load_test_with_repeat_flag_reruns_on_same_tables_for_each_input_line() {
+fn repeated_load_test_reuses_its_tables() {
     let folder = tempfile::tempdir().expect("a folder");
     let input = folder.path().join("input");
     let journal_path = folder.path().join("journal");

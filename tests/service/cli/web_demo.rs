@@ -24,7 +24,7 @@ macro_rules! call {
 }
 
 #[test]
-fn listen_option_of_demo_requires_web_flag_and_loopback_address() {
+fn demo_rejects_invalid_use_of_the_listen_option() {
     for (args, hint) in [
         (&["demo", "--web", "--listen", "0.0.0.0:0"][..], "loopback"),
         (&["demo", "--web", "--listen", "8080"], "127.0.0.1:8080"),
@@ -37,7 +37,7 @@ fn listen_option_of_demo_requires_web_flag_and_loopback_address() {
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn web_demo_plays_hands_that_reconcile_and_leaves_no_files() {
+async fn web_demo_runs_end_to_end() {
     let [temporary, output_dir] = [(); 2].map(|()| tempfile::tempdir().expect("a folder"));
     let mut demo = command(&["demo", "--web"]);
     let output = output_dir.path().join("output");

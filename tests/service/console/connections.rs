@@ -17,7 +17,7 @@ async fn create_table(client: &mut Client) {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn hundreds_of_live_views_update_and_close_on_shutdown() {
+async fn console_supports_hundreds_of_live_views() {
     let folder = folder_with_keys();
     let (dealer, console) = serve_with_console(&folder, "--token-keys keys.json");
     let client = |role: Role| {

@@ -27,7 +27,7 @@ async fn submit_suspension(address: SocketAddr, token: &str, request_id: &str) -
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn console_files_suspensions_under_one_shared_case_until_upgrade_finishes() {
+async fn console_uses_one_suspension_case_during_an_upgrade() {
     let fleet = Fleet::create().await;
     let folder = folder_with_keys();
     let owner = fleet.database.owner_url();

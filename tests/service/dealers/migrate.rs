@@ -5,7 +5,7 @@ use support::database::{Cluster, run, url};
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn unprivileged_schema_owner_can_migrate_after_suggested_grants() {
+async fn suggested_grants_let_the_schema_owner_migrate() {
     let cluster = Cluster::start();
     for sql in ["CREATE ROLE plain LOGIN", "CREATE DATABASE razz"] {
         run(cluster.url(), sql).await;

@@ -37,7 +37,7 @@ async fn show_prints_hand_by_street_with_result() {
 
 /// R38: the dealer acts for a player who leaves, so the history shows them as away and not as timed out.
 #[tokio::test(flavor = "multi_thread")]
-async fn r38_leaving_player_is_shown_as_away_instead_of_timed_out() {
+async fn r38_history_shows_a_leaving_player_as_away() {
     let dealer = TestDealer::with_table(&TestDb::sqlite(), settings(), 3).await;
     let hand = dealer.deal().await;
     let seat = hand.view.legal.seat.expect("a turn");
@@ -70,7 +70,7 @@ async fn show_reads_hand_from_database_without_keys() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn show_command_with_open_flag_lists_all_cards_and_records_the_opening() {
+async fn show_command_can_open_the_deck() {
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
     let hand = s.deal().await;
     let address = s.address().to_string();

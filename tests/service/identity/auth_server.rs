@@ -74,7 +74,7 @@ impl AuthServer {
     async fn start_in(folder: TempDir, store: Arc<dyn Store>) -> AuthServer {
         let dealer = Dealer::new(store.clone(), World::system(), SealingKey::new([5; 32]), Decks::OsEntropy);
         let dealer = Arc::new(dealer.with_log_keys(vec![crate::log::evidence::signer()]));
-        dealer.log().start().await.expect("the log starts");
+        dealer.log().sign_first_checkpoint().await.expect("the log starts");
         let path = folder.path().join("keys.json");
         fs::write(&path, json!({ "keys": [signing_key(1).public()] }).to_string()).expect("written");
         let callers = Callers::with_tokens(&path, token_rules(), World::system()).expect("keys");

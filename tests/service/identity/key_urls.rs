@@ -15,7 +15,7 @@ fn token_signed_by(number: u8) -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs openssl: tests/run"]
-async fn token_with_unknown_key_triggers_rate_limited_download_of_key_set() {
+async fn unknown_token_key_triggers_a_rate_limited_download() {
     let provider = Provider::start().await;
     provider.publish(&[signing_key(1).public()]);
     let serve = ServeProcess::spawn(provider.serve_command());

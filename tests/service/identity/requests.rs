@@ -16,7 +16,7 @@ fn uuid_bytes(id: &str) -> [u8; 16] {
 /// All platforms share one namespace of request IDs, so that a new service account can retry the old one's requests.
 /// Each player has a separate namespace, even if the player has the same name as a platform.
 #[tokio::test]
-async fn platforms_share_one_request_id_namespace_but_each_player_has_their_own() {
+async fn request_ids_are_shared_only_among_platforms() {
     let server = AuthServer::start().await;
     let hand = server.deal().await;
     let turn = hand.turn.as_ref().expect("a turn");

@@ -74,7 +74,7 @@ async fn json_views_and_errors_match_grpc() {
 
 /// Many clients send the body after the headers, so it may arrive after the dealer has rejected the request.
 #[tokio::test]
-async fn http_connection_stays_open_after_rejection_unless_close_is_announced() {
+async fn rejected_request_never_silently_closes_the_connection() {
     let server = AuthServer::start().await;
     let mut socket = tokio::net::TcpStream::connect(server.address()).await.expect("connected");
     let head = format!("POST /razz.dealer.v1.{DEPOSIT} HTTP/1.1\r\ncontent-type: {}\r\ncontent-length: 2\r\n", JSON.1);

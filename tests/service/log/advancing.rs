@@ -45,22 +45,22 @@ async fn each_log_entry_has_one_leaf_and_valid_proof(db: &TestDb) {
     dealer.play_hand().await;
     log.catch_up().await.expect("hashed");
     assert_eq!(log.checkpoint(0).await, Err(LogError::NotSigned), "only `start` signs the first checkpoint");
-    assert_eq!([log.start().await, log.start().await], [Ok(true), Ok(false)]);
+    assert_eq!([log.sign_first_checkpoint().await, log.sign_first_checkpoint().await], [Ok(true), Ok(false)]);
 
     let hand = dealer.deal().await;
     dealer.play(TableRequest::Void { hand: 2, reason: "over".into() }).await.expect("voided");
     let hash = dealer.store.hand(hand.id).await.expect("read").records.pop().expect("a record").hash;
     let voided = Leaf { subject: Subject::Hand { table: support::test_dealer::TABLE, number: 2, hand: hand.id }, hash };
-    assert_eq!(log.prove(&voided).await, Err(LogError::NotLoggedYet));
+    assert_eq!(log.prove_inclusion(&voided).await, Err(LogError::NotLoggedYet));
     // An open hand has no leaf.
     dealer.deal().await;
     log.catch_up().await.expect("hashed");
     for (index, bytes) in (0..).zip(log.leaves(0..log.status().size).await.expect("the leaves")) {
-        let proof = log.prove(&Leaf::decode(&bytes).expect("a leaf")).await.expect("a proof");
+        let proof = log.prove_inclusion(&Leaf::decode(&bytes).expect("a leaf")).await.expect("a proof");
         assert_eq!((proof.index(), proof.proves(&bytes)), (index, true));
     }
     let changed = Leaf { hash: Hash([1; 32]), ..voided.clone() };
-    assert_eq!(log.prove(&changed).await, Err(LogError::Differs(voided.subject)));
+    assert_eq!(log.prove_inclusion(&changed).await, Err(LogError::Differs(voided.subject)));
     dealer.close().await;
     read_logged(db).await.assert_complete();
 }
@@ -85,7 +85,7 @@ async fn proofs_verify_across_three_tile_levels(db: &TestDb) {
     }
     let store = db.store().await;
     // The second `Log` acts as a new process, which continues from the stored hashes.
-    log_with_keys(&store, &[&KEY]).start().await.expect("started");
+    log_with_keys(&store, &[&KEY]).sign_first_checkpoint().await.expect("started");
     let log = log_with_keys(&store, &[&KEY]);
     log.catch_up().await.expect("hashed");
     let head = latest_checkpoint(&log).await.head();
@@ -94,7 +94,7 @@ async fn proofs_verify_across_three_tile_levels(db: &TestDb) {
     for size in [1, 255, 256, 257, 10_000, 65_535, 65_536, 65_537, LEAF_COUNT - 1] {
         let old = log.tree_at(size).await.expect("read").expect("so many leaves").head();
         assert!(head.extends(old, &log.checkpoint(size).await.expect("a proof").consistency), "from {size}");
-        assert_eq!(log.prove(&leaf(size)).await.map(|proof| proof.index()), Ok(size));
+        assert_eq!(log.prove_inclusion(&leaf(size)).await.map(|proof| proof.index()), Ok(size));
     }
     assert_eq!(log.tree_at(LEAF_COUNT + 1).await, Ok(None));
     store.close().await;
@@ -104,8 +104,8 @@ async fn log_key_can_be_rotated_without_interrupting_signing(db: &TestDb) {
     let dealer = TestDealer::with_table(db, settings(), 2).await;
     let next = Signer::new(KEY.verifier().name(), &[8; 32]).expect("a key");
     let [old, both, new] = [&[&*KEY][..], &[&KEY, &next], &[&next]].map(|keys| log_with_keys(&dealer.store, keys));
-    old.start().await.expect("started");
-    assert!(matches!(new.start().await, Err(LogError::OtherKey(_))));
+    old.sign_first_checkpoint().await.expect("started");
+    assert!(matches!(new.sign_first_checkpoint().await, Err(LogError::OtherKey(_))));
     // Each step lists the dealer's log, whether a deposit is made before it advances, and whether each key has then
     // signed all leaves.
     let steps = [
@@ -134,7 +134,7 @@ async fn slow_transaction_enters_signed_log_only_if_it_commits() {
     let db = TestDb::postgres().await;
     let dealer = TestDealer::with_table(&db, settings(), 2).await;
     let log = log_with_keys(&dealer.store, &[&KEY]);
-    log.start().await.expect("started");
+    log.sign_first_checkpoint().await.expect("started");
     let mut slow = PgConnection::connect(&db.dealer_url()).await.expect("the server");
     for end in ["ROLLBACK", "COMMIT"] {
         let begin = "BEGIN; INSERT INTO wallet_records (player, seq, actor, request_id, amount, hash, bytes) \
@@ -182,7 +182,7 @@ async fn dealer_stops_signing_when_it_detects_rewritten_log() {
         as_owner(&format!("ALTER TABLE tlog_{table} DISABLE TRIGGER USER; {}{}", like("old"), like("new"))).await;
     }
     let running = log_with_keys(&dealer.store, &[&KEY]);
-    running.start().await.expect("started");
+    running.sign_first_checkpoint().await.expect("started");
     as_owner(&copy("tlog", "old")).await;
 
     let change = "UPDATE tlog_leaves SET leaf = set_byte(leaf, 20, 255 - get_byte(leaf, 20)) WHERE n = 1;";

@@ -36,7 +36,7 @@ pub async fn signing_dealer(db: &TestDb, keys: impl Into<SealingKeys>) -> TestDe
     let mut test_dealer = TestDealer::open(db, sealing_key(1)).await;
     let dealer = Dealer::new(Arc::clone(&test_dealer.store), World::system(), keys, Decks::OsEntropy);
     test_dealer.dealer = Arc::new(dealer.with_log_keys(vec![signer()]));
-    test_dealer.dealer.log().start().await.expect("the log starts");
+    test_dealer.dealer.log().sign_first_checkpoint().await.expect("the log starts");
     test_dealer
 }
 
@@ -162,7 +162,7 @@ async fn evidence_contains_exactly_the_viewers_hidden_cards(db: &TestDb) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn player_with_card_key_gets_sealed_cards_and_paths() {
+async fn evidence_is_sealed_if_the_player_has_a_card_key() {
     let db = TestDb::sqlite();
     let dealer = signing_dealer(&db, sealing_key(1)).await;
     let secret = CardSecret::new([9; 32]);
@@ -253,7 +253,7 @@ async fn evidence_needs_deck_key_only_for_hidden_cards() {
 
 /// Until the spectator delay has passed, the error must not reveal that the hand exists.
 #[tokio::test(flavor = "multi_thread")]
-async fn spectator_delay_hides_evidence_only_from_those_not_in_the_hand() {
+async fn spectator_delay_hides_evidence_only_from_non_participants() {
     let db = TestDb::sqlite();
     let dealer = signing_dealer(&db, sealing_key(1)).await;
     dealer.set_up_table(settings(), 2).await;

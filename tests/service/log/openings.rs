@@ -105,7 +105,7 @@ async fn each_deck_opening_that_matches_the_filter_is_listed_once(db: &TestDb) {
 
 /// Simulates a long log with a gap in the leaf indexes. Neither the gap nor a damaged record may hide earlier openings.
 #[tokio::test(flavor = "multi_thread")]
-async fn listing_deck_openings_scans_limited_range_of_log_per_call() {
+async fn deck_opening_list_scans_a_bounded_range_per_page() {
     let db = TestDb::sqlite();
     let dealer = TestDealer::with_table(&db, settings(), 2).await;
     play_folded_hand(&dealer).await;

@@ -127,7 +127,7 @@ async fn quiet_deck_opening_does_not_advance_delayed_spectator_stream() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn request_id_of_quiet_deck_opening_cannot_be_reused_for_public_opening() {
+async fn public_deck_opening_cannot_reuse_a_quiet_openings_request_id() {
     let db = TestDb::sqlite();
     let mut dealer = TestDealer::with_table(&db, settings(), 2).await;
     dealer.play_hand().await;

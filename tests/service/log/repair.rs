@@ -40,7 +40,7 @@ async fn running_dealer_reports_fork_until_log_is_restored() {
     let dealer = TestDealer::open(&db, sealing_key(1)).await;
     let log = Log::new(dealer.store.clone(), vec![KEY.clone()]);
     make_deposits(&dealer, LEAVES).await;
-    log.start().await.expect("started");
+    log.sign_first_checkpoint().await.expect("started");
     let first = Leaf::decode(&log.leaves(0..1).await.expect("a leaf")[0]).expect("a leaf");
 
     // Advancing the log does not reread old leaves, so the damage goes unnoticed until a reader fails on the damaged
@@ -48,7 +48,9 @@ async fn running_dealer_reports_fork_until_log_is_restored() {
     let flip = "UPDATE tlog_leaves SET leaf = set_byte(leaf, 20, 255 - get_byte(leaf, 20)) WHERE n = 7";
     run_as_owner(&db, flip).await;
     log.catch_up().await.expect("nothing to do");
-    assert!(is_forked(&log.prove(&first).await) && is_forked(&log.run_once().await) && log.status().is_forked);
+    assert!(
+        is_forked(&log.prove_inclusion(&first).await) && is_forked(&log.run_once().await) && log.status().is_forked
+    );
     assert!(is_forked(&log.checkpoint(LEAVES).await) && log.checkpoint(0).await.is_ok(), "a watcher hears of it");
     run_as_owner(&db, flip).await;
     log.catch_up().await.expect("the true log is back");

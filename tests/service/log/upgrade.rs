@@ -31,7 +31,7 @@ async fn latest_migration(conn: &mut PgConnection) -> i64 {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn migration_adds_each_record_to_log_once_despite_database_lock() {
+async fn migration_adds_each_record_to_the_log_once() {
     let db = TestDb::postgres().await;
     // Like an older dealer, this dealer never advances the log.
     let mut old = TestDealer::with_store(db.store().await, sealing_key(1), Decks::OsEntropy);
@@ -61,7 +61,7 @@ async fn migration_adds_each_record_to_log_once_despite_database_lock() {
         let Migrated { from, to } = migrate(&PostgresSettings::new(&db.url())).await.expect("migrated");
         assert!(from == 2 && to >= 6, "from {from} to {to}");
         let new = Log::new(db.store().await, vec![KEY.clone()]);
-        new.start().await.expect("started");
+        new.sign_first_checkpoint().await.expect("started");
         is_done.store(true, Ordering::Relaxed);
         new
     };

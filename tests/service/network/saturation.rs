@@ -123,7 +123,7 @@ async fn platform_and_health_checks_can_connect_even_if_dealer_is_saturated() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-async fn connection_limit_per_player_closes_oldest_connection_but_not_a_shared_one() {
+async fn player_connection_limit_closes_the_oldest_unshared_connection() {
     let dealer = SmallDealer::start(true);
     let ann = (Role::Player, "ann");
     let mut gateway = dealer.connect(2).await;

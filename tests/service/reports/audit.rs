@@ -1,5 +1,5 @@
-//! Tests that a full audit compares the reports with the records. `audit::reconcile::columns` covers each column of the
-//! report tables.
+//! Tests that a full audit compares the reports with the records. `audit::reconcile::columns` covers each
+//! column of the report tables.
 
 use std::cell::Cell;
 use std::sync::atomic::Ordering;

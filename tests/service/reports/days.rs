@@ -35,7 +35,8 @@ async fn report_days_end_at_local_midnight_across_clock_changes(db: &TestDb) {
     let store = report_store(&*server.store);
     let currency = Currency::default();
     let snapshot = Snapshot::load(store, 0).await.expect("a snapshot");
-    let hands = snapshot.scan(&currency, &Period::new(None, None)).next().await.expect("read").expect("hands");
+    let hands =
+        snapshot.scan_hands(&currency, &Period::new(None, None)).next_hands().await.expect("read").expect("hands");
     assert!(hands.len() >= 16);
 
     for (zone, change, before, after) in CLOCK_CHANGES {

@@ -8,9 +8,9 @@ use support::test_server::TestServer;
 use super::compare::wait_for_reports;
 use crate::log::feed::{append_leaves_sql, play_raked_hands, tamper, unknown_leaves};
 
-support::on_both_stores!(reports_are_not_discarded_for_rebuild_when_log_has_forked);
+support::on_both_stores!(reports_are_kept_when_the_log_has_forked);
 
-async fn reports_are_not_discarded_for_rebuild_when_log_has_forked(db: &TestDb) {
+async fn reports_are_kept_when_the_log_has_forked(db: &TestDb) {
     db.store().await.close().await;
     tamper(db, &append_leaves_sql(db, &unknown_leaves(520))).await;
     let mut server = TestServer::with_store(db.store().await).await;

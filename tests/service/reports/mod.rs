@@ -23,7 +23,7 @@ use room::Room;
 
 support::on_both_stores!(
     reports_match_export_before_and_after_rebuild: slow,
-    later_pages_of_rake_report_exclude_hands_played_since_first_page,
+    rake_report_is_consistent_across_pages,
 );
 
 async fn reports_match_export_before_and_after_rebuild(db: &TestDb) {
@@ -45,7 +45,7 @@ async fn reports_match_export_before_and_after_rebuild(db: &TestDb) {
     assert_eq!(wait_for_reports(&mut server.client).await.coverage.expect("a coverage").entry_count, size);
 }
 
-async fn later_pages_of_rake_report_exclude_hands_played_since_first_page(db: &TestDb) {
+async fn rake_report_is_consistent_across_pages(db: &TestDb) {
     let mut server = TestServer::with_store(db.store().await).await;
     let mut room = Room::open(server.client.clone(), 2).await;
     room.play(1).await;

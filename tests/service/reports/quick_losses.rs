@@ -11,7 +11,7 @@ use super::compare::{timestamp, wait_for_reports};
 use super::expected::micros;
 
 support::on_both_stores!(
-    quick_loss_is_listed_for_any_period_in_which_it_meets_the_threshold,
+    quick_loss_threshold_applies_to_the_requested_period,
     quick_loss_is_listed_even_if_player_also_sits_at_another_table
 );
 
@@ -64,7 +64,7 @@ async fn quick_loss_is_listed_even_if_player_also_sits_at_another_table(db: &Tes
     assert_eq!(figures, [(434, 800)]);
 }
 
-async fn quick_loss_is_listed_for_any_period_in_which_it_meets_the_threshold(db: &TestDb) {
+async fn quick_loss_threshold_applies_to_the_requested_period(db: &TestDb) {
     let mut server = TestServer::with_store(db.store().await).await;
     let hands = play_chip_dump(&mut server).await;
     let end = |number: usize| micros(hands[number - 1].end_time);

@@ -21,7 +21,7 @@ use super::updates::report_store;
 
 support::on_both_stores!(
     closed_tournament_table_keeps_results_and_display_names,
-    later_pages_of_results_exclude_hands_played_since_first_page: slow,
+    results_are_consistent_across_pages: slow,
     reports_read_in_several_slices_count_each_row_exactly_once,
 );
 
@@ -77,7 +77,7 @@ async fn closed_tournament_table_keeps_results_and_display_names(db: &TestDb) {
     }
 }
 
-async fn later_pages_of_results_exclude_hands_played_since_first_page(db: &TestDb) {
+async fn results_are_consistent_across_pages(db: &TestDb) {
     let mut server = TestServer::with_store(db.store().await).await;
     let mut room = Room::open(server.client.clone(), 2).await;
     room.play(1).await;
@@ -102,9 +102,9 @@ async fn later_pages_of_results_exclude_hands_played_since_first_page(db: &TestD
 
 async fn reports_read_in_several_slices_count_each_row_exactly_once(db: &TestDb) {
     let plan = Plan { seed: 3, players: 8, hands: 50, pairs: Vec::new(), shared_hands: 0, cheating: 0.0 };
-    let mut hands = plan.play().map(|(hand, events)| Facts::from_hand(&hand, &events));
-    let facts = hands.find(|it| it.flows().any(|flow| flow.chips > it.small_bet)).expect("a large pot");
-    let loser = facts.players().min_by_key(|id| facts.result(id)).expect("a player");
+    let mut hands = plan.simulate_hands().map(|(hand, events)| Facts::from_hand(&hand, &events));
+    let facts = hands.find(|it| it.chip_flows().any(|flow| flow.chips > it.small_bet)).expect("a large pot");
+    let loser = facts.players().min_by_key(|id| facts.gain_and_rake_of(id)).expect("a player");
     let currency = Currency::default();
     let table = TableId([0; 16]);
     let mut batch = Batch::default();
@@ -129,7 +129,8 @@ async fn reports_read_in_several_slices_count_each_row_exactly_once(db: &TestDb)
     let snapshot = Snapshot::load(store, 0).await.expect("a snapshot");
     let always = Period::new(None, None);
     for table in [None, Some(table)] {
-        let total = snapshot.results(&snapshot.select(&currency, table, &always)).await.expect("results").total;
+        let total =
+            snapshot.results(&snapshot.build_selection(&currency, table, &always)).await.expect("results").total;
         assert_eq!((total.played.hands, total.bought_in, total.result + total.played.rake), (4545, 4455, 0));
     }
     let found = snapshot.quick_losses(&currency, &always).await.expect("a list");

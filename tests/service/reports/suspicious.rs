@@ -24,7 +24,7 @@ async fn colluding_pair_is_listed_with_its_hands(db: &TestDb) {
     let pairs = vec![Relationship::DumpByFolding];
     let plan = Plan { seed: 100, players: 12, hands: 1500, pairs, shared_hands: 500, cheating: 1.0 };
     let mut batch = Batch::default();
-    for (index, (hand, events)) in (0..).zip(plan.play()) {
+    for (index, (hand, events)) in (0..).zip(plan.simulate_hands()) {
         // Give all hands the same time, so that a read has to stop and resume between hands with equal times.
         let stamp = Stamp { index, at: Micros(7), table: TableId([1; 16]), table_seq: Seq(1) };
         let id = HandId(u128::from(index).to_be_bytes());

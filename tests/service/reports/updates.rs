@@ -77,7 +77,7 @@ async fn reports_stay_correct_when_two_dealers_race_after_crash() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn stale_reports_are_rebuilt_and_reports_from_newer_version_are_rejected() {
+async fn dealer_rebuilds_only_stale_reports() {
     let fleet = Fleet::create().await;
     let mut server = fleet.start_member(6).await;
     Room::open(server.client.clone(), 6).await.play(1).await;

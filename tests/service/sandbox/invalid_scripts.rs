@@ -8,7 +8,7 @@ use tonic::Code;
 use super::{Sandbox, TWO_SEATS, assert_refused, club_settings, script, seconds};
 
 #[tokio::test]
-async fn invalid_script_is_rejected_with_field_name_and_previous_script_is_kept() {
+async fn invalid_script_does_not_replace_the_previous_one() {
     let mut sandbox = Sandbox::with_table(pb::TableSettings { seat_count: 6, ..club_settings() }).await;
     sandbox.script_hand(1, TWO_SEATS).await;
     let second = |seat, cards| script(1, &[(1, "As 2s 3s"), (seat, cards)]);

@@ -42,7 +42,7 @@ async fn each_seat_receives_its_scripted_cards() {
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn only_scripted_hands_are_marked_as_scripted_and_all_hands_pass_audit() {
+async fn only_scripted_hands_are_marked_as_scripted() {
     let mut sandbox = Sandbox::with_table(club_settings()).await;
     let folder = tempfile::tempdir().expect("a folder");
     for (number, seats) in [(3, TWO_SEATS), (1, THREE_SEATS), (1, TWO_SEATS)] {

@@ -66,7 +66,7 @@ async fn concurrent_buy_in_and_suspension_wait_for_each_other() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn player_has_no_seat_after_suspension_races_with_buy_ins() {
+async fn concurrent_buy_in_cannot_evade_a_suspension() {
     let fleet = Fleet::create().await;
     let mut members = fleet.start_members(2, 45).await;
     open_two_tables(&mut members[0].client).await;

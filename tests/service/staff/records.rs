@@ -10,9 +10,9 @@ use support::test_server::TestServer;
 use super::{error_reason, records, reinstate, restore, revoke, suspend};
 use crate::api::calls::{change, check_all, invalid_field, read, refusal};
 
-support::on_both_stores!(valid_staff_requests_are_recorded_once_and_invalid_ones_are_rejected);
+support::on_both_stores!(each_valid_staff_request_is_recorded_once);
 
-async fn valid_staff_requests_are_recorded_once_and_invalid_ones_are_rejected(db: &TestDb) {
+async fn each_valid_staff_request_is_recorded_once(db: &TestDb) {
     let mut s = TestServer::with_store(db.store().await).await;
     s.seat_three(pb::RulesPreset::Club, true).await;
     let first = pb::SuspendPlayerRequest { block_withdrawals: true, reason: "'); <b>=1 é".to_owned(), ..suspend(1) };

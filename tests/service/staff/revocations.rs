@@ -128,7 +128,7 @@ async fn revocation_ends_open_calls_at_every_dealer_within_3_seconds() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn polling_for_revocations_reads_all_pages_and_detects_reused_record_number() {
+async fn polling_misses_no_revocations() {
     let db = TestDb::postgres().await;
     let server = AuthServer::with_store(db.store().await).await;
     for (prefix, count) in [("many", 4001), ("restored", 1)] {

@@ -21,7 +21,7 @@ pub(super) async fn fresh() -> (SharedStore, Database) {
 /// move past a number whose transaction is still in progress.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn export_position_waits_for_transactions_that_are_ending_hands() {
+async fn export_position_waits_for_uncommitted_hands() {
     let (store, database) = fresh().await;
     let mut slow = PgConnection::connect(&database.owner_url()).await.expect("a connection");
     let begun = "BEGIN; LOCK TABLE hand_players IN ROW EXCLUSIVE MODE; SELECT nextval('hand_ends')";

@@ -23,7 +23,7 @@ async fn wait_for_gauges(address: SocketAddr, minimum: &[(&str, i64)]) -> String
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn signed_log_gauges_show_growth_outage_and_fork() {
+async fn gauges_reflect_the_state_of_the_signed_log() {
     let fleet = Fleet::create().await;
     let address = free_address();
     let ((key, _), url) = (fleet.start_log(), fleet.database.dealer_url());

@@ -19,8 +19,8 @@ use super::{
 };
 
 on_both_stores!(
-    tournament_tables_keep_same_level_through_pauses_player_move_and_outage,
-    restart_rewinds_clock_to_before_break_and_copies_stored_pause_to_tables,
+    tournament_tables_stay_at_the_same_level,
+    restart_restores_the_tournament_clock,
     tournament_clock_has_heartbeats_only_while_an_open_table_needs_them,
 );
 
@@ -86,7 +86,7 @@ async fn play_until_second_hand(clients: &mut [Client; 2], mut settings: pb::Tab
     pause_state(&resumed.table.expect("a table")).1
 }
 
-async fn tournament_tables_keep_same_level_through_pauses_player_move_and_outage(db: &TestDb) {
+async fn tournament_tables_stay_at_the_same_level(db: &TestDb) {
     let (dealers, mut clients) = start_dealers(db, None).await;
     let began = now_ms();
     let before = play_until_second_hand(&mut clients, cup_settings(3 * HOUR + 60, true)).await;
@@ -111,7 +111,7 @@ async fn tournament_tables_keep_same_level_through_pauses_player_move_and_outage
     db.reconcile().await;
 }
 
-async fn restart_rewinds_clock_to_before_break_and_copies_stored_pause_to_tables(db: &TestDb) {
+async fn restart_restores_the_tournament_clock(db: &TestDb) {
     let dealer = db.serve();
     let settings = cup_settings(4 * HOUR + 60, true);
     let client = &mut dealer.client().await;

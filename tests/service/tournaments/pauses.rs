@@ -18,7 +18,7 @@ use uuid::Uuid;
 use super::{HOUR, THIRD, cup_settings, fetch_table, list_tables_at_bet, open_table, pause_state, tournament_mut};
 
 on_both_stores!(
-    r43_dealing_while_paused_requires_during_pause_flag_and_fails_in_a_break,
+    r43_paused_table_deals_only_with_an_explicit_override,
     late_retry_of_pause_or_resume_has_no_effect,
     table_settings_cannot_change_tournament_clock,
     all_tables_agree_after_concurrent_pause_and_resume,
@@ -36,7 +36,7 @@ async fn count_records(client: &mut Client) -> usize {
     all.expect("records").into_inner().records.len()
 }
 
-async fn r43_dealing_while_paused_requires_during_pause_flag_and_fails_in_a_break(db: &TestDb) {
+async fn r43_paused_table_deals_only_with_an_explicit_override(db: &TestDb) {
     let mut s = serve_without_jobs(db).await;
     // Each case has a table, its tournament's age, the level, the next small bet, and whether a deal is possible. The
     // start times differ, so each table has a separate clock.
@@ -165,7 +165,7 @@ async fn all_tables_agree_after_concurrent_pause_and_resume(db: &TestDb) {
 }
 
 #[tokio::test]
-async fn outage_does_not_rewind_clock_to_before_a_level_already_in_play() {
+async fn outage_never_undoes_a_level_already_in_play() {
     let db = TestDb::sqlite();
     let mut settings = cup_settings(0, true);
     let level_two = (tournament_mut(&mut settings).start_time.expect("a start").seconds + HOUR) * 1_000_000;

@@ -15,7 +15,7 @@ fn wsop_heads_up_cap(table: pb::Table) -> HeadsUpCap {
 }
 
 #[tokio::test]
-async fn wsop_preset_caps_heads_up_raises_by_default_only_at_new_tournament_tables() {
+async fn new_wsop_tournament_table_caps_heads_up_raises() {
     let mut s = TestServer::start().await;
     let cup = cup_settings(0, false);
     let with = |cap: HeadsUpCap| {

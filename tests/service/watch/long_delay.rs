@@ -47,7 +47,7 @@ async fn spectator_who_takes_seat_skips_delay_even_with_many_updates_queued() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn stack_of_player_who_changes_seats_does_not_reveal_winner_to_spectators() {
+async fn seat_change_does_not_reveal_the_winner_to_spectators() {
     let db = TestDb::postgres().await;
     let (mut dealer, _) = dealer_with_hour_delay(&db).await;
     dealer.play_hand().await;

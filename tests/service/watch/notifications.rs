@@ -16,7 +16,7 @@ use super::seated_dealer;
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn notifications_arrive_from_new_dealer_and_resume_after_listener_is_disconnected() {
+async fn notifications_resume_after_the_listener_reconnects() {
     let db = TestDb::postgres().await;
     let watching = db.store().await;
     assert!(!watching.gets_announcements(), "nobody knows of its watchers yet");

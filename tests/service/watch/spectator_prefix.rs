@@ -115,7 +115,7 @@ async fn action_after_long_pause_does_not_rewind_spectator_view() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn shortened_spectator_delay_applies_only_after_earlier_hands_become_visible() {
+async fn shortening_the_spectator_delay_reveals_no_hand_early() {
     let mut fixture = DelayedTable::new().await;
     let before = visible_state(&fixture.dealer.table().await);
     fixture.dealer.play_hand().await;
@@ -145,7 +145,7 @@ async fn spectator_read_does_not_load_every_hidden_hand() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn delayed_hand_stream_starts_at_last_visible_state_and_skips_no_events() {
+async fn delayed_hand_stream_skips_no_events() {
     let mut fixture = DelayedTable::new().await;
     let dealt = fixture.dealer.deal().await;
     fixture.advance_clock(DELAY);
@@ -212,7 +212,7 @@ async fn watch_hand_sends_heartbeats_while_hand_is_hidden() {
 /// A hand is played while the machine's clock is an hour ahead, and the dealer is then restarted with the correct time.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an idle machine: tests/run"]
-async fn future_timestamps_extend_neither_spectator_delay_nor_return_window() {
+async fn future_timestamps_do_not_prolong_delays() {
     let db = TestDb::sqlite();
     let spectator = viewer(9);
     let mut ahead = TestDealer::open(&db, sealing_key(1)).await;

@@ -139,7 +139,7 @@ async fn stale_timer_does_not_stop_dealer_from_taking_over_table() {
 
 /// The dealer dies before it settles the hand.
 #[tokio::test]
-async fn surviving_dealer_settles_hand_without_waiting_for_long_action_clock() {
+async fn surviving_dealer_settles_the_hand_promptly() {
     let mut settings = settings();
     settings.hand.clock.time_to_act_ms = 3_600_000;
     settings.hand.settle_after_ms = 5_000;
@@ -154,7 +154,7 @@ async fn surviving_dealer_settles_hand_without_waiting_for_long_action_clock() {
 
 /// `recover` settles the hands that it lists as due, even if the time to act is longer than the wait for `Settle`.
 #[tokio::test]
-async fn settle_due_skips_hand_until_its_settlement_delay_has_passed() {
+async fn hand_is_not_settled_before_it_is_due() {
     let mut settings = settings();
     settings.hand.settle_after_ms = 5_000;
     let mut room = Room::new(settings, 2, 2).await;

@@ -25,7 +25,7 @@ async fn room_awaiting_cuts(dealers: usize) -> Room {
 }
 
 #[tokio::test]
-async fn cut_timer_starts_when_hand_opens_and_action_clock_when_cards_are_dealt() {
+async fn cut_and_first_action_have_separate_timers() {
     for both_cut in [false, true] {
         let mut room = room_awaiting_cuts(2).await;
         room.wait(3_000).await;
@@ -88,7 +88,7 @@ async fn wait_for_cuts_ends_promptly_after_dealer_is_killed() {
 }
 
 #[tokio::test]
-async fn second_dealer_does_not_poll_after_cut_but_takes_over_if_first_dies() {
+async fn second_dealer_takes_over_after_a_cut_without_polling() {
     let mut room = room_awaiting_cuts(2).await;
     // The second dealer loads the hand once, and learns that the deck has been cut.
     room.wait(15_000).await;

@@ -46,7 +46,7 @@ fn timed_out_fold_events(seat: u8) -> [String; 2] {
 }
 
 #[tokio::test]
-async fn r42_player_who_sits_out_or_leaves_via_other_dealer_is_folded_immediately() {
+async fn r42_absent_player_is_folded_immediately_across_dealers() {
     for (turn, leaves) in [(1, false), (2, false), (1, true), (2, true)] {
         let (mut room, seen, order) = deal_tournament_hand().await;
         let leave = TableCommand::LeaveSeat { player: player(order[turn]), after_hand: true };
@@ -115,7 +115,7 @@ async fn r38_reconnect_via_other_dealer_keeps_announced_deadline() {
 const FOLD_TO_BRING_IN: [Action; 3] = [Action::BringIn, Action::Fold, Action::Fold];
 
 #[tokio::test]
-async fn r45_leave_or_close_via_other_dealer_frees_seats_when_hand_ends() {
+async fn r45_seats_are_freed_whichever_dealer_got_the_request() {
     // Closing the table causes four events: three players leave, and then the table closes.
     for (command, expected_events) in
         [(TableCommand::LeaveAfterPlay { player: player(1) }, 1), (TableCommand::CloseAfterHand, 4)]

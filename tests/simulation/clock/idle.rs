@@ -32,7 +32,7 @@ async fn play_out(room: &mut Room) {
 }
 
 #[tokio::test]
-async fn sit_out_limit_runs_from_when_player_sat_out_or_limit_was_enabled() {
+async fn seat_is_freed_when_the_sit_out_limit_expires() {
     let unlimited = || TableCommand::ChangeSettings(settings());
     // Each case lists the commands to send 30 seconds after player 1 sits out, and how many seconds after those
     // commands the player loses the seat.
@@ -99,7 +99,7 @@ async fn player_without_chips_loses_seat_unless_they_add_chips() {
 }
 
 #[tokio::test]
-async fn close_after_hand_pays_out_all_chips_even_if_dealer_dies() {
+async fn closing_a_table_pays_everyone_even_if_the_dealer_dies() {
     for dies in [false, true] {
         let mut settings = TableSettings { deal_after_ms: Some(0), ..settings() };
         settings.hand.rules.rake = Some(Rake::new(chips(1), chips(5), [None; 7], false).expect("a rake"));

@@ -173,7 +173,7 @@ async fn r44_immediate_rebuy_or_deal_cannot_prevent_elimination() {
 }
 
 #[tokio::test]
-async fn r42_hands_are_dealt_slowly_until_one_player_wins_if_all_sit_out() {
+async fn r42_tournament_continues_when_everyone_sits_out() {
     let mut room = tournament_room(&[level(1, 40), level(100, 0)], Some(0), &[300, 300, 300]).await;
     for seat in 1..=3 {
         sit_out(&mut room, seat, true).await;

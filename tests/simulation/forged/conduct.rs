@@ -230,7 +230,7 @@ impl Forgery {
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn forged_actors_times_and_table_settings_are_detected() {
+async fn forged_record_metadata_is_detected() {
     let forgery = Forgery::new().await;
     let mut mismatches = Vec::new();
     for (tampering, finding, verdict) in CASES {
@@ -263,7 +263,7 @@ async fn early_time_out_of_absent_player_is_only_a_warning() {
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn small_backward_time_steps_that_add_up_cause_audit_warning() {
+async fn audit_warns_about_cumulative_backward_clock_drift() {
     let forgery = Forgery::new().await;
     let first = &forgery.originals.iter().find(|it| matches!(it.stream, Stream::Hand(_))).expect("a hand").stream;
     forgery.rewrite(|Original { stream, record }| {

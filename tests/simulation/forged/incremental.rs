@@ -61,7 +61,7 @@ impl Forgery {
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn incremental_audit_from_any_leaf_matches_full_audit_baselines() {
+async fn incremental_audit_matches_a_full_audit() {
     let forgery = Forgery::new().await;
     let all = forgery.baselines.len() - 1;
     assert_eq!(forgery.baselines[all].hand_count(), forgery.store.data().hands.len() as u64);

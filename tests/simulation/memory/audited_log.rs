@@ -39,7 +39,7 @@ impl AuditedLog {
 
 #[async_trait]
 impl LogStore for MemoryStore {
-    async fn state(&self) -> StoreResult<StoredLog> {
+    async fn read_log_state(&self) -> StoreResult<StoredLog> {
         let data = self.data();
         let head = data.audited_log.head;
         let leaves = data.audited_log.leaves.len() as u64;
@@ -47,7 +47,7 @@ impl LogStore for MemoryStore {
     }
 
     async fn leaves(&self, indexes: Range<u64>) -> StoreResult<Vec<StoredLeaf>> {
-        self.first_leaves(indexes, u32::MAX).await
+        self.first_leaves_in_range(indexes, u32::MAX).await
     }
 
     async fn subtrees(&self, level: u32, indexes: Range<u64>) -> StoreResult<Vec<Subtree>> {
@@ -55,7 +55,7 @@ impl LogStore for MemoryStore {
         Ok(all.into_iter().filter(|one| one.level == level && indexes.contains(&one.index)).collect())
     }
 
-    async fn append_queued(&self, _: u32) -> StoreResult<u64> {
+    async fn append_queued_leaves(&self, _: u32) -> StoreResult<u64> {
         panic!("an audit only reads")
     }
 
@@ -63,7 +63,7 @@ impl LogStore for MemoryStore {
         panic!("an audit only reads")
     }
 
-    async fn reset(&self) -> StoreResult<()> {
+    async fn reset_tree(&self) -> StoreResult<()> {
         panic!("an audit only reads")
     }
 
@@ -71,18 +71,18 @@ impl LogStore for MemoryStore {
         panic!("an audit reads whole series")
     }
 
-    async fn records(&self, _: &[Subject]) -> StoreResult<Vec<Option<LinkedRecord>>> {
+    async fn load_subject_records(&self, _: &[Subject]) -> StoreResult<Vec<Option<LinkedRecord>>> {
         panic!("an audit reads whole series")
     }
 
-    fn audit(&self) -> Option<&dyn LogAudit> {
+    fn as_log_audit(&self) -> Option<&dyn LogAudit> {
         Some(self)
     }
 }
 
 #[async_trait]
 impl LogAudit for MemoryStore {
-    async fn first_leaves(&self, indexes: Range<u64>, limit: u32) -> StoreResult<Vec<StoredLeaf>> {
+    async fn first_leaves_in_range(&self, indexes: Range<u64>, limit: u32) -> StoreResult<Vec<StoredLeaf>> {
         Ok(page(self.data().audited_log.leaves.iter().filter(|leaf| indexes.contains(&leaf.index)).cloned(), limit))
     }
 
@@ -96,7 +96,7 @@ impl LogAudit for MemoryStore {
         Ok(hands.iter().map(|id| (*id, self.data().hands[id].deck.clone())).collect())
     }
 
-    async fn totals(&self) -> StoreResult<BTreeMap<String, Total>> {
+    async fn chip_totals_by_currency(&self) -> StoreResult<BTreeMap<String, Total>> {
         let data = self.data();
         Ok(data.deposited.keys().map(|currency| (currency.as_str().to_owned(), data.total(currency))).collect())
     }
@@ -113,7 +113,7 @@ impl LogAudit for MemoryStore {
         Ok(Vec::new())
     }
 
-    async fn ended_hands_from(&self, _: i64, _: u32) -> StoreResult<Vec<(i64, Uuid)>> {
+    async fn hands_from_end_number(&self, _: i64, _: u32) -> StoreResult<Vec<(i64, Uuid)>> {
         Ok(Vec::new())
     }
 }

@@ -34,7 +34,7 @@ pub fn lobby(
 fn matches_lobby_filter(filter: &LobbyFilter, table: &TableRow) -> bool {
     let players: Vec<_> = table.players.iter().filter_map(|(_, player)| player.as_ref()).collect();
     (filter.closed || !table.is_closed)
-        && filter.currencies.only().is_none_or(|currency| table.currency == *currency)
+        && filter.currencies.single_currency().is_none_or(|currency| table.currency == *currency)
         && (!filter.free_seat || players.len() < usize::from(table.seat_count))
         && (table.frees_seats && !table.currency.is_default()
             || filter.min_small_bet.map(Chips::units).is_none_or(|least| table.small_bet >= least)

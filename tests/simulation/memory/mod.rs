@@ -96,7 +96,7 @@ impl Store for MemoryStore {
 
     fn parts(&self) -> Parts<'_> {
         let mut parts = Parts::default();
-        parts.log_audit = self.log().and_then(LogStore::audit);
+        parts.log_audit = self.log().and_then(LogStore::as_log_audit);
         parts.catch_up = Some(self);
         parts
     }

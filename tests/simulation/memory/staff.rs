@@ -158,7 +158,7 @@ impl ClockStore for SimulatedStore {
         self.write(async { Ok(self.store.data().staff.compare_and_swap(change)) }).await
     }
 
-    async fn change_clock_with_record(
+    async fn change_clock_as_staff(
         &self,
         change: ClockChange<'_>,
         request: &StaffRequest,

@@ -110,7 +110,7 @@ impl InviteArgs {
             // Put the token in the URL fragment, which browsers never send to a server.
             link.set_fragment(Some(&key.issue(
                 &tokens::build_caller(name, roles, expires)?,
-                &self.claims.rules()?,
+                &self.claims.to_token_rules()?,
                 now,
             )?));
             invitations.push(Invitation { name, is_host, link });

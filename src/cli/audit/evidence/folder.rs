@@ -8,7 +8,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use tokio::time::{error::Elapsed, sleep, timeout};
 
 use super::{
-    EvidenceArgs, FETCH_TIMEOUT, RETRY_DELAY, fetch_when_logged, has_error_reason, print_verify_hint, without_receipt,
+    EvidenceArgs, FETCH_TIMEOUT, RETRY_DELAY, has_error_reason, print_verify_hint, wait_for_evidence, without_receipt,
 };
 use crate::cli::args::database::Mode;
 use crate::cli::args::{error_hints, shell_quote};
@@ -39,16 +39,16 @@ pub(super) async fn run(args: &EvidenceArgs) -> anyhow::Result<u8> {
     anyhow::ensure!(args.out != Path::new("-"), "with --receipts, --out must be a folder");
     let receipts = read_receipts(&args.receipts)?;
     std::fs::create_dir_all(&args.out).with_context(|| format!("folder {}", args.out.display()))?;
-    let mut source = args.source.open_with(Mode::Read, |url| args.log_keys(url)).await?;
-    let code = Box::pin(write_all(args, &mut source, &receipts)).await;
+    let mut source = args.source.open_with_log_keys(Mode::Read, |url| args.log_keys(url)).await?;
+    let code = Box::pin(write_evidence_files(args, &mut source, &receipts)).await;
     source.close().await;
     code
 }
 
-async fn write_all(args: &EvidenceArgs, source: &mut HandSource, receipts: &Receipts) -> anyhow::Result<u8> {
+async fn write_evidence_files(args: &EvidenceArgs, source: &mut HandSource, receipts: &Receipts) -> anyhow::Result<u8> {
     // The player may have been dealt into a hand although the receipts say that they were not playing. Fetch those
     // hands too, because the summary of `verify` must count them.
-    let mut dealt_in = Box::pin(without_receipt::find_and_report(source, receipts, &args.out)).await?;
+    let mut dealt_in = Box::pin(without_receipt::report_hands_without_receipt(source, receipts, &args.out)).await?;
     dealt_in.retain(|(at, _, player)| receipts.was_shown_as_not_playing(player, *at));
     let hands = receipts
         .all()
@@ -135,7 +135,7 @@ async fn fetch_evidence(
     request: &pb::GetEvidenceRequest,
 ) -> anyhow::Result<pb::GetEvidenceResponse> {
     loop {
-        let response = fetch_when_logged(args, source, request).await;
+        let response = wait_for_evidence(args, source, request).await;
         if !has_error_reason(&response, "RATE_LIMITED") {
             return response;
         }

@@ -84,8 +84,8 @@ pub(in crate::cli) struct EvidenceArgs {
 impl EvidenceArgs {
     /// Returns the keys with which `serve` would sign this database's log.
     fn log_keys(&self, url: &DatabaseUrl) -> anyhow::Result<Vec<Signer>> {
-        let configured = log_keys::load_configured(&self.log_keys)?;
-        if configured.is_empty() { log_keys::load_default(url) } else { Ok(configured) }
+        let configured = log_keys::load_configured_keys(&self.log_keys)?;
+        if configured.is_empty() { log_keys::load_default_keys(url) } else { Ok(configured) }
     }
 }
 
@@ -94,7 +94,8 @@ pub(in crate::cli) async fn run(args: &EvidenceArgs) -> anyhow::Result<u8> {
     let Some(hand) = args.hand else { return Box::pin(folder::run(args)).await };
     // Create the output file first. Opening a deck is recorded permanently, even if the file then cannot be written.
     let output = Output::open(&args.out, PRIVATE_MODE)?;
-    let mut source = args.source.open_with(args.opening.mode_or(Mode::Read), |url| args.log_keys(url)).await?;
+    let mut source =
+        args.source.open_with_log_keys(args.opening.database_mode(Mode::Read), |url| args.log_keys(url)).await?;
     let written = write_evidence(args, hand, &mut source, output).await;
     source.close().await;
     match written {
@@ -115,9 +116,9 @@ async fn write_evidence(
     let request = pb::GetEvidenceRequest {
         hand_id: hand.to_string(),
         as_player: args.as_player.as_ref().map(ToString::to_string).unwrap_or_default(),
-        open_deck: args.opening.options(source).await?,
+        open_deck: args.opening.build_open_deck_options(source).await?,
     };
-    let response = fetch_when_logged(args, source, &request).await?;
+    let response = wait_for_evidence(args, source, &request).await?;
     let is_file = matches!(output, Output::File(..));
     if is_file && !response.confidential {
         output = Output::open(&args.out, DEFAULT_MODE)?;
@@ -144,7 +145,7 @@ async fn print_verify_hint(source: &mut HandSource, arguments: &str) {
 }
 
 /// Fetches the evidence, waiting up to 15 seconds for a signed checkpoint to cover the hand.
-async fn fetch_when_logged(
+async fn wait_for_evidence(
     args: &EvidenceArgs,
     source: &mut HandSource,
     request: &pb::GetEvidenceRequest,
@@ -152,7 +153,7 @@ async fn fetch_when_logged(
     let is_not_logged = |response: &anyhow::Result<_>| has_error_reason(response, "NOT_LOGGED_YET");
     let mut response = source.get_evidence(request.clone()).await;
     if is_not_logged(&response) {
-        Box::pin(reopen_to_sign(args, source)).await.context("the hand is not in the signed log yet")?;
+        Box::pin(reopen_database_for_signing(args, source)).await.context("the hand is not in the signed log yet")?;
     }
     if let HandSource::Database { direct, url, .. } = source {
         let has_key = direct.0.log().verifiers().count() > 0;
@@ -186,7 +187,7 @@ async fn fetch_when_logged(
 }
 
 /// Reopens an SQLite database for writing, if this command has the log's signing key and no dealer is using the file.
-async fn reopen_to_sign(args: &EvidenceArgs, source: &mut HandSource) -> anyhow::Result<()> {
+async fn reopen_database_for_signing(args: &EvidenceArgs, source: &mut HandSource) -> anyhow::Result<()> {
     let HandSource::Database { direct, url: DatabaseUrl::Sqlite(path), .. } = source else { return Ok(()) };
     if direct.0.log().verifiers().count() == 0 || sqlite::has_writer(path) {
         return Ok(());
@@ -196,7 +197,7 @@ async fn reopen_to_sign(args: &EvidenceArgs, source: &mut HandSource) -> anyhow:
         return Err(sqlite::read_only_error(path).into());
     }
     direct.0.store().close().await;
-    *source = args.source.open_with(Mode::WriteIfUnlocked, |url| args.log_keys(url)).await?;
+    *source = args.source.open_with_log_keys(Mode::WriteIfUnlocked, |url| args.log_keys(url)).await?;
     Ok(())
 }
 

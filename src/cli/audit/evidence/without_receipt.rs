@@ -28,7 +28,7 @@ pub(super) type PlayedHand<'a> = (TableHandNumber, HandId, &'a PlayerId);
 
 /// Finds the hands that have no receipt, prints them, and lists them in a file in `folder`. Warns if the search is
 /// incomplete.
-pub(super) async fn find_and_report<'a>(
+pub(super) async fn report_hands_without_receipt<'a>(
     source: &mut HandSource,
     receipts: &'a Receipts,
     folder: &Path,

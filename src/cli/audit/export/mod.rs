@@ -193,7 +193,7 @@ async fn export_from_database(dealer: &Dealer, url: &DatabaseUrl, args: &ExportA
         for (end, hand) in hands {
             let text = match hand {
                 Ok(hand) if matches!(output, Output::Folder { .. }) => {
-                    ended_hand(hand.history, &viewer).and_then(|ended| phh::write_at_level(&ended, hand.level))
+                    ended_hand(hand.history, &viewer).and_then(|ended| phh::write_with_level(&ended, hand.level))
                 }
                 Ok(hand) => format.format_hand(&viewer, export.currencies(), hand),
                 Err(error) => {
@@ -209,7 +209,7 @@ async fn export_from_database(dealer: &Dealer, url: &DatabaseUrl, args: &ExportA
             counts.written += 1;
         }
     }
-    finish(output, counts, args)
+    finish_export(output, counts, args)
 }
 
 /// Streams an export from the service to the output.
@@ -255,7 +255,7 @@ async fn export_from_service(args: &ExportArgs) -> anyhow::Result<u8> {
         // An older service sends nothing if there are no hands, so write the header here.
         output.append(&ExportFormat::from(args.format).file_header(&args.currencies()))?;
     }
-    finish(output, counts, args)
+    finish_export(output, counts, args)
 }
 
 fn build_request(args: &ExportArgs) -> pb::ExportHandsRequest {
@@ -295,7 +295,7 @@ impl Counts {
     }
 }
 
-fn finish(output: Output, counts: Counts, args: &ExportArgs) -> anyhow::Result<u8> {
+fn finish_export(output: Output, counts: Counts, args: &ExportArgs) -> anyhow::Result<u8> {
     let Counts { written, damaged } = counts;
     // Fail if every hand was unreadable, perhaps for lack of a key. Writing an empty file would block the next attempt,
     // because existing files are never overwritten.

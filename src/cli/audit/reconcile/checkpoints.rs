@@ -34,7 +34,7 @@ impl Checkpoints {
             if path.is_dir() {
                 found.add_folder(path, &keys)
             } else {
-                found.add_all(path, files::read_checkpoints(path), &keys)
+                found.add_checkpoints_from_file(path, files::read_checkpoints(path), &keys)
             }
         });
         for line in &found.skipped {
@@ -51,7 +51,7 @@ impl Checkpoints {
         let name = format!("folder {}", escape_for_terminal(&folder.to_string_lossy()));
         for path in files::list_files(folder).with_context(|| name.clone())? {
             if path.parent() == Some(folder) && files::has_checkpoint_name(&path) {
-                self.add_all(&path, files::read_regular_file(&path), keys)?;
+                self.add_checkpoints_from_file(&path, files::read_regular_file(&path), keys)?;
             } else if files::is_alarm_file(folder, &path) {
                 // Skip the checkpoints saved with an alarm. One of them is the checkpoint that the watcher rejected,
                 // and it would make a rewritten log look valid.
@@ -73,7 +73,7 @@ impl Checkpoints {
     }
 
     /// Adds the checkpoints read from a file, and fails if any of them is invalid.
-    fn add_all(
+    fn add_checkpoints_from_file(
         &mut self,
         path: &Path,
         read: Vec<anyhow::Result<SavedCheckpoint>>,
@@ -95,7 +95,7 @@ impl Checkpoints {
     /// Selects a sample of the signed checkpoints that fits into a request. At least half of the space is available to
     /// those that were added by hand, because a watcher's newest checkpoint vouches only for the older ones that the
     /// same watcher saved.
-    pub fn notes_for_request(&self) -> Vec<String> {
+    pub fn select_checkpoints_to_send(&self) -> Vec<String> {
         // Allow 4 bytes for each note's protobuf tag and length.
         let longest = self.verified.iter().map(|saved| saved.note.len() + 4).max().unwrap_or(1);
         let room = REQUEST_BYTES / longest;
@@ -108,14 +108,14 @@ impl Checkpoints {
                 others => added.extend(others),
             }
         }
-        let mut notes = sample_notes(&added, room - watched.len().min(room / 2));
-        notes.extend(sample_notes(&watched, room.saturating_sub(notes.len())));
+        let mut notes = sample_checkpoints(&added, room - watched.len().min(room / 2));
+        notes.extend(sample_checkpoints(&watched, room.saturating_sub(notes.len())));
         notes
     }
 }
 
 /// Selects up to `count` evenly spaced checkpoints, starting with the largest, and returns their signed text.
-fn sample_notes(saved: &[&SavedCheckpoint], count: usize) -> Vec<String> {
+fn sample_checkpoints(saved: &[&SavedCheckpoint], count: usize) -> Vec<String> {
     let step = saved.len().div_ceil(count.max(1)).max(1);
     saved.iter().rev().step_by(step).map(|saved| saved.note.clone()).collect()
 }

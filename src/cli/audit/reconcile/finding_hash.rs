@@ -12,9 +12,12 @@ use crate::replay::PlayedHand;
 use crate::store::{Store, StoreError, StoredRecord, TransferQuery, TransfersOf};
 
 /// Returns the hex hash of a finding and its currently stored records, or `None` if those records are corrupt.
-pub(super) async fn compute(store: &dyn Store, finding: &pb::Finding) -> Result<Option<String>, StoreError> {
+pub(super) async fn compute_finding_hash(
+    store: &dyn Store,
+    finding: &pb::Finding,
+) -> Result<Option<String>, StoreError> {
     let mut hasher = FindingHasher { store, hash: Sha256::new() };
-    hasher.add(&finding.text);
+    hasher.add_bytes(&finding.text);
     match hasher.add_referenced_records(finding).await {
         Err(StoreError::Corrupt(_)) => Ok(None),
         added => added.map(|()| Some(hex::encode(hasher.hash.finalize()))),
@@ -58,14 +61,14 @@ impl FindingHasher<'_> {
             self.add_record(row);
         }
         for PlayerResult { player, seat, put_in, won, rake } in hand.results.iter().filter(|_| is_whole) {
-            self.add(format!("{player} {seat} {put_in} {won} {rake}"));
+            self.add_bytes(format!("{player} {seat} {put_in} {won} {rake}"));
         }
         // Hash the deck only for findings about the deck, because a key rotation re-encrypts it.
         if finding.r#type() == FindingType::Deck
             && let Some(deck) = self.store.deck(hand.id).await?
         {
-            self.add(&deck.key_id);
-            self.add(&deck.sealed);
+            self.add_bytes(&deck.key_id);
+            self.add_bytes(&deck.sealed);
         }
         Ok(())
     }
@@ -76,22 +79,22 @@ impl FindingHasher<'_> {
         let rows = self.store.transfers(&query, Some(before), 1).await?;
         for row in rows.iter().filter(|row| query.of.position(row) == before.next()) {
             self.add_record(&row.stored);
-            self.add(row.transfer.to_string());
+            self.add_bytes(row.transfer.to_string());
         }
         Ok(())
     }
 
     /// Hashes a record's bytes as well as its stored hash, because an attacker can change the bytes and leave the hash.
     fn add_record(&mut self, StoredRecord { record, stored_at, request }: &StoredRecord) {
-        self.add(format!("{} {} {}", record.seq.0, record.hash, stored_at.0));
-        self.add(&record.bytes);
+        self.add_bytes(format!("{} {} {}", record.seq.0, record.hash, stored_at.0));
+        self.add_bytes(&record.bytes);
         if let Some(request) = request {
-            self.add(&request.actor);
-            self.add(&request.id);
+            self.add_bytes(&request.actor);
+            self.add_bytes(&request.id);
         }
     }
 
-    fn add(&mut self, bytes: impl AsRef<[u8]>) {
+    fn add_bytes(&mut self, bytes: impl AsRef<[u8]>) {
         self.hash.update((bytes.as_ref().len() as u64).to_be_bytes());
         self.hash.update(bytes);
     }

@@ -280,7 +280,7 @@ async fn check_store(
 ) -> anyhow::Result<bool> {
     let meter = ProgressMeter::new();
     let database = || format!("database {url}");
-    let mut on_progress = |progress: Progress| meter.set(progress.records, progress.records_total());
+    let mut on_progress = |progress: Progress| meter.set_progress(progress.records, progress.records_total());
     let unfinished = |report: Report, source| audit::Unfinished { so_far: report.into(), source };
     let Some(StateContext { file, mut state, extent, acknowledge, reason }) = saved else {
         let (report, result) = meter.show_during(audit::check(store, scope, &mut on_progress)).await;
@@ -295,11 +295,11 @@ async fn check_store(
     *outcome = CheckOutcome::from_report(&report);
     let baselines = result.map_err(|source| unfinished(report, source)).with_context(database)?;
     let run = CompletedRun { extent, scope, began_at, house, baselines };
-    state.findings.update(&run, outcome);
+    state.findings.update_from_run(&run, outcome);
     state.findings.compute_hashes(store).await.with_context(database)?;
     let accepted = state.findings.acknowledge(&acknowledge, &reason, &run);
     // Update the outcome even if `--acknowledge` failed, so that the findings are printed with their correct IDs.
-    state.update(run, outcome);
+    state.record_completed_run(run, outcome);
     accepted.with_context(|| format!("{} is unchanged", file.name))?;
     file.save(&state)?;
     Ok(state.has_lost_reports(extent, outcome))
@@ -308,7 +308,7 @@ async fn check_store(
 async fn check_via_service(address: &Address, options: &Options, checkpoints: &Checkpoints) -> anyhow::Result<u8> {
     let request = pb::ReconcileRequest {
         table_id: options.args.table.map(|table| table.to_string()).unwrap_or_default(),
-        checkpoints: checkpoints.notes_for_request(),
+        checkpoints: checkpoints.select_checkpoints_to_send(),
         check_decks: options.check_decks || !options.keys.key_file.is_empty(),
     };
     let check_decks = request.check_decks;
@@ -318,7 +318,7 @@ async fn check_via_service(address: &Address, options: &Options, checkpoints: &C
     let responses = async {
         let mut responses = client.audits.reconcile(request).await?.into_inner();
         while let Some(response) = responses.message().await? {
-            progress_bar.set(response.records_checked.unsigned_abs(), response.records_total.unsigned_abs());
+            progress_bar.set_progress(response.records_checked.unsigned_abs(), response.records_total.unsigned_abs());
             outcome.findings.extend(response.findings);
             let totals = response.currency_totals.into_iter();
             outcome.currencies.extend(totals.map(|sum| (sum.currency, sum.total_chips.into())));

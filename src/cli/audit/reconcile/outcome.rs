@@ -10,7 +10,7 @@ use super::checkpoints::Checkpoints;
 use super::saved_findings::MAX_FINDINGS;
 use crate::audit::{Extent, Report, SEED_DAYS};
 use crate::cli::exit::{CLEAN, FINDING};
-use crate::grpc::audit_coverage::{AuditInputs, applicable_lines, describe_checked, pluralise};
+use crate::grpc::audit_coverage::{AuditInputs, applicable_lines, describe_completed_checks, pluralise};
 use crate::text::{escape_for_terminal, escape_json};
 use crate::{grpc, pb};
 
@@ -61,17 +61,17 @@ pub(super) struct EarlierRuns {
 }
 
 impl EarlierRuns {
-    fn checked_lines(&self, coverage: pb::ReconcileCoverage) -> Vec<String> {
+    fn describe_performed_checks(&self, coverage: pb::ReconcileCoverage) -> Vec<String> {
         let grew =
             format!("that the log only grew, from {} to {}", self.leaves, pluralise(coverage.leaf_count, "leaf"));
         let log_hashed = coverage.log_hashed && self.extent == Extent::Full;
-        let others = describe_checked(&pb::ReconcileCoverage { log_hashed, ..coverage });
+        let others = describe_completed_checks(&pb::ReconcileCoverage { log_hashed, ..coverage });
         let staff = format!("{} against the state file", format_staff_record_count(self.staff_records));
         [applicable_lines([(self.has_only_grown && !self.is_first, grew), (self.staff_records > 0, staff)]), others]
             .concat()
     }
 
-    fn not_checked_lines(&self, has_keys: bool) -> Vec<String> {
+    fn describe_skipped_checks(&self, has_keys: bool) -> Vec<String> {
         let counts = [(self.hands, "hand"), (self.leaves, "leaf"), (self.unopened_decks, "deck")];
         let [hands, leaves, decks] =
             counts.map(|(number, name)| pluralise(number.try_into().unwrap_or(i64::MAX), name));
@@ -171,8 +171,8 @@ impl CheckOutcome {
             has_state: self.earlier.is_some(),
             is_command: true,
         };
-        let old = self.earlier.as_ref().map(|earlier| earlier.not_checked_lines(has_keys)).unwrap_or_default();
-        let not_checked = [old, inputs.describe_skipped(&self.summary), checkpoints.skipped.clone()].concat();
+        let old = self.earlier.as_ref().map(|earlier| earlier.describe_skipped_checks(has_keys)).unwrap_or_default();
+        let not_checked = [old, inputs.describe_skipped_checks(&self.summary), checkpoints.skipped.clone()].concat();
         let coverage = self.summary.coverage.unwrap_or_default();
         if args.json {
             say!("{}", escape_json(&self.summary_json(&not_checked).to_string()));
@@ -189,8 +189,10 @@ impl CheckOutcome {
             if coverage.warning_count > 0 {
                 say!("warnings: {}, of which {} are listed", coverage.warning_count, self.warnings.len());
             }
-            for line in
-                self.earlier.as_ref().map_or_else(|| describe_checked(&coverage), |it| it.checked_lines(coverage))
+            for line in self
+                .earlier
+                .as_ref()
+                .map_or_else(|| describe_completed_checks(&coverage), |it| it.describe_performed_checks(coverage))
             {
                 say!("checked: {line}");
             }

@@ -20,7 +20,7 @@ impl ProgressMeter {
         ProgressMeter(bar.with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar())))
     }
 
-    pub fn set(&self, records: u64, total: u64) {
+    pub fn set_progress(&self, records: u64, total: u64) {
         self.0.set_length(total);
         self.0.set_position(records);
     }

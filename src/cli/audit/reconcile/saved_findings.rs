@@ -77,7 +77,7 @@ struct FindingFields {
 
 impl SavedFindings {
     /// Drops the findings that this run has cleared, and adds its new ones.
-    pub fn update(&mut self, run: &CompletedRun<'_>, outcome: &CheckOutcome) {
+    pub fn update_from_run(&mut self, run: &CompletedRun<'_>, outcome: &CheckOutcome) {
         let mut new: BTreeSet<&str> = outcome.findings.iter().map(|finding| finding.text.as_str()).collect();
         // Only a full check clears findings. An incremental check does not read old leaves, so it cannot distinguish a
         // repair from a record that was rewritten together with its leaf.
@@ -103,14 +103,14 @@ impl SavedFindings {
     }
 
     pub fn has_dropped_findings(&self) -> bool {
-        self.0.iter().any(SavedFinding::is_overflow)
+        self.0.iter().any(SavedFinding::is_overflow_marker)
     }
 
     fn note_dropped_findings(&mut self, dropped: BTreeSet<RequiredCoverage>, found_at: &str) {
         let finding =
             pb::Finding { r#type: FindingType::Record.into(), text: OVERFLOW_TEXT.into(), ..Default::default() };
         for needs in dropped {
-            if !self.0.iter().any(|saved| saved.is_overflow() && saved.needs == needs) {
+            if !self.0.iter().any(|saved| saved.is_overflow_marker() && saved.needs == needs) {
                 self.push(finding.clone(), needs, found_at);
             }
         }
@@ -122,8 +122,8 @@ impl SavedFindings {
 
     /// Hashes each finding together with its currently stored records.
     pub async fn compute_hashes(&mut self, store: &dyn Store) -> Result<(), StoreError> {
-        for saved in self.0.iter_mut().filter(|saved| !saved.is_overflow()) {
-            saved.hash = finding_hash::compute(store, &saved.finding).await?;
+        for saved in self.0.iter_mut().filter(|saved| !saved.is_overflow_marker()) {
+            saved.hash = finding_hash::compute_finding_hash(store, &saved.finding).await?;
         }
         Ok(())
     }
@@ -151,7 +151,7 @@ impl SavedFindings {
         let by_text: BTreeMap<&str, &SavedFinding> = self.0.iter().map(|saved| (&*saved.finding.text, saved)).collect();
         for finding in &found {
             match by_text.get(finding.text.as_str()) {
-                Some(saved) => saved.add_to(outcome, ""),
+                Some(saved) => saved.add_to_outcome(outcome, ""),
                 None => outcome.findings.push(finding.clone()),
             }
         }
@@ -160,7 +160,7 @@ impl SavedFindings {
         for saved in self.0.iter().filter(|saved| !texts.contains(&saved.finding.text)) {
             let found_at = &saved.found_at;
             let advice = saved.needs.required_options();
-            saved.add_to(outcome, &format!(" (found at {found_at}: once it is mended, run {advice})"));
+            saved.add_to_outcome(outcome, &format!(" (found at {found_at}: once it is mended, run {advice})"));
         }
         outcome.summary.finding_count = i64::try_from(outcome.findings.len()).unwrap_or(i64::MAX);
         outcome.findings.len() - current_count
@@ -172,7 +172,7 @@ impl SavedFinding {
         self.hash.as_ref()?.get(..ID_DIGITS)
     }
 
-    fn is_overflow(&self) -> bool {
+    fn is_overflow_marker(&self) -> bool {
         self.finding.text == OVERFLOW_TEXT
     }
 
@@ -192,7 +192,7 @@ impl SavedFinding {
 
     /// Adds this finding to `outcome`, as either acknowledged or failing. Appends `note` to the text of a failing
     /// finding.
-    fn add_to(&self, outcome: &mut CheckOutcome, note: &str) {
+    fn add_to_outcome(&self, outcome: &mut CheckOutcome, note: &str) {
         let text = &self.finding.text;
         let text = match self.acknowledgement.clone() {
             Some(Acknowledgement { hash, time, reason }) if Some(&hash) == self.hash.as_ref() => {

@@ -42,7 +42,7 @@ pub(super) struct CompletedRun<'a> {
 impl HouseIdentity {
     pub async fn read(store: &dyn Store) -> Result<HouseIdentity, StoreError> {
         let Some(log) = store.log() else { return Ok(HouseIdentity::default()) };
-        let note = match log.state().await {
+        let note = match log.read_log_state().await {
             // Ignore the corruption here, because the audit reports it as a finding.
             Err(StoreError::Corrupt(_)) => None,
             state => state?.checkpoint,
@@ -73,7 +73,7 @@ impl State {
 
     /// Stores the resume points of `run`, and adds the results of earlier runs to `outcome`. Update `findings` before
     /// this call.
-    pub fn update(&mut self, run: CompletedRun<'_>, outcome: &mut CheckOutcome) {
+    pub fn record_completed_run(&mut self, run: CompletedRun<'_>, outcome: &mut CheckOutcome) {
         let carried_over = self.findings.apply_to(outcome);
         let CompletedRun { extent, began_at, house, baselines, .. } = run;
         self.has_compared_reports |= were_reports_compared(outcome);

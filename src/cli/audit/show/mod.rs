@@ -58,7 +58,7 @@ pub struct ShowArgs {
 pub async fn run(args: &ShowArgs) -> anyhow::Result<u8> {
     let ShowArgs { connect, access, database, postgres, keys, .. } = args.clone();
     let mut source =
-        SourceArgs { connect, access, database, postgres, keys }.open(args.opening.mode_or(Mode::Read)).await?;
+        SourceArgs { connect, access, database, postgres, keys }.open(args.opening.database_mode(Mode::Read)).await?;
     let text = Box::pin(render_requested_hand(args, &mut source)).await;
     source.close().await;
     say!("{}", text?);
@@ -68,8 +68,10 @@ pub async fn run(args: &ShowArgs) -> anyhow::Result<u8> {
 async fn render_requested_hand(args: &ShowArgs, source: &mut HandSource) -> anyhow::Result<String> {
     // Fetch the history before opening the deck, because an opening is recorded permanently even if a later call fails.
     let mut history = fetch_history(args, source).await?;
-    let settings = tournament_settings(&history, source).await.unwrap_or_default();
-    let Some(options) = args.opening.options(source).await? else { return Ok(text::render_hand(&history, &settings)) };
+    let settings = fetch_tournament_settings(&history, source).await.unwrap_or_default();
+    let Some(options) = args.opening.build_open_deck_options(source).await? else {
+        return Ok(text::render_hand(&history, &settings));
+    };
     let opened = open_deck(source, args.hand, options).await?;
     if history.hand.as_ref().is_none_or(|hand| hand.end_time.is_none()) {
         // The hand ended between the two calls, so fetch its complete history.
@@ -79,7 +81,7 @@ async fn render_requested_hand(args: &ShowArgs, source: &mut HandSource) -> anyh
 }
 
 /// Fetches the table's settings for a tournament hand. Returns `None` on error, so that the hand is still shown.
-async fn tournament_settings(
+async fn fetch_tournament_settings(
     history: &pb::GetHandHistoryResponse,
     source: &mut HandSource,
 ) -> Option<pb::TableSettings> {

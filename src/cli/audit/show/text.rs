@@ -236,7 +236,7 @@ impl HandRenderer<'_> {
     /// Writes the whole deck. If the deck was cut, also writes the position from which each card was dealt.
     fn write_deck(&mut self, opened: &pb::OpenDeckResponse) {
         self.write_blank_line();
-        let Some(dealt) = opened.cut_positions() else {
+        let Some(dealt) = opened.card_positions_by_player() else {
             self.write_line("THE DECK, FROM THE TOP");
             for row in opened.deck.chunks(13) {
                 self.write_line(&format!("  {}", row.join(" ")));

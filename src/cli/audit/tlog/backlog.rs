@@ -39,11 +39,11 @@ impl Backlog {
     }
 
     /// Reads the new and changed files, and warns about any content that is not a valid checkpoint of this log.
-    pub fn scan(&mut self, folder: &WatcherFolder, origin: &str, keys: &[Verifier]) -> anyhow::Result<()> {
+    pub fn scan_folder(&mut self, folder: &WatcherFolder, origin: &str, keys: &[Verifier]) -> anyhow::Result<()> {
         let check = |checkpoint: &Checkpoint| {
             ensure!(
                 checkpoint.origin() == origin,
-                "the checkpoint belongs to the log {}, not to {origin}",
+                "it is a checkpoint of the log {}, not of {origin}",
                 checkpoint.origin()
             );
             Ok(checkpoint.verify(keys).map(drop)?)
@@ -65,7 +65,7 @@ impl Backlog {
         if !found.is_empty() {
             // The cached checkpoints are known to be consistent with each other. Compare the largest of them with the
             // log anyway, because another watcher may have written the cache.
-            let list = folder.compared_trees();
+            let list = folder.read_compared_trees();
             let (listed, others): (Vec<_>, _) = found.into_iter().partition(|saved| list.contains(&tree_key(saved)));
             self.uncached += others.len();
             self.waiting.extend(others);
@@ -81,11 +81,11 @@ impl Backlog {
     }
 
     /// Records that the newest checkpoint extends [`Backlog::first`].
-    pub fn confirm_first(&mut self, folder: &WatcherFolder) -> anyhow::Result<()> {
+    pub fn confirm_first_checkpoint(&mut self, folder: &WatcherFolder) -> anyhow::Result<()> {
         self.waiting.pop();
         if self.waiting.is_empty() && self.uncached >= CACHE_THRESHOLD {
             self.uncached = 0;
-            folder.set_compared_trees(&self.compared)?;
+            folder.save_compared_trees(&self.compared)?;
         }
         Ok(())
     }

@@ -59,7 +59,7 @@ impl WatcherFolder {
     }
 
     /// Reads the keys that have signed accepted checkpoints.
-    pub fn keys(&self) -> anyhow::Result<Vec<Verifier>> {
+    pub fn read_verifier_keys(&self) -> anyhow::Result<Vec<Verifier>> {
         let path = self.keys_path();
         let text = verifier_keys::read_text_or_empty(&path).with_context(|| describe_file(&path))?;
         if text.trim().is_empty() {
@@ -69,17 +69,17 @@ impl WatcherFolder {
         }
     }
 
-    pub fn set_keys(&self, keys: &[Verifier]) -> anyhow::Result<()> {
+    pub fn save_verifier_keys(&self, keys: &[Verifier]) -> anyhow::Result<()> {
         write_durably(&self.keys_path(), &verifier_keys::format_lines(keys))
     }
 
     /// Reads the cached list of trees that an earlier run found to be consistent with each other. If the cache is
     /// missing, the list is empty and the trees are compared again.
-    pub fn compared_trees(&self) -> BTreeSet<String> {
+    pub fn read_compared_trees(&self) -> BTreeSet<String> {
         input::read_text(self.path.join(COMPARED_FILE)).unwrap_or_default().lines().map(str::to_owned).collect()
     }
 
-    pub fn set_compared_trees(&self, trees: &BTreeSet<String>) -> anyhow::Result<()> {
+    pub fn save_compared_trees(&self, trees: &BTreeSet<String>) -> anyhow::Result<()> {
         write_durably(&self.path.join(COMPARED_FILE), &trees.iter().flat_map(|tree| [tree, "\n"]).collect::<String>())
     }
 
@@ -92,9 +92,9 @@ impl WatcherFolder {
     }
 
     /// Returns the checkpoint to resume from. That is the one in the highest-numbered file, and its signature is not
-    /// verified. If there are no numbered files, returns the largest checkpoint that one of `keys` signed, ignoring
-    /// subfolders.
-    pub fn newest(&self, keys: &[Verifier]) -> anyhow::Result<Option<SavedCheckpoint>> {
+    /// verified. If there are no numbered files, returns the largest checkpoint that one of `read_verifier_keys`
+    /// signed, ignoring subfolders.
+    pub fn read_newest_checkpoint(&self, keys: &[Verifier]) -> anyhow::Result<Option<SavedCheckpoint>> {
         let found: Vec<SavedCheckpoint> = if let Some((_, path)) = self.numbered_files()?.pop() {
             let read: anyhow::Result<_> = checkpoint_files::read_regular_file(&path).into_iter().collect();
             read.with_context(|| format!("{} is damaged: restore it, or move it away", describe_file(&path)))?
@@ -119,7 +119,7 @@ impl WatcherFolder {
     /// Saves a checkpoint. Never overwrites a different file of the same name, because that file may prove a fork.
     pub fn save_checkpoint(&self, checkpoint: Checkpoint, note: &str) -> anyhow::Result<SavedCheckpoint> {
         let mut path = self.checkpoint_path(checkpoint.head().size);
-        if path.exists() && !input::read_raw(&path).is_ok_and(|existing| existing == note.as_bytes()) {
+        if path.exists() && !input::read_raw_file(&path).is_ok_and(|existing| existing == note.as_bytes()) {
             path.set_extension(format!("{}.{EXTENSION}", hex::encode(&checkpoint.head().root.0[..8])));
         }
         write_durably(&path, note)?;
@@ -127,13 +127,13 @@ impl WatcherFolder {
     }
 
     /// Prunes old checkpoints after `added` new ones were saved. The newest checkpoint must extend all others.
-    pub fn prune(&self, added: usize) -> anyhow::Result<()> {
+    pub fn prune_old_checkpoints(&self, added: usize) -> anyhow::Result<()> {
         // Consider only checkpoints that have just stopped being recent, so that wrong modification times cannot cause
         // older ones to be deleted.
         for newer in (RECENT_CHECKPOINTS..RECENT_CHECKPOINTS + added).rev() {
             let all = self.numbered_files()?;
             if let [.., (_, before), (_, candidate)] = &all[..all.len().saturating_sub(newer)]
-                && time_between(before, candidate).is_some_and(|time| time < PRUNED_SPACING)
+                && mtime_difference(before, candidate).is_some_and(|time| time < PRUNED_SPACING)
             {
                 fs::remove_file(candidate).with_context(|| describe_file(candidate))?;
             }
@@ -182,7 +182,7 @@ fn write_durably(path: &Path, text: &str) -> anyhow::Result<()> {
 
 /// Returns the time from the modification of `first` to that of `second`. Returns `None` if `second` is older, or if a
 /// modification time is unavailable.
-fn time_between(first: &Path, second: &Path) -> Option<Duration> {
+fn mtime_difference(first: &Path, second: &Path) -> Option<Duration> {
     let modified = |path: &Path| path.metadata().and_then(|metadata| metadata.modified()).ok();
     modified(second)?.duration_since(modified(first)?).ok()
 }

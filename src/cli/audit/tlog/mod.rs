@@ -73,7 +73,7 @@ pub(in crate::cli) async fn run(command: &Tlog) -> anyhow::Result<u8> {
             Ok(CLEAN)
         }
         Tlog::VerifierKey { file } => {
-            for key in log_keys::load_existing(file)? {
+            for key in log_keys::load_key_file(file)? {
                 say!("{}", key.verifier());
             }
             Ok(CLEAN)

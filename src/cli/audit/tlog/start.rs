@@ -31,9 +31,9 @@ pub(in crate::cli) struct StartArgs {
 
 pub(super) async fn run(args: &StartArgs) -> anyhow::Result<u8> {
     let url = DatabaseUrl::parse(&args.database)?;
-    let mut keys = log_keys::load_configured(&args.keys)?;
+    let mut keys = log_keys::load_configured_keys(&args.keys)?;
     if keys.is_empty() {
-        keys = log_keys::load_default(&url)?;
+        keys = log_keys::load_default_keys(&url)?;
     }
     let no_key = "there is no key to sign with: create one with `razz-dealer tlog new-key`, and add --tlog-key-file";
     let origin = keys.first().context(no_key)?.verifier().name().to_owned();
@@ -45,11 +45,11 @@ pub(super) async fn run(args: &StartArgs) -> anyhow::Result<u8> {
     }
     let log = Log::new(store.clone(), keys.clone());
     let before = log.checkpoint(0).await;
-    let mut started = log.start().await;
+    let mut started = log.sign_first_checkpoint().await;
     if args.repair && matches!(started, Err(LogError::Forked(_))) {
         started = async {
             log.reset().await?;
-            log.start().await
+            log.sign_first_checkpoint().await
         }
         .await;
     }
@@ -76,7 +76,7 @@ pub(super) async fn run(args: &StartArgs) -> anyhow::Result<u8> {
     }
     if let Some(default) = DefaultKeyFiles::for_database(&url) {
         default.mark_log_started()?;
-        match default.publish(&keys) {
+        match default.publish_verifier_keys(&keys) {
             // If the key was given with `--tlog-key-file`, this failure is only a warning, because that option must
             // also work with a read-only folder.
             Err(error) if args.keys.files().next().is_some() => {

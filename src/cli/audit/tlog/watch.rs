@@ -1,5 +1,5 @@
-//! `razz-dealer tlog watch`: the external log watcher. [`check_response`] evaluates each response, and this module does
-//! the polling and the file I/O.
+//! `razz-dealer tlog watch`: the external log watcher. [`verify_checkpoint_response`] evaluates each response, and this
+//! module does the polling and the file I/O.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -18,7 +18,7 @@ use crate::cli::signals::{run_until_signal, stop_signal};
 use crate::client::is_unavailable;
 use crate::evidence::{Checkpoint, Verifier};
 use crate::tlog::LogError;
-use crate::tlog::watcher::{Alarm, CheckpointResponse, Verdict, check_response};
+use crate::tlog::watcher::{Alarm, CheckpointResponse, Verdict, verify_checkpoint_response};
 
 /// The delay between requests while the log appears to be behind, or after a failed comparison request.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
@@ -108,9 +108,9 @@ impl<'a> Watcher<'a> {
         service: CheckpointClient,
         folder: WatcherFolder,
     ) -> anyhow::Result<Self> {
-        let saved_keys = folder.keys()?;
+        let saved_keys = folder.read_verifier_keys()?;
         let trusted = if given.is_empty() { saved_keys.clone() } else { given };
-        let saved = folder.newest(&trusted)?;
+        let saved = folder.read_newest_checkpoint(&trusted)?;
         if folder.alarms_path().exists() {
             warn(&format!("warning: {} contains alarms from earlier runs", folder.alarms_path().display()));
         }
@@ -128,13 +128,13 @@ impl<'a> Watcher<'a> {
             last_warning: None,
         };
         if !watcher.trusted.is_empty() {
-            watcher.verify_newest(&watcher.trusted)?;
+            watcher.verify_newest_checkpoint(&watcher.trusted)?;
         }
         Ok(watcher)
     }
 
     /// Verifies the signature of the saved checkpoint, so that a damaged file is not mistaken for a fork of the log.
-    fn verify_newest(&self, keys: &[Verifier]) -> anyhow::Result<()> {
+    fn verify_newest_checkpoint(&self, keys: &[Verifier]) -> anyhow::Result<()> {
         let Some(SavedCheckpoint { checkpoint, path, .. }) = &self.newest else { return Ok(()) };
         let advice = "pass its key with --verifier-key, or use a separate folder for each log";
         let context = || format!("{} cannot be verified ({advice})", describe_file(path));
@@ -155,7 +155,7 @@ impl<'a> Watcher<'a> {
                 Err(error) => self.warn_of_retry(&in_words(&error_hints::add_hint(error).await)),
                 Ok(reply) => {
                     has_responded = true;
-                    match self.poll(reply).await? {
+                    match self.check_log_consistency(reply).await? {
                         PollResult::Consistent if self.args.once => return Ok(CLEAN),
                         PollResult::Consistent => waited_seconds = 0,
                         PollResult::Unfinished(why) if self.args.once => {
@@ -191,27 +191,31 @@ impl<'a> Watcher<'a> {
 
     /// Checks the dealer's reply, and then compares the folder's other checkpoints with the log. The poll succeeds only
     /// if both steps find no inconsistency.
-    async fn poll(&mut self, reply: CheckpointReply) -> anyhow::Result<PollResult> {
+    async fn check_log_consistency(&mut self, reply: CheckpointReply) -> anyhow::Result<PollResult> {
         let is_first = self.newest.is_none();
         if let Some(alarm) = self.process_reply(&reply)? {
             return Ok(PollResult::Alarm(alarm, reply.response, self.newest.clone().map(Box::new)));
         }
         let Some(saved) = &self.newest else { return Ok(PollResult::Consistent) };
-        self.backlog.scan(&self.folder, saved.checkpoint.origin(), &[&self.trusted[..], &self.saved_keys].concat())?;
+        self.backlog.scan_folder(
+            &self.folder,
+            saved.checkpoint.origin(),
+            &[&self.trusted[..], &self.saved_keys].concat(),
+        )?;
         while let Some(other) = self.backlog.first().cloned() {
-            match self.compare(other).await? {
-                PollResult::Consistent => self.backlog.confirm_first(&self.folder)?,
+            match self.compare_with_newest_checkpoint(other).await? {
+                PollResult::Consistent => self.backlog.confirm_first_checkpoint(&self.folder)?,
                 trouble => return Ok(trouble),
             }
         }
-        self.folder.prune(self.added)?;
+        self.folder.prune_old_checkpoints(self.added)?;
         self.report_success(is_first);
         Ok(PollResult::Consistent)
     }
 
     /// Asks the dealer to prove that the newest saved checkpoint extends `other`. The proof must lead to exactly that
     /// checkpoint, because a dealer with a forked log could answer each request from whichever branch fits.
-    async fn compare(&mut self, other: SavedCheckpoint) -> anyhow::Result<PollResult> {
+    async fn compare_with_newest_checkpoint(&mut self, other: SavedCheckpoint) -> anyhow::Result<PollResult> {
         if self.is_newest(&other.checkpoint) {
             return Ok(PollResult::Consistent);
         }
@@ -228,9 +232,9 @@ impl<'a> Watcher<'a> {
             {
                 return Ok(PollResult::Alarm(alarm, newest.response, self.newest.clone().map(Box::new)));
             }
-            why = match reply
-                .map(|reply| (check_response(Some(&other.checkpoint), &self.trusted, &reply.response), reply))
-            {
+            why = match reply.map(|reply| {
+                (verify_checkpoint_response(Some(&other.checkpoint), &self.trusted, &reply.response), reply)
+            }) {
                 Ok((Err(alarm), reply)) => return Ok(PollResult::Alarm(alarm, reply.response, Some(Box::new(other)))),
                 Ok((Ok(Verdict::Grown(offered) | Verdict::Unchanged(offered)), _)) if self.is_newest(&offered) => {
                     return Ok(PollResult::Consistent);
@@ -254,10 +258,10 @@ impl<'a> Watcher<'a> {
                 !keys.is_empty(),
                 "this dealer has no signing key, so it reports no verifier key: add --verifier-key"
             );
-            self.verify_newest(keys)?;
+            self.verify_newest_checkpoint(keys)?;
         }
         match (
-            check_response(self.newest.as_ref().map(|saved| &saved.checkpoint), keys, &reply.response),
+            verify_checkpoint_response(self.newest.as_ref().map(|saved| &saved.checkpoint), keys, &reply.response),
             &reply.response,
         ) {
             (Err(alarm), _) => return Ok(Some(alarm)),
@@ -293,7 +297,7 @@ impl<'a> Watcher<'a> {
         let new: Vec<_> = self.trusted.iter().filter(has_signed).filter(is_new).cloned().collect();
         if !new.is_empty() {
             self.saved_keys.extend(new);
-            self.folder.set_keys(&self.saved_keys)?;
+            self.folder.save_verifier_keys(&self.saved_keys)?;
         }
         self.unknown_signer = reported.iter().filter(has_signed).find(|key| !self.saved_keys.contains(key)).cloned();
         Ok(())

@@ -46,7 +46,7 @@ pub(super) fn run(paths: &[PathBuf], receipt_files: &[PathBuf], trusted: Trusted
     // Verify proof files last, because they are compared with the evidence of their hand.
     let mut proofs = Vec::new();
     for path in &found.files {
-        match input::read_up_to(path, MAX_FILE_KIB).map(AnyFile::read) {
+        match input::read_file_with_limit(path, MAX_FILE_KIB).map(AnyFile::read) {
             Ok(Ok(AnyFile::Evidence(file))) => batch.verify_evidence(path, &file),
             Ok(Ok(AnyFile::Proof(file))) => proofs.push((path, file)),
             Ok(Err(error)) => batch.report_unreadable(path, &error),
@@ -65,12 +65,12 @@ pub(super) fn run(paths: &[PathBuf], receipt_files: &[PathBuf], trusted: Trusted
     }
     let is_many = found.files != paths || paths.len() > 1;
     if is_many {
-        say!("{}", batch.counts.summary(found.skipped.len()));
+        say!("{}", batch.counts.format_summary(found.skipped.len()));
     }
     if is_many && (trusted.receipts.is_some() || batch.has_pledge) {
         let receipts = trusted.receipts.unwrap_or(Receipts::NONE);
-        let hands = batch.tally.hands(receipts);
-        say!("{}", cuts::summary(&hands, receipts, &listed));
+        let hands = batch.tally.downgrade_reasons(receipts);
+        say!("{}", cuts::summarise_cuts(&hands, receipts, &listed));
         let lacks_evidence = hands.iter().any(|(cause, _)| *cause == Some(DowngradeReason::WithoutEvidence));
         if lacks_evidence && !paths.iter().any(|path| path.is_dir()) {
             say!("Only the files that you named count as evidence. {NEEDS_FOLDER}");
@@ -109,34 +109,36 @@ impl<'a> Batch<'a> {
     }
 
     fn verify_evidence(&mut self, path: &'a Path, file: &EvidenceFile) {
-        match file.check(self.trusted) {
+        match file.verify_hand(self.trusted) {
             Err(failure) if failure.is_newer_format() => {
                 self.report_unreadable(path, &format!("{failure}. Use a newer razz-dealer"));
             }
             Err(failure) => {
-                self.tally.add_unproved(file.hand, true);
+                self.tally.add_unproved_hand(file.hand, true);
                 self.report_failed_check(path, failure.name(), &failure);
-                if let Some(signers) = file.signers(self.trusted.keys).ok().filter(|signers| !signers.is_empty()) {
+                if let Some(signers) =
+                    file.verify_signatures(self.trusted.keys).ok().filter(|signers| !signers.is_empty())
+                {
                     say!("{}", explanation::describe_signers(&signers));
                 }
             }
             Ok(_) if self.trusted.keys.is_empty() => {
                 self.counts.unchecked += 1;
-                self.tally.add_unproved(file.hand, false);
+                self.tally.add_unproved_hand(file.hand, false);
                 say!("UNCHECKED: {}: {NEEDS_KEY}", display_path(path));
             }
-            Ok(checked) => self.accept(path, checked),
+            Ok(checked) => self.add_verified_hand(path, checked),
         }
     }
 
-    fn accept(&mut self, path: &'a Path, checked: CheckedHand) {
+    fn add_verified_hand(&mut self, path: &'a Path, checked: CheckedHand) {
         if let Err(contradiction) = self.joined.add_hand(path, &checked) {
-            self.tally.add_unproved(checked.id, true);
+            self.tally.add_unproved_hand(checked.id, true);
             self.report_contradiction(path, &contradiction);
             return say!("{}", explanation::describe_signers(&checked.logged.signers));
         }
         self.counts.proved += 1;
-        self.tally.add_proved(&checked, self.trusted.receipts.unwrap_or(Receipts::NONE));
+        self.tally.add_proved_hand(&checked, self.trusted.receipts.unwrap_or(Receipts::NONE));
         self.has_pledge |= checked.hand.pledges().next().is_some();
         for warning in &checked.warnings {
             *self.counts.warnings.entry(warning.name()).or_default() += 1;
@@ -167,7 +169,7 @@ impl<'a> Batch<'a> {
                 lines.extend(seats.into_iter().chain([explanation::describe_signers(signers)]));
             }
             Some((Err(failure), _)) => return self.report_failed_check(path, failure.name(), &failure),
-            None => lines.extend(explanation::seat_caveat(&file)),
+            None => lines.extend(explanation::unchecked_seat_warning(&file)),
         }
         if root.is_none() && !self.trusted.keys.is_empty() {
             self.counts.unsigned += 1;
@@ -191,7 +193,7 @@ impl<'a> Batch<'a> {
 /// proof of the whole deck.
 fn describe_seats(file: &ProofFile, deal: &Deal) -> Result<Vec<String>, Failure> {
     let cards = if matches!(file.proof, Proof::Deck(_)) { Vec::new() } else { file.cards() };
-    let line = |(position, card)| match deal.seat_of(position)? {
+    let line = |(position, card)| match deal.recipient_seat(position)? {
         Some(seat) => Ok(format!("By the evidence of the hand, {card} was due to seat {seat}.")),
         None => Ok(format!("By the evidence of the hand, {card} was the common card.")),
     };
@@ -215,7 +217,7 @@ pub(super) struct Counts {
 }
 
 impl Counts {
-    pub fn summary(&self, skipped: usize) -> String {
+    pub fn format_summary(&self, skipped: usize) -> String {
         let Counts { proved, without_root, refused, unchecked, unsigned, unreadable, .. } = *self;
         let warnings: Vec<String> = self.warnings.iter().map(|(name, count)| format!("{count} {name}")).collect();
         let if_any = |count: usize, text: String| if count == 0 { String::new() } else { text };

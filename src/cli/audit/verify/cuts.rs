@@ -21,7 +21,7 @@ pub(in crate::cli) fn read_receipts(paths: &[PathBuf]) -> anyhow::Result<Receipt
     let mut receipts = Receipts::default();
     for path in paths {
         let not_text = "the file is neither UTF-8 text nor UTF-16 text with a byte order mark";
-        let bytes = input::read_up_to(path, MAX_KIB).map_err(|error| error.to_string());
+        let bytes = input::read_file_with_limit(path, MAX_KIB).map_err(|error| error.to_string());
         let added = bytes.and_then(|bytes| receipts.add_file(&decode_text(bytes).ok_or(not_text)?));
         added.map_err(|why| {
             anyhow!("{}", escape_for_terminal(&format!("receipts {}: {}", path.display(), truncate_error(&why))))
@@ -37,9 +37,9 @@ pub(in crate::cli) fn read_receipts(paths: &[PathBuf]) -> anyhow::Result<Receipt
 }
 
 /// Returns the line that explains how the player's cut of a hand is graded: full, partial or none.
-pub(super) fn describe_grade(checked: &CheckedHand, receipts: &Receipts) -> String {
-    let own = receipts.own_seats(checked).describe().unwrap_or_default();
-    match receipts.grade(checked) {
+pub(super) fn describe_cut_grade(checked: &CheckedHand, receipts: &Receipts) -> String {
+    let own = receipts.own_seats(checked).format_seat_list().unwrap_or_default();
+    match receipts.grade_cut(checked) {
         CutGrade::Full => {
             let limit = " But the house can spoil deals that it dislikes, so judge all your hands.";
             let but =
@@ -53,7 +53,7 @@ pub(super) fn describe_grade(checked: &CheckedHand, receipts: &Receipts) -> Stri
         CutGrade::Partial { deals } => format!(
             "Cut: partial. Your cut is there, but a pledged one is missing: {}. The house had up to {deals} \
              deals to pick from.",
-            checked.hand.missing_cuts().describe().unwrap_or_default()
+            checked.hand.missing_cuts().format_seat_list().unwrap_or_default()
         ),
         CutGrade::None(why) => format!("Cut: none. {}", describe_uncut_reason(why)),
     }
@@ -74,7 +74,7 @@ const fn describe_uncut_reason(why: UncutReason) -> &'static str {
 
 /// Summarises the cuts of all hands, with an upper bound on how much the house could have influenced the player's
 /// chances. `listed` contains the hands from the `hands-without-receipts.txt` files.
-pub(super) fn summary(
+pub(super) fn summarise_cuts(
     hands: &[(Option<DowngradeReason>, Option<TableHandNumber>)],
     receipts: &Receipts,
     listed: &BTreeSet<TableHandNumber>,
@@ -124,10 +124,12 @@ fn describe_uncounted_hands(
             format_hand_list(listed.difference(counted).copied(), count)
         ));
     }
-    let inner = ranges_by_table(counted.iter().copied());
+    let inner = hand_ranges_by_table(counted.iter().copied());
     let mut between = Vec::new();
     let mut outside = Vec::new();
-    for (table, (start, end)) in ranges_by_table(counted.iter().copied().chain(receipts.uncounted_range_bounds())) {
+    for (table, (start, end)) in
+        hand_ranges_by_table(counted.iter().copied().chain(receipts.not_playing_range_bounds()))
+    {
         let (low, high) = inner.get(&table).copied().unwrap_or((end, end));
         between.push((table, low, high));
         outside.extend([(table, start, low), (table, high, end)]);
@@ -150,7 +152,7 @@ fn describe_uncounted_hands(
 }
 
 /// Returns the half-open range of hand numbers for each table.
-fn ranges_by_table(hands: impl Iterator<Item = TableHandNumber>) -> BTreeMap<TableId, (u64, u64)> {
+fn hand_ranges_by_table(hands: impl Iterator<Item = TableHandNumber>) -> BTreeMap<TableId, (u64, u64)> {
     let mut spans = BTreeMap::new();
     for (table, number) in hands {
         let (start, end) = spans.entry(table).or_insert((number, number));

@@ -20,13 +20,13 @@ pub(super) fn describe_hand(checked: &CheckedHand, trusted: TrustedInputs<'_>) -
     let mut lines: Vec<String> = checked.warnings.iter().map(|warning| format!("WARNING: {warning}")).collect();
     let receipts = trusted.receipts.unwrap_or(Receipts::NONE);
     if trusted.receipts.is_some() || checked.hand.pledges().next().is_some() {
-        lines.push(cuts::describe_grade(checked, receipts));
+        lines.push(cuts::describe_cut_grade(checked, receipts));
     }
     // A receipt with the hash of the hand's first record counts as a known deck root, because that hash covers the
     // root.
     let has_root =
         trusted.root.is_some() || receipts.for_hand(checked.id).iter().any(|receipt| receipt.opening().is_some());
-    let limits = unprovable_claims(checked, has_root, receipts.grade(checked));
+    let limits = unprovable_claims(checked, has_root, receipts.grade_cut(checked));
     lines.push(describe_own_cards(checked));
     lines.extend(describe_payments(&checked.hand));
     let owner = checked.hand.opening().dealt_in.iter().find(|dealt| Some(dealt.seat) == checked.own_seat);
@@ -67,7 +67,7 @@ fn format_cards(cards: impl IntoIterator<Item = Card>) -> String {
 }
 
 /// Whether the cards at all `positions` are proved against the deck root.
-fn are_proved(checked: &CheckedHand, mut positions: impl Iterator<Item = u8>) -> bool {
+fn are_cards_proved(checked: &CheckedHand, mut positions: impl Iterator<Item = u8>) -> bool {
     positions.all(|position| checked.proved.card(position).is_some())
 }
 
@@ -76,9 +76,9 @@ fn describe_own_cards(checked: &CheckedHand) -> String {
         return "No card was dealt.".to_owned();
     }
     if let Some(seat) = checked.own_seat {
-        let positions = || checked.deal.positions(seat);
+        let positions = || checked.deal.positions_dealt_to(seat);
         let proved = format_cards(positions().filter_map(|position| checked.proved.card(position)));
-        if are_proved(checked, positions()) {
+        if are_cards_proved(checked, positions()) {
             return format!("Your cards {proved} were the ones due to seat {seat}.");
         }
         let rest = "The others are not proved: see below.";
@@ -89,7 +89,7 @@ fn describe_own_cards(checked: &CheckedHand) -> String {
     }
     let stranger =
         checked.player.as_ref().map(|id| format!("{} was not in this hand. ", escape_for_terminal(id.as_str())));
-    let claim = if are_proved(checked, checked.hand.revealed()) {
+    let claim = if are_cards_proved(checked, checked.hand.revealed()) {
         "The cards below were the ones due to their seats."
     } else {
         "Each seat got the positions that were due to it. The cards are not proved: see below."
@@ -186,7 +186,7 @@ fn describe_seat(checked: &CheckedHand, dealt: &DealtIn) -> Option<String> {
 fn unproved_claims(checked: &CheckedHand) -> Vec<String> {
     let hand = &checked.hand;
     let mut gaps = Vec::new();
-    if !are_proved(checked, hand.revealed()) {
+    if !are_cards_proved(checked, hand.revealed()) {
         gaps.push("That the open cards came from the deck: the hand was voided without its key.".to_owned());
     }
     let is_hidden = |player: &Player| player.down().any(|position| checked.known.card(position).is_none());
@@ -194,10 +194,10 @@ fn unproved_claims(checked: &CheckedHand) -> Vec<String> {
         gaps.push(format!("Your down cards. {}", explain_hidden_cards(&checked.sealed)));
     }
     let mucked = hand.players().filter(|(_, player)| player.showing() == Showing::Mucked && is_hidden(player));
-    if let Some(seats) = mucked.map(|(seat, _)| seat).collect::<SeatSet>().describe() {
+    if let Some(seats) = mucked.map(|(seat, _)| seat).collect::<SeatSet>().format_seat_list() {
         gaps.push(format!("That the mucked cards of {seats} lost. Evidence with those cards shows it."));
     }
-    let is_whole = are_proved(checked, (0..).take(Card::COUNT));
+    let is_whole = are_cards_proved(checked, (0..).take(Card::COUNT));
     if !is_whole {
         let is_due = hand.opening().settings.open_decks && hand.outcome() == Some(&Outcome::Settled);
         let why = if is_due { "The hand was settled without its key." } else { "An opened deck shows it." };
@@ -228,11 +228,11 @@ fn unprovable_claims(checked: &CheckedHand, has_root: bool, grade: CutGrade) -> 
     let voided = matches!(hand.outcome(), Some(Outcome::Voided(_)));
     let restarts =
         checked.records.iter().filter(|record| matches!(record.events[..], [Event::ClockRestarted { .. }])).count();
-    let [late, away] = [false, true].map(|away| checked.timed_out_seats(away).describe());
+    let [late, away] = [false, true].map(|away| checked.timed_out_seats(away).format_seat_list());
     let lines = [
         matches!(grade, CutGrade::None(_)).then(|| random.to_owned()),
         hand.positions()
-            .and(hand.missing_cuts().describe())
+            .and(hand.missing_cuts().format_seat_list())
             .map(|seats| format!("That no cut of {seats} came in time.")),
         Some("That the house kept the hidden cards secret.".to_owned()),
         (!has_root).then(|| root.to_owned()),
@@ -278,7 +278,7 @@ pub(super) fn describe_proof(file: &ProofFile) -> Vec<String> {
 
 /// Returns the caveat that a card proof does not show who got the card, or even that it was dealt. Returns `None` for a
 /// proof of the whole deck.
-pub(super) fn seat_caveat(file: &ProofFile) -> Option<String> {
+pub(super) fn unchecked_seat_warning(file: &ProofFile) -> Option<String> {
     let what = match file.proof {
         Proof::Card { .. } => "The seat was not checked: this does not show who got the card, or that it was dealt.",
         Proof::Hand(_) => "The seats were not checked: this does not show who got the cards, or that they were dealt.",

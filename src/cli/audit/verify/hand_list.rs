@@ -27,7 +27,7 @@ pub(in crate::cli) fn write(folder: &Path, hands: &BTreeSet<TableHandNumber>) ->
 }
 
 pub(super) fn read(path: &Path) -> anyhow::Result<Vec<TableHandNumber>> {
-    let text = decode_text(input::read_up_to(path, MAX_FILE_KIB)?);
+    let text = decode_text(input::read_file_with_limit(path, MAX_FILE_KIB)?);
     let text = text.context("the file is neither UTF-8 text nor UTF-16 text with a byte order mark")?;
     let lines = (1_u64..).zip(text.split('\n').map(|line| line.trim_matches([' ', '\t', '\r', '\u{feff}'])));
     let wrong = |index| format!("line {index}: expected \"hand NUMBER of table TABLE_ID\"");

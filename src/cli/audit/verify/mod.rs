@@ -126,7 +126,7 @@ pub fn run(args: &VerifyArgs) -> anyhow::Result<u8> {
     let unusable = |cause: &dyn Display| {
         anyhow!("{}", text::escape_for_terminal(&format!("proof {}: {}", args.proof.display(), truncate_error(cause))))
     };
-    let bytes = input::read_up_to(&args.proof, MAX_PROOF_KIB).map_err(|error| unusable(&error))?;
+    let bytes = input::read_file_with_limit(&args.proof, MAX_PROOF_KIB).map_err(|error| unusable(&error))?;
     let not_text = "not a valid proof file: expected text in UTF-8, or in UTF-16 with a byte order mark";
     let content = decode_text(bytes).ok_or_else(|| unusable(&not_text))?;
     let file = parse_proof_file(&content, args.root).map_err(|error| {
@@ -142,7 +142,7 @@ pub fn run(args: &VerifyArgs) -> anyhow::Result<u8> {
     } else {
         say!("PROVED: {}", explanation::NO_ROOT_CAVEAT);
     }
-    for line in explanation::describe_proof(&file).into_iter().chain(explanation::seat_caveat(&file)) {
+    for line in explanation::describe_proof(&file).into_iter().chain(explanation::unchecked_seat_warning(&file)) {
         say!("{line}");
     }
     Ok(CLEAN)

@@ -12,7 +12,7 @@ use self::report::{HandOutcome, Report};
 use crate::engine::Preset;
 use crate::history::phh::play::FallbackRules;
 use crate::history::phh::{HandReader, ParsedEntry, Problem};
-use crate::lab::playback::{ReplayError, Service, play_parsed};
+use crate::lab::playback::{ReplayError, Service, replay_parsed_hand};
 
 /// Options of `replay`.
 #[derive(Clone, Debug, clap::Args)]
@@ -132,7 +132,7 @@ pub(in crate::cli) async fn run_with(options: Options) -> anyhow::Result<u8> {
     let mut service = if options.service { Some(Service::start(rules).await?) } else { None };
     let mut report = Report::new(json);
     for path in &files {
-        play_file(path, service.as_mut(), fallback, &mut report).await?;
+        replay_file(path, service.as_mut(), fallback, &mut report).await?;
     }
     let code = report.finish();
     if let Some(service) = service {
@@ -142,7 +142,7 @@ pub(in crate::cli) async fn run_with(options: Options) -> anyhow::Result<u8> {
 }
 
 /// Plays and reports the hands of a file one at a time, so that only one hand is in memory.
-async fn play_file(
+async fn replay_file(
     path: &Path,
     mut service: Option<&mut Service>,
     fallback: FallbackRules,
@@ -160,7 +160,7 @@ async fn play_file(
     let is_slow = service.is_some() || !input.metadata().is_ok_and(|metadata| metadata.is_file());
     for (name, found) in HandReader::new(&file, input) {
         let outcome = match found {
-            ParsedEntry::Razz(parsed) => match play_parsed(service.as_deref_mut(), &parsed, fallback).await {
+            ParsedEntry::Razz(parsed) => match replay_parsed_hand(service.as_deref_mut(), &parsed, fallback).await {
                 Ok(replayed) => HandOutcome::Played(parsed, Box::new(replayed)),
                 Err(ReplayError::File(line, problem)) => HandOutcome::Error(line, problem),
                 Err(ReplayError::Service(error)) => return Err(error),

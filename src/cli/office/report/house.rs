@@ -48,11 +48,11 @@ pub(super) async fn report_rake(RakeArgs { by, scope }: &RakeArgs) -> anyhow::Re
     let (report, pages) = service.list(request, scope.list.limit()).await?;
     let mut layout = scope
         .list_layout(subject, &period, report.coverage)
-        .total("hand_count", "Hands in the period", report.hand_count)
-        .total("total_rake", "Rake in the period", report.total_rake)
-        .total("uncollected_rake", "Uncollected rake now", report.uncollected_rake);
+        .with_total("hand_count", "Hands in the period", report.hand_count)
+        .with_total("total_rake", "Rake in the period", report.total_rake)
+        .with_total("uncollected_rake", "Uncollected rake now", report.uncollected_rake);
     if *by == Grouping::Table {
-        layout = layout.names(TableNames::read_newest(&service, Some(scope.currency.name())).await?);
+        layout = layout.with_table_names(TableNames::read_newest(&service, Some(scope.currency.name())).await?);
     }
     layout.print(scope.list.format(), columns, pages, Ok).await
 }
@@ -80,13 +80,13 @@ pub(super) async fn report_books(args: &BooksArgs) -> anyhow::Result<u8> {
         _ => "The books differ",
     };
     ListLayout::new(subject, Some(currency))
-        .total("deposits", "Deposits", books.deposits)
-        .total("withdrawals", "less withdrawals", books.withdrawals)
-        .total("in_wallets", "less wallets of players", books.in_wallets)
-        .total("at_seats", "less seats and pots", books.at_seats)
-        .total("uncollected_rake", "less uncollected rake", books.uncollected_rake)
-        .total("in_house_wallet", "less wallet of the house", books.in_house_wallet)
-        .total("difference", "Difference", books.difference)
+        .with_total("deposits", "Deposits", books.deposits)
+        .with_total("withdrawals", "less withdrawals", books.withdrawals)
+        .with_total("in_wallets", "less wallets of players", books.in_wallets)
+        .with_total("at_seats", "less seats and pots", books.at_seats)
+        .with_total("uncollected_rake", "less uncollected rake", books.uncollected_rake)
+        .with_total("in_house_wallet", "less wallet of the house", books.in_house_wallet)
+        .with_total("difference", "Difference", books.difference)
         .print_totals(args.format.format());
     if books.difference == 0 {
         return Ok(CLEAN);

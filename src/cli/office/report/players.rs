@@ -28,8 +28,10 @@ pub(super) async fn report_sessions(SessionsArgs { player, scope }: &SessionsArg
     let request = pb::ListSessionsRequest { player_id, start_time, end_time, currency, ..Default::default() };
     let (report, pages) = service.list(request, scope.list.limit()).await?;
     let names = TableNames::read_newest(&service, Some(scope.currency.name())).await?;
-    let layout =
-        scope.list_layout(&format!("Sessions of {player}"), &period, report.coverage).with_player_hints().names(names);
+    let layout = scope
+        .list_layout(&format!("Sessions of {player}"), &period, report.coverage)
+        .with_player_hints()
+        .with_table_names(names);
     layout.print(scope.list.format(), reports::SESSIONS, pages, Ok).await
 }
 
@@ -66,13 +68,13 @@ pub(super) async fn report_pair(PairArgs { player, other, scope }: &PairArgs) ->
     let layout = scope
         .list_layout(&format!("Hands of {player} and {other}"), &period, report.coverage)
         .with_player_hints()
-        .names(names)
-        .field("player_id", pair.player_id)
-        .field("other_player_id", pair.other_player_id)
-        .total("hand_count", "Shared hands", pair.hand_count)
-        .total("chips_lost", &format!("Chips from {player} to {other}"), pair.chips_lost)
-        .total("chips_won", &format!("Chips from {other} to {player}"), pair.chips_won)
-        .total("net_flow", &format!("Net flow from {player} to {other}"), pair.net_flow);
+        .with_table_names(names)
+        .with_json_field("player_id", pair.player_id)
+        .with_json_field("other_player_id", pair.other_player_id)
+        .with_total("hand_count", "Shared hands", pair.hand_count)
+        .with_total("chips_lost", &format!("Chips from {player} to {other}"), pair.chips_lost)
+        .with_total("chips_won", &format!("Chips from {other} to {player}"), pair.chips_won)
+        .with_total("net_flow", &format!("Net flow from {player} to {other}"), pair.net_flow);
     layout.print(scope.list.format(), reports::SHARED_HANDS, pages, Ok).await
 }
 
@@ -93,9 +95,9 @@ pub(super) async fn report_results(ResultsArgs { table, scope }: &ResultsArgs) -
     let currency = scope.currency.name();
     let id = match table.as_deref().map(|text| Uuid::try_parse(text).map_err(|_| text)).transpose() {
         Ok(id) => id.map(|id| id.to_string()),
-        Err(name) => {
-            Some(TableNames::read_all(&service, (!currency.is_empty()).then_some(currency)).await?.find(name)?)
-        }
+        Err(name) => Some(
+            TableNames::read_all(&service, (!currency.is_empty()).then_some(currency)).await?.find_id_by_name(name)?,
+        ),
     };
     let table_id = id.clone().unwrap_or_default();
     let currency = currency.to_owned();
@@ -103,11 +105,11 @@ pub(super) async fn report_results(ResultsArgs { table, scope }: &ResultsArgs) -
     let (report, pages) = service.list(request, scope.list.limit()).await?;
     let subject = table.as_ref().map_or_else(|| "Results".to_owned(), |table| format!("Results at table {table}"));
     let layout = ScopeArgs::layout_for_currency(&report.currency, &subject, &period, report.coverage)
-        .field("table_id", id)
-        .total("hand_count", "Hands", report.hand_count)
-        .total("total_bought_in", "Bought in", report.total_bought_in)
-        .total("total_cashed_out", "Cashed out", report.total_cashed_out)
-        .total("total_rake", "Rake", report.total_rake)
-        .total("total_result", "Sum of the results", report.total_result);
+        .with_json_field("table_id", id)
+        .with_total("hand_count", "Hands", report.hand_count)
+        .with_total("total_bought_in", "Bought in", report.total_bought_in)
+        .with_total("total_cashed_out", "Cashed out", report.total_cashed_out)
+        .with_total("total_rake", "Rake", report.total_rake)
+        .with_total("total_result", "Sum of the results", report.total_result);
     layout.print(scope.list.format(), reports::RESULTS, pages, Ok).await
 }

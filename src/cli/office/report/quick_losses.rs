@@ -18,8 +18,8 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
     let currency = scope.currency.name().to_owned();
     let request = pb::ListQuickLossesRequest { start_time, end_time, currency, ..Default::default() };
     let (report, mut pages) = service.list(request, scope.list.limit()).await?;
-    let layout = scope.list_layout("Quick losses", &period, report.coverage).field("note", CAUTION);
-    let layout = layout.total("hand_count", "Hands in the period", report.hand_count);
+    let layout = scope.list_layout("Quick losses", &period, report.coverage).with_json_field("note", CAUTION);
+    let layout = layout.with_total("hand_count", "Hands in the period", report.hand_count);
     let format = scope.list.format();
     if format == Format::Csv {
         warn(CAUTION);

@@ -61,6 +61,8 @@ impl ScopeArgs {
         }
         let coverage =
             json!({"entry_count": entry_count, "pending_count": pending_count, "unreadable_count": unreadable_count});
-        ListLayout::new(&format!("{subject}{mark}"), Some(currency)).period(period).field("coverage", coverage)
+        ListLayout::new(&format!("{subject}{mark}"), Some(currency))
+            .with_period(period)
+            .with_json_field("coverage", coverage)
     }
 }

@@ -19,9 +19,9 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
     let (report, mut pages) = service.list(request, scope.list.limit()).await?;
     let layout = scope
         .list_layout("Suspicious pairs", &period, report.coverage)
-        .field("note", CAUTION)
-        .total("hand_count", "Hands examined", report.hand_count)
-        .total("tested_pair_count", "Pairs tested", report.tested_pair_count);
+        .with_json_field("note", CAUTION)
+        .with_total("hand_count", "Hands examined", report.hand_count)
+        .with_total("tested_pair_count", "Pairs tested", report.tested_pair_count);
     let format = scope.list.format();
     if format == Format::Csv {
         warn(CAUTION);

@@ -58,7 +58,7 @@ pub(in crate::cli) async fn run(args: &CutArgs) -> anyhow::Result<u8> {
     };
     if let Ok(why) = &result {
         let file = shell_quote(&args.receipts);
-        let options = args.access.command_line(&args.connect);
+        let options = args.access.format_connection_options(&args.connect);
         printer.print(format!("{why} Check your hands with the verifier key that the house has published:"));
         printer.print(format!("  razz-dealer evidence --receipts {file} --out hands {options}"));
         printer.print(format!("  razz-dealer verify hands --verifier-key KEY --receipts {file}"));
@@ -68,7 +68,7 @@ pub(in crate::cli) async fn run(args: &CutArgs) -> anyhow::Result<u8> {
 }
 
 async fn cut_decks(args: &CutArgs, printer: &Printer) -> anyhow::Result<()> {
-    let mut client = args.access.connect_checked(&args.connect).await?;
+    let mut client = args.access.connect_and_check_options(&args.connect).await?;
     let player = match &args.player {
         Some(player) => player.clone(),
         None => fetch_caller_id(&mut client).await?,

@@ -18,7 +18,7 @@ use crate::input;
 pub(super) fn load_or_create(path: &Path, cutter: &mut Cutter) -> anyhow::Result<()> {
     ensure!(path.metadata().ok().is_none_or(|found| found.is_file()), "the path is not a regular file");
     OpenOptions::new().append(true).create(true).open(path)?;
-    let text = decode_text(input::read_up_to(path, MAX_KIB)?);
+    let text = decode_text(input::read_file_with_limit(path, MAX_KIB)?);
     let text = text.context("the file is neither UTF-8 text nor UTF-16 text with a byte order mark")?;
     cutter.load_receipts(&text).map_err(anyhow::Error::msg)?;
     if text.is_empty() {
@@ -38,7 +38,7 @@ pub(super) fn append(path: &Path, lines: &str) -> io::Result<()> {
     }
     // Finish any incomplete last line first. Another program that shares the file may have crashed in the middle of a
     // line, or even of a UTF-16 code unit.
-    let newline = encode_for_file(start, "\n");
+    let newline = encode_to_match_bom(start, "\n");
     let mut last = newline.clone();
     let width = newline.len() as u64;
     if let Some(at) = size.checked_sub(width) {
@@ -48,13 +48,13 @@ pub(super) fn append(path: &Path, lines: &str) -> io::Result<()> {
     if last != newline || !bytes.is_empty() {
         bytes.extend(newline);
     }
-    bytes.extend(encode_for_file(start, lines));
+    bytes.extend(encode_to_match_bom(start, lines));
     file.write_all(&bytes)?;
     file.sync_data()
 }
 
 /// Encodes `text` in the encoding indicated by `start`, the first two bytes of the file.
-fn encode_for_file(start: [u8; 2], text: &str) -> Vec<u8> {
+fn encode_to_match_bom(start: [u8; 2], text: &str) -> Vec<u8> {
     match start {
         [0xff, 0xfe] => text.encode_utf16().flat_map(u16::to_le_bytes).collect(),
         [0xfe, 0xff] => text.encode_utf16().flat_map(u16::to_be_bytes).collect(),

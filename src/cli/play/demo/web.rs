@@ -74,6 +74,6 @@ async fn create_dealer_with_history(world: &World) -> anyhow::Result<Arc<Dealer>
     Box::pin(generate_history(Arc::clone(&store), world, SealingKey::new(key))).await?;
     let signer = Signer::new("razz-dealer-demo", &world.random()?)?;
     let dealer = Dealer::new(store, world.clone(), SealingKey::new(key), Decks::OsEntropy).with_log_keys(vec![signer]);
-    dealer.log().start().await?;
+    dealer.log().sign_first_checkpoint().await?;
     Ok(Arc::new(dealer))
 }

@@ -21,7 +21,7 @@ pub(super) fn describe_table(table: &pb::Table) -> Vec<String> {
     let currency = table.settings.as_ref().map(|settings| &settings.currency).filter(|currency| !currency.is_empty());
     let facts = [
         currency.map(|currency| format!("Currency: {currency}")),
-        level::describe(table),
+        level::describe_level(table),
         Some(describe_seats(table)),
         table.closing.then(|| "The table is closing.".to_owned()),
     ];

@@ -25,7 +25,7 @@ pub struct Scene<'a> {
 /// Draws the table for a terminal of the given size.
 pub fn draw(scene: &Scene<'_>, width: usize, height: usize) -> Vec<Line> {
     let mut lines = vec![draw_title(scene.table)];
-    lines.extend(level::describe(scene.table).map(|words| Line::new(Style::Plain, &words)));
+    lines.extend(level::describe_level(scene.table).map(|words| Line::new(Style::Plain, &words)));
     let hand = scene.table.hand.as_ref();
     lines.extend(hand.map(draw_pots));
     lines.push(Line::default());

@@ -9,9 +9,9 @@ use crate::record::Micros;
 
 /// Describes the current level, as in `Level 3. A break begins at 2027-01-31 20:15:00 UTC.` Returns `None` for a cash
 /// table.
-pub(super) fn describe(table: &pb::Table) -> Option<String> {
+pub(super) fn describe_level(table: &pb::Table) -> Option<String> {
     let level = table.level.as_ref()?;
-    let number = table.settings.as_ref().map_or(level.number, |settings| settings.display_level(level.number));
+    let number = table.settings.as_ref().map_or(level.number, |settings| settings.visible_level_number(level.number));
     if level.paused {
         return Some(describe_pause(level, number));
     }
@@ -41,7 +41,7 @@ fn describe_pause(level: &pb::CurrentLevel, number: i32) -> String {
 
 /// Advances the table to the tournament level that applies at `now`. This is done locally, because the service sends no
 /// update when a level begins.
-pub(super) fn advance(table: &mut pb::Table, now: Micros) {
+pub(super) fn advance_level(table: &mut pb::Table, now: Micros) {
     while let Some(next) = next_started_level(table, now) {
         table.level = Some(next);
     }
@@ -96,8 +96,8 @@ mod tests {
         ];
         for (second, expected) in cases {
             let mut table = before.clone();
-            advance(&mut table, Micros(second * 1_000_000));
-            assert_eq!(describe(&table).as_deref(), Some(expected));
+            advance_level(&mut table, Micros(second * 1_000_000));
+            assert_eq!(describe_level(&table).as_deref(), Some(expected));
         }
     }
 }

@@ -56,7 +56,7 @@ type Updates = Receiver<Result<pb::WatchTableResponse, Failed>>;
 /// # Errors
 /// If the service is unreachable at startup, or the table does not exist.
 pub(in crate::cli) async fn run(args: WatchArgs) -> anyhow::Result<u8> {
-    let mut client = args.access.connect_checked(&args.connect).await?;
+    let mut client = args.access.connect_and_check_options(&args.connect).await?;
     let table = match args.table {
         Some(table) => table,
         None => find_newest_table(&mut client, &args.as_player).await?,
@@ -110,7 +110,7 @@ async fn draw_updates(mut updates: Updates, mut screen: Screen) -> anyhow::Resul
         let (width, height) = Screen::size();
         let lines = match &mut latest {
             Some((table, received)) => {
-                level::advance(table, Micros(world.now()));
+                level::advance_level(table, Micros(world.now()));
                 draw(&Scene { table, age: received.elapsed(), events: &events, trouble: &trouble }, width, height)
             }
             None if trouble.is_empty() => vec![Line::new(Style::Faint, "Waiting for the table.")],

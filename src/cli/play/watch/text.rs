@@ -31,7 +31,7 @@ pub enum Style {
 
 impl Style {
     /// Returns the parameters of the escape sequence that enables this style.
-    const fn code(self) -> &'static str {
+    const fn ansi_code(self) -> &'static str {
         match self {
             Style::Plain => "0",
             Style::Bold | Style::Spades => "1",
@@ -100,7 +100,7 @@ impl Line {
             let _ = match (colours, style) {
                 (false, _) | (_, Style::Plain) => write!(rendered, "{span}"),
                 _ if span.is_empty() => Ok(()),
-                _ => write!(rendered, "\x1b[{}m{span}\x1b[0m", style.code()),
+                _ => write!(rendered, "\x1b[{}m{span}\x1b[0m", style.ansi_code()),
             };
         }
         rendered.truncate(rendered.trim_end_matches(' ').len());

@@ -7,7 +7,7 @@ use url::Url;
 
 use crate::cli::args::database::{self, Mode};
 use crate::cli::args::database_guard;
-use crate::cli::output::{warn, with_warnings};
+use crate::cli::output::{warn, with_warnings_printed};
 use crate::cli::serve::checks::ValidatedConfig;
 use crate::config::{DatabaseUrl, PostgresConfig, PostgresUrl, ServeConfig};
 use crate::evidence::{Checkpoint, Signer};
@@ -60,16 +60,16 @@ impl<'a> Database<'a> {
     }
 
     /// Determines the database's state without modifying it. `keys` are the log keys from an earlier run, if any.
-    pub async fn inspect(&self, keys: &[Signer]) -> anyhow::Result<DatabaseState> {
+    pub async fn inspect_state(&self, keys: &[Signer]) -> anyhow::Result<DatabaseState> {
         database_guard::check_database_not_lost(&self.url, true)?;
-        let state = self.inspect_as(&self.url, keys).await?;
+        let state = self.inspect_state_at_url(&self.url, keys).await?;
         if state == DatabaseState::NoSchema && self.owner != self.url {
-            self.inspect_as(&self.owner, keys).await?;
+            self.inspect_state_at_url(&self.owner, keys).await?;
         }
         Ok(state)
     }
 
-    async fn inspect_as(&self, url: &DatabaseUrl, keys: &[Signer]) -> anyhow::Result<DatabaseState> {
+    async fn inspect_state_at_url(&self, url: &DatabaseUrl, keys: &[Signer]) -> anyhow::Result<DatabaseState> {
         if matches!(url, DatabaseUrl::Sqlite(path) if !path.exists() || sqlite::is_blank(path)) {
             return Ok(DatabaseState::NoSchema);
         }
@@ -94,7 +94,7 @@ impl<'a> Database<'a> {
             DatabaseUrl::Sqlite(_) => database_guard::open(&self.url, self.postgres_config).await?.0,
             DatabaseUrl::Postgres(url) => {
                 if state == DatabaseState::NoSchema {
-                    let migrated = with_warnings(database::migrate_schema(&self.owner)).await;
+                    let migrated = with_warnings_printed(database::migrate_schema(&self.owner)).await;
                     migrated.context(NO_SCHEMA)?;
                 }
                 self.open_postgres(url).await.with_context(context)?
@@ -158,7 +158,7 @@ async fn check_deck_key(store: &dyn Store, checked: &ValidatedConfig) -> anyhow:
 }
 
 async fn detect_state(store: &dyn Store, keys: &[Signer]) -> anyhow::Result<DatabaseState> {
-    let log = store.log().context(FROM_OLDER_RELEASE)?.state().await?;
+    let log = store.log().context(FROM_OLDER_RELEASE)?.read_log_state().await?;
     let checkpoint = log.checkpoint.as_ref().and_then(|note| note.parse::<Checkpoint>().ok());
     if checkpoint.is_some_and(|checkpoint| checkpoint.verify(keys.iter().map(Signer::verifier)).is_ok()) {
         return Ok(DatabaseState::Started);

@@ -72,13 +72,13 @@ impl Folder {
     }
 
     /// Returns whether `file` exists. A dangling symlink counts, since its target may be on an unmounted volume.
-    pub fn has(&self, file: &str) -> bool {
+    pub fn has_file(&self, file: &str) -> bool {
         self.path(file).symlink_metadata().is_ok()
     }
 
     /// Writes `file` atomically, unless it already exists.
-    pub fn create(&self, file: &str, mode: u32, text: &str) -> anyhow::Result<()> {
-        if self.has(file) {
+    pub fn create_file_if_missing(&self, file: &str, mode: u32, text: &str) -> anyhow::Result<()> {
+        if self.has_file(file) {
             return Ok(());
         }
         let path = self.path(file);
@@ -99,7 +99,7 @@ impl Folder {
         // The verifier key file is written only after a log has started. This database's log has not started, so an
         // existing file belongs to another database.
         ensure!(
-            !self.has(VERIFIER_KEY),
+            !self.has_file(VERIFIER_KEY),
             "{} shows that this folder's log key was used for another database. A key must never sign two logs, so \
              use an empty folder",
             self.display_path(VERIFIER_KEY)
@@ -118,20 +118,28 @@ impl Folder {
     }
 
     pub fn publish_verifier_key(&self, keys: &[Signer]) -> anyhow::Result<()> {
-        self.create(VERIFIER_KEY, PUBLIC_MODE, &verifier_keys::format_lines(keys.iter().map(Signer::verifier)))
+        self.create_file_if_missing(
+            VERIFIER_KEY,
+            PUBLIC_MODE,
+            &verifier_keys::format_lines(keys.iter().map(Signer::verifier)),
+        )
     }
 
     pub fn create_token_key(&self) -> anyhow::Result<()> {
-        self.check_not_orphaned(TOKEN_KEYS, TOKEN_KEY)?;
-        self.check_not_orphaned(TOKEN, TOKEN_KEY)?;
+        self.check_file_has_source_key(TOKEN_KEYS, TOKEN_KEY)?;
+        self.check_file_has_source_key(TOKEN, TOKEN_KEY)?;
         let new = SigningKey::new(&Zeroizing::new(self.world.random()?)).context("cannot create a token key")?;
-        self.create(TOKEN_KEY, PRIVATE_MODE, &new.pem())?;
-        self.create(TOKEN_KEYS, PUBLIC_MODE, &format!("{:#}\n", json!({ "keys": [self.token_key()?.public()] })))
+        self.create_file_if_missing(TOKEN_KEY, PRIVATE_MODE, &new.pem())?;
+        self.create_file_if_missing(
+            TOKEN_KEYS,
+            PUBLIC_MODE,
+            &format!("{:#}\n", json!({ "keys": [self.read_token_key()?.public()] })),
+        )
     }
 
     /// Fails if `file` exists without the `key` that it was derived from, because a new key would not match it.
-    fn check_not_orphaned(&self, file: &str, key: &str) -> anyhow::Result<()> {
-        let is_orphaned = self.has(file) && !self.has(key);
+    fn check_file_has_source_key(&self, file: &str, key: &str) -> anyhow::Result<()> {
+        let is_orphaned = self.has_file(file) && !self.has_file(key);
         ensure!(
             !is_orphaned,
             "{} exists, but the key that it was derived from is missing: restore {key}, or use an empty folder",
@@ -140,7 +148,7 @@ impl Folder {
         Ok(())
     }
 
-    fn token_key(&self) -> anyhow::Result<SigningKey> {
+    fn read_token_key(&self) -> anyhow::Result<SigningKey> {
         let expected = || format!("key file {} does not contain a secret Ed25519 key", self.display_path(TOKEN_KEY));
         SigningKey::read(self.read(TOKEN_KEY)?.as_bytes()).with_context(expected)
     }
@@ -152,7 +160,11 @@ impl Folder {
         let now = self.world.now();
         let expires = Micros(now + days * 24 * 60 * 60 * MICROS_PER_SECOND);
         let caller = Caller::new("platform", vec![Role::Platform, Role::Cashier], Some(expires))?;
-        self.create(TOKEN, PRIVATE_MODE, &(self.token_key()?.issue(&caller, &rules, Micros(now))? + "\n"))?;
+        self.create_file_if_missing(
+            TOKEN,
+            PRIVATE_MODE,
+            &(self.read_token_key()?.issue(&caller, &rules, Micros(now))? + "\n"),
+        )?;
         token_expiry(&self.read(TOKEN)?)
             .with_context(|| format!("{} does not contain a token: move or rename the file", self.display_path(TOKEN)))
     }

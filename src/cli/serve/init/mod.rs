@@ -64,13 +64,13 @@ pub(in crate::cli) async fn run(args: &InitArgs) -> anyhow::Result<u8> {
     let mut options = args.options.with_absolute_paths()?;
     let owner = options.remove("owner-database");
     let folder = Folder::lock(&args.folder).with_context(|| format!("folder {}", args.folder.display()))?;
-    if folder.has(CONFIG) {
+    if folder.has_file(CONFIG) {
         options
             .compare_with_file(&folder)
             .with_context(|| format!("{} already exists", folder.display_path(CONFIG)))?;
         say!("{} already exists. Nothing was changed, and the database was not checked.", folder.display_path(CONFIG));
     } else {
-        set_up(args, &folder, options, owner.as_deref()).await?;
+        set_up_room(args, &folder, options, owner.as_deref()).await?;
     }
     if std::env::var_os("RAZZ_OWNER_DATABASE").is_some() {
         say!("\nUnset RAZZ_OWNER_DATABASE now: the dealer must not know the owner's URL.");
@@ -79,12 +79,17 @@ pub(in crate::cli) async fn run(args: &InitArgs) -> anyhow::Result<u8> {
     Ok(CLEAN)
 }
 
-async fn set_up(args: &InitArgs, folder: &Folder, mut options: Options, owner: Option<&str>) -> anyhow::Result<()> {
+async fn set_up_room(
+    args: &InitArgs,
+    folder: &Folder,
+    mut options: Options,
+    owner: Option<&str>,
+) -> anyhow::Result<()> {
     let issues_tokens = !options.has("token-keys");
     options.add_folder_defaults(folder)?;
     let config = options.to_config()?;
     let database = Database::new(&config, owner)?;
-    let usage = database.inspect(&keyfile::log::load(&folder.path(LOG_KEY))?.unwrap_or_default()).await?;
+    let usage = database.inspect_state(&keyfile::log::load(&folder.path(LOG_KEY))?.unwrap_or_default()).await?;
     if usage != DatabaseState::Started {
         folder.create_keys(args.tlog_name.as_deref())?;
         if issues_tokens {
@@ -92,18 +97,18 @@ async fn set_up(args: &InitArgs, folder: &Folder, mut options: Options, owner: O
         }
     }
     ensure!(
-        !issues_tokens || folder.has(TOKEN_KEYS),
+        !issues_tokens || folder.has_file(TOKEN_KEYS),
         "{} is missing: restore it, or create it with `razz-dealer tokens new-key`",
         folder.display_path(TOKEN_KEYS)
     );
-    let checked = checks::check(&config)?;
+    let checked = checks::validate_config(&config)?;
     database.set_up(usage, &checked).await?;
     folder.publish_verifier_key(&checked.log_keys)?;
     // The token key may have been moved to another machine since an earlier run.
-    let has_token_key = issues_tokens && folder.has(TOKEN_KEY);
+    let has_token_key = issues_tokens && folder.has_file(TOKEN_KEY);
     let expiry = has_token_key.then(|| folder.create_token(&config.identity, args.token_days)).transpose()?;
     // The file is private, because the database URL in it can contain a password.
-    folder.create(CONFIG, PRIVATE_MODE, &options.to_toml())?;
+    folder.create_file_if_missing(CONFIG, PRIVATE_MODE, &options.to_toml())?;
     print_summary(folder, &config, &database.url, expiry.as_deref());
     Ok(())
 }

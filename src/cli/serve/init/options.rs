@@ -111,7 +111,7 @@ impl Options {
             let variable = name.to_uppercase().replace('-', "_");
             bail!("--{name} and RAZZ_{variable} are not allowed here: {why}");
         }
-        let has_existing_database = !self.has("database") && folder.has("razz-dealer.db");
+        let has_existing_database = !self.has("database") && folder.has_file("razz-dealer.db");
         ensure!(
             !has_existing_database,
             "a dealer already uses {}: for a new room, use an empty folder",
@@ -155,7 +155,10 @@ impl Options {
         let (saved, _) = read_file(&load_file(&folder.path(CONFIG))?)?;
         let saved = |name: &str| saved.iter().find(|option| option.name == name).map_or(&[][..], |it| &it.values);
         let key_files = [saved("key-file"), saved("tlog-key-file")].concat();
-        ensure!(!key_files.is_empty() || folder.has(VERIFIER_KEY), "init did not write this file: use an empty folder");
+        ensure!(
+            !key_files.is_empty() || folder.has_file(VERIFIER_KEY),
+            "init did not write this file: use an empty folder"
+        );
         if let Some(lost) = key_files.iter().flat_map(|list| list.split(':')).find(|path| !Path::new(path).exists()) {
             bail!("the configured key file {lost} is missing: restore it from a backup, or correct the path");
         }

@@ -43,7 +43,7 @@ pub async fn stream_table(page: &Arc<PageContext>, id: &str) -> PageResult {
             Err(_) => None,
         }
     });
-    Ok(http::stream("text/event-stream", updates))
+    Ok(http::streaming_response("text/event-stream", updates))
 }
 
 type WatchStream = BoxStream<'static, PageResult<pb::WatchTableResponse>>;
@@ -51,7 +51,7 @@ type WatchStream = BoxStream<'static, PageResult<pb::WatchTableResponse>>;
 async fn open_watch_stream(page: &PageContext, id: &str, resume: &str) -> PageResult<WatchStream> {
     let table_id = id.to_owned();
     let resume_token = resume.to_owned();
-    let request = pb::WatchTableRequest { table_id, as_player: page.as_player(), resume_token };
+    let request = pb::WatchTableRequest { table_id, as_player: page.impersonated_player_id(), resume_token };
     Ok(call!(page, watch.watch_table(request))?.map_err(Problem::from).boxed())
 }
 
@@ -93,7 +93,7 @@ impl SentState {
 async fn build_update(page: &PageContext, mut message: pb::WatchTableResponse, sent: &mut SentState) -> Value {
     let table = message.table.unwrap_or_default();
     let mut changed = Map::new();
-    sent.funds.refresh(page, &table).await;
+    sent.funds.refresh_amounts(page, &table).await;
     // While a stream catches up, a message's events can belong to an earlier hand than the one in its table state.
     let events_hand_id = message.events_hand_id;
     let is_behind =
@@ -101,7 +101,8 @@ async fn build_update(page: &PageContext, mut message: pb::WatchTableResponse, s
     let current = if is_behind { &[][..] } else { &message.events };
     Box::pin(sent.track_actions(page, &table, current)).await;
     let draw = |table| render_felt(page, &table, &sent.actions, &sent.funds).0;
-    let runout: Vec<String> = runout::snapshots(&table, current, page.player()).into_iter().map(draw).collect();
+    let runout: Vec<String> =
+        runout::snapshots_per_street(&table, current, page.player()).into_iter().map(draw).collect();
     let mut regions = render_regions(page, &table, &sent.actions, &sent.funds);
     let [(_, outcome), ..] = &mut regions;
     let is_previous = is_behind && message.events_hand_number + 2 == table.next_hand_number;
@@ -141,7 +142,7 @@ fn render_event(page: &PageContext, table: &pb::Table, event: &pb::GameEvent) ->
     html! {
         p.street[is_heading].muted[matches!(kind, Type::AntePaid | Type::CardsDealt)]
             data-start[kind == Type::HandStarted] data-dealt=[dealt] data-folds=[folds] {
-            (format::event(event))
+            (format::render_event(event))
             @if let Some(hand) = ended {
                 ". " a href={ "/hands/" (hand.hand_id) } { "Replay hand " (hand.hand_number) }
             }

@@ -8,7 +8,7 @@ const SEVENTH: i32 = pb::Street::Seventh as i32;
 
 /// Returns a snapshot of the table before each street that was dealt after the last bet in `events`, if the hand has
 /// reached a showdown. The snapshots reveal no card that `table` does not.
-pub fn snapshots(table: &pb::Table, events: &[pb::GameEvent], own: &str) -> Vec<pb::Table> {
+pub fn snapshots_per_street(table: &pb::Table, events: &[pb::GameEvent], own: &str) -> Vec<pb::Table> {
     let has_showdown = table.hand.as_ref().is_some_and(felt::has_showdown);
     let is_bet = |it: &&pb::GameEvent| {
         it.r#type() == Type::Acted && !matches!(it.action(), pb::ActionType::Show | pb::ActionType::Muck)

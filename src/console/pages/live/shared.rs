@@ -32,7 +32,7 @@ struct SharedStream {
     context: Arc<PageContext>,
     /// The table streams, keyed by table ID and page ID. The page ID is empty if no page shows the table.
     watchers: StreamMap<(String, String), BoxStream<'static, LiveUpdate>>,
-    /// The result of [`alerts::seat_state`] for each table, or null until the table's first message arrives.
+    /// The result of [`alerts::own_turn_json`] for each table, or null until the table's first message arrives.
     seats: BTreeMap<String, Value>,
     /// Whether the player's tables have been listed. Until then, `seats` may be incomplete.
     is_listed: bool,
@@ -65,7 +65,7 @@ pub fn open_stream(context: &Arc<PageContext>) -> PageResult {
     // Send the status first, so that each page can check which sign-in the stream belongs to.
     let first = tokio_stream::once(shared.status_event());
     let rest = unfold(shared, |mut shared| async { Some((shared.next_event().await?, shared)) });
-    Ok(http::stream("text/event-stream", first.chain(rest)))
+    Ok(http::streaming_response("text/event-stream", first.chain(rest)))
 }
 
 fn parse_watch_param(watch: &str) -> Option<[&str; 3]> {

@@ -107,27 +107,31 @@ impl TableWatcher {
             None => open_watch_stream(&self.context, &self.table, &self.resume).await?,
         };
         let until_level = self.next_level.map(|time| self.context.millis_until(time));
-        let item = match timeout(if is_resumed { RETRY_DELAY } else { read_timeout(until_level) }, stream.try_next())
-            .await
-        {
-            Ok(message) => {
-                let message = message?.ok_or_else(|| Problem::new(ProblemKind::Failed, "the stream has ended"))?;
-                self.failures = 0;
-                self.handle_message(message).await
-            }
-            // A resumed stream is silent while the spectator delay holds back the next change, so send an empty update.
-            Err(_) if is_resumed => Some(LiveUpdate::Table { seat: None, update: Some(empty_update(&self.resume)) }),
-            // Reconnect, because the stream is lost or a tournament level is due. A level change causes no event, but a
-            // new stream starts with the current state.
-            Err(_) => None,
-        };
+        let item =
+            match timeout(if is_resumed { RETRY_DELAY } else { next_message_timeout(until_level) }, stream.try_next())
+                .await
+            {
+                Ok(message) => {
+                    let message = message?.ok_or_else(|| Problem::new(ProblemKind::Failed, "the stream has ended"))?;
+                    self.failures = 0;
+                    self.handle_message(message).await
+                }
+                // A resumed stream is silent while the spectator delay holds back the next change, so send an empty
+                // update.
+                Err(_) if is_resumed => {
+                    Some(LiveUpdate::Table { seat: None, update: Some(empty_update(&self.resume)) })
+                }
+                // Reconnect, because the stream is lost or a tournament level is due. A level change causes no event,
+                // but a new stream starts with the current state.
+                Err(_) => None,
+            };
         self.stream = item.is_some().then_some(stream);
         Ok(item)
     }
 
     async fn handle_message(&mut self, mut message: pb::WatchTableResponse) -> Option<LiveUpdate> {
         let table = message.table.clone().unwrap_or_default();
-        let seat = Some(alerts::seat_state(&self.context, &table));
+        let seat = Some(alerts::own_turn_json(&self.context, &table));
         if !self.has_page {
             return Some(LiveUpdate::Table { seat, update: None });
         }
@@ -160,7 +164,7 @@ impl TableWatcher {
 
 /// Returns how long to wait for a message. The wait is shorter if a tournament level is about to start, or was due in
 /// the last few seconds, because the dealer's clock may be behind the console's.
-fn read_timeout(until_level_ms: Option<i64>) -> Duration {
+fn next_message_timeout(until_level_ms: Option<i64>) -> Duration {
     match until_level_ms {
         Some(millis @ 1..) => IDLE_TIMEOUT.min(Duration::from_millis(millis.unsigned_abs() + 50)),
         Some(-5_000..=0) => RETRY_DELAY,

@@ -36,12 +36,12 @@ struct Detail<'a> {
     debug: Option<Value>,
 }
 
-pub(super) fn response(error: &Status, budget: &Arc<Budget>) -> Response<Body> {
+pub(super) fn build_error_response(error: &Status, budget: &Arc<Budget>) -> Response<Body> {
     let (code, http) = to_connect_code(error.code());
     let details = tonic_types::pb::Status::decode(error.details()).unwrap_or_default().details;
     let body = ErrorBody { code, message: error.message(), details: details.iter().map(to_connect_detail).collect() };
     let text = serde_json::to_string(&body).unwrap_or_default() + "\n";
-    let mut response = Codec::Json.response(budget.track_unread(text.into(), None));
+    let mut response = Codec::Json.build_response(budget.track_unread(text.into(), None));
     set_status(&mut response, StatusCode::from_u16(http).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR));
     if let Some(reason) = error.get_details_error_info().and_then(|info| info.reason.parse().ok()) {
         response.headers_mut().insert(REASON, reason);

@@ -66,7 +66,7 @@ pub(super) fn to_proto(descriptor: &MessageDescriptor, text: &[u8]) -> Result<Ve
     let object: &RawValue = serde_json::from_slice(text).map_err(|error| unreadable(&error))?;
     let members =
         object.deserialize_map(MembersVisitor).map_err(|_| unreadable(&"the body is valid JSON, but not an object"))?;
-    check_members(descriptor, members, "")?;
+    validate_json_members(descriptor, members, "")?;
     Ok(DynamicMessage::deserialize(descriptor.clone(), object).map_err(|error| unreadable(&error))?.encode_to_vec())
 }
 
@@ -85,7 +85,7 @@ impl<'de> Visitor<'de> for MembersVisitor {
     }
 }
 
-fn check_members(
+fn validate_json_members(
     message: &MessageDescriptor,
     members: Vec<(String, &RawValue)>,
     prefix: &str,
@@ -105,13 +105,13 @@ fn check_members(
         seen.push(field.number());
         // `null` is the same as a missing field.
         if value.get() != "null" {
-            check_field(&field, value, &path)?;
+            validate_json_field(&field, value, &path)?;
         }
     }
     Ok(())
 }
 
-fn check_field(field: &FieldDescriptor, value: &RawValue, path: &str) -> Result<(), BadRequest> {
+fn validate_json_field(field: &FieldDescriptor, value: &RawValue, path: &str) -> Result<(), BadRequest> {
     let kind = field.kind();
     let wrong = || {
         let array = if field.is_list() { "an array in which each item is " } else { "" };
@@ -122,7 +122,7 @@ fn check_field(field: &FieldDescriptor, value: &RawValue, path: &str) -> Result<
     if let Some(message) = kind.as_message().filter(|message| message.package_name() != "google.protobuf") {
         return items.iter().enumerate().try_for_each(|(index, item)| {
             let prefix = if field.is_list() { format!("{path}[{index}].") } else { format!("{path}.") };
-            check_members(message, item.deserialize_map(MembersVisitor).map_err(|_| wrong())?, &prefix)
+            validate_json_members(message, item.deserialize_map(MembersVisitor).map_err(|_| wrong())?, &prefix)
         });
     }
     let is_exact =

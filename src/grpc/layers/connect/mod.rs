@@ -1,9 +1,9 @@
 //! Translates unary calls of the Connect protocol to gRPC and back.
 //!
-//! The translation has two halves. [`call`] runs outside the other layers, and translates headers and errors.
-//! [`Transcode`] runs inside them, and translates messages. Because of this split, a body is buffered only after its
-//! caller has been admitted. The split also makes the limits on size, time and unread responses apply to the actual
-//! bytes on the wire.
+//! The translation has two halves. [`handle_connect_request`] runs outside the other layers, and translates headers and
+//! errors. [`Transcode`] runs inside them, and translates messages. Because of this split, a body is buffered only
+//! after its caller has been admitted. The split also makes the limits on size, time and unread responses apply to the
+//! actual bytes on the wire.
 
 mod error;
 mod json;
@@ -58,7 +58,7 @@ impl Codec {
         }
     }
 
-    fn response(self, message: Bytes) -> Response<Body> {
+    fn build_response(self, message: Bytes) -> Response<Body> {
         let mut response = Response::new(Body::new(Full::new(message)));
         response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(self.media_type()));
         response
@@ -66,7 +66,7 @@ impl Codec {
 }
 
 /// Handles a Connect request by passing it to a gRPC service that contains [`Transcode`].
-pub(super) async fn call(
+pub(super) async fn handle_connect_request(
     mut request: Request<Body>,
     codec: Codec,
     grpc: impl FnOnce(Request<Body>) -> BoxFuture<Result<Response<Body>, Infallible>>,
@@ -86,13 +86,13 @@ pub(super) async fn call(
         read_response(response).await
     };
     match outcome.await {
-        Ok(message) => codec.response(message),
+        Ok(message) => codec.build_response(message),
         Err(error) => responder.respond(&error).await,
     }
 }
 
 /// Responds with `error` in Connect's format, but with the HTTP status `http`.
-pub(super) async fn reject(mut request: Request<Body>, http: StatusCode, error: Status) -> Response<Body> {
+pub(super) async fn reject_request(mut request: Request<Body>, http: StatusCode, error: Status) -> Response<Body> {
     let mut response = ErrorResponder::from_request(&mut request).respond(&error).await;
     error::set_status(&mut response, http);
     response
@@ -151,7 +151,7 @@ impl ErrorResponder {
     /// that instead of the error.
     async fn respond(mut self, error: &Status) -> Response<Body> {
         let is_drained = tokio::time::timeout(DRAIN_TIMEOUT, self.body.drain()).await.unwrap_or(false);
-        let mut response = error::response(error, &self.budget);
+        let mut response = error::build_error_response(error, &self.budget);
         if !is_drained && self.body.is_http2 {
             tokio::spawn(tokio::time::timeout(LINGER, async move { while self.body.frame().await.is_some() {} }));
         } else if !is_drained {

@@ -57,7 +57,7 @@ async fn transcode(routes: Routes, request: Request<Body>, codec: Codec) -> Resu
         Codec::Proto => message,
     };
     // The outer layers read the outcome from the trailers.
-    let trailers = status::trailers(&Status::ok(""));
+    let trailers = status::status_to_trailers(&Status::ok(""));
     Ok(Response::new(Body::new(Full::new(message).with_trailers(ready(Some(Ok(trailers)))))))
 }
 

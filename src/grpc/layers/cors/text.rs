@@ -46,7 +46,7 @@ impl Mode {
 
     /// Returns the modes of the request and the response. The response uses the request's mode, unless the `Accept`
     /// header lists only the other mode.
-    fn negotiate(headers: &HeaderMap) -> Option<(Mode, Mode)> {
+    fn negotiate_modes(headers: &HeaderMap) -> Option<(Mode, Mode)> {
         let request = Mode::from_media_type(headers.get(CONTENT_TYPE)?.to_str().ok()?)?;
         let lists = headers.get_all(ACCEPT).iter().filter_map(|list| list.to_str().ok());
         let accepted = lists.flat_map(|list| list.split(',')).filter_map(Mode::from_media_type);
@@ -72,7 +72,9 @@ where
     }
 
     fn call(&mut self, mut request: Request<Body>) -> Self::Future {
-        let Some((sent, wanted)) = Mode::negotiate(request.headers()) else { return Box::pin(self.0.call(request)) };
+        let Some((sent, wanted)) = Mode::negotiate_modes(request.headers()) else {
+            return Box::pin(self.0.call(request));
+        };
         request.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(BINARY));
         request.headers_mut().remove(ACCEPT);
         if sent == Mode::Text {
@@ -100,7 +102,7 @@ struct DecodingBody {
 }
 
 /// Decodes base64 in which any group of four characters may be padded. Padding is optional for the last group.
-fn decode(text: &[u8]) -> Result<Frame<Bytes>, Status> {
+fn decode_base64_frame(text: &[u8]) -> Result<Frame<Bytes>, Status> {
     let mut bytes = Vec::with_capacity(text.len() / 4 * 3);
     for group in text.chunks(4) {
         let engine = if group.len() == 4 { &STANDARD } else { &STANDARD_NO_PAD };
@@ -127,7 +129,7 @@ impl HttpBody for DecodingBody {
             }
             None => self.has_ended = true,
         }
-        Poll::Ready(Some(decode(&text)))
+        Poll::Ready(Some(decode_base64_frame(&text)))
     }
 }
 
@@ -201,9 +203,9 @@ mod tests {
     use crate::grpc::net::memory::Budget;
 
     #[tokio::test]
-    async fn text_response_counts_against_memory_budget_until_fully_read() {
+    async fn unread_text_response_uses_the_memory_budget() {
         let budget = Arc::new(Budget::default());
-        let has_unread = || !(budget.start_next_period() & budget.start_next_period());
+        let has_unread = || !(budget.start_next_read_period() & budget.start_next_read_period());
         let counted = Arc::clone(&budget);
         let service = service_fn(move |_| {
             let response = counted.track_unread(vec![7; CHUNK_BYTES + 1].into(), None);

@@ -56,12 +56,12 @@ impl TlsFiles {
         let files = [Some(&self.certificate), Some(&self.key), self.client_ca.as_ref()];
         let unreadable: Vec<_> = files.into_iter().flatten().filter_map(|path| read(path).err()).collect();
         if unreadable.is_empty() {
-            return self.read().and_then(|contents| self.build_config(&contents)).err().into_iter().collect();
+            return self.read_contents().and_then(|contents| self.build_config(&contents)).err().into_iter().collect();
         }
         unreadable
     }
 
-    pub(super) fn read(&self) -> anyhow::Result<Contents> {
+    pub(super) fn read_contents(&self) -> anyhow::Result<Contents> {
         Ok(Contents {
             certificate: read(&self.certificate)?,
             key: Zeroizing::new(read(&self.key)?),
@@ -103,7 +103,7 @@ impl TlsFiles {
 }
 
 fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
-    input::read(path).with_context(|| path.display().to_string())
+    input::read_and_decode_file(path).with_context(|| path.display().to_string())
 }
 
 /// Parses the certificates in a PEM file. Returns an error if there are none.

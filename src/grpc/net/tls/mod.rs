@@ -43,7 +43,7 @@ impl Tls {
     /// # Errors
     /// If a file cannot be used.
     pub fn load(files: TlsFiles) -> anyhow::Result<Tls> {
-        let contents = files.read()?;
+        let contents = files.read_contents()?;
         let (config, validity) = files.build_config(&contents)?;
         report_expiry(validity);
         let config = watch::Sender::new(Arc::new(config));
@@ -76,7 +76,7 @@ impl Tls {
                 report_expiry(validity);
             }
             let files = self.files.clone();
-            let read = tokio::task::spawn_blocking(move || files.read()).await;
+            let read = tokio::task::spawn_blocking(move || files.read_contents()).await;
             let contents = read.context("the files could not be read").flatten();
             let digest = contents.as_ref().ok().map(files::Contents::digest);
             // The files may be replaced one at a time, so wait until two consecutive reads agree.

@@ -15,7 +15,7 @@ use crate::grpc::convert::{self, SkippedHands, ValidateAll};
 use crate::grpc::status::{DOMAIN, internal_error, invalid_export_token};
 use crate::ledger::HandId;
 use crate::pb::{self, ExportFormat};
-use crate::world::panics::catch_async;
+use crate::world::panics::catch_panics;
 
 type ExportItem = Result<pb::ExportHandsResponse, Status>;
 
@@ -30,7 +30,7 @@ const QUEUE_CAPACITY: usize = 1;
 const MAX_LISTED_HANDS: (usize, usize) = (80, 5);
 
 /// Starts an export, which stops early if the caller disconnects.
-pub(in crate::grpc) fn start(
+pub(in crate::grpc) fn start_export(
     dealer: &Arc<Dealer>,
     request: &pb::ExportHandsRequest,
     sees_actors: bool,
@@ -55,7 +55,7 @@ pub(in crate::grpc) fn start(
     let splitter = PartSplitter::new(&head, cursor);
     tokio::spawn(async move {
         let result = tokio::select! {
-            result = catch_async(export_and_send(&dealer, export, format, splitter, &output)) => result,
+            result = catch_panics(stream_exported_hands(&dealer, export, format, splitter, &output)) => result,
             () = output.sender.closed() => return,
         };
         // Send an error after a panic, so that the stream does not look complete.
@@ -84,7 +84,7 @@ impl PartSender {
     }
 }
 
-async fn export_and_send(
+async fn stream_exported_hands(
     dealer: &Dealer,
     mut export: Export,
     format: ExportFormat,
@@ -98,13 +98,16 @@ async fn export_and_send(
             let full = match hand {
                 Ok(hand) => {
                     let legacy = format.format_legacy_hand(&hand.history, parts.partial_hand());
-                    parts.add(end, legacy.or_else(|| format.format_hand(export.viewer(), export.currencies(), hand)))
+                    parts.add_hand(
+                        end,
+                        legacy.or_else(|| format.format_hand(export.viewer(), export.currencies(), hand)),
+                    )
                 }
                 Err(error) => {
                     tracing::error!(hand = %end.hand, %error, "skipping a hand that cannot be exported");
                     listed.extend(Some(end.hand).filter(|_| listed.len() < MAX_LISTED_HANDS.0));
                     cause.get_or_insert(error);
-                    parts.skip(end)
+                    parts.skip_unreadable_hand(end)
                 }
             };
             output.send(full.ok_or_else(invalid_export_token)?).await?;

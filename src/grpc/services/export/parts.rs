@@ -45,7 +45,7 @@ impl PartSplitter {
 
     /// Adds the next hand, and returns the parts that are now full. `text` is `None` if the export format omits this
     /// hand. Returns `None` if the export was resumed in the middle of this hand, but `text` does not match the cursor.
-    pub fn add(&mut self, end: HandEnd, text: Option<String>) -> Option<Vec<Part>> {
+    pub fn add_hand(&mut self, end: HandEnd, text: Option<String>) -> Option<Vec<Part>> {
         let is_written = text.is_some();
         let text = text.unwrap_or_default();
         let length = text.len();
@@ -70,9 +70,9 @@ impl PartSplitter {
         Some(full)
     }
 
-    /// Skips an unreadable hand. The return value is the same as for [`PartSplitter::add`].
-    pub fn skip(&mut self, end: HandEnd) -> Option<Vec<Part>> {
-        let full = self.add(end, None)?;
+    /// Skips an unreadable hand. The return value is the same as for [`PartSplitter::add_hand`].
+    pub fn skip_unreadable_hand(&mut self, end: HandEnd) -> Option<Vec<Part>> {
+        let full = self.add_hand(end, None)?;
         let skipped = self.cursor.skipped.get_or_insert(SkippedHands { first: end.hand, count: 0 });
         skipped.count = skipped.count.saturating_add(1);
         Some(full)
@@ -101,11 +101,11 @@ impl PartSplitter {
 mod tests {
     use super::*;
 
-    fn split_into_parts(hands: &[String], from: ExportCursor) -> Option<Vec<Part>> {
+    fn split_export(hands: &[String], from: ExportCursor) -> Option<Vec<Part>> {
         let mut parts = PartSplitter::new("", from);
         let mut all = Vec::new();
         for (number, text) in (1..).zip(hands).filter(|(number, _)| *number > from.after.number) {
-            all.extend(parts.add(HandEnd { number, ..HandEnd::default() }, Some(text.clone()))?);
+            all.extend(parts.add_hand(HandEnd { number, ..HandEnd::default() }, Some(text.clone()))?);
         }
         all.extend(parts.finish());
         Some(all)
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn export_is_split_into_bounded_parts_and_can_resume_after_each() {
+    fn export_can_resume_after_any_part() {
         // `PART_BYTES` is not a multiple of three, so the split falls inside a three-byte character.
         let hands = [
             "a".to_owned(),
@@ -125,17 +125,17 @@ mod tests {
             "c".repeat(PART_BYTES),
             "d".to_owned(),
         ];
-        let parts = split_into_parts(&hands, ExportCursor::default()).expect("parts");
+        let parts = split_export(&hands, ExportCursor::default()).expect("parts");
         assert!(join_text(&parts) == hands.concat() && parts.iter().all(|part| part.text.len() <= MAX_UNSPLIT_BYTES));
         assert!(parts.iter().any(|part| part.text == hands[2]), "a hand that fits stays whole");
         assert_eq!(parts.iter().map(|part| part.hand_count).sum::<i32>(), 5);
         for (at, part) in parts.iter().enumerate() {
             assert!(
-                join_text(&split_into_parts(&hands, part.cursor).expect("parts")) == join_text(&parts[at + 1..]),
+                join_text(&split_export(&hands, part.cursor).expect("parts")) == join_text(&parts[at + 1..]),
                 "part {at}"
             );
         }
         let other = ["a".to_owned(), "x".repeat(2 * MAX_UNSPLIT_BYTES)];
-        assert!(split_into_parts(&other, parts[1].cursor).is_none(), "the rest of another text is refused");
+        assert!(split_export(&other, parts[1].cursor).is_none(), "the rest of another text is refused");
     }
 }

@@ -20,7 +20,12 @@ pub(super) fn diff_legal_actions(parsed: &ParsedHand, seat: Seat, game: &Game) -
 
 /// Compares the number of decisions, the showdown order, and the shown and mucked hands with the file. Does not compare
 /// the final amounts.
-pub(super) fn diff_play(parsed: &ParsedHand, game: &Game, is_unfinished: bool, checks_order: bool) -> Option<String> {
+pub(super) fn diff_moves_and_showdown(
+    parsed: &ParsedHand,
+    game: &Game,
+    is_unfinished: bool,
+    checks_order: bool,
+) -> Option<String> {
     let hand = &parsed.recorded;
     let has_showdown = !is_unfinished && game.hand.live().len() > 1;
     diff_decision_count(hand, game.turns.len())
@@ -69,7 +74,7 @@ fn diff_shown_cards(parsed: &ParsedHand, game: &Game, show: &Show, cards: &[Card
     if !game.hand.live().contains(seat) {
         return Some(format!("seat {seat} does not show, the file says it shows (line {})", show.line));
     }
-    let held = cards_in_order(game, seat);
+    let held = cards_in_dealing_order(game, seat);
     // Compare only the cards dealt so far, because the player may have shown early.
     let held = held.get(..show.held).unwrap_or(&held);
     let unordered = |cards: &[Card]| cards.iter().copied().collect::<CardSet>();
@@ -85,7 +90,7 @@ fn diff_shown_cards(parsed: &ParsedHand, game: &Game, show: &Show, cards: &[Card
 }
 
 /// Returns a player's cards in dealing order: two down, up to four up, one down. Excludes the common card.
-fn cards_in_order(game: &Game, seat: Seat) -> Vec<Card> {
+fn cards_in_dealing_order(game: &Game, seat: Seat) -> Vec<Card> {
     let mut down = game.hand.down_cards(seat, &game.deck).into_iter().map(|(_, card)| card);
     let mut cards: Vec<Card> = down.by_ref().take(2).collect();
     cards.extend(game.hand.player(seat).into_iter().flat_map(Player::board).chain(down));

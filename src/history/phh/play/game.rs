@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{END_OF_ACTIONS, compare, last_move_line, player_name, shows_and_mucks};
+use super::{END_OF_ACTIONS, compare, last_move_line, player_name, showdown_actions};
 use crate::engine::{Action, Command, Deck, Due, Event, Hand, Legal, Opening, Refused, Seat, Street, decide};
 use crate::history::phh::{LineResult, Move, MoveKind, ParsedHand, Problem, RecordedHand};
 
@@ -36,7 +36,7 @@ pub(crate) struct Game {
 
 impl Game {
     /// Plays until no player has to act or the file ends. Stops at the first difference in the legal actions.
-    pub(super) fn play(parsed: &ParsedHand, opening: &Arc<Opening>, deck: Deck) -> LineResult<Game> {
+    pub(super) fn play_hand(parsed: &ParsedHand, opening: &Arc<Opening>, deck: Deck) -> LineResult<Game> {
         let recorded = &parsed.recorded;
         let mut game = Game {
             deck,
@@ -49,7 +49,7 @@ impl Game {
             reduced_wager: None,
         };
         let refused = |error: Refused| (recorded.line, Problem::Refused(error.to_string()));
-        game.run(&Command::Deal(Arc::clone(opening))).map_err(refused)?;
+        game.run_command(&Command::Deal(Arc::clone(opening))).map_err(refused)?;
         let mut moves = recorded.moves.iter();
         while let Due::Bet(seat) = game.hand.due() {
             let Some(next) = moves.next() else {
@@ -73,8 +73,9 @@ impl Game {
             && !parsed.lacks_cards
             && !game.compare_legal_actions(parsed, seat)
         {
-            let shows = shows_and_mucks(recorded, seat).any(|show| show.cards.is_some());
-            game.act(seat, game.hand.legal(), if shows { Action::Show } else { Action::Muck }).map_err(refused)?;
+            let shows = showdown_actions(recorded, seat).any(|show| show.cards.is_some());
+            game.apply_action(seat, game.hand.legal(), if shows { Action::Show } else { Action::Muck })
+                .map_err(refused)?;
         }
         Ok(game)
     }
@@ -123,7 +124,7 @@ impl Game {
         }
         let in_unit =
             |error: Refused| error.to_string().replace(&legal.to_string(), &unit.format_legal_actions(&legal));
-        self.act(seat, legal, action).map_err(in_unit)
+        self.apply_action(seat, legal, action).map_err(in_unit)
     }
 
     /// Returns the largest total that an opponent can wager in this round, if it exceeds the highest wager so far. A
@@ -135,12 +136,12 @@ impl Game {
         self.hand.players().all(|(_, player)| player.wager < most).then_some(most.units())
     }
 
-    fn act(&mut self, seat: Seat, legal: Legal, action: Action) -> Result<(), Refused> {
+    fn apply_action(&mut self, seat: Seat, legal: Legal, action: Action) -> Result<(), Refused> {
         self.turns.push(Turn { seat, legal, action });
-        self.run(&Command::Act { seat, action, to: None })
+        self.run_command(&Command::Act { seat, action, to: None })
     }
 
-    fn run(&mut self, command: &Command) -> Result<(), Refused> {
+    fn run_command(&mut self, command: &Command) -> Result<(), Refused> {
         for event in decide(&self.hand, &self.deck, command)? {
             self.hand.apply(&event)?;
             if let Event::HandShown { seat, .. } | Event::HandMucked { seat } = event {

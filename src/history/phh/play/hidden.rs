@@ -2,7 +2,7 @@
 //! evaluates all hands (R31). The hand must therefore be given losing cards, which are taken from the cards that the
 //! file never mentions.
 
-use super::{Game, shows_and_mucks};
+use super::{Game, showdown_actions};
 use crate::engine::{Card, CardSet, Deck, Low, PerSeat, Player, Rank, Seat, SeatSet};
 use crate::history::phh::{LineResult, ParsedHand, Problem};
 
@@ -18,13 +18,13 @@ impl RankCounts {
     /// A mask of the highest bit of each four-bit count. A count is at most 4, so it never uses this bit.
     const SPARE_BITS: u64 = 0x8888_8888_8888_8888;
 
-    const fn with(self, rank: Rank) -> RankCounts {
+    const fn with_rank(self, rank: Rank) -> RankCounts {
         RankCounts(self.0 + (1 << (4 * rank.index())))
     }
 
     /// Subtracts `other`, or returns `None` if there are too few cards of some rank. A shortage is detected because the
     /// subtraction borrows from that rank's spare bit.
-    fn without(self, other: RankCounts) -> Option<RankCounts> {
+    fn checked_sub(self, other: RankCounts) -> Option<RankCounts> {
         let rest = (self.0 | RankCounts::SPARE_BITS) - other.0;
         (rest & RankCounts::SPARE_BITS == RankCounts::SPARE_BITS).then_some(RankCounts(rest & !RankCounts::SPARE_BITS))
     }
@@ -35,21 +35,21 @@ impl RankCounts {
 ///
 /// # Errors
 /// If the file does not say who wins a pot.
-pub(super) fn choose_cards(parsed: &ParsedHand, game: &Game, checks_order: bool) -> LineResult<Deck> {
+pub(super) fn choose_hidden_cards(parsed: &ParsedHand, game: &Game, checks_order: bool) -> LineResult<Deck> {
     let mut showdown = Showdown::new(parsed, game, checks_order);
     let mut chosen = Vec::new();
-    if let Some(seat) = showdown.unseen_winner()? {
+    if let Some(seat) = showdown.find_winner_with_hidden_cards()? {
         // This player wins a pot because all opponents in it have mucked. Give the winner the best cards, so that it is
         // easiest to find losing cards for the opponents.
-        let best = showdown.losing_choices(seat).into_iter().min_by_key(|(_, low)| *low);
+        let best = showdown.list_losing_rank_sets(seat).into_iter().min_by_key(|(_, low)| *low);
         let Some((ranks, low)) = best else { return Err(showdown.unknown_cards_error(seat)) };
         showdown.lows[seat] = Some(low);
         chosen.push((seat, ranks));
     }
     let losers = parsed.hidden.iter().map(|(seat, _)| *seat).filter(|&seat| showdown.lows[seat].is_none());
-    let losers: Vec<Choices> = losers.map(|seat| (seat, showdown.losing_choices(seat))).collect();
-    let free = showdown.fillers.iter().fold(RankCounts::default(), |ranks, card| ranks.with(card.rank()));
-    let free = chosen.iter().try_fold(free, |free, (_, ranks)| free.without(*ranks));
+    let losers: Vec<Choices> = losers.map(|seat| (seat, showdown.list_losing_rank_sets(seat))).collect();
+    let free = showdown.fillers.iter().fold(RankCounts::default(), |ranks, card| ranks.with_rank(card.rank()));
+    let free = chosen.iter().try_fold(free, |free, (_, ranks)| free.checked_sub(*ranks));
     match free.and_then(|free| assign_ranks(&losers.iter().collect::<Vec<_>>(), free, &mut { MAX_STEPS })) {
         Some(found) => chosen.extend(found),
         None => match parsed.hidden.iter().find(|(seat, _)| !showdown.muckers.contains(*seat)) {
@@ -66,11 +66,11 @@ type Choices = (Seat, Vec<(RankCounts, Low)>);
 /// Picks one choice for each hand, so that the `free` cards suffice for all hands together. Uses backtracking, and
 /// starts with the hand that has the fewest choices.
 fn assign_ranks(hands: &[&Choices], free: RankCounts, steps: &mut u32) -> Option<Vec<(Seat, RankCounts)>> {
-    let possible = |hand: &Choices| hand.1.iter().filter(|(ranks, _)| free.without(*ranks).is_some()).count();
+    let possible = |hand: &Choices| hand.1.iter().filter(|(ranks, _)| free.checked_sub(*ranks).is_some()).count();
     let Some((seat, choices)) = hands.iter().min_by_key(|hand| possible(hand)) else { return Some(Vec::new()) };
     let others: Vec<&Choices> = hands.iter().copied().filter(|hand| hand.0 != *seat).collect();
     for &(ranks, _) in choices {
-        let Some(rest) = free.without(ranks) else { continue };
+        let Some(rest) = free.checked_sub(ranks) else { continue };
         *steps = steps.checked_sub(1)?;
         if let Some(mut found) = assign_ranks(&others, rest, steps) {
             found.push((*seat, ranks));
@@ -96,7 +96,7 @@ struct Showdown<'a> {
 impl<'a> Showdown<'a> {
     fn new(parsed: &'a ParsedHand, game: &'a Game, checks_order: bool) -> Showdown<'a> {
         let live = game.hand.live();
-        let mucks = |seat: &Seat| shows_and_mucks(&parsed.recorded, *seat).any(|show| show.cards.is_none());
+        let mucks = |seat: &Seat| showdown_actions(&parsed.recorded, *seat).any(|show| show.cards.is_none());
         let mut showdown = Showdown {
             parsed,
             game,
@@ -132,8 +132,8 @@ impl<'a> Showdown<'a> {
 
     /// Returns the player whose cards are unknown but who wins a pot because all opponents muck. There is at most one
     /// such player, because everyone in a side pot is also in all earlier pots.
-    fn unseen_winner(&self) -> LineResult<Option<Seat>> {
-        let shows = |seat| shows_and_mucks(&self.parsed.recorded, seat).any(|show| show.cards.is_some());
+    fn find_winner_with_hidden_cards(&self) -> LineResult<Option<Seat>> {
+        let shows = |seat| showdown_actions(&self.parsed.recorded, seat).any(|show| show.cards.is_some());
         let mut winner = None;
         for pot in &self.pots {
             let claimants: SeatSet = pot.iter().filter(|&seat| !self.muckers.contains(seat)).collect();
@@ -149,7 +149,7 @@ impl<'a> Showdown<'a> {
 
     /// Returns the low that the hand of `seat` must lose to. Any worse hand loses every pot that is claimed by a known
     /// hand. If the showdown order is checked, a player may muck only against hands that were shown earlier (R30).
-    fn losing_threshold(&self, seat: Seat) -> Option<Low> {
+    fn low_to_lose_to(&self, seat: Seat) -> Option<Low> {
         let earlier: SeatSet = self.game.hand.show_order().take_while(|&other| other != seat).collect();
         let follows_order = self.checks_order && self.muckers.contains(seat);
         let best = |pot: &SeatSet| {
@@ -162,8 +162,8 @@ impl<'a> Showdown<'a> {
 
     /// Lists the sets of ranks that the unknown cards of `seat` can have for the hand to lose. Sets with low cards come
     /// first, because the other losing hands have the least need for low cards.
-    fn losing_choices(&self, seat: Seat) -> Vec<(RankCounts, Low)> {
-        let bound = self.losing_threshold(seat);
+    fn list_losing_rank_sets(&self, seat: Seat) -> Vec<(RankCounts, Low)> {
+        let bound = self.low_to_lose_to(seat);
         let mut choices = Vec::new();
         list_rank_choices(
             &self.fillers,
@@ -181,7 +181,7 @@ impl<'a> Showdown<'a> {
         let mut free = self.fillers.clone();
         for &(seat, mut ranks) in chosen {
             for position in self.unknown_positions(seat) {
-                let without = |card: &Card| ranks.without(RankCounts(0).with(card.rank()));
+                let without = |card: &Card| ranks.checked_sub(RankCounts(0).with_rank(card.rank()));
                 let (index, rest) = free.iter().enumerate().find_map(|(index, card)| Some((index, without(card)?)))?;
                 (order[position], ranks) = (Some(free.remove(index)), rest);
             }
@@ -205,7 +205,7 @@ fn list_rank_choices(
     }
     for (index, &card) in free.iter().enumerate() {
         if index == 0 || free[index - 1].rank() != card.rank() {
-            list_rank_choices(&free[index + 1..], count - 1, cards.with(card), added.with(card.rank()), choices);
+            list_rank_choices(&free[index + 1..], count - 1, cards.with(card), added.with_rank(card.rank()), choices);
         }
     }
 }

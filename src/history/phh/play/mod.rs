@@ -51,23 +51,23 @@ pub(crate) struct Replayed {
 pub(crate) fn replay(parsed: &ParsedHand, fallback: FallbackRules) -> LineResult<Replayed> {
     let recorded = &parsed.recorded;
     let checks_order = recorded.rules.is_some() || matches!(fallback, FallbackRules::Chosen(_));
-    let opening =
-        opening::build(parsed, fallback.preset()).map_err(|reason| (recorded.line, Problem::Refused(reason)))?;
-    let mut game = Game::play(parsed, &opening, recorded.deck.clone())?;
+    let opening = opening::build_opening(parsed, fallback.preset())
+        .map_err(|reason| (recorded.line, Problem::Refused(reason)))?;
+    let mut game = Game::play_hand(parsed, &opening, recorded.deck.clone())?;
     let mut is_unfinished = game.is_unfinished || payout::ends_before_showdown(parsed, &game);
     // Down cards have no effect before the showdown, so the first replay has the right pots and showdown order even
     // with arbitrary unknown cards.
     if !parsed.hidden.is_empty() && !is_unfinished && game.has_played_all_moves {
-        match hidden::choose_cards(parsed, &game, checks_order) {
-            Ok(deck) => game = Game::play(parsed, &opening, deck)?,
+        match hidden::choose_hidden_cards(parsed, &game, checks_order) {
+            Ok(deck) => game = Game::play_hand(parsed, &opening, deck)?,
             Err(_) if parsed.stacks.is_none() && parsed.winnings.is_none() => is_unfinished = true,
             Err(error) => return Err(error),
         }
     }
     let payout = Payout::compute(parsed, &game, is_unfinished);
     let difference = game.difference.clone().or_else(|| {
-        let play = compare::diff_play(parsed, &game, is_unfinished, checks_order);
-        play.or_else(|| payout.difference(parsed))
+        let play = compare::diff_moves_and_showdown(parsed, &game, is_unfinished, checks_order);
+        play.or_else(|| payout.describe_first_difference(parsed))
     });
     Ok(Replayed {
         difference,
@@ -111,6 +111,6 @@ fn player_name(hand: &RecordedHand, seat: Seat) -> String {
 }
 
 /// Returns the `sm` actions of the player in `seat`.
-fn shows_and_mucks(hand: &RecordedHand, seat: Seat) -> impl Iterator<Item = &Show> {
+fn showdown_actions(hand: &RecordedHand, seat: Seat) -> impl Iterator<Item = &Show> {
     hand.shows.iter().filter(move |show| hand.players[show.player].seat == seat)
 }

@@ -10,15 +10,15 @@ use crate::history::phh::{ParsedHand, RecordedRake, Unit};
 
 /// Builds the hand's `Opening`, or returns the reason why the rules reject it. `preset` applies if the hand specifies
 /// no rules.
-pub(super) fn build(parsed: &ParsedHand, preset: Preset) -> Result<Arc<Opening>, String> {
+pub(super) fn build_opening(parsed: &ParsedHand, preset: Preset) -> Result<Arc<Opening>, String> {
     let hand = &parsed.recorded;
     let unit = parsed.unit;
     let rake = hand.rake.map(|recorded| build_rake(recorded, unit)).transpose()?;
     let rules = HouseRules { rake, ..hand.rules.unwrap_or(preset.rules()) };
     let stakes = Stakes::new(
-        checked_chips(hand.ante, unit)?,
-        checked_chips(hand.bring_in, unit)?,
-        checked_chips(hand.small_bet, unit)?,
+        units_to_chips(hand.ante, unit)?,
+        units_to_chips(hand.bring_in, unit)?,
+        units_to_chips(hand.small_bet, unit)?,
     );
     let stakes = stakes.map_err(|error| {
         let ante = unit.format(hand.ante);
@@ -30,14 +30,14 @@ pub(super) fn build(parsed: &ParsedHand, preset: Preset) -> Result<Arc<Opening>,
         }
     })?;
     // Check the total of all stacks, because the engine's arithmetic relies on this limit.
-    checked_chips(hand.players.iter().fold(0, |sum, player| player.stack.saturating_add(sum)), unit)?;
+    units_to_chips(hand.players.iter().fold(0, |sum, player| player.stack.saturating_add(sum)), unit)?;
     let mut dealt_in = Vec::with_capacity(hand.players.len());
     for (number, player) in (1..).zip(&hand.players) {
         let id = PlayerId::new(&format!("p{number}")).ok_or("a player has an invalid ID")?;
         dealt_in.push(DealtIn {
             seat: player.seat,
             player: id,
-            stack: checked_chips(player.stack, unit)?,
+            stack: units_to_chips(player.stack, unit)?,
             card_key: None,
             cut_pledge: None,
             name: None,
@@ -57,13 +57,13 @@ pub(super) fn build(parsed: &ParsedHand, preset: Preset) -> Result<Arc<Opening>,
     }))
 }
 
-fn checked_chips(units: i64, unit: Unit) -> Result<Chips, String> {
+fn units_to_chips(units: i64, unit: Unit) -> Result<Chips, String> {
     Chips::new(units).ok_or_else(|| format!("a table can hold at most {} chips", unit.format(Chips::MAX.units())))
 }
 
 fn build_rake(rake: RecordedRake, unit: Unit) -> Result<Rake, String> {
-    let cap = rake.cap.map(|cap| checked_chips(cap, unit)).transpose()?;
-    Rake::new(checked_chips(rake.amount, unit)?, checked_chips(rake.step, unit)?, [cap; 7], rake.none_on_third_street)
+    let cap = rake.cap.map(|cap| units_to_chips(cap, unit)).transpose()?;
+    Rake::new(units_to_chips(rake.amount, unit)?, units_to_chips(rake.step, unit)?, [cap; 7], rake.none_on_third_street)
         .map_err(|_| {
             let amount = unit.format(rake.amount);
             let step = unit.format(rake.step);

@@ -1,6 +1,6 @@
 //! Computes each player's final chips, and compares them with the file's `finishing_stacks`, `winnings` and `_rake`.
 
-use super::{Game, shows_and_mucks};
+use super::{Game, showdown_actions};
 use crate::engine::{Award, Seat};
 use crate::history::phh::{ParsedHand, Unit};
 
@@ -49,7 +49,7 @@ pub(super) struct Payout {
 pub(super) fn ends_before_showdown(parsed: &ParsedHand, game: &Game) -> bool {
     let live = game.hand.live();
     let recorded = &parsed.recorded;
-    let lacks_show = live.len() > 1 && live.iter().any(|seat| shows_and_mucks(recorded, seat).next().is_none());
+    let lacks_show = live.len() > 1 && live.iter().any(|seat| showdown_actions(recorded, seat).next().is_none());
     let agree = |is_unfinished| Payout::compute(parsed, game, is_unfinished).stacks_agree(parsed);
     // A pot can also seem unpaid because it went to an unknown stack or was entirely taken as rake. To rule that out,
     // require that all stacks are known and that they differ from those after the payout.
@@ -102,7 +102,7 @@ impl Payout {
     }
 
     /// Describes the first difference from the file.
-    pub(super) fn difference(&self, parsed: &ParsedHand) -> Option<String> {
+    pub(super) fn describe_first_difference(&self, parsed: &ParsedHand) -> Option<String> {
         let Some(difference) = self.diff_stacks(parsed).or_else(|| self.diff_winnings(parsed)) else {
             let expected = parsed.recorded.expected.rake.filter(|&expected| expected != self.rake)?;
             return Some(format!("the rake is {}", describe_mismatch(parsed.unit, self.rake, expected)));

@@ -27,7 +27,7 @@ pub(super) struct WriteActivity {
 impl WriteActivity {
     /// Returns whether this snapshot may include an abandoned write. `abandoned` measures the time since that write's
     /// connection was dropped.
-    pub fn may_be_writing(&self, abandoned: Stopwatch) -> bool {
+    pub fn may_include_abandoned_write(&self, abandoned: Stopwatch) -> bool {
         abandoned.elapsed() <= self.since_query.elapsed() + self.oldest_write
     }
 }
@@ -77,10 +77,10 @@ impl SessionBudget {
 
     /// Releases the permits of abandoned sessions that have ended.
     pub fn release_ended_sessions(&self, activity: &WriteActivity) {
-        self.abandoned.lock().retain(|(since, _)| activity.may_be_writing(*since));
+        self.abandoned.lock().retain(|(since, _)| activity.may_include_abandoned_write(*since));
     }
 
-    pub fn has_abandoned(&self) -> bool {
+    pub fn has_abandoned_sessions(&self) -> bool {
         !self.abandoned.lock().is_empty()
     }
 
@@ -103,8 +103,8 @@ impl SessionBudget {
 
     /// Waits until a session is abandoned or the server is stalled. In both cases, the caller must poll the server's
     /// [`WriteActivity`].
-    pub async fn wait_until_check_needed(&self) {
-        while !self.has_abandoned() && !self.is_stalled() {
+    pub async fn wait_until_polling_is_needed(&self) {
+        while !self.has_abandoned_sessions() && !self.is_stalled() {
             self.check_needed.notified().await;
         }
     }

@@ -61,12 +61,12 @@ impl WriterConnection {
         if !matches!(alive, Ok(Ok(()))) {
             tracing::warn!("a writer's idle database connection was lost");
             self.discard();
-            self.report_lost();
+            self.report_lost_connection();
         }
     }
 
     /// Drops a connection that was lost during a commit, and makes the other writers check theirs.
-    pub fn report_lost(&mut self) {
+    pub fn report_lost_connection(&mut self) {
         if let Some(mut session) = self.open.take() {
             session.permit.is_committing = true;
         }

@@ -45,7 +45,7 @@ impl Workload {
 
 /// Adds the session settings to `options`, unless a pooler is used. A pooler does not preserve session settings, so
 /// each transaction applies them instead.
-pub(super) fn with_settings(
+pub(super) fn with_session_settings(
     options: PgConnectOptions,
     settings: &PostgresSettings,
     workload: Workload,

@@ -63,11 +63,12 @@ pub(crate) struct Pool {
     /// The idle sessions, each with the time since its last use.
     idle: Arc<Mutex<Vec<(Session, Stopwatch)>>>,
     permits: Arc<Semaphore>,
-    /// The extra concurrency limits set by `Pool::new_share`. Empty for the main pool.
+    /// The extra concurrency limits set by `Pool::new_limited_handle`. Empty for the main pool.
     limits: Vec<Arc<Semaphore>>,
 }
 
-/// A connection borrowed from the pool. The connection is closed on drop, unless it is returned with `give_back`.
+/// A connection borrowed from the pool. The connection is closed on drop, unless it is returned with
+/// `return_connection`.
 pub(crate) struct PooledConnection {
     pub session: Session,
     _permit: OwnedSemaphorePermit,
@@ -82,7 +83,7 @@ impl Pool {
     /// Creates a share of this pool, which is a handle to the same connections with extra concurrency limits. Each
     /// statement needs a permit from every semaphore in `limits`. A read through this handle is cancelled soon after
     /// its caller stops waiting.
-    pub fn new_share(&self, limits: Vec<Arc<Semaphore>>) -> Arc<Pool> {
+    pub fn new_limited_handle(&self, limits: Vec<Arc<Semaphore>>) -> Arc<Pool> {
         let Pool { servers, idle, permits, .. } = self;
         Arc::new(Pool { servers: Arc::clone(servers), idle: Arc::clone(idle), permits: Arc::clone(permits), limits })
     }
@@ -98,10 +99,10 @@ impl Pool {
     }
 
     /// Opens the first connection.
-    pub async fn start(&self) -> Result<(), Failure> {
+    pub async fn open_first_connection(&self) -> Result<(), Failure> {
         let opened = timeout(self.servers.startup_timeout(), self.servers.connect(Workload::Reads)).await;
         let mut session = opened.map_err(|_| self.servers.connect_timeout_error("the server does not respond"))??;
-        self.servers.check_stalled(&mut session).await?;
+        self.servers.detect_stall_at_startup(&mut session).await?;
         self.idle.lock().push((session, Stopwatch::start()));
         Ok(())
     }
@@ -144,7 +145,7 @@ impl Pool {
     }
 
     /// Runs a read with a timeout of one hour.
-    pub async fn read_slow<T: DecodeRow>(self: &Arc<Pool>, query: TypedQuery<T>) -> Result<Vec<T>, StoreError> {
+    pub async fn run_slow_read<T: DecodeRow>(self: &Arc<Pool>, query: TypedQuery<T>) -> Result<Vec<T>, StoreError> {
         decode_rows(async { self.try_read(erase_row_type(query)?, ReadMode::Slow).await }.await)
     }
 
@@ -154,7 +155,7 @@ impl Pool {
     async fn try_read(self: &Arc<Pool>, query: Statement, mode: ReadMode) -> Result<Vec<PgRow>, Failure> {
         let share = self.acquire_share_permits().await?;
         let pool = Arc::clone(self);
-        let borrowed = self.borrow(false).await?;
+        let borrowed = self.borrow_connection(false).await?;
         let (_caller, caller_gone) = oneshot::channel::<()>();
         let read = async move {
             let abandoned = async {
@@ -176,18 +177,18 @@ impl Pool {
 
     /// Runs a write that adds no record to the event log, in its own transaction.
     pub async fn write<T: DecodeRow>(&self, query: TypedQuery<T>) -> Result<Vec<T>, StoreError> {
-        self.write_guarded(Vec::new(), query).await
+        self.write_with_preconditions(Vec::new(), query).await
     }
 
     /// Runs the statements in `first` and then `query`, in one transaction. If a statement in `first` matches no row,
     /// the transaction is rolled back and no rows are returned.
-    pub async fn write_guarded<T: DecodeRow>(
+    pub async fn write_with_preconditions<T: DecodeRow>(
         &self,
         first: Vec<Statement>,
         query: TypedQuery<T>,
     ) -> Result<Vec<T>, StoreError> {
         let _share = self.acquire_share_permits().await.map_err(Failure::into_read_error)?;
-        let mut borrowed = self.borrow_checked().await.map_err(Failure::into_read_error)?;
+        let mut borrowed = self.borrow_pinged_connection().await.map_err(Failure::into_read_error)?;
         let settings = &self.servers.settings;
         let session = &mut borrowed.session;
         let result = capture_warning(async {
@@ -203,8 +204,8 @@ impl Pool {
             Ok(rows)
         });
         let result = self.servers.with_timeout(session.server, settings.statement_timeout, result).await;
-        let result = self.servers.confirm_if_warned(session, result).await;
-        self.give_back(borrowed, &result);
+        let result = self.servers.confirm_commit_after_warning(session, result).await;
+        self.return_connection(borrowed, &result);
         result.map_err(Failure::into_commit_error)
     }
 
@@ -231,26 +232,26 @@ impl Pool {
             Ok(result)
         });
         let result = result.await;
-        self.give_back(borrowed, &result);
+        self.return_connection(borrowed, &result);
         result
     }
 
     /// Borrows a connection for a commit. The connection is pinged first, because committing on one that is already
     /// broken would needlessly make the outcome unknown.
-    pub async fn borrow_checked(&self) -> Result<PooledConnection, Failure> {
+    pub async fn borrow_pinged_connection(&self) -> Result<PooledConnection, Failure> {
         self.servers.wait_until_ready_to_commit().await?;
-        let mut borrowed = self.borrow(true).await?;
+        let mut borrowed = self.borrow_connection(true).await?;
         borrowed.session.permit.is_committing = true;
         Ok(borrowed)
     }
 
     /// Borrows a connection. Unless `checked` is set, the connection may have broken while it was idle.
-    async fn borrow(&self, checked: bool) -> Result<PooledConnection, Failure> {
+    async fn borrow_connection(&self, checked: bool) -> Result<PooledConnection, Failure> {
         let limit = self.servers.settings.acquire_timeout;
         if let Ok(found) = timeout(limit, self.take_or_connect(checked)).await {
             return found;
         }
-        self.drop_idle();
+        self.drop_idle_connections();
         Err(self.servers.connect_timeout_error("timed out waiting for a free connection"))
     }
 
@@ -262,7 +263,7 @@ impl Pool {
             if self.servers.is_in_use(session.server) && (is_trusted || self.responds_to_ping(&mut session).await) {
                 return Ok(PooledConnection { session, _permit: permit });
             }
-            self.drop_idle();
+            self.drop_idle_connections();
         }
         Ok(PooledConnection { session: self.servers.connect(Workload::Reads).await?, _permit: permit })
     }
@@ -280,18 +281,18 @@ impl Pool {
     }
 
     /// Returns a connection to the pool if `outcome` shows that it is still usable, and drops it otherwise.
-    pub fn give_back<T>(&self, mut borrowed: PooledConnection, outcome: &Result<T, Failure>) {
+    pub fn return_connection<T>(&self, mut borrowed: PooledConnection, outcome: &Result<T, Failure>) {
         borrowed.session.permit.is_committing &= matches!(outcome, Err(Failure::Lost(_)));
         match outcome {
             Ok(_) if !self.permits.is_closed() => self.idle.lock().push((borrowed.session, Stopwatch::start())),
             // Whatever broke this connection has probably broken the idle ones too.
-            Err(Failure::Lost(_)) => self.drop_idle(),
+            Err(Failure::Lost(_)) => self.drop_idle_connections(),
             // Drop the connection, because its transaction has failed or the pool is closed.
             _ => {}
         }
     }
 
-    pub fn drop_idle(&self) {
+    pub fn drop_idle_connections(&self) {
         self.idle.lock().clear();
     }
 

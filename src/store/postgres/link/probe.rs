@@ -43,14 +43,15 @@ impl<'a> Probe<'a> {
     }
 
     /// Reads the server's state, and checks that it confirms a commit.
-    pub async fn confirm(&mut self) -> Result<ConfirmedServer, UnusableServer> {
+    pub async fn verify_server(&mut self) -> Result<ConfirmedServer, UnusableServer> {
         let activity = self.read_activity().await?;
         let mut conn = self.take_or_connect().await?;
-        let (start, timeline, is_synchronous) = self.with_timeout(status_queries::server_state(&mut conn)).await?;
+        let (start, timeline, is_synchronous) =
+            self.with_timeout(status_queries::query_server_state(&mut conn)).await?;
         // Skip the test commit if earlier commits are stuck. Otherwise each probe, and each restart of the dealer,
         // would leave one more session waiting on the server.
         let is_stalled = activity.oldest_wait > self.settings.statement_timeout
-            || self.unconfirmed.is_some_and(|since| activity.may_be_writing(since));
+            || self.unconfirmed.is_some_and(|since| activity.may_include_abandoned_write(since));
         let Some(timeline) = timeline.filter(|_| !is_stalled) else {
             self.conn = Some(conn);
             return Err(if timeline.is_some() { UnusableServer::Unconfirmed } else { UnusableServer::Standby });
@@ -73,7 +74,7 @@ impl<'a> Probe<'a> {
     /// Queries the writes in progress, and releases the permits of abandoned sessions that have ended.
     pub async fn read_activity(&mut self) -> Result<WriteActivity, UnusableServer> {
         let mut conn = self.take_or_connect().await?;
-        let activity = self.with_timeout(status_queries::write_activity(&mut conn)).await?;
+        let activity = self.with_timeout(status_queries::query_write_activity(&mut conn)).await?;
         self.budget.release_ended_sessions(&activity);
         self.conn = Some(conn);
         Ok(activity)

@@ -37,7 +37,7 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 /// The shortest time between two checks for abandoned sessions.
 const MIN_CHECK_INTERVAL: Duration = Duration::from_millis(5);
 
-/// How long `monitor_single` keeps the probe's connection open while it is unused.
+/// How long `monitor_single_server` keeps the probe's connection open while it is unused.
 const PROBE_IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 
 const STALLED_MESSAGE: &str = "the database does not confirm commits: is its synchronous standby running?";
@@ -99,7 +99,7 @@ impl Servers {
         for index in 0..self.endpoints.len() {
             let mut probe = self.new_probe(index);
             probe.connect_timeout = self.startup_timeout();
-            match probe.confirm().await {
+            match probe.verify_server().await {
                 // A configuration error is permanent, so fail at once.
                 Err(UnusableServer::Failed(error @ StoreError::Unusable(_))) => return Err(error),
                 result => self.cluster.lock().servers[index] = Some(result),
@@ -111,14 +111,14 @@ impl Servers {
     }
 
     /// Probes a server for as long as the store is open.
-    pub async fn monitor(self: Arc<Servers>, index: usize) {
+    pub async fn monitor_server(self: Arc<Servers>, index: usize) {
         let mut probe = self.new_probe(index);
         let mut in_use = self.in_use.subscribe();
         if !self.settings.needs_primary {
-            return self.monitor_single(probe).await;
+            return self.monitor_single_server(probe).await;
         }
         loop {
-            let result = probe.confirm().await;
+            let result = probe.verify_server().await;
             self.cluster.lock().servers[index] = Some(result);
             self.update_primary();
             let interval = if in_use.borrow_and_update().is_none() { RETRY_INTERVAL } else { PROBE_INTERVAL };
@@ -130,7 +130,7 @@ impl Servers {
                     () = &mut pause => break,
                     () = &mut probe_requested => break,
                     _ = in_use.changed() => break,
-                    () = self.budgets[index].wait_until_check_needed() => {}
+                    () = self.budgets[index].wait_until_polling_is_needed() => {}
                 }
                 tokio::time::sleep(poll_interval(probe.read_activity().await.ok())).await;
             }
@@ -139,9 +139,12 @@ impl Servers {
 
     /// Monitors the single server when `needs_primary` is false. The server is probed only while it is stalled or has
     /// abandoned commits.
-    async fn monitor_single(&self, mut probe: Probe<'_>) {
+    async fn monitor_single_server(&self, mut probe: Probe<'_>) {
         loop {
-            while tokio::time::timeout(PROBE_IDLE_TIMEOUT, self.budgets[0].wait_until_check_needed()).await.is_err() {
+            while tokio::time::timeout(PROBE_IDLE_TIMEOUT, self.budgets[0].wait_until_polling_is_needed())
+                .await
+                .is_err()
+            {
                 probe.disconnect();
             }
             let activity = probe.read_activity().await;
@@ -154,9 +157,9 @@ impl Servers {
 
     /// Checks at startup whether the server is already stalled, unless `needs_primary` is set. Without this check, each
     /// new dealer would add more sessions that wait for the standby.
-    pub async fn check_stalled(&self, session: &mut Session) -> Result<(), Failure> {
+    pub async fn detect_stall_at_startup(&self, session: &mut Session) -> Result<(), Failure> {
         if !self.settings.needs_primary {
-            let activity = status_queries::write_activity(&mut session.conn);
+            let activity = status_queries::query_write_activity(&mut session.conn);
             self.set_stalled(Some(self.with_timeout(session.server, self.settings.statement_timeout, activity).await?));
         }
         Ok(())
@@ -186,7 +189,7 @@ impl Servers {
     /// Opens a connection to the primary. Waits while there is no primary or no free permit.
     pub async fn connect(&self, workload: Workload) -> Result<Session, Failure> {
         loop {
-            let server = self.primary().await;
+            let server = self.wait_for_primary().await;
             let permit = tokio::select! {
                 permit = self.budgets[server.index].acquire() => permit,
                 () = self.wait_while_in_use(server) => continue,
@@ -236,11 +239,11 @@ impl Servers {
     /// Returns whether the server has not restarted since it was probed. A server that has crashed and restarted may
     /// show commits that its standby does not have yet.
     async fn has_same_start_time(&self, server: Primary, conn: &mut PgConnection) -> bool {
-        !self.settings.needs_primary || status_queries::start_time(conn).await.ok() == Some(server.start)
+        !self.settings.needs_primary || status_queries::query_server_start_time(conn).await.ok() == Some(server.start)
     }
 
     /// Returns the server in use, waiting until there is one.
-    pub async fn primary(&self) -> Primary {
+    pub async fn wait_for_primary(&self) -> Primary {
         let mut in_use = self.in_use.subscribe();
         loop {
             let now = *in_use.borrow_and_update();
@@ -287,7 +290,7 @@ impl Servers {
 
     /// Returns the result of a commit. If the server sent a warning, first makes an empty commit, whose success proves
     /// that the original commit is durable.
-    pub async fn confirm_if_warned<T>(
+    pub async fn confirm_commit_after_warning<T>(
         &self,
         session: &mut Session,
         committed: Result<(T, Option<String>), Failure>,

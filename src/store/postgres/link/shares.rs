@@ -23,7 +23,7 @@ impl PoolShares {
         let connections = pool.servers.settings.connections as usize;
         let limit = |eighths: usize| Arc::new(Semaphore::new((connections * eighths / 8).max(1)));
         let all = limit(6);
-        let share = |eighths| pool.new_share(vec![limit(eighths), Arc::clone(&all)]);
+        let share = |eighths| pool.new_limited_handle(vec![limit(eighths), Arc::clone(&all)]);
         PoolShares { lists: share(3), reports: share(2), log: share(2), webhooks: share(1) }
     }
 }

@@ -23,13 +23,13 @@ async fn query_row<T: for<'r> FromRow<'r, PgRow>>(
 }
 
 /// Returns the server's start time, in microseconds since 1970.
-pub(super) async fn start_time(conn: &mut PgConnection) -> Result<i64, sqlx::Error> {
+pub(super) async fn query_server_start_time(conn: &mut PgConnection) -> Result<i64, sqlx::Error> {
     let (start,) = query_row(conn, "SELECT (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint").await?;
     Ok(start)
 }
 
 /// Returns the server's start time, its timeline if it is a primary, and whether its commits wait for a standby.
-pub(super) async fn server_state(conn: &mut PgConnection) -> Result<(i64, Option<i64>, bool), sqlx::Error> {
+pub(super) async fn query_server_state(conn: &mut PgConnection) -> Result<(i64, Option<i64>, bool), sqlx::Error> {
     query_row(conn, include_str!("sql/server_state.sql")).await
 }
 
@@ -44,7 +44,7 @@ pub(super) async fn system_identifier(conn: &mut PgConnection) -> Result<i64, sq
 }
 
 /// Returns the ages of the oldest writes that are in progress on the server.
-pub(super) async fn write_activity(conn: &mut PgConnection) -> Result<WriteActivity, sqlx::Error> {
+pub(super) async fn query_write_activity(conn: &mut PgConnection) -> Result<WriteActivity, sqlx::Error> {
     let since_query = Stopwatch::start();
     let (write, wait): (i64, i64) = match query_row(conn, include_str!("sql/activity.sql")).await {
         // The role may not read `pg_stat_activity`. Report that there are no writes, because otherwise the permits of

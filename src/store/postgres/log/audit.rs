@@ -28,7 +28,7 @@ const LEAVES_BY_KEY_WITH_QUEUE: &str = "(SELECT n, leaf FROM tlog_leaves \
 
 #[async_trait]
 impl LogAudit for PostgresStore {
-    async fn first_leaves(&self, indexes: Range<u64>, limit: u32) -> Result<Vec<StoredLeaf>, StoreError> {
+    async fn first_leaves_in_range(&self, indexes: Range<u64>, limit: u32) -> Result<Vec<StoredLeaf>, StoreError> {
         let sql = "SELECT n, leaf FROM tlog_leaves WHERE n >= $1 AND n < $2 ORDER BY n LIMIT $3";
         let query = || query_as(sql).bind(to_bigint(indexes.start)).bind(to_bigint(indexes.end)).bind(i64::from(limit));
         decode_leaves(self.shares.lists.read(query).await?)
@@ -56,9 +56,9 @@ impl LogAudit for PostgresStore {
         Ok(self.shares.lists.read(|| audit::decks_query(&ids)).await?.into_iter().map(deck).collect())
     }
 
-    async fn totals(&self) -> Result<BTreeMap<String, Total>, StoreError> {
+    async fn chip_totals_by_currency(&self) -> Result<BTreeMap<String, Total>, StoreError> {
         // Use the long timeout, because this query scans all deposits and withdrawals.
-        let rows = self.shares.lists.read_slow(audit::totals_query()).await?;
+        let rows = self.shares.lists.run_slow_read(audit::totals_query()).await?;
         rows.into_iter().map(|row| Ok((row.0.clone(), audit::decode_total(row)?))).collect()
     }
 
@@ -75,7 +75,7 @@ impl LogAudit for PostgresStore {
         self.shares.lists.read(|| audit::hand_columns_query(table, after, limit)).await
     }
 
-    async fn ended_hands_from(&self, first: i64, limit: u32) -> Result<Vec<(i64, Uuid)>, StoreError> {
+    async fn hands_from_end_number(&self, first: i64, limit: u32) -> Result<Vec<(i64, Uuid)>, StoreError> {
         self.shares.lists.read(|| query_as(ENDS_FROM).bind(first).bind(i64::from(limit))).await
     }
 }

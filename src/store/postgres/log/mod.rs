@@ -18,11 +18,11 @@ use crate::store::{HeadUpdate, LinkedRecord, LogAudit, LogStore, Store, StoreErr
 
 #[async_trait]
 impl LogStore for PostgresStore {
-    async fn state(&self) -> Result<StoredLog, StoreError> {
+    async fn read_log_state(&self) -> Result<StoredLog, StoreError> {
         decode_state(self.shares.log.read(|| query_as(include_str!("state.sql"))).await?.pop())
     }
 
-    async fn append_queued(&self, limit: u32) -> Result<u64, StoreError> {
+    async fn append_queued_leaves(&self, limit: u32) -> Result<u64, StoreError> {
         let query = query_as("SELECT razz_tlog_append($1::integer)").bind(i64::from(limit));
         let moved: Option<(i64,)> = self.shares.log.write(query).await?.pop();
         Ok(moved.map_or(0, |(moved,)| moved.unsigned_abs()))
@@ -43,7 +43,7 @@ impl LogStore for PostgresStore {
         Ok(!self.shares.log.write(query).await?.is_empty())
     }
 
-    async fn reset(&self) -> Result<(), StoreError> {
+    async fn reset_tree(&self) -> Result<(), StoreError> {
         self.shares.log.write(query_as::<_, ()>(include_str!("reset.sql"))).await.map(drop)
     }
 
@@ -66,11 +66,11 @@ impl LogStore for PostgresStore {
         decode_leaves(self.shares.log.read(|| query_as(sql).bind(subject.key())).await?)
     }
 
-    async fn records(&self, subjects: &[Subject]) -> Result<Vec<Option<LinkedRecord>>, StoreError> {
+    async fn load_subject_records(&self, subjects: &[Subject]) -> Result<Vec<Option<LinkedRecord>>, StoreError> {
         decode_linked_records(subjects.len(), self.shares.log.read(|| records_query(subjects)).await?)
     }
 
-    fn audit(&self) -> Option<&dyn LogAudit> {
+    fn as_log_audit(&self) -> Option<&dyn LogAudit> {
         self.parts().log_audit
     }
 

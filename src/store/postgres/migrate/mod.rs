@@ -57,7 +57,7 @@ pub struct Migrated {
 /// `NewerFormat` if this build is too old for the schema. `Unreachable` or `Unusable` if the connection or a statement
 /// fails. `Unusable` if the schema predates 0.1.0.
 pub async fn migrate(settings: &PostgresSettings) -> Result<Migrated, StoreError> {
-    upgrade(settings, false).await.map(|upgraded| upgraded.schema)
+    upgrade_database_schema(settings, false).await.map(|upgraded| upgraded.schema)
 }
 
 /// The result of a schema upgrade.
@@ -70,15 +70,18 @@ pub(crate) struct UpgradeOutcome {
 }
 
 /// Like [`migrate`], but also locks out all dealers older than this build if `finish` is set or the database is new.
-pub(crate) async fn upgrade(settings: &PostgresSettings, finish: bool) -> Result<UpgradeOutcome, StoreError> {
+pub(crate) async fn upgrade_database_schema(
+    settings: &PostgresSettings,
+    finish: bool,
+) -> Result<UpgradeOutcome, StoreError> {
     // Pooler mode sets no session timeouts, which suits a migration that may take a long time.
     let servers = Servers::new(PostgresSettings { pooler: true, ..settings.clone() })?;
     servers.find_primary().await?;
     let mut conn = servers.connect(Workload::Writes).await.map_err(Failure::into_read_error)?.conn;
-    let mut upgraded = run_step_with_retry(&mut conn, finish).await?;
+    let mut upgraded = run_migration_with_retry(&mut conn, finish).await?;
     let from = upgraded.schema.from;
     while upgraded.schema.to < migrations::newest_version(&MIGRATIONS) {
-        upgraded = run_step_with_retry(&mut conn, finish).await?;
+        upgraded = run_migration_with_retry(&mut conn, finish).await?;
     }
     conn.close().await.map_err(migration_error)?;
     Ok(UpgradeOutcome { schema: Migrated { from, ..upgraded.schema }, ..upgraded })
@@ -86,9 +89,9 @@ pub(crate) async fn upgrade(settings: &PostgresSettings, finish: bool) -> Result
 
 /// Runs a migration step, and retries while a table is locked. Each attempt waits only briefly for a lock, because the
 /// dealers' statements are blocked while it waits.
-async fn run_step_with_retry(conn: &mut PgConnection, finish: bool) -> Result<UpgradeOutcome, StoreError> {
+async fn run_migration_with_retry(conn: &mut PgConnection, finish: bool) -> Result<UpgradeOutcome, StoreError> {
     for attempt in 1..=LOCK_ATTEMPTS {
-        match run_step(conn, finish).await {
+        match run_next_migration(conn, finish).await {
             // Ping to release the locks. sqlx does not roll back a dropped transaction until the connection is used
             // again.
             Err(StoreError::Busy) => conn.ping().await.map_err(migration_error)?,
@@ -105,7 +108,7 @@ async fn run_step_with_retry(conn: &mut PgConnection, finish: bool) -> Result<Up
 
 /// Runs the next migration and commits it, so that its locks are released before the following one starts. A new
 /// database gets all migrations in one step.
-async fn run_step(conn: &mut PgConnection, finish: bool) -> Result<UpgradeOutcome, StoreError> {
+async fn run_next_migration(conn: &mut PgConnection, finish: bool) -> Result<UpgradeOutcome, StoreError> {
     let begin = warn_if_slow("waiting for another `migrate` of this database", conn.begin_with(BEGIN_STEP));
     let mut transaction = begin.await.map_err(migration_error)?;
     let schema = run_migrations(&mut transaction).await?;
@@ -143,14 +146,16 @@ fn prerequisite_error(error: sqlx::Error) -> StoreError {
 async fn run_migrations(conn: &mut PgConnection) -> Result<Migrated, StoreError> {
     let (has_versions,) = has_migrations_query().fetch_one(&mut *conn).await.map_err(migration_error)?;
     if has_versions {
-        migrations::reject_pre_release(&checksums_query().fetch_all(&mut *conn).await.map_err(migration_error)?)?;
+        migrations::reject_pre_release_schema(
+            &checksums_query().fetch_all(&mut *conn).await.map_err(migration_error)?,
+        )?;
     }
     let (from,) =
         if has_versions { version_query().fetch_one(&mut *conn).await.map_err(migration_error)? } else { (0,) };
     let newest = migrations::newest_version(&MIGRATIONS);
     if from > newest {
         let (oldest,) = oldest_dealer_query().fetch_one(&mut *conn).await.map_err(migration_error)?;
-        return check_newer_schema(from, oldest).map(|()| Migrated { from, to: from });
+        return check_newer_schema_is_usable(from, oldest).map(|()| Migrated { from, to: from });
     }
     sqlx::raw_sql(include_str!("prerequisites.sql")).execute(&mut *conn).await.map_err(prerequisite_error)?;
     let next = MIGRATIONS.iter().map(|migration| migration.version).find(|&version| from > 0 && version > from);
@@ -185,13 +190,13 @@ pub(super) fn oldest_dealer_query() -> TypedQuery<(i64,)> {
 }
 
 /// Checks that this build may use a newer schema.
-fn check_newer_schema(found: i64, oldest: i64) -> Result<(), StoreError> {
+fn check_newer_schema_is_usable(found: i64, oldest: i64) -> Result<(), StoreError> {
     let known = migrations::newest_version(&MIGRATIONS);
     if oldest > known { Err(StoreError::NewerFormat { found, known }) } else { Ok(()) }
 }
 
 /// Checks that this build may use the schema, whose version can change while the dealer is running.
-pub(super) async fn check_version(pool: &Arc<Pool>) -> Result<(), StoreError> {
+pub(super) async fn check_schema_version(pool: &Arc<Pool>) -> Result<(), StoreError> {
     let has_versions = pool.read(has_migrations_query).await? == [(true,)];
     let found = if has_versions { pool.read(version_query).await?.pop().map_or(0, |(version,)| version) } else { 0 };
     let needed = migrations::newest_version(&MIGRATIONS);
@@ -200,17 +205,17 @@ pub(super) async fn check_version(pool: &Arc<Pool>) -> Result<(), StoreError> {
     }
     if found > needed {
         let oldest = pool.read(oldest_dealer_query).await?.pop().map_or(found, |(oldest,)| oldest);
-        return check_newer_schema(found, oldest);
+        return check_newer_schema_is_usable(found, oldest);
     }
     Ok(())
 }
 
 /// Checks at startup that the schema and the server version are usable, and warns about unsafe settings and roles.
-pub(super) async fn check_schema(pool: &Arc<Pool>) -> Result<(), StoreError> {
+pub(super) async fn check_database_at_startup(pool: &Arc<Pool>) -> Result<(), StoreError> {
     if pool.read(has_migrations_query).await? == [(true,)] {
-        migrations::reject_pre_release(&pool.read(checksums_query).await?)?;
+        migrations::reject_pre_release_schema(&pool.read(checksums_query).await?)?;
     }
-    check_version(pool).await?;
+    check_schema_version(pool).await?;
     let sql = include_str!("server.sql");
     let rows: Vec<(i64, bool, bool, bool, bool)> = pool.read(|| sqlx::query_as(sql)).await?;
     let &[(version, is_durable, can_write, is_owner, is_cashier)] = rows.as_slice() else { return Ok(()) };

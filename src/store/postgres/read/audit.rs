@@ -201,7 +201,7 @@ pub(crate) fn totals_query() -> TypedQuery<TotalRow> {
 }
 
 /// Builds a query for the totals of the default currency, which may return no row.
-pub(crate) fn default_total_query() -> TypedQuery<TotalRow> {
+pub(crate) fn default_currency_total_query() -> TypedQuery<TotalRow> {
     sqlx::query_as(concat!(include_str!("sql/totals.sql"), "HAVING currency = ''"))
 }
 

@@ -33,7 +33,7 @@ const END_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Searches for hands in the most recent months first, and then in the rest. This is faster because Postgres plans for
 /// every partition that a statement may read. With years of data, the planning takes longer than the search itself.
-pub(crate) async fn search(
+pub(crate) async fn search_hands(
     pool: &Arc<Pool>,
     now: Option<Micros>,
     query: &HandQuery,
@@ -52,12 +52,12 @@ pub(crate) async fn search(
     }
     // If the page is full, older hands cannot change it, so skip checking their partitions.
     let oldest = found.last().copied().filter(|_| found.len() >= limit as usize);
-    check_months(pool, (oldest.unwrap_or(first), end)).await?;
+    check_partitions_exist(pool, (oldest.unwrap_or(first), end)).await?;
     Ok(found)
 }
 
 /// Fails if a partition in this ID range is missing, because a search would silently omit its hands.
-pub(crate) async fn check_months(pool: &Arc<Pool>, (first, end): (HandId, HandId)) -> Result<(), StoreError> {
+pub(crate) async fn check_partitions_exist(pool: &Arc<Pool>, (first, end): (HandId, HandId)) -> Result<(), StoreError> {
     let sql = include_str!("sql/partial_months.sql");
     let partial: Vec<(String, bool)> = pool.read(|| query_as(sql).bind(uuid(first.0)).bind(uuid(end.0))).await?;
     let mut missing = partial.iter().find(|(_, has_tables)| *has_tables).map(|(month, _)| (month.clone(),));

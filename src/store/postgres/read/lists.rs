@@ -47,7 +47,7 @@ pub(crate) fn lobby_query(filter: &LobbyFilter, before: Option<(Micros, TableId)
         .bind(filter.free_seat)
         .bind(filter.player.as_ref().map(|player| player.as_str().to_owned()))
         .bind(i64::from(limit))
-        .bind(filter.currencies.only().map(|currency| currency.as_str().to_owned()))
+        .bind(filter.currencies.single_currency().map(|currency| currency.as_str().to_owned()))
         .bind(filter.viewer.as_ref().map(|player| player.as_str().to_owned()))
 }
 

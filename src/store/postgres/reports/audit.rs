@@ -22,7 +22,7 @@ impl ReportAudit for PostgresStore {
         size: u64,
         limit: u32,
     ) -> Result<Vec<StoredHand>, StoreError> {
-        let query = || query_as(audit::HANDS).bind(StoredHand::next_key(after)).bind(to_bigint(size));
+        let query = || query_as(audit::HANDS).bind(StoredHand::next_page_key(after)).bind(to_bigint(size));
         let rows = self.shares.lists.read_in_index_order(|| query().bind(i64::from(limit))).await?;
         Ok(rows.into_iter().map(StoredHand::new).collect())
     }
@@ -33,7 +33,7 @@ impl ReportAudit for PostgresStore {
         size: u64,
         limit: u32,
     ) -> Result<Vec<StoredSeat>, StoreError> {
-        let (currency, player, index) = StoredSeat::next_key(after);
+        let (currency, player, index) = StoredSeat::next_page_key(after);
         let query = || query_as(audit::SEATS).bind(currency.to_owned()).bind(player.to_owned()).bind(index);
         let rows =
             self.shares.lists.read_in_index_order(|| query().bind(to_bigint(size)).bind(i64::from(limit))).await?;

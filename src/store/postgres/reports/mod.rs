@@ -27,7 +27,7 @@ impl ReportStore for PostgresStore {
     }
 
     async fn add_batch(&self, from: &Cursor, to: Head, batch: &Batch) -> Result<bool, StoreError> {
-        Ok(!self.shares.reports.write(add_batch_query(from, to, batch)).await?.is_empty())
+        Ok(!self.shares.reports.write(build_batch_insert_query(from, to, batch)).await?.is_empty())
     }
 
     async fn clear_reports(&self, generation: i64, version: i64) -> Result<(), StoreError> {
@@ -35,10 +35,15 @@ impl ReportStore for PostgresStore {
         self.shares.reports.write(query).await.map(drop)
     }
 
-    async fn sums(&self, currency: &Currency, scope: Scope, bounds: [Micros; 4]) -> Result<Sums, StoreError> {
+    async fn read_period_sums(
+        &self,
+        currency: &Currency,
+        scope: Scope,
+        bounds: [Micros; 4],
+    ) -> Result<Sums, StoreError> {
         let query = query_as(rows::SUMS).bind(currency.to_string()).bind(scope as i64);
         Ok(rows::decode_sums(
-            self.shares.reports.read_slow(bounds.iter().fold(query, |query, bound| query.bind(bound.0))).await?,
+            self.shares.reports.run_slow_read(bounds.iter().fold(query, |query, bound| query.bind(bound.0))).await?,
         ))
     }
 
@@ -72,9 +77,9 @@ impl ReportStore for PostgresStore {
                    WHERE at + 0 >= $4 AND at + 0 < $5";
         let query = || {
             query_as(sql)
-                .bind(column(stretches, |(table, _)| table.0.to_vec()))
-                .bind(column(stretches, |(_, seqs)| to_bigint(seqs.start.0)))
-                .bind(column(stretches, |(_, seqs)| to_bigint(seqs.end.0)))
+                .bind(collect_column(stretches, |(table, _)| table.0.to_vec()))
+                .bind(collect_column(stretches, |(_, seqs)| to_bigint(seqs.start.0)))
+                .bind(collect_column(stretches, |(_, seqs)| to_bigint(seqs.end.0)))
                 .bind(period.start.0)
                 .bind(period.end.0)
         };
@@ -90,7 +95,7 @@ impl ReportStore for PostgresStore {
         )
     }
 
-    async fn read_slice(&self, selection: &Selection, first: i64) -> Result<Slice, StoreError> {
+    async fn read_selection_slice(&self, selection: &Selection, first: i64) -> Result<Slice, StoreError> {
         let Selection { currency, period, entries, has_places, .. } = selection;
         let query = || query_as(selection.next_key_sql()).bind(currency.to_string()).bind(selection.table_bytes());
         let next: Vec<(Option<i64>,)> =
@@ -113,7 +118,7 @@ impl ReportStore for PostgresStore {
     async fn seat_taken_records(&self, selection: &Selection, players: &[&str]) -> Result<Vec<Vec<u8>>, StoreError> {
         let query = || {
             query_as(include_str!("seatings.sql"))
-                .bind(column(players, ToString::to_string))
+                .bind(collect_column(players, ToString::to_string))
                 .bind(selection.currency.to_string())
                 .bind(to_bigint(selection.entries))
                 .bind(selection.period.end.0)
@@ -131,11 +136,11 @@ impl ReportStore for PostgresStore {
 
     async fn books(&self, currency: &Currency) -> Result<Books, StoreError> {
         let query = query_as(include_str!("books.sql")).bind(currency.to_string());
-        Ok(rows::decode_books(&self.shares.reports.read_slow(query).await?))
+        Ok(rows::decode_books(&self.shares.reports.run_slow_read(query).await?))
     }
 }
 
-fn add_batch_query(from: &Cursor, to: Head, batch: &Batch) -> TypedQuery<(i64,)> {
+fn build_batch_insert_query(from: &Cursor, to: Head, batch: &Batch) -> TypedQuery<(i64,)> {
     let Batch { hands, seats, sums, unreadable } = batch;
     let query = query_as(include_str!("add.sql"))
         .bind(from.generation)
@@ -143,33 +148,33 @@ fn add_batch_query(from: &Cursor, to: Head, batch: &Batch) -> TypedQuery<(i64,)>
         .bind(to_bigint(to.size))
         .bind(to.root.0.to_vec())
         .bind(to_bigint(*unreadable));
-    let query = bind_stamps(query, &column(hands, |(_, row)| row.stamp))
-        .bind(column(hands, |(currency, _)| currency.to_string()))
-        .bind(column(hands, |(_, row)| row.hand.0.to_vec()))
-        .bind(column(hands, |(_, row)| to_bigint(row.number)))
-        .bind(column(hands, |(_, row)| row.facts.clone()));
-    bind_stamps(query, &column(seats, |(.., row)| row.stamp))
-        .bind(column(seats, |(currency, ..)| currency.to_string()))
-        .bind(column(seats, |(_, player, _)| player.to_string()))
-        .bind(column(seats, |(.., row)| row.change as i64))
-        .bind(column(seats, |(.., row)| row.chips))
-        .bind(column(sums.keys(), |key| key.currency.to_string()))
-        .bind(column(sums.keys(), |key| key.scope as i64))
-        .bind(column(sums.keys(), |key| key.is_day))
-        .bind(column(sums.keys(), |key| key.start.0))
-        .bind(column(sums.keys(), |key| key.name.clone()))
-        .bind(column(sums.values(), |sum| saturating_i64(sum.rake)))
-        .bind(column(sums.values(), |sum| sum.hands))
+    let query = bind_stamps(query, &collect_column(hands, |(_, row)| row.stamp))
+        .bind(collect_column(hands, |(currency, _)| currency.to_string()))
+        .bind(collect_column(hands, |(_, row)| row.hand.0.to_vec()))
+        .bind(collect_column(hands, |(_, row)| to_bigint(row.number)))
+        .bind(collect_column(hands, |(_, row)| row.facts.clone()));
+    bind_stamps(query, &collect_column(seats, |(.., row)| row.stamp))
+        .bind(collect_column(seats, |(currency, ..)| currency.to_string()))
+        .bind(collect_column(seats, |(_, player, _)| player.to_string()))
+        .bind(collect_column(seats, |(.., row)| row.change as i64))
+        .bind(collect_column(seats, |(.., row)| row.chips))
+        .bind(collect_column(sums.keys(), |key| key.currency.to_string()))
+        .bind(collect_column(sums.keys(), |key| key.scope as i64))
+        .bind(collect_column(sums.keys(), |key| key.is_day))
+        .bind(collect_column(sums.keys(), |key| key.start.0))
+        .bind(collect_column(sums.keys(), |key| key.name.clone()))
+        .bind(collect_column(sums.values(), |sum| saturating_i64(sum.rake)))
+        .bind(collect_column(sums.values(), |sum| sum.hands))
 }
 
 fn bind_stamps(query: TypedQuery<(i64,)>, stamps: &[Stamp]) -> TypedQuery<(i64,)> {
     query
-        .bind(column(stamps, |stamp| to_bigint(stamp.index)))
-        .bind(column(stamps, |stamp| stamp.at.0))
-        .bind(column(stamps, |stamp| stamp.table.0.to_vec()))
-        .bind(column(stamps, |stamp| to_bigint(stamp.table_seq.0)))
+        .bind(collect_column(stamps, |stamp| to_bigint(stamp.index)))
+        .bind(collect_column(stamps, |stamp| stamp.at.0))
+        .bind(collect_column(stamps, |stamp| stamp.table.0.to_vec()))
+        .bind(collect_column(stamps, |stamp| to_bigint(stamp.table_seq.0)))
 }
 
-fn column<R, T>(rows: impl IntoIterator<Item = R>, value: impl Fn(R) -> T) -> Vec<T> {
+fn collect_column<R, T>(rows: impl IntoIterator<Item = R>, value: impl Fn(R) -> T) -> Vec<T> {
     rows.into_iter().map(value).collect()
 }

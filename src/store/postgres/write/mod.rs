@@ -14,7 +14,7 @@ use parking_lot::RwLock;
 use tokio::sync::{Mutex, mpsc};
 use tokio::task::JoinHandle;
 
-use crate::store::batch::{CommitResult, PendingCommit, QUEUE_CAPACITY, submit};
+use crate::store::batch::{CommitResult, PendingCommit, QUEUE_CAPACITY, submit_commit};
 use crate::store::postgres::link::connection::WriterConnection;
 use crate::store::postgres::link::pool::Pool;
 use crate::store::postgres::link::servers::Servers;
@@ -56,8 +56,8 @@ impl Writers {
 
     /// Commits a command, either in a batch or in its own transaction on a pooled connection.
     pub async fn commit(&self, pool: &Pool, epoch: Epoch, commit: Commit) -> CommitResult {
-        let outcome = match self.queue_for(&commit)?.filter(|_| pool.servers.settings.batches) {
-            Some(queue) => submit(&queue, epoch, commit).await,
+        let outcome = match self.select_writer_queue(&commit)?.filter(|_| pool.servers.settings.batches) {
+            Some(queue) => submit_commit(&queue, epoch, commit).await,
             // Box this large future, so that it does not increase the size of every action's future.
             None => Box::pin(transaction::commit_in_transaction(pool, epoch, &commit)).await,
         };
@@ -70,15 +70,15 @@ impl Writers {
     /// Checks that the database accepts writes. See [`crate::store::Writable`].
     pub async fn check_writable(&self, pool: &Arc<Pool>) -> Result<(), StoreError> {
         if !self.has_failed.load(Ordering::Relaxed) {
-            return trial::check_server_state(pool).await;
+            return trial::check_server_accepts_writes(pool).await;
         }
-        trial::try_write(pool).await?;
+        trial::run_trial_write(pool).await?;
         self.has_failed.store(false, Ordering::Relaxed);
         Ok(())
     }
 
     /// Returns the queue for a command, or `None` if the command cannot be batched.
-    fn queue_for(&self, commit: &Commit) -> Result<Option<mpsc::Sender<PendingCommit>>, StoreError> {
+    fn select_writer_queue(&self, commit: &Commit) -> Result<Option<mpsc::Sender<PendingCommit>>, StoreError> {
         let queues = self.queues.read();
         let queues = queues.as_ref().ok_or_else(|| StoreError::Unreachable("the store is closed".to_owned()))?;
         Ok(match commit {

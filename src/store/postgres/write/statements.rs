@@ -15,7 +15,7 @@ use crate::store::{Act, Commit, Deal, End, Epoch, StoreError};
 pub(super) type WrittenHands = BTreeSet<HandId>;
 
 /// Collects one value from each row, to be bound as an array parameter.
-fn column<'a, T, U>(rows: &'a [T], value: impl Fn(&'a T) -> U) -> Vec<U> {
+fn collect_column<'a, T, U>(rows: &'a [T], value: impl Fn(&'a T) -> U) -> Vec<U> {
     rows.iter().map(value).collect()
 }
 
@@ -42,11 +42,11 @@ pub(super) async fn write_actions(
         commits.iter().filter_map(|(epoch, one)| Some((*epoch, one.as_act()?))).collect();
     rows.sort_unstable_by_key(|(_, act)| act.hand);
     let query = sqlx::query_as(include_str!("sql/acts.sql"))
-        .bind(column(&rows, |(epoch, _)| epoch.0))
-        .bind(column(&rows, |(_, act)| uuid(act.hand.0)))
-        .bind(column(&rows, |(_, act)| record_seq(&act.record)))
-        .bind(column(&rows, |(_, act)| &act.record.hash.0[..]))
-        .bind(column(&rows, |(_, act)| &act.record.bytes[..]));
+        .bind(collect_column(&rows, |(epoch, _)| epoch.0))
+        .bind(collect_column(&rows, |(_, act)| uuid(act.hand.0)))
+        .bind(collect_column(&rows, |(_, act)| record_seq(&act.record)))
+        .bind(collect_column(&rows, |(_, act)| &act.record.hash.0[..]))
+        .bind(collect_column(&rows, |(_, act)| &act.record.bytes[..]));
     fetch_hand_ids(conn, query.persistent(prepared)).await
 }
 
@@ -60,16 +60,16 @@ pub(super) async fn write_deals(
         commits.iter().filter_map(|(epoch, one)| Some((*epoch, one.as_deal()?))).collect();
     rows.sort_unstable_by_key(|(_, deal)| deal.table);
     let query = sqlx::query_as(include_str!("sql/deals.sql"))
-        .bind(column(&rows, |(epoch, _)| epoch.0))
-        .bind(column(&rows, |(_, deal)| uuid(deal.table.0)))
-        .bind(column(&rows, |(_, deal)| &deal.table_hash.0[..]))
-        .bind(column(&rows, |(_, deal)| to_i32(deal.number)))
-        .bind(column(&rows, |(_, deal)| uuid(deal.hand.0)))
-        .bind(column(&rows, |(_, deal)| &deal.record.hash.0[..]))
-        .bind(column(&rows, |(_, deal)| &deal.record.bytes[..]))
-        .bind(column(&rows, |(_, deal)| &deal.deck.key_id[..]))
-        .bind(column(&rows, |(_, deal)| &deal.deck.sealed[..]))
-        .bind(column(&rows, |(_, deal)| i32::try_from(deal.wake_after_ms).unwrap_or(i32::MAX)));
+        .bind(collect_column(&rows, |(epoch, _)| epoch.0))
+        .bind(collect_column(&rows, |(_, deal)| uuid(deal.table.0)))
+        .bind(collect_column(&rows, |(_, deal)| &deal.table_hash.0[..]))
+        .bind(collect_column(&rows, |(_, deal)| to_i32(deal.number)))
+        .bind(collect_column(&rows, |(_, deal)| uuid(deal.hand.0)))
+        .bind(collect_column(&rows, |(_, deal)| &deal.record.hash.0[..]))
+        .bind(collect_column(&rows, |(_, deal)| &deal.record.bytes[..]))
+        .bind(collect_column(&rows, |(_, deal)| &deal.deck.key_id[..]))
+        .bind(collect_column(&rows, |(_, deal)| &deal.deck.sealed[..]))
+        .bind(collect_column(&rows, |(_, deal)| i32::try_from(deal.wake_after_ms).unwrap_or(i32::MAX)));
     fetch_hand_ids(conn, query.persistent(prepared)).await
 }
 
@@ -87,23 +87,23 @@ pub(super) async fn write_hand_ends(
     let gains: Vec<PerSeat<i64>> = rows.iter().map(|(_, end)| gains_per_seat(&end.results)).collect();
     let rake = |end: &End| end.results.iter().map(|result| result.rake.units()).sum::<i64>();
     let mut query = sqlx::query_as(include_str!("sql/ends.sql"))
-        .bind(column(&rows, |(epoch, _)| epoch.0))
-        .bind(column(&rows, |(_, end)| uuid(end.table.0)))
-        .bind(column(&rows, |(_, end)| uuid(end.hand.0)))
-        .bind(column(&rows, |(_, end)| record_seq(&end.record)))
-        .bind(column(&rows, |(_, end)| &end.record.hash.0[..]))
-        .bind(column(&rows, |(_, end)| &end.record.bytes[..]))
-        .bind(column(&rows, |(_, end)| rake(end)));
+        .bind(collect_column(&rows, |(epoch, _)| epoch.0))
+        .bind(collect_column(&rows, |(_, end)| uuid(end.table.0)))
+        .bind(collect_column(&rows, |(_, end)| uuid(end.hand.0)))
+        .bind(collect_column(&rows, |(_, end)| record_seq(&end.record)))
+        .bind(collect_column(&rows, |(_, end)| &end.record.hash.0[..]))
+        .bind(collect_column(&rows, |(_, end)| &end.record.bytes[..]))
+        .bind(collect_column(&rows, |(_, end)| rake(end)));
     for seat in Seat::all() {
-        query = query.bind(column(&gains, |gains| gains[seat]));
+        query = query.bind(collect_column(&gains, |gains| gains[seat]));
     }
     let query = query
-        .bind(column(&results, |(hand, _)| uuid(hand.0)))
-        .bind(column(&results, |(_, result)| i16::from(result.seat.number())))
-        .bind(column(&results, |(_, result)| result.player.as_str()))
-        .bind(column(&results, |(_, result)| result.put_in.units()))
-        .bind(column(&results, |(_, result)| result.won.units()))
-        .bind(column(&results, |(_, result)| result.rake.units()));
+        .bind(collect_column(&results, |(hand, _)| uuid(hand.0)))
+        .bind(collect_column(&results, |(_, result)| i16::from(result.seat.number())))
+        .bind(collect_column(&results, |(_, result)| result.player.as_str()))
+        .bind(collect_column(&results, |(_, result)| result.put_in.units()))
+        .bind(collect_column(&results, |(_, result)| result.won.units()))
+        .bind(collect_column(&results, |(_, result)| result.rake.units()));
     fetch_hand_ids(conn, query.persistent(prepared)).await
 }
 
@@ -151,13 +151,13 @@ pub(super) async fn find_skip_reasons(
         return Ok(BTreeMap::new());
     }
     let query = sqlx::query_as(include_str!("sql/why_missed.sql"))
-        .bind(column(&skipped, |one| one.epoch.0))
-        .bind(column(&skipped, |one| uuid(one.table.0)))
-        .bind(column(&skipped, |one| one.deal.map(|(hash, ..)| hash)))
-        .bind(column(&skipped, |one| one.deal.map(|(_, number, _)| to_i32(number))))
-        .bind(column(&skipped, |one| uuid(one.hand.0)))
-        .bind(column(&skipped, |one| one.seq))
-        .bind(column(&skipped, |one| one.deal.map(|(.., key)| key)));
+        .bind(collect_column(&skipped, |one| one.epoch.0))
+        .bind(collect_column(&skipped, |one| uuid(one.table.0)))
+        .bind(collect_column(&skipped, |one| one.deal.map(|(hash, ..)| hash)))
+        .bind(collect_column(&skipped, |one| one.deal.map(|(_, number, _)| to_i32(number))))
+        .bind(collect_column(&skipped, |one| uuid(one.hand.0)))
+        .bind(collect_column(&skipped, |one| one.seq))
+        .bind(collect_column(&skipped, |one| one.deal.map(|(.., key)| key)));
     let rows: Vec<(Uuid, Option<bool>, bool)> = query.persistent(prepared).fetch_all(conn).await?;
     let why = |(hand, was_locked, key_is_retired): (Uuid, Option<bool>, bool)| {
         let why = match (key_is_retired, was_locked) {

@@ -37,7 +37,7 @@ pub(super) async fn commit_in_transaction(pool: &Pool, epoch: Epoch, commit: &Co
 async fn try_commit(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<CommitResult, Failure> {
     let servers = &pool.servers;
     let settings = &pool.servers.settings;
-    let mut borrowed = pool.borrow_checked().await?;
+    let mut borrowed = pool.borrow_pinged_connection().await?;
     let prepared = !settings.pooler;
     let session = &mut borrowed.session;
     let done = capture_warning(async {
@@ -67,8 +67,8 @@ async fn try_commit(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<Commit
         Ok(done.then_some(()).ok_or(StoreError::Conflict))
     });
     let done = servers.with_timeout(session.server, settings.statement_timeout, done).await;
-    let done = servers.confirm_if_warned(session, done).await;
-    pool.give_back(borrowed, &done);
+    let done = servers.confirm_commit_after_warning(session, done).await;
+    pool.return_connection(borrowed, &done);
     done
 }
 

@@ -15,21 +15,21 @@ const ROW_BYTES: i32 = 1_900;
 
 /// Fails if the server is read-only or does not confirm commits. Takes no locks, unless the session reports that it is
 /// read-only and a trial write is needed.
-pub(super) async fn check_server_state(pool: &Arc<Pool>) -> Result<(), StoreError> {
+pub(super) async fn check_server_accepts_writes(pool: &Arc<Pool>) -> Result<(), StoreError> {
     pool.servers.wait_until_ready_to_commit().await.map_err(Failure::into_read_error)?;
     let sql = "SELECT current_setting('transaction_read_only')::boolean";
     if pool.read(|| sqlx::query_as::<_, (bool,)>(sql)).await? == [(true,)] {
         // The setting may be stale, because a session keeps the value that it started with. Try a write: if it fails,
         // the session is replaced by a new one that sees the current value.
-        return try_write(pool).await;
+        return run_trial_write(pool).await;
     }
     Ok(())
 }
 
 /// Inserts trial records and rolls them back. Despite the rollback, the insert needs disk space. The session is closed
 /// if the write fails.
-pub(super) async fn try_write(pool: &Pool) -> Result<(), StoreError> {
-    let mut borrowed = pool.borrow_checked().await.map_err(Failure::into_read_error)?;
+pub(super) async fn run_trial_write(pool: &Pool) -> Result<(), StoreError> {
+    let mut borrowed = pool.borrow_pinged_connection().await.map_err(Failure::into_read_error)?;
     let settings = &pool.servers.settings;
     let session = &mut borrowed.session;
     // Do not count this as a commit: it ends in a rollback, which never waits for a standby.
@@ -43,8 +43,8 @@ pub(super) async fn try_write(pool: &Pool) -> Result<(), StoreError> {
     let written = written.await;
     if written.is_ok() {
         // Drop the idle sessions. They may have started while the role was read-only, and would stay read-only.
-        pool.drop_idle();
+        pool.drop_idle_connections();
     }
-    pool.give_back(borrowed, &written);
+    pool.return_connection(borrowed, &written);
     written.map_err(Failure::into_read_error)
 }

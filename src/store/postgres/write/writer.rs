@@ -8,7 +8,7 @@ use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 use tokio::sync::{Mutex, mpsc};
 
 use super::statements::{self, WrittenHands};
-use crate::store::batch::{CommitResult, PendingCommit, drain_queue, next_batch};
+use crate::store::batch::{CommitResult, PendingCommit, drain_queue, take_next_batch};
 use crate::store::postgres::error::Failure;
 use crate::store::postgres::link::connection::WriterConnection;
 use crate::store::postgres::link::options::begin_sql;
@@ -62,7 +62,7 @@ pub(super) async fn run_writer(
         if let Ok(mut queue) = queue.try_lock() {
             drain_queue(&mut waiting, &mut queue);
         }
-        let mut batch = next_batch(&mut waiting);
+        let mut batch = take_next_batch(&mut waiting);
         if batch.is_empty() {
             continue;
         }
@@ -87,7 +87,7 @@ pub(super) async fn run_writer(
 /// Writes a batch. If the database rejects it because of one command, the commands are written one by one.
 async fn write_batch(kind: WriterKind, connection: &mut WriterConnection, batch: &[PendingCommit]) -> Outcomes {
     let commits: Vec<(Epoch, &Commit)> = batch.iter().map(|member| (member.epoch, &member.commit)).collect();
-    match try_write(kind, connection, &commits).await {
+    match try_write_commits(kind, connection, &commits).await {
         Ok(outcomes) => return outcomes,
         Err(Failure::Rejected(error)) if commits.len() == 1 => return vec![Some(Err(error))],
         Err(Failure::Rejected(_)) => {}
@@ -95,7 +95,7 @@ async fn write_batch(kind: WriterKind, connection: &mut WriterConnection, batch:
     }
     let mut outcomes = Vec::with_capacity(commits.len());
     for commit in &commits {
-        outcomes.push(match try_write(kind, connection, std::slice::from_ref(commit)).await {
+        outcomes.push(match try_write_commits(kind, connection, std::slice::from_ref(commit)).await {
             Ok(mut outcomes) => outcomes.pop().flatten(),
             Err(failure) => handle_failure(connection, failure),
         });
@@ -111,14 +111,14 @@ fn handle_failure(connection: &mut WriterConnection, failure: Failure) -> Option
         Failure::Raced | Failure::Locked => return None,
         // Reconnect, because the problem may be specific to this session. For example, it may be read-only.
         Failure::NotExecuted(_) => connection.discard(),
-        Failure::Lost(_) => connection.report_lost(),
+        Failure::Lost(_) => connection.report_lost_connection(),
     }
     Some(Err(failure.into_commit_error()))
 }
 
 /// Writes the commands with one statement. If any are skipped, a second query finds out why, because a command whose
 /// table was merely locked can be retried.
-async fn try_write(
+async fn try_write_commits(
     kind: WriterKind,
     connection: &mut WriterConnection,
     commits: &[(Epoch, &Commit)],
@@ -130,15 +130,15 @@ async fn try_write(
     let conn = &mut session.conn;
     let done = capture_warning(Box::pin(async {
         if !settings.pooler {
-            return run_statement(kind, conn, commits, true).await;
+            return run_batch_statement(kind, conn, commits, true).await;
         }
         let mut transaction = conn.begin_with(AssertSqlSafe(begin_sql(settings))).await?;
-        let done = run_statement(kind, &mut transaction, commits, false).await?;
+        let done = run_batch_statement(kind, &mut transaction, commits, false).await?;
         transaction.commit().await?;
         Ok(done)
     }));
     let done = servers.with_timeout(server, settings.statement_timeout, done).await;
-    let done = servers.confirm_if_warned(session, done).await?;
+    let done = servers.confirm_commit_after_warning(session, done).await?;
     let skipped: Vec<(Epoch, &Commit)> =
         commits.iter().filter(|(_, commit)| !commit.is_among(&done)).copied().collect();
     let why = if skipped.is_empty() {
@@ -169,7 +169,7 @@ async fn try_write(
     Ok(commits.iter().map(outcome).collect())
 }
 
-async fn run_statement(
+async fn run_batch_statement(
     kind: WriterKind,
     conn: &mut PgConnection,
     commits: &[(Epoch, &Commit)],

@@ -13,7 +13,7 @@ impl ReportAudit for SqliteStore {
     async fn stored_sums(&self, after: &SumId, limit: u32) -> Result<(u64, Vec<StoredSum>), StoreError> {
         let query = query_as(audit::SUMS).bind(&after.currency).bind(after.kind).bind(after.is_day);
         let query = query.bind(after.start).bind(&after.name);
-        Ok(audit::decode_sums(self.read_slow(query.bind(limit)).await?))
+        Ok(audit::decode_sums(self.run_slow_read(query.bind(limit)).await?))
     }
 
     async fn stored_hands(
@@ -22,8 +22,8 @@ impl ReportAudit for SqliteStore {
         size: u64,
         limit: u32,
     ) -> Result<Vec<StoredHand>, StoreError> {
-        let query = query_as(audit::HANDS).bind(StoredHand::next_key(after)).bind(to_bigint(size));
-        let rows = self.read_slow(query.bind(limit)).await?;
+        let query = query_as(audit::HANDS).bind(StoredHand::next_page_key(after)).bind(to_bigint(size));
+        let rows = self.run_slow_read(query.bind(limit)).await?;
         Ok(rows.into_iter().map(StoredHand::new).collect())
     }
 
@@ -33,9 +33,9 @@ impl ReportAudit for SqliteStore {
         size: u64,
         limit: u32,
     ) -> Result<Vec<StoredSeat>, StoreError> {
-        let (currency, player, index) = StoredSeat::next_key(after);
+        let (currency, player, index) = StoredSeat::next_page_key(after);
         let query = query_as(audit::SEATS).bind(currency).bind(player).bind(index);
-        let rows = self.read_slow(query.bind(to_bigint(size)).bind(limit)).await?;
+        let rows = self.run_slow_read(query.bind(to_bigint(size)).bind(limit)).await?;
         Ok(rows.into_iter().map(StoredSeat::new).collect())
     }
 }

@@ -10,7 +10,7 @@ use sqlx::{SqliteConnection, query, query_as, raw_sql};
 
 use super::SqliteStore;
 use super::connection::begin_write;
-use super::error::store_error;
+use super::error::to_store_error;
 use crate::engine::{Currency, Micros, PlayerId};
 use crate::evidence::Head;
 use crate::ledger::TableId;
@@ -36,14 +36,15 @@ const ADD_SUMS: &str = "INSERT INTO report_rake (currency, kind, is_day, start, 
 #[async_trait]
 impl ReportStore for SqliteStore {
     async fn report_cursor(&self) -> Result<Cursor, StoreError> {
-        rows::decode_cursor(self.read_slow(query_as(rows::CURSOR)).await?)
+        rows::decode_cursor(self.run_slow_read(query_as(rows::CURSOR)).await?)
     }
 
     async fn add_batch(&self, from: &Cursor, to: Head, batch: &Batch) -> Result<bool, StoreError> {
         let inserts = build_inserts(batch);
         let mut connection = self.connection.lock().await;
-        let added =
-            insert_batch(connection.get().await?, from, to, batch.unreadable, inserts).await.map_err(store_error);
+        let added = insert_batch(connection.get_or_reconnect().await?, from, to, batch.unreadable, inserts)
+            .await
+            .map_err(to_store_error);
         if added.as_ref().is_err_and(StoreError::is_outage) {
             connection.disconnect().await;
         }
@@ -52,16 +53,22 @@ impl ReportStore for SqliteStore {
 
     async fn clear_reports(&self, generation: i64, version: i64) -> Result<(), StoreError> {
         let mut connection = self.connection.lock().await;
-        let cleared = delete_reports(connection.get().await?, generation, version).await.map_err(store_error);
+        let cleared =
+            delete_reports(connection.get_or_reconnect().await?, generation, version).await.map_err(to_store_error);
         if cleared.as_ref().is_err_and(StoreError::is_outage) {
             connection.disconnect().await;
         }
         cleared
     }
 
-    async fn sums(&self, currency: &Currency, scope: Scope, bounds: [Micros; 4]) -> Result<Sums, StoreError> {
+    async fn read_period_sums(
+        &self,
+        currency: &Currency,
+        scope: Scope,
+        bounds: [Micros; 4],
+    ) -> Result<Sums, StoreError> {
         let query = query_as(rows::SUMS).bind(currency.as_str()).bind(scope as i64);
-        Ok(rows::decode_sums(self.read_slow(bounds.iter().fold(query, |query, bound| query.bind(bound.0))).await?))
+        Ok(rows::decode_sums(self.run_slow_read(bounds.iter().fold(query, |query, bound| query.bind(bound.0))).await?))
     }
 
     async fn hands_by_time(
@@ -72,12 +79,12 @@ impl ReportStore for SqliteStore {
         limit: u32,
     ) -> Result<Vec<HandRow>, StoreError> {
         let query = query_as(rows::HANDS_BY_TIME).bind(currency.as_str()).bind(at).bind(to_bigint(index));
-        rows::decode_hands(self.read_slow(query.bind(end).bind(limit)).await?)
+        rows::decode_hands(self.run_slow_read(query.bind(end).bind(limit)).await?)
     }
 
     async fn hands_by_index(&self, currency: &Currency, indexes: Range<u64>) -> Result<Vec<HandRow>, StoreError> {
         let query = query_as(rows::HANDS_BY_INDEX).bind(currency.as_str());
-        rows::decode_hands(self.read_slow(query.bind(to_bigint(indexes.start)).bind(to_bigint(indexes.end))).await?)
+        rows::decode_hands(self.run_slow_read(query.bind(to_bigint(indexes.start)).bind(to_bigint(indexes.end))).await?)
     }
 
     async fn hands_by_table_range(
@@ -91,17 +98,19 @@ impl ReportStore for SqliteStore {
         let stretch =
             |(table, seqs): &TableRange| json!([hex::encode(table.0), to_bigint(seqs.start.0), to_bigint(seqs.end.0)]);
         let query = query_as(sql).bind(json_array(stretches.iter().map(stretch)));
-        rows::decode_hands(self.read_slow(query.bind(period.start).bind(period.end)).await?)
+        rows::decode_hands(self.run_slow_read(query.bind(period.start).bind(period.end)).await?)
     }
 
     async fn seat_changes(&self, currency: &Currency, player: &PlayerId) -> Result<Vec<SeatRow>, StoreError> {
-        rows::decode_seats(self.read_slow(query_as(rows::SEATS).bind(currency.as_str()).bind(player.as_str())).await?)
+        rows::decode_seats(
+            self.run_slow_read(query_as(rows::SEATS).bind(currency.as_str()).bind(player.as_str())).await?,
+        )
     }
 
-    async fn read_slice(&self, selection: &Selection, first: i64) -> Result<Slice, StoreError> {
+    async fn read_selection_slice(&self, selection: &Selection, first: i64) -> Result<Slice, StoreError> {
         let Selection { currency, period, entries, has_places, .. } = selection;
         let query = query_as(selection.next_key_sql()).bind(currency.to_string()).bind(selection.table_bytes());
-        let next: Vec<(Option<i64>,)> = self.read_slow(query.bind(first).bind(selection.end_key())).await?;
+        let next: Vec<(Option<i64>,)> = self.run_slow_read(query.bind(first).bind(selection.end_key())).await?;
         let next = next.first().and_then(|row| row.0);
         let query = query_as(selection.slice_sql("BLOB"))
             .bind(currency.to_string())
@@ -112,7 +121,7 @@ impl ReportStore for SqliteStore {
             .bind(period.end.0)
             .bind(to_bigint(*entries))
             .bind(*has_places);
-        Slice::new(self.read_slow(query).await?, next)
+        Slice::new(self.run_slow_read(query).await?, next)
     }
 
     async fn seat_taken_records(&self, selection: &Selection, players: &[&str]) -> Result<Vec<Vec<u8>>, StoreError> {
@@ -122,16 +131,16 @@ impl ReportStore for SqliteStore {
             .bind(to_bigint(selection.entries))
             .bind(selection.period.end.0)
             .bind(selection.table_bytes());
-        let records: Vec<(Vec<u8>,)> = self.read_slow(query).await?;
+        let records: Vec<(Vec<u8>,)> = self.run_slow_read(query).await?;
         Ok(records.into_iter().map(|(bytes,)| bytes).collect())
     }
 
     async fn uncollected_rake(&self, currency: &Currency) -> Result<Vec<(TableId, i64)>, StoreError> {
-        self.read_slow(query_as(rows::UNCOLLECTED).bind(currency.as_str())).await
+        self.run_slow_read(query_as(rows::UNCOLLECTED).bind(currency.as_str())).await
     }
 
     async fn books(&self, currency: &Currency) -> Result<Books, StoreError> {
-        Ok(rows::decode_books(&self.read_slow(query_as(include_str!("books.sql")).bind(currency.as_str())).await?))
+        Ok(rows::decode_books(&self.run_slow_read(query_as(include_str!("books.sql")).bind(currency.as_str())).await?))
     }
 }
 

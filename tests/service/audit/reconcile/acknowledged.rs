@@ -32,7 +32,7 @@ impl AuditedDb {
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn acknowledged_finding_does_not_fail_check_until_damage_changes() {
+async fn acknowledged_finding_is_tolerated_until_the_damage_changes() {
     let early = "stored_at = stored_at - 9000000";
     let zeros = "bytes = zeroblob(9)";
     let of_hand = format!("{LAST_HAND} AND seq = 2");
@@ -70,7 +70,7 @@ async fn acknowledged_finding_does_not_fail_check_until_damage_changes() {
 }
 
 #[tokio::test]
-async fn acknowledgement_of_damaged_hand_survives_later_play_but_not_more_damage() {
+async fn acknowledgement_stays_valid_after_further_play() {
     let mut audited = AuditedDb::new().await;
     let mut steps = history();
     let damage = format!("UPDATE hand_records SET bytes = zeroblob(9) WHERE {LAST_HAND} AND seq = 2");
@@ -155,7 +155,7 @@ async fn each_lost_staff_record_is_a_separate_finding() {
 }
 
 #[tokio::test]
-async fn full_check_fails_if_previously_checked_reports_have_another_version() {
+async fn changed_report_version_fails_the_full_check() {
     let mut audited = AuditedDb::new().await;
     assert_exit(&audited.check(&["--full"]), 0, &["checked: the reports"]);
     audited.owner.run("UPDATE report_cursor SET version = version + 1").await;

@@ -92,7 +92,7 @@ async fn changed_and_rehashed_record_is_detected() {
 }
 
 #[tokio::test]
-async fn folder_of_checkpoints_narrows_down_where_log_was_changed() {
+async fn multiple_checkpoints_help_locate_a_change_to_the_log() {
     let mut owner = DbOwner::sqlite().await;
     let mut steps = history();
     let folder = tempfile::tempdir().expect("a folder");

@@ -53,7 +53,7 @@ async fn reconcile_exit_code_distinguishes_findings_from_errors() {
 
 /// Operators identify a hand by its table and number, while programs use its ID.
 #[tokio::test(flavor = "multi_thread")]
-async fn finding_identifies_hand_both_by_table_and_number_and_by_id() {
+async fn finding_includes_the_hands_number_and_id() {
     let played = PlayedDb::new().await;
     let path = played.damaged_copy("UPDATE hand_records SET hash = zeroblob(32) WHERE hand = :H2 AND seq = 3").await;
     let id = played.names.expand_sql(":H2", ToString::to_string);

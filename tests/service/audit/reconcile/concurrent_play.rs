@@ -41,7 +41,7 @@ async fn audit_during_play_has_no_findings(db: &TestDb) {
     // Keep moving leaves from the queue to the log, and advancing the head, while the audits run.
     let log = Log::new(Arc::clone(&store), vec![signer(1)]);
     let audited = Arc::new(AtomicBool::new(false));
-    log.start().await.expect("started");
+    log.sign_first_checkpoint().await.expect("started");
     let should_stop = Arc::clone(&audited);
     let turns = tokio::spawn(async move {
         while !should_stop.load(Ordering::Relaxed) {

@@ -12,7 +12,7 @@ use super::incremental::hash_log;
 use super::owner::{DbOwner, history};
 use super::played_db::findings_match;
 
-support::on_both_stores!(seed_reused_across_tables_is_reported_once_both_hands_have_ended);
+support::on_both_stores!(seed_reused_across_tables_is_a_finding);
 
 fn encrypted_deck(key: &SealingKey, hand: HandId, number: u64, seed: u8) -> Vec<u8> {
     seal(key, [0; 24], hand.0, number, &DeckSecret::Seed(Seed::new([seed; 32])))
@@ -67,7 +67,7 @@ async fn audit_with_keys_detects_altered_decks_on_postgres() {
 }
 
 /// Relies on every `Model` using the same seed for its first hand.
-async fn seed_reused_across_tables_is_reported_once_both_hands_have_ended(db: &TestDb) {
+async fn seed_reused_across_tables_is_a_finding(db: &TestDb) {
     let store = db.store().await;
     let mut models = [Model::with_open_hand(&*store, 1).await, Model::with_open_hand(&*store, 2).await];
     let scope = Scope { keys: Some(models[0].key.clone().into()), ..Scope::default() };

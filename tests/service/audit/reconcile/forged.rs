@@ -325,7 +325,7 @@ async fn hand_marked_as_scripted_is_counted_in_summary() {
 
 /// If the time in a hand's ID were wrong, the hand would be missing from the list of hands for its day.
 #[tokio::test(flavor = "multi_thread")]
-async fn hand_whose_time_differs_from_timestamp_in_its_id_is_a_finding() {
+async fn hand_id_with_a_wrong_timestamp_is_a_finding() {
     let played = PlayedDb::new().await;
     let path =
         played.damaged_copy("UPDATE hand_records SET stored_at = stored_at + 86400000000 WHERE hand = :H4").await;

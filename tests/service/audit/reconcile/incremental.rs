@@ -17,7 +17,7 @@ use super::owner::{DbOwner, history, signer};
 
 on_both_stores!(
     incremental_audit_can_resume_after_any_commit: slow,
-    incremental_audit_detects_erasure_of_table_record_written_mid_hand,
+    incremental_audit_detects_an_erased_mid_hand_record,
 );
 
 pub async fn audit_from_baselines(
@@ -39,9 +39,9 @@ pub async fn assert_clean_audit(store: &dyn Store, earlier: &Baselines, extent: 
 /// Hashes all pending leaves, so that the head of the log covers the last record.
 pub async fn hash_log(store: &Arc<dyn Store>) {
     let log = Log::new(Arc::clone(store), vec![signer(1)]);
-    log.start().await.expect("started");
+    log.sign_first_checkpoint().await.expect("started");
     log.run_once().await.expect("a turn");
-    let state = store.log().expect("a log").state().await.expect("its state");
+    let state = store.log().expect("a log").read_log_state().await.expect("its state");
     assert_eq!((state.head.size, state.has_queued), (state.leaves, false));
 }
 
@@ -100,7 +100,7 @@ async fn incremental_audit_can_resume_after_any_commit(db: &TestDb) {
 
 /// An incremental audit does not read the record's leaf again. It must still detect the deletion, because the table's
 /// baseline precedes the open hand, and therefore the record.
-async fn incremental_audit_detects_erasure_of_table_record_written_mid_hand(db: &TestDb) {
+async fn incremental_audit_detects_an_erased_mid_hand_record(db: &TestDb) {
     let store = db.store().await;
     let mut model = Model::with_open_hand(&*store, 1).await;
     model.commit(&*store, model.sit_out(1, "out")).await.expect("committed");

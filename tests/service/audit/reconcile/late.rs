@@ -10,7 +10,7 @@ use super::owner::{DbOwner, history};
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn row_stored_late_is_a_warning_but_row_stored_early_is_a_finding() {
+async fn row_stored_late_is_only_a_warning() {
     let mut owner = DbOwner::sqlite().await;
     owner.start.0 = 1_800_000_000_000_000;
     let books = owner.books(&history());

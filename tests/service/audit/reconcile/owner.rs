@@ -137,7 +137,7 @@ impl DbOwner {
         }
         let store = self.open().await;
         let log = Log::new(Arc::clone(&store), vec![signer(1)]);
-        log.start().await.expect("started");
+        log.sign_first_checkpoint().await.expect("started");
         let note = log.checkpoint(0).await.expect("a checkpoint").note;
         self.close(&*store).await;
         note

@@ -33,7 +33,7 @@ fn run_with_env(name: &str, value: &str, args: &[&str]) -> RunOutput {
 
 #[tokio::test]
 #[ignore = "needs Postgres: tests/run"]
-async fn reconcile_prints_same_output_via_dealer_as_directly_on_database() {
+async fn remote_and_direct_reconcile_print_the_same_output() {
     let mut owner = DbOwner::postgres().await;
     let folder = tempfile::tempdir().expect("a folder");
     let url = owner.url();
@@ -76,7 +76,7 @@ async fn reconcile_prints_same_output_via_dealer_as_directly_on_database() {
 }
 
 #[tokio::test]
-async fn unreadable_key_file_fails_reconcile_only_if_given_on_command_line() {
+async fn reconcile_fails_if_an_explicit_key_file_is_unreadable() {
     let mut owner = DbOwner::sqlite().await;
     let folder = tempfile::tempdir().expect("a folder");
     let url = owner.url();
@@ -113,7 +113,7 @@ impl AuditService for OldAuditService {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn reconcile_via_older_dealer_shows_progress_and_reports_skipped_checks() {
+async fn reconcile_lists_checks_that_an_older_dealer_skips() {
     let incoming = TcpIncoming::bind("127.0.0.1:0".parse().expect("an address")).expect("a port");
     let address = incoming.local_addr().expect("an address").to_string();
     let (sender, mut calls) = mpsc::unbounded_channel();

@@ -57,7 +57,7 @@ impl AuditedDb {
 }
 
 #[tokio::test]
-async fn incremental_check_lists_skipped_data_and_saves_same_baselines_as_full() {
+async fn incremental_and_full_checks_save_the_same_baselines() {
     let audited = AuditedDb::new().await;
     let incremental = audited.check(&[]);
     let words = [
@@ -141,7 +141,7 @@ async fn state_file_is_not_updated_from_truncated_or_rewritten_log() {
 }
 
 #[tokio::test]
-async fn checkpoint_finding_clears_only_with_checkpoint_at_least_as_large() {
+async fn smaller_checkpoint_cannot_clear_a_checkpoint_finding() {
     let audited = AuditedDb::new().await;
     let mut steps = history();
     let folder = tempfile::tempdir().expect("a folder");
@@ -237,7 +237,7 @@ async fn check_waits_for_state_file_lock() {
 }
 
 #[tokio::test]
-async fn full_check_clears_finding_that_older_release_saved_for_late_record() {
+async fn full_check_clears_an_obsolete_late_record_finding() {
     let mut audited = AuditedDb::new().await;
     // The released version reported early and late records with the same text, so an early record produces its finding.
     audited.owner.run("UPDATE wallet_records SET stored_at = stored_at - 7000000 WHERE player = 'cy'").await;

@@ -15,7 +15,7 @@ use crate::log::feed;
 use crate::reports::compare::wait_for_reports;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn show_command_prints_who_cut_the_deck_and_where_each_card_was() {
+async fn show_command_describes_the_cut() {
     let db = TestDb::sqlite();
     let cut_time = Some(Duration { seconds: 0, nanos: 100_000_000 });
     let mut s = start_with_players(db.store().await, pb::TableSettings { cut_time, ..settings() }).await;
@@ -61,7 +61,7 @@ async fn show_command_prints_who_cut_the_deck_and_where_each_card_was() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn cut_and_voided_hands_are_handled_by_exports_feed_and_reports() {
+async fn hands_with_a_cut_deck_can_be_exported() {
     let db = TestDb::sqlite();
     let folder = tempfile::tempdir().expect("a folder");
     let mut s = start_with_players(db.store().await, settings()).await;

@@ -24,7 +24,7 @@ async fn get_proofs(s: &mut TestServer, hand_id: &str, as_player: &str) -> pb::G
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn cut_hand_proofs_are_sorted_by_position_and_verify() {
+async fn proofs_verify_after_the_deck_is_cut() {
     let db = TestDb::sqlite();
     let mut s = start_with_players(db.store().await, pb::TableSettings { open_decks: true, ..settings() }).await;
     let hand = play_whole_hand(&mut s).await;
@@ -122,7 +122,7 @@ async fn responses_for(s: &mut TestServer, id: &str, viewer: &str) -> String {
 /// The `leaks` tests cannot cover cuts. They compare runs with two different decks, and a different deck has a
 /// different root, so the same cuts would give different positions.
 #[tokio::test(flavor = "multi_thread")]
-async fn cut_hand_shows_each_viewer_exactly_their_visible_cards() {
+async fn viewers_see_only_their_permitted_cards_after_a_cut() {
     let db = TestDb::sqlite();
     let mut s = start_with_players(db.store().await, settings()).await;
     let mut hand = s.deal().await;

@@ -97,7 +97,7 @@ async fn spectator_view(s: &mut TestServer, hand: Option<&pb::Hand>) -> pb::Tabl
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn pledges_and_errors_reveal_nothing_during_spectator_delay() {
+async fn cuts_reveal_nothing_to_delayed_spectators() {
     let db = TestDb::sqlite();
     let spectator_delay = Some(Duration { seconds: 600, nanos: 0 });
     let store = Arc::new(FaultyStore::new(db.store().await, Fault::Block, 0));

@@ -15,7 +15,7 @@ use support::test_dealer::{TABLE, TestDb, TestDealer, sealing_key, settings, vie
 
 on_both_stores!(
     closing_proof_covers_exactly_the_revealed_cards,
-    hand_can_end_without_deck_key_but_no_proof_is_added,
+    hand_can_end_without_its_deck_key,
     open_decks_setting_publishes_deck_at_settlement,
     card_proofs_match_each_viewers_visible_cards: slow,
 );
@@ -65,7 +65,7 @@ async fn closing_proof_covers_exactly_the_revealed_cards(db: &TestDb) {
     dealer.close().await;
 }
 
-async fn hand_can_end_without_deck_key_but_no_proof_is_added(db: &TestDb) {
+async fn hand_can_end_without_its_deck_key(db: &TestDb) {
     let mut dealer = TestDealer::with_table(db, settings(), 3).await;
     // If a hand is voided during play while the key is available, the cards shown so far are proved.
     dealer.deal().await;

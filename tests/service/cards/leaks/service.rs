@@ -147,7 +147,7 @@ async fn start_dealer(plan: Plan) -> Arc<Dealer> {
     let scripted = move |_, hand: u64| plan.decks.get(usize::try_from(hand).ok()? - 1).cloned();
     let signer = Signer::new("example.com/leaks", &LOG_SEED).expect("a key");
     let dealer = Dealer::new(store, world, key, Decks::Scripted(Arc::new(scripted))).with_log_keys(vec![signer]);
-    dealer.log().start().await.expect("the log starts");
+    dealer.log().sign_first_checkpoint().await.expect("the log starts");
     Arc::new(dealer)
 }
 

@@ -96,7 +96,7 @@ async fn cutter_survives_blocked_stdout_and_database_restore() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn cutter_saves_receipt_before_cutting_and_resends_lost_cut() {
+async fn cutter_saves_a_receipt_before_cutting() {
     let mut room = Room::open().await;
     room.create_table(CUT_TIME).await;
     room.seat_two().await;

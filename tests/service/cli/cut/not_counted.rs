@@ -16,7 +16,7 @@ async fn deal_and_void(room: &mut Room, table: &str, number: i32) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn hand_missed_by_disconnected_cutter_counts_only_if_player_was_dealt_in() {
+async fn missed_hand_counts_only_if_the_player_was_dealt_in() {
     let mut room = Room::open().await;
     room.create_table(CUT_TIME).await;
     room.seat_two().await;

@@ -61,7 +61,7 @@ fn start_mock<Q: Proto, A: Proto>(handler: impl Fn(Q) -> Result<A, Status> + Sen
 
 #[tokio::test(flavor = "multi_thread")]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-async fn listing_endless_pages_stops_at_limit_or_when_output_fails() {
+async fn listing_terminates_even_if_pages_are_endless() {
     let is_busy = AtomicBool::new(true);
     // Every other page is empty, and the first request for the third page fails.
     let office = start_mock(move |request: pb::ListWalletsRequest| {
@@ -94,7 +94,7 @@ async fn unbalanced_books_exit_with_code_1() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn suspicious_pairs_report_shows_caveat_and_missing_data_in_every_format() {
+async fn suspicious_pairs_report_always_includes_its_caveat() {
     let office = start_mock(|(): ()| {
         let suspicion = pb::Suspicion {
             r#type: pb::SuspicionType::SoftPlay.into(),

@@ -75,7 +75,7 @@ async fn report_figures_match_the_hands_played() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn chip_dumping_shows_up_in_results_and_quick_losses_reports() {
+async fn chip_dumping_is_visible_in_reports() {
     let db = TestDb::sqlite();
     let mut server = TestServer::with_store(db.store().await).await;
     let hands = crate::reports::quick_losses::play_chip_dump(&mut server).await;

@@ -67,7 +67,7 @@ async fn suspensions_and_revocations_take_effect_and_are_listed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn watch_shows_tournament_pause_and_resume() {
+async fn watch_command_shows_when_a_tournament_is_paused() {
     let server = AuthServer::start().await;
     let tournament = pb::Tournament {
         start_time: Some(prost_types::Timestamp { seconds: now_micros() / 1_000_000 - 60, nanos: 0 }),
@@ -102,7 +102,7 @@ async fn watch_shows_tournament_pause_and_resume() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn reinstatement_ends_one_case_and_lists_those_still_open() {
+async fn reinstatement_ends_only_one_case() {
     let server = AuthServer::start().await;
     let office = OfficeCli(server.address());
     let operator = token_option(&server, Role::Operator);

@@ -31,7 +31,7 @@ otlp-endpoint = "https://collector:4317/?key=hunter2"
 "#;
 
 #[test]
-fn config_print_merges_options_environment_and_file() {
+fn printed_config_merges_all_sources() {
     let args = ["config", "print", "--max-connections", "5"];
     let (code, out) = run_with_config(CONFIG_FILE, &args, |command| {
         command.env("RAZZ_MAX_COMMANDS", "77");

@@ -14,7 +14,7 @@ use super::{assert_contains, run_expecting, sqlite_url};
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn serve_without_access_control_requires_loopback_or_trust_callers() {
+fn serve_rejects_a_public_address_without_access_control() {
     let folder = tempfile::tempdir().expect("a folder");
     let database = sqlite_url(&folder.path().join("x.db"));
     for addr in ["0.0.0.0:0", "[::]:0", "[::ffff:0.0.0.0]:0", "192.0.2.1:50051"] {

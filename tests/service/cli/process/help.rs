@@ -44,7 +44,7 @@ fn tuning_options_appear_only_in_long_help() {
 }
 
 #[test]
-fn serve_help_groups_its_options_and_short_help_fits_35_lines() {
+fn serve_help_is_grouped_and_concise() {
     let [short, long] = ["-h", "--help"].map(|flag| run_expecting(&["serve", flag], 0).out);
     assert!(short.lines().count() <= 35 && short.lines().all(|line| line.len() <= 120), "{short}");
     for help in [short, long] {

@@ -42,7 +42,7 @@ async fn hold_lock(db: &TestDb, sql: &'static str) -> PgConnection {
 /// Actions and time-outs queue up behind every wait for the lock, so the dealer must give up after one wait.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn dealer_gives_up_on_locked_table_after_one_wait() {
+async fn dealer_waits_only_once_for_a_locked_table() {
     let db = TestDb::postgres().await;
     let (mut dealer, store) = dealer_with_players(&db, settings(), 3).await;
     leave_after_a_hand(&mut dealer, &[1, 2, 3]).await;

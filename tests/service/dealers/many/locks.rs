@@ -220,7 +220,7 @@ async fn send_until_unlocked(mut client: Client, request: Request) {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn locked_table_blocks_deals_settlements_and_changes_but_not_actions() {
+async fn locked_table_still_accepts_mid_hand_actions() {
     let fleet = Fleet::create().await;
     let members = fleet.start_members(1, 8).await;
     let mut client = clients(&members).remove(0);
@@ -306,7 +306,7 @@ async fn deal_fails_as_unavailable_while_table_stays_locked() {
 /// A locked table row must not count as an outage, which would restart the clocks of all the dealer's players.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn locked_table_counts_as_busy_not_as_outage() {
+async fn locked_table_does_not_count_as_an_outage() {
     let fleet = Fleet::create().await;
     let members = fleet.start_members(1, 8).await;
     let mut client = clients(&members).remove(0);

@@ -74,7 +74,7 @@ async fn dealer_with_stale_cache_accepts_legal_actions() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn rejections_follow_stored_state_not_stale_cache() {
+async fn rejections_are_based_on_the_stored_state() {
     let fleet = Fleet::create().await;
     let members = fleet.start_members(2, 6).await;
     let clients = clients(&members);

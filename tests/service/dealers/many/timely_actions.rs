@@ -66,7 +66,7 @@ async fn call_while_the_table_is_locked(time_to_act_ms: u32, at_another_dealer: 
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and an idle machine: tests/run"]
-async fn r40_player_who_makes_last_call_while_table_is_locked_is_not_timed_out() {
+async fn r40_locked_table_does_not_time_out_a_timely_action() {
     for (turn_ms, at_another_dealer) in [(SHORT_TURN_MS, false), (SHORT_TURN_MS, true), (HOUR_MS, true)] {
         call_while_the_table_is_locked(turn_ms, at_another_dealer).await;
     }

@@ -23,7 +23,7 @@ const HANDS: u64 = 8;
 /// recorded after the end.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn void_racing_with_actions_loses_no_action() {
+async fn no_action_is_lost_when_a_hand_is_voided_concurrently() {
     let fleet = Fleet::create().await;
     let members = fleet.start_members(3, 51).await;
     let mut tables = JoinSet::new();

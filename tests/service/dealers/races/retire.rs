@@ -58,7 +58,7 @@ async fn retiring_a_key_does_not_delay_deals() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn key_retirement_waits_only_for_sessions_writing_decks_and_warns_about_them() {
+async fn key_retirement_waits_only_for_deck_writers() {
     let db = TestDb::postgres().await;
     let old = sealing_key(2).id().to_string();
     run(&db.url(), &format!("INSERT INTO deck_keys VALUES (decode('{old}', 'hex'), false)")).await;

@@ -30,7 +30,7 @@ async fn wait_for_journal_length(path: &Path, min_bytes: u64) -> u64 {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn failover_keeps_all_commits_and_avoids_former_primary() {
+async fn failover_loses_no_commits() {
     let mut pair = ReplicatedPair::start().await;
     let key = pair.fleet.path("tlog-key").display().to_string();
     start_log(pair.fleet.database.store().await, key.as_ref()).await;
@@ -96,7 +96,7 @@ async fn unreplicated_commit_is_never_signed() {
     let settings = PostgresSettings::new(&pair.fleet.database.dealer_url());
     let store = PostgresStore::open(PostgresSettings { statement_timeout: Duration::from_secs(2), ..settings }).await;
     let log = Log::new(Arc::new(store.expect("a store")), vec![KEY.clone()]);
-    log.start().await.expect("started");
+    log.sign_first_checkpoint().await.expect("started");
 
     // Make a commit that is visible on the primary but not replicated, as if its wait for the standby had been
     // cancelled.

@@ -81,7 +81,7 @@ async fn list_privileges(database: &str) -> Vec<String> {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn migrate_restores_privileges_and_roles_lost_in_a_dump() {
+async fn migrate_restores_privileges_that_a_dump_omitted() {
     let old = Cluster::start();
     let fleet = Fleet::with_database(old.create_database().await);
     let serve = fleet.serve();

@@ -84,7 +84,7 @@ async fn add_newer_record(fleet: &Fleet, table: &SixMaxTable) {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn old_dealer_rejects_calls_to_table_with_record_in_newer_format() {
+async fn old_dealer_rejects_calls_that_need_a_newer_record_format() {
     let fleet = Fleet::create().await;
     let member = fleet.start_member(5).await;
     let mut client = member.client.clone();

@@ -49,7 +49,7 @@ fn percent_encode(text: &str) -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and openssl: tests/run"]
-async fn login_with_unusual_passwords_matches_psql() {
+async fn unusual_database_passwords_are_accepted() {
     let server = TlsPostgres::start().await;
     let methods = "host all admin all trust\nhost all plain all password\nhost all all all md5\n";
     std::fs::write(server.cluster.folder().join("data/pg_hba.conf"), methods).expect("written");
@@ -82,7 +82,7 @@ async fn login_with_unusual_passwords_matches_psql() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and openssl: tests/run"]
-async fn channel_binding_uses_hash_algorithm_of_certificate_signature() {
+async fn channel_binding_supports_rsa_and_ecdsa_certificates() {
     const PSS: &str = "rsa -sigopt rsa_padding_mode:pss -sigopt rsa_pss_saltlen:digest";
     let server = TlsPostgres::start().await;
     server.run_shell(
@@ -140,7 +140,7 @@ async fn credentials_are_reloaded_for_each_connection() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn libpq_variables_are_honoured_or_reported_as_ignored() {
+async fn no_libpq_variable_is_silently_ignored() {
     let primary = Cluster::start();
     let database = primary.create_database().await;
     // Rebind `database` so that it is dropped first, because dropping it is a commit that needs the standby.

@@ -100,7 +100,7 @@ impl RelayedServer {
     async fn wait_for_idle_log(&self) {
         let store = self.fleet.database.store().await;
         let is_busy = |log: StoredLog| log.has_queued || log.head.size < log.leaves;
-        eventually("the signed log to rest", async || !is_busy(store.state().await.expect("the log"))).await;
+        eventually("the signed log to rest", async || !is_busy(store.read_log_state().await.expect("the log"))).await;
         store.close().await;
     }
 
@@ -269,7 +269,7 @@ async fn retry_resolves_unknown_outcome_after_lost_commit_response() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and an idle machine: tests/run"]
-async fn dealer_fails_calls_and_recovers_when_database_stalls() {
+async fn dealer_recovers_from_a_database_stall() {
     let mut server = RelayedServer::start(&[]).await;
     // Make both batch writers open their connections. A writer without a connection would know that nothing was stored.
     for _ in 0..2 {
@@ -318,7 +318,7 @@ async fn calls_time_out_promptly_when_database_stalls() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and an idle machine: tests/run"]
-async fn command_is_rejected_immediately_when_max_commands_limit_is_reached() {
+async fn overloaded_dealer_rejects_commands_immediately() {
     let mut server = RelayedServer::start(&["--max-commands", "1"]).await;
     server.relay.stall();
     let act = server.next_request();

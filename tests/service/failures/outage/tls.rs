@@ -134,7 +134,7 @@ async fn database_certificate_is_verified_over_ipv6() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and openssl: tests/run"]
-async fn database_certificate_is_either_accepted_or_rejected_with_a_hint() {
+async fn unusable_database_certificate_is_rejected_with_a_hint() {
     const FULL: &str = "dealer@localhost?sslmode=verify-full&sslrootcert=ca.crt";
     let server = TlsPostgres::start().await;
     server.switch_certificate(

@@ -61,7 +61,7 @@ fn url_secrets_are_never_printed() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn database_url_parameters_are_honoured_or_cause_warning_or_error() {
+async fn no_database_url_parameter_is_silently_ignored() {
     let cluster = Cluster::start();
     let fleet = Fleet::with_database(cluster.create_database().await);
     let url = fleet.database.dealer_url();
@@ -120,7 +120,7 @@ fn start_and_stop_in(folder: &Path, database: &str) -> String {
 }
 
 #[test]
-fn query_string_of_sqlite_url_is_not_part_of_new_file_name() {
+fn new_sqlite_file_name_omits_the_query_string() {
     let folder = tempfile::tempdir().expect("a folder");
     let has = |name: &str| folder.path().join(name).exists();
     assert!(!start_and_stop_in(folder.path(), "sqlite://new.db?mode=rwc").contains("literally"));

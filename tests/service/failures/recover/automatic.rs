@@ -33,7 +33,7 @@ async fn settle_overdue(member: &TestServer) -> u32 {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn each_hand_is_settled_once_when_dealers_race_with_a_caller() {
+async fn racing_settlements_settle_each_hand_once() {
     let fleet = Fleet::create().await;
     let members = fleet.start_members(3, 31).await;
     let mut client = clients(&members).remove(1);
@@ -157,7 +157,7 @@ async fn changing_settle_after_does_not_affect_hand_already_dealt() {
 /// block that settlement.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn caller_cannot_block_automatic_settlement_by_using_its_request_id() {
+async fn caller_request_id_cannot_block_automatic_settlement() {
     let fleet = Fleet::create().await;
     let members = fleet.start_members(1, 33).await;
     let mut client = clients(&members).remove(0);

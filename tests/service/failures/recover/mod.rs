@@ -29,7 +29,7 @@ fn assert_prints(ended: &RunOutput, parts: &[&str]) {
 }
 
 /// The service is killed with a hand waiting for a player, a hand waiting to be settled, and a table without a hand.
-async fn open_hands_are_unchanged_after_crash_and_recover_command(db: &TestDb) {
+async fn recover_command_leaves_hands_open_until_they_are_due(db: &TestDb) {
     let serve = db.serve();
     let mut client = serve.client().await;
     let mut tables = [1, 2, 3].map(|number| BotTable::new(number, HOUR_MS));
@@ -160,7 +160,7 @@ async fn voiding_hand_after_crash_restores_all_stacks(db: &TestDb) {
 }
 
 support::on_both_stores! {
-    open_hands_are_unchanged_after_crash_and_recover_command:
+    recover_command_leaves_hands_open_until_they_are_due:
         ["needs an idle machine: tests/run", "needs Postgres and an idle machine: tests/run"],
     recover_command_settles_only_hands_that_are_due:
         ["needs an idle machine: tests/run", "needs Postgres and an idle machine: tests/run"],

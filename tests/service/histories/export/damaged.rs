@@ -116,7 +116,7 @@ on_both_stores!(
 );
 
 #[tokio::test(flavor = "multi_thread")]
-async fn export_fails_and_identifies_old_hand_whose_records_are_missing() {
+async fn export_fails_if_an_old_hand_has_no_records() {
     let db = TestDb::sqlite();
     // The test server's clock is set to 2025.
     let mut server = TestServer::with_store(db.store().await).await;

@@ -108,7 +108,7 @@ async fn commands_on_full_disk_leave_no_files() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn killing_rng_report_leaves_existing_picture_file_unchanged() {
+fn killed_rng_report_does_not_overwrite_existing_svg() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("old.svg");
     fs::write(&path, "older").expect("written");

@@ -56,7 +56,7 @@ actions = [
 
 /// In PHH, `sm` without cards forfeits every pot, so it must not be written for a player who wins a side pot.
 #[test]
-fn side_pot_winner_who_does_not_show_is_not_exported_as_mucking() {
+fn export_never_says_that_a_side_pot_winner_mucked() {
     let played = play_recorded(&parse_hand(SIDE_POT).expect("a hand"), Preset::Pokerstars);
     // The table opens its decks, so build the public view without the deck to keep the down cards hidden.
     let public = EndedHand { known: KnownCards::of(&played.ended.hand, &Viewer::Public, None), ..played.ended.clone() };

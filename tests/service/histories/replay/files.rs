@@ -130,7 +130,7 @@ fn replay_accepts_common_encodings_and_any_extension() {
 }
 
 #[test]
-fn replay_skips_other_poker_variants_if_file_also_contains_razz() {
+fn replay_skips_other_variants_in_a_mixed_file() {
     let other = |name: u8| format!("[{name}]\nvariant = 'NT'\nmin_bet = 2\n");
     let mut files = Files::new();
     files.add("mixed", &format!("{}[2]\n{ANTE_STEAL}{}", other(1), other(3)));

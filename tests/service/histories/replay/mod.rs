@@ -163,7 +163,7 @@ fn replay_json_prints_one_object_per_hand() {
 }
 
 #[test]
-fn replay_json_keeps_units_of_file_and_marks_unfinished_and_skipped_hands() {
+fn json_output_of_replay_describes_each_hand_as_recorded() {
     let raked = replace_once(ANTE_STEAL, "[100, 100]", "[100.25, inf]")
         .replace("finishing_stacks = [103, 97]", "winnings = [5.5, 0]");
     let unfinished = replace_once(&replace_once(ANTE_STEAL, "'p2 f'", ""), "[103, 97]", "[89, 97]");
@@ -179,7 +179,7 @@ fn replay_json_keeps_units_of_file_and_marks_unfinished_and_skipped_hands() {
 }
 
 #[test]
-fn replay_compares_legal_actions_and_showdown_with_the_file() {
+fn replay_detects_wrong_legal_actions_or_showdown() {
     let legal =
         "_legal = ['p2: bring_in 2, complete 10', 'p1: fold, call 2, complete 10', 'p2: fold, call 10, raise 20']\n";
     let right = format!("{ANTE_STEAL}{legal}_show_order = ''\n");
@@ -210,7 +210,7 @@ fn replay_compares_legal_actions_and_showdown_with_the_file() {
 }
 
 #[test]
-fn replay_shows_losing_hand_if_file_or_rules_require_it() {
+fn replayed_loser_shows_cards_when_required() {
     let shown = replace_once(SHOWDOWN, "'p2 sm'", "'p2 sm 9h9sKdQdJdTd8d'");
     let mut files = Files::new();
     files.add("shown.phh", &shown);

@@ -95,7 +95,7 @@ async fn fold_and_cash_out_show_who_caused_them() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn timeout_is_attributed_to_dealer_but_seat_loss_to_sit_out_caller() {
+async fn lost_seat_is_attributed_to_whoever_requested_the_sit_out() {
     let server = AuthServer::start().await;
     seat_two_players(
         &server,
@@ -168,13 +168,13 @@ async fn check_sit_out_cause(db: TestDb) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn cause_of_sit_out_is_shown_unless_records_are_damaged_on_sqlite() {
+async fn sit_out_cause_is_shown_on_sqlite() {
     Box::pin(check_sit_out_cause(TestDb::sqlite())).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn cause_of_sit_out_is_shown_unless_records_are_damaged_on_postgres() {
+async fn sit_out_cause_is_shown_on_postgres() {
     Box::pin(check_sit_out_cause(TestDb::postgres().await)).await;
 }
 

@@ -154,7 +154,7 @@ async fn private_table_stream_ends_when_its_player_leaves_while_others_play(db: 
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn forged_cursor_reveals_no_hand_from_before_or_after_player_was_seated() {
+async fn forged_cursor_reveals_no_hands_outside_the_players_session() {
     let db = TestDb::sqlite();
     let settings = TableSettings { guests: Some(Arc::default()), ..test_dealer::settings().into() };
     let mut club = TestDealer::with_table(&db, settings, 2).await;

@@ -68,7 +68,7 @@ async fn player_seated_as_sitting_out_is_not_dealt_in(db: &TestDb) {
 }
 
 #[tokio::test]
-async fn guest_settings_are_validated_and_empty_guest_list_keeps_table_private() {
+async fn guest_settings_are_validated() {
     let server = AuthServer::start().await;
     let hundred: Vec<i32> = (1..=100).chain([7]).collect();
     let mut tables = Host::open_table(&server, private_settings(&hundred)).await.0.tables;

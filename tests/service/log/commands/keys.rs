@@ -118,7 +118,7 @@ fn log_key_file_can_be_set_in_config_file() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn log_start_and_key_rotation_work_while_dealers_run() {
+async fn log_keys_can_be_managed_while_dealers_run() {
     let fleet = Fleet::create().await;
     let files = TestDir::new();
     let url = fleet.database.dealer_url();

@@ -109,7 +109,7 @@ impl AuditedDealer {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn checkpoints_reformatted_by_editor_or_mail_get_the_same_verdict() {
+async fn reformatting_a_checkpoint_does_not_change_the_verdict() {
     let dealer = AuditedDealer::with_leaves(2).await;
     let key = dealer.files.read("key");
     let changed = |from, to| (dealer.notes[1].replacen(from, to, 1), 2);
@@ -182,7 +182,7 @@ async fn each_skipped_checkpoint_file_is_reported() {
         ("cut", dealer.notes[1][..120].to_owned(), "cut is skipped: expected a line with a name and a whole signature"),
         ("false", dealer.notes[1].replace("\n1\n", "\n2\n"), "false is skipped: its signature is false"),
         ("unknown", checkpoint_of(LOG_NAME), "unknown is skipped: it is not signed with this key"),
-        ("old/0.checkpoint", checkpoint_of("old"), "old/0.checkpoint is skipped: the checkpoint belongs to the log "),
+        ("old/0.checkpoint", checkpoint_of("old"), "old/0.checkpoint is skipped: it is "),
         ("both", checkpoint_of(LOG_NAME) + &dealer.notes[1], "a part of file "),
         ("large", "a".repeat(5 << 20), "large is skipped: the file is too large"),
     ];
@@ -220,7 +220,7 @@ async fn running_log_watcher_reads_each_new_file_once() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn log_watcher_detects_fork_even_if_checkpoint_is_listed_as_compared() {
+async fn log_watcher_detects_fork_in_an_already_compared_checkpoint() {
     let dealer = AuditedDealer::with_leaves(10).await;
     dealer.save_file("all", dealer.notes.concat());
     dealer.watch_once(0);
@@ -235,7 +235,7 @@ async fn log_watcher_detects_fork_even_if_checkpoint_is_listed_as_compared() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn reconcile_checks_newly_added_checkpoint_even_if_request_cannot_hold_all() {
+async fn reconcile_checks_a_new_checkpoint_among_many_old_ones() {
     let dealer = AuditedDealer::with_leaves(8).await;
     for (size, note) in dealer.notes.iter().enumerate() {
         let signature = note.split_once("\n\n").expect("a note").1;

@@ -27,7 +27,7 @@ async fn create_signed_database() -> TestDir {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn new_database_has_signed_checkpoint_at_startup_and_after_shutdown() {
+async fn new_database_has_a_signed_checkpoint_from_the_start() {
     let files = TestDir::new();
     let other = create_signed_database().await;
     let serve = files.serve();
@@ -39,7 +39,7 @@ async fn new_database_has_signed_checkpoint_at_startup_and_after_shutdown() {
     assert!(!serve.log().contains("ERROR") && !files.path(PERMIT_FILE).exists(), "{}", serve.log());
     stop_dealer(serve);
     let store = SqliteStore::open(&files.path("x.db")).await.expect("a store");
-    let note = store.log().expect("a log").state().await.expect("its state").checkpoint.expect("a checkpoint");
+    let note = store.log().expect("a log").read_log_state().await.expect("its state").checkpoint.expect("a checkpoint");
     assert_eq!(note.lines().nth(1), Some("3"));
     store.close().await;
 }

@@ -2,7 +2,7 @@
 
 use razz_dealer::evidence::tree::consistency_ranges;
 use razz_dealer::evidence::{Checkpoint, Frontier, Head, Signer};
-use razz_dealer::tlog::watcher::{CheckpointResponse, Verdict, check_response};
+use razz_dealer::tlog::watcher::{CheckpointResponse, Verdict, verify_checkpoint_response};
 
 /// Returns the head of a tree with one leaf for each letter.
 fn tree_head(letters: &str) -> Head {
@@ -67,7 +67,7 @@ fn log_watcher_accepts_only_signed_consistent_checkpoints() {
     for (row, (saved, response, expected, waits)) in table.into_iter().enumerate() {
         let saved: Option<Checkpoint> =
             saved.map(|letters| signed_note(letters, &[&own]).parse().expect("a checkpoint"));
-        let found = match check_response(saved.as_ref(), std::slice::from_ref(own.verifier()), &response) {
+        let found = match verify_checkpoint_response(saved.as_ref(), std::slice::from_ref(own.verifier()), &response) {
             Ok(Verdict::Grown(_)) => ("grown", false),
             Ok(Verdict::Unchanged(_)) => ("unchanged", false),
             Ok(Verdict::NotStarted) => ("not started", false),

@@ -73,7 +73,7 @@ async fn log_watcher_tolerates_outage_and_temporarily_older_checkpoint() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn restoring_backup_raises_alarms_until_log_watcher_switches_to_new_log() {
+async fn log_watcher_raises_an_alarm_after_a_restore() {
     let files = TestDir::new();
     stop_dealer(serve_with_leaves(&files, 1, 1).await);
     files.copy("x.db", "backup.db");

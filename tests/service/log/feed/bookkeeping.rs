@@ -14,7 +14,7 @@ use support::wait::WithTimeout;
 
 use super::{FeedReader, log_size, play_raked_hands};
 
-support::on_both_stores!(platform_reading_feed_books_correct_balances_despite_interruptions: slow);
+support::on_both_stores!(interrupted_feed_reader_computes_correct_balances: slow);
 
 /// Returns the amount that `entry` adds to each account.
 fn bookings(entry: &pb::LogEntry) -> Vec<(String, i64)> {
@@ -60,7 +60,7 @@ async fn run_platform(client: &Client, books: &mut SqliteConnection, size: i64, 
     }
 }
 
-async fn platform_reading_feed_books_correct_balances_despite_interruptions(db: &TestDb) {
+async fn interrupted_feed_reader_computes_correct_balances(db: &TestDb) {
     let mut server = TestServer::with_store(db.store().await).await;
     play_raked_hands(&mut server, 4).await;
     server.client.tables.add_chips(add_chips(1, 30)).await.expect("chips");

@@ -16,7 +16,7 @@ use super::{FeedReader, all_entries, append_leaves_sql, blob_literal, play_raked
 
 support::on_both_stores!(
     damaged_record_affects_only_its_own_feed_entry,
-    feed_reports_record_as_too_new_only_if_it_matches_its_leaf,
+    feed_does_not_mistake_a_tampered_record_for_a_newer_format,
     wallet_entries_include_their_currency
 );
 
@@ -78,7 +78,7 @@ async fn damaged_record_affects_only_its_own_feed_entry(db: &TestDb) {
     server.stop().await;
 }
 
-async fn feed_reports_record_as_too_new_only_if_it_matches_its_leaf(db: &TestDb) {
+async fn feed_does_not_mistake_a_tampered_record_for_a_newer_format(db: &TestDb) {
     let mut server = TestServer::with_store(db.store().await).await;
     let newer = pb::record::WalletRecord { format: 99, ..Default::default() }.encode_to_vec();
     let mut sql = Vec::new();

@@ -48,7 +48,7 @@ impl Table {
         let store = TestDb::sqlite().store().await;
         let world = World::scripted(1_750_000_000_000_000, 1000, number);
         let dealer = Dealer::new(Arc::clone(&store), world, sealing_key(1), decks).with_log_keys(vec![signer(1)]);
-        dealer.log().start().await.expect("the log starts");
+        dealer.log().sign_first_checkpoint().await.expect("the log starts");
         let mut server = TestServer::serve(store, Arc::new(dealer), Incoming::from).await;
         let id = Uuid::from_u128(number.into()).to_string();
         let settings = pb::TableSettings { min_buy_in: 1, seat_count: 8, ..settings };

@@ -10,7 +10,7 @@ use super::receiver::{OK, Receiver};
 use crate::log::feed::tamper;
 
 support::on_both_stores! {
-    webhook_delivery_recovers_from_invalid_stored_times_and_positions:
+    webhook_delivery_recovers_from_invalid_stored_state:
         ["needs openssl: tests/run", "needs Postgres and openssl: tests/run"],
 }
 
@@ -31,7 +31,7 @@ const CASES: [Case; 7] = [
     ("holder = 'killed', not_before = NOW + 60 * MINUTE", |lag| lag >= 1),
 ];
 
-async fn webhook_delivery_recovers_from_invalid_stored_times_and_positions(db: &TestDb) {
+async fn webhook_delivery_recovers_from_invalid_stored_state(db: &TestDb) {
     let (cases, [now, minute, never]) = match db {
         TestDb::Sqlite(_) => (&CASES[..CASES.len() - 1], ["unixepoch()", "60", "9e999"]),
         TestDb::Postgres(_) => (&CASES[..], ["now()", "interval '1 minute'", "'infinity'"]),

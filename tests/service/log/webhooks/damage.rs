@@ -152,7 +152,8 @@ async fn out_of_range_timestamp_makes_entry_unreadable(db: &TestDb) {
                 hands.push(hand.to_string());
             }
             subject @ Subject::Table { table, seq: Seq(1) } => {
-                let found = server.store.log().expect("a log").records(std::slice::from_ref(&subject)).await;
+                let found =
+                    server.store.log().expect("a log").load_subject_records(std::slice::from_ref(&subject)).await;
                 let bytes = found.expect("read").remove(0).expect("a record").record.bytes;
                 let mut record = pb::record::TableRecord::decode(&bytes[..]).expect("a record");
                 record.origin.as_mut().expect("an origin").at_us = i64::MIN;

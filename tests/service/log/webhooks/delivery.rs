@@ -37,7 +37,7 @@ pub async fn wait_for_metric(serve: &ServeProcess, metric: &str, predicate: fn(u
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and openssl: tests/run"]
-async fn new_webhook_receives_all_entries_as_the_platform_may_see_them() {
+async fn new_webhook_receives_every_entry() {
     let db = TestDb::postgres().await;
     let mut receiver = Receiver::start().await;
     let mut server = TestServer::with_store(db.store().await).await;
@@ -116,7 +116,7 @@ async fn webhook_retries_until_2xx_without_leaking_credentials() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and openssl: tests/run"]
-async fn hanging_webhook_receiver_blocks_no_command_and_all_dealers_report_lag() {
+async fn hanging_webhook_receiver_blocks_no_command() {
     let db = TestDb::postgres().await;
     let mut receiver = Receiver::start().await;
     let holder = receiver.start_dealer(&db, "/old", &[]);
@@ -140,7 +140,7 @@ async fn hanging_webhook_receiver_blocks_no_command_and_all_dealers_report_lag()
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs openssl: tests/run"]
-async fn webhook_ids_differ_after_restore_and_invalid_cursor_stops_only_one_webhook() {
+async fn webhook_ids_are_not_reused_after_a_restore() {
     let db = TestDb::sqlite();
     let mut receiver = Receiver::start().await;
     let file = db.url();

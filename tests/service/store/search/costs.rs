@@ -103,7 +103,7 @@ async fn check_page_costs(db: &TestDb, hands: &[SyntheticHand], max_cost: i64) {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn postgres_list_reads_few_rows_with_and_without_statistics() {
+async fn paged_queries_read_few_rows_on_postgres() {
     for size in hand_counts() {
         let db = TestDb::postgres().await;
         let hands = generate_hands(size);
@@ -117,7 +117,7 @@ async fn postgres_list_reads_few_rows_with_and_without_statistics() {
 /// The read counter covers the whole process, so concurrent tests would distort the result.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an idle machine: tests/run"]
-async fn sqlite_list_reads_few_file_pages() {
+async fn paged_queries_read_little_of_the_sqlite_file() {
     for size in hand_counts() {
         let db = TestDb::sqlite();
         let hands = generate_hands(size);

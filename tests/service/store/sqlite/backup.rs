@@ -71,7 +71,7 @@ async fn backup_under_load_contains_every_acknowledged_command() {
 }
 
 #[tokio::test]
-async fn backup_keeps_schema_version_and_play_can_resume_from_it() {
+async fn play_can_resume_from_a_backup() {
     let (folder, path) = temp_db_path();
     let model = populate(&path).await;
     let old = folder.path().join("old.db");

@@ -142,7 +142,7 @@ async fn newer_schema_is_rejected_and_left_unchanged() {
 }
 
 #[tokio::test]
-async fn opening_corrupt_file_or_database_of_another_program_fails() {
+async fn corrupt_or_foreign_database_cannot_be_opened() {
     let (folder, path) = temp_db_path();
     let is_corrupt = |error: StoreError| assert!(matches!(error, StoreError::Corrupt(_)), "{error:?}");
     std::fs::write(&path, "Dear diary, today I was dealt the wheel.".repeat(100)).expect("written");
@@ -173,7 +173,7 @@ async fn opening_corrupt_file_or_database_of_another_program_fails() {
 
 /// Damages the database by dropping the protective triggers and then deleting rows.
 #[tokio::test]
-async fn deleted_rows_are_reported_and_other_tables_stay_readable() {
+async fn deleted_rows_affect_only_their_own_table() {
     let (_folder, path) = temp_db_path();
     let model = populate(&path).await;
     let store = open_store(&path).await;

@@ -166,7 +166,7 @@ async fn reader_sees_commits_of_writer_that_already_closed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn reader_opened_after_crash_sees_next_dealers_commits() {
+async fn reader_sees_new_commits_after_a_dealer_crash() {
     let (_folder, path) = temp_db_path();
     ServeProcess::start(&path).kill();
     let reader = SqliteStore::open_reader(&path).await.expect("a reader");

@@ -110,7 +110,7 @@ async fn reader_sees_successive_writers_and_cannot_write() {
 }
 
 #[tokio::test]
-async fn lock_held_by_another_program_causes_outage_but_still_excludes_second_writer() {
+async fn external_database_lock_causes_an_outage() {
     let (_folder, path) = temp_db_path();
     let store = open_store(&path).await;
     let mut model = Model::with_open_hand(&store, 1).await;

@@ -19,7 +19,7 @@ pub(super) struct Address {
 
 impl Address {
     pub fn new(parameters: &Parameters) -> Result<Address, String> {
-        let port = u16::try_from(parameters.number("port").unwrap_or(5432));
+        let port = u16::try_from(parameters.get_integer("port").unwrap_or(5432));
         let port = port.map_err(|_| "the port must be between 1 and 65535")?;
         let name = parameters.get("host");
         let address = parameters.get("hostaddr");

@@ -76,7 +76,7 @@ pub(super) fn find_password(path: &Path, wanted: [&[&str]; 4]) -> Result<Option<
     if metadata.permissions().mode() & 0o077 != 0 {
         return Err(ignored("only its owner may have access"));
     }
-    let text = input::read(path).map_err(|error| ignored(&error.to_string()))?;
+    let text = input::read_and_decode_file(path).map_err(|error| ignored(&error.to_string()))?;
     let lines = text.split(|byte| *byte == b'\n').map(|line| line.strip_suffix(b"\r").unwrap_or(line));
     let matches =
         |(field, values): (&Vec<u8>, &[&str])| field == b"*" || values.iter().any(|value| value.as_bytes() == field);

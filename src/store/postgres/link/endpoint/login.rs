@@ -69,7 +69,7 @@ impl Login {
 
     /// Relays messages between sqlx and the server until the login is accepted or rejected. A rejection is forwarded to
     /// sqlx, which reports it.
-    pub async fn relay(
+    pub async fn relay_login_messages(
         &self,
         driver: &mut dyn Stream,
         server: &mut dyn Stream,

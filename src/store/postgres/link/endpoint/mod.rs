@@ -16,7 +16,7 @@ use sqlx::postgres::{PgConnectOptions, PgSslMode};
 use sqlx::{Connection as _, PgConnection};
 use tokio_rustls::rustls::{CertificateError, Error as TlsError};
 
-use super::options::{Workload, with_settings};
+use super::options::{Workload, with_session_settings};
 use crate::postgres_url::Parameters;
 use crate::store::StoreError;
 use crate::store::postgres::error::connect_error;
@@ -45,8 +45,8 @@ impl Endpoint {
     }
 
     /// Validates a URL and the TLS files that it requires, without connecting.
-    pub fn check(settings: &PostgresSettings, url: &str) -> Result<(), String> {
-        Endpoint::parse_url(settings, url)?.sources.load()?.tunnel.map_or(Ok(()), |tunnel| tunnel.check_files())
+    pub fn validate_url(settings: &PostgresSettings, url: &str) -> Result<(), String> {
+        Endpoint::parse_url(settings, url)?.sources.load()?.tunnel.map_or(Ok(()), |tunnel| tunnel.validate_tls_files())
     }
 
     fn parse_url(settings: &PostgresSettings, url: &str) -> Result<Endpoint, String> {
@@ -54,10 +54,10 @@ impl Endpoint {
         let mut warnings = std::mem::take(&mut parameters.warnings);
         let address = Address::new(&parameters)?;
         let options = driver_options(&parameters, &address)?;
-        let options_for = |workload| with_settings(options.clone(), settings, workload);
+        let options_for = |workload| with_session_settings(options.clone(), settings, workload);
         let reads = options_for(Workload::Reads);
         let writes = options_for(Workload::Writes);
-        let connect_timeout = parameters.seconds("connect_timeout").map(|limit| limit.max(MIN_CONNECT_TIMEOUT));
+        let connect_timeout = parameters.get_duration("connect_timeout").map(|limit| limit.max(MIN_CONNECT_TIMEOUT));
         let sources = Arc::new(CredentialSources::new(parameters, address, &options));
         let file_warnings = sources.load()?.warnings;
         warnings.extend_from_slice(&file_warnings);
@@ -70,12 +70,12 @@ impl Endpoint {
     }
 
     pub async fn connect(&self, workload: Workload) -> Result<PgConnection, StoreError> {
-        self.open(workload, |options| async move { PgConnection::connect_with(&options).await }).await
+        self.open_connection(workload, |options| async move { PgConnection::connect_with(&options).await }).await
     }
 
     /// Opens a connection by calling `connect`, which wraps an sqlx function. The options that `connect` receives are
     /// valid for only one connection.
-    pub async fn open<T, F: Future<Output = Result<T, sqlx::Error>>>(
+    pub async fn open_connection<T, F: Future<Output = Result<T, sqlx::Error>>>(
         &self,
         workload: Workload,
         connect: impl Fn(PgConnectOptions) -> F,
@@ -96,7 +96,7 @@ impl Endpoint {
         let attempt = |mode| async move {
             let options = options.clone().ssl_mode(mode).password(&credentials.password);
             match &credentials.tunnel {
-                Some(tunnel) => tunnel.open(options, connect).await,
+                Some(tunnel) => tunnel.open_connection(options, connect).await,
                 None => connect(options).await,
             }
         };

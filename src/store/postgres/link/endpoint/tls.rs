@@ -99,7 +99,7 @@ impl TlsSettings {
         let revoked =
             self.crl_file.as_ref().map(|path| read_pem_objects::<CertificateRevocationListDer>("sslcrl", path));
         let checks_name = matches!(self.mode, PgSslMode::VerifyFull);
-        let verifier = Verifier::like_libpq(roots, revoked.transpose()?.unwrap_or_default(), checks_name)?;
+        let verifier = Verifier::with_libpq_rules(roots, revoked.transpose()?.unwrap_or_default(), checks_name)?;
         let config = ClientConfig::builder_with_provider(Arc::clone(&provider)).with_protocol_versions(&self.versions);
         let config = config.map_err(|error| error.to_string())?;
         let config = config.dangerous().with_custom_certificate_verifier(Arc::new(verifier));
@@ -124,7 +124,7 @@ fn load_client_identity(
     let (chain, key): (Vec<CertificateDer<'static>>, _) =
         (read_pem_objects("sslcert", certificate)?, read_parameter_file("sslkey", key)?);
     // Decode a copy of the file as text for the PEM parser. Keep the original bytes, because a DER key is binary.
-    let pem = input::decode(key.clone()).unwrap_or_default();
+    let pem = input::normalise_encoding(key.clone()).unwrap_or_default();
     let key = PrivateKeyDer::from_pem_slice(&pem).ok().or_else(|| PrivateKeyDer::try_from(key).ok());
     let key = key.and_then(|key| provider.key_provider.load_private_key(key).ok());
     let key = key.ok_or("sslkey has no usable key. If it is encrypted, decrypt it with `openssl pkey`")?;
@@ -141,11 +141,11 @@ fn read_parameter_file(parameter: &str, path: &Path) -> Result<Vec<u8>, String> 
     if text.contains("-----BEGIN") {
         return Ok(text.as_bytes().to_vec());
     }
-    input::read_raw(path).map_err(|error| format!("{parameter} {text}: {error}"))
+    input::read_raw_file(path).map_err(|error| format!("{parameter} {text}: {error}"))
 }
 
 fn read_pem_objects<T: PemObject>(parameter: &str, path: &Path) -> Result<Vec<T>, String> {
-    let pem = input::decode(read_parameter_file(parameter, path)?).unwrap_or_default();
+    let pem = input::normalise_encoding(read_parameter_file(parameter, path)?).unwrap_or_default();
     let all = T::pem_slice_iter(&pem).collect::<Result<Vec<T>, _>>().unwrap_or_default();
     if all.is_empty() {
         Err(format!("the file in {parameter} is not in the PEM format, or has the wrong type of content"))

@@ -49,35 +49,35 @@ impl Tunnel {
     /// Creates a tunnel, or returns `None` if sqlx supports all of the parameters.
     pub fn new_if_needed(parameters: &Parameters, address: &Address, tls: TlsSettings, login: Login) -> Option<Tunnel> {
         let has_options =
-            !address.is_socket() && SOCKET_OPTIONS.iter().any(|name| parameters.positive_number(name).is_some());
+            !address.is_socket() && SOCKET_OPTIONS.iter().any(|name| parameters.get_positive_integer(name).is_some());
         let has_two_names = address.name != address.host && !matches!(tls.mode, PgSslMode::Disable);
         if tls.is_supported_by_driver && login.is_supported_by_driver() && !has_options && !has_two_names {
             return None;
         }
         let mut keepalive = TcpKeepalive::new();
-        if let Some(idle) = parameters.seconds("keepalives_idle") {
+        if let Some(idle) = parameters.get_duration("keepalives_idle") {
             keepalive = keepalive.with_time(idle);
         }
-        if let Some(interval) = parameters.seconds("keepalives_interval") {
+        if let Some(interval) = parameters.get_duration("keepalives_interval") {
             keepalive = keepalive.with_interval(interval);
         }
-        if let Some(count) = parameters.positive_number("keepalives_count") {
+        if let Some(count) = parameters.get_positive_integer("keepalives_count") {
             keepalive = keepalive.with_retries(count);
         }
-        let keepalive = (parameters.number("keepalives") != Some(0)).then_some(keepalive);
+        let keepalive = (parameters.get_integer("keepalives") != Some(0)).then_some(keepalive);
         let user_timeout =
-            parameters.positive_number("tcp_user_timeout").map(|millis| Duration::from_millis(millis.into()));
+            parameters.get_positive_integer("tcp_user_timeout").map(|millis| Duration::from_millis(millis.into()));
         Some(Tunnel { address: address.clone(), tls, login, keepalive, user_timeout })
     }
 
     /// Checks that the TLS files can be loaded, unless `sslmode` allows connecting without TLS.
-    pub fn check_files(&self) -> Result<(), String> {
+    pub fn validate_tls_files(&self) -> Result<(), String> {
         let is_optional = matches!(self.tls.mode, PgSslMode::Disable | PgSslMode::Allow | PgSslMode::Prefer);
         if is_optional { Ok(()) } else { self.tls.build_config().map(drop) }
     }
 
     /// Connects to the server, and calls `connect` to let sqlx log in over that connection.
-    pub async fn open<T, F: Future<Output = Result<T, sqlx::Error>>>(
+    pub async fn open_connection<T, F: Future<Output = Result<T, sqlx::Error>>>(
         &self,
         options: PgConnectOptions,
         connect: &impl Fn(PgConnectOptions) -> F,
@@ -87,8 +87,8 @@ impl Tunnel {
         let opened = connect(options.socket(&listener.folder).ssl_mode(PgSslMode::Disable));
         let relayed = async move {
             let mut driver = listener.accept().await?;
-            self.login.relay(&mut driver, &mut *server, certificate.as_ref()).await?;
-            tokio::spawn(relay(driver, server));
+            self.login.relay_login_messages(&mut driver, &mut *server, certificate.as_ref()).await?;
+            tokio::spawn(relay_traffic(driver, server));
             Ok(())
         };
         Ok(tokio::try_join!(opened, relayed)?.0)
@@ -165,7 +165,7 @@ impl LocalListener {
 }
 
 /// Copies data in both directions until either side closes or fails, and then closes the other side.
-async fn relay(mut driver: UnixStream, server: Box<dyn Stream>) {
+async fn relay_traffic(mut driver: UnixStream, server: Box<dyn Stream>) {
     let (mut from_driver, mut to_driver) = driver.split();
     let (mut from_server, mut to_server) = tokio::io::split(server);
     let ended = tokio::select! {

@@ -200,7 +200,7 @@ pub(super) fn muck_the_winner(forged: &mut ForgedHand) -> Option<Seat> {
 }
 
 #[test]
-fn mucked_winning_hand_is_detected_by_its_player_and_by_auditor() {
+fn mucking_the_winning_hand_fails_verification() {
     let hands = ForgedHand::random_hands().filter_map(|mut forged| Some((muck_the_winner(&mut forged)?, forged)));
     let hands: Vec<_> = hands.take(8).collect();
     assert_eq!(hands.len(), 8, "too few hands have a mucked hand that could win");
@@ -213,7 +213,7 @@ fn mucked_winning_hand_is_detected_by_its_player_and_by_auditor() {
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
-fn letting_first_player_at_showdown_muck_fails_verification() {
+fn illegal_muck_at_showdown_fails_verification() {
     let first_to_show: Rig = |it| {
         let hand = it.replay().filter(|hand| hand.players().all(|(_, player)| !player.is_all_in()))?;
         let seat = hand.shown().next().filter(|_| hand.players().any(|(_, it)| it.showing() == Showing::Mucked))?;
@@ -249,7 +249,7 @@ fn opened_deck_exposes_false_up_card_in_voided_hand() {
 }
 
 #[test]
-fn malformed_record_is_invalid_and_newer_format_is_unreadable() {
+fn undecodable_record_gets_the_expected_verdict() {
     let forged = ForgedHand::random_hands().find(|forged| forged.records.len() > 2).expect("a hand");
     // The first case appends an unknown field, and the second overrides `format` with a newer version.
     for (added, name) in [([0x78, 1], "BAD_RECORD"), ([0x08, 99], "UNREADABLE")] {

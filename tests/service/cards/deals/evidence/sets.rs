@@ -172,7 +172,7 @@ fn proof_file_is_checked_against_evidence_of_same_hand() {
 
 #[test]
 #[ignore = "needs Python: tests/run"]
-fn warnings_are_printed_after_verdict_and_counted_in_summary() {
+fn verify_prints_warnings_for_valid_evidence() {
     let is_voided_win = |it: &ForgedHand| {
         let is_voided = it.records.last().is_some_and(|last| last.events[0].name() == "HandVoided");
         let times_out = it.records.iter().any(|it| matches!(it.events[0], Event::TimedOut { away: false, .. }));
