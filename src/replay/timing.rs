@@ -94,7 +94,8 @@ pub(crate) enum TimingAnomaly {
         took: Span,
         due: Span,
     },
-    /// The dealer stopped waiting for cuts too early. Here `took` is the time since the hand's first record.
+    /// The dealer stopped waiting for cuts too early. Here `took` is the time since the hand's first record, or since
+    /// its latest record if that has an earlier timestamp.
     Cuts {
         took: Span,
         due: Span,

@@ -25,7 +25,7 @@ pub struct StoredWebhook {
     /// The log index at which the pending delivery ends (exclusive). Set from the first attempt until the receiver
     /// accepts the delivery.
     pub post_end: Option<u64>,
-    /// The number of times that the current delivery has failed.
+    /// The number of failed attempts since the receiver last accepted a delivery.
     pub failures: u64,
     /// The time until the caller may deliver, which is the rest of the backoff or of another dealer's lease.
     pub wait: Duration,

@@ -22,7 +22,7 @@ pub(super) const ALARMS_FOLDER: &str = "alarms";
 #[derive(Clone)]
 pub(super) struct SavedCheckpoint {
     pub checkpoint: Checkpoint,
-    /// The checkpoint's text with its signatures, exactly as the dealer signed it.
+    /// The checkpoint's text with its signatures, in the strict signed-note format. It may be unverified.
     pub note: String,
     pub path: PathBuf,
 }
