@@ -79,7 +79,7 @@ fn print_honest_losses() {
         });
         println!("| {seats} | {} |", flagged.join(" | "));
     }
-    let flags = examine(room(20_000, 300, 0.0).play()).len();
+    let flags = examine(room(20_000, 300, 0.0).simulate_hands()).len();
     println!("\nFlags in an honest room of 200 regulars: {flags}");
 }
 

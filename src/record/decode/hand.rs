@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use super::settings::{decode_cut_time, decode_settings};
 use super::{
-    Decoded, decode_32_bytes, decode_chips, decode_currency, decode_each, decode_enum, decode_key, decode_name,
-    decode_player, decode_pledge, decode_seat, field_fault, require_field,
+    Decoded, bad_field, decode_32_bytes, decode_chips, decode_currency, decode_each, decode_enum, decode_key,
+    decode_name, decode_player, decode_pledge, decode_seat, require_field,
 };
 use crate::engine::{
     Award, Card, Chips, Cut, DealtIn, DeckBond, Event, Opening, Positions, RULES_REVISION, Seat, TimeUsed,
@@ -55,7 +55,7 @@ pub(super) fn decode_event(kind: &Kind) -> Decoded<Event> {
             next_pledge: decode_pledge("cut_made.next_pledge", &made.next_pledge)?,
         },
         Kind::DeckCut(cut) => {
-            let order = cut.positions[..].try_into().map_err(|_| field_fault("deck_cut.positions", "52 bytes"))?;
+            let order = cut.positions[..].try_into().map_err(|_| bad_field("deck_cut.positions", "52 bytes"))?;
             Event::DeckCut { positions: Positions::new(order) }
         }
         by_player => decode_action(by_player)?,
@@ -94,7 +94,7 @@ fn decode_action(kind: &Kind) -> Decoded<Event> {
             let (seat, to, all_in) = decode_wager(["raised.seat", "raised.to"], wager)?;
             Event::Raised { seat, to, all_in }
         }
-        _ => return Err(field_fault("kind", "an event of a hand")),
+        _ => return Err(bad_field("kind", "an event of a hand")),
     })
 }
 
@@ -114,14 +114,14 @@ fn decode_opening(opened: &pb::HandOpened) -> Decoded<Opening> {
         })
     };
     let time_used = |used: &pb::TimeUsed| {
-        let missed_turns = u8::try_from(used.missed_turns).map_err(|_| field_fault("missed_turns", "at most 255"))?;
+        let missed_turns = u8::try_from(used.missed_turns).map_err(|_| bad_field("missed_turns", "at most 255"))?;
         Ok((decode_seat("seat", used.seat)?, TimeUsed { bank_ms: used.bank_ms, missed_turns }))
     };
     if !(1..=RULES_REVISION).contains(&opened.rules_revision) {
-        return Err(field_fault("hand_opened.rules_revision", "a revision that this format has"));
+        return Err(bad_field("hand_opened.rules_revision", "a revision that this format has"));
     }
     if (opened.cut_time_ms == 0) != opened.dealt_in.iter().all(|dealt| dealt.cut_pledge.is_empty()) {
-        return Err(field_fault("hand_opened.cut_time_ms", "set if a seat has a cut_pledge, and only then"));
+        return Err(bad_field("hand_opened.cut_time_ms", "set if a seat has a cut_pledge, and only then"));
     }
     Ok(Opening {
         number: opened.number,
@@ -150,7 +150,7 @@ fn decode_award(awarded: &pb::PotAwarded) -> Decoded<Award> {
     let share = |share: &pb::Share| Ok((decode_seat("seat", share.seat)?, decode_chips("chips", share.chips)?));
     let pot = u8::try_from(awarded.pot).ok().filter(|&pot| usize::from(pot) < Seat::COUNT);
     Ok(Award {
-        pot: pot.ok_or_else(|| field_fault("pot_awarded.pot", "from 0 to 7"))?,
+        pot: pot.ok_or_else(|| bad_field("pot_awarded.pot", "from 0 to 7"))?,
         amount: decode_chips("pot_awarded.amount", awarded.amount)?,
         rake: decode_chips("pot_awarded.rake", awarded.rake)?,
         shares: decode_each("pot_awarded.shares", &awarded.shares, share)?,
@@ -163,19 +163,19 @@ fn decode_shown_card(shown: &pb::ShownCard) -> Decoded<(u8, Card)> {
 
 fn decode_card(field: &'static str, index: Option<u32>) -> Decoded<Card> {
     let card = u8::try_from(require_field(field, index)?).ok().and_then(Card::from_index);
-    card.ok_or_else(|| field_fault(field, "from 0 to 51"))
+    card.ok_or_else(|| bad_field(field, "from 0 to 51"))
 }
 
 fn decode_position(field: &'static str, position: u32) -> Decoded<u8> {
     let position = u8::try_from(position).ok().filter(|&position| usize::from(position) < Card::COUNT);
-    position.ok_or_else(|| field_fault(field, "from 0 to 51"))
+    position.ok_or_else(|| bad_field(field, "from 0 to 51"))
 }
 
 /// Decodes a record's card proof. `revealed` is the number of cards that the record's events reveal.
 pub(super) fn decode_proof(message: &pb::HandRecord, revealed: usize) -> Decoded<Proof> {
     let salts = split_into_chunks("salts", &message.salts)?;
     if salts.len() != revealed {
-        return Err(field_fault("salts", "16 bytes for each card that the events reveal"));
+        return Err(bad_field("salts", "16 bytes for each card that the events reveal"));
     }
     let nodes = split_into_chunks("proof_nodes", &message.proof_nodes)?;
     Ok(Proof { salts, nodes, deck: message.deck.as_ref().map(decode_open_deck).transpose()? })
@@ -186,7 +186,7 @@ fn split_into_chunks<const N: usize>(field: &'static str, bytes: &[u8]) -> Decod
     if rest.is_empty() {
         Ok(chunks.to_vec())
     } else {
-        Err(field_fault(field, "complete: 16 bytes for each salt, 32 for each node"))
+        Err(bad_field(field, "complete: 16 bytes for each salt, 32 for each node"))
     }
 }
 
@@ -203,5 +203,5 @@ fn decode_open_deck(deck: &pb::DeckSecret) -> Decoded<OpenDeck> {
 fn decode_card_order(bytes: &[u8]) -> Decoded<Vec<Card>> {
     let cards: Option<Vec<Card>> = bytes.iter().map(|&index| Card::from_index(index)).collect();
     let whole = cards.filter(|cards| cards.len() == Card::COUNT);
-    whole.ok_or_else(|| field_fault("deck.script.order", "52 cards, each from 0 to 51"))
+    whole.ok_or_else(|| bad_field("deck.script.order", "52 cards, each from 0 to 51"))
 }

@@ -67,7 +67,7 @@ impl HandRecord {
                 })?;
                 let opens = matches!(events.first(), Some(Event::HandOpened(_)));
                 if message.start.is_some() != opens {
-                    return Err(field_fault("start", "set if the record opens a hand, and only then"));
+                    return Err(bad_field("start", "set if the record opens a hand, and only then"));
                 }
                 let proof = hand::decode_proof(&message, events.iter().map(|event| event.revealed().len()).sum())?;
                 let start = message.start.as_ref().map(decode_hand_start).transpose()?;
@@ -125,7 +125,7 @@ fn decode<M: Message + Default, T: Record>(
     let message = M::decode(bytes).map_err(RecordError::Malformed)?;
     let format = format(&message);
     match format {
-        0 => return Err(field_fault("format", "at least 1").into()),
+        0 => return Err(bad_field("format", "at least 1").into()),
         newer if newer > FORMAT => return Err(RecordError::NewerFormat(newer)),
         _ => {}
     }
@@ -133,7 +133,7 @@ fn decode<M: Message + Default, T: Record>(
     let canonical = message.encode_to_vec() == bytes;
     let record = read(message)?;
     if format != record.format().number {
-        return Err(field_fault("format", "the oldest one that can hold the record").into());
+        return Err(bad_field("format", "the oldest one that can hold the record").into());
     }
     if canonical { Ok(record) } else { Err(RecordError::NotCanonical) }
 }
@@ -159,7 +159,7 @@ fn decode_hand_start(start: &pb::HandStart) -> Decoded<HandStart> {
         previous_hand: match previous.as_slice() {
             [] => Hash::default(),
             zeros if *zeros == [0; 32] => {
-                return Err(field_fault("start.previous_hand_hash", "empty in the first hand"));
+                return Err(bad_field("start.previous_hand_hash", "empty in the first hand"));
             }
             hash => Hash(decode_32_bytes("start.previous_hand_hash", hash)?),
         },
@@ -172,17 +172,17 @@ fn decode_each<T, U>(list: &str, items: &[T], read: impl Fn(&T) -> Decoded<U>) -
     items.iter().enumerate().map(|(place, item)| read(item).map_err(|inner| at(place, inner))).collect()
 }
 
-fn field_fault(field: &str, expected: &'static str) -> Fault {
+fn bad_field(field: &str, expected: &'static str) -> Fault {
     Fault { field: field.to_owned(), expected }
 }
 
 fn require_field<T>(field: &'static str, value: Option<T>) -> Decoded<T> {
-    value.ok_or_else(|| field_fault(field, "set, to a kind that this format has"))
+    value.ok_or_else(|| bad_field(field, "set, to a kind that this format has"))
 }
 
 /// Decodes a 32-byte field, such as a hash, a seed or a key.
 fn decode_32_bytes(field: &'static str, bytes: &[u8]) -> Decoded<[u8; 32]> {
-    bytes.try_into().map_err(|_| field_fault(field, "32 bytes"))
+    bytes.try_into().map_err(|_| bad_field(field, "32 bytes"))
 }
 
 /// Decodes an optional card key. Empty bytes mean `None`.
@@ -196,33 +196,33 @@ fn decode_pledge(field: &'static str, bytes: &[u8]) -> Decoded<Option<Pledge>> {
 }
 
 fn decode_enum<T: Coded>(field: &'static str, code: i32) -> Decoded<T> {
-    T::of_code(code).ok_or_else(|| field_fault(field, "a value that this format has"))
+    T::of_code(code).ok_or_else(|| bad_field(field, "a value that this format has"))
 }
 
 fn decode_chips(field: &'static str, units: i64) -> Decoded<Chips> {
-    Chips::new(units).ok_or_else(|| field_fault(field, "from 0 to 10^15"))
+    Chips::new(units).ok_or_else(|| bad_field(field, "from 0 to 10^15"))
 }
 
 fn decode_seat(field: &'static str, number: i32) -> Decoded<Seat> {
-    u8::try_from(number).ok().and_then(Seat::new).ok_or_else(|| field_fault(field, "from 1 to 8"))
+    u8::try_from(number).ok().and_then(Seat::new).ok_or_else(|| bad_field(field, "from 1 to 8"))
 }
 
 fn decode_player(field: &'static str, text: &str) -> Decoded<PlayerId> {
-    PlayerId::new(text).ok_or_else(|| field_fault(field, "1 to 64 printable ASCII characters without spaces"))
+    PlayerId::new(text).ok_or_else(|| bad_field(field, "1 to 64 printable ASCII characters without spaces"))
 }
 
 fn decode_name(field: &'static str, text: &str) -> Decoded<Option<PlayerName>> {
     if text.is_empty() {
         Ok(None)
     } else {
-        PlayerName::new(text).map(Some).ok_or_else(|| field_fault(field, PlayerName::EXPECTED))
+        PlayerName::new(text).map(Some).ok_or_else(|| bad_field(field, PlayerName::EXPECTED))
     }
 }
 
 fn decode_currency(field: &'static str, text: &str) -> Decoded<Currency> {
-    Currency::new(text).ok_or_else(|| field_fault(field, Currency::EXPECTED))
+    Currency::new(text).ok_or_else(|| bad_field(field, Currency::EXPECTED))
 }
 
 fn decode_table_id(field: &'static str, bytes: &[u8]) -> Decoded<TableId> {
-    bytes.try_into().map(TableId).map_err(|_| field_fault(field, "16 bytes"))
+    bytes.try_into().map(TableId).map_err(|_| bad_field(field, "16 bytes"))
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Decoded, Fault, decode_chips, decode_currency, decode_enum, decode_player, field_fault, require_field};
+use super::{Decoded, Fault, bad_field, decode_chips, decode_currency, decode_enum, decode_player, require_field};
 use crate::engine::{
     Chips, Clock, Cut, HouseRules, Level, Micros, PlayerId, Rake, Seat, Settings, Stakes, Stops, TableSettings,
     Tournament,
@@ -18,11 +18,11 @@ pub(super) fn decode_settings(field: &'static str, settings: &pb::Settings) -> D
 pub(super) fn decode_table_settings(table: &pb::TableSettings) -> Decoded<TableSettings> {
     let seat_count = u8::try_from(table.seat_count).ok().filter(|count| (2..=Seat::LAST.number()).contains(count));
     if table.cut_time_ms > 0 && table.seat_count > Cut::MAX_SEATS.into() {
-        return Err(field_fault("state.settings.seat_count", "from 2 to 7 at a table with cut_time_ms"));
+        return Err(bad_field("state.settings.seat_count", "from 2 to 7 at a table with cut_time_ms"));
     }
     Ok(TableSettings {
         display_name: table.display_name.as_str().into(),
-        seat_count: seat_count.ok_or_else(|| field_fault("state.settings.seat_count", "from 2 to 8"))?,
+        seat_count: seat_count.ok_or_else(|| bad_field("state.settings.seat_count", "from 2 to 8"))?,
         min_buy_in: decode_chips("state.settings.min_buy_in", table.min_buy_in)?,
         max_buy_in: table.max_buy_in.map(|most| decode_chips("state.settings.max_buy_in", most)).transpose()?,
         return_window_ms: table.return_window_ms,
@@ -40,14 +40,14 @@ pub(super) fn decode_table_settings(table: &pb::TableSettings) -> Decoded<TableS
 fn decode_guests(guests: &pb::Guests) -> Decoded<Arc<[PlayerId]>> {
     let field = "state.settings.guests.players";
     if guests.players.len() > TableSettings::MAX_GUESTS {
-        return Err(field_fault(field, "up to 100 players"));
+        return Err(bad_field(field, "up to 100 players"));
     }
     guests.players.iter().map(|id| decode_player(field, id)).collect()
 }
 
 pub(super) fn decode_cut_time(field: &'static str, millis: u32, settings: Option<&pb::Settings>) -> Decoded<u32> {
     let fits = millis == 0 || Cut::WAIT_MS.contains(&millis) && settings.is_some_and(|hand| hand.time_to_act_ms > 0);
-    if fits { Ok(millis) } else { Err(field_fault(field, "0, or from 100 to 10000 together with time_to_act_ms")) }
+    if fits { Ok(millis) } else { Err(bad_field(field, "0, or from 100 to 10000 together with time_to_act_ms")) }
 }
 
 fn decode_tournament(tournament: &pb::Tournament) -> Decoded<Arc<Tournament>> {
@@ -56,11 +56,11 @@ fn decode_tournament(tournament: &pb::Tournament) -> Decoded<Arc<Tournament>> {
     };
     let levels: Decoded<Vec<Level>> = tournament.levels.iter().map(level).collect();
     let valid = levels.ok().and_then(|levels| Tournament::new(Micros(tournament.start_us), levels).ok());
-    let valid = valid.ok_or_else(|| field_fault("state.settings.tournament.levels", "levels that R43 allows"))?;
+    let valid = valid.ok_or_else(|| bad_field("state.settings.tournament.levels", "levels that R43 allows"))?;
     let pause_time = tournament.pause_us.map(Micros);
     let stops = Stops { version: tournament.clock_version, pause_time, paused_ms: tournament.paused_ms };
     if !stops.is_valid_for_start_time(valid.start()) {
-        return Err(field_fault("state.settings.tournament", "a clock with a version, and times from 1970 to 9999"));
+        return Err(bad_field("state.settings.tournament", "a clock with a version, and times from 1970 to 9999"));
     }
     Ok(Arc::new(valid.with_clock(tournament.stops_in_outage, stops)))
 }
@@ -85,7 +85,7 @@ fn decode_stakes(stakes: &pb::Stakes) -> Decoded<Stakes> {
     let bring_in = decode_chips("stakes.bring_in", stakes.bring_in)?;
     let small_bet = decode_chips("stakes.small_bet", stakes.small_bet)?;
     Stakes::new(ante, bring_in, small_bet)
-        .map_err(|_| field_fault("stakes", "valid: bring-in and ante below the small bet"))
+        .map_err(|_| bad_field("stakes", "valid: bring-in and ante below the small bet"))
 }
 
 fn decode_house_rules(rules: &pb::HouseRules) -> Decoded<HouseRules> {
@@ -95,7 +95,7 @@ fn decode_house_rules(rules: &pb::HouseRules) -> Decoded<HouseRules> {
         suit_order: decode_enum("rules.suit_order", rules.suit_order)?,
         bring_in_may_fold: rules.bring_in_may_fold,
         fold_without_bet: rules.fold_without_bet,
-        max_raises: max_raises.ok_or_else(|| field_fault("rules.max_raises", "from 1 to 20"))?,
+        max_raises: max_raises.ok_or_else(|| bad_field("rules.max_raises", "from 1 to 20"))?,
         heads_up_cap: decode_enum("rules.heads_up_cap", rules.heads_up_cap)?,
         first_to_show: decode_enum("rules.first_to_show", rules.first_to_show)?,
         losing_hands: decode_enum("rules.losing_hands", rules.losing_hands)?,
@@ -111,7 +111,7 @@ fn decode_rake(rake: &pb::Rake) -> Decoded<Rake> {
     let step = decode_chips("rules.rake.step", rake.step)?;
     let caps = decode_rake_caps(&rake.caps)?;
     Rake::new(amount, step, caps, rake.none_on_third_street)
-        .map_err(|_| field_fault("rules.rake.amount", "from 1 to rake.step"))
+        .map_err(|_| bad_field("rules.rake.amount", "from 1 to rake.step"))
 }
 
 /// Decodes the rake caps. They must be sorted by the number of players, so that each list has only one encoding.
@@ -121,7 +121,7 @@ fn decode_rake_caps(listed: &[pb::RakeCap]) -> Decoded<[Option<Chips>; 7]> {
     for &pb::RakeCap { players, cap } in listed {
         let place = usize::try_from(players).ok().filter(|&players| players >= next);
         let slot = place.and_then(|players| caps.get_mut(players - 2));
-        *slot.ok_or_else(|| field_fault("rules.rake.caps", "sorted by the number of players, from 2 to 8"))? =
+        *slot.ok_or_else(|| bad_field("rules.rake.caps", "sorted by the number of players, from 2 to 8"))? =
             Some(decode_chips("rules.rake.caps", cap)?);
         next = place.map_or(next, |players| players + 1);
     }

@@ -2,8 +2,7 @@
 
 use super::settings::decode_table_settings;
 use super::{
-    Decoded, decode_chips, decode_key, decode_name, decode_player, decode_pledge, decode_seat, field_fault,
-    require_field,
+    Decoded, bad_field, decode_chips, decode_key, decode_name, decode_player, decode_pledge, decode_seat, require_field,
 };
 use crate::engine::{Departure, LeaveCause, Micros, Occupant, PerSeat, Seat, TableEvent, TableState};
 use crate::pb::record as pb;
@@ -13,7 +12,7 @@ use crate::pb::record::table_event::Kind;
 /// are taken from `state`, the table's state after the event.
 pub(super) fn decode_event(kind: &Kind, state: &TableState) -> Decoded<TableEvent> {
     let occupant = |field: &'static str, seat: Seat| {
-        state.seats[seat].as_ref().ok_or_else(|| field_fault(field, "a seat that is occupied in the state"))
+        state.seats[seat].as_ref().ok_or_else(|| bad_field(field, "a seat that is occupied in the state"))
     };
     Ok(match kind {
         Kind::TableCreated(pb::TableCreated {}) => TableEvent::TableCreated,
@@ -47,7 +46,7 @@ pub(super) fn decode_event(kind: &Kind, state: &TableState) -> Decoded<TableEven
         Kind::Removed(removed) => {
             let seat = decode_seat("removed.seat", removed.seat)?;
             if !occupant("removed.seat", seat)?.removed {
-                return Err(field_fault("removed.seat", "a seat whose player is removed in the state"));
+                return Err(bad_field("removed.seat", "a seat whose player is removed in the state"));
             }
             TableEvent::Removed { seat }
         }
@@ -79,7 +78,7 @@ pub(super) fn decode_event(kind: &Kind, state: &TableState) -> Decoded<TableEven
             let seat = decode_seat("cut_pledged.seat", pledged.seat)?;
             let pledge = occupant("cut_pledged.seat", seat)?.cut_pledge.clone();
             let (pledge, _) =
-                pledge.ok_or_else(|| field_fault("cut_pledged.seat", "a seat with a pledge in the state"))?;
+                pledge.ok_or_else(|| bad_field("cut_pledged.seat", "a seat with a pledge in the state"))?;
             TableEvent::CutPledged { seat, pledge }
         }
     })
@@ -104,12 +103,12 @@ pub(super) fn decode_state(state: &pb::TableState) -> Decoded<TableState> {
     for occupant in &state.occupants {
         let seat = decode_seat("state.occupants.seat", occupant.seat)?;
         if seat.number() < next {
-            return Err(field_fault("state.occupants", "in the order of their seats"));
+            return Err(bad_field("state.occupants", "in the order of their seats"));
         }
         next = seat.number() + 1;
         let cut_pledge = decode_pledge("state.occupants.cut_pledge", &occupant.cut_pledge)?;
         if cut_pledge.is_some() != (occupant.pledged_for_hand > 0) {
-            return Err(field_fault("state.occupants.pledged_for_hand", "set if there is a cut_pledge, and only then"));
+            return Err(bad_field("state.occupants.pledged_for_hand", "set if there is a cut_pledge, and only then"));
         }
         seats[seat] = Some(Occupant {
             player: decode_player("state.occupants.player_id", &occupant.player_id)?,

@@ -1,7 +1,7 @@
 //! Decodes the transfers in wallet records.
 
 use super::{
-    Decoded, decode_chips, decode_currency, decode_player, decode_seat, decode_table_id, field_fault, require_field,
+    Decoded, bad_field, decode_chips, decode_currency, decode_player, decode_seat, decode_table_id, require_field,
 };
 use crate::ledger::{Seq, Transfer, TransferKind};
 use crate::pb::record as pb;
@@ -10,7 +10,7 @@ use crate::pb::record::transfer::Kind;
 pub(super) fn decode_transfer(transfer: &pb::Transfer) -> Decoded<Transfer> {
     let moved = decode_chips("transfer.chips", transfer.chips)?;
     if moved.is_zero() {
-        return Err(field_fault("transfer.chips", "at least 1"));
+        return Err(bad_field("transfer.chips", "at least 1"));
     }
     let kind = decode_transfer_kind(require_field("transfer.kind", transfer.kind.as_ref())?)?;
     Ok(Transfer {
@@ -40,6 +40,6 @@ fn decode_transfer_kind(kind: &Kind) -> Decoded<TransferKind> {
             let (table, seq) = table(at)?;
             TransferKind::Rake { table, seq }
         }
-        Kind::Rake(_) => return Err(field_fault("transfer.seat", "0, because rake comes from no seat")),
+        Kind::Rake(_) => return Err(bad_field("transfer.seat", "0, because rake comes from no seat")),
     })
 }
