@@ -76,9 +76,8 @@ pub(super) fn decode_event(kind: &Kind, state: &TableState) -> Decoded<TableEven
         Kind::ClosesAfterHand(pb::ClosesAfterHand {}) => TableEvent::ClosesAfterHand,
         Kind::CutPledged(pledged) => {
             let seat = decode_seat("cut_pledged.seat", pledged.seat)?;
-            let pledge = occupant("cut_pledged.seat", seat)?.cut_pledge.clone();
-            let (pledge, _) =
-                pledge.ok_or_else(|| bad_field("cut_pledged.seat", "a seat with a pledge in the state"))?;
+            let next = occupant("cut_pledged.seat", seat)?.cut_pledge.clone();
+            let (pledge, _) = next.ok_or_else(|| bad_field("cut_pledged.seat", "a seat with a pledge in the state"))?;
             TableEvent::CutPledged { seat, pledge }
         }
     })
