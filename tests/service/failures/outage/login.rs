@@ -144,7 +144,7 @@ async fn no_libpq_variable_is_silently_ignored() {
     let primary = Cluster::start();
     let database = primary.create_database().await;
     // Rebind `database` so that it is dropped first, because dropping it is a commit that needs the standby.
-    let standby = primary.start_standby();
+    let (standby, database) = (primary.start_standby(), database);
     let [first, second] = [&primary, &standby].map(|one| host_and_port(one.url()).replace("127.0.0.1:", ""));
     let reconcile = |query: &str, variables: &[(&str, &str)]| {
         let url = format!("postgres://dealer@/{}?{query}", database.name());
