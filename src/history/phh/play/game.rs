@@ -97,7 +97,7 @@ impl Game {
 
     fn describe_next_turn(&self, recorded: &RecordedHand) -> String {
         let seat = self.hand.waits_for().map(|seat| format!("{} (seat {seat})", player_name(recorded, seat)));
-        format!("the service is waiting for {} on {}", seat.as_deref().unwrap_or("nobody"), self.hand.street().words())
+        format!("the hand is waiting for {} on {}", seat.as_deref().unwrap_or("nobody"), self.hand.street().words())
     }
 
     fn compare_legal_actions(&mut self, parsed: &ParsedHand, seat: Seat) -> bool {

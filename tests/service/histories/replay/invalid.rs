@@ -39,7 +39,7 @@ const STOLEN_EDITS: &[(&str, &str, &str)] = &[
     ("5s6sKd", "5s6sKdTd", "line 12: 'p2 pb': p1 does not have all cards of fourth street yet; "),
     ("'p2 pb'", "'p2 bets'", "line 12: 'p2 bets' is not an action of fixed-limit Razz; expected d dh pN CARDS"),
     ("'p2 pb'", "7", "line 12: actions is 7; expected a string"),
-    ("'p2 pb'", "'p1 pb'", "line 12: 'p1 pb' is not legal: the service is waiting for p2 (seat 5) on third street"),
+    ("'p2 pb'", "'p1 pb'", "line 12: 'p1 pb' is not legal: the hand is waiting for p2 (seat 5) on third street"),
     ("'p2 pb'", "'p2 cc'", "line 12: 'p2 cc' is not legal: "),
     ("cbr 10", "cbr 12", "line 13: 'p1 cbr 12' is not legal: "),
     ("cbr 10", "cbr ten", "line 13: 'p1 cbr ten' is not an action of fixed-limit Razz; expected an amount after cbr"),
@@ -54,7 +54,7 @@ const STOLEN_EDITS: &[(&str, &str, &str)] = &[
         "'p2 f', 'd dh p2 As'",
         "line 14: 'd dh p2 As': p2 has folded; expected cards only for players still in the hand",
     ),
-    ("'p2 f'", "'p2 sm'", "line 13: 'the end of the actions' is not legal: the service is waiting for p2"),
+    ("'p2 f'", "'p2 sm'", "line 13: 'the end of the actions' is not legal: the hand is waiting for p2"),
     ("[103, 97]", "[103]", "line 15: finishing_stacks is an array of length 1; expected 2 values, one for each player"),
     ("[103, 97]", "'all'", "line 15: finishing_stacks is \"all\"; expected an array of amounts"),
 ];
@@ -69,7 +69,7 @@ const SHOWDOWN_EDITS: &[(&str, &str, &str)] = &[
     (
         "'p2 pb', 'p1 cc'",
         "'p2 pb'",
-        "line 13: 'p1 cc' is not legal: the service is waiting for p1 (seat 1) on third street",
+        "line 13: 'p1 cc' is not legal: the hand is waiting for p1 (seat 1) on third street",
     ),
     (
         "'d dh p1 Js', 'd dh p2 8d'",

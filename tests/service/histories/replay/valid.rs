@@ -200,8 +200,7 @@ fn unfinished_hand_is_replayed_to_last_action() {
         &(replace_once(&with_shows("'p1 sm -'"), "[103, 97]", "[97, 97]") + "_rake_amount = 1\n_rake_step = 1\n"),
         "ok",
     );
-    let missing =
-        "line 12: 'the end of the actions' is not legal: the service is waiting for p1 (seat 1) on third street";
+    let missing = "line 12: 'the end of the actions' is not legal: the hand is waiting for p1 (seat 1) on third street";
     cases.add(
         &truncate_after(&replace_once(SHOWDOWN, "'p2 pb', 'p1 cc'", "'p2 pb'"), "'d dh p1 4c'", "[99, 97]"),
         missing,
