@@ -18,6 +18,7 @@ from datetime import datetime, timedelta
 
 {imports}
 
+from .arguments import lists_parameters
 from .{prefix}calls import {Async}Caller, {Async}Stream
 from .{prefix}cutting import {Async}CuttingCaller
 from .requests import build
@@ -40,6 +41,7 @@ class {Async}Client({Async}CuttingCaller):
 {calls}'''
 
 METHOD = """
+    @lists_parameters
     {define} {name}(
         self,
         request: {request} | None = None,

@@ -5,7 +5,9 @@ import { Code } from "@connectrpc/connect";
 import { createAsyncIterable } from "@connectrpc/connect/protocol";
 import { failure, RazzError } from "./errors.js";
 import { ReconcileResponseSchema } from "./gen/api.js";
+import { milliseconds } from "./input.js";
 import { type Connect, Link, type Token } from "./link.js";
+import type { Remedies } from "./remedies.js";
 import { Backoff } from "./retry.js";
 import { Routes } from "./routing.js";
 import { Scope } from "./scope.js";
@@ -42,11 +44,6 @@ function identify(request: Fields): string | undefined {
   return request.requestId ?? nested.map(identify).find(Boolean);
 }
 
-export function milliseconds(name: string, value: number): number {
-  if (value > 0 && value <= 86_400_000) return value;
-  throw new RangeError(`${name} must be above 0 and at most 86400000, not ${value}`);
-}
-
 /** Holds back an export's last chunk until the status arrives. Resuming after that chunk would hide a `DataLoss`. */
 async function* heldBack(parts: AsyncIterable<Fields>): AsyncGenerator<Fields> {
   let held: Fields[] = [];
@@ -73,9 +70,10 @@ export class Caller {
 
   constructor(
     connect: Connect,
+    private readonly remedies: Remedies,
     private readonly options: ClientOptions,
   ) {
-    this.link = new Link(connect, options.token);
+    this.link = new Link(connect, remedies, options.token);
     this.timeoutMs = milliseconds("timeoutMs", options.timeoutMs ?? 30_000);
     this.silenceMs = milliseconds("silenceMs", options.silenceMs ?? 45_000);
   }
@@ -175,7 +173,7 @@ export class Caller {
       const metadata = { ...headers, ...this.routes.headers(request) };
       const ask = () => transport.unary(method, signal, leftMs(), metadata, request);
       const { message } = await scope.wait(ask, leftMs(), late);
-      this.routes.learn(message);
+      this.received(message);
       return message;
     } catch (error) {
       throw fail(error);
@@ -197,7 +195,7 @@ export class Caller {
       for (;;) {
         const next = await scope.wait(() => messages.next(), limitMs, late);
         if (next.done) return;
-        this.routes.learn(next.value);
+        this.received(next.value);
         yield next.value;
       }
     } catch (error) {
@@ -207,15 +205,20 @@ export class Caller {
     }
   }
 
+  private received(message: Fields): void {
+    this.remedies.onResponse();
+    this.routes.learn(message);
+  }
+
   /** Waits `delayMs` before a retry, or throws `error` if the call cannot be retried. */
   private async pause(error: RazzError, delayMs: number | undefined, deadline: number, scope: Scope): Promise<void> {
     if (scope.isCancelled || delayMs === undefined || performance.now() + delayMs >= deadline) throw error;
-    this.options.onRetry?.(error);
+    if (this.options.onRetry) this.options.onRetry(error);
     await scope.sleep(delayMs);
   }
 
-  private limitMs({ timeoutMs = this.timeoutMs }: CallOptions): number {
-    return milliseconds("timeoutMs", timeoutMs);
+  private limitMs({ timeoutMs }: CallOptions): number {
+    return milliseconds("timeoutMs", timeoutMs ?? this.timeoutMs);
   }
 
   private backoff(): Backoff {

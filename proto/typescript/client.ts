@@ -8,6 +8,7 @@ import { type Methods, methods } from "./gen/api.js";
 import type { ItemFields } from "./gen/lists.js";
 import { checkCallOptions, checkMessage } from "./input.js";
 import type { Connect } from "./link.js";
+import type { Remedies } from "./remedies.js";
 
 type Name = keyof Methods;
 type Answer<N extends Name> = MessageShape<Methods[N]["output"]>;
@@ -32,8 +33,13 @@ export type Client = { readonly [N in keyof Methods]: Method<N, Result<N>> } & {
 
 type Untyped = Record<string, (request?: Record<string, unknown>, options?: CallOptions) => unknown>;
 
-export function makeClient(connect: Connect, clientOptions: ClientOptions, openFile?: OpenFile): Client {
-  const caller = new Caller(connect, clientOptions);
+export function makeClient(
+  connect: Connect,
+  remedies: Remedies,
+  clientOptions: ClientOptions,
+  openFile?: OpenFile,
+): Client {
+  const caller = new Caller(connect, remedies, clientOptions);
   const calls: Untyped = {};
   const each: Untyped = {};
   for (const method of Object.values<DescMethod>(methods)) {

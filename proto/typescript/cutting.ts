@@ -5,7 +5,7 @@ import type { Caller } from "./calls.js";
 import { type Call, Cutter, type Fresh } from "./cutter.js";
 import { RazzError } from "./errors.js";
 import { methods, WatchTableRequestSchema, type WatchTableResponse } from "./gen/api.js";
-import { checkFields } from "./input.js";
+import { checkCallback, checkFields, checkSignal, wrong } from "./input.js";
 import { parse, type Receipt, type ReceiptStore } from "./receipts.js";
 
 /** The timeout for `Cut` and `PledgeCut`. No hand waits longer than this for a cut. */
@@ -129,12 +129,16 @@ export async function cutDecks(
 ): Promise<void> {
   checkFields("cutDecks", request, ["tableId", "playerId", "receipts"]);
   checkFields("options", options, ["onReceipt", "onMiss", "signal"]);
+  checkCallback("onReceipt", options.onReceipt);
+  checkCallback("onMiss", options.onMiss);
+  checkSignal(options.signal);
   if (!crypto.subtle) throw new Error("cutDecks needs crypto.subtle: serve the page with HTTPS, or from localhost");
   const { tableId, playerId, receipts } = request;
   const cutter = new Cutter(tableId, playerId);
   const store = typeof receipts === "string" ? openFile?.(receipts) : receipts;
   if (typeof store?.read !== "function" || typeof store.append !== "function") {
-    throw new TypeError('cutDecks.receipts: expected { read, append }, or with "razz-dealer/node" the path of a file');
+    const expected = '{ read, append }, or with "razz-dealer/node" the path of a file as a string';
+    throw wrong("cutDecks.receipts", expected, receipts);
   }
   const text = await store.read();
   if (typeof text !== "string") throw new TypeError('cutDecks.receipts: expected read() to give a string, or ""');

@@ -25,9 +25,9 @@ export class RazzError extends Error {
   /** Whether the command may have taken effect despite this error. */
   outcomeUnknown = false;
 
-  constructor(cause: ConnectError) {
+  constructor(cause: ConnectError, description = cause.rawMessage) {
     const info = cause.findDetails(ErrorInfoSchema).find(({ domain }) => domain === "razz.dealer.v1");
-    super(`${info?.reason ?? Code[cause.code]}: ${cause.rawMessage}`, { cause });
+    super(`${info?.reason ?? Code[cause.code]}: ${description}`, { cause });
     this.code = cause.code;
     this.reason = info?.reason as Reason | undefined;
     this.metadata = info?.metadata ?? {};
@@ -36,6 +36,18 @@ export class RazzError extends Error {
     this.retryAfterMs = delay && Number(delay.seconds) * 1000 + delay.nanos / 1e6;
     this.turn = cause.findDetails(TurnSchema).at(0);
   }
+
+  /** Returns the message and the fields, for `JSON.stringify`. Each `bigint` in `turn` becomes a string. */
+  toJSON(): Record<string, unknown> {
+    const text = JSON.stringify(this.turn, (_, value) => (typeof value === "bigint" ? `${value}` : value));
+    return Object.assign(errorFields(this), { turn: text && JSON.parse(text) });
+  }
+}
+
+/** Returns what `JSON.stringify` shows of an error. The cause is left out, because Node's TLS errors have cycles. */
+export function errorFields(error: Error): Record<string, unknown> {
+  // The stack appears only if the replacer is a list that names it.
+  return Object.defineProperty({ ...error, message: error.message }, "stack", { value: error.stack });
 }
 
 /** Creates an error that originates in this library. */

@@ -4,12 +4,12 @@
 import { type DescField, type DescMessage, type DescOneof, ScalarType } from "@bufbuild/protobuf";
 
 /** Returns the type of `value` for an error message. Errors never include the value, which may be a token. */
-function typeOf(value: unknown): string {
+export function typeOf(value: unknown): string {
   return Object.prototype.toString.call(value).slice("[object ".length, -1);
 }
 
-function wrong(path: string, expected: string, value: unknown): TypeError {
-  return new TypeError(`${path}: expected ${expected}, got ${typeOf(value)}`);
+export function wrong(path: string, expected: string, value: unknown, advice?: string): TypeError {
+  return new TypeError(`${path}: expected ${expected}, got ${typeOf(value)}${advice ? `. ${advice}` : ""}`);
 }
 
 function checkObject(path: string, value: unknown, expected = "an object"): asserts value is Record<string, unknown> {
@@ -25,19 +25,52 @@ function checkNames(path: string, given: string[], known: string[]): void {
 }
 
 export function checkFields(path: string, value: unknown, known: string[]): void {
-  checkObject(path, value);
+  checkObject(path, value, `an object with any of ${known.join(", ")}`);
   checkNames(path, Object.keys(value), known);
 }
 
-export function checkClientOptions(options: unknown, ...more: string[]): void {
+/** Returns a time limit as a number. A numeric string, such as an environment variable, is accepted too. */
+export function milliseconds(name: string, value: unknown): number {
+  const isNumeric = ["number", "bigint", "string", "object"].includes(typeof value);
+  const number = isNumeric ? Number(value) : NaN;
+  if (number > 0 && number <= 86_400_000) return number;
+  if (typeof value !== "number" && Number.isNaN(number)) throw wrong(name, "a number of milliseconds", value);
+  throw new RangeError(`${name} must be above 0 and at most 86400000, not ${number}`);
+}
+
+export function wrongToken(path: string, expected: string, token: unknown): TypeError {
+  const isPromise = typeOf(token) === "Promise";
+  return wrong(path, expected, token, isPromise ? "Await it" : 'For a file, use readFileSync(path, "utf8")');
+}
+
+export function checkToken(token: unknown): void {
+  if (token === undefined || token === null || typeof token === "function" || typeOf(token) === "String") return;
+  throw wrongToken("options.token", "a string, or a function that returns one", token);
+}
+
+export function checkCallback(name: string, callback: unknown): void {
+  if (callback === undefined || callback === null || typeof callback === "function") return;
+  throw wrong(`options.${name}`, "a function", callback);
+}
+
+export function checkSignal(signal: unknown): void {
+  if (signal === undefined || signal === null || typeof Object(signal).addEventListener === "function") return;
+  throw wrong("options.signal", "an AbortSignal, such as controller.signal", signal);
+}
+
+export function checkClientOptions(options: { token?: unknown; onRetry?: unknown }, ...more: string[]): void {
   checkFields("options", options, ["token", "timeoutMs", "silenceMs", "onRetry", ...more]);
+  checkToken(options.token);
+  // `isVerbose && log` gives false, which counts as unset.
+  checkCallback("onRetry", options.onRetry || undefined);
 }
 
 export function checkCallOptions(request: DescMessage, options: unknown): void {
-  checkObject("options", options);
+  checkObject("options", options, "an object with any of timeoutMs, signal");
   const field = request.fields.find(({ name, localName }) => name in options || localName in options);
   if (field) throw new TypeError(`options: ${field.localName} belongs in the request, the first argument`);
   checkNames("options", Object.keys(options), ["timeoutMs", "signal"]);
+  checkSignal(options.signal);
 }
 
 /** Checks `value` against a message's schema. A field that is `undefined` or `null` counts as unset. */

@@ -2,6 +2,8 @@
 
 import { Code, ConnectError, type Transport } from "@connectrpc/connect";
 import { failure, RazzError } from "./errors.js";
+import { typeOf, wrong, wrongToken } from "./input.js";
+import type { Remedies } from "./remedies.js";
 import type { Scope } from "./scope.js";
 
 /** The dealer's limit on concurrent streams per connection. */
@@ -21,15 +23,29 @@ interface Attempt {
   end(): void;
 }
 
-export function baseUrl(address: string): string {
-  if (/^([\w.-]+|\[[\w:.]+\]):\d+$/.test(address)) return new URL(`http://${address}`).href;
-  if (/^https?:\/\//.test(address)) return new URL(address).href;
-  throw new TypeError(`the address must be HOST:PORT or https://HOST:PORT, not ${JSON.stringify(address)}`);
+/** Returns the URL for an address. Its errors leave out the address, because a token may be passed in its place. */
+export function baseUrl(address: unknown): string {
+  const form = "HOST:PORT or https://HOST:PORT";
+  // Any object with a suitable `toString` works, such as a URL.
+  const text = String(address).trim();
+  try {
+    if (/^([\w.-]+|\[[\w:.]+\]):\d+\/?$/.test(text)) return new URL(`http://${text}`).href;
+    if (/^https?:\/\//.test(text)) return new URL(text).href;
+  } catch {
+    // The URL is invalid, which is reported below.
+  }
+  if (["String", "URL"].includes(typeOf(address))) {
+    throw new TypeError(`the address must be ${form}, such as 127.0.0.1:50051`);
+  }
+  throw wrong("address", `a string with ${form}`, address, "Options are the second argument");
 }
 
 async function authorize(source?: Token): Promise<Metadata> {
-  if (source === undefined) return {};
-  const token = (typeof source === "function" ? await source() : source).trim();
+  if (source === undefined || source === null) return {};
+  const given = typeof source === "function" ? await source() : source;
+  if (typeOf(given) !== "String") throw wrongToken("the result of the token function", "a string", given);
+  const token = given.trim();
+  if (!token) throw new TypeError("the token is empty. To call without one, leave out the option");
   if (token.includes("\0")) throw new TypeError("the token seems to come from a file in UTF-16: save it as UTF-8");
   if (!/^[!-~]+$/.test(token)) throw new TypeError("the token must be one word of ASCII characters, without 'Bearer'");
   return { authorization: `Bearer ${token}` };
@@ -42,6 +58,7 @@ export class Link {
 
   constructor(
     private readonly connect: Connect,
+    private readonly remedies: Remedies,
     private readonly token?: Token,
   ) {}
 
@@ -67,7 +84,7 @@ export class Link {
       if (error.code === Code.Unauthenticated) forgetToken();
       const isFull = error.reason === "OVERLOADED" && error.retryAfterMs === undefined;
       if (isFull || !(error.reason || scope.isCancelled)) connection.isRetired = true;
-      return error;
+      return scope.isCancelled ? error : this.remedies.explain(error);
     };
     const end = () => {
       if (controller.signal.aborted) return;

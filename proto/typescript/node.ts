@@ -8,8 +8,10 @@ import { type Client, makeClient } from "./client.js";
 import { checkClientOptions } from "./input.js";
 import { baseUrl } from "./link.js";
 import { receiptFile } from "./receipt-file.js";
+import { Remedies } from "./remedies.js";
 import { runSandbox, type Sandbox, type SandboxOptions } from "./sandbox.js";
 import { Session } from "./session.js";
+import { checkTls } from "./tls.js";
 
 export * from "./common.js";
 export { type Sandbox, SandboxError, type SandboxOptions } from "./sandbox.js";
@@ -24,15 +26,17 @@ export interface NodeOptions extends ClientOptions {
 }
 
 /** Creates a client, which connects at its first call. `address` is HOST:PORT, or https://HOST:PORT for TLS. */
-export function createClient(address = "127.0.0.1:50051", options: NodeOptions = {}): Client {
+export function createClient(address: string | URL = "127.0.0.1:50051", options: NodeOptions = {}): Client {
   checkClientOptions(options, "tls");
   const url = baseUrl(address);
-  if (options.tls && !url.startsWith("https:")) throw new TypeError("with tls, the address must begin with https://");
+  const hasTls = url.startsWith("https:");
+  if (options.tls) checkTls(options.tls);
+  if (options.tls && !hasTls) throw new TypeError("with tls, the address must begin with https://");
   const connect = () => {
     const sessionManager = new Session(url, options.tls);
     return { transport: createGrpcTransport({ baseUrl: url, sessionManager }), close: () => sessionManager.close() };
   };
-  return makeClient(connect, options, receiptFile);
+  return makeClient(connect, new Remedies(hasTls, "node"), options, receiptFile);
 }
 
 /** Starts a temporary dealer for a test. Runs the command in `RAZZ_DEALER`, or else `razz-dealer` from the PATH. */

@@ -5,9 +5,9 @@ import { randomUUID } from "node:crypto";
 import { closeSync, fstatSync, openSync, readSync, unlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { milliseconds } from "./calls.js";
 import type { Client } from "./client.js";
-import { checkFields } from "./input.js";
+import { errorFields } from "./errors.js";
+import { checkFields, checkToken, milliseconds } from "./input.js";
 import type { Token } from "./link.js";
 
 const POLL_MS = 10;
@@ -41,6 +41,11 @@ export interface Sandbox {
 /** The error for a sandbox that could not be started. */
 export class SandboxError extends Error {
   override readonly name = "SandboxError";
+
+  /** Returns the name and the message, for `JSON.stringify`. */
+  toJSON(): Record<string, unknown> {
+    return errorFields(this);
+  }
 }
 
 /** Opens an unnamed file for the process's output. A pipe would fill up while a test blocks the event loop. */
@@ -124,6 +129,7 @@ async function stop(child: ChildProcess, graceMs: number): Promise<void> {
 
 export async function runSandbox(options: SandboxOptions, connect: (address: string) => Client): Promise<Sandbox> {
   checkFields("options", options, ["args", "token", "timeoutMs"]);
+  checkToken(options.token);
   const [args, timeoutMs] = [options.args ?? [], milliseconds("timeoutMs", options.timeoutMs ?? 60_000)];
   if (!Array.isArray(args)) throw new TypeError("options.args: expected an array of strings");
   const [stdout, stderr] = [unnamedFile(), unnamedFile()];

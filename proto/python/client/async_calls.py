@@ -12,6 +12,7 @@ import grpc
 import grpc.aio
 from google.protobuf.message import Message
 
+from .arguments import check_callback, check_token, lists_parameters
 from .errors import RazzError, cancelled, silent
 from .link import Headers, Lease, Link
 from .options import Options, log_retry
@@ -67,6 +68,7 @@ class AsyncStream(AsyncIterator[M]):
 
 
 class AsyncCaller:
+    @lists_parameters
     def __init__(
         self,
         address: str = "127.0.0.1:50051",
@@ -75,7 +77,7 @@ class AsyncCaller:
         tls: grpc.ChannelCredentials | None = None,
         timeout: float = 30,
         silence: float = 45,
-        on_retry: Callable[[RazzError], object] = log_retry,
+        on_retry: Callable[[RazzError], object] | None = log_retry,
     ) -> None:
         """Creates a client, which connects at its first call and is then bound to that call's event loop.
 
@@ -88,10 +90,12 @@ class AsyncCaller:
 
         `token` and `on_retry` may be async functions. They run in the event loop, so they must not block.
         """
+        check_token(token, can_await=True)
+        check_callback("on_retry", on_retry, can_await=True)
         self._link = Link(address, tls, grpc.aio.insecure_channel, grpc.aio.secure_channel)
         self._options = Options(timeout, silence, callable(token))
         self._token, self._token_lock = token, asyncio.Lock()
-        self._on_retry = on_retry
+        self._on_retry = on_retry or log_retry
         self._routes = Routes()
         self._scopes: WeakSet[Scope] = WeakSet()
         self._loop: asyncio.AbstractEventLoop | None = None
@@ -168,7 +172,8 @@ class AsyncCaller:
             answer: M | None = await scope.wait(lambda: call)
             return self._received(answer)
         except (grpc.RpcError, RazzError) as cause:
-            raise self._link.fail(lease, cause) from None
+            error = self._link.fail(lease, cause)
+            raise error from error.__cause__
         finally:
             await self._release(lease, scope)
 
@@ -222,7 +227,8 @@ class AsyncCaller:
         except (grpc.RpcError, RazzError) as cause:
             # Raise a cancellation before `fail` can retire the connection, which is still usable.
             scope.check()
-            raise self._link.fail(lease, cause) from None
+            error = self._link.fail(lease, cause)
+            raise error from error.__cause__
         finally:
             await self._release(lease, scope)
 
@@ -230,6 +236,7 @@ class AsyncCaller:
         # `grpc.aio` returns None instead of raising when it cannot decode a message.
         if message is None:
             raise RazzError(grpc.StatusCode.INTERNAL, "the answer could not be decoded")
+        self._link.remedies.on_response()
         self._routes.learn(message)
         return message
 

@@ -11,14 +11,16 @@ from pathlib import Path
 from secrets import token_bytes
 
 from ..watch_service_pb2 import WatchTableResponse
+from .arguments import lists_parameters
 from .async_calls import AsyncCaller
 from .cutter import CALL_SECONDS, WATCH, Call, Cutter
-from .cutting import OnMiss, OnReceipt, Report, Reporter
+from .cutting import OnMiss, OnReceipt, Report, Reporter, check_arguments
 from .errors import RazzError
 from .receipts import append, read
 
 
 class AsyncCuttingCaller(AsyncCaller):
+    @lists_parameters
     async def cut_decks(
         self,
         table_id: str,
@@ -37,6 +39,7 @@ class AsyncCuttingCaller(AsyncCaller):
         The callbacks may be async, and must not block. They run in the calling task, while other tasks do the cutting.
         Raise an exception in a callback to abort the call.
         """
+        check_arguments(receipts, on_receipt, on_miss, can_await=True)
         reports: asyncio.Queue[Report] = asyncio.Queue()
         reporter = Reporter(reports.put_nowait, on_receipt, on_miss)
         watcher = asyncio.create_task(self._cut_all(Cutter(table_id, player_id), Path(receipts).absolute(), reporter))

@@ -9,6 +9,7 @@ from typing import Any, TypeVar
 import grpc
 from google.protobuf.message import Message
 
+from .arguments import check_callback, check_token, lists_parameters
 from .errors import RazzError, cancelled, silent
 from .link import Headers, Link
 from .options import Options, log_retry
@@ -58,6 +59,7 @@ class Stream(Iterator[M]):
 
 
 class Caller:
+    @lists_parameters
     def __init__(
         self,
         address: str = "127.0.0.1:50051",
@@ -66,7 +68,7 @@ class Caller:
         tls: grpc.ChannelCredentials | None = None,
         timeout: float = 30,
         silence: float = 45,
-        on_retry: Callable[[RazzError], object] = log_retry,
+        on_retry: Callable[[RazzError], object] | None = log_retry,
     ) -> None:
         """Creates a client, which connects at its first call.
 
@@ -77,10 +79,12 @@ class Caller:
         silence: The number of seconds without a message after which a stream resumes on a new connection.
         on_retry: Called with the error before each retry. Raise an exception in it to abort the call.
         """
+        check_token(token, can_await=False)
+        check_callback("on_retry", on_retry, can_await=False)
         self._link = Link(address, tls, grpc.insecure_channel, grpc.secure_channel)
         self._options = Options(timeout, silence, callable(token))
         self._token, self._token_lock = token, Lock()
-        self._on_retry = on_retry
+        self._on_retry = on_retry or log_retry
         self._routes = Routes()
 
     def close(self) -> None:
@@ -106,7 +110,8 @@ class Caller:
         try:
             yield lease.channel, lease.headers + self._routes.headers(request)
         except (grpc.RpcError, RazzError) as cause:
-            raise self._link.fail(lease, cause) from None
+            error = self._link.fail(lease, cause)
+            raise error from error.__cause__
         except ValueError:
             # gRPC raises ValueError if another thread has just closed the channel.
             if self._link.closed.is_set():
@@ -137,8 +142,7 @@ class Caller:
                     with self._attempt(request) as (channel, headers):
                         send = channel.unary_unary(path, type(request).SerializeToString, response.FromString)
                         answer = send(request, timeout=state.deadline - monotonic(), metadata=headers)
-                        self._routes.learn(answer)
-                        return answer
+                        return self._received(answer)
                 except RazzError as error:
                     self._pause(error, state.delay_after(error, monotonic()), stop or self._link.closed)
 
@@ -175,8 +179,7 @@ class Caller:
                 while not stop.is_set():
                     if (message := receive(call, state.silence)) is None:
                         return
-                    self._routes.learn(message)
-                    yield message
+                    yield self._received(message)
             except grpc.RpcError:
                 if not stop.is_set():
                     raise
@@ -184,6 +187,11 @@ class Caller:
                 call.cancel()
         # Raise outside `_attempt`, so that the connection is not retired: it is still usable.
         raise cancelled()
+
+    def _received(self, message: M) -> M:
+        self._link.remedies.on_response()
+        self._routes.learn(message)
+        return message
 
 
 def receive(call: Any, silence: float | None) -> Any:

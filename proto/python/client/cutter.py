@@ -60,9 +60,9 @@ def can_heal(error: RazzError) -> bool:
 class Cutter:
     def __init__(self, table_id: str, player_id: str) -> None:
         if not matches(UUID, table_id):
-            raise ValueError("table_id: expected a UUID in lower case")
+            raise ValueError("table_id: expected a UUID in lower case, as a str")
         if not matches(PLAYER_ID, player_id):
-            raise ValueError("player_id: expected 1 to 64 printable ASCII characters without spaces")
+            raise ValueError("player_id: expected 1 to 64 printable ASCII characters without spaces, as a str")
         self._table_id, self._player_id = table_id, player_id
         # An index of the saved receipts: the hand IDs and seats for each hand number, the hand numbers that were cut,
         # and the openings for each hand ID.

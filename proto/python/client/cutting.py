@@ -11,6 +11,7 @@ from secrets import token_bytes
 from threading import Event, Thread
 
 from ..watch_service_pb2 import WatchTableResponse
+from .arguments import check_callback, check_path, lists_parameters, wrong_type
 from .calls import Caller, Cancellation
 from .cutter import CALL_SECONDS, WATCH, Call, Cutter
 from .errors import RazzError
@@ -25,6 +26,12 @@ OnReceipt = Callable[[Receipt], object]
 OnMiss = Callable[[Receipt, RazzError | None], object]
 # A callback to run, an error to raise, or None when cutting has finished.
 Report = Callable[[], object] | BaseException | None
+
+
+def check_arguments(receipts: object, on_receipt: object, on_miss: object, *, can_await: bool) -> None:
+    check_path("receipts", receipts)
+    check_callback("on_receipt", on_receipt, can_await=can_await)
+    check_callback("on_miss", on_miss, can_await=can_await)
 
 
 class Reporter:
@@ -46,6 +53,7 @@ class Reporter:
 
 
 class CuttingCaller(Caller):
+    @lists_parameters
     def cut_decks(
         self,
         table_id: str,
@@ -66,6 +74,9 @@ class CuttingCaller(Caller):
         The callbacks run in the calling thread, while other threads do the cutting. Raise an exception in a callback to
         abort the call.
         """
+        check_arguments(receipts, on_receipt, on_miss, can_await=False)
+        if stop and not hasattr(stop, "is_set"):
+            raise wrong_type("stop", "a threading.Event", stop)
         cutter, path, ending = Cutter(table_id, player_id), Path(receipts).absolute(), Cancellation()
         cutter.remember(read(path))
         append(path, [])

@@ -37,6 +37,10 @@ class RazzError(Exception):
         request = f" (request_id {self.request_id})" if self.request_id else ""
         return f"{self.reason or self.code.name}: {self.message}{request}"
 
+    def __reduce__(self) -> tuple[object, ...]:
+        # Skip `__init__` when copying or unpickling, because `args` lacks the arguments that were passed by name.
+        return Exception.__new__, (type(self), *self.args), vars(self)
+
 
 def unpack(cause: grpc.RpcError) -> RazzError:
     error = RazzError(cause.code(), cause.details() or "")

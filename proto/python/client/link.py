@@ -8,8 +8,10 @@ from typing import Generic, TypeVar
 
 import grpc
 
+from .arguments import wrong_token, wrong_type
 from .errors import RazzError, cancelled, unpack
 from .proxy import channel_options
+from .remedies import CA_OPTION, CERTIFICATE_OPTION, Remedies
 
 # The dealer's limit on concurrent streams per connection.
 CALLS_PER_CONNECTION = 100
@@ -25,8 +27,15 @@ OPTIONS = (
     ("grpc.http2.max_pings_without_data", 0),
 )
 
+TLS_USAGE = f"For your own CA, pass {CA_OPTION}. For a public CA, https:// in the address is enough"
+
 Headers = tuple[tuple[str, str], ...]
 Channel = TypeVar("Channel")
+
+
+def check_address_type(address: object) -> None:
+    if not isinstance(address, str):
+        raise wrong_type("address", "a str with HOST:PORT or https://HOST:PORT", address)
 
 
 @dataclass(eq=False)
@@ -61,22 +70,32 @@ class Link(Generic[Channel]):
         insecure_channel: Callable[..., Channel],
         secure_channel: Callable[..., Channel],
     ) -> None:
-        parts = re.fullmatch(r"(?:(https?)://)?([\w.-]+|\[[\w:.]+\])(:\d+)?/?", address)
-        if not parts or not (parts[1] or parts[3]):
-            raise ValueError(f"the address must be HOST:PORT or https://HOST:PORT, not {address!r}")
+        check_address_type(address)
+        parts = re.fullmatch(r"(?:(https?)://)?([\w.-]+|\[[\w:.]+\])(:\d+)?/?", address.strip())
+        if not parts or not (parts[1] or parts[3]) or int((parts[3] or ":0")[1:]) > 65_535:
+            raise ValueError("the address must be HOST:PORT or https://HOST:PORT, such as 127.0.0.1:50051")
+        if tls and not isinstance(tls, grpc.ChannelCredentials):
+            raise TypeError(f"{wrong_type('tls', 'channel credentials', tls)}. {TLS_USAGE}")
         if tls and parts[1] != "https":
             raise ValueError("with tls, the address must begin with https://")
         self._tls = (tls or grpc.ssl_channel_credentials()) if parts[1] == "https" else None
         self.target = parts[2] + (parts[3] or (":443" if self._tls else ":80"))
         self._insecure_channel, self._secure_channel = insecure_channel, secure_channel
         self.headers: Headers = ()
+        self.remedies = Remedies(self._tls is not None)
         self._connections: list[Connection[Channel]] = []
         # The lock is reentrant because the garbage collector can close an abandoned stream at any point.
         self._lock = RLock()
         self.closed = Event()
 
-    def use_token(self, token: str) -> Headers:
+    def use_token(self, token: object) -> Headers:
+        if not isinstance(token, str):
+            raise wrong_token("the result of the token function", "a str", token)
         token = token.lstrip("\ufeff").strip()
+        if not token:
+            raise ValueError("the token is empty. To call without one, pass token=None")
+        if "\0" in token:
+            raise ValueError("the token seems to come from a file in UTF-16: read it with razz.read_text(path)")
         if not re.fullmatch(r"[!-~]+", token):
             raise ValueError("the token must be one word of ASCII characters, without 'Bearer'")
         headers = self.headers = (("authorization", f"Bearer {token}"),)
@@ -89,19 +108,26 @@ class Link(Generic[Channel]):
             usable = (each for each in self._connections if not each.is_retired and each.calls < CALLS_PER_CONNECTION)
             connection = next(usable, None)
             if connection is None:
-                options = (*OPTIONS, *channel_options(self.target))
-                connection = Connection(
-                    self._secure_channel(self.target, self._tls, options)
-                    if self._tls
-                    else self._insecure_channel(self.target, options)
-                )
+                connection = Connection(self._open())
                 self._connections.append(connection)
             connection.calls += 1
             return Lease(connection, headers)
 
+    def _open(self) -> Channel:
+        options = (*OPTIONS, *channel_options(self.target))
+        if not self._tls:
+            return self._insecure_channel(self.target, options)
+        try:
+            return self._secure_channel(self.target, self._tls, options)
+        except TypeError as error:
+            # gRPC does not check the types of the key and the certificate before this point.
+            raise TypeError(f"tls: expected bytes, not a path or str, as in {CERTIFICATE_OPTION}") from error
+
     def fail(self, lease: Lease[Channel], cause: grpc.RpcError | RazzError) -> RazzError:
         """Converts `cause` to a `RazzError`, and stops using the connection or token if it is to blame."""
         error = cause if isinstance(cause, RazzError) else unpack(cause)
+        if self.remedies.explain(error) and error is not cause:
+            error.__cause__ = cause
         if error.code == grpc.StatusCode.UNAUTHENTICATED and self.headers is lease.headers:
             self.headers = ()
         if error.reason is None or (error.reason == "OVERLOADED" and error.retry_after is None):

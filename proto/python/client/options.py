@@ -4,18 +4,13 @@ import logging
 
 from google.protobuf.message import Message
 
+from .arguments import seconds
 from .errors import RazzError
 from .state import CallState, StreamState
 
 
 def log_retry(error: RazzError) -> None:
     logging.getLogger("razz.dealer").info("retrying after %s", error)
-
-
-def seconds(name: str, value: float) -> float:
-    if not 0 < value <= 86_400:
-        raise ValueError(f"{name} must be above 0 and at most 86400 seconds, not {value}")
-    return value
 
 
 class Options:

@@ -4,12 +4,16 @@ import re
 import socket
 from ipaddress import IPv4Address, IPv6Address
 
+from .arguments import wrong_type
+
 LOCAL_NAME = re.compile(r"(.+\.)?localhost|localhost[46]?(\.localdomain[46]?)?|ip6-(localhost|loopback)")
 SCHEME = re.compile(r"^(dns|ipv4|ipv6):(//[^/]*/|/)?(?!\d+$)")
 
 
 def channel_options(target: str) -> list[tuple[str, int]]:
     """Returns options for your own gRPC channel that bypass the HTTP proxy if `target` is a loopback address."""
+    if not isinstance(target, str):
+        raise wrong_type("target", "a str with HOST:PORT", target)
     is_direct = target.startswith("unix-abstract:") or all(map(is_local, SCHEME.sub("", target).split(",")))
     return [("grpc.enable_http_proxy", 0)] if is_direct else []
 

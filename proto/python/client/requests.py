@@ -9,6 +9,8 @@ from google.protobuf.duration_pb2 import Duration
 from google.protobuf.message import Message
 from google.protobuf.timestamp_pb2 import Timestamp
 
+from .arguments import wrong_type
+
 M = TypeVar("M", bound=Message)
 
 
@@ -16,11 +18,17 @@ def build(kind: type[M], request: M | None, /, **fields: Any) -> M:
     """Returns a copy of `request` with `fields` replaced. The library may modify the copy."""
     message = kind()
     if request is not None:
-        message.CopyFrom(request)
+        try:
+            message.CopyFrom(request)
+        except (TypeError, AttributeError):
+            raise wrong_type("request", f"{kind.__name__}, or its fields as keyword arguments", request) from None
     for name, value in fields.items():
         if value is None:
             continue
         message.ClearField(name)
+        # Protobuf would make a list of the string's characters.
+        if value and isinstance(value, str) and isinstance(getattr(message, name), MutableSequence):
+            raise wrong_type(name, "a list", value)
         # Add the field's name to protobuf's errors, which omit it.
         try:
             message.MergeFrom(kind(**{name: convert_time(value)}))
@@ -28,7 +36,9 @@ def build(kind: type[M], request: M | None, /, **fields: Any) -> M:
             expected = type_name(getattr(message, name))
             raise TypeError(f"{name}: expected {expected}, got {type_name(value)}: {error}") from None
         except ValueError as error:
-            raise ValueError(f"{name}: {error}") from None
+            enum = message.DESCRIPTOR.fields_by_name[name].enum_type
+            choices = f". Expected one of {', '.join(enum.values_by_name)}" if enum else ""
+            raise ValueError(f"{name}: {error}{choices}") from None
     return message
 
 

@@ -10,9 +10,9 @@ from contextlib import ExitStack, suppress
 from tempfile import TemporaryFile
 from typing import IO
 
+from .arguments import check_token, lists_parameters, seconds, wrong_type
 from .async_methods import AsyncClient
 from .methods import Client
-from .options import seconds
 
 POLL_SECONDS = 0.01
 # How long the process has to exit after its stdin closes, and again after SIGTERM.
@@ -29,6 +29,14 @@ def tail(file: IO[bytes]) -> str:
     # Use `pread`, because a seek would also move the child process's write position.
     start = max(0, os.fstat(file.fileno()).st_size - TAIL_BYTES)
     return os.pread(file.fileno(), TAIL_BYTES, start).decode(errors="replace")
+
+
+def check_arguments(options: tuple[object, ...], token: object, timeout: object, *, can_await: bool) -> None:
+    for option in options:
+        if not isinstance(option, str | bytes | os.PathLike):
+            raise wrong_type("options", 'a str for each, as in Sandbox("--log", "info") or Sandbox(*options)', option)
+    check_token(token, can_await=can_await)
+    seconds("timeout", timeout)
 
 
 class Process:
@@ -101,6 +109,7 @@ class Sandbox:
     console_url: str | None
     client: Client
 
+    @lists_parameters
     def __init__(self, *options: str, token: str | None = None, timeout: float = 60) -> None:
         """Starts the command in RAZZ_DEALER, or `razz-dealer` on the PATH, and waits until it is ready.
 
@@ -108,6 +117,7 @@ class Sandbox:
         token: The token that `client` sends.
         timeout: How many seconds to wait for the sandbox to start.
         """
+        check_arguments(options, token, timeout, can_await=False)
         self._process = Process(options, timeout)
         try:
             while not (ready := self._process.poll()):
@@ -140,7 +150,9 @@ class AsyncSandbox:
     console_url: str | None
     client: AsyncClient
 
+    @lists_parameters
     def __init__(self, *options: str, token: str | None = None, timeout: float = 60) -> None:
+        check_arguments(options, token, timeout, can_await=True)
         self._options, self._token, self._timeout = options, token, timeout
         self._process: Process | None = None
 

@@ -3,6 +3,8 @@
 import re
 from pathlib import Path
 
+from .arguments import check_path
+
 
 def read_text(path: str | Path) -> str:
     """Reads a text file, such as a token file. Raises ValueError if it is neither UTF-8 nor UTF-16."""
@@ -21,6 +23,10 @@ def read_pem(path: str | Path) -> bytes:
 
 def _read_as_utf8(path: str | Path) -> bytes:
     """Reads a file, converting UTF-16 to UTF-8. Leaves other encodings as they are, since PEM comments may use them."""
+    check_path("path", path)
+    # The error for a missing file would repeat the key or token.
+    if re.search(r"-----BEGIN |^\s*eyJ[\w-]+\.eyJ[\w-]+\.[\w-]+\s*$", str(path)):
+        raise ValueError("path: expected the path of a file, not its content")
     content = Path(path).read_bytes()
     if start := re.match(rb"(\xff\xfe|[\x01-\x7f]\0)|\xfe\xff|\0[\x01-\x7f]", content):
         try:

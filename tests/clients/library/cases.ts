@@ -30,6 +30,10 @@ export async function failure(call: Promise<unknown>): Promise<RazzError> {
   throw new Error(`expected a RazzError, got ${result}`);
 }
 
+export function rethrow(error: RazzError): never {
+  throw error;
+}
+
 async function all<T>(items: AsyncIterable<T>, found: T[] = []): Promise<T[]> {
   for await (const item of items) found.push(item);
   return found;
@@ -189,6 +193,18 @@ const cases: Cases = {
     const { seq, turn } = some((await client.act(act)).hand);
     const late = await failure(client.act({ ...act, playerId: turn?.playerId }));
     same([late.reason, late.metadata.seq, late.turn, retries], ["HAND_CHANGED", `${seq}`, turn, []]);
+    const json = JSON.parse(JSON.stringify(late));
+    same([json.message, json.reason, json.code], [late.message, late.reason, late.code]);
+    same(json.turn.legalActions.at(-1).chips, `${turn?.legalActions.at(-1)?.chips}`);
+    same(structuredClone(late).message, late.message);
+  },
+
+  async "a forgotten https:// is explained"({ setup, clients }) {
+    const client = razz.createClient(setup.tls.replace("https://", ""), { timeoutMs: PATIENCE_MS, onRetry: rethrow });
+    clients.push(client);
+    for (const call of [() => client.getServerInfo(), () => client.watchLog().next()]) {
+      same((await failure(call())).message.includes("begin the address with https://"), true);
+    }
   },
 
   async "a nested command gets an id"({ connect, setup, table, voided }) {

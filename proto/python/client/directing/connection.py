@@ -19,6 +19,7 @@ from ...log_entry_pb2 import WatchLogResponse
 from ...wallet_service_pb2 import DepositRequest, WithdrawRequest
 from ..calls import M
 from ..errors import RazzError
+from ..link import check_address_type
 from ..methods import Client
 from ..reasons import Reason
 from ..retry import FIRST_DELAY, MAX_DELAY, TRANSIENT
@@ -66,6 +67,7 @@ class Dealer(Client):
         self, address: str, *, token: Callable[[], str] | None = None, tls: grpc.ChannelCredentials | None = None
     ) -> None:
         """Creates a client. `address` may also be a gRPC target, such as `ipv4:10.0.0.1:50051,10.0.0.2:50051`."""
+        check_address_type(address)
         is_url = re.match("https?://", address)
         url = address if is_url else "https://localhost" if tls else "http://localhost"
         super().__init__(url, token=token, tls=tls, timeout=10, on_retry=renew_token_only)
@@ -167,8 +169,11 @@ def connect(args: argparse.Namespace, *, tournament: str = "") -> Dealer:
     ca, key, own = (read_pem(path) if path else None for path in (args.ca, args.certificate_key, args.certificate))
     tls = grpc.ssl_channel_credentials(ca, key, own) if ca or own else None
     token = (lambda: read_text(args.token_file)) if args.token_file else None
-    if not tournament:
-        return Dealer(args.address, token=token, tls=tls)
-    dealer = TournamentDealer(args.address, token=token, tls=tls)
-    dealer.reference_prefix = f"{tournament}: "
+    dealer = (TournamentDealer if tournament else Dealer)(args.address, token=token, tls=tls)
+    if isinstance(dealer, TournamentDealer):
+        dealer.reference_prefix = f"{tournament}: "
+    remedies = dealer._link.remedies
+    remedies.tls_option = "--ca"
+    remedies.ca_option = "--ca FILE"
+    remedies.certificate_option = "--certificate FILE --certificate-key FILE"
     return dealer

@@ -1,0 +1,70 @@
+"""Checks the arguments that a type checker would catch. No message includes a value, which may be a token."""
+
+from collections.abc import Callable
+from decimal import Decimal
+from functools import wraps
+from inspect import iscoroutinefunction, signature
+from numbers import Real
+from os import PathLike
+from typing import Any, TypeVar, cast
+
+F = TypeVar("F", bound=Callable[..., Any])
+
+
+def wrong_type(name: str, expected: str, value: object) -> TypeError:
+    return TypeError(f"{name}: expected {expected}, got {type(value).__name__}")
+
+
+def seconds(name: str, value: object) -> float:
+    if not isinstance(value, Real | Decimal):
+        raise wrong_type(name, "a number of seconds", value)
+    number = value if isinstance(value, int) else float(value)
+    if not 0 < number <= 86_400:
+        raise ValueError(f"{name} must be above 0 and at most 86400 seconds, not {value}")
+    return number
+
+
+def wrong_token(name: str, expected: str, value: object) -> TypeError:
+    advice = "Use razz.read_text(path) for a file, or .decode() for bytes"
+    return TypeError(f"{wrong_type(name, expected, value)}. {advice}")
+
+
+def check_token(token: object, *, can_await: bool) -> None:
+    if not (token is None or isinstance(token, str) or callable(token) or (can_await and hasattr(token, "__await__"))):
+        raise wrong_token("token", "a str, or a function that returns one", token)
+    if callable(token):
+        check_callback("token", token, can_await=can_await)
+
+
+def check_callback(name: str, callback: object, *, can_await: bool) -> None:
+    if callback and not callable(callback):
+        raise wrong_type(name, "a function", callback)
+    if iscoroutinefunction(callback) and not can_await:
+        raise TypeError(f"{name}: expected a plain function. An async function needs AsyncClient")
+
+
+def check_path(name: str, path: object) -> None:
+    if not isinstance(path, str | PathLike):
+        raise wrong_type(name, "the path of a file, as a str or Path", path)
+
+
+def lists_parameters(function: F) -> F:
+    """Decorates a method, so that the error for an unknown or misplaced argument lists the right ones."""
+
+    def call(*arguments: object, **keywords: object) -> Any:
+        try:
+            return function(*arguments, **keywords)
+        except TypeError as error:
+            expected = signature(function)
+            try:
+                expected.bind(*arguments, **keywords)
+            except TypeError:
+                parameters = list(expected.parameters.values())[1:]
+                names = (f"{each.name}=" if each.kind == each.KEYWORD_ONLY else each.name for each in parameters)
+                raise TypeError(f"{error}. It takes: {', '.join(names)}") from None
+            raise
+
+    async def call_async(*arguments: object, **keywords: object) -> Any:
+        return await call(*arguments, **keywords)
+
+    return cast(F, wraps(function)(call_async if iscoroutinefunction(function) else call))
