@@ -29,6 +29,7 @@ class GeneratedPackage(BuildHookInterface):
         run_path(str(Path(self.root, "python/generate.py")))["write_client"](out / "api", package / "client")
         (package / "__init__.py").write_text("".join(f"from .{module} import *\n" for module in modules))
         (package / "py.typed").touch()
+        (package / "service-config.json").write_bytes(Path(self.root, "service-config.json").read_bytes())
         build_data["force_include"][str(out / "razz")] = "razz"
 
     def finalize(self, version: str, build_data: dict, artifact_path: str) -> None:

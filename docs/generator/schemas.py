@@ -1,0 +1,135 @@
+"""Describes the API's messages in JSON Schema, as the dealer reads and writes them.
+
+Requests and responses need different schemas. A request must have no unknown field or enum value, and may give a 64-bit
+integer as a number. A response has all of its zero values, and may gain fields and enum values in a later release.
+"""
+
+import re
+import sys
+from collections.abc import Iterable
+
+from .descriptors import Call, Definition, Json, definitions, short_name
+from .reference import paragraphs
+
+INT64: Json = {"type": "string", "format": "int64", "pattern": "^-?[0-9]+$"}
+SCALARS: dict[str, Json] = {
+    "TYPE_BOOL": {"type": "boolean"},
+    "TYPE_BYTES": {"type": "string", "format": "byte", "contentEncoding": "base64"},
+    # Protobuf writes NaN and infinity as strings, but all of the API's figures are finite.
+    "TYPE_DOUBLE": {"type": "number", "format": "double"},
+    "TYPE_INT32": {"type": "integer", "format": "int32"},
+    "TYPE_INT64": INT64,
+    "TYPE_STRING": {"type": "string"},
+    # The format `duration` would mean ISO 8601.
+    "google.protobuf.Duration": {"type": "string", "pattern": r"^-?[0-9]+(\.[0-9]{1,9})?s$", "examples": ["0.5s"]},
+    "google.protobuf.FieldMask": {"type": "string", "examples": ["rake,rules.maxRaises"]},
+    "google.protobuf.Timestamp": {"type": "string", "format": "date-time"},
+}
+# The suffix of the request schema of a message that responses contain too.
+INPUT = "Input"
+
+
+def refer_to(name: str, section: str = "schemas") -> Json:
+    return {"$ref": f"#/components/{section}/{name}"}
+
+
+def open_enum(name: str) -> Json:
+    """A known value or any other string, so that a generated client accepts the values of later releases."""
+    return {"anyOf": [refer_to(name), {"type": "string"}]}
+
+
+def to_camel_case(name: str) -> str:
+    return re.sub(r"_([a-z])", lambda match: match[1].upper(), name)
+
+
+def type_name(field: Definition) -> str:
+    return short_name(field.descriptor.get("typeName") or field.descriptor["type"])
+
+
+def is_always_sent(field: Definition) -> bool:
+    """Whether responses contain the field even if it is unset. An `optional` field counts as a member of a oneof."""
+    descriptor = field.descriptor
+    has_presence = descriptor["type"] == "TYPE_MESSAGE" or "oneofIndex" in descriptor
+    return descriptor["label"] == "LABEL_REPEATED" or not has_presence
+
+
+class Schemas:
+    def __init__(self, files: list[Json], calls: list[Call]) -> None:
+        self.messages = definitions(files, "messageType")
+        self.enums = definitions(files, "enumType")
+        self.in_requests = self.find_types(call.request.name for call in calls)
+        self.in_responses = self.find_types(call.response.name for call in calls)
+        self.streamed = {call.response.name for call in calls if call.is_stream}
+        self.field_names = {field.name for message in self.messages.values() for field in message.members}
+
+    def find_types(self, roots: Iterable[str]) -> set[str]:
+        """The names of these messages, and of all types that they contain."""
+        found: set[str] = set()
+        pending = set(roots)
+        while pending:
+            found |= pending
+            fields = (field for name in pending & self.messages.keys() for field in self.messages[name].members)
+            pending = {type_name(field) for field in fields} - found
+        return found
+
+    def describe(self, comment: str) -> str:
+        """A comment as Markdown, with field names as JSON spells them."""
+        # This key of an error's metadata has the same spelling in every protocol.
+        kept = {"hand_ids"} if "metadata" in comment else set()
+
+        def respell(word: re.Match[str]) -> str:
+            return to_camel_case(word[0]) if word[0] in self.field_names - kept else word[0]
+
+        return re.sub(r"\w+_\w+", respell, "\n\n".join(paragraphs(comment)))
+
+    def request_name(self, message: str) -> str:
+        return message + INPUT if message in self.in_responses else message
+
+    def value_schema(self, field: Definition, in_request: bool) -> Json:
+        name = type_name(field)
+        if name in self.messages:
+            return refer_to(self.request_name(name) if in_request else name)
+        if name in self.enums:
+            return refer_to(name) if in_request else open_enum(name)
+        if name not in SCALARS:
+            sys.exit(f"docs/generate: add {name}, the type of {field.name}, to SCALARS in docs/generator/schemas.py")
+        return INT64 | {"type": ["string", "integer"]} if in_request and name == "TYPE_INT64" else SCALARS[name]
+
+    def object_schema(self, message: Definition, required: list[Definition], in_request: bool) -> Json:
+        properties = {}
+        for field in message.members:
+            value = self.value_schema(field, in_request)
+            if field.descriptor["label"] == "LABEL_REPEATED":
+                value = {"type": "array", "items": value}
+            properties[field.descriptor["jsonName"]] = value | {"description": self.describe(field.comment)}
+        schema: Json = {"type": "object", "description": self.describe(message.comment), "properties": properties}
+        if required:
+            schema["required"] = [field.descriptor["jsonName"] for field in required]
+        return schema
+
+    def request_schema(self, message: Definition) -> Json:
+        # Settings have no required fields, because `UpdateTable` takes only those in its mask.
+        required = [field for field in message.members if field.is_required]
+        return self.object_schema(message, required, in_request=True) | {"additionalProperties": False}
+
+    def response_schema(self, message: Definition) -> Json:
+        # Tools apply a stream's schema to all of its events, and `end` and `error` have none of the message's fields.
+        required = [] if message.name in self.streamed else list(filter(is_always_sent, message.members))
+        return self.object_schema(message, required, in_request=False)
+
+    def enum_schema(self, enum: Definition, prefix: str = "") -> Json:
+        meanings = {value.name.removeprefix(prefix): self.describe(value.comment) for value in enum.members}
+        values = "\n".join(f"- `{name}`: {' '.join(meaning.split())}" for name, meaning in meanings.items())
+        return {"type": "string", "description": f"{self.describe(enum.comment)}\n\n{values}", "enum": list(meanings)}
+
+    def build_all(self) -> Json:
+        schemas = {}
+        for name, message in self.messages.items():
+            if name in self.in_responses:
+                schemas[name] = self.response_schema(message)
+            if name in self.in_requests:
+                schemas[self.request_name(name)] = self.request_schema(message)
+        for name in self.enums.keys() & (self.in_requests | self.in_responses):
+            schemas[name] = self.enum_schema(self.enums[name])
+        schemas["ErrorReason"] = self.enum_schema(self.enums["ErrorReason"], prefix="ERROR_REASON_")
+        return schemas
