@@ -76,8 +76,9 @@ static_resources:
       typed_extension_protocol_options:
         envoy.extensions.upstreams.http.v3.HttpProtocolOptions:
           "@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
-          # When a client has gone, its connections to the dealers close after this time.
-          common_http_protocol_options: {idle_timeout: 60s}
+          # A client's connection to a dealer outlives the client by this time, and counts towards the dealer's limits.
+          # Keep it short for clients that connect for each call. A connection with a call or a stream is not idle.
+          common_http_protocol_options: {idle_timeout: 1s}
           explicit_http_config:
             http2_protocol_options:
               # A dealer accepts 100 streams from each connection. For more, Envoy opens another connection.
