@@ -1,7 +1,8 @@
 """Runs each code block of docs/api/quickstart.md, and compares its output with the block that follows it.
 
 RAZZ_DEALER names the program, and NODE_PROJECT a folder in which the npm package is installed. Only the address is
-changed: the sandbox listens on a free port. In the page's output, "..." stands for a string that differs in each run.
+changed: the sandbox listens on a free port. In the page's output, "..." stands for a string that differs in each run,
+and a line of only ... stands for lines that the page leaves out.
 """
 
 import json
@@ -11,6 +12,7 @@ import shlex
 import shutil
 import subprocess
 import sys
+import time
 import unittest
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -20,8 +22,19 @@ PAGE = (ROOT / "docs/api/quickstart.md").read_text(encoding="utf-8")
 DEADLINE_SECONDS = 120
 SEPARATOR = "[end of block]"
 
+WATCH = "curl -sSN"
+# The block that watches has a terminal of its own. The others continue once curl has saved the stream's headers.
+THIRD_TERMINAL = """
+mkdir watcher
+echo 'dump-header = watcher/headers' >watcher/.curlrc
+(export CURL_HOME=watcher; {code}) >watcher/output 2>&1 &
+until [ -s watcher/headers ]; do kill -0 $!; sleep 0.05; done
+"""
+
 
 def shell_command(language: str, code: str) -> str:
+    if code.startswith(WATCH):
+        return THIRD_TERMINAL.format(code=code)
     return {
         "sh": code,
         "python": shlex.join([sys.executable, "-Bc", code]),
@@ -38,6 +51,7 @@ class Quickstart(unittest.TestCase):
 
     def assert_shown(self, output: str, shown: str) -> None:
         pattern = '"[^"]+"'.join(map(re.escape, shown.strip().split('"..."')))
+        pattern = pattern.replace(re.escape("\n...\n"), r"\n(?:.+\n)+")
         self.assertTrue(re.fullmatch(pattern, output.strip()), f"the page shows:\n{shown}\nthe output is:\n{output}")
 
     def start_sandbox(self, command: str) -> str:
@@ -61,6 +75,14 @@ class Quickstart(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return done.stdout
 
+    def watched_until(self, last_line: str) -> str:
+        """Returns the third terminal's output. Its curl ends when the sandbox does."""
+        output = self.folder / "watcher/output"
+        deadline = time.monotonic() + DEADLINE_SECONDS
+        while f"{last_line}\n" not in output.read_text() and time.monotonic() < deadline:
+            time.sleep(0.05)
+        return output.read_text()
+
     def test_each_block_prints_what_the_page_shows(self) -> None:
         examples = re.findall(r"```(\w+)\n([^`]*)```\n```text\n([^`]*)```", PAGE)
         self.assertEqual(4 * len(examples), PAGE.count("```"), "each code block needs a text block with its output")
@@ -74,7 +96,8 @@ class Quickstart(unittest.TestCase):
         outputs = self.bash(f"exec 2>&1\n{script}").split(SEPARATOR)
         for output, (_, code, shown) in zip(outputs, steps, strict=True):
             with self.subTest(code.splitlines()[0]):
-                self.assert_shown(output, shown)
+                watches = code.startswith(WATCH)
+                self.assert_shown(self.watched_until(shown.splitlines()[-1]) if watches else output, shown)
 
     def test_the_curl_command_of_the_readme_deposits(self) -> None:
         readme = (ROOT / "README.md").read_text(encoding="utf-8")

@@ -1,6 +1,6 @@
-// In no mode of `serve` can a page of another origin deposit chips: `tsx browser/origins.ts`.
+// In no mode of `serve` can a page of another origin deposit chips or read a stream: `tsx browser/origins.ts`.
 
-import { deepEqual, equal } from "node:assert/strict";
+import { deepEqual, equal, fail, match } from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -11,7 +11,9 @@ import { encodeEnvelope } from "@connectrpc/connect/protocol";
 import { createGrpcTransport } from "@connectrpc/connect-node";
 import { chromium, type Page } from "playwright-core";
 import { DepositRequestSchema, WalletService } from "../gen/razz/dealer/v1/wallet_service_pb.js";
+import { WatchHandRequestSchema } from "../gen/razz/dealer/v1/watch_service_pb.js";
 import { type Dealer, TLS, transportOptions, withDealer } from "../json/dealer.js";
+import { act, callsTo, dealHand } from "../json/hand.js";
 
 /** A browser sends these content types without a preflight request. The empty one sends no header. */
 const SIMPLE_TYPES = ["", "text/plain", "application/x-www-form-urlencoded", "multipart/form-data"];
@@ -57,6 +59,56 @@ async function bookedFrom(page: Page, dealer: Dealer) {
   return (await wallets.listTransfers({ playerId })).transfers.map((transfer) => transfer.reference).sort();
 }
 
+/** Reads a stream until it contains `until`. Returns all that the page can see, or nothing if `fetch` fails. */
+function readFrom(page: Page, url: string, init: RequestInit, body: Uint8Array, until: string) {
+  return page.evaluate(
+    async ({ url, init, bytes, until }) => {
+      const response = await fetch(url, { ...init, method: "POST", body: new Uint8Array(bytes) }).catch(() => {});
+      if (!response) return;
+      const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
+      let text = "";
+      while (reader && !new RegExp(until).test(text)) {
+        const { done, value } = await reader.read();
+        if (done) break;
+        text += value;
+      }
+      await reader?.cancel();
+      return { status: response.status, type: response.headers.get("content-type"), text };
+    },
+    { url, init, bytes: [...body], until },
+  );
+}
+
+async function checkStreams(dealer: Dealer) {
+  const call = callsTo(dealer);
+  const hand = await dealHand(call);
+  const url = `${dealer.url}/razz.dealer.v1.WatchService/WatchHand`;
+  const json = Buffer.from(JSON.stringify({ handId: hand.handId }));
+  const frame = encodeEnvelope(0, json);
+  const headers = { "content-type": "application/json" };
+
+  const first = await readFrom(allowed, url, { headers }, json, "\n\n");
+  equal(first?.type, "text/event-stream");
+  const resume = { ...headers, "Last-Event-ID": first.text.match(/^id: (.+)/)?.[1] ?? fail(first.text) };
+  await act(call, hand);
+  // Only a resumed stream has events in its first message.
+  match((await readFrom(allowed, url, { headers: resume }, json, "\n\n"))?.text ?? "", /GAME_EVENT_TYPE_ACTED/);
+  const connect = { headers: { "content-type": "application/connect+json" } };
+  match((await readFrom(allowed, url, connect, frame, "resumeToken"))?.text ?? "", /resumeToken/);
+
+  equal(await readFrom(foreign, url, { headers: resume }, json, "."), undefined);
+  const request = create(WatchHandRequestSchema, { handId: hand.handId });
+  const binary = encodeEnvelope(0, toBinary(WatchHandRequestSchema, request));
+  for (const type of [...TYPES, "application/connect+json", "application/connect+proto"]) {
+    for (const body of [json, frame, binary]) {
+      const headers: HeadersInit = type ? { "content-type": type } : {};
+      equal(await readFrom(foreign, url, { headers }, body, "."), undefined, type);
+      const opaque = await readFrom(foreign, url, { headers, mode: "no-cors" }, body, ".");
+      deepEqual(opaque, { status: 0, type: null, text: "" }, type);
+    }
+  }
+}
+
 const [allowed, foreign] = [await pageWithNewOrigin(), await pageWithNewOrigin()];
 const web = `--grpc-web-origin=${new URL(allowed.url()).origin}`;
 /** The options of each mode, and what the allowed page can book in it. */
@@ -80,4 +132,7 @@ for (const tls of [[], TLS]) {
       }),
     );
   }
+  test(["only the allowed page reads streams", ...tls].join(" "), { timeout: 300_000 }, () =>
+    withDealer(["--http-json", web, ...tls], checkStreams),
+  );
 }

@@ -1,6 +1,6 @@
 // What the stock Connect client for Node can do with `serve --http-json`.
 
-import { deepEqual, equal, fail, match, rejects } from "node:assert/strict";
+import { deepEqual, equal, fail, match } from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { Code, createClient } from "@connectrpc/connect";
 import { createConnectTransport, createGrpcTransport } from "@connectrpc/connect-node";
@@ -18,12 +18,11 @@ export async function testConnect(t: TestContext, dealer: Dealer, protocol: Prot
   const connect = connectAs(dealer.token);
   const grpc = createGrpcTransport(transportOptions(dealer));
 
-  await t.test("plays a hand", async () => {
+  await t.test("plays a hand and watches it", async () => {
     // Folding comes first in the list, so this reaches the showdown.
     const stayIn: Choose = ({ turn }) => turn?.legalActions[1] ?? fail("expected two legal actions");
     const results: string[] = [];
-    // The players watch the table over gRPC, because only unary calls are served over Connect.
-    await play({ unary: connect.unary, stream: grpc.stream }, 1, stayIn, (result) => results.push(result));
+    await play(connect, 1, stayIn, (result) => results.push(result));
     match(results.join(), /wins \d+/);
   });
 
@@ -39,9 +38,10 @@ export async function testConnect(t: TestContext, dealer: Dealer, protocol: Prot
     }
   });
 
-  await t.test("a streaming call fails", async () => {
+  await t.test("decodes a stream's error and its details", async () => {
     const stream = createClient(WatchService, connect).watchTable({ tableId: crypto.randomUUID() });
-    await rejects(stream[Symbol.asyncIterator]().next(), /HTTP 415/);
+    const { code, reason } = await refusal(stream[Symbol.asyncIterator]().next());
+    deepEqual([code, reason], [Code.NotFound, "TABLE_NOT_FOUND"]);
   });
 
   if (!dealer.token) return;

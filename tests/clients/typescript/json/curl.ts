@@ -1,6 +1,6 @@
 // What real curl can do with `serve --http-json`.
 
-import { deepEqual, equal } from "node:assert/strict";
+import { deepEqual, equal, match } from "node:assert/strict";
 import { execFile } from "node:child_process";
 import type { TestContext } from "node:test";
 import { promisify } from "node:util";
@@ -8,6 +8,8 @@ import { createClient } from "@connectrpc/connect";
 import { createGrpcTransport } from "@connectrpc/connect-node";
 import { WalletService } from "../gen/razz/dealer/v1/wallet_service_pb.js";
 import { type Dealer, type HttpVersion, transportOptions } from "./dealer.js";
+import { dealHand, playWatched } from "./hand.js";
+import { startProgram } from "./programs.js";
 
 const DEPOSIT = "WalletService/Deposit";
 /** The ways in which curl uploads a large body. Over HTTP/1.1, it waits for "100 Continue" by default. */
@@ -17,14 +19,20 @@ const UPLOADS = {
   "an unknown length": ["--header", "Transfer-Encoding: chunked", "--header", "Content-Length:"],
 };
 
+function curlArguments(dealer: Dealer, version: HttpVersion, method: string) {
+  const http2 = dealer.url.startsWith("https") ? "--http2" : "--http2-prior-knowledge";
+  return [
+    ...["--disable", "--silent", "--show-error", "--noproxy", "*", "--max-time", "120", "--cacert", dealer.caFile],
+    ...(dealer.token ? ["--header", `authorization: Bearer ${dealer.token}`] : []),
+    ...[version === "2" ? http2 : "--http1.1", `${dealer.url}/razz.dealer.v1.${method}`],
+  ];
+}
+
 /** Posts a JSON body. It fails if curl reports an error, or uses another HTTP version. */
 async function curl(dealer: Dealer, version: HttpVersion, method: string, body: string, options: string[] = []) {
-  const http2 = dealer.url.startsWith("https") ? "--http2" : "--http2-prior-knowledge";
   const running = promisify(execFile)("curl", [
-    ...["--disable", "--silent", "--show-error", "--noproxy", "*", "--max-time", "120", "--cacert", dealer.caFile],
-    ...["--write-out", "%{stderr}%{http_version} %{http_code} %header{razz-reason}"],
-    ...(dealer.token ? ["--header", `authorization: Bearer ${dealer.token}`] : []),
-    ...[version === "2" ? http2 : "--http1.1", ...options, "--json", "@-", `${dealer.url}/razz.dealer.v1.${method}`],
+    ...curlArguments(dealer, version, method),
+    ...["--write-out", "%{stderr}%{http_version} %{http_code} %header{razz-reason}", ...options, "--json", "@-"],
   ]);
   running.child.stdin?.end(body);
   const { stdout, stderr } = await running;
@@ -41,22 +49,14 @@ export async function testCurl(t: TestContext, dealer: Dealer, version: HttpVers
     return json;
   }
 
-  await t.test("plays a hand", async () => {
-    const tableId = crypto.randomUUID();
-    const settings = { stakes: { smallBet: 20 }, rake: { none: true }, rules: { preset: "RULES_PRESET_FULL_TILT" } };
-    await call("TableService/CreateTable", { tableId, settings });
-    for (const playerId of [`ann-${tableId}`, `bob-${tableId}`]) {
-      await call(DEPOSIT, { playerId, amount: 1000 });
-      equal((await call("TableService/TakeSeat", { tableId, playerId, buyIn: 1000 })).wallet.balance, "0");
-    }
-    let { hand } = await call("DealerService/Deal", { tableId, handNumber: 1 });
-    while (hand.turn) {
-      const { playerId, legalActions } = hand.turn;
-      const request = { handId: hand.handId, playerId, action: legalActions[1].action, expectedSeq: hand.seq };
-      ({ hand } = await call("DealerService/Act", request));
-    }
-    deepEqual([hand.status, hand.street], ["HAND_STATUS_SETTLED", "STREET_SEVENTH"]);
-    equal(Number(hand.players[0].stack) + Number(hand.players[1].stack), 2000);
+  await t.test("plays a hand and watches it", async (t) => {
+    const hand = await dealHand(call);
+    const request = ["-N", "--json", JSON.stringify({ handId: hand.handId })];
+    const watcher = startProgram(t, "curl", [...curlArguments(dealer, version, "WatchService/WatchHand"), ...request]);
+    const messages = () => [...watcher.output.matchAll(/^id: .+\ndata: (.+)\n\n/gm)].map((it) => JSON.parse(it[1]));
+    await playWatched(t, call, hand, messages);
+    equal(await watcher.exitCode, 0);
+    match(watcher.output, /\n\nevent: end\ndata: .*\n\n$/);
   });
 
   await t.test("a retry over gRPC is booked once", async () => {

@@ -22,6 +22,10 @@ export interface Dealer {
   /** The token to send, if the dealer has access control. */
   token?: string;
   issueToken(name: string, ...roles: string[]): string;
+  /** Ends the process with this signal, and keeps its database. */
+  stop(signal: NodeJS.Signals): Promise<void>;
+  /** Starts it again after `stop`, by default on a new port. Returns its URL. */
+  start(port?: string): Promise<string>;
 }
 
 /** Runs `serve` with these options and a new database, until `use` has finished. */
@@ -36,9 +40,14 @@ export async function withDealer(options: string[], use: (dealer: Dealer) => Pro
     return run(PROGRAM, "tokens", "issue", "--key=tokens.pem", ...claims).trim();
   }
 
-  const child = spawn(PROGRAM, ["serve", "--listen=127.0.0.1:0", ...options], place);
-  const closed = once(child, "close");
-  try {
+  let stop: Dealer["stop"] = async () => {};
+  async function start(port = "0") {
+    const child = spawn(PROGRAM, ["serve", `--listen=127.0.0.1:${port}`, ...options], place);
+    const closed = once(child, "close");
+    stop = async (signal) => {
+      child.kill(signal);
+      await closed;
+    };
     const address = await new Promise((found, fail) => {
       let log = "";
       for (const output of [child.stdout, child.stderr]) {
@@ -50,12 +59,15 @@ export async function withDealer(options: string[], use: (dealer: Dealer) => Pro
       }
       closed.then(() => fail(new Error(`the dealer did not start:\n${log}`)));
     });
-    const url = `${options.includes(TLS[0]) ? "https" : "http"}://${address}`;
+    return `${options.includes(TLS[0]) ? "https" : "http"}://${address}`;
+  }
+
+  try {
+    const url = await start();
     const token = options.includes(TOKENS) ? issueToken("lobby", "platform", "cashier", "operator") : undefined;
-    await use({ url, caFile: `${folder}/server.pem`, token, issueToken });
+    await use({ url, caFile: `${folder}/server.pem`, token, issueToken, start, stop: (signal) => stop(signal) });
   } finally {
-    child.kill("SIGKILL");
-    await closed;
+    await stop("SIGKILL");
     rmSync(folder, { recursive: true });
   }
 }
