@@ -1,7 +1,7 @@
 //! Options for the webhooks that receive the feed.
 
 use std::fmt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use url::{Host, Url};
 
@@ -42,6 +42,9 @@ pub struct WebhooksConfig {
     pub(crate) webhook_timeout_ms: u32,
 }
 
+/// The name, URL and secret file of one webhook.
+type WebhookOptions<'a> = (&'a str, &'a Url, Option<&'a Path>);
+
 /// An option value together with the name of the webhook that it applies to.
 #[derive(Clone)]
 struct WebhookValue<T> {
@@ -57,8 +60,9 @@ impl<T> fmt::Debug for WebhookValue<T> {
 }
 
 impl WebhooksConfig {
-    /// Validates the options, and returns each webhook's name, URL and secret file.
-    pub(crate) fn webhooks(&self) -> Result<Vec<(&str, &Url, &PathBuf)>, String> {
+    /// Validates the options, and returns each webhook's name, URL and secret file. Unless `needs_files` is set, a
+    /// webhook may lack the file.
+    pub(crate) fn webhooks(&self, needs_files: bool) -> Result<Vec<WebhookOptions<'_>>, String> {
         let mut webhooks = Vec::new();
         for WebhookValue { name, value: url } in self.webhook_url.iter().flatten() {
             if webhooks.iter().any(|(other, _, _)| *other == name.as_str()) {
@@ -68,12 +72,13 @@ impl WebhooksConfig {
                 return Err(format!("webhook {name}: use https, or add --webhook-allow-http if you trust the network"));
             }
             let mut files = self.webhook_secret_file.iter().flatten().filter(|file| file.name == *name);
-            let (Some(file), None) = (files.next(), files.next()) else {
+            let file = files.next().map(|file| file.value.as_path());
+            if files.next().is_some() || (needs_files && file.is_none()) {
                 return Err(format!(
                     "webhook {name} needs one file with its secrets: --webhook-secret-file {name}=FILE"
                 ));
-            };
-            webhooks.push((name.as_str(), url, &file.value));
+            }
+            webhooks.push((name.as_str(), url, file));
         }
         let is_unused = |file: &&WebhookValue<PathBuf>| webhooks.iter().all(|(name, _, _)| *name != file.name);
         match self.webhook_secret_file.iter().flatten().find(is_unused) {
@@ -160,7 +165,7 @@ mod tests {
                 webhook_allow_http,
                 webhook_timeout_ms: 1_000,
             };
-            assert_eq!(config.webhooks().is_ok(), is_accepted, "{url}");
+            assert_eq!(config.webhooks(true).is_ok(), is_accepted, "{url}");
         }
     }
 }

@@ -16,7 +16,7 @@ use std::sync::Arc;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-pub(crate) use receiver::Receiver;
+pub(crate) use receiver::{Receiver, SecretSource};
 
 use crate::evidence::Head;
 use crate::tlog::Log;

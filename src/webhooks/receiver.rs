@@ -20,9 +20,17 @@ pub(crate) struct Receiver {
     pub(super) timeout: Duration,
     url: Url,
     client: HttpsClient,
-    secret_file: PathBuf,
+    secret_file: Option<PathBuf>,
     secrets: Secrets,
     is_file_broken: bool,
+}
+
+/// Where a webhook's signing secrets come from.
+#[derive(Clone, Copy)]
+pub(crate) enum SecretSource<'a> {
+    /// A file, which is reloaded before each delivery.
+    File(&'a Path),
+    Text(&'a str),
 }
 
 /// The reason why a post failed. It never contains the URL or any text from the receiver.
@@ -37,17 +45,21 @@ impl Receiver {
     pub fn new(
         name: &str,
         url: &Url,
-        secret_file: &Path,
+        secrets: SecretSource<'_>,
         timeout: Duration,
         proxy: Option<&Proxy>,
     ) -> anyhow::Result<Receiver> {
+        let (secrets, secret_file) = match secrets {
+            SecretSource::File(path) => (Secrets::load(path)?, Some(path.to_owned())),
+            SecretSource::Text(text) => (Secrets::parse(text)?, None),
+        };
         Ok(Receiver {
             name: name.to_owned(),
             timeout,
             url: url.clone(),
-            secrets: Secrets::load(secret_file)?,
+            secrets,
             client: HttpsClient::for_repeated_posts(url, timeout, proxy)?,
-            secret_file: secret_file.to_owned(),
+            secret_file,
             is_file_broken: false,
         })
     }
@@ -60,7 +72,7 @@ impl Receiver {
     /// Reloads the secrets file. An invalid file may be only partly written, so in that case the old secrets stay in
     /// use.
     pub(super) async fn reload_secrets(&mut self) {
-        let path = self.secret_file.clone();
+        let Some(path) = self.secret_file.clone() else { return };
         // Do not reload a pipe, which can be read only once.
         let load = move || (path.is_file() || !path.exists()).then(|| Secrets::load(&path));
         let Ok(Some(loaded)) = tokio::task::spawn_blocking(load).await else { return };

@@ -29,7 +29,7 @@ impl Secrets {
         load().with_context(|| format!("secret file {}", path.display()))
     }
 
-    fn parse(text: &str) -> anyhow::Result<Secrets> {
+    pub fn parse(text: &str) -> anyhow::Result<Secrets> {
         let mut keys = Vec::new();
         for (number, line) in (1_u32..).zip(text.lines().map(str::trim)) {
             if !line.is_empty() && !line.starts_with('#') {

@@ -156,7 +156,7 @@ pub(in crate::cli) fn run_config_checks(config: &ServeConfig) -> Result<Validate
         errors.add_machine_error(error);
     }
     let receivers = errors
-        .record_machine_error(webhooks::build_receivers(&config.webhooks, proxy.flatten().as_ref()))
+        .record_machine_error(webhooks::build_receivers(&config.webhooks, None, proxy.flatten().as_ref()))
         .unwrap_or_default();
     match (database, owner, keys, callers, errors.0.len()) {
         (Some(database), Some(owner), Some(keys), Some(callers), 0) => {

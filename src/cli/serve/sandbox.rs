@@ -8,15 +8,17 @@ use std::time::Duration;
 use std::{io, thread};
 
 use anyhow::Context;
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use clap::{Arg, Args, FromArgMatches};
 use serde_json::Value;
 use tokio::sync::oneshot;
 
-use super::{bind_listeners, checks, process, serve_console_until};
+use super::{bind_listeners, checks, process, serve_console_until, webhooks};
 use crate::cli::exit::{CLEAN, UNAVAILABLE};
 use crate::cli::output;
 use crate::cli::signals::{hangup_signal, stop_signal};
-use crate::config::{IdentityConfig, ServeConfig, parse_listen_address, parse_origin};
+use crate::config::{IdentityConfig, ServeConfig, WebhooksConfig, parse_listen_address, parse_origin};
 use crate::dealer::Dealer;
 use crate::evidence::{Signer, Verifier};
 use crate::fairness::SealingKey;
@@ -24,8 +26,12 @@ use crate::lab::embedded::temporary_store;
 use crate::world::World;
 use crate::{grpc, telemetry};
 
+const SECRET_FILE_HELP: &str = "The file with the signing secrets of the webhook NAME, one per line. Without it, the \
+                                sandbox signs with a random secret, which the printed JSON line includes as \
+                                \"webhook_secret\"";
+
 #[derive(Debug, Args)]
-#[command(mut_args = without_env_var)]
+#[command(mut_args = without_env_var, mut_arg("webhook_secret_file", |arg| arg.help(SECRET_FILE_HELP)))]
 pub(in crate::cli) struct SandboxArgs {
     /// The address to listen on. Port 0 selects a free port.
     #[arg(long, default_value = "127.0.0.1:0", value_name = "ADDR", value_parser = parse_listen_address)]
@@ -51,6 +57,9 @@ pub(in crate::cli) struct SandboxArgs {
 
     #[command(flatten)]
     identity: IdentityConfig,
+
+    #[command(flatten)]
+    webhooks: WebhooksConfig,
 
     /// The log level, or a filter such as `info,razz_dealer=debug`. Log lines go to standard error.
     // The default is `warn`, because a line per hand would soon fill a pipe that the tests do not read.
@@ -88,6 +97,9 @@ pub(in crate::cli) async fn run(args: &SandboxArgs) -> anyhow::Result<u8> {
     }
     let config = args.serve_config()?;
     let callers = checks::check_sandbox(&config)?.allow_sandbox();
+    let secret = format!("whsec_{}", STANDARD.encode(World::system().random::<32>()?));
+    let receivers = webhooks::build_receivers(&args.webhooks, Some(&secret), None)?;
+    let uses_secret = args.webhooks.webhooks(false).iter().flatten().any(|(_, _, file)| file.is_none());
     telemetry::start_local_log(&args.log)?;
     process::exit_on_panic();
     // Install the signal handlers first, so that a signal cannot leave the database's temporary folder behind. That
@@ -96,8 +108,15 @@ pub(in crate::cli) async fn run(args: &SandboxArgs) -> anyhow::Result<u8> {
     let hangup = hangup_signal()?;
     let (incoming, address, console) = bind_listeners(&config, callers).await?;
     let (dealer, key) = temporary_dealer().await?;
-    let url = console.as_ref().map(|console| format!(r#", "console": {}"#, Value::from(console.url.as_str())));
-    say!(r#"{{"address": "{address}", "verifier_key": {}{}}}"#, Value::from(key.to_string()), url.unwrap_or_default());
+    let _webhooks = webhooks::start(&args.webhooks, receivers, dealer.log()).await?;
+    let fields = [
+        ("address", Some(address.to_string())),
+        ("verifier_key", Some(key.to_string())),
+        ("console", console.as_ref().map(|console| console.url.clone())),
+        ("webhook_secret", uses_secret.then_some(secret)),
+    ];
+    let fields = fields.into_iter().filter_map(|(name, value)| Some(format!(r#""{name}": {}"#, Value::from(value?))));
+    say!("{{{}}}", fields.collect::<Vec<_>>().join(", "));
     // The sandbox persists nothing, so shutdown does not wait for in-flight calls or streams.
     tokio::select! {
         () = stop => return Ok(CLEAN),

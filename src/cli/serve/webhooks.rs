@@ -1,4 +1,4 @@
-//! Sets up and starts the webhooks configured in the options of `serve`.
+//! Sets up and starts the webhooks configured in the options of `serve` or `sandbox`.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,16 +11,21 @@ use crate::grpc;
 use crate::https::Proxy;
 use crate::tlog::Log;
 use crate::tlog::feed::Start;
-use crate::webhooks::{Receiver, Render, Webhooks};
+use crate::webhooks::{Receiver, Render, SecretSource, Webhooks};
 use crate::world::World;
 
-/// Validates the webhook options, and reads each receiver's secrets.
-pub(super) fn build_receivers(config: &WebhooksConfig, proxy: Option<&Proxy>) -> anyhow::Result<Vec<Receiver>> {
+/// Validates the webhook options, and reads each receiver's secrets. A webhook without a secret file uses
+/// `default_secret`, which only the sandbox has.
+pub(super) fn build_receivers(
+    config: &WebhooksConfig,
+    default_secret: Option<&str>,
+    proxy: Option<&Proxy>,
+) -> anyhow::Result<Vec<Receiver>> {
     let timeout = Duration::from_millis(config.webhook_timeout_ms.into());
     let mut receivers = Vec::new();
-    for (name, url, secret_file) in config.webhooks().map_err(anyhow::Error::msg)? {
-        receivers
-            .push(Receiver::new(name, url, secret_file, timeout, proxy).with_context(|| format!("webhook {name}"))?);
+    for (name, url, secret_file) in config.webhooks(default_secret.is_none()).map_err(anyhow::Error::msg)? {
+        let secrets = secret_file.map_or(SecretSource::Text(default_secret.unwrap_or_default()), SecretSource::File);
+        receivers.push(Receiver::new(name, url, secrets, timeout, proxy).with_context(|| format!("webhook {name}"))?);
     }
     Ok(receivers)
 }

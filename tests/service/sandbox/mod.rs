@@ -4,6 +4,7 @@ mod access;
 mod invalid_scripts;
 mod process;
 mod scripts;
+mod webhooks;
 
 use std::net::SocketAddr;
 use std::process::{ChildStdin, Command, Stdio};
