@@ -7,8 +7,11 @@ from inspect import iscoroutinefunction, signature
 from numbers import Real
 from os import PathLike
 from typing import Any, TypeVar, cast
+from warnings import warn
 
 F = TypeVar("F", bound=Callable[..., Any])
+
+NEEDS_ASYNC_CLIENT = "expected a plain function. An async function needs AsyncClient"
 
 
 def wrong_type(name: str, expected: str, value: object) -> TypeError:
@@ -32,15 +35,16 @@ def wrong_token(name: str, expected: str, value: object) -> TypeError:
 def check_token(token: object, *, can_await: bool) -> None:
     if not (token is None or isinstance(token, str) or callable(token) or (can_await and hasattr(token, "__await__"))):
         raise wrong_token("token", "a str, or a function that returns one", token)
-    if callable(token):
-        check_callback("token", token, can_await=can_await)
+    if iscoroutinefunction(token) and not can_await:
+        raise TypeError(f"token: {NEEDS_ASYNC_CLIENT}")
 
 
 def check_callback(name: str, callback: object, *, can_await: bool) -> None:
     if callback and not callable(callback):
         raise wrong_type(name, "a function", callback)
     if iscoroutinefunction(callback) and not can_await:
-        raise TypeError(f"{name}: expected a plain function. An async function needs AsyncClient")
+        # This is not an error, because calls work without the callback.
+        warn(f"{name} will never run: {NEEDS_ASYNC_CLIENT}", RuntimeWarning, stacklevel=2)
 
 
 def check_path(name: str, path: object) -> None:

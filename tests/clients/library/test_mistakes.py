@@ -119,6 +119,13 @@ class Mistakes(unittest.TestCase):
         eventually("a refused connection", is_refused)
         self.assertNotIn("TLS", repr(errors))
 
+    def test_async_callback_of_a_blocking_client_warns(self) -> None:
+        async def report(*_: object) -> None:
+            pass
+
+        with self.assertWarnsRegex(RuntimeWarning, "on_retry will never run: .*needs AsyncClient"):
+            razz.Client(ADDRESSES["plain"], on_retry=report).close()  # type: ignore[arg-type]
+
     def test_wrong_arguments_say_what_is_right(self) -> None:
         async def fetch() -> str:
             return TOKEN
@@ -159,7 +166,6 @@ class Mistakes(unittest.TestCase):
             (lambda: call(ca=ca), "'ca'.*It takes: address, token=, tls="),
             (lambda: self.client(https, TOKEN), "It takes: address, token="),
             (lambda: razz.Client(https, token=fetch), "token: .*needs AsyncClient"),  # type: ignore[arg-type]
-            (lambda: razz.Client(https, on_retry=fetch), "on_retry: .*needs AsyncClient"),  # type: ignore[arg-type]
             (lambda: client.get_server_info(timeout="5"), "timeout: expected a number of seconds"),
             (lambda: client.watch_log(timeout="5"), "timeout: expected a number of seconds"),
             (lambda: client.deposit(playerId="ann"), "'playerId'.*player_id="),
