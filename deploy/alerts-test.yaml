@@ -16,6 +16,7 @@ tests:
       - {series: 'razz_settlements_failed_total{job="razz-dealer", instance="a"}', values: 3x120}
       # 2 hours and more than 3 days.
       - {series: 'razz_certificate_expiry_seconds{job="razz-dealer", instance="a"}', values: 266460x120}
+      - {series: 'razz_credentials_expiring{job="razz-dealer", instance="a", role="platform"}', values: 0x120}
       # One dealer keeps the log up, and has two keys during a rotation.
       - {series: 'razz_log_lag_seconds{job="razz-dealer", instance="a"}', values: 60x120}
       - {series: 'razz_log_lag_seconds{job="razz-dealer", instance="b"}', values: 0+60x120}
@@ -76,6 +77,8 @@ tests:
       - {series: 'razz_refusals_total{job="razz-dealer", instance="a", reason="OVERLOADED"}', values: 0+1x120}
       - {series: 'razz_settlements_failed_total{job="razz-dealer", instance="a"}', values: 0x100 2x20}
       - {series: 'razz_certificate_expiry_seconds{job="razz-dealer", instance="a"}', values: 259200x120}
+      - {series: 'razz_credentials_expiring{job="razz-dealer", instance="a", role="platform"}', values: 1x120}
+      - {series: 'razz_credentials_expiring{job="razz-dealer", instance="c", role="platform"}', values: 1x120}
       - series: 'rpc_server_call_duration_seconds_count{job="razz-dealer", rpc_method="DealerService/Act"}'
         values: 0+989x120
       - series: 'rpc_server_call_duration_seconds_count{job="razz-dealer", rpc_method="DealerService/Act",
@@ -110,6 +113,7 @@ tests:
           - {labels: '{alertname="RazzHandsStuck"}', value: 1}
           - {labels: '{alertname="RazzSettlementFails"}', value: 1}
           - {labels: '{alertname="RazzCertificateExpires"}', value: 1}
+          - {labels: '{alertname="RazzCredentialExpires"}', value: 1}
           - {labels: '{alertname="RazzStandbyMissing"}', value: 1}
           - {labels: '{alertname="RazzReplicationLag"}', value: 1}
           - {labels: '{alertname="RazzBackupFails"}', value: 1}

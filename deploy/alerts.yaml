@@ -104,6 +104,14 @@ groups:
           summary: The TLS certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.
           runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzcertificateexpires
 
+      - alert: RazzCredentialExpires
+        expr: max by (namespace, role) (razz_credentials_expiring{job="razz-dealer"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A token or client certificate with the role {{ $labels.role }} expires soon, or has expired.
+          runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzcredentialexpires
+
       # A restart clears the metric, but does not repair the log.
       - alert: RazzLogForked
         expr: max by (namespace) (max_over_time(razz_log_forked{job="razz-dealer"}[1h])) == 1

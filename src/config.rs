@@ -56,8 +56,9 @@ pub struct ServeConfig {
     #[command(flatten)]
     pub limits: LimitsConfig,
 
-    /// Also accept unary calls as JSON over HTTP. This is the Connect protocol, for curl and other clients without
-    /// gRPC. Without access control, any program that can be made to post JSON to this address can then deposit chips.
+    /// Also accept calls as JSON over HTTP, for curl and other clients without gRPC. This is the Connect protocol, and
+    /// streams also work as server-sent events. Without access control, any program that can be made to post JSON to
+    /// this address can then deposit chips.
     #[arg(long, env = "RAZZ_HTTP_JSON", value_parser = parse_switch)]
     pub http_json: bool,
 

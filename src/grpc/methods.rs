@@ -3,7 +3,9 @@
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
-use Kind::{Export, Health, HealthWatch, List, Lobby, Read, Reflection, ReportStream, SlowReport, Unary, Watch};
+use Kind::{
+    Export, Health, HealthWatch, History, List, Lobby, Read, Reflection, ReportStream, SlowReport, Unary, Watch,
+};
 
 use crate::identity::Role;
 use crate::identity::Role::{Auditor, Cashier, Operator, Platform, Player, TableManager};
@@ -30,7 +32,7 @@ const METHODS: &[(&str, Kind, &[Role])] = &[
     ("FairnessService/PledgeCut", Unary, &[Platform, Player]),
     ("FairnessService/SetCardKey", Unary, &[Platform, Player]),
     ("HistoryService/ExportHands", Export, READERS),
-    ("HistoryService/GetHandHistory", Read, READERS),
+    ("HistoryService/GetHandHistory", History, READERS),
     ("HistoryService/ListHands", List, READERS),
     ("LogService/GetCheckpoint", Read, ALL_ROLES),
     ("LogService/GetEvidence", List, READERS),
@@ -102,13 +104,15 @@ pub(super) enum Kind {
     Unary,
     /// A read with a small response.
     Read,
+    /// A read of one hand. Its response is usually small, but grows with the number of actions.
+    History,
     /// A read with a large response that is needed for play, such as the list of tables.
     Lobby,
     /// A read of past data with a large response. It is aborted if the caller cancels the call.
     List,
     /// Like `List`, but for reports, which can take minutes.
     SlowReport,
-    /// An endless stream of small messages.
+    /// An endless stream of messages that are usually small.
     Watch,
     /// A finite stream of large messages.
     Export,
@@ -131,6 +135,11 @@ impl Kind {
     /// Whether the response continues until one side closes the stream.
     pub const fn is_endless(self) -> bool {
         matches!(self, Watch | HealthWatch | Reflection)
+    }
+
+    /// Whether the call is unary and its response can be large. Such a call must be safe to run twice.
+    pub const fn has_large_response(self) -> bool {
+        matches!(self, History | Lobby | List | SlowReport)
     }
 
     pub const fn is_health(self) -> bool {

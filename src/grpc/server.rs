@@ -14,9 +14,10 @@ use tower::util::{MapResponseLayer, option_layer};
 use super::access::{AccessLayer, Callers, KeyRefreshLayer, RevocationPoller};
 use super::layers::budget::BudgetLayer;
 use super::layers::catch_panic::CatchPanic;
+use super::layers::decode::Decode;
 use super::layers::limits::{Allowances, CallerLimits};
 use super::layers::protocols::Protocols;
-use super::layers::{connect, cors, observe};
+use super::layers::{cors, observe};
 use super::net::BoxFuture;
 use super::net::admission::Limits;
 use super::net::http::Transport;
@@ -172,6 +173,7 @@ pub(crate) async fn serve_calls(
     let stop = services::health::report_health(stop, reporter, dealer, writable);
     let origins = Arc::clone(&incoming.web_origins);
     let callers = Arc::clone(&incoming.callers);
+    callers.publish_expiry_metrics();
     let limits = incoming.settings.allowances.map(|allowances| Arc::new(CallerLimits::new(allowances)));
     let web = !origins.is_empty();
     let json = incoming.accepts_json;
@@ -188,7 +190,7 @@ pub(crate) async fn serve_calls(
         .layer(AccessLayer(Arc::clone(&callers)))
         .layer(BudgetLayer(limits))
         .layer(MapResponseLayer::new(status::add_error_reason))
-        .layer_fn(connect::Transcode)
+        .layer_fn(Decode)
         .service(routes.prepare());
     tokio::select! {
         () = incoming.serve(Transport::new(CatchPanic(service)), stop) => Ok(()),

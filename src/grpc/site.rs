@@ -103,7 +103,7 @@ impl HttpBody for PageBody {
         let Some(polled) = panics::run_catching_panics(|| Pin::new(&mut self.body).poll_frame(cx)) else {
             return Poll::Ready(Some(Err(axum::Error::new("the response body panicked"))));
         };
-        let count = |frame: Frame<Bytes>| frame.map_data(|bytes| self.budget.track_unread(bytes, None));
+        let count = |frame: Frame<Bytes>| frame.map_data(|bytes| self.budget.track_unread(bytes, ()));
         Poll::Ready(ready!(polled).map(|frame| frame.map(count)))
     }
 

@@ -50,4 +50,10 @@ impl Caller {
         let end = certificate.validity().not_after.to_unix_duration().as_micros();
         Ok(Caller::new(name, roles, i64::try_from(end).ok().map(Micros))?)
     }
+
+    /// Returns when a DER-encoded certificate became valid.
+    pub(crate) fn certificate_start(der: &[u8]) -> Option<Micros> {
+        let start = Certificate::from_der(der).ok()?.tbs_certificate().validity().not_before.to_unix_duration();
+        i64::try_from(start.as_micros()).ok().map(Micros)
+    }
 }

@@ -79,13 +79,18 @@ impl TokenRules {
     /// If the token is not valid at `now`.
     pub fn verify(&self, keys: &TokenKeys, token: &str, now: Micros) -> Result<Caller, Unverified> {
         let verified = self.verify_with_claim_rules(&ClaimRules::default(), keys, token, now);
-        verified.map(|verified| Arc::unwrap_or_clone(verified.caller)).map_err(|why| match why {
+        let VerifiedCaller { caller, .. } = verified.map_err(|why| match why {
             TokenError::Unverified(why) => why,
             TokenError::Incomplete(_) | TokenError::WrongClient => Unverified::Incomplete,
-        })
+        })?;
+        if caller.expires.is_some_and(|expires| expires.0 <= now.0) {
+            return Err(Unverified::Expired);
+        }
+        Ok(Arc::unwrap_or_clone(caller))
     }
 
-    /// Like `verify`, but for an identity provider with custom claims.
+    /// Like `verify`, but for an identity provider with custom claims. **It accepts an expired token,** so that the
+    /// server can report whose token has expired. Check `Caller::expires` on each use.
     pub(crate) fn verify_with_claim_rules(
         &self,
         rules: &ClaimRules,
@@ -113,7 +118,7 @@ impl TokenRules {
     fn verify_claims(&self, keys: &TokenKeys, token: &str) -> Result<Claims, Unverified> {
         let header = decode_header(token).map_err(|_| Unverified::Unreadable)?;
         let mut validation = Validation::new(header.alg);
-        // `Claims::to_caller` checks the times later, against the supplied time instead of the system clock.
+        // The times are checked later, against the supplied time instead of the system clock.
         (validation.validate_exp, validation.validate_nbf) = (false, false);
         validation.set_audience(&[&self.audience]);
         validation.set_required_spec_claims(&["exp", "sub"]);
@@ -156,9 +161,6 @@ impl Claims {
     fn to_caller(&self, roles: Vec<Role>, Micros(now): Micros) -> Result<Caller, Unverified> {
         #[expect(clippy::cast_precision_loss, reason = "the conversion is exact for the next 200 years")]
         let now = now as f64 / 1e6;
-        if self.exp <= now {
-            return Err(Unverified::Expired);
-        }
         if self.nbf.is_some_and(|begin| begin > now + MAX_CLOCK_SKEW) {
             return Err(Unverified::TooEarly);
         }

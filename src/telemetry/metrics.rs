@@ -9,7 +9,7 @@ use opentelemetry::{KeyValue, Value};
 use parking_lot::Mutex;
 
 use super::names::{self, attribute, metric};
-use super::{signed_log, webhooks};
+use super::{credentials, signed_log, webhooks};
 
 /// Histogram bounds for durations, in seconds. A typical call takes 0.1 to 10 ms.
 const DURATION_BUCKETS: [f64; 17] = [
@@ -146,6 +146,7 @@ pub(super) fn init_metrics(meter: &Meter) {
     let sizes = meter.u64_histogram(metric::BATCH_SIZE).with_description("Commands that share a transaction.");
     let gauges = Arc::<Mutex<Gauges>>::default();
     register_gauges(meter, &gauges);
+    credentials::register_gauges(meter);
     signed_log::register_gauges(meter);
     webhooks::register_metrics(meter);
     let metrics = Metrics {

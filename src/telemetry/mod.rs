@@ -5,6 +5,7 @@
 //! telemetry is off.
 
 mod call;
+mod credentials;
 mod environment;
 mod log;
 mod metrics;
@@ -29,6 +30,7 @@ use tokio::task::spawn_blocking;
 use tracing_subscriber::filter::ParseError;
 
 pub use call::{Call, CallDetails, Method, describe_call, in_current_call};
+pub(crate) use credentials::{RoleCredentials, set_credential_source};
 pub use metrics::{
     Ending, Expiry, Fault, Gauges, count_closed, count_conflict, count_expired_clock, count_failed_settlement,
     count_hand, has_metrics, set_certificate_expiry, set_gauges,

@@ -34,6 +34,8 @@ pub(super) mod metric {
     pub const SETTLEMENTS_FAILED: &str = "razz.settlements.failed";
     pub const CONNECTIONS_CLOSED: &str = "razz.connections.closed";
     pub const CERTIFICATE_EXPIRY: &str = "razz.certificate.expiry";
+    pub const CREDENTIAL_EXPIRY: &str = "razz.credential.expiry";
+    pub const CREDENTIALS_EXPIRING: &str = "razz.credentials.expiring";
     pub const LOG_SIZE: &str = "razz.log.size";
     pub const LOG_SIGNED_SIZE: &str = "razz.log.signed_size";
     pub const LOG_LAG: &str = "razz.log.lag";
@@ -58,6 +60,8 @@ pub(super) mod attribute {
     pub const OUTCOME: &str = "outcome";
     /// The name of a webhook, never its URL.
     pub const WEBHOOK: &str = "webhook";
+    /// The role of a caller, never the caller's name.
+    pub const ROLE: &str = "role";
 
     pub const TABLE: &str = "razz.table";
     pub const HAND: &str = "razz.hand";

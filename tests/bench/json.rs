@@ -1,4 +1,5 @@
-//! Compares the dealer's CPU time per action over JSON and over gRPC, and times the start of the sandbox. Linux only.
+//! Compares JSON with gRPC: the dealer's CPU time per action and per watcher, and its memory for a large page. Also
+//! times the start of the sandbox. Linux only.
 //!
 //! Run with `cargo bench -p razz-dealer-bench --bench json -- DEALER URL`, where `URL` is an empty database.
 
@@ -7,7 +8,7 @@ use std::time::Duration;
 
 use http_body_util::{BodyExt, Full};
 use hyper::Request;
-use hyper::body::Bytes;
+use hyper::body::{Bytes, Incoming};
 use hyper_util::client::legacy::Client as HttpClient;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
@@ -16,11 +17,16 @@ use razz_dealer::client::Client;
 use razz_dealer::lab::players::Bots;
 use razz_dealer::pb;
 use razz_dealer::world::Stopwatch;
-use serde_json::json;
+use serde_json::{Value, json};
 use support::command::{ServeProcess, command_for, lines_with_timeout};
+use support::requests::create_large_tables;
 use support::six_max::{self, NO_DELAY, Reply, SixMaxTable, send_ok, set_up_table};
+use tokio::task::JoinSet;
+use tokio::time::sleep;
 
 const TABLES: u8 = 64;
+const WATCHERS: u32 = 200;
+const WATCHED_COMMANDS: u32 = 150;
 const ROUNDS: usize = 5;
 const RUN_TIME: Duration = Duration::from_secs(4);
 
@@ -37,9 +43,17 @@ impl JsonClient {
         let pool = DescriptorPool::decode(pb::FILE_DESCRIPTOR_SET).expect("descriptors");
         JsonClient {
             http: HttpClient::builder(TokioExecutor::new()).http2_only(is_http2).build(connector),
-            url: format!("http://{}/razz.dealer.v1.DealerService/Act", serve.addr()),
+            url: format!("http://{}/razz.dealer.v1.", serve.addr()),
             response: pool.get_message_by_name("razz.dealer.v1.ActResponse").expect("a message"),
         }
+    }
+
+    async fn post(&self, method: &str, body: &Value) -> Incoming {
+        let request = Request::post([&self.url, method].concat()).header("content-type", "application/json");
+        let response = self.http.request(request.body(body.to_string().into()).expect("a request")).await;
+        let response = response.expect("a response");
+        assert_eq!(response.status(), 200);
+        response.into_body()
     }
 
     async fn act(&self, act: &pb::ActRequest) -> Reply {
@@ -50,9 +64,7 @@ impl JsonClient {
             "expectedSeq": act.expected_seq,
             "requestId": act.request_id,
         });
-        let request = Request::post(&self.url).header("content-type", "application/json").body(body.to_string().into());
-        let response = self.http.request(request.expect("a request")).await.expect("a response");
-        let text = response.collect().await.expect("a body").to_bytes();
+        let text = self.post("DealerService/Act", &body).await.collect().await.expect("a body").to_bytes();
         let message =
             DynamicMessage::deserialize(self.response.clone(), &mut serde_json::Deserializer::from_slice(&text));
         Reply::with_hand(message.expect("no error").transcode_to::<pb::ActResponse>().expect("the same type").hand)
@@ -83,9 +95,77 @@ impl Table {
 }
 
 fn cpu_micros(serve: &ServeProcess) -> f64 {
-    let stat = std::fs::read_to_string(format!("/proc/{}/stat", serve.pid())).expect("a process");
-    let user_and_system = stat.rsplit_once(") ").expect("its name").1.split(' ').skip(11).take(2);
-    user_and_system.map(|ticks| 10_000.0 * ticks.parse::<f64>().expect("a number")).sum()
+    10_000.0 * f64::from(serve.cpu_ticks())
+}
+
+/// Plays at `table` while `WATCHERS` spectators watch, each on a connection of its own. Returns the dealer's CPU time
+/// per message. `is_http2` selects the transport of server-sent events, or is `None` for gRPC.
+async fn measure_watchers(serve: &ServeProcess, table: &mut Table, is_http2: Option<bool>) -> f64 {
+    let request = pb::WatchTableRequest { table_id: table.requests.id.clone(), ..Default::default() };
+    let mut watchers = JoinSet::new();
+    for _ in 0..WATCHERS {
+        if let Some(is_http2) = is_http2 {
+            let body = json!({ "tableId": request.table_id });
+            let mut events = JsonClient::new(serve, is_http2).post("WatchService/WatchTable", &body).await;
+            watchers.spawn(async move { while events.frame().await.is_some() {} });
+        } else {
+            let mut updates =
+                serve.client().await.watch.watch_table(request.clone()).await.expect("a stream").into_inner();
+            watchers.spawn(async move { while let Ok(Some(_)) = updates.message().await {} });
+        }
+    }
+    let mut grpc = serve.client().await;
+    let before = cpu_micros(serve);
+    for _ in 0..WATCHED_COMMANDS {
+        let request = six_max::next_request(&mut table.requests, &mut table.bots, &table.last);
+        table.last = send_ok(&mut grpc, &request).await;
+        // Let every watcher catch up, because messages that queue up are cheaper to send.
+        sleep(Duration::from_millis(25)).await;
+    }
+    assert!(watchers.try_join_next().is_none(), "a stream has ended");
+    (cpu_micros(serve) - before) / f64::from(WATCHERS * WATCHED_COMMANDS)
+}
+
+/// Prints how far one page of large tables raises the dealer's memory.
+async fn measure_page(serve: &ServeProcess) {
+    let mut grpc = serve.client().await;
+    create_large_tables(&grpc).await;
+    let http = JsonClient::new(serve, false);
+    let mut rounds = [[0.0; 2]; ROUNDS];
+    for costs in &mut rounds {
+        for (is_json, cost) in [false, true].into_iter().zip(costs) {
+            // Wait until the allocator has returned the memory of the previous page.
+            sleep(Duration::from_secs(2)).await;
+            let read = async {
+                if is_json {
+                    let body = json!({ "pageSize": 1000, "allCurrencies": true });
+                    http.post("TableService/ListTables", &body).await.collect().await.expect("a page");
+                } else {
+                    let request = pb::ListTablesRequest { page_size: 1000, all_currencies: true, ..Default::default() };
+                    grpc.tables.list_tables(request).await.expect("a page");
+                }
+            };
+            *cost = f64::from(u32::try_from(serve.measure_peak_growth(read).await).expect("under 4 GB")) / 1e6;
+        }
+    }
+    for (side, name) in ["gRPC", "JSON"].iter().enumerate() {
+        println!("{name}: {} MB for a page of 700 tables", format_median_and_range(rounds.map(|costs| costs[side])));
+    }
+}
+
+/// Measures each of three sides once per round, in alternating order, and compares them with the first.
+async fn compare(names: [&str; 3], unit: &str, mut measure: impl AsyncFnMut(usize) -> f64) {
+    let mut rounds = [[0.0; 3]; ROUNDS];
+    for (number, costs) in rounds.iter_mut().enumerate() {
+        for side in if number % 2 == 0 { [0, 1, 2] } else { [2, 1, 0] } {
+            costs[side] = measure(side).await;
+        }
+    }
+    for (side, name) in names.iter().enumerate() {
+        let cost = format_median_and_range(rounds.map(|costs| costs[side]));
+        let ratio = format_median_and_range(rounds.map(|costs| costs[side] / costs[0]));
+        println!("{name}: {cost} µs of CPU per {unit}, ratio {ratio}");
+    }
 }
 
 fn sandbox_start_millis(dealer: &str) -> f64 {
@@ -127,23 +207,16 @@ async fn main() {
         tables.push(Table { requests, bots: Bots::new(number.into()), last });
     }
     let [http1, http2] = [false, true].map(|is_http2| JsonClient::new(&serve, is_http2));
-    let sides = [("gRPC", None), ("JSON over HTTP/1.1", Some(&http1)), ("JSON over HTTP/2", Some(&http2))];
-    let mut rounds = [[0.0; 3]; ROUNDS];
-    for (number, costs) in rounds.iter_mut().enumerate() {
-        for side in if number % 2 == 0 { [0, 1, 2] } else { [2, 1, 0] } {
-            let before = cpu_micros(&serve);
-            let games = tables.iter_mut().map(|table| table.play(grpc.clone(), sides[side].1));
-            let actions: u32 = futures_util::future::join_all(games).await.iter().sum();
-            costs[side] = (cpu_micros(&serve) - before) / f64::from(actions);
-        }
-    }
-    for (side, (name, _)) in sides.iter().enumerate() {
-        let cost = rounds.map(|costs| costs[side]);
-        let ratio = rounds.map(|costs| costs[side] / costs[0]);
-        println!(
-            "{name}: {} µs of CPU per action, ratio {}",
-            format_median_and_range(cost),
-            format_median_and_range(ratio)
-        );
-    }
+    compare(["gRPC", "JSON over HTTP/1.1", "JSON over HTTP/2"], "action", async |side| {
+        let before = cpu_micros(&serve);
+        let games = tables.iter_mut().map(|table| table.play(grpc.clone(), [None, Some(&http1), Some(&http2)][side]));
+        let actions: u32 = futures_util::future::join_all(games).await.iter().sum();
+        (cpu_micros(&serve) - before) / f64::from(actions)
+    })
+    .await;
+    compare(["gRPC", "SSE over HTTP/1.1", "SSE over HTTP/2"], "message to a watcher", async |side| {
+        measure_watchers(&serve, &mut tables[0], [None, Some(false), Some(true)][side]).await
+    })
+    .await;
+    measure_page(&serve).await;
 }

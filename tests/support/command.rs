@@ -192,6 +192,29 @@ impl ServeProcess {
         self.addr
     }
 
+    /// Returns the user and system CPU time of the process so far, in hundredths of a second. Linux only.
+    pub fn cpu_ticks(&self) -> u32 {
+        let stat = std::fs::read_to_string(format!("/proc/{}/stat", self.pid())).expect("a process");
+        let user_and_system = stat.rsplit_once(") ").expect("its name").1.split(' ').skip(11).take(2);
+        user_and_system.map(|ticks| ticks.parse::<u32>().expect("a number")).sum()
+    }
+
+    /// Returns a memory figure of the process in bytes, such as `VmRSS`. Linux only.
+    pub fn memory_bytes(&self, name: &str) -> usize {
+        let status = std::fs::read_to_string(format!("/proc/{}/status", self.pid())).expect("the process runs");
+        let line = status.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(':')).expect("its memory");
+        line.trim().trim_end_matches(" kB").parse::<usize>().expect("a number") * 1024
+    }
+
+    /// Returns how far the resident memory rises while `work` runs, in bytes. Linux only.
+    pub async fn measure_peak_growth(&self, work: impl Future<Output = ()>) -> usize {
+        // This resets the peak to the present value.
+        std::fs::write(format!("/proc/{}/clear_refs", self.pid()), "5").expect("the process runs");
+        let before = self.memory_bytes("VmRSS");
+        work.await;
+        self.memory_bytes("VmHWM").saturating_sub(before)
+    }
+
     pub fn pid(&self) -> u32 {
         self.child.id()
     }

@@ -96,11 +96,13 @@ impl RawClient {
         Some(call)
     }
 
-    /// Starts a call by sending only its headers.
+    /// Starts a call by sending only its headers. The default content type is gRPC.
     pub async fn start_call(&mut self, path: &str, headers: &[(&str, &str)]) -> Option<Call> {
         let ready = tokio::time::timeout(Duration::from_millis(500), self.sender.clone().ready()).await;
         let request = Request::post(format!("http://127.0.0.1/{path}"));
-        let request = request.header("content-type", "application/grpc").header("te", "trailers");
+        let has_type = headers.iter().any(|(name, _)| *name == "content-type");
+        let request = if has_type { request } else { request.header("content-type", "application/grpc") };
+        let request = request.header("te", "trailers");
         let request = headers.iter().fold(request, |request, (name, value)| request.header(*name, *value));
         let (response, request) = ready.ok()?.ok()?.send_request(request.body(()).expect("a request"), false).ok()?;
         Some(Call { response, request })

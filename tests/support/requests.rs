@@ -162,3 +162,24 @@ pub fn open_deck(hand_id: &str) -> pb::OpenDeckRequest {
     let reason = "a complaint".to_owned();
     pb::OpenDeckRequest { hand_id: hand_id.to_owned(), opened_by, reason, request_id: fresh_id(), quiet: false }
 }
+
+/// Creates 700 tables with 200 levels each.
+pub async fn create_large_tables(client: &razz_dealer::client::Client) {
+    let level = |number: i64| pb::Level {
+        stakes: Some(pb::Stakes { small_bet: 10 * number, ante: Some(1), bring_in: 2 }),
+        duration: (number < 200).then_some(prost_types::Duration { seconds: 60, nanos: 0 }),
+    };
+    let start_time = Some(prost_types::Timestamp { seconds: 4_000_000_000, nanos: 0 });
+    let tournament = Some(pb::Tournament { start_time, levels: (1..=200).map(level).collect(), ..Default::default() });
+    let settings = pb::TableSettings {
+        stakes: None,
+        currency: "cup".into(),
+        time_to_act: Some(prost_types::Duration { seconds: 30, nanos: 0 }),
+        tournament,
+        ..settings(pb::RulesPreset::Wsop)
+    };
+    for number in 0..700 {
+        let request = create(&format!("0198c0de-0000-7000-8001-{number:012}"), settings.clone());
+        client.clone().tables.create_table(request).await.expect("a table");
+    }
+}

@@ -221,7 +221,9 @@ fn size_violations(path: &str, text: &str) -> Vec<(usize, String)> {
     }
     for (number, line) in (1..).zip(text.lines()) {
         let length = line.chars().count();
-        let is_free = is_frozen || ["lock", "md"].contains(&kind) || path.starts_with("tests/fuzz/inputs/");
+        // A string in JSON cannot be wrapped.
+        let is_data = path.starts_with("tests/fuzz/inputs/") || path == "docs/api/openapi.json";
+        let is_free = is_frozen || is_data || ["lock", "md"].contains(&kind);
         if !is_free && length > LINE_CHARS {
             violations.push((number, format!("{length} characters, at most {LINE_CHARS} are allowed")));
         }

@@ -199,7 +199,8 @@ impl HandWatch {
             let known = show::known_cards(shown, viewer);
             self.is_finished = hand.ended_at.is_some();
             self.sent = hand.tip;
-            self.last = Some(change);
+            // Free a finished hand now, because a slow client may take long to read its last update.
+            self.last = (!self.is_finished).then_some(change);
             return Ok(Some(HandUpdate { hand, events, known }));
         }
         Ok(None)

@@ -13,15 +13,15 @@ use tokio::sync::watch;
 use tonic::codegen::http::HeaderMap;
 use tonic::codegen::http::header::AUTHORIZATION;
 
+use super::credentials::{NotAuthenticated, bearer_token};
 use super::key_source::KeySource;
+use super::renewal::{CredentialsInUse, Lifetime};
 use crate::engine::Micros;
 use crate::grpc::methods::{self, Method};
 use crate::grpc::net::BoxFuture;
 use crate::https::Proxy;
-use crate::identity::{
-    BadCertificate, Caller, ClaimRules, Revocations, Revoked, TokenError, TokenKeys, TokenRules, Unverified,
-    VerifiedCaller,
-};
+use crate::identity::{Caller, ClaimRules, Revocations, TokenError, TokenKeys, TokenRules, Unverified, VerifiedCaller};
+use crate::telemetry;
 use crate::world::World;
 
 /// The size of the cache of verified callers. The cache exists because many calls take less time than a signature
@@ -50,6 +50,7 @@ struct Authenticator {
     tokens: Option<TokenConfig>,
     state: Mutex<KeyCache>,
     revocations: RwLock<Revocations>,
+    in_use: Mutex<CredentialsInUse>,
     /// Notifies the calls in progress when the keys or the revocations change, so that they recheck their credentials.
     changes: watch::Sender<()>,
 }
@@ -61,11 +62,13 @@ enum Credential<'a> {
     Certificate(&'a [u8]),
 }
 
-/// A credential that passed verification. It may have expired or been revoked since.
+/// A credential that passed verification. It may have expired or been revoked.
 struct ValidCredential {
     verified: VerifiedCaller,
     /// The token and the key set that verified it, or `None` for a certificate.
     token: Option<(Box<str>, Arc<TokenKeys>)>,
+    /// Set if the operator is to be warned before the credential expires.
+    lifetime: Option<Lifetime>,
 }
 
 /// Allows a call to continue for as long as the caller's credential is valid.
@@ -92,36 +95,6 @@ struct KeyCache {
     callers: LruCache<Box<[u8]>, Arc<ValidCredential>>,
     /// Tokens whose signature matches none of the keys.
     forged: LruCache<Box<[u8]>, ()>,
-}
-
-/// Why authentication failed.
-#[derive(Debug, PartialEq, Eq, thiserror::Error)]
-pub(super) enum NotAuthenticated {
-    #[error("send a token with each call, as in `authorization: Bearer TOKEN`")]
-    NoCredentials,
-    #[error("expected exactly one `authorization` header, of the form `Bearer TOKEN`")]
-    BadHeader,
-    #[error("this service accepts client certificates, but no tokens")]
-    NoKeys,
-    #[error(transparent)]
-    Token(#[from] TokenError),
-    #[error(transparent)]
-    Certificate(#[from] BadCertificate),
-    #[error(transparent)]
-    Revoked(#[from] Revoked),
-}
-
-impl NotAuthenticated {
-    /// Returns the `cause` value for the error's metadata, if there is one.
-    pub const fn api_cause(&self) -> Option<&'static str> {
-        match self {
-            Self::Token(TokenError::Unverified(Unverified::Expired)) => Some("TOKEN_EXPIRED"),
-            Self::Token(TokenError::Unverified(Unverified::Unreadable)) => Some("TOKEN_UNREADABLE"),
-            Self::Token(TokenError::Unverified(Unverified::WrongSignature)) => Some("WRONG_SIGNATURE"),
-            Self::Revoked(Revoked::Dated) => Some("TOKEN_REVOKED"),
-            _ => None,
-        }
-    }
 }
 
 impl Callers {
@@ -193,14 +166,27 @@ impl Callers {
         let changes = auth.changes.subscribe();
         let now = auth.world.now();
         let accepted = auth.verify_with_cache(credential)?;
-        auth.revocations.read().check(&accepted.verified)?;
+        let revoked = auth.revocations.read().check(&accepted.verified);
+        if revoked.is_ok() {
+            auth.record_use(&accepted, Micros(now));
+        }
         let caller = Arc::clone(&accepted.verified.caller);
+        // This is the only check of a token's expiry, because verification does not make one.
         let expires_in = match caller.expires.map(|Micros(expires)| u64::try_from(expires.saturating_sub(now))) {
             None => None,
             Some(Ok(expires_in @ 1..)) => Some(Duration::from_micros(expires_in)),
             Some(_) => return Err(NotAuthenticated::Token(Unverified::Expired.into())),
         };
+        revoked?;
         Ok((caller, Some(CallPermit { expires_in, auth: Arc::clone(auth), accepted, changes })))
+    }
+
+    /// Makes these callers' credentials the source of the metrics about expiry.
+    pub(in crate::grpc) fn publish_expiry_metrics(&self) {
+        if let AuthMode::Required(auth) = &self.mode {
+            let auth = Arc::clone(auth);
+            telemetry::set_credential_source(move || auth.in_use.lock().summarise(Micros(auth.world.now())));
+        }
     }
 
     pub(super) const fn requires_auth(&self) -> bool {
@@ -256,11 +242,28 @@ impl AuthMode {
         let state = Mutex::new(KeyCache { last_read: Ok(text), keys: Arc::new(keys), callers, forged });
         let revocations = RwLock::default();
         let changes = watch::Sender::new(());
-        AuthMode::Required(Arc::new(Authenticator { world, tokens, state, revocations, changes }))
+        AuthMode::Required(Arc::new(Authenticator {
+            world,
+            tokens,
+            state,
+            revocations,
+            in_use: Mutex::default(),
+            changes,
+        }))
     }
 }
 
 impl Authenticator {
+    fn record_use(&self, credential: &ValidCredential, now: Micros) {
+        let Some(lifetime) = credential.lifetime.as_ref().filter(|it| it.is_first_use_in_second(now)) else { return };
+        let caller = &credential.verified.caller;
+        let Some(hours) = self.in_use.lock().record_use(caller, lifetime, now) else { return };
+        let kind = if credential.token.is_some() { "token" } else { "client certificate" };
+        let state = if hours < 0 { "has expired" } else { "expires soon" };
+        let roles = caller.roles.iter().map(|role| role.name()).collect::<Vec<_>>().join(",");
+        tracing::warn!(caller = caller.name, roles, hours, "a caller's {kind} {state}: issue a new one");
+    }
+
     /// Returns the caller for this token or certificate from the cache. On a cache miss, verifies the credential first.
     fn verify_with_cache(&self, credential: Credential<'_>) -> Result<Arc<ValidCredential>, NotAuthenticated> {
         const IS_FORGED: NotAuthenticated = NotAuthenticated::Token(TokenError::Unverified(Unverified::WrongSignature));
@@ -295,12 +298,15 @@ impl Authenticator {
         Ok(match credential {
             Credential::Token(token) => {
                 let TokenConfig { rules, claims, .. } = self.tokens.as_ref().ok_or(NotAuthenticated::NoKeys)?;
-                let verified = rules.verify_with_claim_rules(claims, keys, token, Micros(self.world.now()))?;
-                ValidCredential { verified, token: Some((token.into(), Arc::clone(keys))) }
+                let now = Micros(self.world.now());
+                let verified = rules.verify_with_claim_rules(claims, keys, token, now)?;
+                let lifetime = Lifetime::new(&verified.caller, verified.issued.unwrap_or(now));
+                ValidCredential { verified, token: Some((token.into(), Arc::clone(keys))), lifetime }
             }
             Credential::Certificate(certificate) => {
                 let caller = Arc::new(Caller::of_certificate(certificate)?);
-                ValidCredential { verified: VerifiedCaller { caller, issued: None }, token: None }
+                let lifetime = Caller::certificate_start(certificate).and_then(|start| Lifetime::new(&caller, start));
+                ValidCredential { verified: VerifiedCaller { caller, issued: None }, token: None, lifetime }
             }
         })
     }
@@ -368,12 +374,4 @@ impl fmt::Debug for Callers {
             AuthMode::Required(_) => "Callers(checked)",
         })
     }
-}
-
-/// Returns the bearer token, if the request has exactly one valid `authorization` header.
-fn bearer_token(headers: &HeaderMap) -> Option<&str> {
-    let mut given = headers.get_all(AUTHORIZATION).iter();
-    let only = given.next().filter(|_| given.next().is_none())?.to_str().ok()?;
-    let (scheme, token) = only.split_once(' ')?;
-    scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
 }

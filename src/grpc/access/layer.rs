@@ -11,7 +11,8 @@ use tonic::codegen::Service;
 use tonic::codegen::http::{Request, Response};
 use tower::Layer;
 
-use super::callers::{Callers, NotAuthenticated};
+use super::callers::Callers;
+use super::credentials::NotAuthenticated;
 use super::expiry::{CredentialExpiry, ExpiringBody};
 use crate::grpc::methods::{AllowedCallers, Method};
 use crate::grpc::net::admission::Limit;
@@ -95,10 +96,11 @@ impl<S> AccessService<S> {
             }
             _ => {}
         }
-        if let Some(Peer { ticket: Some(ticket), budget, .. }) = peer {
+        if let Some(Peer { ticket: Some(ticket), budget, is_occupied_by_stream, .. }) = peer {
             // Count a rejection against the connection's read rate, because searching for a connection to evict costs
             // more than sending a call.
-            ticket.admit(&caller).inspect_err(|_| budget.charge_wasted_call()).map_err(AccessError::ConnectionLimit)?;
+            let admitted = ticket.admit(&caller, *is_occupied_by_stream);
+            admitted.inspect_err(|_| budget.charge_wasted_call()).map_err(AccessError::ConnectionLimit)?;
         }
         request.extensions_mut().insert(caller);
         Ok(permit.map(|permit| CredentialExpiry::new(permit, kind)))

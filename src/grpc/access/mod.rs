@@ -1,11 +1,13 @@
 //! Access control: identifies callers, and checks which methods they may call and which players they may specify.
 
 mod callers;
+mod credentials;
 mod expiry;
 mod fresh_keys;
 mod key_source;
 mod layer;
 mod players;
+mod renewal;
 mod revocations;
 
 pub use callers::Callers;

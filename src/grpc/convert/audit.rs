@@ -12,7 +12,7 @@ pub fn parse_audit_request(request: &pb::ReconcileRequest) -> Result<(Option<Tab
     let only = (!request.table_id.is_empty()).then(|| parse_table_id(&request.table_id)).transpose();
     let head = |(at, note): (usize, &String)| match note.parse::<Checkpoint>() {
         Ok(checkpoint) => Ok(checkpoint.head()),
-        Err(why) => Err(invalid_field(&format!("checkpoints[{at}]"), why.to_string())),
+        Err(why) => Err(invalid_field(&format!("checkpoints[{at}]"), why.0)),
     };
     (only, request.checkpoints.iter().enumerate().map(head).collect::<Result<_, _>>()).all()
 }

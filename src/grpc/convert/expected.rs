@@ -1,7 +1,7 @@
 //! The texts of the field violations that have a machine-readable reason. Each text describes the expected value.
 
 pub(super) const TOURNAMENT_STAKES: &str = "no value at a tournament table: its stakes are those of tournament.levels";
-pub(super) const TOURNAMENT_RAKE: &str = "{none: true} at a tournament table (R45)";
+pub(super) const TOURNAMENT_RAKE: &str = "{\"none\": true} at a tournament table (R45)";
 pub(super) const TOURNAMENT_SELF_SERVICE: &str = "false at a tournament table: its director seats the players";
 pub(super) const SAME_PLAYER: &str = "another player than player_id";
 pub(super) const UNKNOWN_VALUE: &str = "a value that this version knows";
@@ -13,7 +13,7 @@ pub(in crate::grpc) fn violation_reason(expected: &str) -> &'static str {
         TOURNAMENT_RAKE => "TOURNAMENT_RAKE",
         TOURNAMENT_SELF_SERVICE => "TOURNAMENT_SELF_SERVICE",
         SAME_PLAYER => "SAME_PLAYER",
-        UNKNOWN_VALUE => "UNKNOWN_VALUE",
+        _ if expected.starts_with(UNKNOWN_VALUE) => "UNKNOWN_VALUE",
         _ => "",
     }
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::clock::{TimeSettings, parse_time_settings};
 use super::fields::{BadRequest, ValidateAll, invalid_field};
 use super::ids::{parse_chips, parse_currency, parse_player_id};
+use super::table_changes::SETTINGS_DESCRIPTOR;
 use super::tournament::parse_stakes_and_schedule;
 use crate::engine::{
     Chips, Cut, HouseRules, PlayerId, Preset, Rake, Seat, Settings, Stakes, StakesError, TableSettings,
@@ -141,7 +142,8 @@ pub(super) fn parse_duration(field: &str, given: Option<prost_types::Duration>) 
 }
 
 fn parse_preset(rules: Option<&pb::HouseRules>) -> Result<Preset, BadRequest> {
-    let rules = rules.ok_or_else(|| invalid_field("settings.rules", "house rules with a preset"))?;
+    let expected = r#"house rules with a preset, such as {"preset": "RULES_PRESET_FULL_TILT"}"#;
+    let rules = rules.ok_or_else(|| invalid_field("settings.rules", expected))?;
     parse_enum("settings.rules.preset", rules.preset, None)
 }
 
@@ -187,14 +189,14 @@ pub(super) fn parse_stakes(path: &str, given: Option<&pb::Stakes>, preset: Prese
 
 /// Parses the rake. The field is required, so that a caller cannot disable the rake by forgetting to set it.
 fn parse_rake(given: Option<&pb::Rake>) -> Result<Option<Rake>, BadRequest> {
-    let expected = "an amount and a step, or {none: true}";
+    let expected = "an amount and a step, or {\"none\": true}";
     let given = given.ok_or_else(|| invalid_field("settings.rake", expected))?;
     if given.none {
         let alone = *given == pb::Rake { none: true, ..pb::Rake::default() };
         return if alone {
             Ok(None)
         } else {
-            Err(invalid_field("settings.rake", "no other field together with {none: true}"))
+            Err(invalid_field("settings.rake", "no other field together with {\"none\": true}"))
         };
     }
     if (given.amount, given.step) == (0, 0) {
@@ -225,7 +227,16 @@ fn parse_rake_caps(given: &[pb::RakeCap]) -> Result<[Option<Chips>; 7], BadReque
 /// Parses an enum field, falling back to the preset's value if the field is unset.
 fn parse_enum<T: Coded>(field: &str, code: i32, preset: Option<T>) -> Result<T, BadRequest> {
     let value = if code == 0 { preset } else { T::of_code(code) };
-    value.ok_or_else(|| invalid_field(field, super::expected::UNKNOWN_VALUE))
+    let expected = || format!("{}: {}", super::expected::UNKNOWN_VALUE, list_rule_values(field).unwrap_or_default());
+    value.ok_or_else(|| invalid_field(field, expected()))
+}
+
+/// Lists the names that the house rule at `path` accepts.
+fn list_rule_values(path: &str) -> Option<String> {
+    let rules = SETTINGS_DESCRIPTOR.as_ref()?.get_field_by_name("rules")?.kind();
+    let kind = rules.as_message()?.get_field_by_name(path.rsplit('.').next()?)?.kind();
+    let names = kind.as_enum()?.values().filter(|value| value.number() != 0).map(|value| value.name().to_owned());
+    Some(names.collect::<Vec<_>>().join(", "))
 }
 
 /// Parses house rules. Unset fields take their values from the preset.

@@ -16,7 +16,7 @@ use crate::engine::{TableEvent, TableSettings};
 use crate::ledger::{Seq, TableId};
 use crate::pb;
 
-static SETTINGS_DESCRIPTOR: LazyLock<Option<MessageDescriptor>> = LazyLock::new(|| {
+pub(super) static SETTINGS_DESCRIPTOR: LazyLock<Option<MessageDescriptor>> = LazyLock::new(|| {
     DescriptorPool::decode(pb::FILE_DESCRIPTOR_SET).ok()?.get_message_by_name("razz.dealer.v1.TableSettings")
 });
 

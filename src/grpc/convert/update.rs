@@ -4,9 +4,11 @@
 use std::sync::Arc;
 
 use prost::Message;
+use prost_reflect::MessageDescriptor;
 
 use super::fields::{BadRequest, invalid_field};
 use super::settings::parse_settings;
+use super::table_changes::SETTINGS_DESCRIPTOR;
 use super::tournament::stakes_not_allowed_error;
 use crate::dealer::SettingsUpdate;
 use crate::engine::HouseRules;
@@ -22,17 +24,7 @@ pub fn parse_update(request: &pb::UpdateTableRequest) -> Result<SettingsUpdate, 
         // Ignore these read-only fields, so that they cannot make a retry look like a different request.
         (tournament.pause_time, tournament.paused_for) = (None, None);
     }
-    let mut unknown = BadRequest::default();
-    let is_unknown = |path: &&String| !replace_setting(&mut pb::TableSettings::default(), &new, path);
-    // Report only the first few unknown paths, because a long error would not fit into the response headers.
-    for path in paths.iter().filter(is_unknown).take(5) {
-        let path: String = path.chars().take(50).collect();
-        let expected = format!("setting names in snake_case, without \"settings.\"; {path:?} is not a setting");
-        unknown.fields.push(("update_mask".to_owned(), expected));
-    }
-    if !unknown.fields.is_empty() {
-        return Err(unknown);
-    }
+    check_paths(&paths)?;
     // The request hash covers only the fields in the mask.
     let mut masked = pb::TableSettings::default();
     for path in &paths {
@@ -71,6 +63,55 @@ pub fn parse_update(request: &pb::UpdateTableRequest) -> Result<SettingsUpdate, 
     Ok(SettingsUpdate { bytes, apply: Arc::new(apply) })
 }
 
+fn is_setting(path: &str) -> bool {
+    replace_setting(&mut pb::TableSettings::default(), &pb::TableSettings::default(), path)
+}
+
+/// Converts a path from camel case to snake case. A path that is already in snake case is unchanged.
+pub fn to_snake_case(path: &str) -> String {
+    let mut converted = String::new();
+    for letter in path.chars() {
+        if letter.is_ascii_uppercase() && converted.ends_with(|last: char| last.is_ascii_alphanumeric()) {
+            converted.push('_');
+        }
+        converted.push(letter.to_ascii_lowercase());
+    }
+    converted
+}
+
+fn check_paths(paths: &[String]) -> Result<(), BadRequest> {
+    // Report only a few paths, and list the choices only once, because a long error would not fit into the response
+    // headers.
+    let unknown = paths.iter().filter(|path| !is_setting(path)).take(5).enumerate().map(|(index, path)| {
+        let path: String = path.chars().take(50).collect();
+        let name = to_snake_case(path.trim_start_matches("settings."));
+        let mut guesses = ["", "stakes.", "rules.", "tournament."].into_iter().map(|parent| [parent, &name].concat());
+        let expected = match guesses.find(|guess| is_setting(guess)) {
+            Some(guess) => format!("{guess:?}"),
+            None if index == 0 => describe_choices(&name).unwrap_or_default(),
+            None => "another path".to_owned(),
+        };
+        ("update_mask".to_owned(), format!("{expected}; {path:?} is not a setting that a mask can name"))
+    });
+    let fields: Vec<_> = unknown.collect();
+    if fields.is_empty() { Ok(()) } else { Err(BadRequest { fields }) }
+}
+
+/// Describes the valid paths that have the same first part as `path`, or else all top-level settings.
+fn describe_choices(path: &str) -> Option<String> {
+    let settings = SETTINGS_DESCRIPTOR.as_ref()?;
+    let Some(parent) = settings.get_field_by_name(path.split('.').next()?) else {
+        let names: Vec<_> = settings.fields().map(|field| field.name().to_owned()).collect();
+        return Some(format!("one of {}", names.join(", ")));
+    };
+    let kind = parent.kind();
+    let children = kind.as_message().into_iter().flat_map(MessageDescriptor::fields);
+    let children = children.map(|child| format!("{}.{}", parent.name(), child.name()));
+    let children: Vec<_> = children.filter(|path| is_setting(path)).collect();
+    let whole = format!("{:?}, which replaces all its fields", parent.name());
+    Some(if children.is_empty() { whole } else { format!("{whole}, or one of {}", children.join(", ")) })
+}
+
 /// Keeps a tournament table's `heads_up_cap` if it is the preset's default for cash tables, and an update specifies the
 /// same preset again. Earlier versions created WSOP tournament tables without a heads-up cap, and such an update must
 /// not add the cap.
@@ -82,7 +123,8 @@ fn preserve_heads_up_cap(new: Option<&mut pb::HouseRules>, current: &HouseRules)
     }
 }
 
-/// Replaces the setting at `path` with its value in `new`. Returns `false` if there is no such setting.
+/// Replaces the setting at `path` with its value in `new`. Returns `false` if there is no such setting. The arms are an
+/// allowlist, so that a new field cannot be changed until someone has decided how.
 fn replace_setting(current: &mut pb::TableSettings, new: &pb::TableSettings, path: &str) -> bool {
     match path.split_once('.') {
         Some(("stakes", field)) => {
@@ -154,4 +196,86 @@ fn replace_rule(current: &mut pb::HouseRules, new: &pb::HouseRules, field: &str)
         _ => return false,
     }
     true
+}
+
+#[cfg(test)]
+mod tests {
+    use prost_reflect::{DynamicMessage, FieldDescriptor, Kind, Value};
+
+    use super::*;
+
+    /// The fields that a mask cannot name. Any other field of `TableSettings` needs an arm in `replace_setting`.
+    const NOT_SETTINGS: &[&str] = &[
+        // A rake is valid only as a whole.
+        "rake.none",
+        "rake.amount",
+        "rake.step",
+        "rake.caps",
+        "rake.none_on_third_street",
+        // The preset supplies the defaults of all other rules.
+        "rules.preset",
+        // These are read-only.
+        "tournament.pause_time",
+        "tournament.paused_for",
+    ];
+
+    /// Returns a message in which only the field at the end of `path` is set.
+    fn set_only(path: &[FieldDescriptor]) -> DynamicMessage {
+        let field = &path[0];
+        let value = match field.kind() {
+            Kind::Message(_) if path.len() > 1 => Value::Message(set_only(&path[1..])),
+            Kind::Message(nested) => Value::Message(DynamicMessage::new(nested)),
+            Kind::Bool => Value::Bool(true),
+            Kind::Int32 => Value::I32(1),
+            Kind::Int64 => Value::I64(1),
+            Kind::Enum(_) => Value::EnumNumber(1),
+            Kind::String => Value::String("x".to_owned()),
+            other => panic!("add a value for {other:?}"),
+        };
+        let mut message = DynamicMessage::new(field.parent_message().clone());
+        message.set_field(field, if field.is_list() { Value::List(vec![value]) } else { value });
+        message
+    }
+
+    #[test]
+    fn every_field_of_the_descriptor_is_replaced_or_excluded() {
+        let mut pending: Vec<_> =
+            SETTINGS_DESCRIPTOR.as_ref().expect("a descriptor").fields().map(|field| vec![field]).collect();
+        let mut excluded = Vec::new();
+        while let Some(fields) = pending.pop() {
+            let path = fields.iter().map(FieldDescriptor::name).collect::<Vec<_>>().join(".");
+            let last = &fields[fields.len() - 1];
+            if let Some(nested) =
+                last.kind().as_message().filter(|it| it.package_name() != "google.protobuf" && !last.is_list())
+            {
+                pending.extend(nested.fields().map(|field| [&fields[..], &[field]].concat()));
+            }
+            let new: pb::TableSettings = set_only(&fields).transcode_to().expect("settings");
+            let mut current = pb::TableSettings::default();
+            if replace_setting(&mut current, &new, &path) {
+                assert_eq!(current, new, "{path}");
+                let json_path = fields.iter().map(FieldDescriptor::json_name).collect::<Vec<_>>().join(".");
+                assert_eq!(to_snake_case(&json_path), path);
+            } else {
+                assert!(NOT_SETTINGS.contains(&path.as_str()), "{path} has no arm in replace_setting");
+                excluded.push(path);
+            }
+        }
+        assert_eq!(excluded.len(), NOT_SETTINGS.len(), "{excluded:?}");
+    }
+
+    #[test]
+    fn error_for_a_wrong_path_suggests_valid_ones() {
+        for (path, advice) in [
+            ("maxBuyIn", r#"expected "max_buy_in"; "#),
+            ("settings.rules.maxRaises", r#"expected "rules.max_raises"; "#),
+            ("stakes.x", "all its fields, or one of stakes.small_bet, stakes.ante, stakes.bring_in; "),
+            ("MaxRaises", r#"expected "rules.max_raises"; "#),
+            ("rake.step", r#"expected "rake", which replaces all its fields; "#),
+            ("raek", "expected one of display_name, stakes, "),
+        ] {
+            let error = check_paths(&[path.to_owned()]).expect_err(path).to_string();
+            assert!(error.contains(advice), "{error}");
+        }
+    }
 }

@@ -16,6 +16,7 @@ use tower::Layer;
 use tower_http::cors::{AllowHeaders, AllowOrigin, CorsLayer};
 
 pub(in crate::grpc) use self::text::TextModeService;
+pub(super) use self::text::is_grpc_web;
 use super::connect;
 use crate::grpc::status;
 
@@ -24,7 +25,7 @@ const STATUS_HEADERS: [HeaderName; 4] = [
     HeaderName::from_static("grpc-status"),
     HeaderName::from_static("grpc-message"),
     HeaderName::from_static("grpc-status-details-bin"),
-    connect::REASON,
+    HeaderName::from_static(status::REASON_HEADER),
 ];
 /// How long a browser may cache a preflight response. Chromium caps this at two hours.
 const MAX_AGE: Duration = Duration::from_hours(2);
@@ -77,7 +78,7 @@ where
             return Box::pin(self.inner.call(request));
         }
         let message = "calls from this origin are not allowed: add the origin to --grpc-web-origin";
-        let error = status::access::not_allowed("WRONG_ORIGIN", message.to_owned());
+        let error = || status::access::not_allowed("WRONG_ORIGIN", message.to_owned());
         Box::pin(connect::reject_request(request, StatusCode::FORBIDDEN, error).map(Ok))
     }
 }

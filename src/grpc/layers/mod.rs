@@ -6,6 +6,7 @@ pub(super) mod catch_panic;
 pub(super) mod connect;
 pub(super) mod cors;
 mod deadline;
+pub(super) mod decode;
 pub(super) mod limits;
 pub(super) mod observe;
 pub(super) mod protocols;

@@ -4,9 +4,9 @@ use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
 use pin_project_lite::pin_project;
-use tonic::Code;
 use tonic::codegen::http::{HeaderMap, Request, Response};
 use tonic::codegen::{Body, Service};
+use tonic::{Code, Status};
 use tower::Layer;
 
 use super::deadline;
@@ -43,14 +43,26 @@ where
     }
 
     fn call(&mut self, request: Request<A>) -> ObservedFuture<S::Future> {
-        let headers = request.headers();
-        let method = methods::lookup_method(request.uri().path());
-        // Health checks and reflection are not traced.
-        let is_traced = matches!(method.allowed, AllowedCallers::Roles(_));
-        let method = method.name.map_or(Method::OTHER, |name| Method { name, is_traced });
-        let call = Call::begin(method, parse_traceparent(headers).as_ref(), deadline::parse_timeout(headers));
-        ObservedFuture { call, inner: self.0.call(request) }
+        ObservedFuture { call: begin_call(&request), inner: self.0.call(request) }
     }
+}
+
+fn begin_call<B>(request: &Request<B>) -> Option<Call> {
+    let headers = request.headers();
+    let method = methods::lookup_method(request.uri().path());
+    // Health checks and reflection are not traced.
+    let is_traced = matches!(method.allowed, AllowedCallers::Roles(_));
+    let method = method.name.map_or(Method::OTHER, |name| Method { name, is_traced });
+    Call::begin(method, parse_traceparent(headers).as_ref(), deadline::parse_timeout(headers))
+}
+
+/// Counts and traces a call that is rejected before it reaches [`ObserveService`], and returns its error. The error is
+/// created within the call, so that its reason is recorded.
+pub(super) fn record_rejection<B>(request: &Request<B>, error: impl FnOnce() -> Status) -> Status {
+    let Some(call) = begin_call(request) else { return error() };
+    let error = call.enter(error);
+    call.end(error.code().into());
+    error
 }
 
 /// Returns the gRPC status code in these headers or trailers, if any.

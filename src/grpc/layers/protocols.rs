@@ -16,17 +16,24 @@ use tonic::codegen::http::{Method, Request, Response, StatusCode, Version};
 use tower::{Layer, ServiceExt};
 
 use super::catch_panic::CatchPanic;
-use super::connect::{self, Codec};
+use super::connect::{self, Codec, Format};
+use super::cors::is_grpc_web;
+use crate::grpc::methods::Kind;
 use crate::grpc::net::BoxFuture;
 use crate::grpc::{methods, status};
 
 const JSON_IS_OFF: &str = "this is a gRPC service: use a gRPC client over HTTP/2, or start the dealer with --http-json \
                            to accept JSON, or with --grpc-web-origin to accept gRPC-Web";
-const GRPC_NEEDS_HTTP2: &str = "gRPC needs HTTP/2, and gRPC-Web needs the option --grpc-web-origin";
+const GRPC_NEEDS_HTTP2: &str =
+    "gRPC needs HTTP/2. gRPC-Web needs the option --grpc-web-origin, and messages in protobuf";
 const NOT_A_POST: &str = "expected a POST to a path such as /razz.dealer.v1.ServerService/GetServerInfo";
-const NOT_UNARY: &str = "only unary calls work as JSON: for a stream, use gRPC or gRPC-Web, or receive webhooks";
+const IS_STREAM: &str = "this call is a stream: expected the header Content-Type: application/json for server-sent \
+                         events, or application/connect+json or application/connect+proto for a Connect stream";
+const IS_BIDIRECTIONAL: &str = "reflection is a bidirectional stream: use gRPC, or a Connect stream over HTTP/2";
+const IS_UNARY: &str =
+    "this call is not a stream: expected the header Content-Type: application/json or application/proto";
 const UNKNOWN_TYPE: &str =
-    "expected the header Content-Type: application/json (curl --json sends it), application/proto or application/grpc";
+    "expected the header Content-Type: application/json (curl --json sends it), or application/proto for protobuf";
 
 /// The protocols that are accepted in addition to gRPC.
 #[derive(Clone, Copy)]
@@ -38,7 +45,7 @@ pub(in crate::grpc) struct Protocols {
 enum Route {
     /// gRPC or gRPC-Web.
     Grpc,
-    Connect(Codec),
+    Connect(Format),
     Rejected(StatusCode, &'static str),
 }
 
@@ -51,18 +58,28 @@ impl Protocols {
             header.filter(|list| !list.contains(',')).and_then(|text| text.split(';').next()).unwrap_or("");
         let is_grpc =
             media_type.get(..connect::GRPC.len()).is_some_and(|text| text.eq_ignore_ascii_case(connect::GRPC));
-        if is_grpc && (self.web || request.version() == Version::HTTP_2) {
-            Route::Grpc
+        let is_post = request.method() == Method::POST;
+        if self.web && is_grpc_web(media_type) {
+            return if is_post { Route::Grpc } else { Route::Rejected(StatusCode::METHOD_NOT_ALLOWED, NOT_A_POST) };
+        } else if is_grpc && request.version() == Version::HTTP_2 {
+            return Route::Grpc;
+        } else if is_grpc && (self.web || self.json) {
+            return unsupported(GRPC_NEEDS_HTTP2);
         } else if !self.json {
-            unsupported(JSON_IS_OFF)
-        } else if is_grpc {
-            unsupported(GRPC_NEEDS_HTTP2)
-        } else if request.method() != Method::POST {
-            Route::Rejected(StatusCode::METHOD_NOT_ALLOWED, NOT_A_POST)
-        } else if methods::lookup_method(request.uri().path()).kind.is_stream() {
-            unsupported(NOT_UNARY)
-        } else {
-            Codec::from_media_type(media_type.trim()).map_or(unsupported(UNKNOWN_TYPE), Route::Connect)
+            return unsupported(JSON_IS_OFF);
+        } else if !is_post {
+            return Route::Rejected(StatusCode::METHOD_NOT_ALLOWED, NOT_A_POST);
+        }
+        let method = methods::lookup_method(request.uri().path());
+        match (Format::from_media_type(media_type.trim()), method.kind.is_stream()) {
+            (Some(Format::Unary(_)), _) if method.kind == Kind::Reflection => unsupported(IS_BIDIRECTIONAL),
+            (Some(Format::Unary(Codec::Json)), true) => Route::Connect(Format::Events),
+            (Some(Format::Unary(_)) | None, true) => unsupported(IS_STREAM),
+            (Some(Format::Stream(_)), false) if connect::json::find_method(request.uri().path()).is_some() => {
+                unsupported(IS_UNARY)
+            }
+            (Some(format), _) => Route::Connect(format),
+            (None, false) => unsupported(UNKNOWN_TYPE),
         }
     }
 }
@@ -97,15 +114,15 @@ where
     fn call(&mut self, request: Request<Body>) -> Self::Future {
         Either::Right(match self.protocols.choose_route(&request) {
             Route::Grpc => return Either::Left(self.inner.call(request)),
-            Route::Connect(codec) => {
+            Route::Connect(format) => {
                 // Turn a panic into a gRPC status here, so that it is translated like any other error.
                 let inner = CatchPanic(self.inner.clone());
-                connect::handle_connect_request(request, codec, |request| inner.oneshot(request).boxed())
+                connect::handle_connect_request(request, format, |request| inner.oneshot(request).boxed())
                     .map(Ok)
                     .boxed()
             }
             Route::Rejected(http, why) => {
-                connect::reject_request(request, http, status::unreadable_request(Code::Unimplemented, why))
+                connect::reject_request(request, http, move || status::unreadable_request(Code::Unimplemented, why))
                     .map(Ok)
                     .boxed()
             }

@@ -8,6 +8,8 @@
 //! The total limit and the per-address limit follow the same rules:
 //! - Players and non-players are each entitled to half of the limit. Either side may use what the other leaves free.
 //! - Otherwise, the caller with the most connections must give one up to a caller that has at least two fewer.
+//! - Over HTTP/1.1, each stream needs a connection. One caller's streams must leave a tenth of the limit for other
+//!   calls. If there is still no room for such a call, it evicts its caller's newest stream.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -62,6 +64,8 @@ pub(in crate::grpc) enum Limit {
     Total(u32),
     Address(u32),
     Player(u32),
+    /// The number of connections that one caller's streams can occupy.
+    Streams(u32),
 }
 
 /// The maximum numbers of concurrent connections.
@@ -154,14 +158,16 @@ pub(super) struct Admission {
     connections: BTreeMap<Id, (IpAddr, State)>,
     all: ConnectionGroup,
     by_network: HashMap<IpAddr, ConnectionGroup>,
+    /// The connections that are occupied by a stream.
+    streams: BTreeSet<Id>,
     next: Id,
     ticks: u64,
 }
 
 impl Admission {
     pub fn new(limits: Limits) -> Admission {
-        let (connections, all, by_network) = Default::default();
-        Admission { limits, connections, all, by_network, next: 0, ticks: 0 }
+        let (connections, all, by_network, streams) = Default::default();
+        Admission { limits, connections, all, by_network, streams, next: 0, ticks: 0 }
     }
 
     /// Adds a new connection. If all spare slots of its address are taken, evicts the oldest unowned connection from
@@ -191,25 +197,58 @@ impl Admission {
 
     /// Assigns the connection to `owner` after an authorised call. A connection stays assigned to its first caller,
     /// even if a proxy sends it the calls of many callers. The only exception is that a player's connection is
-    /// reassigned when a non-player calls on it.
+    /// reassigned when a non-player calls on it. If `is_stream` is set, the call occupies the connection until it
+    /// closes.
     ///
     /// # Errors
     /// Fails if there is no room. The connection keeps its spare slot, and its next call can try again.
-    pub fn admit(&mut self, id: Id, owner: QuotaOwner) -> Result<Option<Eviction>, Limit> {
-        let victim = match self.connections.get(&id) {
-            Some((address, State::New(_) | State::Probe)) => self.find_eviction(*address, &owner)?,
-            Some((_, State::Owned(first))) if first.is_player() && !owner.is_player() => None,
-            _ => return Ok(None),
+    pub fn admit(&mut self, id: Id, owner: QuotaOwner, is_stream: bool) -> Result<Option<Eviction>, Limit> {
+        let Some((address, state)) = self.connections.get(&id) else { return Ok(None) };
+        if is_stream {
+            self.check_stream_limits(*address, &owner)?;
+        }
+        let (victim, is_assigned) = match state {
+            State::New(_) | State::Probe => (self.find_eviction(*address, &owner, is_stream)?, true),
+            State::Owned(first) => (None, first.is_player() && !owner.is_player()),
+            State::Closing => (None, false),
         };
-        self.set_state(id, State::Owned(owner));
+        if is_assigned {
+            self.set_state(id, State::Owned(owner));
+        }
+        self.streams.extend(is_stream.then_some(id));
         Ok(victim.map(|(id, limit)| {
             self.set_state(id, State::Closing);
             Eviction { id, limit, is_graceful: true }
         }))
     }
 
+    /// Returns the connections in `group` that are occupied by the streams of `owner`, oldest first.
+    fn find_streams<'a>(
+        &'a self,
+        group: &'a ConnectionGroup,
+        owner: &QuotaOwner,
+    ) -> impl Iterator<Item = Id> + use<'a> {
+        group.by_owner.get(owner).into_iter().flat_map(|own| own.intersection(&self.streams)).copied()
+    }
+
+    fn check_stream_limits(&self, address: IpAddr, owner: &QuotaOwner) -> Result<(), Limit> {
+        let local = self.by_network.get(&client_network(address)).unwrap_or(&self.all);
+        for (group, limit) in [(local, self.limits.per_address), (&self.all, self.limits.total)] {
+            let most = limit - limit.div_ceil(10);
+            if self.find_streams(group, owner).count() >= most as usize {
+                return Err(Limit::Streams(most));
+            }
+        }
+        Ok(())
+    }
+
     /// Returns the connection, if any, that must be evicted so that `owner` can have one more.
-    fn find_eviction(&self, address: IpAddr, owner: &QuotaOwner) -> Result<Option<(Id, Limit)>, Limit> {
+    fn find_eviction(
+        &self,
+        address: IpAddr,
+        owner: &QuotaOwner,
+        is_stream: bool,
+    ) -> Result<Option<(Id, Limit)>, Limit> {
         let Limits { total, per_address, per_player } = self.limits;
         let is_local =
             [IpAddr::from(Ipv4Addr::LOCALHOST), Ipv6Addr::LOCALHOST.into()].contains(&address.to_canonical());
@@ -230,7 +269,8 @@ impl Admission {
             match group.pick_connection_to_evict(owner) {
                 Some(victim) => return Ok(Some((victim, limit))),
                 None if group.owned < most as usize + extra => {}
-                None => return Err(limit),
+                None if is_stream => return Err(limit),
+                None => return self.find_streams(group, owner).last().map(|victim| Some((victim, limit))).ok_or(limit),
             }
         }
         Ok(None)
@@ -260,6 +300,7 @@ impl Admission {
     pub fn remove(&mut self, id: Id) -> Option<IpAddr> {
         let (address, state) = self.connections.remove(&id)?;
         self.all.remove(id, &state);
+        self.streams.remove(&id);
         let group = self.by_network.get_mut(&client_network(address))?;
         group.remove(id, &state);
         if group.len() == 0 {
@@ -287,74 +328,4 @@ impl Admission {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    const LIMITS: Limits = Limits { total: 6, per_address: 4, per_player: 3 };
-
-    /// Connects and admits the client that `word` describes, such as `a1`. The letter is the caller, and the digit is
-    /// the address. Lower-case letters are players.
-    fn connect_client(admission: &mut Admission, word: &str) -> (Id, Result<Option<Eviction>, Limit>) {
-        let (name, address) = word.split_at(1);
-        let (id, _) = admission.accept(IpAddr::from([10, 0, 0, address.parse().expect("a digit")]));
-        let player = PlayerId::new(name).filter(|_| name == name.to_lowercase());
-        (id, admission.admit(id, player.map_or_else(|| QuotaOwner::Name(name.to_owned()), QuotaOwner::Player)))
-    }
-
-    #[test]
-    fn only_heavier_users_are_evicted_at_the_connection_limit() {
-        let total = Limit::Total(6);
-        let address = Limit::Address(4);
-        let player = Limit::Player(3);
-        let rows = [
-            ("a1 a1", "a1", Ok(None)),
-            ("a1 a2 a3", "a4", Ok(Some((1, player)))),
-            ("a1 a1 a1 b2 b2 c2", "d3", Ok(Some((3, total)))),
-            ("a1 a1 a1 b2 b2 c2", "b3", Err(total)),
-            ("a1 b1 c1 d2 e2 f2", "g3", Err(total)),
-            ("a1 b1 c1 d2 e2 f2", "P3", Ok(Some((6, total)))),
-            ("a1 b1 c1 d2 P2 P2", "P3", Ok(Some((4, total)))),
-            ("a1 b1 c1 P2 P2 P2", "P3", Err(total)),
-            ("a1 b1 c1 P2 P2 P2", "d3", Err(total)),
-            ("a1 b1 c1 P2 P2 P2", "Q3", Ok(Some((6, total)))),
-            ("P1 P1 P1 P2 P2 P2", "a3", Ok(Some((6, total)))),
-            ("a1 b1 c1 d1 e2", "f1", Err(address)),
-            ("a1 b1 c1 d1 e2", "P1", Ok(Some((4, address)))),
-        ];
-        for (before, newcomer, expected) in rows {
-            let mut admission = Admission::new(LIMITS);
-            before.split(' ').for_each(|word| _ = connect_client(&mut admission, word));
-            let (_, admitted) = connect_client(&mut admission, newcomer);
-            let admitted = admitted.map(|victim| victim.map(|victim| (victim.id, victim.limit)));
-            assert_eq!(admitted, expected, "{newcomer} after {before}");
-        }
-    }
-
-    #[test]
-    fn player_limit_ignores_a_connection_shared_with_the_platform() {
-        let mut admission = Admission::new(LIMITS);
-        for _ in 0..4 {
-            let (id, admitted) = connect_client(&mut admission, "a1");
-            assert_eq!((admitted, admission.admit(id, QuotaOwner::Name("lobby".to_owned()))), (Ok(None), Ok(None)));
-        }
-    }
-
-    #[test]
-    fn idle_connections_evict_only_each_other() {
-        let mut admission = Admission::new(LIMITS);
-        let (probe, _) = admission.accept(IpAddr::from([10, 0, 1, 1]));
-        admission.record_health_check(probe);
-        let (slow, _) = admission.accept(IpAddr::from([10, 0, 1, 2]));
-        for number in 0..200 {
-            let (_, eviction) = admission.accept(IpAddr::from([10, 0, 0, number % 3]));
-            assert!(eviction.is_none_or(|eviction| eviction.id > slow));
-            assert!(max_connections_for(admission.all.len() as u64) <= u64::from(LIMITS.total));
-        }
-        assert_eq!(admission.admit(slow, QuotaOwner::Name("lobby".to_owned())), Ok(None));
-        (0..FIRST_CALL_TIMEOUT_TICKS).for_each(|_| _ = admission.evict_overdue_connections());
-        assert_eq!(admission.all.len(), LIMITS.total as usize);
-        assert!(admission.connections.contains_key(&probe));
-        (0..=admission.next).for_each(|id| _ = admission.remove(id));
-        assert!(admission.by_network.is_empty() && admission.all.by_owner.is_empty());
-    }
-}
+mod tests;

@@ -1,22 +1,25 @@
 //! Serves HTTP/2 and HTTP/1.1 connections, with settings that limit the resources one client can use.
 
 use std::convert::Infallible;
+use std::future::pending;
 use std::pin::pin;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use futures_util::TryFutureExt;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 use tonic::body::Body;
 use tonic::codegen::Service;
-use tonic::codegen::http::{Request, Response, Version};
+use tonic::codegen::http::header::CONNECTION;
+use tonic::codegen::http::{HeaderValue, Request, Response, Version};
 use tower::ServiceExt;
 use tower::util::BoxCloneSyncService;
 
-use super::memory::MAX_CALLS;
+use super::memory::{MAX_CALLS, SEND_BUFFER_BYTES};
 use super::peer::{CloseSignal, Peer};
 use super::socket::Connection;
 
@@ -24,6 +27,12 @@ use super::socket::Connection;
 const PING_INTERVAL: Duration = Duration::from_secs(30);
 /// How long a client has to respond to a ping before its connection is closed.
 const PING_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long an HTTP/1.1 connection may be idle, including the time to send the next headers. It exceeds the 60 seconds
+/// for which load balancers keep idle connections, so that they never send a request on one that is closing.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(75);
+/// How long an HTTP/1.1 connection stays open after an eviction or the stop signal. A busy client makes another call in
+/// this time, and learns from the response that it must reconnect.
+const NOTICE_PERIOD: Duration = Duration::from_millis(500);
 /// How long a closing connection may take to finish its last calls. Exports can take a long time.
 const DRAIN_TIMEOUT: Duration = Duration::from_hours(1);
 /// The maximum size of a request's headers, as HTTP/2 counts it. Other gRPC implementations use the same limit.
@@ -50,13 +59,16 @@ impl Transport {
     {
         let mut http = auto::Builder::new(TokioExecutor::new());
 
-        // Setting a timer enables hyper's timeout for reading request headers.
-        http.http1().timer(TokioTimer::new()).max_buf_size(MAX_PAGE_HEADER_BYTES.into());
+        http.http1()
+            .timer(TokioTimer::new())
+            .header_read_timeout(IDLE_TIMEOUT)
+            .max_buf_size(MAX_PAGE_HEADER_BYTES.into());
         http.http2()
             .timer(TokioTimer::new())
             .keep_alive_interval(PING_INTERVAL)
             .keep_alive_timeout(PING_TIMEOUT)
             .max_concurrent_streams(MAX_CALLS)
+            .max_send_buf_size(SEND_BUFFER_BYTES)
             .max_header_list_size(MAX_HEADER_BYTES)
             .max_pending_accept_reset_streams(MAX_EARLY_CANCELS);
         Transport { http, service: BoxCloneSyncService::new(service) }
@@ -68,28 +80,67 @@ impl Transport {
         self
     }
 
-    /// Serves a connection until the client closes it. If `end` completes first, the client is told to reconnect,
-    /// endless streams are ended, and the connection closes as soon as its calls have finished.
-    pub(super) async fn serve(&self, connection: Connection, mut peer: Peer, end: impl Future<Output = ()>) {
+    /// Serves a connection until the client closes it. If `end` completes or the connection reaches `max_age` first,
+    /// the client is told to reconnect, endless streams are ended, and the connection closes as soon as its calls have
+    /// finished.
+    ///
+    /// HTTP/1.1 can tell the client only in a response, and many clients lose a call if a connection closes without
+    /// notice. So an old HTTP/1.1 connection stays open until its next response or `IDLE_TIMEOUT`, and `max_age`
+    /// applies to each of its streams instead.
+    pub(super) async fn serve(
+        &self,
+        connection: Connection,
+        mut peer: Peer,
+        max_age: Option<Duration>,
+        end: impl Future<Output = ()>,
+    ) {
         let (is_closing, closing) = CloseSignal::new();
         peer.closing = closing;
         let is_silent = Arc::clone(&connection.is_silent);
+        let is_http1 = Arc::clone(&connection.is_http1);
+        let sends_notice = Arc::new(AtomicBool::new(false));
         let service = service_fn(|request: Request<hyper::body::Incoming>| {
             let mut request = request.map(Body::new);
-            let is_silent = (request.version() == Version::HTTP_2).then(|| Arc::clone(&is_silent));
-            request.extensions_mut().insert(Peer { is_silent, ..peer.clone() });
-            self.service.clone().oneshot(request)
-        });
-        let mut serving = pin!(self.http.serve_connection(TokioIo::new(connection), service));
-        let ended = tokio::select! {
-            ended = &mut serving => ended,
-            () = end => {
-                serving.as_mut().graceful_shutdown();
-                is_silent.store(true, Ordering::Relaxed);
-                is_closing.send_replace(true);
-                let Ok(ended) = timeout(DRAIN_TIMEOUT, serving).await else { return };
-                ended
+            let is_http2 = request.version() == Version::HTTP_2;
+            let mut peer = Peer { is_silent: is_http2.then(|| Arc::clone(&is_silent)), ..peer.clone() };
+            if let Some(age) = max_age.filter(|_| !is_http2) {
+                peer.closing.limit_age(age);
             }
+            request.extensions_mut().insert(peer);
+            let sends_notice = (!is_http2).then(|| Arc::clone(&sends_notice));
+            self.service.clone().oneshot(request).map_ok(move |mut response| {
+                if sends_notice.is_some_and(|flag| flag.load(Ordering::Relaxed)) {
+                    response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+                }
+                response
+            })
+        });
+        let reach_max_age = async {
+            let Some(age) = max_age else { return pending().await };
+            sleep(age).await;
+            if is_http1.load(Ordering::Relaxed) {
+                sends_notice.store(true, Ordering::Relaxed);
+                pending::<()>().await;
+            }
+        };
+        let mut serving = pin!(self.http.serve_connection(TokioIo::new(connection), service));
+        let ended = 'served: {
+            tokio::select! {
+                ended = &mut serving => break 'served ended,
+                () = end => {}
+                () = reach_max_age => {}
+            }
+            is_silent.store(true, Ordering::Relaxed);
+            sends_notice.store(true, Ordering::Relaxed);
+            is_closing.send_replace(true);
+            if is_http1.load(Ordering::Relaxed)
+                && let Ok(ended) = timeout(NOTICE_PERIOD, &mut serving).await
+            {
+                break 'served ended;
+            }
+            serving.as_mut().graceful_shutdown();
+            let Ok(ended) = timeout(DRAIN_TIMEOUT, serving).await else { return };
+            ended
         };
         if let Err(error) = ended {
             tracing::debug!(error, "a connection failed");

@@ -84,8 +84,15 @@ impl ListenerState {
         }
     }
 
-    /// Serves a connection until the client closes it, or until `end` completes and the calls in progress finish.
-    async fn serve(&self, socket: TcpStream, address: IpAddr, ticket: Arc<Ticket>, end: impl Future<Output = ()>) {
+    /// Serves a connection until the client closes it, or until it must close and the calls in progress finish.
+    async fn serve(
+        &self,
+        socket: TcpStream,
+        address: IpAddr,
+        ticket: Arc<Ticket>,
+        max_age: Option<Duration>,
+        end: impl Future<Output = ()>,
+    ) {
         // Disable Nagle's algorithm, because it would delay the last of a response's small frames until the client
         // acknowledges the others. An error can be ignored: it means that the connection is lost, so the next read
         // fails.
@@ -96,7 +103,7 @@ impl ListenerState {
             Some(tls) => tokio::select! {
                 accepted = tls.accept(socket) => match accepted {
                     Ok((stream, certificate)) => (Box::new(stream), certificate),
-                    Err(error) => return self.closed.no_tls.record_bytes_read(error),
+                    Err(error) => return self.closed.no_tls.record_failure(error),
                 },
                 () = &mut end => return,
             },
@@ -104,7 +111,7 @@ impl ListenerState {
         let budget = Arc::new(Budget::new(Arc::clone(&self.total_unread)));
         let connection = Connection::new(socket, Arc::clone(&budget), Arc::clone(&self.closed));
         let peer = Peer { budget, certificate, address: Some(address), ticket: Some(ticket), ..Peer::default() };
-        self.transport.serve(connection, peer, end).await;
+        self.transport.serve(connection, peer, max_age, end).await;
     }
 }
 
@@ -157,7 +164,7 @@ impl Acceptor {
                 // The client closed the connection before it was accepted.
                 Err(error) if matches!(error.kind(), ErrorKind::ConnectionAborted | ErrorKind::ConnectionReset) => {}
                 Err(error) => {
-                    self.failed.record_bytes_read(error);
+                    self.failed.record_failure(error);
                     sleep(RETRY_DELAY).await;
                 }
             }
@@ -182,12 +189,11 @@ impl Acceptor {
                 tokio::select! {
                     // Nothing is ever sent, so `changed` returns only when the sender is dropped.
                     _ = stopped.changed() => {}
-                    () = sleep_or_wait_forever(age) => {}
                     () = ticket.wait_for_eviction(true) => {}
                 }
             };
             tokio::select! {
-                _ = catch_panics(shared.serve(socket, address, Arc::clone(&ticket), end)) => {}
+                _ = catch_panics(shared.serve(socket, address, Arc::clone(&ticket), age, end)) => {}
                 () = ticket.wait_for_eviction(true).then(|()| sleep(GRACE_PERIOD)) => {}
                 () = ticket.wait_for_eviction(false) => {}
             }
@@ -211,6 +217,7 @@ impl Acceptor {
                 Limit::Total(limit) => (Fault::Limit, limit, "the limit were closed (--max-connections)"),
                 Limit::Address(limit) => (Fault::AddressLimit, limit, "the per-address limit were closed"),
                 Limit::Player(limit) => (Fault::Limit, limit, "the per-player limit were closed"),
+                Limit::Streams(limit) => (Fault::Limit, limit, "the limit on streams were closed"),
             };
             count_closed(fault, count);
             tracing::warn!(count, limit, "connections over {which}");
@@ -234,12 +241,5 @@ impl Acceptor {
         if let Some((error, count)) = self.failed.take_failures() {
             tracing::error!(%error, count, "connections could not be accepted");
         }
-    }
-}
-
-async fn sleep_or_wait_forever(age: Option<Duration>) {
-    match age {
-        Some(age) => sleep(age).await,
-        None => pending().await,
     }
 }

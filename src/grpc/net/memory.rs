@@ -19,6 +19,9 @@ const MAX_LISTS: usize = 4;
 /// alone. Slower kinds of call therefore always leave room for faster ones.
 const MAX_SLOW_LISTS: (usize, usize) = (3, 2);
 
+/// The maximum number of concurrent `History` calls per connection. Further calls wait in the service.
+const MAX_HISTORIES: usize = 4;
+
 /// The maximum number of `Watch` streams per connection. It is below `MAX_CALLS`, because streams may last for hours
 /// and must leave room for other calls.
 const MAX_STREAMS: usize = 100;
@@ -27,10 +30,16 @@ const MAX_LONG_STREAMS: usize = 4;
 
 /// The maximum buffer size of a large response. A page of results ends early rather than exceed this size.
 pub(in crate::grpc) const LARGE_RESPONSE_BYTES: usize = 2 * 1024 * 1024;
-/// The maximum buffer size of a response that does not count as large. The biggest such response is the proof of a
-/// whole deck.
-const SMALL_RESPONSE_BYTES: usize = 32 * 1024;
-/// The maximum memory used by a request's parsed headers.
+/// The memory that a connection's large responses share, except for those of `MAX_LONG_STREAMS`. A single response that
+/// exceeds it is sent alone.
+const RESERVABLE_BYTES: usize = MAX_LISTS * LARGE_RESPONSE_BYTES;
+/// The maximum size of a message that needs no [`Reservation`]. The proof of a whole deck is smaller, and so is a table
+/// with the most levels and guests.
+pub(in crate::grpc) const SMALL_RESPONSE_BYTES: usize = 32 * 1024;
+/// The transport accepts another frame of a response only while it has queued less than this for the call.
+pub(super) const SEND_BUFFER_BYTES: usize = 16 * 1024;
+/// The maximum memory used by a request's parsed headers. They are freed when the response begins, which leaves room
+/// for the frames and pieces of JSON that the transport has queued.
 const HEADERS_BYTES: usize = 64 * 1024;
 /// The limit on the total size of a connection's incomplete requests. Beyond it, only short requests are accepted.
 const PARTIAL_REQUESTS_BYTES: usize = 1024 * 1024;
@@ -45,9 +54,9 @@ pub(in crate::grpc) const SHORT_REQUEST_BYTES: usize = 8 * 1024;
 const WASTED_CALL_BYTES: usize = 6 * 1024;
 
 /// The maximum memory that the calls of one connection can hold, in bytes (30 MiB). It covers unread responses and
-/// requests in progress. JSON responses are larger than assumed here, but the total over all connections counts their
-/// real size.
-pub const MAX_CONNECTION_BYTES: usize = (MAX_LISTS + MAX_LONG_STREAMS) * LARGE_RESPONSE_BYTES
+/// requests in progress, in every protocol. `docs/operate/limits.md` says how an extremely long hand can exceed it.
+pub const MAX_CONNECTION_BYTES: usize = RESERVABLE_BYTES
+    + MAX_LONG_STREAMS * LARGE_RESPONSE_BYTES
     + MAX_CALLS as usize * (SMALL_RESPONSE_BYTES + HEADERS_BYTES + SHORT_REQUEST_BYTES)
     + PARTIAL_REQUESTS_BYTES;
 
@@ -58,7 +67,7 @@ const HIGH_TOTAL_BYTES: usize = 256 * 1024 * 1024;
 #[derive(Debug)]
 pub(in crate::grpc) struct Budget {
     partial_requests: AtomicUsize,
-    /// The bytes charged for cancelled or rejected calls. They are throttled as if the client had sent them.
+    /// The bytes charged for cancelled, rejected or compressed calls. They are throttled like bytes that were sent.
     wasted: AtomicUsize,
     /// The bytes of unread responses, counted separately for the current read period and the previous one. The two
     /// entries swap roles with each period.
@@ -69,8 +78,11 @@ pub(in crate::grpc) struct Budget {
     /// The semaphores that limit list calls. A report needs a permit from all three. A lobby call needs only the last,
     /// and any other list call needs the last two.
     lists: [Arc<Semaphore>; 3],
+    histories: [Arc<Semaphore>; 1],
     streams: Arc<Semaphore>,
     long_streams: Arc<Semaphore>,
+    /// One permit for each of the `RESERVABLE_BYTES`.
+    reservable: Arc<Semaphore>,
 }
 
 impl Default for Budget {
@@ -89,6 +101,15 @@ async fn acquire_all_permits(limits: &[Arc<Semaphore>]) -> Permit {
         permits.extend(Arc::clone(limit).acquire_owned().await);
     }
     Some(permits.into())
+}
+
+/// Memory that is reserved for one large message, until this value is dropped.
+#[derive(Default)]
+pub(in crate::grpc) struct Reservation(Option<OwnedSemaphorePermit>);
+
+/// Returns how many bytes must be reserved for a message of this size.
+fn bytes_to_reserve(size: usize) -> u32 {
+    if size <= SMALL_RESPONSE_BYTES { 0 } else { u32::try_from(size.min(RESERVABLE_BYTES)).unwrap_or(u32::MAX) }
 }
 
 /// A guard for a call in progress. If it is dropped before [`CancelGuard::mark_completed`] is called, the call counts
@@ -127,6 +148,8 @@ impl Budget {
             period: AtomicUsize::new(0),
             total_unread,
             lists: [MAX_SLOW_LISTS.1, MAX_SLOW_LISTS.0, MAX_LISTS].map(|most| Arc::new(Semaphore::new(most))),
+            histories: [Arc::new(Semaphore::new(MAX_HISTORIES))],
+            reservable: Arc::new(Semaphore::new(RESERVABLE_BYTES)),
             streams: Arc::new(Semaphore::new(MAX_STREAMS)),
             long_streams: Arc::new(Semaphore::new(MAX_LONG_STREAMS)),
         }
@@ -141,12 +164,31 @@ impl Budget {
             Kind::SlowReport => return Ok(acquire_all_permits(&self.lists).await),
             Kind::List => return Ok(acquire_all_permits(&self.lists[1..]).await),
             Kind::Lobby => return Ok(acquire_all_permits(&self.lists[2..]).await),
+            Kind::History => return Ok(acquire_all_permits(&self.histories).await),
             Kind::Watch => (&self.streams, MAX_STREAMS),
             Kind::Export | Kind::Reflection => (&self.long_streams, MAX_LONG_STREAMS),
             Kind::Unary | Kind::Read | Kind::ReportStream | Kind::Health | Kind::HealthWatch => return Ok(None),
         };
         let permit = Arc::clone(streams).try_acquire_owned().map_err(|_| TooManyStreams(limit))?;
         Ok(Some(Arc::from([permit])))
+    }
+
+    /// Extends `reserved` to cover a message of this size. Returns `false` if the connection has no room for it now.
+    pub fn try_reserve(&self, reserved: &mut Reservation, size: usize) -> bool {
+        let held = reserved.0.as_ref().map_or(0, OwnedSemaphorePermit::num_permits);
+        let missing = bytes_to_reserve(size).saturating_sub(u32::try_from(held).unwrap_or(u32::MAX));
+        let Ok(mut permit) = Arc::clone(&self.reservable).try_acquire_many_owned(missing) else { return false };
+        if let Some(held) = reserved.0.take() {
+            permit.merge(held);
+        }
+        reserved.0 = Some(permit);
+        true
+    }
+
+    /// Waits until the connection has room for a message of this size.
+    pub async fn reserve(&self, size: usize) -> Reservation {
+        // The semaphore is never closed.
+        Reservation(Arc::clone(&self.reservable).acquire_many_owned(bytes_to_reserve(size)).await.ok())
     }
 
     /// Counts `bytes` more bytes of an incomplete request. Returns `false` if the connection's incomplete requests then
@@ -162,20 +204,25 @@ impl Budget {
 
     /// Charges the client for wasted work, such as a cancelled call or a bad token.
     pub fn charge_wasted_call(&self) {
-        self.wasted.fetch_add(WASTED_CALL_BYTES, Ordering::Relaxed);
+        self.charge_bytes(WASTED_CALL_BYTES);
     }
 
-    /// Returns the bytes charged for cancelled or rejected calls, and resets the count.
+    /// Throttles the client as if it had sent this many more bytes.
+    pub fn charge_bytes(&self, bytes: usize) {
+        self.wasted.fetch_add(bytes, Ordering::Relaxed);
+    }
+
+    /// Returns the bytes that were charged, and resets the count.
     pub fn take_wasted_bytes(&self) -> usize {
         self.wasted.swap(0, Ordering::Relaxed)
     }
 
-    /// Counts these response bytes as unread until the transport drops them.
-    pub fn track_unread(self: &Arc<Self>, bytes: Bytes, permit: Permit) -> Bytes {
+    /// Counts these response bytes as unread until the transport drops them, and keeps `held` alive for as long.
+    pub fn track_unread(self: &Arc<Self>, bytes: Bytes, held: impl Send + 'static) -> Bytes {
         let period = self.period.load(Ordering::Relaxed) % 2;
         self.unread[period].fetch_add(bytes.len(), Ordering::Relaxed);
         self.total_unread.fetch_add(bytes.len(), Ordering::Relaxed);
-        Bytes::from_owner(UnreadBytes { bytes, budget: Arc::clone(self), period, _permit: permit })
+        Bytes::from_owner(UnreadBytes { bytes, budget: Arc::clone(self), period, _held: held })
     }
 
     /// Starts a new read period. Returns `false` if the client left a response unread for the whole period that just
@@ -192,20 +239,20 @@ impl Budget {
 }
 
 /// Unread response bytes. The transport drops them once they are written to the socket or the call is cancelled.
-struct UnreadBytes {
+struct UnreadBytes<T> {
     bytes: Bytes,
     budget: Arc<Budget>,
     period: usize,
-    _permit: Permit,
+    _held: T,
 }
 
-impl AsRef<[u8]> for UnreadBytes {
+impl<T> AsRef<[u8]> for UnreadBytes<T> {
     fn as_ref(&self) -> &[u8] {
         &self.bytes
     }
 }
 
-impl Drop for UnreadBytes {
+impl<T> Drop for UnreadBytes<T> {
     fn drop(&mut self) {
         self.budget.unread[self.period].fetch_sub(self.bytes.len(), Ordering::Relaxed);
         self.budget.total_unread.fetch_sub(self.bytes.len(), Ordering::Relaxed);

@@ -3,11 +3,14 @@
 use std::net::{IpAddr, Ipv6Addr};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use tokio::sync::watch;
+use tokio::time::timeout;
 
 use super::memory::Budget;
 use super::ticket::Ticket;
+use crate::world::Stopwatch;
 
 /// Information about the client's connection, which every request carries in its extensions.
 #[derive(Clone, Debug, Default)]
@@ -23,6 +26,8 @@ pub(in crate::grpc) struct Peer {
     /// Whether the client has sent nothing since the connection began to close. HTTP/2 sends a ping at that moment, so
     /// silence means that the client is unresponsive. `None` for HTTP/1.1.
     pub is_silent: Option<Arc<AtomicBool>>,
+    /// Whether the call is an endless stream that has this HTTP/1.1 connection to itself.
+    pub is_occupied_by_stream: bool,
     /// The handle through which the connection is counted against the connection limits.
     pub ticket: Option<Arc<Ticket>>,
 }
@@ -30,7 +35,7 @@ pub(in crate::grpc) struct Peer {
 impl Peer {
     /// Whether the dealer closed the connection while the client was still responsive.
     pub fn is_closed_by_dealer(&self) -> bool {
-        *self.closing.0.borrow() && !self.is_silent.as_ref().is_some_and(|flag| flag.load(Ordering::Relaxed))
+        self.closing.has_fired() && !self.is_silent.as_ref().is_some_and(|flag| flag.load(Ordering::Relaxed))
     }
 }
 
@@ -45,20 +50,44 @@ pub(in crate::grpc) fn client_network(address: IpAddr) -> IpAddr {
 
 /// Signals that a connection is closing, so that its endless streams end instead of keeping it open.
 #[derive(Clone, Debug)]
-pub(in crate::grpc) struct CloseSignal(watch::Receiver<bool>);
+pub(in crate::grpc) struct CloseSignal {
+    is_closing: watch::Receiver<bool>,
+    /// If set, the signal also fires when the stopwatch reaches this age.
+    max_age: Option<(Stopwatch, Duration)>,
+}
 
 impl CloseSignal {
     /// Creates the signal and its sender, which sends `true` when the connection begins to close.
     pub fn new() -> (watch::Sender<bool>, CloseSignal) {
-        let (sender, receiver) = watch::channel(false);
-        (sender, CloseSignal(receiver))
+        let (sender, is_closing) = watch::channel(false);
+        (sender, CloseSignal { is_closing, max_age: None })
     }
 
-    /// Waits until the connection begins to close.
+    /// Makes the signal fire after `age` at the latest.
+    pub(super) fn limit_age(&mut self, age: Duration) {
+        self.max_age = Some((Stopwatch::start(), age));
+    }
+
+    fn time_left(&self) -> Option<Duration> {
+        self.max_age.as_ref().map(|(stopwatch, age)| age.saturating_sub(stopwatch.elapsed()))
+    }
+
+    fn has_fired(&self) -> bool {
+        *self.is_closing.borrow() || self.time_left() == Some(Duration::ZERO)
+    }
+
+    /// Waits until the signal fires.
     pub async fn wait(mut self) {
-        if self.0.wait_for(|&is_closing| is_closing).await.is_err() {
-            // The connection is already gone, so there is no client to notify.
-            std::future::pending::<()>().await;
+        let time_left = self.time_left();
+        let closing = async {
+            if self.is_closing.wait_for(|&is_closing| is_closing).await.is_err() {
+                // The connection is already gone, so there is no client to notify.
+                std::future::pending::<()>().await;
+            }
+        };
+        match time_left {
+            Some(time_left) => _ = timeout(time_left, closing).await,
+            None => closing.await,
         }
     }
 }

@@ -9,13 +9,15 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::net::TcpStream;
 use tokio::time::{Interval, MissedTickBehavior, Sleep, interval, sleep};
+use tokio_rustls::server::TlsStream;
 
 use super::memory::Budget;
 use crate::world::Stopwatch;
 
-/// The length of the HTTP/2 preface, which a client sends first.
-const PREFACE_BYTES: usize = 24;
+/// The bytes that an HTTP/2 client sends first.
+const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 /// How long the client may take to send the preface, in seconds.
 const PREFACE_TIMEOUT: u32 = 10;
 /// How long a client has to read a response, in seconds. This is checked only once per period, so a stalled client may
@@ -23,6 +25,10 @@ const PREFACE_TIMEOUT: u32 = 10;
 const READ_PERIOD: u32 = 15;
 /// Replaces `READ_PERIOD` while the unread responses of all connections use too much memory.
 const SHORT_READ_PERIOD: u32 = 1;
+/// How long an HTTP/1.1 client may leave data unacknowledged. HTTP/1.1 has no pings, but streams send something every
+/// 15 seconds, so a reader that has vanished is detected within 40 seconds.
+#[cfg(target_os = "linux")]
+const ACK_TIMEOUT: Duration = Duration::from_secs(20);
 /// How long to wait for the client to close its side of the connection after we close ours, in seconds.
 const CLOSE_TIMEOUT: u32 = 2;
 
@@ -81,7 +87,7 @@ pub(in crate::grpc) struct CloseCounts {
 pub(super) struct FailureCounter(Mutex<Option<(io::Error, u64)>>);
 
 impl FailureCounter {
-    pub fn record_bytes_read(&self, error: io::Error) {
+    pub fn record_failure(&self, error: io::Error) {
         let mut failures = self.0.lock();
         let count = failures.as_ref().map_or(0, |(_, count)| *count);
         *failures = Some((error, count + 1));
@@ -93,8 +99,25 @@ impl FailureCounter {
 }
 
 /// A byte stream to and from a client, with or without TLS.
-pub(in crate::grpc) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
-impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
+pub(super) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {
+    /// Makes the operating system close the connection if the client stops acknowledging data. Only Linux can do this.
+    fn set_ack_timeout(&self);
+}
+
+impl Stream for TcpStream {
+    fn set_ack_timeout(&self) {
+        // An error can be ignored: it means that the connection is lost, so the next read fails.
+        #[cfg(target_os = "linux")]
+        let _ = socket2::SockRef::from(self).set_tcp_user_timeout(Some(ACK_TIMEOUT));
+    }
+}
+
+impl Stream for TlsStream<TcpStream> {
+    fn set_ack_timeout(&self) {
+        self.get_ref().0.set_ack_timeout();
+    }
+}
+
 pub(super) type Socket = Box<dyn Stream>;
 
 /// A client's connection.
@@ -115,6 +138,8 @@ pub(super) struct Connection {
     limit: ReadThrottle,
     /// Set by the transport when the connection begins to close, and cleared when anything arrives from the client.
     pub is_silent: Arc<AtomicBool>,
+    /// Set once the client has sent something other than the HTTP/2 preface.
+    pub is_http1: Arc<AtomicBool>,
 }
 
 impl Connection {
@@ -126,13 +151,14 @@ impl Connection {
             stream,
             budget,
             closed,
-            missing_preface: PREFACE_BYTES,
+            missing_preface: PREFACE.len(),
             every_second,
             seconds: 0,
             blocked: 0,
             is_shut_down: false,
             limit: ReadThrottle::new(),
             is_silent: Arc::default(),
+            is_http1: Arc::default(),
         }
     }
 
@@ -169,7 +195,25 @@ impl Connection {
         self.check_client_not_stalled(cx)?;
         let written = write(Pin::new(&mut self.stream), cx);
         self.blocked = if written.is_pending() { self.blocked.max(1) } else { 0 };
-        written
+        self.count_timeout(written)
+    }
+
+    /// Counts the connection as not reading if the operating system has closed it because of `ACK_TIMEOUT`.
+    fn count_timeout<T>(&self, outcome: Poll<io::Result<T>>) -> Poll<io::Result<T>> {
+        if matches!(&outcome, Poll::Ready(Err(error)) if error.kind() == ErrorKind::TimedOut) {
+            self.closed.not_reading.fetch_add(1, Ordering::Relaxed);
+        }
+        outcome
+    }
+
+    /// Compares the next bytes from the client with the rest of the HTTP/2 preface.
+    fn match_preface(&mut self, received: &[u8]) {
+        let expected = &PREFACE[PREFACE.len() - self.missing_preface..];
+        self.missing_preface = self.missing_preface.saturating_sub(received.len());
+        if received.iter().zip(expected).any(|(received, expected)| received != expected) {
+            self.is_http1.store(true, Ordering::Relaxed);
+            self.stream.set_ack_timeout();
+        }
     }
 }
 
@@ -183,12 +227,14 @@ impl AsyncRead for Connection {
             self.is_silent.store(false, Ordering::Relaxed);
         }
         let bytes = buffer.filled().len() - before;
-        self.missing_preface = self.missing_preface.saturating_sub(bytes);
+        if self.missing_preface > 0 {
+            self.match_preface(&buffer.filled()[before..]);
+        }
         if bytes > 0 {
             let wasted = self.budget.take_wasted_bytes();
             self.limit.record_bytes_read(bytes + wasted);
         }
-        read
+        self.count_timeout(read)
     }
 }
 

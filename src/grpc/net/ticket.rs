@@ -79,25 +79,27 @@ pub(in crate::grpc) struct Ticket {
 }
 
 impl Ticket {
-    /// Admits the connection on behalf of `caller`. Call this for each authorised call.
+    /// Admits the connection on behalf of `caller`. Call this for each authorised call. `is_stream` means that the call
+    /// occupies the connection until it closes.
     ///
     /// # Errors
     /// If there is no room for the connection.
-    pub fn admit(&self, caller: &Caller) -> Result<(), Limit> {
-        self.admit_as(Some(caller))
+    pub fn admit(&self, caller: &Caller, is_stream: bool) -> Result<(), Limit> {
+        self.admit_as(Some(caller), is_stream)
     }
 
     /// Like `admit`, but for a client that is known only by its address.
     pub fn admit_by_address(&self) -> Result<(), Limit> {
-        self.admit_as(None)
+        self.admit_as(None, false)
     }
 
-    fn admit_as(&self, caller: Option<&Caller>) -> Result<(), Limit> {
+    fn admit_as(&self, caller: Option<&Caller>, is_stream: bool) -> Result<(), Limit> {
         let is_player = caller.is_some_and(|caller| caller.player.is_some());
         let is_admitted = if is_player { &self.admits_players } else { &self.admits_others };
-        if !is_admitted.load(Ordering::Relaxed) {
+        if is_stream || !is_admitted.load(Ordering::Relaxed) {
             let mut shared = self.tickets.0.lock();
-            let victim = shared.admission.admit(self.id, QuotaOwner::for_caller(caller, Some(self.address)))?;
+            let victim =
+                shared.admission.admit(self.id, QuotaOwner::for_caller(caller, Some(self.address)), is_stream)?;
             shared.evict(victim);
             is_admitted.store(true, Ordering::Relaxed);
         }

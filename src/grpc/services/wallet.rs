@@ -166,7 +166,7 @@ fn damaged_transfer_status(transfer: &StoredTransfer, why: &str, next_page_token
     let cause = Status::from(DealerError::Corrupt(format!("transfer {seq} of the wallet {wallet}: {why}")));
     let details =
         ErrorDetails::with_error_info("RECORD_DAMAGED", DOMAIN, [("nextPageToken".to_owned(), next_page_token)]);
-    Status::with_error_details(cause.code(), cause.message(), details)
+    Status::with_error_details_and_metadata(cause.code(), cause.message(), details, cause.metadata().clone())
 }
 
 /// Reads a wallet after a command has moved its chips. If the read fails, the error says that the command was

@@ -1,26 +1,28 @@
-//! Implements `WatchService`: live updates of tables and hands. The generated server would encode each message once per
-//! watcher, so this implementation replaces it and encodes a table update once for all spectators.
+//! Implements `WatchService`: live updates of tables and hands. This replaces the generated server, for three reasons:
+//! - A table update is encoded once for all spectators, instead of once per watcher.
+//! - tonic would keep a buffer as large as the stream's largest message, outside the connection's budget.
+//! - tonic would poll for the next message before it sends one. A client that stops reading could then leave the stream
+//!   in the middle of a read from the store, where it holds a permit and a connection.
 
 use std::convert::Infallible;
-use std::marker::PhantomData;
-use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
-use futures_util::stream::try_unfold;
+use futures_util::stream::{self, BoxStream, StreamExt, try_unfold};
+use http_body::Frame;
+use http_body_util::StreamBody;
 use prost::Message;
-use prost::bytes::BufMut;
-use tokio_stream::Stream;
 use tonic::body::Body;
-use tonic::codec::{Codec, EncodeBuf, Encoder};
-use tonic::codegen::{Service, http};
-use tonic::server::{Grpc, NamedService};
-use tonic::{Request, Response, Status};
+use tonic::codegen::http::header::CONTENT_TYPE;
+use tonic::codegen::{Bytes, Service, http};
+use tonic::metadata::{GRPC_CONTENT_TYPE, MetadataMap};
+use tonic::server::NamedService;
+use tonic::{Request, Status, Streaming};
 use tonic_prost::ProstDecoder;
-use tower::service_fn;
 
 use crate::dealer::{Dealer, HandUpdate, Presence, TableUpdate};
 use crate::grpc::convert::{self, ValidateAll};
+use crate::grpc::layers::connect::frame_header;
 use crate::grpc::net::BoxFuture;
 use crate::grpc::net::memory::MAX_REQUEST_BYTES;
 use crate::grpc::net::peer::Peer;
@@ -28,9 +30,8 @@ use crate::grpc::{access, status};
 use crate::pb;
 use crate::pb::watch_service_server::SERVICE_NAME;
 
-/// A response that is already encoded as protobuf, so that several watchers can share its bytes.
-type EncodedMessage = Arc<[u8]>;
-type StreamResponse = Response<Pin<Box<dyn Stream<Item = Result<EncodedMessage, Status>> + Send>>>;
+/// The messages of a stream, each with its gRPC prefix.
+type Frames = BoxStream<'static, Result<Bytes, Status>>;
 
 #[derive(Clone)]
 pub(super) struct WatchApi(pub Arc<Dealer>);
@@ -50,28 +51,45 @@ impl Service<http::Request<Body>> for WatchApi {
 
     fn call(&mut self, request: http::Request<Body>) -> Self::Future {
         let dealer = Arc::clone(&self.0);
-        Box::pin(async move {
-            let method = request.uri().path().rsplit('/').next();
-            Ok(match method {
-                Some("WatchTable") => {
-                    let watch = service_fn(move |request| watch_table(Arc::clone(&dealer), request));
-                    grpc_handler().server_streaming(watch, request).await
-                }
-                Some("WatchHand") => {
-                    let watch = service_fn(move |request| watch_hand(Arc::clone(&dealer), request));
-                    grpc_handler().server_streaming(watch, request).await
-                }
-                _ => status::no_such_method().into_http(),
-            })
-        })
+        let start = async move {
+            match request.uri().path().rsplit('/').next() {
+                Some("WatchTable") => watch_table(dealer, decode_request(request).await?).await,
+                Some("WatchHand") => watch_hand(dealer, decode_request(request).await?).await,
+                _ => Err(status::no_such_method()),
+            }
+        };
+        Box::pin(async move { Ok(start.await.map_or_else(Status::into_http, build_response)) })
     }
 }
 
-fn grpc_handler<T: Message + Default + Send + 'static>() -> Grpc<PreEncodedCodec<T>> {
-    Grpc::new(PreEncodedCodec(PhantomData)).apply_max_message_size_config(Some(MAX_REQUEST_BYTES), None)
+async fn decode_request<T: Message + Default + Send + 'static>(
+    request: http::Request<Body>,
+) -> Result<Request<T>, Status> {
+    let (head, body) = request.into_parts();
+    let mut messages = Streaming::new_request(ProstDecoder::<T>::default(), body, None, Some(MAX_REQUEST_BYTES));
+    let missing = || status::unreadable_request(tonic::Code::InvalidArgument, "the request has no message");
+    let message = messages.message().await?.ok_or_else(missing)?;
+    Ok(Request::from_parts(MetadataMap::from_headers(head.headers), head.extensions, message))
 }
 
-async fn watch_table(dealer: Arc<Dealer>, request: Request<pb::WatchTableRequest>) -> Result<StreamResponse, Status> {
+fn build_response(frames: Frames) -> http::Response<Body> {
+    let frames = stream::unfold(Some(frames), |frames| async move {
+        let mut frames = frames?;
+        Some(match frames.next().await.unwrap_or_else(|| Err(Status::ok(""))) {
+            Ok(message) => (Frame::data(message), Some(frames)),
+            Err(end) => (Frame::trailers(status::status_to_trailers(&end)), None),
+        })
+    });
+    let mut response = http::Response::new(Body::new(StreamBody::new(frames.fuse().map(Ok::<_, Status>))));
+    response.headers_mut().insert(CONTENT_TYPE, GRPC_CONTENT_TYPE);
+    response
+}
+
+fn add_prefix(message: &[u8]) -> Bytes {
+    [&frame_header(0, message.len()), message].concat().into()
+}
+
+async fn watch_table(dealer: Arc<Dealer>, request: Request<pb::WatchTableRequest>) -> Result<Frames, Status> {
     let peer: Peer = request.extensions().get().cloned().unwrap_or_default();
     let (requester, request) = access::authorise(request)?;
     let (table, viewer) =
@@ -80,24 +98,24 @@ async fn watch_table(dealer: Arc<Dealer>, request: Request<pb::WatchTableRequest
     let watch = dealer.watch_table(table, &viewer, from).await?;
     let player = requester.caller.player.clone();
     let presence = player.map(|player| Presence::new(dealer, table, player, move || peer.is_closed_by_dealer()));
-    Ok(Response::new(Box::pin(try_unfold((watch, presence), |(mut watch, mut presence)| async move {
+    Ok(Box::pin(try_unfold((watch, presence), |(mut watch, mut presence)| async move {
         let update = watch.next().await?;
         if let Some(presence) = &mut presence {
             presence.update(&update.table);
         }
         let message = update.message.get_or_init(|| encode_table_update(&update).encode_to_vec().into());
-        Ok(Some((Arc::clone(message), (watch, presence))))
-    }))))
+        Ok(Some((add_prefix(message), (watch, presence))))
+    })))
 }
 
-async fn watch_hand(dealer: Arc<Dealer>, request: Request<pb::WatchHandRequest>) -> Result<StreamResponse, Status> {
+async fn watch_hand(dealer: Arc<Dealer>, request: Request<pb::WatchHandRequest>) -> Result<Frames, Status> {
     let (_, request) = access::authorise(request)?;
     let (hand, viewer) = (convert::parse_hand_id(&request.hand_id), convert::parse_viewer(&request.as_player)).all()?;
     let from = convert::decode_hand_cursor(&request.resume_token, hand)?;
     let watch = dealer.watch_hand(hand, &viewer, from).await?;
-    Ok(Response::new(Box::pin(try_unfold(watch, |mut watch| async move {
-        Ok(watch.next().await?.map(|update| (encode_hand_update(&update).encode_to_vec().into(), watch)))
-    }))))
+    Ok(Box::pin(try_unfold(watch, |mut watch| async move {
+        Ok(watch.next().await?.map(|update| (add_prefix(&encode_hand_update(&update).encode_to_vec()), watch)))
+    })))
 }
 
 fn encode_table_update(update: &TableUpdate) -> pb::WatchTableResponse {
@@ -116,35 +134,5 @@ fn encode_hand_update(update: &HandUpdate) -> pb::WatchHandResponse {
         hand: Some(convert::hand_to_proto(&update.hand)),
         events: update.events.iter().map(|event| convert::event_to_proto(event, &update.known)).collect(),
         resume_token: convert::encode_hand_cursor(update.hand.id, update.hand.tip),
-    }
-}
-
-/// A codec that decodes requests normally and sends responses that are already encoded.
-struct PreEncodedCodec<T>(PhantomData<T>);
-
-struct PassthroughEncoder;
-
-impl<T: Message + Default + Send + 'static> Codec for PreEncodedCodec<T> {
-    type Encode = EncodedMessage;
-    type Decode = T;
-    type Encoder = PassthroughEncoder;
-    type Decoder = ProstDecoder<T>;
-
-    fn encoder(&mut self) -> PassthroughEncoder {
-        PassthroughEncoder
-    }
-
-    fn decoder(&mut self) -> ProstDecoder<T> {
-        ProstDecoder::default()
-    }
-}
-
-impl Encoder for PassthroughEncoder {
-    type Item = EncodedMessage;
-    type Error = Status;
-
-    fn encode(&mut self, message: EncodedMessage, buffer: &mut EncodeBuf<'_>) -> Result<(), Status> {
-        buffer.put_slice(&message);
-        Ok(())
     }
 }

@@ -3,6 +3,7 @@
 //! to retry.
 
 pub(super) mod access;
+mod dealer;
 mod outages;
 pub(super) mod rejection;
 
@@ -12,20 +13,22 @@ use prost::Message;
 use prost_types::Any;
 use tonic::body::Body;
 use tonic::codegen::http::{HeaderMap, Response};
+use tonic::metadata::{MetadataMap, MetadataValue};
 use tonic::{Code, Status};
 use tonic_types::pb::{BadRequest as WrongFields, ErrorInfo, RetryInfo, bad_request::FieldViolation};
 
 use super::convert::{self, BadRequest};
 use super::net::admission::Limit;
 use super::net::memory::MAX_REQUEST_BYTES;
-use crate::dealer::{Crowd, DealerError, Turn};
+use crate::dealer::{DealerError, Turn};
 use crate::pb::ErrorReason;
-use crate::store::StoreError;
 use crate::telemetry;
-use crate::tlog::LogError;
 
 /// The `domain` of every `google.rpc.ErrorInfo` that the dealer sends.
 pub const DOMAIN: &str = "razz.dealer.v1";
+
+/// The header or trailer that repeats an error's reason, for programs that cannot decode the error's details.
+pub(super) const REASON_HEADER: &str = "razz-reason";
 
 /// The message that callers receive for an internal error.
 const INTERNAL_ERROR_MESSAGE: &str = "internal error; see the dealer's log for details";
@@ -79,7 +82,9 @@ impl StatusParts {
         self.details.insert(0, pack_any("google.rpc.ErrorInfo", &info));
         let status =
             tonic_types::pb::Status { code: self.code.into(), message: message.clone(), details: self.details };
-        Status::with_details(self.code, message, status.encode_to_vec().into())
+        let mut metadata = MetadataMap::new();
+        metadata.insert(REASON_HEADER, MetadataValue::from_static(name));
+        Status::with_details_and_metadata(self.code, message, status.encode_to_vec().into(), metadata)
     }
 }
 
@@ -102,6 +107,14 @@ pub(super) fn request_timed_out(limit: Duration) -> Status {
 /// Returns the status for a request that the server cannot decode.
 pub(super) fn unreadable_request(code: Code, message: impl Into<String>) -> Status {
     StatusParts::new(code, ErrorReason::RequestUnreadable).into_status(message.into())
+}
+
+/// Returns the status for a request that exceeds the size limit, before or after decompression.
+pub(super) fn request_too_long() -> Status {
+    let parts = StatusParts::new(Code::InvalidArgument, ErrorReason::RequestUnreadable);
+    parts
+        .with_metadata("limit", &MAX_REQUEST_BYTES)
+        .into_status(format!("the request is longer than {MAX_REQUEST_BYTES} bytes"))
 }
 
 /// Returns the status for an internal error. The details are only in the dealer's log.
@@ -130,7 +143,8 @@ pub(super) fn command_interrupted(why: &dyn std::fmt::Display) -> Status {
 
 /// Returns the status for a call to an unknown method.
 pub(super) fn no_such_method() -> Status {
-    let message = "there is no such method; the service may be older than the client, or the path may be misspelt";
+    let message = "there is no such method: expected a path such as /razz.dealer.v1.DealerService/Act. If the path is \
+                   right, the service is older than the client";
     StatusParts::new(Code::Unimplemented, ErrorReason::MethodNotFound).into_status(message.to_owned())
 }
 
@@ -158,8 +172,11 @@ pub(super) fn rate_limited(what: &str, limit: u32, retry_after: Duration) -> Sta
 /// Returns the status for a call on a connection that exceeds a connection limit.
 pub(super) fn too_many_connections(limit: Limit) -> Status {
     let (count, scope) = describe_limit(limit);
-    let message =
-        format!("too many connections {scope} (the limit is {count}): reuse an open connection, or retry later");
+    let advice = match limit {
+        Limit::Streams(_) => "close a stream, or use HTTP/2, where streams share a connection",
+        _ => "reuse an open connection, or retry later",
+    };
+    let message = format!("too many connections {scope} (the limit is {count}): {advice}");
     let parts = StatusParts::new(Code::ResourceExhausted, ErrorReason::Overloaded).with_metadata("limit", &count);
     parts.retry_after(RETRY_DELAY).into_status(message)
 }
@@ -176,11 +193,20 @@ pub(super) fn stream_closed(evicted_for: Option<Limit>) -> Status {
     parts.retry_after(RETRY_DELAY).into_status(message)
 }
 
+/// Returns the final status of a watch stream whose next message does not fit into its connection's memory budget.
+pub(super) fn no_room_for_message() -> Status {
+    let message =
+        "this connection has too many large responses that are still unread: read them, and resume the stream";
+    let parts = StatusParts::new(Code::Unavailable, ErrorReason::StreamClosed).retry_after(RETRY_DELAY);
+    parts.into_status(message.to_owned())
+}
+
 const fn describe_limit(limit: Limit) -> (u32, &'static str) {
     match limit {
         Limit::Total(count) => (count, "to this dealer"),
         Limit::Address(count) => (count, "from one address"),
         Limit::Player(count) => (count, "from one player"),
+        Limit::Streams(count) => (count, "for one caller's streams over HTTP/1.1"),
     }
 }
 
@@ -208,17 +234,9 @@ pub(super) fn add_error_reason(mut response: Response<Body>) -> Response<Body> {
 
 /// Converts a transport error into a status with a reason. Returns `None` if the code is not that of a transport error.
 fn convert_transport_error(status: &Status) -> Option<Status> {
-    let original = status.message().to_owned();
     Some(match status.code() {
-        Code::Internal => unreadable_request(Code::InvalidArgument, original),
-        Code::OutOfRange => {
-            let message = format!("the request is longer than {MAX_REQUEST_BYTES} bytes");
-            let parts = StatusParts::new(Code::InvalidArgument, ErrorReason::RequestUnreadable);
-            parts.with_metadata("limit", &MAX_REQUEST_BYTES).into_status(message)
-        }
-        // The method exists, but the request's compression algorithm is not supported. The original message lists the
-        // supported algorithms.
-        Code::Unimplemented if !original.is_empty() => unreadable_request(Code::Unimplemented, original),
+        Code::Internal => unreadable_request(Code::InvalidArgument, status.message()),
+        Code::OutOfRange => request_too_long(),
         Code::Unimplemented => no_such_method(),
         _ => return None,
     })
@@ -242,132 +260,4 @@ fn invalid_field_parts(error: &BadRequest) -> StatusParts {
     let mut parts = StatusParts::new(Code::InvalidArgument, ErrorReason::FieldInvalid);
     parts.details.push(pack_any("google.rpc.BadRequest", &fields));
     parts
-}
-
-impl From<DealerError> for Status {
-    fn from(error: DealerError) -> Status {
-        let mut parts = dealer_error_parts(&error);
-        let is_fault = matches!(parts.code, Code::Internal | Code::DataLoss | Code::Unavailable);
-        // These errors are routine: streams end when the dealer stops, and a hand takes a moment to reach the signed
-        // log.
-        let is_routine = matches!(error, DealerError::Closed | DealerError::Log(LogError::NotLoggedYet));
-        if parts.code == Code::Unavailable && !is_routine {
-            // Rate-limit the log line, because clients keep retrying such calls.
-            outages::log_error_throttled(parts.reason, &error.to_string());
-        } else if is_fault && !is_routine {
-            // Log server errors once, here. Rejected requests are not server errors.
-            tracing::error!(reason = parts.reason.as_str_name(), "{error}");
-        }
-        let message = match &error {
-            // Hide the details from the caller. The operator finds them in the log.
-            DealerError::Broken(_) => INTERNAL_ERROR_MESSAGE.to_owned(),
-            _ => error.to_string(),
-        };
-        if parts.code == Code::DataLoss
-            && let Some(month) = StoreError::parse_missing_month(&message)
-        {
-            parts = parts.with_metadata("missingMonth", &month);
-        }
-        parts.into_status(message)
-    }
-}
-
-fn dealer_error_parts(error: &DealerError) -> StatusParts {
-    match error {
-        DealerError::Invalid(fields) => invalid_field_parts(fields),
-        DealerError::Rejected { why, hand, turn } => rejection::rejection_parts(why, *hand).with_turn(turn.as_deref()),
-        DealerError::Store(error) => store_error_parts(error),
-        DealerError::Log(error) => log_error_parts(error),
-        DealerError::UpgradeNotFinished(_) => StatusParts::failed_precondition(ErrorReason::UpgradeNotFinished),
-        DealerError::RequestIdReused => StatusParts::failed_precondition(ErrorReason::RequestIdReused),
-        DealerError::TableUnknown(_) => StatusParts::new(Code::NotFound, ErrorReason::TableNotFound),
-        DealerError::PlayerUnknown(_) => StatusParts::new(Code::NotFound, ErrorReason::PlayerNotFound),
-        DealerError::NotATournament(_) => StatusParts::failed_precondition(ErrorReason::NotATournament),
-        DealerError::ScriptMismatch(_) => StatusParts::failed_precondition(ErrorReason::ScriptMismatch),
-        DealerError::TableExists(_) => StatusParts::new(Code::AlreadyExists, ErrorReason::TableAlreadyExists),
-        DealerError::HandUnknown(_) => StatusParts::new(Code::NotFound, ErrorReason::HandNotFound),
-        DealerError::PlatformOnly(what) => access::platform_only_error(what),
-        DealerError::NotInHand => StatusParts::failed_precondition(ErrorReason::NotInHand),
-        DealerError::HandChanged { latest, turn, .. } => StatusParts::new(Code::Aborted, ErrorReason::HandChanged)
-            .with_metadata("seq", latest)
-            .with_turn(turn.as_deref()),
-        DealerError::BalanceTooLow { balance, .. } => {
-            StatusParts::failed_precondition(ErrorReason::BalanceTooLow).with_metadata("balance", balance)
-        }
-        DealerError::ChipLimit => StatusParts::failed_precondition(ErrorReason::ChipLimitReached),
-        DealerError::HandArchived { .. } => StatusParts::failed_precondition(ErrorReason::HandArchived),
-        DealerError::PlaceUnknown => StatusParts::new(Code::InvalidArgument, ErrorReason::ResumeTokenInvalid),
-        DealerError::TooSlow => StatusParts::new(Code::ResourceExhausted, ErrorReason::ReaderTooSlow),
-        DealerError::Closed => StatusParts::new(Code::Unavailable, ErrorReason::StreamClosed),
-        DealerError::Busy => StatusParts::new(Code::Unavailable, ErrorReason::Conflict),
-        DealerError::Crowded { crowd, limit } => {
-            let parts = StatusParts::new(Code::ResourceExhausted, ErrorReason::Overloaded)
-                .with_metadata("limit", limit)
-                .retry_after(RETRY_DELAY);
-            if *crowd == Crowd::Reconciliations { parts.with_cause("RECONCILE_RUNNING") } else { parts }
-        }
-        DealerError::AnswerUnread(why) => {
-            let failure = match dealer_error_parts(why) {
-                // The command was committed, but reading its result failed temporarily. A retry with the same
-                // `request_id` gets the response.
-                StatusParts { code: Code::Unavailable | Code::ResourceExhausted, .. } => {
-                    StatusParts::new(Code::Unavailable, ErrorReason::OutcomeUnknown)
-                }
-                permanent => permanent,
-            };
-            failure.with_metadata("committed", &true)
-        }
-        DealerError::NoEntropy => StatusParts::new(Code::Unavailable, ErrorReason::RandomnessUnavailable),
-        DealerError::DeckUnreadable { .. } => StatusParts::new(Code::DataLoss, ErrorReason::DeckUnreadable),
-        DealerError::FormatTooNew(format) => record_too_new((*format).into()),
-        DealerError::Corrupt(_) => StatusParts::new(Code::DataLoss, ErrorReason::RecordDamaged),
-        DealerError::Broken(_) => StatusParts::new(Code::Internal, ErrorReason::Internal),
-    }
-}
-
-/// Builds the status for a record in a newer format. It is retryable, because another dealer may run a newer version.
-fn record_too_new(format: i64) -> StatusParts {
-    StatusParts::new(Code::Unavailable, ErrorReason::RecordTooNew).with_metadata("format", &format)
-}
-
-fn log_error_parts(error: &LogError) -> StatusParts {
-    match error {
-        LogError::NotSigned | LogError::OtherKey(_) | LogError::NameTaken => {
-            StatusParts::failed_precondition(ErrorReason::LogNotSigned)
-        }
-        LogError::NotLoggedYet => {
-            StatusParts::new(Code::Unavailable, ErrorReason::NotLoggedYet).retry_after(RETRY_DELAY)
-        }
-        LogError::Forked(_) => StatusParts::new(Code::DataLoss, ErrorReason::LogForked),
-        LogError::Differs(_) => StatusParts::new(Code::DataLoss, ErrorReason::RecordDamaged),
-        LogError::CursorUnknown => StatusParts::new(Code::InvalidArgument, ErrorReason::ResumeTokenInvalid),
-        LogError::TooNew(format) => record_too_new((*format).into()),
-        LogError::Store(error) => store_error_parts(error),
-    }
-}
-
-fn store_error_parts(error: &StoreError) -> StatusParts {
-    let unavailable = |reason| StatusParts::new(Code::Unavailable, reason);
-    match error {
-        // These errors need an operator, but a retry is still worthwhile: it may arrive after the fix, or reach another
-        // dealer.
-        StoreError::Unreachable(_)
-        | StoreError::Busy
-        | StoreError::Held
-        | StoreError::NotMigrated { .. }
-        | StoreError::Unusable(_) => unavailable(ErrorReason::DatabaseUnavailable),
-        StoreError::KeyRetired => unavailable(ErrorReason::KeyRetired),
-        StoreError::OutcomeUnknown => unavailable(ErrorReason::OutcomeUnknown),
-        StoreError::NotCashier => StatusParts::failed_precondition(ErrorReason::NotCashier),
-        StoreError::Suspended => StatusParts::failed_precondition(ErrorReason::PlayerSuspended),
-        StoreError::Corrupt(_) => StatusParts::new(Code::DataLoss, ErrorReason::RecordDamaged),
-        StoreError::NewerFormat { found, .. } => record_too_new(*found),
-        // The dealer handles these errors internally, so reaching this arm is a bug.
-        StoreError::Conflict
-        | StoreError::DuplicateRequest
-        | StoreError::BalanceTooLow
-        | StoreError::ChipLimit
-        | StoreError::KeyNeeded
-        | StoreError::KeyUnknown => StatusParts::new(Code::Internal, ErrorReason::Internal),
-    }
 }

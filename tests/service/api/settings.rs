@@ -59,8 +59,8 @@ fn invalid_settings() -> Vec<(pb::TableSettings, &'static str, &'static str)> {
         (with_rules(|rules| rules.mucked_hands = 9), "rules.mucked_hands", "this version knows"),
         (with_rules(|rules| rules.odd_chip = 3), "rules.odd_chip", "this version knows"),
         // The rake must be set explicitly, so that it cannot be forgotten.
-        (pb::TableSettings { rake: None, ..valid_settings() }, "rake", "{none: true}"),
-        (with_rake(0, 0, &[]), "rake", "{none: true}"),
+        (pb::TableSettings { rake: None, ..valid_settings() }, "rake", "{\"none\": true}"),
+        (with_rake(0, 0, &[]), "rake", "{\"none\": true}"),
         (with_rake(1, 0, &[]), "rake.step", "from 1"),
         (with_rake(0, 20, &[]), "rake.amount", "from 1"),
         (with_rake(21, 20, &[]), "rake.amount", "from 1 to the step, 20"),
@@ -240,7 +240,7 @@ async fn invalid_settings_update_is_rejected() {
             invalid_field("update_mask", "at least one setting"),
         ),
         // Required settings can be changed, but not cleared.
-        (change!(tables.update_table(update(bare(), &["rake"]))), invalid_field("settings.rake", "{none: true}")),
+        (change!(tables.update_table(update(bare(), &["rake"]))), invalid_field("settings.rake", "{\"none\": true}")),
         (change!(tables.update_table(update(bare(), &["stakes"]))), invalid_field("settings.stakes", "small_bet")),
         (change!(tables.update_table(update(bare(), &["rules"]))), invalid_field("settings.rules", "preset")),
         (

@@ -1,7 +1,7 @@
 //! Tests of showing, exporting and replaying hand histories.
 
 mod events;
-mod export;
+pub mod export;
 mod phh;
 mod replay;
 mod show;

@@ -13,6 +13,7 @@ mod outgoing_https;
 mod player_data;
 mod presence;
 mod provider;
+mod renewal;
 mod requests;
 mod roles;
 mod streams;

@@ -14,11 +14,15 @@ use tonic::transport::Channel;
 use tonic::{Request, Status};
 
 use super::auth_server::{AuthServer, TABLE, issue_token, signing_key};
+use crate::json::stream_client::{FORMATS, error_reason};
 use crate::json::{HttpClient, method_descriptor};
 
 const PACKAGE: &str = "razz.dealer.v1";
 /// An ID that belongs to no table or hand.
 const UNKNOWN_ID: &str = "0198c0de-0000-7000-8000-0000000000ff";
+
+/// The reasons which mean that a call was not authorised.
+const DENIALS: [&str; 3] = ["NOT_ALLOWED", "NOT_AUTHENTICATED", "METHOD_NOT_FOUND"];
 
 /// The request fields that identify a player. A platform may set them to any player.
 const PLAYER_FIELDS: [&str; 2] = ["player_id", "as_player"];
@@ -97,7 +101,7 @@ fn build_request(kind: &MessageDescriptor, hand: &str, player: &str) -> (Dynamic
 }
 
 /// Calls a method, and returns the error reason if access is denied or the method does not exist. Any other error means
-/// that the caller was authorised. Also checks that the JSON call has the same outcome.
+/// that the caller was authorised. Also checks that the other protocols have the same outcome.
 async fn denial_reason(
     (channel, http): &(Channel, HttpClient),
     name: &str,
@@ -115,19 +119,24 @@ async fn denial_reason(
     let error = response.err();
     compare_json(http, name, message, token, error.as_ref()).await;
     let reason = error.map(|status| reason(&status));
-    reason.filter(|reason| ["NOT_ALLOWED", "NOT_AUTHENTICATED", "METHOD_NOT_FOUND"].contains(&&reason[..]))
+    reason.filter(|reason| DENIALS.contains(&&reason[..]))
 }
 
 async fn compare_json(http: &HttpClient, name: &str, message: &DynamicMessage, token: &str, error: Option<&Status>) {
-    let json = serde_json::to_string(message).expect("JSON");
     let bearer = format!("Bearer {token}");
     let headers = [("content-type", "application/json"), ("authorization", &bearer)];
-    let reply = http.post(name, &headers[..if token.is_empty() { 1 } else { 2 }], json).await;
+    let headers = &headers[..if token.is_empty() { 1 } else { 2 }];
     let method = method_descriptor(name);
-    match error {
-        _ if method.is_server_streaming() => reply.assert_error(415, "gRPC or gRPC-Web, or receive webhooks"),
-        Some(error) => reply.assert_matches_grpc(error),
-        None => _ = reply.message(method.output()),
+    if !method.is_server_streaming() {
+        let reply = http.post(name, headers, serde_json::to_string(message).expect("JSON")).await;
+        return error.map_or_else(|| _ = reply.message(method.output()), |error| reply.assert_matches_grpc(error));
+    }
+    let denial = |reason: String| DENIALS.contains(&&*reason).then_some(reason);
+    for format in FORMATS {
+        let first = http.open_stream(format, name, &headers[1..], message).await.next::<()>().await;
+        let found = first.err().map(|error| error_reason(&error).to_owned());
+        // Other errors can differ. For example, only one reconciliation runs at a time.
+        assert_eq!(found.and_then(denial), error.map(reason).and_then(denial), "{name} as {format:?}");
     }
 }
 

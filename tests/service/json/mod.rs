@@ -1,7 +1,11 @@
-//! Tests unary calls as JSON over HTTP. `identity::roles` compares JSON with gRPC for every method and role.
+//! Tests JSON and Connect calls. `identity::roles` compares them with gRPC for every method and role.
 
 mod calls;
+pub mod compression;
+mod connections;
 mod rejected_requests;
+pub mod stream_client;
+mod streams;
 
 use std::net::SocketAddr;
 use std::sync::LazyLock;
@@ -9,8 +13,8 @@ use std::sync::LazyLock;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 use http_body_util::{BodyExt, Full};
-use hyper::body::Bytes;
-use hyper::{HeaderMap, Request};
+use hyper::body::{Bytes, Incoming};
+use hyper::{HeaderMap, Request, Response};
 use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
@@ -20,22 +24,26 @@ use razz_dealer::client::reason;
 use razz_dealer::pb;
 use serde_json::Value;
 use support::command::{ServeProcess, command};
+use support::http2::Route;
 use support::wait::WithTimeout;
 use tonic::body::Body;
 use tonic::{Code, Status};
 
-const JSON: (&str, &str) = ("content-type", "application/json");
+pub const JSON: (&str, &str) = ("content-type", "application/json");
 const DEPOSIT: &str = "WalletService/Deposit";
+pub const WATCH_TABLE: &str = "WatchService/WatchTable";
 
 pub fn method_descriptor(name: &str) -> MethodDescriptor {
-    static POOL: LazyLock<DescriptorPool> =
-        LazyLock::new(|| DescriptorPool::decode(pb::FILE_DESCRIPTOR_SET).expect("descriptors"));
+    static POOL: LazyLock<DescriptorPool> = LazyLock::new(|| {
+        let files = [pb::FILE_DESCRIPTOR_SET, tonic_health::pb::FILE_DESCRIPTOR_SET].concat();
+        DescriptorPool::decode(&files[..]).expect("descriptors")
+    });
     let (service, name) = name.split_once('/').expect("a service");
-    let service = POOL.get_service_by_name(&format!("razz.dealer.v1.{service}")).expect(service);
+    let service = POOL.services().find(|it| it.full_name().ends_with(service)).expect(service);
     service.methods().find(|method| method.name() == name).expect(name)
 }
 
-fn start_server(options: &[&str]) -> (tempfile::TempDir, ServeProcess) {
+pub fn start_server(options: &[&str]) -> (tempfile::TempDir, ServeProcess) {
     let folder = tempfile::tempdir().expect("a folder");
     let database = folder.path().join("x.db").display().to_string();
     let arguments = [&["serve", "--listen", "127.0.0.1:0", "--database", &database, "--log-json"], options].concat();
@@ -44,6 +52,10 @@ fn start_server(options: &[&str]) -> (tempfile::TempDir, ServeProcess) {
 
 fn deposit_request() -> pb::DepositRequest {
     pb::DepositRequest { player_id: "ann".into(), amount: 1000, request_id: "pay-17".into(), ..Default::default() }
+}
+
+pub fn watch_request() -> pb::WatchTableRequest {
+    pb::WatchTableRequest { table_id: support::requests::TABLE.to_owned(), ..Default::default() }
 }
 
 async fn assert_no_wallets(serve: &ServeProcess) {
@@ -55,19 +67,24 @@ pub struct HttpClient(Client<HttpConnector, Body>, SocketAddr);
 
 #[derive(Debug)]
 pub struct HttpResponse {
-    status: u16,
+    pub status: u16,
     headers: HeaderMap,
     body: Bytes,
 }
 
 impl HttpClient {
     pub fn new(address: SocketAddr, is_http2: bool) -> HttpClient {
-        let mut connector = HttpConnector::new();
-        connector.set_nodelay(true);
-        HttpClient(Client::builder(TokioExecutor::new()).http2_only(is_http2).build(connector), address)
+        HttpClient::with_route(&address.into(), is_http2)
     }
 
-    fn both_versions(address: SocketAddr) -> [HttpClient; 2] {
+    fn with_route(route: &Route, is_http2: bool) -> HttpClient {
+        let mut connector = HttpConnector::new();
+        connector.set_local_address(Some(route.from));
+        connector.set_nodelay(true);
+        HttpClient(Client::builder(TokioExecutor::new()).http2_only(is_http2).build(connector), route.to)
+    }
+
+    pub fn both_versions(address: SocketAddr) -> [HttpClient; 2] {
         [false, true].map(|is_http2| HttpClient::new(address, is_http2))
     }
 
@@ -75,12 +92,15 @@ impl HttpClient {
         self.send("POST", name, headers, Body::new(Full::new(body.into()))).await
     }
 
-    async fn send(&self, verb: &str, name: &str, headers: &[(&str, &str)], body: Body) -> HttpResponse {
+    async fn start(&self, verb: &str, name: &str, headers: &[(&str, &str)], body: Body) -> Response<Incoming> {
         let package = if name.contains('.') { "" } else { "razz.dealer.v1." };
         let request = Request::builder().method(verb).uri(format!("http://{}/{package}{name}", self.1));
         let request = headers.iter().fold(request, |request, (name, value)| request.header(*name, *value));
-        let response = self.0.request(request.body(body).expect("a request")).with_timeout("a response").await;
-        let (head, body) = response.expect("a response").into_parts();
+        self.0.request(request.body(body).expect("a request")).with_timeout("a response").await.expect("a response")
+    }
+
+    async fn send(&self, verb: &str, name: &str, headers: &[(&str, &str)], body: Body) -> HttpResponse {
+        let (head, body) = self.start(verb, name, headers, body).await.into_parts();
         let body = body.collect().with_timeout("a body").await.expect("a body").to_bytes();
         HttpResponse { status: head.status.as_u16(), headers: head.headers, body }
     }
@@ -120,6 +140,7 @@ impl HttpResponse {
         let json = self.json();
         assert_eq!(json["code"], code);
         assert_eq!(self.headers["razz-reason"], reason(error));
+        assert_eq!(error.metadata().get("razz-reason").expect("the reason as metadata"), &reason(error));
         assert_eq!(json["details"][0]["debug"]["reason"], reason(error));
         let details = tonic_types::pb::Status::decode(error.details()).expect("details").details;
         // Skip the first detail, which holds the reason, because its metadata is encoded in no fixed order.

@@ -6,12 +6,16 @@ use http_body_util::StreamBody;
 use hyper::Request;
 use hyper::body::{Bytes, Frame};
 use prost::Message;
+use razz_dealer::pb;
+use support::command::free_address;
 use support::http2::grpc_frame;
+use support::requests::{TABLE, create, fresh_id, settings};
 use support::wait::WithTimeout;
 use tonic::Status;
 use tonic::body::Body;
 
 use super::{DEPOSIT, HttpClient, JSON, assert_no_wallets, deposit_request, start_server};
+use crate::telemetry::prometheus::{http_request, metric_value};
 
 const VALID_BODY: &str = r#"{"playerId": "ann", "amount": 5, "requestId": "a"}"#;
 const PAGE_ORIGIN: &str = "https://poker.example";
@@ -38,17 +42,18 @@ async fn error_for_invalid_json_includes_field_and_expected_value() {
             .assert_error(400, "amount: expected a whole number");
     }
     let update = "TableService/UpdateTable";
+    let hex_cut = format!(r#""cut": "{}""#, "0f".repeat(32));
     let long_name = format!("\"{}\": 1", "x".repeat(60_000));
     for (method, fields, message) in [
         (DEPOSIT, r#""amount": 1, "amount": 2"#, "amount: expected only one value"),
         (DEPOSIT, r#""amount": null, "\u0061mount": 2"#, "duplicate"),
         (DEPOSIT, r#""playerId": "ann", "player_id": "bob""#, "duplicate"),
         (DEPOSIT, r#""playerId": 7"#, "player_id: expected a string"),
-        (DEPOSIT, r#""\u001b[2J": null"#, r"\u{1b}[2J: expected one of playerId, "),
+        (DEPOSIT, r#""\u001b[2J": null"#, r"\u{1b}[2J: expected a known field, but this is an unknown field"),
         (DEPOSIT, &long_name, "unknown field"),
         ("DealerService/GetHand", r#""asplayer": "ann""#, "asPlayer"),
-        ("DealerService/Act", r#""action": "fold""#, "ACTION_TYPE_FOLD"),
-        (update, r#""settings": {"guest": ["ann"]}"#, "settings.guest: expected one of"),
+        ("DealerService/Act", r#""action": "fold""#, "one of ACTION_TYPE_FOLD"),
+        (update, r#""settings": {"guest": ["ann"]}"#, "settings.guest: expected a known field"),
         (update, r#""settings": {"guests": {"playerIds": "ann"}}"#, "player_ids: expected an array"),
         (update, r#""settings": {"guests": {"playerIds": [null]}}"#, "player_ids: expected an array"),
         (update, r#""settings": {"stakes": {"ante": 1, "ante": 2}}"#, "settings.stakes.ante: expected only one"),
@@ -56,11 +61,56 @@ async fn error_for_invalid_json_includes_field_and_expected_value() {
         (update, r#""settings": {"dealAfter": "3é"}"#, "\"30s\""),
         (update, r#""settings": {"tournament": {"startTime": "2026-01-0é"}}"#, "RFC 3339"),
         (update, r#""settings": {"tournament": {"levels": [{}, {"x": 1}]}}"#, "levels[1].x: "),
-        (update, r#""updateMask": "rules.max_raises""#, "camelCase"),
+        (update, r#""updateMask": ["rake"]"#, "one string with commas"),
+        (update, r#""settings": {"rules": []}"#, "settings.rules: expected an object; an empty object is {}"),
+        (update, "'tableId': 'x'", "double quotes"),
+        (update, r#""settings": {"guests": ["ann"]}"#, "Its fields are: playerIds"),
+        ("FairnessService/Cut", &hex_cut, "cut: expected a string in base64, not in hex"),
+        ("TableService/CreateTable", r#""settings": {"rules": {}}"#, "knows: RULES_PRESET_FULL_TILT, "),
     ] {
         http.post(method, &[JSON], format!("{{{fields}}}")).await.assert_error(400, message);
     }
     assert_no_wallets(&serve).await;
+}
+
+#[tokio::test]
+async fn advice_in_an_error_works_as_json() {
+    let (_folder, serve) = start_server(&["--http-json"]);
+    serve.client().await.tables.create_table(create(TABLE, settings(pb::RulesPreset::Club))).await.expect("a table");
+    let http = HttpClient::new(serve.addr(), false);
+    let update = async |mask: &str, settings: &str| {
+        let fields = format!(r#""tableId": "{TABLE}", "requestId": "{}", "updateMask": {mask}"#, fresh_id());
+        http.post("TableService/UpdateTable", &[JSON], format!(r#"{{{fields}, "settings": {settings}}}"#)).await
+    };
+    let rules = r#"{"rules": {"maxRaises": 5}}"#;
+    update(r#""settings.rules.maxRaises""#, rules).await.assert_error(400, r#"expected "rules.max_raises"; "#);
+    for mask in [r#""rules.max_raises""#, r#""rules.maxRaises""#, r#""displayName, rules.max_raises""#] {
+        let response = update(mask, rules).await;
+        assert_eq!(response.json()["table"]["settings"]["rules"]["maxRaises"], 5, "{response:?}");
+    }
+    update(r#""rake""#, "{}").await.assert_error(400, r#"{"none": true}"#);
+    assert_eq!(update(r#""rake""#, r#"{"rake": {"none": true}}"#).await.status, 200);
+}
+
+#[tokio::test]
+async fn request_rejected_for_its_headers_is_counted() {
+    let metrics = free_address();
+    let (_folder, serve) = start_server(&["--http-json", "--metrics-listen", &metrics.to_string()]);
+    let http = HttpClient::new(serve.addr(), false);
+    for (headers, status, count) in [
+        (&[("content-type", "text/plain")][..], "UNIMPLEMENTED", 1),
+        (&[("content-type", "application/grpc")], "UNIMPLEMENTED", 2),
+        (&[JSON, ("content-encoding", "br")], "UNIMPLEMENTED", 3),
+        (&[JSON, ("connect-timeout-ms", "5s")], "INVALID_ARGUMENT", 1),
+        (&[JSON, ("origin", PAGE_ORIGIN)], "PERMISSION_DENIED", 1),
+    ] {
+        http.post(DEPOSIT, headers, VALID_BODY).await;
+        let (_, text) = http_request(metrics, "GET /metrics").await;
+        let labels = [("rpc_method", "razz.dealer.v1.WalletService/Deposit"), ("rpc_response_status_code", status)];
+        assert_eq!(metric_value(&text, "rpc_server_call_duration_seconds_count", &labels), Some(count), "{headers:?}");
+    }
+    let (_, text) = http_request(metrics, "GET /metrics").await;
+    assert_eq!(metric_value(&text, "razz_refusals_total", &[("reason", "NOT_ALLOWED")]), Some(1), "{text}");
 }
 
 #[tokio::test]
@@ -70,13 +120,14 @@ async fn invalid_http_headers_and_paths_are_rejected() {
         for (method, headers, status, message) in [
             (DEPOSIT, &[("content-type", "application/x-www-form-urlencoded")][..], 415, "curl --json"),
             (DEPOSIT, &[("content-type", "application/proto")], 400, "decode"),
-            (DEPOSIT, &[JSON, ("content-encoding", "gzip")], 501, "identity"),
+            (DEPOSIT, &[JSON, ("content-encoding", "br")], 501, "expected gzip"),
             (DEPOSIT, &[JSON, ("connect-timeout-ms", "5s")], 400, "milliseconds"),
             (DEPOSIT, &[JSON, ("connect-protocol-version", "2")], 400, "expected 1"),
             ("WalletService/Deposit?currency=play", &[JSON], 400, "not in the URL"),
             ("WalletService/deposit", &[JSON], 501, "no such method"),
             ("grpc.health.v1.Health/Other", &[JSON], 501, "no such method"),
-            ("WatchService/WatchTable", &[("content-type", "application/connect+json")], 415, "webhooks"),
+            ("WatchService/WatchTable", &[("content-type", "application/proto")], 415, "server-sent events"),
+            (DEPOSIT, &[("content-type", "application/connect+json")], 415, "not a stream"),
         ] {
             http.post(method, headers, VALID_BODY).await.assert_error(status, message);
         }

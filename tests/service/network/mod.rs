@@ -9,6 +9,7 @@ mod open_files;
 mod resources;
 mod saturation;
 mod tls;
+mod unread;
 mod web;
 
 use std::net::Ipv4Addr;
@@ -35,9 +36,7 @@ fn full_page_request() -> pb::ListTablesRequest {
 
 /// Returns the resident memory of the dealer's process, in bytes.
 fn resident_bytes(serve: &ServeProcess) -> usize {
-    let status = std::fs::read_to_string(format!("/proc/{}/status", serve.pid())).expect("the process runs");
-    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).expect("its memory");
-    line.trim().trim_end_matches(" kB").parse::<usize>().expect("a number") * 1024
+    serve.memory_bytes("VmRSS")
 }
 
 async fn create_thousand_tables(client: &Client) {

@@ -1,9 +1,10 @@
-//! Converts a gRPC status to a Connect error response.
+//! Converts a gRPC status to a Connect error.
 
 use std::sync::Arc;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
+use http_body_util::Full;
 use prost::Message;
 use prost_reflect::DynamicMessage;
 use prost_types::Any;
@@ -11,16 +12,16 @@ use serde::Serialize;
 use serde_json::Value;
 use tonic::body::Body;
 use tonic::codegen::http::header::{ALLOW, WWW_AUTHENTICATE};
-use tonic::codegen::http::{HeaderName, HeaderValue, Response, StatusCode};
+use tonic::codegen::http::{HeaderValue, Response, StatusCode};
 use tonic::{Code, Status};
-use tonic_types::StatusExt;
 
-use super::Codec;
 use super::json::{DESCRIPTORS, WITH_ZERO_VALUES};
+use super::{Codec, Format, frame_header};
 use crate::grpc::net::memory::Budget;
+use crate::grpc::status::REASON_HEADER;
 
-/// The header that carries an error's reason, for programs without a protobuf library.
-pub(in crate::grpc) const REASON: HeaderName = HeaderName::from_static("razz-reason");
+/// The flag that marks the last frame of a Connect stream.
+const END_OF_STREAM: u8 = 2;
 
 #[derive(Serialize)]
 struct ErrorBody<'a> {
@@ -36,15 +37,49 @@ struct Detail<'a> {
     debug: Option<Value>,
 }
 
-pub(super) fn build_error_response(error: &Status, budget: &Arc<Budget>) -> Response<Body> {
-    let (code, http) = to_connect_code(error.code());
+/// Returns the error as one line of JSON.
+pub(super) fn to_json(error: &Status) -> String {
+    let (code, _) = to_connect_code(error.code());
     let details = tonic_types::pb::Status::decode(error.details()).unwrap_or_default().details;
     let body = ErrorBody { code, message: error.message(), details: details.iter().map(to_connect_detail).collect() };
-    let text = serde_json::to_string(&body).unwrap_or_default() + "\n";
-    let mut response = Codec::Json.build_response(budget.track_unread(text.into(), None));
+    serde_json::to_string(&body).unwrap_or_default()
+}
+
+/// Returns the frame that ends a Connect stream with this status.
+pub(super) fn to_last_frame(end: &Status) -> Vec<u8> {
+    let text = if end.code() == Code::Ok {
+        "{}".to_owned()
+    } else {
+        let reasons = Value::from_iter(find_reason(end));
+        format!(r#"{{"error":{},"metadata":{{"{REASON_HEADER}":{reasons}}}}}"#, to_json(end))
+    };
+    [&frame_header(END_OF_STREAM, text.len()), text.as_bytes()].concat()
+}
+
+fn find_reason(error: &Status) -> Option<&str> {
+    error.metadata().get(REASON_HEADER)?.to_str().ok()
+}
+
+/// If `error` is about the resume token, adds that the token came from a header and not from the body.
+pub(super) fn mention_event_id(error: Status) -> Status {
+    if find_reason(&error) != Some("RESUME_TOKEN_INVALID") {
+        return error;
+    }
+    let message = format!("{}. This request's token is the header Last-Event-ID", error.message());
+    Status::with_details_and_metadata(error.code(), message, error.details().to_vec().into(), error.metadata().clone())
+}
+
+/// Builds the response to a call that has failed before its first message.
+pub(super) fn build_error_response(error: &Status, format: Format, budget: &Arc<Budget>) -> Response<Body> {
+    let to_body = |bytes: Vec<u8>| Body::new(Full::new(budget.track_unread(bytes.into(), ())));
+    if let Format::Stream(_) = format {
+        return format.build_response(to_body(to_last_frame(error)));
+    }
+    let mut response = Format::Unary(Codec::Json).build_response(to_body((to_json(error) + "\n").into_bytes()));
+    let (_, http) = to_connect_code(error.code());
     set_status(&mut response, StatusCode::from_u16(http).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR));
-    if let Some(reason) = error.get_details_error_info().and_then(|info| info.reason.parse().ok()) {
-        response.headers_mut().insert(REASON, reason);
+    if let Some(reason) = find_reason(error).and_then(|reason| reason.parse().ok()) {
+        response.headers_mut().insert(REASON_HEADER, reason);
     }
     response
 }

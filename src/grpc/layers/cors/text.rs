@@ -54,6 +54,10 @@ impl Mode {
     }
 }
 
+pub(in crate::grpc::layers) fn is_grpc_web(media_type: &str) -> bool {
+    Mode::from_media_type(media_type).is_some()
+}
+
 /// Translates between text and binary mode, for an inner service that accepts only binary gRPC-Web.
 #[derive(Clone)]
 pub(in crate::grpc) struct TextModeService<S>(pub S);
@@ -208,7 +212,7 @@ mod tests {
         let has_unread = || !(budget.start_next_read_period() & budget.start_next_read_period());
         let counted = Arc::clone(&budget);
         let service = service_fn(move |_| {
-            let response = counted.track_unread(vec![7; CHUNK_BYTES + 1].into(), None);
+            let response = counted.track_unread(vec![7; CHUNK_BYTES + 1].into(), ());
             std::future::ready(Ok::<_, Infallible>(Response::new(Full::new(response))))
         });
         let request = Request::post("/").header(CONTENT_TYPE, TEXT).body(Body::empty()).expect("a request");

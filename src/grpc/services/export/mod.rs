@@ -132,5 +132,6 @@ fn skipped_hands_status(skipped: SkippedHands, listed: &[HandId], cause: Option<
     let (reason, mut metadata) =
         cause.get_details_error_info().map(|info| (info.reason, info.metadata)).unwrap_or_default();
     metadata.extend([("hand_ids".to_owned(), ids.join(",")), ("count".to_owned(), skipped.count.to_string())]);
-    Status::with_error_details(cause.code(), message, ErrorDetails::with_error_info(reason, DOMAIN, metadata))
+    let details = ErrorDetails::with_error_info(reason, DOMAIN, metadata);
+    Status::with_error_details_and_metadata(cause.code(), message, details, cause.metadata().clone())
 }

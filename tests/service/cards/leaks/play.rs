@@ -17,6 +17,7 @@ use super::body::{Body, RecordedResponse};
 use super::responses::without_time;
 use super::service::{Plan, Service};
 use super::streams::Streams;
+use crate::json::HttpClient;
 
 const PLAYERS: i32 = 5;
 /// The seat of the player with a card key, whose cards leave the service only sealed.
@@ -27,6 +28,7 @@ const FORMATS: [pb::ExportFormat; 4] =
 
 pub struct RunDriver {
     pub client: Client,
+    pub http: HttpClient,
     service: Service,
     bots: Bots,
     /// Whether each hand is also watched through streams. This is off on Postgres, where the dealer polls for other
@@ -305,7 +307,15 @@ pub async fn run(folder: &Path, plan: &Plan) -> Vec<RecordedResponse> {
     let client = Client::connect(address).await.expect("a client");
     let bots = Bots::new(plan.seed);
     let with_streams = !plan.is_postgres();
-    let mut driver = RunDriver { client, service, bots, with_streams, responses: Vec::new(), request_count: 0 };
+    let mut driver = RunDriver {
+        client,
+        http: HttpClient::new(address, true),
+        service,
+        bots,
+        with_streams,
+        responses: Vec::new(),
+        request_count: 0,
+    };
     driver.set_up().await;
     for number in (1..).take(plan.decks.len()) {
         driver.play_hand(number).await;

@@ -165,7 +165,8 @@ fn run_service_subprocess() {
         let dealer = start_dealer(plan).await;
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         println!("{REPLY_PREFIX}{}", listener.local_addr().expect("an address"));
-        tokio::spawn(grpc::serve(listener, Arc::clone(&dealer), std::future::pending()));
+        let incoming = grpc::Incoming::from(listener).with_http_json(true);
+        tokio::spawn(grpc::serve(incoming, Arc::clone(&dealer), std::future::pending()));
         let next_line = || std::io::stdin().lines().next();
         while spawn_blocking(next_line).await.expect("joined").is_some() {
             dealer.log().catch_up().await.expect("the log");

@@ -16,9 +16,9 @@ use super::dealer_with_key_file;
 /// Enough raises for the hand to exceed 4 MiB, even in protobuf.
 const RAISES: i64 = 36_000;
 
-/// Plays a hand with [`RAISES`] raises. For speed, the raises that follow the completion are inserted directly into the
+/// Plays a hand with this many raises. For speed, the raises that follow the completion are inserted directly into the
 /// database.
-async fn play_long_hand(db: &TestDb) -> String {
+pub async fn play_long_hand(db: &TestDb, raises: i64) -> String {
     let dealer = dealer_with_key_file(db).await;
     let mut settings = settings();
     settings.rules.heads_up_cap = HeadsUpCap::NotHeadsUp;
@@ -40,7 +40,7 @@ async fn play_long_hand(db: &TestDb) -> String {
     dealer.close().await;
     let mut tip = hand.tip;
     let mut rows = Vec::new();
-    for (raise, &seat) in (1..=RAISES).zip(seats.iter().cycle()) {
+    for (raise, &seat) in (1..=raises).zip(seats.iter().cycle()) {
         record.origin.request_id = format!("raise-{raise}");
         record.events = vec![Event::Raised { seat, to: chips(10 + 10 * raise), all_in: false }];
         let sealed = Sealed::next(&Stream::Hand(hand.id), tip, record.encode());
@@ -88,7 +88,7 @@ fn legacy_token_and_rest(first: &pb::ExportHandsResponse, line: &str) -> (String
 #[ignore = "needs an optimised build: tests/run"]
 async fn very_long_hand_can_be_exported_shown_and_proved() {
     let db = TestDb::sqlite();
-    let id = play_long_hand(&db).await;
+    let id = play_long_hand(&db, RAISES).await;
     let serve = db.serve();
     // This client has the default limit on message size.
     let channel = tonic::transport::Endpoint::new(format!("http://{}", serve.addr())).expect("an address");

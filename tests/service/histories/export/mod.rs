@@ -4,7 +4,7 @@
 mod damaged;
 mod escaping;
 mod interrupted;
-mod long_hands;
+pub mod long_hands;
 mod names;
 mod trackers;
 

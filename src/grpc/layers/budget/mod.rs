@@ -1,34 +1,36 @@
 //! The layer that charges the bytes of each call to its connection's [`Budget`], and rejects requests that are too
 //! large or too slow.
 
-use std::mem;
-use std::pin::Pin;
-use std::sync::Arc;
-use std::task::{Context, Poll, ready};
-use std::time::Duration;
+mod request;
+mod response;
 
-use futures_util::FutureExt;
-use http_body::{Body as HttpBody, Frame, SizeHint};
-use http_body_util::{BodyExt, Full};
-use tokio::time::{Sleep, sleep};
+use std::convert::Infallible;
+use std::mem;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+
+use futures_util::{FutureExt, stream};
+use http_body::{Body as HttpBody, Frame};
+use http_body_util::{BodyExt, Full, StreamBody};
 use tonic::Status;
 use tonic::body::Body;
 use tonic::codegen::http::{Request, Response};
 use tonic::codegen::{Bytes, Service, StdError};
-use tower::Layer;
+use tower::{Layer, ServiceExt};
 
+use self::request::RequestBody;
+pub(super) use self::request::read_to_end;
+use self::response::ResponseBody;
 use super::deadline;
 use super::limits::{CallGuard, CallerLimits, LimitExceeded};
 use crate::dealer::to_the_end;
 use crate::grpc::methods::{self, Kind};
 use crate::grpc::net::BoxFuture;
-use crate::grpc::net::memory::{Budget, CancelGuard, MAX_REQUEST_BYTES, Permit, SHORT_REQUEST_BYTES, TooManyStreams};
+use crate::grpc::net::memory::{Budget, CancelGuard, Reservation, TooManyStreams};
 use crate::grpc::net::peer::Peer;
 use crate::grpc::status;
 use crate::identity::Caller;
 
-/// How long a request may take to arrive.
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// The length of the prefix that gRPC puts before each message.
 pub(super) const MESSAGE_HEADER_BYTES: usize = 5;
 
@@ -61,17 +63,16 @@ impl<S> BudgetService<S> {
 
 impl<S, B> Service<Request<Body>> for BudgetService<S>
 where
-    S: Service<Request<Body>, Response = Response<B>> + Clone + Send + 'static,
+    S: Service<Request<Body>, Response = Response<B>, Error = Infallible> + Clone + Send + 'static,
     S::Future: Send + 'static,
-    S::Error: Send,
     B: HttpBody<Data = Bytes> + Send + 'static,
     B::Error: Into<StdError>,
 {
     type Response = Response<Body>;
-    type Error = S::Error;
-    type Future = Pin<Box<dyn Future<Output = Result<Response<Body>, S::Error>> + Send>>;
+    type Error = Infallible;
+    type Future = BoxFuture<Result<Response<Body>, Infallible>>;
 
-    fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), S::Error>> {
+    fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
         self.inner.poll_ready(cx)
     }
 
@@ -105,27 +106,30 @@ where
                 }
             };
             let end = kind.is_endless().then(|| Box::pin(closing.wait().map(final_status)) as BoxFuture<Status>);
-            // A reflection call may keep its request stream open, so `REQUEST_TIMEOUT` does not apply. The size limit
-            // applies to the total of its messages.
-            let request = request.map(|body| RequestBody::wrap_with_limits(body, &budget, kind != Kind::Reflection));
-            let response = match (kind, &counted) {
-                (Kind::Lobby | Kind::List | Kind::SlowReport, Some(counted)) => {
-                    // Read the request before taking a permit. Otherwise a slow client could block other clients that
-                    // share its caller name or address.
-                    let request = match buffer_request(request).await {
-                        Ok(request) => request,
-                        Err(status) => return Ok(status::add_error_reason(status.into_http())),
-                    };
-                    let permit = counted.acquire_list_permit(kind).await;
-                    run_call(kind, inner.call(request).inspect(move |_| drop(permit))).await
+            let response = async {
+                // A reflection call may keep its request stream open, so `REQUEST_TIMEOUT` does not apply. The size
+                // limit applies to the total of its messages.
+                let (head, body) = request.into_parts();
+                let mut body = RequestBody::wrap_with_limits(body, &budget, kind != Kind::Reflection);
+                if kind != Kind::Reflection {
+                    // Read the whole request first. Otherwise a slow client could make the service hold a decoded
+                    // message, which can be far larger than its bytes, or a permit that other clients share.
+                    let bytes = Full::<Bytes>::from(read_to_end(body).await?);
+                    if kind.has_large_response() {
+                        let request = Request::from_parts(head, bytes);
+                        return Box::pin(run_large_read(inner, request, kind, &budget, counted.as_ref())).await;
+                    }
+                    body = Body::new(bytes);
                 }
-                _ => run_call(kind, inner.call(request)).await,
+                Ok((run_call(kind, inner.call(Request::from_parts(head, body))).await?, Reservation::default()))
             };
-            let Some(response) = response.transpose()? else {
-                return Ok(status::internal_error().into_http());
+            let (response, reserved) = match response.await {
+                Ok(response) => response,
+                Err(status) => return Ok(status::add_error_reason(status.into_http())),
             };
-            let respond = |body| ResponseBody { body: Body::new(body), budget, permit, end, _counted: counted };
-            Ok(response.map(|body| Body::new(respond(body))))
+            let charge =
+                |body| ResponseBody { body, kind, budget, permit, reserved, unread: None, end, _counted: counted };
+            Ok(response.map(|body| Body::new(charge(body))))
         };
         // Box the future, because each enclosing future would otherwise hold and move a copy of it.
         let respond = Box::pin(respond);
@@ -138,144 +142,74 @@ where
     }
 }
 
-/// Runs a call, and returns `None` if its task panics. `Read` and `Lobby` calls run in their own task, so that they
-/// hold their permits until the database is done, even if the client cancels. Slower kinds of read are dropped when the
-/// client cancels, and the store then cancels their SQL statements.
-async fn run_call<T: Send + 'static>(kind: Kind, call: impl Future<Output = T> + Send + 'static) -> Option<T> {
-    match kind {
-        Kind::Read | Kind::Lobby => to_the_end(async move { Ok(call.await) }).await.ok(),
-        _ => Some(call.await),
-    }
-}
-
-/// Buffers the whole request body.
-async fn buffer_request(request: Request<Body>) -> Result<Request<Body>, Status> {
-    let (head, body) = request.into_parts();
-    Ok(Request::from_parts(head, Body::new(Full::<Bytes>::from(read_to_end(body).await?))))
-}
-
-/// Reads a request body into one buffer. The frames are copied, because even a tiny frame keeps a whole transport
-/// buffer alive.
-pub(super) async fn read_to_end(mut body: Body) -> Result<Vec<u8>, Status> {
-    // Check the declared length before reading, so that a client that waits for `100 Continue` never sends an oversized
-    // body.
-    if body.size_hint().lower() > (MESSAGE_HEADER_BYTES + MAX_REQUEST_BYTES) as u64 {
-        return Err(request_too_long_error());
-    }
-    let mut bytes = Vec::new();
-    while let Some(frame) = body.frame().await {
-        bytes.extend_from_slice(&frame?.into_data().unwrap_or_default());
-    }
-    Ok(bytes)
-}
-
-/// Returns the error for an oversized request. [`status::add_error_reason`] later adds the size limit to the error.
-fn request_too_long_error() -> Status {
-    Status::out_of_range("the request is too long")
-}
-
-/// A request body with a timeout and a size limit.
-struct RequestBody {
-    body: Body,
-    budget: Arc<Budget>,
-    bytes: usize,
-    has_timeout: bool,
-    /// The timeout, which starts the first time that the service has to wait for the client's data.
-    timeout: Option<Pin<Box<Sleep>>>,
-}
-
-impl RequestBody {
-    fn wrap_with_limits(body: Body, budget: &Arc<Budget>, has_timeout: bool) -> Body {
-        Body::new(RequestBody { body, budget: Arc::clone(budget), bytes: 0, has_timeout, timeout: None })
-    }
-
-    fn count_bytes(&mut self, bytes: usize) -> Result<(), Status> {
-        self.bytes += bytes;
-        let has_room = self.budget.add_partial_request(bytes);
-        if self.bytes > MESSAGE_HEADER_BYTES + MAX_REQUEST_BYTES {
-            return Err(request_too_long_error());
+/// Runs a call. Quick reads run in their own task, so that they hold their database permits until the database is
+/// done, even if the client cancels. Slower kinds of read are dropped when the client cancels, and the store then
+/// cancels their SQL statements.
+async fn run_call<B>(
+    kind: Kind,
+    call: impl Future<Output = Result<Response<B>, Infallible>> + Send + 'static,
+) -> Result<Response<Body>, Status>
+where
+    B: HttpBody<Data = Bytes, Error: Into<StdError>> + Send + 'static,
+{
+    let Ok(response) = match kind {
+        Kind::Read | Kind::History | Kind::Lobby => {
+            to_the_end(async move { Ok(call.await) }).await.map_err(|_| status::internal_error())?
         }
-        // Accept short requests even if the budget is used up, because other clients may share this connection, for
-        // example through a proxy.
-        if has_room || self.bytes <= SHORT_REQUEST_BYTES { Ok(()) } else { Err(status::too_many_partial_requests()) }
-    }
+        _ => call.await,
+    };
+    Ok(response.map(Body::new))
 }
 
-impl HttpBody for RequestBody {
-    type Data = Bytes;
-    type Error = Status;
-
-    fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
-        if let Poll::Ready(frame) = Pin::new(&mut self.body).poll_frame(cx) {
-            let Some(Ok(frame)) = frame else { return Poll::Ready(frame) };
-            let counted = self.count_bytes(frame.data_ref().map_or(0, Bytes::len));
-            return Poll::Ready(Some(counted.map(|()| frame)));
-        }
-        if !self.has_timeout {
-            return Poll::Pending;
-        }
-        let timeout = self.timeout.get_or_insert_with(|| Box::pin(sleep(REQUEST_TIMEOUT)));
-        ready!(timeout.as_mut().poll(cx));
-        Poll::Ready(Some(Err(status::request_timed_out(REQUEST_TIMEOUT))))
-    }
-
-    fn is_end_stream(&self) -> bool {
-        self.body.is_end_stream()
-    }
-
-    fn size_hint(&self) -> SizeHint {
-        self.body.size_hint()
-    }
-}
-
-impl Drop for RequestBody {
-    fn drop(&mut self) {
-        self.budget.remove_partial_request(self.bytes);
-    }
-}
-
-/// A response body whose bytes count against the budget until the client has read them.
-struct ResponseBody {
-    body: Body,
-    budget: Arc<Budget>,
-    permit: Permit,
-    /// Set only for endless streams. Resolves to the stream's final status when the connection begins to close.
-    end: Option<BoxFuture<Status>>,
-    _counted: Option<CallGuard>,
-}
-
-impl HttpBody for ResponseBody {
-    type Data = Bytes;
-    type Error = Status;
-
-    fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
-        let Poll::Ready(frame) = Pin::new(&mut self.body).poll_frame(cx) else {
-            let Some(end) = &mut self.end else { return Poll::Pending };
-            let trailers = status::status_to_trailers(&ready!(end.as_mut().poll(cx)));
-            (self.end, self.body) = (None, Body::empty());
-            return Poll::Ready(Some(Ok(Frame::trailers(trailers))));
+/// Runs a read whose response can be large, and reserves the connection's memory for that response.
+///
+/// The size is known only afterwards. If the response does not fit, it is discarded, and the read runs again once the
+/// client has read enough of its other responses. So a call holds no response while it waits.
+async fn run_large_read<S, B>(
+    mut service: S,
+    request: Request<Full<Bytes>>,
+    kind: Kind,
+    budget: &Budget,
+    counted: Option<&CallGuard>,
+) -> Result<(Response<Body>, Reservation), Status>
+where
+    S: Service<Request<Body>, Response = Response<B>, Error = Infallible, Future: Send + 'static>,
+    B: HttpBody<Data = Bytes, Error: Into<StdError>> + Send + 'static,
+{
+    let mut reserved = Reservation::default();
+    loop {
+        let permit = match counted {
+            Some(counted) if kind != Kind::History => Some(counted.acquire_list_permit(kind).await),
+            _ => None,
         };
-        let counted = |frame: Frame<Bytes>| frame.map_data(|data| self.budget.track_unread(data, self.permit.clone()));
-        Poll::Ready(frame.map(|frame| frame.map(counted)))
-    }
-
-    fn is_end_stream(&self) -> bool {
-        self.body.is_end_stream()
-    }
-
-    fn size_hint(&self) -> SizeHint {
-        self.body.size_hint()
+        let Ok(ready) = service.ready().await;
+        let call = ready.call(request.clone().map(Body::new)).inspect(move |_| drop(permit));
+        let (head, body) = run_call(kind, call).await?.into_parts();
+        let body = body.collect().await?;
+        let Some(trailers) = body.trailers().cloned() else {
+            // An error has its status in the headers, and no body.
+            return Ok((Response::from_parts(head, Body::empty()), Reservation::default()));
+        };
+        let message = body.to_bytes();
+        let size = message.len();
+        if budget.try_reserve(&mut reserved, size) {
+            let frames = [Frame::data(message), Frame::trailers(trailers)].map(Ok::<_, Status>);
+            return Ok((Response::from_parts(head, Body::new(StreamBody::new(stream::iter(frames)))), reserved));
+        }
+        drop((message, reserved));
+        reserved = budget.reserve(size).await;
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use std::convert::Infallible;
     use std::future::{pending, ready};
+    use std::time::Duration;
 
     use tokio::time::timeout;
-    use tower::{ServiceExt, service_fn};
+    use tower::service_fn;
 
+    use super::request::REQUEST_TIMEOUT;
     use super::*;
     use crate::grpc::layers::limits::{Allowance, Allowances};
 

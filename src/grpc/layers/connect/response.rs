@@ -1,0 +1,227 @@
+//! Translates the body of a gRPC response to a Connect response, a Connect stream or server-sent events.
+
+use std::future::ready;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::stream::{self, Stream, StreamExt};
+use futures_util::{FutureExt, TryStreamExt};
+use http_body::Frame;
+use http_body_util::{BodyExt, Full, StreamBody};
+use tokio::task::yield_now;
+use tokio::time::timeout;
+use tonic::body::Body;
+use tonic::codegen::Bytes;
+use tonic::codegen::http::{HeaderMap, Response};
+use tonic::{Code, Status};
+
+use super::json::write::{JsonWriter, Layout};
+use super::{Codec, error, frame_header};
+use crate::grpc::layers::budget::MESSAGE_HEADER_BYTES;
+use crate::grpc::net::BoxFuture;
+use crate::grpc::net::memory::Budget;
+use crate::grpc::status;
+
+/// The size of a piece of JSON. The transport asks for the next piece only when it has room for it.
+const PIECE_BYTES: usize = 8 * 1024;
+/// The longest silence in an event stream, so that proxies do not close it.
+const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(15);
+/// A comment without a blank line after it, which some clients would report as an empty event.
+const KEEP_ALIVE: &[u8] = b": keep-alive\n";
+
+/// Reads the messages of a gRPC response.
+pub(super) struct Messages {
+    /// The call, until its response headers have arrived.
+    call: Option<BoxFuture<Response<Body>>>,
+    body: Body,
+    /// The messages that remain of the last frame. tonic never splits a message across frames.
+    rest: Bytes,
+}
+
+/// A message with its gRPC prefix, or the final status, which may be `OK`.
+type Item = Result<Bytes, Status>;
+
+impl Messages {
+    pub fn new(call: impl Future<Output = Response<Body>> + Send + 'static) -> Messages {
+        Messages { call: Some(call.boxed()), body: Body::empty(), rest: Bytes::new() }
+    }
+
+    /// Waits for the response headers, and returns their status if they have one. Cancel safe.
+    async fn read_headers(&mut self) -> Result<(), Status> {
+        let Some(call) = &mut self.call else { return Ok(()) };
+        let (head, body) = call.await.into_parts();
+        self.call = None;
+        self.body = body;
+        Status::from_header_map(&head.headers).map_or(Ok(()), Err)
+    }
+
+    /// Returns the next item. The message is not copied, so it still counts against the connection's memory budget.
+    /// Cancel safe.
+    async fn next(&mut self) -> Item {
+        self.read_headers().await?;
+        while self.rest.is_empty() {
+            let frame = self.body.frame().await.ok_or_else(status::internal_error)??;
+            self.rest = frame.into_data().map_err(|frame| read_status(&frame.into_trailers().unwrap_or_default()))?;
+        }
+        let Some(&[_, a, b, c, d]) = self.rest.first_chunk() else { return Err(status::internal_error()) };
+        let length = MESSAGE_HEADER_BYTES + u32::from_be_bytes([a, b, c, d]) as usize;
+        match length.cmp(&self.rest.len()) {
+            std::cmp::Ordering::Less => Ok(self.rest.split_to(length)),
+            std::cmp::Ordering::Equal => Ok(std::mem::take(&mut self.rest)),
+            std::cmp::Ordering::Greater => Err(status::internal_error()),
+        }
+    }
+
+    /// Returns `first`, if there is one, and all further items up to the status. If `reports_silence` is set,
+    /// `None` stands for a silence of `KEEP_ALIVE_INTERVAL`.
+    fn into_stream(self, first: Option<Item>, reports_silence: bool) -> impl Stream<Item = Option<Item>> + Send {
+        stream::unfold(Some((self, first)), move |state| async move {
+            let (mut messages, first) = state?;
+            let item = match first {
+                Some(first) => Some(first),
+                None if reports_silence => timeout(KEEP_ALIVE_INTERVAL, messages.next()).await.ok(),
+                None => Some(messages.next().await),
+            };
+            let has_ended = matches!(item, Some(Err(_)));
+            Some((item, (!has_ended).then_some((messages, None))))
+        })
+    }
+}
+
+fn read_status(trailers: &HeaderMap) -> Status {
+    Status::from_header_map(trailers).unwrap_or_else(status::internal_error)
+}
+
+/// The bytes to send for one item: a prefix, and then optionally a message as JSON with a suffix.
+#[derive(Clone)]
+struct Pieces {
+    prefix: Bytes,
+    json: Option<(JsonWriter, &'static [u8])>,
+}
+
+impl Pieces {
+    fn raw(bytes: impl Into<Bytes>) -> Pieces {
+        Pieces { prefix: bytes.into(), json: None }
+    }
+
+    fn json(prefix: Vec<u8>, layout: &'static Layout, frame: &Bytes, suffix: &'static [u8]) -> Pieces {
+        Pieces {
+            prefix: prefix.into(),
+            json: Some((JsonWriter::new(layout, frame.slice(MESSAGE_HEADER_BYTES..)), suffix)),
+        }
+    }
+}
+
+impl Iterator for Pieces {
+    type Item = Result<Bytes, Status>;
+
+    fn next(&mut self) -> Option<Result<Bytes, Status>> {
+        let prefix = std::mem::take(&mut self.prefix);
+        let Some((mut writer, suffix)) = self.json.take() else { return (!prefix.is_empty()).then_some(Ok(prefix)) };
+        let mut piece = Vec::with_capacity(PIECE_BYTES + PIECE_BYTES / 4);
+        piece.extend_from_slice(&prefix);
+        if let Err(error) = writer.write_piece(&mut piece, PIECE_BYTES) {
+            tracing::error!(%error, "a response cannot be written as JSON");
+            return Some(Err(status::internal_error()));
+        }
+        if writer.is_finished() {
+            piece.extend_from_slice(suffix);
+            // The transport may queue many short pieces, and counts only their lengths.
+            piece.shrink_to_fit();
+        } else {
+            self.json = Some((writer, suffix));
+        }
+        Some(Ok(piece.into()))
+    }
+}
+
+/// Builds the body of a response from the messages of a gRPC response.
+pub(super) struct Translator {
+    /// The type of the messages, or `None` if the method does not exist.
+    pub layout: Option<&'static Layout>,
+    pub budget: Arc<Budget>,
+}
+
+impl Translator {
+    /// Returns the body of a unary response. Only a body that fits into one piece has a known length.
+    pub async fn into_unary(self, mut messages: Messages, codec: Codec) -> Result<Body, Status> {
+        let frame = messages.next().await?;
+        let end = messages.next().await.err().unwrap_or_else(status::internal_error);
+        if end.code() != Code::Ok {
+            return Err(end);
+        }
+        if codec == Codec::Proto {
+            return Ok(Body::new(Full::new(frame.slice(MESSAGE_HEADER_BYTES..))));
+        }
+        let mut pieces = Pieces::json(Vec::new(), self.layout.ok_or_else(status::internal_error)?, &frame, b"\n");
+        let first = pieces.next().transpose()?.unwrap_or_default();
+        if pieces.json.is_none() {
+            return Ok(Body::new(Full::new(self.budget.track_unread(first, ()))));
+        }
+        Ok(self.build_body(stream::iter([Pieces::raw(first), pieces])))
+    }
+
+    /// Returns the body of a Connect stream, unless the call fails before its response headers.
+    pub async fn into_connect_stream(self, mut messages: Messages, codec: Codec) -> Result<Body, Status> {
+        messages.read_headers().await?;
+        let layout = self.layout.filter(|_| codec == Codec::Json);
+        let items = messages.into_stream(None, false).filter_map(ready).then(move |item| async move {
+            match (item, layout) {
+                (Ok(frame), Some(layout)) => add_length_prefix(Pieces::json(Vec::new(), layout, &frame, b"")).await,
+                (Ok(frame), None) => Pieces::raw(frame),
+                (Err(end), _) => Pieces::raw(error::to_last_frame(&end)),
+            }
+        });
+        Ok(self.build_body(items))
+    }
+
+    /// Returns the body of an event stream, unless the call fails before its first message.
+    ///
+    /// The events of a watch stream have their resume tokens as IDs. Such a stream has its own heartbeat, and must not
+    /// send comments: if the client left one unread, the stream would stall in the middle of a read from the store.
+    pub async fn into_events(self, mut messages: Messages, is_watch: bool) -> Result<Body, Status> {
+        let first = match timeout(KEEP_ALIVE_INTERVAL, messages.next()).await {
+            Ok(Err(error)) if error.code() != Code::Ok => return Err(error),
+            first => first.ok(),
+        };
+        let layout = self.layout.ok_or_else(status::no_such_method)?;
+        // Some proxies forward the headers only with the first bytes of the body.
+        let silence = (first.is_none() && !is_watch).then_some(None);
+        let items = stream::iter(silence).chain(messages.into_stream(first, !is_watch)).map(move |item| match item {
+            None => Pieces::raw(KEEP_ALIVE),
+            Some(Ok(frame)) => {
+                // A resume token is base64, so it cannot contain a line break.
+                let prefix = match is_watch.then(|| layout.find_resume_token(&frame[MESSAGE_HEADER_BYTES..])).flatten()
+                {
+                    Some(token) => [b"id: ", token, b"\ndata: "].concat(),
+                    None => b"data: ".to_vec(),
+                };
+                Pieces::json(prefix, layout, &frame, b"\n\n")
+            }
+            // Clients ignore an event without data.
+            Some(Err(end)) if end.code() == Code::Ok => Pieces::raw("event: end\ndata: {}\n\n"),
+            Some(Err(error)) => Pieces::raw(format!("event: error\ndata: {}\n\n", error::to_json(&error))),
+        });
+        Ok(self.build_body(items))
+    }
+
+    /// If a piece cannot be written, the body fails. The client then sees a broken response, never a complete one.
+    fn build_body(self, items: impl Stream<Item = Pieces> + Send + 'static) -> Body {
+        let frames = items.flat_map(stream::iter).map_ok(move |piece| Frame::data(self.budget.track_unread(piece, ())));
+        Body::new(StreamBody::new(frames))
+    }
+}
+
+/// Puts Connect's prefix before a message. The prefix has the length of the JSON, so a message that needs more than one
+/// piece is written twice, and the first result is only measured.
+async fn add_length_prefix(mut pieces: Pieces) -> Pieces {
+    let unwritten = pieces.clone();
+    // After an error, the second attempt fails too, and so ends the body.
+    let Some(Ok(first)) = pieces.next() else { return unwritten };
+    let mut length = first.len();
+    for piece in pieces.clone() {
+        length += piece.map_or(0, |piece| piece.len());
+        yield_now().await;
+    }
+    Pieces { prefix: [&frame_header(0, length)[..], &first].concat().into(), ..pieces }
+}

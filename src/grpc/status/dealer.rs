@@ -1,0 +1,137 @@
+//! Converts the errors of the dealer, its store and its signed log into gRPC statuses.
+
+use tonic::{Code, Status};
+
+use super::{INTERNAL_ERROR_MESSAGE, RETRY_DELAY, StatusParts, access, invalid_field_parts, outages, rejection};
+use crate::dealer::{Crowd, DealerError};
+use crate::pb::ErrorReason;
+use crate::store::StoreError;
+use crate::tlog::LogError;
+
+impl From<DealerError> for Status {
+    fn from(error: DealerError) -> Status {
+        let mut parts = dealer_error_parts(&error);
+        let is_fault = matches!(parts.code, Code::Internal | Code::DataLoss | Code::Unavailable);
+        // These errors are routine: streams end when the dealer stops, and a hand takes a moment to reach the signed
+        // log.
+        let is_routine = matches!(error, DealerError::Closed | DealerError::Log(LogError::NotLoggedYet));
+        if parts.code == Code::Unavailable && !is_routine {
+            // Rate-limit the log line, because clients keep retrying such calls.
+            outages::log_error_throttled(parts.reason, &error.to_string());
+        } else if is_fault && !is_routine {
+            // Log server errors once, here. Rejected requests are not server errors.
+            tracing::error!(reason = parts.reason.as_str_name(), "{error}");
+        }
+        let message = match &error {
+            // Hide the details from the caller. The operator finds them in the log.
+            DealerError::Broken(_) => INTERNAL_ERROR_MESSAGE.to_owned(),
+            _ => error.to_string(),
+        };
+        if parts.code == Code::DataLoss
+            && let Some(month) = StoreError::parse_missing_month(&message)
+        {
+            parts = parts.with_metadata("missingMonth", &month);
+        }
+        parts.into_status(message)
+    }
+}
+
+fn dealer_error_parts(error: &DealerError) -> StatusParts {
+    match error {
+        DealerError::Invalid(fields) => invalid_field_parts(fields),
+        DealerError::Rejected { why, hand, turn } => rejection::rejection_parts(why, *hand).with_turn(turn.as_deref()),
+        DealerError::Store(error) => store_error_parts(error),
+        DealerError::Log(error) => log_error_parts(error),
+        DealerError::UpgradeNotFinished(_) => StatusParts::failed_precondition(ErrorReason::UpgradeNotFinished),
+        DealerError::RequestIdReused => StatusParts::failed_precondition(ErrorReason::RequestIdReused),
+        DealerError::TableUnknown(_) => StatusParts::new(Code::NotFound, ErrorReason::TableNotFound),
+        DealerError::PlayerUnknown(_) => StatusParts::new(Code::NotFound, ErrorReason::PlayerNotFound),
+        DealerError::NotATournament(_) => StatusParts::failed_precondition(ErrorReason::NotATournament),
+        DealerError::ScriptMismatch(_) => StatusParts::failed_precondition(ErrorReason::ScriptMismatch),
+        DealerError::TableExists(_) => StatusParts::new(Code::AlreadyExists, ErrorReason::TableAlreadyExists),
+        DealerError::HandUnknown(_) => StatusParts::new(Code::NotFound, ErrorReason::HandNotFound),
+        DealerError::PlatformOnly(what) => access::platform_only_error(what),
+        DealerError::NotInHand => StatusParts::failed_precondition(ErrorReason::NotInHand),
+        DealerError::HandChanged { latest, turn, .. } => StatusParts::new(Code::Aborted, ErrorReason::HandChanged)
+            .with_metadata("seq", latest)
+            .with_turn(turn.as_deref()),
+        DealerError::BalanceTooLow { balance, .. } => {
+            StatusParts::failed_precondition(ErrorReason::BalanceTooLow).with_metadata("balance", balance)
+        }
+        DealerError::ChipLimit => StatusParts::failed_precondition(ErrorReason::ChipLimitReached),
+        DealerError::HandArchived { .. } => StatusParts::failed_precondition(ErrorReason::HandArchived),
+        DealerError::PlaceUnknown => StatusParts::new(Code::InvalidArgument, ErrorReason::ResumeTokenInvalid),
+        DealerError::TooSlow => StatusParts::new(Code::ResourceExhausted, ErrorReason::ReaderTooSlow),
+        DealerError::Closed => StatusParts::new(Code::Unavailable, ErrorReason::StreamClosed),
+        DealerError::Busy => StatusParts::new(Code::Unavailable, ErrorReason::Conflict),
+        DealerError::Crowded { crowd, limit } => {
+            let parts = StatusParts::new(Code::ResourceExhausted, ErrorReason::Overloaded)
+                .with_metadata("limit", limit)
+                .retry_after(RETRY_DELAY);
+            if *crowd == Crowd::Reconciliations { parts.with_cause("RECONCILE_RUNNING") } else { parts }
+        }
+        DealerError::AnswerUnread(why) => {
+            let failure = match dealer_error_parts(why) {
+                // The command was committed, but reading its result failed temporarily. A retry with the same
+                // `request_id` gets the response.
+                StatusParts { code: Code::Unavailable | Code::ResourceExhausted, .. } => {
+                    StatusParts::new(Code::Unavailable, ErrorReason::OutcomeUnknown)
+                }
+                permanent => permanent,
+            };
+            failure.with_metadata("committed", &true)
+        }
+        DealerError::NoEntropy => StatusParts::new(Code::Unavailable, ErrorReason::RandomnessUnavailable),
+        DealerError::DeckUnreadable { .. } => StatusParts::new(Code::DataLoss, ErrorReason::DeckUnreadable),
+        DealerError::FormatTooNew(format) => record_too_new((*format).into()),
+        DealerError::Corrupt(_) => StatusParts::new(Code::DataLoss, ErrorReason::RecordDamaged),
+        DealerError::Broken(_) => StatusParts::new(Code::Internal, ErrorReason::Internal),
+    }
+}
+
+/// Builds the status for a record in a newer format. It is retryable, because another dealer may run a newer version.
+fn record_too_new(format: i64) -> StatusParts {
+    StatusParts::new(Code::Unavailable, ErrorReason::RecordTooNew).with_metadata("format", &format)
+}
+
+fn log_error_parts(error: &LogError) -> StatusParts {
+    match error {
+        LogError::NotSigned | LogError::OtherKey(_) | LogError::NameTaken => {
+            StatusParts::failed_precondition(ErrorReason::LogNotSigned)
+        }
+        LogError::NotLoggedYet => {
+            StatusParts::new(Code::Unavailable, ErrorReason::NotLoggedYet).retry_after(RETRY_DELAY)
+        }
+        LogError::Forked(_) => StatusParts::new(Code::DataLoss, ErrorReason::LogForked),
+        LogError::Differs(_) => StatusParts::new(Code::DataLoss, ErrorReason::RecordDamaged),
+        LogError::CursorUnknown => StatusParts::new(Code::InvalidArgument, ErrorReason::ResumeTokenInvalid),
+        LogError::TooNew(format) => record_too_new((*format).into()),
+        LogError::Store(error) => store_error_parts(error),
+    }
+}
+
+fn store_error_parts(error: &StoreError) -> StatusParts {
+    let unavailable = |reason| StatusParts::new(Code::Unavailable, reason);
+    match error {
+        // These errors need an operator, but a retry is still worthwhile: it may arrive after the fix, or reach another
+        // dealer.
+        StoreError::Unreachable(_)
+        | StoreError::Busy
+        | StoreError::Held
+        | StoreError::NotMigrated { .. }
+        | StoreError::Unusable(_) => unavailable(ErrorReason::DatabaseUnavailable),
+        StoreError::KeyRetired => unavailable(ErrorReason::KeyRetired),
+        StoreError::OutcomeUnknown => unavailable(ErrorReason::OutcomeUnknown),
+        StoreError::NotCashier => StatusParts::failed_precondition(ErrorReason::NotCashier),
+        StoreError::Suspended => StatusParts::failed_precondition(ErrorReason::PlayerSuspended),
+        StoreError::Corrupt(_) => StatusParts::new(Code::DataLoss, ErrorReason::RecordDamaged),
+        StoreError::NewerFormat { found, .. } => record_too_new(*found),
+        // The dealer handles these errors internally, so reaching this arm is a bug.
+        StoreError::Conflict
+        | StoreError::DuplicateRequest
+        | StoreError::BalanceTooLow
+        | StoreError::ChipLimit
+        | StoreError::KeyNeeded
+        | StoreError::KeyUnknown => StatusParts::new(Code::Internal, ErrorReason::Internal),
+    }
+}
