@@ -126,20 +126,18 @@ async fn measure_watchers(serve: &ServeProcess, table: &mut Table, is_http2: Opt
     (cpu_micros(serve) - before) / f64::from(WATCHERS * WATCHED_COMMANDS)
 }
 
-/// Prints how far one page of large tables raises the dealer's memory.
-async fn measure_page(serve: &ServeProcess) {
-    let mut grpc = serve.client().await;
-    create_large_tables(&grpc).await;
-    let http = JsonClient::new(serve, false);
+/// Prints how far one page of large tables raises the memory of a new dealer. An old one would reuse its free memory.
+async fn measure_page(start_dealer: impl Fn() -> ServeProcess) {
     let mut rounds = [[0.0; 2]; ROUNDS];
     for costs in &mut rounds {
         for (is_json, cost) in [false, true].into_iter().zip(costs) {
-            // Wait until the allocator has returned the memory of the previous page.
-            sleep(Duration::from_secs(2)).await;
+            let serve = start_dealer();
+            let mut grpc = serve.client().await;
             let read = async {
                 if is_json {
                     let body = json!({ "pageSize": 1000, "allCurrencies": true });
-                    http.post("TableService/ListTables", &body).await.collect().await.expect("a page");
+                    let page = JsonClient::new(&serve, false).post("TableService/ListTables", &body).await;
+                    page.collect().await.expect("a page");
                 } else {
                     let request = pb::ListTablesRequest { page_size: 1000, all_currencies: true, ..Default::default() };
                     grpc.tables.list_tables(request).await.expect("a page");
@@ -195,9 +193,10 @@ async fn main() {
     let folder = tempfile::tempdir().expect("a folder");
     let key = folder.path().join("key").display().to_string();
     assert!(command_for(dealer, &["keys", "new", &key]).output().expect("started").status.success());
-    let mut command = command_for(dealer, &["serve", "--listen=127.0.0.1:0", "--http-json", "--log-json", "--migrate"]);
-    command.args(["--database", url, "--key-file", &key]);
-    let serve = ServeProcess::spawn(command);
+    let options =
+        ["--listen=127.0.0.1:0", "--http-json", "--log-json", "--migrate", "--database", url, "--key-file", &key];
+    let start_dealer = || ServeProcess::spawn(command_for(dealer, &[&["serve"][..], &options].concat()));
+    let serve = start_dealer();
     let mut grpc = serve.client().await;
     let mut tables = Vec::new();
     for number in 0..TABLES {
@@ -218,5 +217,6 @@ async fn main() {
         measure_watchers(&serve, &mut tables[0], [None, Some(false), Some(true)][side]).await
     })
     .await;
-    measure_page(&serve).await;
+    create_large_tables(&grpc).await;
+    measure_page(start_dealer).await;
 }

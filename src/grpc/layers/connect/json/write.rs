@@ -4,14 +4,17 @@
 //! writer reads the encoded bytes in place, and can pause after any value. A test checks that both give the same JSON.
 
 use std::collections::HashMap;
+use std::io::Write;
 use std::ops::Range;
 use std::sync::LazyLock;
 
 use anyhow::{Context, bail, ensure};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use prost::Message;
 use prost::encoding::{WireType, decode_key, decode_varint};
-use prost_reflect::{DynamicMessage, FieldDescriptor, Kind, MessageDescriptor};
+use prost_reflect::{FieldDescriptor, Kind, MessageDescriptor};
+use prost_types::{Duration, Timestamp};
 use tonic::codegen::Bytes;
 
 use super::{DESCRIPTORS, RESUME_TOKEN};
@@ -30,6 +33,8 @@ static LAYOUT_INDEXES: LazyLock<HashMap<String, usize>> =
 pub struct Layout {
     /// The fields, sorted by number.
     fields: Vec<Field>,
+    /// For each field number, its index in `fields`.
+    indexes: Vec<Option<usize>>,
     resume_token: Option<u32>,
 }
 
@@ -54,8 +59,8 @@ enum FieldKind {
     Enum(Vec<(i32, String)>),
     /// An index into `LAYOUTS`.
     Message(usize),
-    /// A type such as `Timestamp`, which has a JSON form of its own.
-    WellKnown(MessageDescriptor),
+    Timestamp,
+    Duration,
     /// A type that no response uses. The test fails if one does.
     Unsupported,
 }
@@ -68,7 +73,9 @@ impl Layout {
     fn new(message: &MessageDescriptor) -> Layout {
         let mut fields: Vec<Field> = message.fields().map(|field| Field::new(&field)).collect();
         fields.sort_by_key(|field| field.number);
-        Layout { fields, resume_token: message.get_field_by_name(RESUME_TOKEN).map(|field| field.number()) }
+        let numbers = 0..=fields.last().map_or(0, |field| field.number);
+        let indexes = numbers.map(|number| fields.iter().position(|field| field.number == number)).collect();
+        Layout { fields, indexes, resume_token: message.get_field_by_name(RESUME_TOKEN).map(|field| field.number()) }
     }
 
     /// Returns the resume token in `message`, unless it is empty or this type has none.
@@ -96,7 +103,11 @@ impl Field {
             Kind::Enum(options) => {
                 FieldKind::Enum(options.values().map(|it| (it.number(), format!("\"{}\"", it.name()))).collect())
             }
-            Kind::Message(message) if message.package_name() == "google.protobuf" => FieldKind::WellKnown(message),
+            Kind::Message(message) if message.package_name() == "google.protobuf" => match message.name() {
+                "Timestamp" => FieldKind::Timestamp,
+                "Duration" => FieldKind::Duration,
+                _ => FieldKind::Unsupported,
+            },
             Kind::Message(message) if !message.is_map_entry() => {
                 FieldKind::Message(LAYOUT_INDEXES[message.full_name()])
             }
@@ -117,6 +128,7 @@ struct Encoded {
 }
 
 /// Reads a field number and its value from the start of `rest`, and advances `rest`.
+#[inline]
 fn read_entry(message: &[u8], rest: &mut Range<usize>) -> anyhow::Result<(u32, Encoded)> {
     let mut bytes = &message[rest.clone()];
     let (number, wire_type) = decode_key(&mut bytes)?;
@@ -124,6 +136,7 @@ fn read_entry(message: &[u8], rest: &mut Range<usize>) -> anyhow::Result<(u32, E
     Ok((number, read_value(message, rest, wire_type)?))
 }
 
+#[inline]
 fn read_value(message: &[u8], rest: &mut Range<usize>, wire_type: WireType) -> anyhow::Result<Encoded> {
     let mut bytes = &message[rest.clone()];
     let number = match wire_type {
@@ -151,8 +164,8 @@ enum Step {
     PackedItems(&'static Field, Range<usize>),
     Text(Range<usize>),
     Base64(Range<usize>),
-    /// The character that closes an object or an array.
-    Close(u8),
+    CloseObject,
+    CloseArray,
 }
 
 /// The state of writing one message. The message must come from our own encoder, which never splits a nested message
@@ -201,8 +214,8 @@ impl JsonWriter {
                     out.extend_from_slice(STANDARD.encode(&self.message[rest.start..end]).as_bytes());
                     if end < rest.end { self.steps.push(Step::Base64(end..rest.end)) } else { out.push(b'"') }
                 }
-                Step::Close(bracket) => {
-                    out.push(bracket);
+                Step::CloseObject | Step::CloseArray => {
+                    out.push(if matches!(step, Step::CloseObject) { b'}' } else { b']' });
                     self.needs_comma = true;
                 }
             }
@@ -225,13 +238,13 @@ impl JsonWriter {
     ) -> anyhow::Result<()> {
         out.push(b'{');
         self.needs_comma = false;
-        self.steps.push(Step::Close(b'}'));
+        self.steps.push(Step::CloseObject);
         self.steps.extend(layout.fields.iter().rev().map(|field| Step::Member(field, 0..0)));
         let top = self.steps.len() - 1;
         while !rest.is_empty() {
             let start = rest.start;
             let (number, _) = read_entry(&self.message, &mut rest)?;
-            let Ok(index) = layout.fields.binary_search_by_key(&number, |field| field.number) else { continue };
+            let Some(&Some(index)) = layout.indexes.get(number as usize) else { continue };
             if let Step::Member(field, entries) = &mut self.steps[top - index] {
                 let is_continued = field.is_list && entries.end > 0;
                 *entries = if is_continued { entries.start } else { start }..rest.start;
@@ -254,7 +267,7 @@ impl JsonWriter {
         if field.is_list {
             out.push(b'[');
             self.needs_comma = false;
-            self.steps.extend([Step::Close(b']'), Step::Items(field, entries)]);
+            self.steps.extend([Step::CloseArray, Step::Items(field, entries)]);
             return Ok(());
         }
         let value = if entries.is_empty() { Encoded::default() } else { read_entry(&self.message, &mut entries)?.1 };
@@ -305,9 +318,8 @@ impl JsonWriter {
                 None => serde_json::to_writer(out, &integer)?,
             },
             FieldKind::Message(index) => self.steps.push(Step::Object(&LAYOUTS[*index], value.bytes)),
-            FieldKind::WellKnown(descriptor) => {
-                serde_json::to_writer(out, &DynamicMessage::decode(descriptor.clone(), &self.message[value.bytes])?)?;
-            }
+            FieldKind::Timestamp => write!(out, "\"{}\"", Timestamp::decode(&self.message[value.bytes])?)?,
+            FieldKind::Duration => write!(out, "\"{}\"", Duration::decode(&self.message[value.bytes])?)?,
             FieldKind::Unsupported => bail!("the type of the field {} is not supported", field.key),
         }
         Ok(())

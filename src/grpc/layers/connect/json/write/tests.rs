@@ -1,8 +1,7 @@
 //! Compares the writer with `prost-reflect`, on random messages of every response type.
 
 use chacha20::ChaCha8Rng;
-use prost::Message;
-use prost_reflect::Value;
+use prost_reflect::{DynamicMessage, Value};
 use rand::{RngExt, SeedableRng};
 
 use super::*;
