@@ -61,11 +61,22 @@ def with_corrected_levels(line):
     return line
 
 
+def still_unsupported(request):
+    """0.3.0 had no gzip and no JSON streams. Its errors for those are compared with requests that still get them."""
+    if request.get("headers") == {"content-encoding": "gzip"}:
+        return request | {"headers": {"content-encoding": "br"}}
+    if request["path"].endswith("/WatchTable"):
+        return request | {"headers": {"content-type": "application/proto"}}
+    return request
+
+
 def same_answers(name, product, release):
     lines = (release / f"{name}.jsonl").read_text().splitlines()
     if release.name in ("2f066a2", "5ce6283"):
         lines = map(with_corrected_levels, lines)
     questions, frozen = zip(*map(json.loads, lines), strict=True)
+    if (release.name, name) == ("cde249e", "json-errors"):
+        questions = tuple(map(still_unsupported, questions))
     found = [
         f"{question}: {difference}"
         for question, old, new in zip(questions, frozen, answers(product, release, name, questions), strict=True)
