@@ -124,7 +124,7 @@ class Mistakes(unittest.TestCase):
             pass
 
         with self.assertWarnsRegex(RuntimeWarning, "on_retry will never run: .*needs AsyncClient"):
-            razz.Client(ADDRESSES["plain"], on_retry=report).close()  # type: ignore[arg-type]
+            razz.Client(ADDRESSES["plain"], on_retry=report).close()
 
     def test_wrong_arguments_say_what_is_right(self) -> None:
         async def fetch() -> str:
