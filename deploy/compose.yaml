@@ -39,6 +39,7 @@ x-dealer: &dealer
   networks: [calls, database, telemetry]
   # Compose stops a service before its dependencies. Envoy drops its connections at SIGTERM, so it must keep running
   # until the dealers have answered their last calls.
+  # No dealer may depend on another: a restore runs `recover` in this service, before any dealer serves.
   depends_on:
     envoy:
       condition: service_started

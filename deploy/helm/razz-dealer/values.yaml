@@ -18,6 +18,10 @@ replicas: 2
 # Run `migrate --finish` when the old dealers have stopped. It puts the new rules in force, and rules out a rollback.
 finishUpgrade: true
 
+# After a restore, set this to the current time, such as "2027-01-31T19:30:00Z". Before the dealers start, a job then
+# voids the unfinished hands that were dealt earlier. See docs/operate/backup.md#on-kubernetes.
+voidDealtBefore: ""
+
 # Each default belongs to the chart razz-database, installed under that name.
 database:
   # HOST or HOST:PORT, with an IPv6 address in brackets. For failover, list several with commas.
@@ -99,13 +103,17 @@ audit:
   nightly: "0 2 * * *"
   monthly: "0 4 1 * *"
 
-# The jobs that run `migrate` and `migrate --finish`. They request 100m CPU and 64Mi, and are limited to 256Mi.
+# The jobs for `migrate`, `migrate --finish` and `recover`. They request 100m CPU and 64Mi, and are limited to 256Mi.
 migrate:
-  # How long the second job waits for old dealers before it fails, on top of their grace period.
+  # How long `migrate --finish` waits for old dealers before it fails, on top of their grace period.
   waitSeconds: 900
 
 # Other environment variables, such as RAZZ_CACHE_MIB: "512". `razz-dealer serve --help` lists them.
 settings: {}
+
+# OpenTelemetry resource attributes of the dealers, such as {deployment.environment.name: production}. Write plain
+# strings: the chart percent-encodes them, and adds the pod's name as service.instance.id.
+resourceAttributes: {}
 
 service:
   type: ClusterIP

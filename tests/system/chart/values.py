@@ -22,6 +22,11 @@ REFUSED: list[tuple[Object, str]] = [
     ({"preStopSeconds": 30}, "must be greater"),
     ({"podDisruptionBudget": {"minAvailable": 1, "maxUnavailable": 1}}, "set either"),
     ({"extraEnv": [{"name": "PGAPPNAME", "value": "x"}]}, "the chart controls"),
+    *(({"voidDealtBefore": time}, "does not match") for time in ("now", "1h", "2025-01-31", "2025-01-31T19:30:00")),
+    ({"voidDealtBefore": "2025-02-31T19:30:00Z"}, "out of range"),
+    ({"voidDealtBefore": "2999-01-31T19:30:00Z"}, "in the future"),
+    ({"resourceAttributes": {"a=b": "c"}}, "does not match"),
+    ({"resourceAttributes": {"service.instance.id": "one"}}, "the name of each pod"),
 ]
 
 
@@ -34,7 +39,7 @@ def check_every_pod() -> None:
             assert values["commonAnnotations"].items() <= item["metadata"]["annotations"].items(), item
     accounts = [item["metadata"]["name"] for item in objects if item["kind"] == "ServiceAccount"]
     pods = pod_templates(objects)
-    assert len(pods) == 6, list(pods)
+    assert len(pods) == 7, list(pods)
     for name, pod in pods.items():
         spec, main = pod["spec"], pod["spec"]["containers"][0]
         assert values["podLabels"].items() <= pod["metadata"]["labels"].items(), name
@@ -63,6 +68,40 @@ def check_overrides() -> None:
     assert stopped["Deployment"]["spec"]["replicas"] == 0 and "HorizontalPodAutoscaler" not in stopped
 
 
+def check_recover_job() -> None:
+    assert "razz-recover" not in pod_templates(render({}))
+    objects = render({"voidDealtBefore": "2025-01-31T19:30:00+01:00", "settings": {"RAZZ_DATABASE_POOLER": "1"}})
+    jobs = {item["metadata"]["name"]: item["metadata"]["annotations"] for item in objects if item["kind"] == "Job"}
+    migrate, recover = jobs["razz-migrate"], jobs["razz-recover"]
+    assert recover["helm.sh/hook"] == migrate["helm.sh/hook"] == "pre-install,pre-upgrade"
+    assert int(recover["helm.sh/hook-weight"]) > int(migrate.get("helm.sh/hook-weight", 0))
+    pod = pod_templates(objects)["razz-recover"]
+    assert {"name": "RAZZ_DATABASE_POOLER", "value": "1"} in pod["spec"]["containers"][0]["env"]
+    assert "razz-database-app" not in json.dumps(pod), "the deck key and the owner's login must not meet"
+
+
+def check_resource_attributes() -> None:
+    name, own = "OTEL_RESOURCE_ATTRIBUTES", "service.instance.id=$(POD)"
+
+    def variables(values: Object) -> dict[str, Object]:
+        env = pod_templates(render(values))["razz"]["spec"]["containers"][0]["env"]
+        by_name = {variable.pop("name"): variable for variable in env}
+        assert len(by_name) == len(env), "a variable is set twice"
+        return by_name
+
+    for values in ({}, {"extraEnv": [{"name": name, "value": ""}]}):
+        assert variables(values)[name] == {"value": own}
+    encoded = variables({"resourceAttributes": {"room": "a,b=c 5%+$(POD)ü"}})[name]
+    assert encoded == {"value": f"{own},room=a%2Cb%3Dc%205%25%2B%24%28POD%29%C3%BC"}, encoded
+    for source in ({"value": "pod=$(POD),a=b%20c"}, {"valueFrom": {"secretKeyRef": {"name": "a", "key": "b"}}}):
+        env = variables({"resourceAttributes": {"team": "poker"}, "extraEnv": [{"name": name} | source]})
+        assert env[name] == {"value": f"{own},team=poker,$(EXTRA_RESOURCE_ATTRIBUTES)"}
+        assert env["EXTRA_RESOURCE_ATTRIBUTES"] == source
+        # Kubernetes expands only the variables that come earlier.
+        order = list(env)
+        assert order.index("POD") < order.index("EXTRA_RESOURCE_ATTRIBUTES") < order.index(name)
+
+
 def check_reused_values() -> None:
     """Renders the chart with only the defaults that the first release had, as `--reuse-values` does."""
     defaults = yaml.safe_load((CHART / "values.yaml").read_text())
@@ -78,6 +117,8 @@ def check_reused_values() -> None:
 
 check_every_pod()
 check_overrides()
+check_recover_job()
+check_resource_attributes()
 check_reused_values()
 for bad, advice in REFUSED:
     done = attempt("helm", "template", CHART, "--values", "-", stdin=json.dumps(MINIMAL | bad))

@@ -5,6 +5,7 @@ image:
   pullPolicy: Always
   pullSecrets: [{name: registry}]
 database: {host: "db1,[2001:db8::2]:5433", sslmode: verify-ca}
+voidDealtBefore: "2025-01-31T19:30:00Z"
 logKey: razz-log-key
 webhooks: {books: razz-webhook-books, fraud_desk: razz-webhook-fraud}
 access: {tokenKeys: razz-token-keys, clientCa: razz-clients, probeCertificate: razz-probe}
@@ -15,6 +16,7 @@ console:
   oldVerifierKeys: [poker.example/razz/1+24e5b570+AcqE0iGKxWIRBuDaLYY1DzwMf4RSjfNUefBcCeT9ZCEe]
 audit: {enabled: true, volumeClaim: razz-audit, login: razz-auditor-login, nightly: "@daily", monthly: "0 5 2 * *"}
 settings: {RAZZ_CACHE_MIB: "512", RAZZ_DATABASE_TIMEOUT_MS: "30000"}
+resourceAttributes: {deployment.environment.name: production, poker.example/room: "Berlin, Mitte"}
 monitoring: {enabled: true, labels: {release: prometheus}, runbooks: https://wiki.example/alerts.md}
 nodeSelector: {pool: poker}
 tolerations: [{key: poker, operator: Exists}]

@@ -63,7 +63,8 @@ securityContext: {{- include "razz.override" (list $security $values.securityCon
 {{- end }}
 
 {{/* Also takes the secret `login`. The role and the password stay outside the URL, where characters such as @ and /
-would need encoding. The job `finish` recognises the dealers of other images by PGAPPNAME. */}}
+would need encoding. The job `finish` recognises the dealers of other images by PGAPPNAME. A job of the component
+migrate connects as the owner, unless `asDealer` is set. */}}
 {{- define "razz.env" -}}
 {{- $database := .root.Values.database -}}
 {{- $dealers := printf "razz-dealer-%s" (include "image" .root | sha256sum | trunc 8) -}}
@@ -73,17 +74,43 @@ would need encoding. The job `finish` recognises the dealers of other images by 
   valueFrom: {secretKeyRef: {name: {{ .login }}, key: password}}
 - name: PGAPPNAME
   value: {{ eq .component "audit" | ternary "razz-audit" $dealers }}
-- name: {{ eq .component "migrate" | ternary "RAZZ_OWNER_DATABASE" "RAZZ_DATABASE" }}
+- name: {{ and (eq .component "migrate") (not .asDealer) | ternary "RAZZ_OWNER_DATABASE" "RAZZ_DATABASE" }}
   value: postgres://{{ $database.host }}/{{ $database.name }}?sslmode={{ $database.sslmode | default "verify-full" }}
     {{- if include "razz.databaseCa" .root }}&sslrootcert=/database/ca.crt{{ end }}
 {{- range .root.Values.extraEnv }}
 {{- if regexMatch "^(PG(USER|PASSWORD|APPNAME|SSLMODE)|RAZZ_((OWNER_)?DATABASE|KEYS|(METRICS_)?LISTEN))$" .name }}
 {{- fail (printf "extraEnv: the chart controls %s. Use the values database, keys and listenAddress" .name) }}
 {{- end }}
+{{- if not (and (eq $.component "dealer") (eq .name "OTEL_RESOURCE_ATTRIBUTES")) }}
+{{ toYaml (list .) }}
 {{- end }}
-{{- with .root.Values.extraEnv }}
-{{ toYaml . }}
 {{- end }}
+{{- end }}
+
+{{/* The dealers' OTEL_RESOURCE_ATTRIBUTES. Takes the root. A container can have the variable only once, so an entry of
+that name in extraEnv is renamed and appended. Percent-encoding also hides $(NAME) in a value from Kubernetes. */}}
+{{- define "razz.resourceAttributes" -}}
+{{- $pairs := list "service.instance.id=$(POD)" }}
+{{- range $name, $value := .Values.resourceAttributes }}
+{{- if eq $name "service.instance.id" }}
+{{- fail "resourceAttributes: the chart sets service.instance.id to the name of each pod. Remove it" }}
+{{- end }}
+{{- $pairs = append $pairs (printf "%s=%s" $name (urlquery $value | replace "+" "%20")) }}
+{{- end }}
+{{- $extra := dict }}
+{{- range .Values.extraEnv }}
+{{- if and (eq .name "OTEL_RESOURCE_ATTRIBUTES") (or .value .valueFrom) }}
+{{- $extra = set (deepCopy .) "name" "EXTRA_RESOURCE_ATTRIBUTES" }}
+{{- end }}
+{{- end -}}
+- name: POD
+  valueFrom: {fieldRef: {fieldPath: metadata.name}}
+{{- with $extra }}
+{{- $pairs = append $pairs "$(EXTRA_RESOURCE_ATTRIBUTES)" }}
+{{ toYaml (list .) }}
+{{- end }}
+- name: OTEL_RESOURCE_ATTRIBUTES
+  value: {{ join "," $pairs | quote }}
 {{- end }}
 
 {{- define "razz.volumeMounts" -}}

@@ -90,10 +90,7 @@ spec:
             - name: RAZZ_TLOG_KEY_FILE
               value: /log/log.key
             {{- end }}
-            - name: POD
-              valueFrom: {fieldRef: {fieldPath: metadata.name}}
-            - name: OTEL_RESOURCE_ATTRIBUTES
-              value: service.instance.id=$(POD)
+            {{- include "razz.resourceAttributes" . | nindent 12 }}
             - name: RAZZ_LISTEN
               value: "{{ $host }}:50051"
             - name: RAZZ_METRICS_LISTEN
