@@ -1,10 +1,12 @@
 // Runs calls, lists and streams. `client.ts` adds the typed methods.
 
-import { type DescMethodStreaming, type DescMethodUnary, isMessage, type Message } from "@bufbuild/protobuf";
+import type { DescMessage, DescMethodStreaming, DescMethodUnary, Message } from "@bufbuild/protobuf";
+import { getOption, isMessage } from "@bufbuild/protobuf";
 import { Code } from "@connectrpc/connect";
 import { createAsyncIterable } from "@connectrpc/connect/protocol";
 import { failure, RazzError } from "./errors.js";
 import { ReconcileResponseSchema } from "./gen/api.js";
+import { FieldBehavior, field_behavior } from "./gen/google/api/field_behavior_pb.js";
 import { milliseconds } from "./input.js";
 import { type Connect, Link, type Token } from "./link.js";
 import type { Remedies } from "./remedies.js";
@@ -33,15 +35,27 @@ export interface CallOptions {
 /** Any message, with the optional fields that the library uses. */
 type Fields = Message & { requestId?: string; resumeToken?: string; pageToken?: string; nextPageToken?: string };
 
+/** Returns whether a message requires a `requestId`. An optional one, as in `ListTransfers`, is a filter. */
+function hasIdempotencyKey(schema: DescMessage): boolean {
+  const field = schema.field.requestId;
+  return field !== undefined && getOption(field, field_behavior).includes(FieldBehavior.REQUIRED);
+}
+
 /** Returns a command's `requestId`, generating one if it is empty. `GetEvidence` has it in a nested message. */
-function identify(request: Fields): string | undefined {
+function identify(schema: DescMessage, request: Fields): string | undefined {
+  if (!hasIdempotencyKey(schema)) {
+    const nested = schema.fields.map(({ message, localName }) => {
+      const value: unknown = Reflect.get(request, localName);
+      return message && isMessage(value) ? identify(message, value) : undefined;
+    });
+    return nested.find(Boolean);
+  }
   if (request.requestId === "") {
     // Avoid `crypto.randomUUID`, which is missing on pages served without HTTPS.
     const bytes = crypto.getRandomValues(new Uint8Array(16));
     request.requestId = Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
   }
-  const nested = Object.values<unknown>(request).filter((value) => isMessage(value));
-  return request.requestId ?? nested.map(identify).find(Boolean);
+  return request.requestId;
 }
 
 /** Holds back an export's last chunk until the status arrives. Resuming after that chunk would hide a `DataLoss`. */
@@ -86,7 +100,7 @@ export class Caller {
 
   async call(method: DescMethodUnary, request: Fields, options: CallOptions = {}): Promise<Fields> {
     const deadline = performance.now() + this.limitMs(options);
-    const [requestId, backoff, scope] = [identify(request), this.backoff(), this.scope(options)];
+    const [requestId, backoff, scope] = [identify(method.input, request), this.backoff(), this.scope(options)];
     let isUnknown = false;
     try {
       for (;;) {

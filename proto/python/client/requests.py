@@ -2,9 +2,11 @@
 
 from collections.abc import MutableSequence
 from datetime import datetime, timedelta
+from functools import cache
 from typing import Any, TypeVar
 from uuid import uuid4
 
+from google.api import field_behavior_pb2  # type: ignore[import-untyped]
 from google.protobuf.duration_pb2 import Duration
 from google.protobuf.message import Message
 from google.protobuf.timestamp_pb2 import Timestamp
@@ -59,9 +61,17 @@ def type_name(value: object) -> str:
     return "list" if isinstance(value, MutableSequence) else type(value).__name__
 
 
+@cache
+def has_idempotency_key(descriptor: Any) -> bool:
+    """Returns whether a message requires a `request_id`. An optional one, as in `ListTransfers`, is a filter."""
+    field = descriptor.fields_by_name.get("request_id")
+    behaviors = field.GetOptions().Extensions[field_behavior_pb2.field_behavior] if field else ()
+    return field_behavior_pb2.REQUIRED in behaviors
+
+
 def identify(request: Any) -> str | None:
     """Returns a command's `request_id`, generating one if it is empty. `GetEvidence` has it in a nested message."""
-    if hasattr(request, "request_id"):
+    if has_idempotency_key(request.DESCRIPTOR):
         request.request_id = request.request_id or str(uuid4())
         return str(request.request_id)
     nested = (identify(value) for _, value in request.ListFields() if isinstance(value, Message))

@@ -199,6 +199,26 @@ const cases: Cases = {
     same(structuredClone(late).message, late.message);
   },
 
+  async "an expectedSeq of zero is sent, and a changed wallet is not retried"({ connect, retries, playerId }) {
+    const client = connect("direct");
+    await client.deposit({ playerId, amount: 5n, expectedSeq: 0 });
+    const request = { playerId, amount: 2n, expectedSeq: 0, requestId: "pay" };
+    for (const pay of [client.deposit, client.withdraw]) {
+      const { reason, metadata, outcomeUnknown } = await failure(pay(request));
+      same([reason, metadata.seq, metadata.balance, outcomeUnknown, retries], ["WALLET_CHANGED", "1", "5", false, []]);
+    }
+    same((await client.withdraw({ ...request, expectedSeq: 1 })).wallet?.balance, 3n);
+  },
+
+  async "the requestId of a list is a filter, and is never generated"({ direct, playerId }) {
+    const { transfer } = await direct.deposit({ playerId, amount: 517n, requestId: "pay-1" });
+    await direct.deposit({ playerId, amount: 7000n });
+    same((await direct.listTransfers({ playerId })).transfers.length, 2);
+    const found = await all(direct.each.listTransfers({ playerId, requestId: "pay-1" }));
+    same(found.map(({ amount, seq }) => [amount, seq]), [[517n, transfer?.seq]]);
+    same((await failure(direct.listTransfers({ requestId: "pay-1" }))).requestId, undefined);
+  },
+
   async "a forgotten https:// is explained"({ setup, clients }) {
     const client = razz.createClient(setup.tls.replace("https://", ""), { timeoutMs: PATIENCE_MS, onRetry: rethrow });
     clients.push(client);

@@ -141,6 +141,25 @@ class Library(unittest.TestCase):
         self.assertEqual((error.reason, error.metadata["seq"], error.turn), ("HAND_CHANGED", str(hand.seq), hand.turn))
         self.assertEqual(self.retries, [])
 
+    def test_an_expected_seq_of_zero_is_sent_and_a_changed_wallet_is_not_retried(self) -> None:
+        client = self.client("direct")
+        client.deposit(player_id=self.player, amount=5, expected_seq=0)
+        request = razz.WithdrawRequest(player_id=self.player, amount=2, expected_seq=0, request_id="pay")
+        by_keyword = self.failure(lambda: client.deposit(player_id=self.player, amount=1, expected_seq=0))
+        for error in (by_keyword, self.failure(lambda: client.withdraw(request))):
+            self.assertEqual((error.reason, error.metadata), ("WALLET_CHANGED", {"seq": "1", "balance": "5"}))
+            self.assertFalse(error.outcome_unknown)
+        self.assertEqual(self.retries, [])
+        self.assertEqual(client.withdraw(request, expected_seq=1).wallet.balance, 3)
+
+    def test_the_request_id_of_a_list_is_a_filter_and_is_never_generated(self) -> None:
+        first = self.direct.deposit(player_id=self.player, amount=517, request_id="pay-1").transfer
+        self.direct.deposit(player_id=self.player, amount=7000)
+        self.assertEqual(len(self.direct.list_transfers(player_id=self.player).transfers), 2)
+        (found,) = self.direct.each.list_transfers(player_id=self.player, request_id="pay-1")
+        self.assertEqual((found.amount, found.seq), (517, first.seq))
+        self.assertIsNone(self.failure(lambda: self.direct.list_transfers(request_id="pay-1")).request_id)
+
     def test_a_nested_command_gets_an_id(self) -> None:
         opening = razz.OpenDeckOptions(opened_by="an auditor", reason="a test")
         auditor = self.client("direct", token=SETUP["auditor"])
