@@ -32,6 +32,16 @@ class Calls(SandboxTest):
         update = Game(self.api).call("UpdateTable", settings={"rules": {"maxRaises": 2}}, updateMask="rules.maxRaises")
         self.assertEqual(update["table"]["settings"]["rules"]["maxRaises"], 2)
 
+    def test_a_payment_takes_an_expected_seq_of_zero_and_is_found_by_its_request_id(self) -> None:
+        payment = {"playerId": "new", "amount": 5, "expectedSeq": 0}
+        transfer = self.api.call("Deposit", payment | {"requestId": "pay-1"})["transfer"]
+        with self.assertRaises(CallError) as caught:
+            self.api.call("Withdraw", payment | {"requestId": "pay-2"})
+        self.assertEqual(caught.exception.reason, "WALLET_CHANGED")
+        for request_id, expected in [("pay-1", [transfer["seq"]]), ("pay-2", [])]:
+            found = self.api.call("ListTransfers", {"playerId": "new", "requestId": request_id})["transfers"]
+            self.assertEqual([each["seq"] for each in found], expected)
+
     def test_settings_of_a_response_are_valid_in_a_request(self):
         Game(self.api, Game(self.api).call("GetTable")["table"]["settings"])
 
