@@ -13,7 +13,7 @@ This file has the table settings, registration, seating and payments. The librar
 - Dealer, connect, add_access_options: a client that retries forever, and its options.
 - expecting: ignores a refusal with one of the given reasons.
 - Terms, read_players, save: the tournament's options, the file of players, and an atomic write.
-- is_suspended, stop_in_outages: calls that also work with older dealers.
+- is_suspended, stop_in_outages, withdraw_with_seq: calls that also work with older dealers.
 - HandForHand: deals the rounds, and shares the pause with staff. Its idempotency keys begin with `hand-for-hand-`.
 - Places, prizes, bots: the ranking, each player's prize, and the players of the demo.
 """
@@ -65,7 +65,8 @@ other actions by staff:
 
 suspended players:
   A player who is suspended before their first seat does not play. Any fee is refunded, and the starting chips are
-  withdrawn unless withdrawals are blocked.
+  withdrawn unless withdrawals are blocked. If the block rejects the fee after an attempt has timed out, that attempt
+  can still be booked once the block ends. Look for the request id NAME-fee then, and refund it.
   A player who is suspended later sits out, pays antes, and is moved, ranked and paid as usual. Their fee stays in the
   prize pool. To hold their prize in the wallet, suspend them with block_withdrawals.
 
@@ -112,7 +113,8 @@ class Plan:
             display_name=f"{self.name}, table {table_number}",
             currency=self.name,
             tournament=razz.Tournament(start_time=Timestamp(seconds=self.start_time), levels=levels),
-            rules=razz.HouseRules(preset=razz.RULES_PRESET_FULL_TILT),
+            # Open hands guard against chip dumping. This preset has them anyway, but not every preset does.
+            rules=razz.HouseRules(preset=razz.RULES_PRESET_FULL_TILT, open_all_in_hands=True),
             rake=razz.Rake(none=True),
             seat_count=self.terms.seats,
             time_to_act=Duration(seconds=30),
@@ -426,8 +428,10 @@ def register(dealer: Dealer, plan: Plan, args: argparse.Namespace) -> None:
     for player, display_name in plan.entrants.items():
         if args.demo:
             dealer.deposit(player_id=player, amount=fee, request_id=f"{name}-demo")
+        request = razz.WithdrawRequest(player_id=player, amount=fee, reference=f"{name}: fee", request_id=f"{name}-fee")
         try:
-            dealer.withdraw(player_id=player, amount=fee, reference=f"{name}: fee", request_id=f"{name}-fee")
+            # Without `expected_seq`, an attempt that timed out could take the fee of a player who was turned away.
+            directing.withdraw_with_seq(dealer, request)
             paid.append((player, display_name))
         except razz.RazzError as error:
             if error.reason not in excuses:

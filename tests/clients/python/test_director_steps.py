@@ -12,13 +12,15 @@ import sys
 import unittest
 from collections.abc import Callable
 from contextlib import redirect_stdout, suppress
+from copy import deepcopy
+from functools import partial
 from threading import Timer
 from typing import Any
 from unittest.mock import patch
 
 import director
 import razz.dealer.v1 as razz
-from razz.dealer.v1.client.directing import Dealer, bots, expecting
+from razz.dealer.v1.client.directing import Dealer, bots, expecting, withdraw_with_seq
 from tournament_room import POSTGRES, Room, results
 
 # It gets a step, such as "before TakeSeat seat-0-1 ann", and its request. Each step comes once.
@@ -200,6 +202,46 @@ class Steps(Room):
 
         self.open()
         self.direct(4, BUBBLE, trouble)
+
+    def test_r41_all_in_hands_are_open_in_a_copy_with_another_preset(self) -> None:
+        self.open()
+        # This preset lets an all-in loser muck, and has no default bring-in.
+        stakes = partial(razz.Stakes, bring_in=250)
+        with patch.multiple(razz, RULES_PRESET_FULL_TILT=razz.RULES_PRESET_POKERSTARS, Stakes=stakes):
+            self.direct(4, BUBBLE, lambda *_: None)
+        rules = [(table.settings.rules.preset, table.settings.rules.open_all_in_hands) for table in self.tables()]
+        self.assertEqual(rules, [(razz.RULES_PRESET_POKERSTARS, True)] * 2)
+
+    def test_a_tournament_continues_at_tables_that_a_released_director_created(self) -> None:
+        def trouble(step: str, request: Any) -> None:
+            if step.startswith("before CreateTable"):
+                self.assertEqual(request.request_id, "create")
+                released = deepcopy(request)
+                released.settings.rules.CopyFrom(razz.HouseRules(preset=razz.RULES_PRESET_FULL_TILT))
+                self.dealer.create_table(released)
+
+        self.open()
+        self.direct(4, BUBBLE, trouble)
+
+    def test_a_delayed_attempt_takes_no_fee_from_a_player_who_could_not_pay(self) -> None:
+        attempts: dict[str, Any] = {}
+        self.open()
+        self.direct(4, BUBBLE, attempts.__setitem__)
+        self.dealer.deposit(player_id="penniless", amount=FEE)
+        with self.assertRaisesRegex(razz.RazzError, "^WALLET_CHANGED"):
+            self.dealer.withdraw(attempts["before Withdraw cup-fee penniless"])
+
+    def test_a_fee_is_taken_once_although_the_wallet_changes_after_it_is_read(self) -> None:
+        def read_and_deposit(**fields: Any) -> razz.GetWalletResponse:
+            response = self.dealer.get_wallet(**fields)
+            self.dealer.deposit(player_id="ann", amount=500, request_id="only-once")
+            return response
+
+        self.open()
+        with Dealer(self.address) as dealer, patch.object(dealer, "get_wallet", read_and_deposit):
+            for _ in range(2):
+                withdraw_with_seq(dealer, razz.WithdrawRequest(player_id="ann", amount=FEE, request_id="fee"))
+        self.assertEqual(self.transfers("ann"), [(500, ""), (-FEE, "")])
 
     @unittest.skipUnless(POSTGRES, "needs Postgres")
     def test_a_tournament_begins_before_the_upgrade_is_finished(self) -> None:
