@@ -8,16 +8,20 @@ use opentelemetry::trace::{Span as _, SpanBuilder, SpanKind, Status, Tracer};
 use opentelemetry::{Context, KeyValue};
 use opentelemetry_sdk::trace::Span;
 use parking_lot::Mutex;
+use tonic::codegen::http::uri::Authority;
 use tracing::Level;
 use uuid::Uuid;
 
-use super::names::{self, attribute};
-use super::{Caller, metrics, spans};
+use super::names::{self, RpcSystem, attribute};
+use super::{Caller, environment, metrics, spans};
 use crate::world::{Stopwatch, panics};
 
 /// A call that is cancelled this close to its deadline counts as timed out, because the caller's timer may fire
 /// slightly before ours.
 const DEADLINE_TOLERANCE: Duration = Duration::from_millis(5);
+
+/// The length of the longest DNS name. The caller chooses the host, so a longer one is not recorded.
+const MAX_HOST_BYTES: usize = 253;
 
 /// The numeric values of some gRPC status codes.
 const CANCELLED: i32 = 1;
@@ -72,6 +76,7 @@ impl Method {
 /// reached its deadline.
 #[derive(Debug)]
 pub struct Call {
+    system: RpcSystem,
     method: &'static str,
     stopwatch: Stopwatch,
     /// The timeout that the caller has set.
@@ -124,6 +129,7 @@ impl Call {
         }
         let stopwatch = Stopwatch::start();
         let span = tracer.filter(|_| method.is_traced).map(|tracer| {
+            let caller = caller.filter(|_| environment::propagates_trace_context());
             let parent = caller.map_or_else(Context::new, |caller| spans::context_with_span(caller.context()));
             let span = SpanBuilder::from_name(method.name).with_kind(SpanKind::Server);
             Box::new(tracer.build_with_context(span, &parent))
@@ -131,7 +137,21 @@ impl Call {
         let context = span.as_ref().map(|span| spans::context_with_span(span.span_context().clone()));
         let details = Mutex::new(CallDetails { is_silent, ..CallDetails::default() });
         let shared = Arc::new(CallState { context, details });
-        Some(Call { method: method.name, stopwatch, timeout, span, shared, has_ended: false })
+        Some(Call { system: RpcSystem::Grpc, method: method.name, stopwatch, timeout, span, shared, has_ended: false })
+    }
+
+    /// Records how the call arrived. `authority` returns the host and port that the caller has addressed.
+    pub(crate) fn set_transport(&mut self, system: RpcSystem, authority: impl FnOnce() -> Option<Authority>) {
+        self.system = system;
+        if let Some(span) = self.span.as_mut().filter(|span| span.is_recording())
+            && let Some(authority) = authority().filter(|authority| authority.host().len() <= MAX_HOST_BYTES)
+        {
+            let host = authority.host().trim_matches(['[', ']']).to_owned();
+            span.set_attribute(KeyValue::new(attribute::SERVER_ADDRESS, host));
+            span.set_attributes(
+                authority.port_u16().map(|port| KeyValue::new(attribute::SERVER_PORT, i64::from(port))),
+            );
+        }
     }
 
     /// Runs `work` in the call's context, so that its log lines and details are attributed to the call.
@@ -163,7 +183,7 @@ impl Call {
             self.enter(|| tracing::debug!(rpc = self.method, table, request_id, outcome, micros, "command"));
         }
         if let Some(mut span) = self.span.take().filter(|span| span.is_recording()) {
-            span.set_attributes(span_attributes(self.method, status, outcome, &details));
+            span.set_attributes(span_attributes(self.system, self.method, status, outcome, &details));
             if is_error {
                 span.set_attribute(KeyValue::new(attribute::ERROR, status));
                 span.set_status(Status::error(""));
@@ -173,22 +193,24 @@ impl Call {
 }
 
 fn span_attributes(
+    system: RpcSystem,
     method: &'static str,
     status: &'static str,
     outcome: &'static str,
     details: &CallDetails,
 ) -> impl Iterator<Item = KeyValue> {
     let named = [
-        (attribute::SYSTEM, Some(names::GRPC)),
+        (attribute::SYSTEM, Some(system.name())),
         (attribute::METHOD, Some(method)),
-        (attribute::STATUS, Some(status)),
+        (attribute::OLD_STATUS, Some(status)),
         (attribute::CALL_OUTCOME, Some(outcome)),
         (attribute::ACTION, details.action),
     ];
     let named = named.into_iter().filter_map(|(name, value)| Some(KeyValue::new(name, value?)));
     let table = details.table.map(|table| KeyValue::new(attribute::TABLE, Uuid::from_bytes(table).to_string()));
     let hand = details.hand.and_then(|hand| i64::try_from(hand).ok());
-    named.chain(table).chain(hand.map(|hand| KeyValue::new(attribute::HAND, hand)))
+    let status = KeyValue::new(attribute::STATUS, system.status_code(status));
+    named.chain([status]).chain(table).chain(hand.map(|hand| KeyValue::new(attribute::HAND, hand)))
 }
 
 impl Drop for Call {

@@ -2,10 +2,15 @@
 //! which traces are sampled.
 //!
 //! As the specification requires, an empty variable counts as unset, keywords are case-insensitive, and an unknown
-//! keyword is ignored with a warning.
+//! keyword or an invalid number is ignored with a warning.
 
-use opentelemetry_otlp::ExporterBuildError;
+use std::sync::LazyLock;
+use std::time::Duration;
+
+use opentelemetry::KeyValue;
+use opentelemetry_otlp::{ExporterBuildError, OTEL_EXPORTER_OTLP_TIMEOUT_DEFAULT};
 use opentelemetry_sdk::trace::Sampler;
+use percent_encoding::percent_decode_str;
 use url::Url;
 
 use super::TelemetryError;
@@ -16,6 +21,35 @@ const DEFAULT_SAMPLE_RATIO: f64 = 0.01;
 /// Standard exporters that this service does not support. If a variable lists one of these but not `otlp`, the signal
 /// is not exported.
 const OTHER_EXPORTERS: [&str; 6] = ["console", "jaeger", "logging", "otlp/stdout", "prometheus", "zipkin"];
+
+/// The standard variables that neither the dealer nor its SDK reads, without the prefix `OTEL_`.
+const UNSUPPORTED: &str = "\
+    ATTRIBUTE_COUNT_LIMIT ATTRIBUTE_VALUE_LENGTH_LIMIT SPAN_ATTRIBUTE_VALUE_LENGTH_LIMIT EVENT_ATTRIBUTE_COUNT_LIMIT \
+    LINK_ATTRIBUTE_COUNT_LIMIT LOGRECORD_ATTRIBUTE_COUNT_LIMIT LOGRECORD_ATTRIBUTE_VALUE_LENGTH_LIMIT \
+    BSP_EXPORT_TIMEOUT BLRP_EXPORT_TIMEOUT METRIC_EXPORT_TIMEOUT METRICS_EXEMPLAR_FILTER \
+    EXPORTER_OTLP_METRICS_DEFAULT_HISTOGRAM_AGGREGATION EXPORTER_PROMETHEUS_HOST EXPORTER_PROMETHEUS_PORT LOG_LEVEL \
+    CONFIG_FILE EXPERIMENTAL_CONFIG_FILE";
+
+/// The numbers that the SDK reads. It ignores an invalid one without a warning.
+const SDK_NUMBERS: &str = "\
+    BSP_SCHEDULE_DELAY BLRP_SCHEDULE_DELAY BLRP_MAX_QUEUE_SIZE BLRP_MAX_EXPORT_BATCH_SIZE METRIC_EXPORT_INTERVAL \
+    SPAN_ATTRIBUTE_COUNT_LIMIT SPAN_EVENT_COUNT_LIMIT SPAN_LINK_COUNT_LIMIT";
+
+/// The timeout that stands for no limit. It is the longest that the specification requires, about 25 days.
+const NO_TIMEOUT: Duration = Duration::from_millis(i32::MAX as u64);
+
+/// The standard propagators that this service does not support.
+const OTHER_PROPAGATORS: [&str; 6] = ["b3", "b3multi", "jaeger", "ottrace", "xray", "baggage"];
+
+/// Whether a call joins the trace of its `traceparent` header. `OTEL_PROPAGATORS` can turn that off.
+pub(super) fn propagates_trace_context() -> bool {
+    static IS_ON: LazyLock<bool> = LazyLock::new(|| {
+        let names = Variable::read("OTEL_PROPAGATORS").map(|list| list.keywords()).unwrap_or_default();
+        let wants_another = names.iter().any(|name| name == "none" || OTHER_PROPAGATORS.contains(&name.as_str()));
+        names.iter().any(|name| name == "tracecontext") || !wants_another
+    });
+    *IS_ON
+}
 
 /// An environment variable with a non-empty value.
 pub(super) struct Variable {
@@ -32,6 +66,11 @@ impl Variable {
 
     fn lowercase_value(&self) -> String {
         self.value.to_ascii_lowercase()
+    }
+
+    /// Splits a comma-separated list of keywords.
+    fn keywords(&self) -> Vec<String> {
+        self.lowercase_value().split(',').map(str::trim).filter(|name| !name.is_empty()).map(str::to_owned).collect()
     }
 
     /// Returns the error for an unusable value of this variable.
@@ -78,7 +117,10 @@ pub(super) struct Environment {
 
 impl Environment {
     fn warn_of_ignored_variable(&mut self, Variable { name, value }: &Variable, expected: &str) {
-        let warning = format!("{name}={value:?} is not supported: expected {expected}");
+        self.warn(format!("{name}={value:?} is not supported: expected {expected}"));
+    }
+
+    fn warn(&mut self, warning: String) {
         if !self.warnings.contains(&warning) {
             self.warnings.push(warning);
         }
@@ -117,8 +159,8 @@ impl Environment {
 
     fn is_exported(&mut self, signal: Signal) -> bool {
         let Some(exporters) = Variable::read(&format!("OTEL_{}_EXPORTER", signal.name())) else { return true };
-        let list = exporters.lowercase_value();
-        let names: Vec<&str> = list.split(',').map(str::trim).filter(|name| !name.is_empty()).collect();
+        let names = exporters.keywords();
+        let names: Vec<&str> = names.iter().map(String::as_str).collect();
         if names.iter().any(|name| !["otlp", "none"].contains(name)) {
             self.warn_of_ignored_variable(&exporters, "otlp or none. For Prometheus, use --metrics-listen");
         }
@@ -140,6 +182,69 @@ impl Environment {
             }
         }
         Ok(())
+    }
+
+    /// Reads a whole number. Returns `None` if the variable is unset, invalid, or less than `least`.
+    pub fn number(&mut self, name: &str, least: usize) -> Option<usize> {
+        let given = Variable::read(name)?;
+        let number = given.value.parse().ok().filter(|number| *number >= least);
+        if number.is_none() {
+            self.warn_of_ignored_variable(&given, &format!("a whole number from {least}, without a unit"));
+        }
+        number
+    }
+
+    /// Returns how long one export of a signal may take. A timeout of 0 means no limit.
+    pub fn export_timeout(&mut self, signal: Signal) -> Duration {
+        let own = self.number(&format!("OTEL_EXPORTER_OTLP_{}_TIMEOUT", signal.name()), 0);
+        match own.or_else(|| self.number("OTEL_EXPORTER_OTLP_TIMEOUT", 0)) {
+            None => OTEL_EXPORTER_OTLP_TIMEOUT_DEFAULT,
+            Some(0) => NO_TIMEOUT,
+            Some(millis) => Duration::from_millis(millis as u64).min(NO_TIMEOUT),
+        }
+    }
+
+    /// Parses a list such as `a=1,b=2` with `parse`. An invalid member is skipped, with a warning that does not quote
+    /// it, because a header can be a secret.
+    pub fn key_value_list<T>(&mut self, list: Option<Variable>, parse: impl Fn(&str, &str) -> Option<T>) -> Vec<T> {
+        let Some(Variable { name, value }) = list else { return Vec::new() };
+        let mut members = Vec::new();
+        for (number, member) in (1..).zip(value.split(',')).filter(|(_, member)| !member.trim().is_empty()) {
+            match member.split_once('=').and_then(|(key, value)| parse(key.trim(), value.trim())) {
+                Some(member) => members.push(member),
+                None => self.warn(format!("member {number} of {name} is ignored: expected KEY=VALUE, percent-encoded")),
+            }
+        }
+        members
+    }
+
+    /// Reads `OTEL_RESOURCE_ATTRIBUTES`. The SDK's own reader does not percent-decode it.
+    pub fn resource_attributes(&mut self) -> Vec<KeyValue> {
+        let decode = |text: &str| percent_decode_str(text).decode_utf8().ok().map(String::from);
+        self.key_value_list(Variable::read("OTEL_RESOURCE_ATTRIBUTES"), |key, value| {
+            let is_valid = !key.is_empty() && (key != "service.name" || !value.is_empty());
+            is_valid.then_some(KeyValue::new(decode(key)?, decode(value)?))
+        })
+    }
+
+    /// Warns about the variables that the SDK would ignore in silence.
+    pub fn check_remaining_variables(&mut self) {
+        for given in UNSUPPORTED.split(' ').filter_map(|name| Variable::read(&format!("OTEL_{name}"))) {
+            self.warn(format!("{} is not supported, and is ignored", given.name));
+        }
+        for name in SDK_NUMBERS.split(' ') {
+            self.number(&format!("OTEL_{name}"), 0);
+        }
+        let choices = [
+            ("OTEL_PROPAGATORS", ["tracecontext", "baggage", "none"]),
+            ("OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE", ["cumulative", "delta", "lowmemory"]),
+        ];
+        for (name, known @ [first, second, third]) in choices {
+            let has_unknown = |given: &Variable| given.keywords().iter().any(|word| !known.contains(&word.as_str()));
+            if let Some(given) = Variable::read(name).filter(has_unknown) {
+                self.warn_of_ignored_variable(&given, &format!("{first}, {second} or {third}"));
+            }
+        }
     }
 
     /// Builds the sampler that decides which traces are recorded.

@@ -8,7 +8,7 @@ use opentelemetry::metrics::{AsyncInstrument, Counter, Histogram, Meter};
 use opentelemetry::{KeyValue, Value};
 use parking_lot::Mutex;
 
-use super::names::{self, attribute, metric};
+use super::names::{RpcSystem, attribute, metric};
 use super::{credentials, signed_log, webhooks};
 
 /// Histogram bounds for durations, in seconds. A typical call takes 0.1 to 10 ms.
@@ -290,12 +290,14 @@ pub(super) fn count_call(method: &'static str, status: &'static str, is_error: b
     let Some(metrics) = METRICS.get() else { return };
     let named = |name, value: &'static str| KeyValue::new(name, Value::from(value));
     let attributes = [
-        named(attribute::SYSTEM, names::GRPC),
+        // Released dashboards and alerts expect `grpc` here, for calls in every protocol.
+        named(attribute::SYSTEM, RpcSystem::Grpc.name()),
         named(attribute::METHOD, method),
+        named(attribute::OLD_STATUS, status),
         named(attribute::STATUS, status),
         named(attribute::ERROR, status),
     ];
-    let used = if is_error { &attributes[..] } else { &attributes[..3] };
+    let used = if is_error { &attributes[..] } else { &attributes[..attributes.len() - 1] };
     metrics.calls.record(took.as_secs_f64(), used);
 }
 

@@ -35,6 +35,7 @@ pub use metrics::{
     Ending, Expiry, Fault, Gauges, count_closed, count_conflict, count_expired_clock, count_failed_settlement,
     count_hand, has_metrics, set_certificate_expiry, set_gauges,
 };
+pub(crate) use names::RpcSystem;
 pub(crate) use signed_log::{LogGauges, set_log_source};
 pub use spans::{Batch, Step};
 pub use traceparent::Caller;
@@ -131,11 +132,12 @@ impl Telemetry {
     /// # Errors
     /// If a setting is invalid, or if telemetry was already started.
     pub async fn start(settings: &Settings, world: &World) -> Result<Telemetry, TelemetryError> {
-        let resource = otlp::build_service_resource(world);
-        let otlp::Exporters { traces, metrics: reader, logs, warnings } =
-            otlp::create_exporters(settings.otlp_endpoint.as_deref(), &resource)?;
+        let mut env = environment::Environment::default();
+        let resource = otlp::build_service_resource(world, &mut env);
+        let otlp::Exporters { traces, metrics: reader, logs } =
+            otlp::create_exporters(settings.otlp_endpoint.as_deref(), &resource, &mut env)?;
         log::start_logging(settings.log_json, &settings.log, logs.as_ref())?;
-        for warning in warnings {
+        for warning in env.warnings {
             tracing::warn!("{warning}");
         }
         let sends_metrics = reader.is_some();

@@ -1,5 +1,7 @@
 //! The names of all spans, metrics and attributes.
 
+use std::borrow::Cow;
+
 /// The version of OpenTelemetry's semantic conventions that defines the names `rpc.*` and `error.*`.
 pub(super) const SCHEMA_URL: &str = "https://opentelemetry.io/schemas/1.45.0";
 
@@ -51,7 +53,11 @@ pub(super) mod metric {
 pub(super) mod attribute {
     pub const SYSTEM: &str = "rpc.system.name";
     pub const METHOD: &str = "rpc.method";
-    pub const STATUS: &str = "rpc.response.status_code";
+    pub const STATUS: &str = "rpc.status_code";
+    /// The earlier name of `STATUS`, which released dashboards and alerts use. Its value is always a gRPC status.
+    pub const OLD_STATUS: &str = "rpc.response.status_code";
+    pub const SERVER_ADDRESS: &str = "server.address";
+    pub const SERVER_PORT: &str = "server.port";
     pub const ERROR: &str = "error.type";
     /// Why a call was rejected (the name of an `ErrorReason`) or a connection was closed (the name of a `Fault`).
     pub const REASON: &str = "reason";
@@ -76,8 +82,31 @@ pub(super) mod attribute {
     pub const INSTANCE: &str = "service.instance.id";
 }
 
-/// The value of `rpc.system.name`.
-pub(super) const GRPC: &str = "grpc";
+/// The protocol of a call. gRPC-Web counts as gRPC, and JSON calls and server-sent events count as Connect.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum RpcSystem {
+    Grpc,
+    Connect,
+}
+
+impl RpcSystem {
+    /// Returns the value of `rpc.system.name`.
+    pub(super) const fn name(self) -> &'static str {
+        match self {
+            RpcSystem::Grpc => "grpc",
+            RpcSystem::Connect => "connectrpc",
+        }
+    }
+
+    /// Returns the value of `rpc.status_code` for one of the `STATUSES`. Connect writes its error codes in lower case.
+    pub(super) fn status_code(self, status: &'static str) -> Cow<'static, str> {
+        match (self, status) {
+            (RpcSystem::Grpc, _) | (_, "OK") => status.into(),
+            (RpcSystem::Connect, "CANCELLED") => "canceled".into(),
+            (RpcSystem::Connect, _) => status.to_ascii_lowercase().into(),
+        }
+    }
+}
 
 /// The placeholder for the name of any unknown method. If the requested name were recorded, any caller could create an
 /// unlimited number of time series.

@@ -1,13 +1,16 @@
 //! Exports traces, metrics and logs over OTLP/gRPC. Exports run on background threads, so an unreachable collector does
 //! not slow down calls. When a queue is full, new data is dropped.
 
+use std::time::Duration;
+
 use opentelemetry::{InstrumentationScope, KeyValue};
 use opentelemetry_otlp::{LogExporter, MetricExporter, SpanExporter, WithExportConfig, WithTonicConfig};
 use opentelemetry_sdk::Resource;
 use opentelemetry_sdk::logs::SdkLoggerProvider;
 use opentelemetry_sdk::metrics::PeriodicReader;
-use opentelemetry_sdk::resource::{EnvResourceDetector, TelemetryResourceDetector};
+use opentelemetry_sdk::resource::TelemetryResourceDetector;
 use opentelemetry_sdk::trace::{BatchConfigBuilder, BatchSpanProcessor, SdkTracerProvider};
+use percent_encoding::percent_decode_str;
 use tonic::codegen::http::{HeaderName, HeaderValue};
 use tonic::metadata::MetadataMap;
 use tonic::transport::{Certificate, ClientTlsConfig, Identity};
@@ -28,19 +31,18 @@ pub(super) struct Exporters {
     pub traces: Option<SdkTracerProvider>,
     pub metrics: Option<PeriodicReader<MetricExporter>>,
     pub logs: Option<SdkLoggerProvider>,
-    /// Warnings about ignored environment variables.
-    pub warnings: Vec<String>,
 }
 
 /// Builds the resource that identifies the service, its version and this process. `OTEL_SERVICE_NAME` and
 /// `OTEL_RESOURCE_ATTRIBUTES` take precedence.
-pub(super) fn build_service_resource(world: &World) -> Resource {
+pub(super) fn build_service_resource(world: &World, env: &mut Environment) -> Resource {
     let version = KeyValue::new(attribute::VERSION, env!("CARGO_PKG_VERSION"));
     let instance = world.uuid_v7(world.now()).ok().map(|id| uuid::Uuid::from_bytes(id).to_string());
     let resource = Resource::builder_empty()
         .with_service_name(names::SERVICE)
         .with_attributes([version].into_iter().chain(instance.map(|id| KeyValue::new(attribute::INSTANCE, id))))
-        .with_detectors(&[Box::new(TelemetryResourceDetector), Box::new(EnvResourceDetector::new())]);
+        .with_detector(Box::new(TelemetryResourceDetector))
+        .with_attributes(env.resource_attributes());
     match Variable::read("OTEL_SERVICE_NAME") {
         Some(name) => resource.with_service_name(name.value).build(),
         None => resource.build(),
@@ -60,6 +62,7 @@ struct ExportTarget {
     url: Url,
     tls: Option<ClientTlsConfig>,
     headers: MetadataMap,
+    timeout: Duration,
 }
 
 impl ExportTarget {
@@ -71,11 +74,11 @@ impl ExportTarget {
     ) -> Result<Option<ExportTarget>, TelemetryError> {
         let Some(url) = env.endpoint(signal, common)? else { return Ok(None) };
         let tls = (url.scheme() == "https").then(|| tls_config(signal)).transpose()?;
-        Ok(Some(ExportTarget { url, tls, headers: parse_headers(signal) }))
+        Ok(Some(ExportTarget { url, tls, headers: parse_headers(signal, env), timeout: env.export_timeout(signal) }))
     }
 
     fn configure_exporter<B: WithExportConfig + WithTonicConfig>(self, exporter: B) -> B {
-        let exporter = exporter.with_endpoint(self.url).with_metadata(self.headers);
+        let exporter = exporter.with_endpoint(self.url).with_metadata(self.headers).with_timeout(self.timeout);
         match self.tls {
             Some(tls) => exporter.with_tls_config(tls),
             None => exporter,
@@ -106,16 +109,12 @@ fn tls_config(signal: Signal) -> Result<ClientTlsConfig, TelemetryError> {
 
 /// Parses the export headers for `signal`. The exporter also reads the headers, and its values take precedence. They
 /// are parsed here because the exporter does not fall back to the common headers if the per-signal variable is empty.
-fn parse_headers(signal: Signal) -> MetadataMap {
-    let list = signal.setting("HEADERS").map(|list| list.value).unwrap_or_default();
-    let header = |pair: &str| {
-        let (name, value) = pair.split_once('=')?;
-        // Percent-decode with the form parser, after escaping `+` and `&`, which are special only in forms.
-        let form = format!("value={}", value.trim().replace('+', "%2B").replace('&', "%26"));
-        let (_, value) = url::form_urlencoded::parse(form.as_bytes()).next()?;
-        Some((name.trim().parse::<HeaderName>().ok()?, value.parse::<HeaderValue>().ok()?))
+fn parse_headers(signal: Signal, env: &mut Environment) -> MetadataMap {
+    let header = |name: &str, value: &str| {
+        let value = HeaderValue::from_bytes(&percent_decode_str(value).collect::<Vec<u8>>()).ok()?;
+        Some((name.parse::<HeaderName>().ok()?, value))
     };
-    MetadataMap::from_headers(list.split(',').filter_map(header).collect())
+    MetadataMap::from_headers(env.key_value_list(signal.setting("HEADERS"), header).into_iter().collect())
 }
 
 /// Validates the settings of the enabled signals, and returns the errors. `common` is the endpoint for all signals.
@@ -132,35 +131,37 @@ pub(super) fn validate_export_settings(common: Option<&str>) -> Vec<TelemetryErr
 }
 
 /// Creates the exporters. Must be called within a Tokio runtime.
-pub(super) fn create_exporters(common: Option<&str>, resource: &Resource) -> Result<Exporters, TelemetryError> {
+pub(super) fn create_exporters(
+    common: Option<&str>,
+    resource: &Resource,
+    env: &mut Environment,
+) -> Result<Exporters, TelemetryError> {
     let mut otlp = Exporters::default();
-    let mut env = Environment::default();
-    if let Some(route) = ExportTarget::from_env(Signal::Traces, common, &mut env)? {
+    if let Some(route) = ExportTarget::from_env(Signal::Traces, common, env)? {
         let exporter = route.configure_exporter(SpanExporter::builder().with_tonic()).build()?;
-        let spans = BatchSpanProcessor::builder(exporter).with_batch_config(span_batch_config().build());
+        let spans = BatchSpanProcessor::builder(exporter).with_batch_config(span_batch_config(env).build());
         let traces = SdkTracerProvider::builder().with_resource(resource.clone()).with_span_processor(spans.build());
         otlp.traces = Some(traces.with_sampler(env.sampler()).build());
     }
-    if let Some(route) = ExportTarget::from_env(Signal::Metrics, common, &mut env)? {
+    if let Some(route) = ExportTarget::from_env(Signal::Metrics, common, env)? {
         let exporter = route.configure_exporter(MetricExporter::builder().with_tonic()).build()?;
         otlp.metrics = Some(PeriodicReader::builder(exporter).build());
     }
-    if let Some(route) = ExportTarget::from_env(Signal::Logs, common, &mut env)? {
+    if let Some(route) = ExportTarget::from_env(Signal::Logs, common, env)? {
         let exporter = route.configure_exporter(LogExporter::builder().with_tonic()).build()?;
         let logs = SdkLoggerProvider::builder().with_resource(resource.clone());
         otlp.logs = Some(logs.with_batch_exporter(exporter).build());
     }
-    Ok(Exporters { warnings: env.warnings, ..otlp })
+    if otlp.traces.is_some() || otlp.metrics.is_some() || otlp.logs.is_some() {
+        env.check_remaining_variables();
+    }
+    Ok(otlp)
 }
 
 /// Returns the settings of the span queue. The `OTEL_BSP_*` variables take precedence.
-fn span_batch_config() -> BatchConfigBuilder {
-    let mut config = BatchConfigBuilder::default();
-    if Variable::read("OTEL_BSP_MAX_QUEUE_SIZE").is_none() {
-        config = config.with_max_queue_size(SPAN_QUEUE_AND_BATCH_SIZE.0);
-    }
-    if Variable::read("OTEL_BSP_MAX_EXPORT_BATCH_SIZE").is_none() {
-        config = config.with_max_export_batch_size(SPAN_QUEUE_AND_BATCH_SIZE.1);
-    }
-    config
+fn span_batch_config(env: &mut Environment) -> BatchConfigBuilder {
+    let (queue, batch) = SPAN_QUEUE_AND_BATCH_SIZE;
+    BatchConfigBuilder::default()
+        .with_max_queue_size(env.number("OTEL_BSP_MAX_QUEUE_SIZE", 1).unwrap_or(queue))
+        .with_max_export_batch_size(env.number("OTEL_BSP_MAX_EXPORT_BATCH_SIZE", 1).unwrap_or(batch))
 }

@@ -1,8 +1,11 @@
-//! Parses the caller's trace context from the W3C `traceparent` header.
+//! Parses the caller's trace context from the W3C `traceparent` and `tracestate` headers.
 
 use std::fmt;
 
 use opentelemetry::trace::{SpanContext, SpanId, TraceFlags, TraceId, TraceState};
+
+/// The maximum number of members in `tracestate`.
+const MAX_STATE_MEMBERS: usize = 32;
 
 /// The caller's span, which is the parent of the call's span.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -30,6 +33,12 @@ impl Caller {
         context.is_valid().then_some(Caller(context))
     }
 
+    /// Adds the vendors' data from the values of all `tracestate` headers. Invalid data is discarded as a whole.
+    pub(crate) fn with_state<'a>(self, headers: impl Iterator<Item = &'a [u8]>) -> Caller {
+        let Some(state) = parse_trace_state(headers) else { return self };
+        Caller(SpanContext::new(self.0.trace_id(), self.0.span_id(), self.0.trace_flags(), true, state))
+    }
+
     pub(super) fn context(&self) -> SpanContext {
         self.0.clone()
     }
@@ -40,6 +49,27 @@ impl fmt::Display for Caller {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "00-{}-{}-{:02x}", self.0.trace_id(), self.0.span_id(), self.0.trace_flags())
     }
+}
+
+/// Parses the members of `tracestate`. The SDK checks the characters of each key, and this checks the rest.
+fn parse_trace_state<'a>(headers: impl Iterator<Item = &'a [u8]>) -> Option<TraceState> {
+    let mut members: Vec<(&str, &str)> = Vec::new();
+    for member in headers.flat_map(|header| header.split(|byte| *byte == b',')) {
+        let member = str::from_utf8(member).ok()?.trim_matches([' ', '\t']);
+        if member.is_empty() {
+            continue;
+        }
+        let (key, value) = member.split_once('=')?;
+        let is_printable = value.bytes().all(|byte| byte == b' ' || byte.is_ascii_graphic());
+        if key.is_empty() || value.is_empty() || !is_printable || members.len() == MAX_STATE_MEMBERS {
+            return None;
+        }
+        // The leftmost member of a vendor is its newest.
+        if members.iter().all(|(earlier, _)| *earlier != key) {
+            members.push((key, value));
+        }
+    }
+    TraceState::from_key_value(members).ok()
 }
 
 /// Parses `text` as exactly `digits` lower-case hexadecimal digits.
@@ -54,6 +84,32 @@ mod tests {
 
     const TRACE: &str = "0af7651916cd43dd8448eb211c80319c";
     const SPAN: &str = "b7ad6b7169203331";
+
+    #[test]
+    fn tracestate_is_joined_or_discarded_as_a_whole() {
+        let members = |count: usize| (0..count).map(|n| format!("k{n}=v")).collect::<Vec<_>>().join(",");
+        let cases: [(&[&str], &str); 10] = [
+            (&[], ""),
+            (&["a=1 ,\tb@c=2 3", "", ",d=4"], "a=1,b@c=2 3,d=4"),
+            (&["a=new,a=old"], "a=new"),
+            (&[&members(32), ",,"], &members(32)),
+            (&[&members(33)], ""),
+            (&["a=1", "B=2"], ""),
+            (&["a=1,b"], ""),
+            (&["a="], ""),
+            (&["a==1"], ""),
+            (&["a=é"], ""),
+        ];
+        for (headers, expected) in cases {
+            let caller = Caller::read(&format!("00-{TRACE}-{SPAN}-01")).expect("valid");
+            let context = caller.with_state(headers.iter().map(|header| header.as_bytes())).context();
+            assert_eq!(
+                (context.trace_state().header().as_str(), context.is_sampled()),
+                (expected, true),
+                "{headers:?}"
+            );
+        }
+    }
 
     #[test]
     fn traceparent_parsing_accepts_only_valid_headers() {

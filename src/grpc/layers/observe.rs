@@ -4,7 +4,8 @@ use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
 use pin_project_lite::pin_project;
-use tonic::codegen::http::{HeaderMap, Request, Response};
+use tonic::codegen::http::header::HOST;
+use tonic::codegen::http::{HeaderMap, HeaderValue, Request, Response};
 use tonic::codegen::{Body, Service};
 use tonic::{Code, Status};
 use tower::Layer;
@@ -12,7 +13,7 @@ use tower::Layer;
 use super::deadline;
 use crate::grpc::convert::parse_traceparent;
 use crate::grpc::methods::{self, AllowedCallers};
-use crate::telemetry::{Call, Method};
+use crate::telemetry::{Call, Method, RpcSystem};
 
 /// Wraps a service in [`ObserveService`].
 #[derive(Clone, Copy)]
@@ -53,7 +54,12 @@ fn begin_call<B>(request: &Request<B>) -> Option<Call> {
     // Health checks and reflection are not traced.
     let is_traced = matches!(method.allowed, AllowedCallers::Roles(_));
     let method = method.name.map_or(Method::OTHER, |name| Method { name, is_traced });
-    Call::begin(method, parse_traceparent(headers).as_ref(), deadline::parse_timeout(headers))
+    let state = || headers.get_all("tracestate").iter().map(HeaderValue::as_bytes);
+    let caller = parse_traceparent(headers).map(|caller| caller.with_state(state()));
+    let mut call = Call::begin(method, caller.as_ref(), deadline::parse_timeout(headers))?;
+    let authority = || request.uri().authority().cloned().or_else(|| headers.get(HOST)?.as_bytes().try_into().ok());
+    call.set_transport(request.extensions().get().copied().unwrap_or(RpcSystem::Grpc), authority);
+    Some(call)
 }
 
 /// Counts and traces a call that is rejected before it reaches [`ObserveService`], and returns its error. The error is

@@ -167,6 +167,7 @@ async fn calls_are_counted_by_method_and_status() {
         let metrics = http_request(address, "GET /metrics").await.1;
         let count = |(method, status, error, _): &(&str, &str, Option<&str>, i64)| {
             let mut labels = vec![("rpc_method", *method), ("rpc_response_status_code", *status)];
+            labels.extend([("rpc_status_code", *status), ("rpc_system_name", "grpc")]);
             labels.extend(error.map(|error| ("error_type", error)));
             metric_value(&metrics, "rpc_server_call_duration_seconds_count", &labels)
         };

@@ -47,6 +47,9 @@ async fn act_with_trace(client: &mut Client, table: &mut SixMaxTable, traceparen
     let Request::Act(act) = table.act(&hand, action, "") else { panic!("an act") };
     let mut request = tonic::Request::new(act);
     request.metadata_mut().insert("traceparent", traceparent.parse().expect("a value"));
+    for state in ["ours=1", "theirs=2"] {
+        request.metadata_mut().append("tracestate", state.parse().expect("a value"));
+    }
     client.dealer.act(request).await.expect("acted");
 }
 
@@ -82,6 +85,8 @@ async fn traces_metrics_and_logs_of_an_action_are_flushed_on_shutdown() {
     assert_eq!((named("razz.table"), named("razz.hand")), (table.id.clone(), "1".to_owned()));
     assert_eq!((named("razz.action"), named("razz.outcome")), ("bring_in".to_owned(), "OK".to_owned()));
     assert_eq!((named("rpc.system.name"), named("rpc.response.status_code")), ("grpc".to_owned(), "OK".to_owned()));
+    assert_eq!((named("rpc.status_code"), named("server.address")), ("OK".to_owned(), "127.0.0.1".to_owned()));
+    assert!(spans.iter().all(|span| span.trace_state == "ours=1,theirs=2"), "{spans:#?}");
     let decide = single_span(&spans, "decide");
     let commit = single_span(&spans, "commit");
     let batch = single_span(&spans, "commit batch");

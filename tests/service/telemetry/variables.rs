@@ -4,10 +4,12 @@ use std::net::SocketAddr;
 use std::process::Command;
 use std::sync::{Arc, Mutex};
 
-use support::collector::Collector;
+use support::collector::{Collector, attribute_text};
 use support::command::{Process, ServeProcess, command, free_address};
-use support::wait::TIMEOUT;
+use support::wait::{TIMEOUT, WithTimeout};
 use tempfile::TempDir;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
 use tonic::Request;
 use tonic::service::InterceptorLayer;
 use tonic::transport::Server;
@@ -58,6 +60,12 @@ async fn otel_variables_select_where_traces_metrics_and_logs_are_sent() {
         ("*_METRICS_ENDPOINT=@A *_LOGS_ENDPOINT=@B", "m", "l", ""),
         ("*_ENDPOINT=@A TRACES_SAMPLER=ALWAYS_OFF", "ml", "", ""),
         ("*_PROTOCOL=http/protobuf TRACES_EXPORTER=otlp", "", "", ""),
+        ("*_ENDPOINT=@A *_TIMEOUT=0 PROPAGATORS=TraceContext,baggage", "tml", "", ""),
+        ("*_ENDPOINT=@A *_TIMEOUT=10s", "tml", "", "OTEL_EXPORTER_OTLP_TIMEOUT"),
+        ("*_ENDPOINT=@A BSP_MAX_QUEUE_SIZE=0", "tml", "", "OTEL_BSP_MAX_QUEUE_SIZE"),
+        ("*_ENDPOINT=@A METRIC_EXPORT_INTERVAL=1s", "tml", "", "OTEL_METRIC_EXPORT_INTERVAL"),
+        ("*_ENDPOINT=@A PROPAGATORS=b3", "tml", "", "OTEL_PROPAGATORS"),
+        ("*_ENDPOINT=@A ATTRIBUTE_COUNT_LIMIT=5", "tml", "", "OTEL_ATTRIBUTE_COUNT_LIMIT"),
     ] {
         let (a, address_a) = Collector::start().await;
         let (b, address_b) = Collector::start().await;
@@ -67,6 +75,36 @@ async fn otel_variables_select_where_traces_metrics_and_logs_are_sent() {
         assert_eq!((&received_signals(&a)[..], &received_signals(&b)[..]), (at_a, at_b), "{variables}");
         assert!(log.contains(warning) && log.contains("not supported") != warning.is_empty(), "{variables}: {log}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn resource_is_percent_decoded_and_json_call_is_reported_as_connect() {
+    let (received, collector) = Collector::start().await;
+    let attributes = "RESOURCE_ATTRIBUTES=team=a%2Cb%20c+d,broken,k%3D=1,service.name=";
+    let (_folder, mut serve) = serve_with(&format!("*_ENDPOINT=http://{collector} PROPAGATORS=none {attributes}"));
+    serve.arg("--http-json");
+    let serve = ServeProcess::spawn(serve);
+    let request = format!(
+        "POST /razz.dealer.v1.TableService/GetTable HTTP/1.1\r\nHost: {}\r\nContent-Type: application/json\r\n\
+         traceparent: 00-{}-{}-01\r\nConnection: close\r\nContent-Length: 2\r\n\r\n{{}}",
+        serve.addr(),
+        "1".repeat(32),
+        "1".repeat(16)
+    );
+    let mut socket = TcpStream::connect(serve.addr()).await.expect("serve listens");
+    socket.write_all(request.as_bytes()).await.expect("sent");
+    socket.read_to_end(&mut Vec::new()).with_timeout("the response").await.expect("read");
+    serve.wait_for_log("member 2 of OTEL_RESOURCE_ATTRIBUTES is ignored");
+    assert_eq!(tokio::task::spawn_blocking(|| serve.terminate()).await.expect("it ends"), Some(0));
+
+    let resource = received.traces.lock().expect("no panic")[0].resource_spans[0].resource.clone().expect("a resource");
+    let values = ["team", "k=", "service.name"].map(|name| attribute_text(&resource.attributes, name));
+    assert_eq!(values, ["a,b c+d", "1", "razz-dealer"]);
+    let span = received.spans().pop().expect("a span");
+    let names = ["rpc.system.name", "rpc.status_code", "rpc.response.status_code"];
+    let values = names.map(|name| attribute_text(&span.attributes, name));
+    assert_eq!(values, ["connectrpc", "invalid_argument", "INVALID_ARGUMENT"]);
+    assert!(span.parent_span_id.is_empty(), "no propagator reads the header: {span:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

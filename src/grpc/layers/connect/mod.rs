@@ -27,6 +27,7 @@ use crate::grpc::methods::{self, Kind};
 use crate::grpc::net::BoxFuture;
 use crate::grpc::net::peer::Peer;
 use crate::grpc::status;
+use crate::telemetry::RpcSystem;
 
 pub(super) const GRPC: &str = "application/grpc";
 
@@ -110,6 +111,7 @@ pub(super) async fn handle_connect_request(
     format: Format,
     grpc: impl FnOnce(Request<Body>) -> BoxFuture<Result<Response<Body>, Infallible>>,
 ) -> Response<Body> {
+    request.extensions_mut().insert(RpcSystem::Connect);
     let responder = ErrorResponder::from_request(&mut request);
     let kind = methods::lookup_method(request.uri().path()).kind;
     let occupies_connection = kind.is_endless() && request.version() < Version::HTTP_2;

@@ -51,8 +51,9 @@ fn write_metric(lines: &mut String, metric: &Metric) {
 }
 
 fn write_line(lines: &mut String, kind: &str, name: &str, attributes: &[KeyValue], value: &str) {
-    let mut attributes: Vec<String> =
-        attributes.iter().map(|one| format!("{}={}", one.key, value_text(one.value.as_ref()))).collect();
+    // The operating system gives the dealer of each run another port.
+    let text = |one: &KeyValue| if one.key == "server.port" { "PORT".into() } else { value_text(one.value.as_ref()) };
+    let mut attributes: Vec<String> = attributes.iter().map(|one| format!("{}={}", one.key, text(one))).collect();
     attributes.sort();
     let content = format!("{name} {value} {}", attributes.join(" ")).replace('\n', " ");
     writeln!(lines, "- {kind} razz_dealer {content}").expect("a text takes all");
