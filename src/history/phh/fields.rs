@@ -40,6 +40,8 @@ pub struct Setup {
     pub bring_in: i64,
     pub small_bet: i64,
     pub players: Vec<Player>,
+    /// The `seats` field, in player order.
+    pub file_seats: Vec<Seat>,
     /// The seats whose stack is `inf` (unknown). These players are given so many chips that they are never all-in.
     pub unknown_stacks: SeatSet,
     /// The file's `ante_trimming_status`: whether a player with a short ante wins only that much from each opponent.
@@ -194,7 +196,11 @@ impl<'a> Fields<'a> {
         }
         let trims_antes = self.find_field("ante_trimming_status")?.map(Self::read_bool).transpose()?.unwrap_or(false);
         let stacks = self.read_starting_stacks()?;
-        let seats = self.read_seats(stacks.len())?;
+        // In PHH, the order of the players is their position, and `seats` only numbers them. The engine's rules start
+        // at the lowest seat, so the players get the same seats in ascending order.
+        let file_seats = self.read_seats(stacks.len())?;
+        let mut seats = file_seats.clone();
+        seats.sort_unstable();
         let ante = self.read_ante(&stacks)?;
         let bring_in = self.read_amount(self.require_field("bring_in", EXPECTED_AMOUNT)?)?;
         let small_bet = self.read_amount(self.require_field("small_bet", EXPECTED_AMOUNT)?)?;
@@ -210,7 +216,7 @@ impl<'a> Fields<'a> {
         let seated = seats.into_iter().zip(stacks);
         let unknown_stacks = seated.clone().filter(|(_, stack)| stack.is_none()).map(|(seat, _)| seat).collect();
         let players = seated.map(|(seat, stack)| Player { seat, stack: stack.unwrap_or(enough) }).collect();
-        Ok(Setup { ante, bring_in, small_bet, players, unknown_stacks, trims_antes })
+        Ok(Setup { ante, bring_in, small_bet, players, file_seats, unknown_stacks, trims_antes })
     }
 
     /// Reads the ante, which must be the same for all players. For a player who cannot cover the ante, the file may

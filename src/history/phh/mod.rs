@@ -60,7 +60,8 @@ pub struct RecordedHand {
 /// A player of a recorded hand.
 #[derive(Clone, Copy, Debug)]
 pub struct Player {
-    /// The player's seat.
+    /// The player's seat. A hand that was read from a file has its seats in ascending order, because the order of its
+    /// players is their position.
     pub seat: Seat,
     /// The starting stack, at least 1. An unknown stack is set high enough to cover every action of the hand.
     pub stack: i64,
@@ -140,6 +141,8 @@ pub(crate) struct ParsedHand {
     pub unit: Unit,
     /// The seats whose starting stack is `inf`.
     pub unknown_stacks: SeatSet,
+    /// The file's number for each player's seat, in player order.
+    file_seats: Vec<Seat>,
     /// The `finishing_stacks` field, in player order. Unknown stacks are `None`.
     stacks: Option<Vec<Option<i64>>>,
     /// The `winnings` field, in player order.
@@ -163,6 +166,7 @@ impl ParsedHand {
         ParsedHand {
             unit: Unit::default(),
             unknown_stacks: SeatSet::EMPTY,
+            file_seats: recorded.players.iter().map(|player| player.seat).collect(),
             stacks: recorded.expected.stacks.as_ref().map(|stacks| stacks.iter().copied().map(Some).collect()),
             winnings: None,
             trims_antes: true,
@@ -173,6 +177,12 @@ impl ParsedHand {
             recorded,
         }
     }
+
+    /// Returns the file's number for a seat of the replay. Use it for everything that the user sees.
+    pub(crate) fn seat_in_file(&self, seat: Seat) -> Seat {
+        let mut pairs = self.recorded.players.iter().zip(&self.file_seats);
+        pairs.find(|(player, _)| player.seat == seat).map_or(seat, |(_, in_file)| *in_file)
+    }
 }
 
 /// A result whose error is a line number and the problem on that line.
@@ -181,12 +191,13 @@ type LineResult<T> = Result<T, (usize, Problem)>;
 fn read_hand(fields: &Fields<'_>) -> LineResult<ParsedHand> {
     let setup = fields.read_setup()?;
     let actions = actions::parse_actions(&setup.players, fields.unit, &fields.read_actions()?)?;
-    let (deck, fillers) = deck::build_deck(&setup.players, &actions)?;
+    let (deck, fillers) = deck::build_deck(setup.players.len(), &actions)?;
     let stacks = fields.read_finishing_stacks(&setup)?;
     Ok(ParsedHand {
         unit: fields.unit,
         unknown_stacks: setup.unknown_stacks,
         winnings: fields.read_winnings(setup.players.len())?,
+        file_seats: setup.file_seats,
         trims_antes: setup.trims_antes,
         street: actions.street,
         lacks_cards: actions.lacks_cards,

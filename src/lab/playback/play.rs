@@ -35,7 +35,7 @@ pub async fn play(service: &mut Service, hand: &RecordedHand) -> Result<Played, 
     let replayed = replay_parsed_hand(Some(service), &parsed, fallback).await?;
     // `Played` cannot represent an unfinished hand, so report the missing action as an error.
     if replayed.unfinished.is_some() && replayed.difference.is_none() {
-        let (line, problem) = replayed.game.missing_action_error(hand);
+        let (line, problem) = replayed.game.missing_action_error(&parsed);
         return Err(ReplayError::File(line, problem));
     }
     let stacks = replayed.stacks.iter().map(|(seat, stack)| (seat.number(), *stack)).collect();

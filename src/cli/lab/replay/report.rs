@@ -45,9 +45,11 @@ impl HandOutcome {
             HandOutcome::Played(parsed, replayed) => {
                 // An amount has at most 15 digits, so converting it to a JSON number loses no precision.
                 let amount = |chips| parsed.unit.format(chips).parse::<Number>().ok();
-                let seats = replayed.stacks.iter().map(|&(seat, stack)| {
+                let mut stacks = replayed.stacks.clone();
+                stacks.sort_by_key(|&(seat, _)| parsed.seat_in_file(seat));
+                let seats = stacks.into_iter().map(|(seat, stack)| {
                     let stack = amount(stack).filter(|_| !parsed.unknown_stacks.contains(seat));
-                    json!({ "seat": seat.number(), "stack": stack })
+                    json!({ "seat": parsed.seat_in_file(seat).number(), "stack": stack })
                 });
                 object["seats"] = seats.collect();
                 object["ok"] = json!(replayed.difference.is_none());

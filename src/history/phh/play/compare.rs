@@ -33,7 +33,7 @@ pub(super) fn diff_moves_and_showdown(
         .or_else(|| {
             hand.shows.iter().find_map(|show| match &show.cards {
                 Some(cards) => diff_shown_cards(parsed, game, show, cards),
-                None if has_showdown => diff_muck(hand, game, show, checks_order),
+                None if has_showdown => diff_muck(parsed, game, show, checks_order),
                 None => None,
             })
         })
@@ -55,8 +55,8 @@ fn diff_show_order(hand: &RecordedHand, showdown: &[Seat]) -> Option<String> {
 
 /// Checks that the player was allowed to muck. If the showdown order is not checked, a player may muck unless they win
 /// a contested pot (R31).
-fn diff_muck(hand: &RecordedHand, game: &Game, show: &Show, checks_order: bool) -> Option<String> {
-    let seat = hand.players[show.player].seat;
+fn diff_muck(parsed: &ParsedHand, game: &Game, show: &Show, checks_order: bool) -> Option<String> {
+    let seat = parsed.recorded.players[show.player].seat;
     let must_show = if checks_order {
         game.hand.shown().any(|shown| shown == seat)
     } else {
@@ -64,15 +64,16 @@ fn diff_muck(hand: &RecordedHand, game: &Game, show: &Show, checks_order: bool) 
         let mut won = game.hand.awards().iter().filter(|award| award.shares.iter().any(|share| share.0 == seat));
         won.any(|award| pots.get(usize::from(award.pot)).is_some_and(|pot| pot.seats.len() > 1))
     };
-    must_show.then(|| format!("seat {seat} shows, the file says it mucks (line {})", show.line))
+    must_show.then(|| format!("seat {} shows, the file says it mucks (line {})", parsed.seat_in_file(seat), show.line))
 }
 
 /// Compares the shown cards with the player's hand. Any player who has not folded may show, even after all others have
 /// folded.
 fn diff_shown_cards(parsed: &ParsedHand, game: &Game, show: &Show, cards: &[Card]) -> Option<String> {
     let seat = parsed.recorded.players[show.player].seat;
+    let in_file = parsed.seat_in_file(seat);
     if !game.hand.live().contains(seat) {
-        return Some(format!("seat {seat} does not show, the file says it shows (line {})", show.line));
+        return Some(format!("seat {in_file} does not show, the file says it shows (line {})", show.line));
     }
     let held = cards_in_dealing_order(game, seat);
     // Compare only the cards dealt so far, because the player may have shown early.
@@ -86,7 +87,7 @@ fn diff_shown_cards(parsed: &ParsedHand, game: &Game, show: &Show, cards: &[Card
     let held: String =
         held.iter().map(|card| if is_filler(card) { "??".to_owned() } else { card.to_string() }).collect();
     let shown: String = cards.iter().map(Card::to_string).collect();
-    Some(format!("seat {seat} shows {held}, the file says {shown} (line {})", show.line))
+    Some(format!("seat {in_file} shows {held}, the file says {shown} (line {})", show.line))
 }
 
 /// Returns a player's cards in dealing order: two down, up to four up, one down. Excludes the common card.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{END_OF_ACTIONS, compare, last_move_line, player_name, showdown_actions};
 use crate::engine::{Action, Command, Deck, Due, Event, Hand, Legal, Opening, Refused, Seat, Street, decide};
-use crate::history::phh::{LineResult, Move, MoveKind, ParsedHand, Problem, RecordedHand};
+use crate::history::phh::{LineResult, Move, MoveKind, ParsedHand, Problem};
 
 /// One turn of a replayed hand: the seat, the actions offered and the action taken.
 #[derive(Clone, Copy, Debug)]
@@ -55,7 +55,7 @@ impl Game {
             let Some(next) = moves.next() else {
                 // If the file has later cards or a showdown, it did not simply end early: an action is missing.
                 if parsed.street > game.hand.street() || !recorded.shows.is_empty() {
-                    return Err(game.missing_action_error(recorded));
+                    return Err(game.missing_action_error(parsed));
                 }
                 game.is_unfinished = true;
                 return Ok(game);
@@ -81,10 +81,10 @@ impl Game {
     }
 
     /// Returns the error for a file that ends while the engine is waiting for a player.
-    pub(crate) fn missing_action_error(&self, recorded: &RecordedHand) -> (usize, Problem) {
+    pub(crate) fn missing_action_error(&self, parsed: &ParsedHand) -> (usize, Problem) {
         (
-            last_move_line(recorded),
-            Problem::Illegal { text: END_OF_ACTIONS.to_owned(), reason: self.describe_next_turn(recorded) },
+            last_move_line(&parsed.recorded),
+            Problem::Illegal { text: END_OF_ACTIONS.to_owned(), reason: self.describe_next_turn(parsed) },
         )
     }
 
@@ -95,8 +95,9 @@ impl Game {
         self.reduced_wager.filter(|&(whose, street, _)| whose == seat && is_open(street)).map_or(0, |(_, _, cut)| cut)
     }
 
-    fn describe_next_turn(&self, recorded: &RecordedHand) -> String {
-        let seat = self.hand.waits_for().map(|seat| format!("{} (seat {seat})", player_name(recorded, seat)));
+    fn describe_next_turn(&self, parsed: &ParsedHand) -> String {
+        let describe = |seat| format!("{} (seat {})", player_name(&parsed.recorded, seat), parsed.seat_in_file(seat));
+        let seat = self.hand.waits_for().map(describe);
         format!("the hand is waiting for {} on {}", seat.as_deref().unwrap_or("nobody"), self.hand.street().words())
     }
 
@@ -107,8 +108,12 @@ impl Game {
 
     /// Plays one recorded move, or returns the reason why it is illegal.
     fn play_move(&mut self, parsed: &ParsedHand, seat: Seat, next: &Move) -> Result<(), String> {
-        if parsed.recorded.players[next.player].seat != seat || next.street != self.hand.street() {
-            return Err(self.describe_next_turn(&parsed.recorded));
+        if next.street != self.hand.street() {
+            let turn = self.describe_next_turn(parsed);
+            return Err(format!("{turn}, but the file has this action on {}", next.street.words()));
+        }
+        if parsed.recorded.players[next.player].seat != seat {
+            return Err(self.describe_next_turn(parsed));
         }
         let legal = self.hand.legal();
         let unit = parsed.unit;

@@ -126,7 +126,8 @@ impl Payout {
         self.accounts.iter().zip(parsed.stacks.as_ref()?).find_map(|(account, expected)| {
             let stack = account.behind + account.won;
             let expected = expected.filter(|&expected| expected != stack)?;
-            Some(format!("seat {} ends with {}", account.seat, describe_mismatch(parsed.unit, stack, expected)))
+            let seat = parsed.seat_in_file(account.seat);
+            Some(format!("seat {seat} ends with {}", describe_mismatch(parsed.unit, stack, expected)))
         })
     }
 
@@ -135,7 +136,7 @@ impl Payout {
         let (account, &expected) = paid.find(|(account, expected)| account.won != **expected)?;
         Some(format!(
             "the winnings of seat {} are {}",
-            account.seat,
+            parsed.seat_in_file(account.seat),
             describe_mismatch(parsed.unit, account.won, expected)
         ))
     }

@@ -69,7 +69,8 @@ const SHOWDOWN_EDITS: &[(&str, &str, &str)] = &[
     (
         "'p2 pb', 'p1 cc'",
         "'p2 pb'",
-        "line 13: 'p1 cc' is not legal: the hand is waiting for p1 (seat 1) on third street",
+        "line 13: 'p1 cc' is not legal: the hand is waiting for p1 (seat 1) on third street, but the file has this \
+         action on fourth street",
     ),
     (
         "'d dh p1 Js', 'd dh p2 8d'",

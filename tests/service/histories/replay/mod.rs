@@ -10,7 +10,7 @@ mod valid;
 
 use support::phh::{ALL_IN_SHOWN, ANTE_STEAL, SHOWDOWN, eight_player_hand, replace_once};
 
-use run::{Files, replay};
+use run::{Cases, Files, replay};
 
 #[test]
 fn replay_accepts_hands_that_end_as_recorded() {
@@ -23,13 +23,29 @@ fn replay_accepts_hands_that_end_as_recorded() {
 }
 
 #[test]
-fn replay_accepts_players_who_are_not_listed_in_seat_order() {
+fn order_of_players_is_their_position_and_seats_only_number_them() {
+    let across = format!("{SHOWDOWN}seats = [6, 3]\n_rules = 'pokerstars'\n");
+    let mut cases = Cases::default();
+    // The first player shows first, although the second has the lower seat (R29).
+    cases.add(&format!("{across}_show_order = 'p1 p2'\n"), "ok");
+    // Equal boards on fourth street leave the turn with the first player (R26).
+    let equal_boards = "variant = 'FR'\nantes = [1, 1, 1]\nbring_in = 2\nsmall_bet = 10\nbig_bet = 20\n\
+        starting_stacks = [50, 50, 50]\nseats = [4, 8, 1]\nfinishing_stacks = [56, 47, 47]\nactions = [\
+        'd dh p1 7c8c5s', 'd dh p2 7d8dQh', 'd dh p3 7h8h5d', 'p2 pb', 'p3 cc', 'p1 cc', \
+        'd dh p1 6s', 'd dh p2 6h', 'd dh p3 6d', 'p1 cbr 10', 'p2 f', 'p3 f']\n";
+    cases.add(equal_boards, "ok");
+    // Messages use the file's numbers.
+    cases.add(
+        &replace_once(equal_boards, "'p2 f', ", ""),
+        "line 9: 'p3 f' is not legal: the hand is waiting for p2 (seat 8)",
+    );
+    cases.add(&replace_once(equal_boards, "47, 47", "47, 48"), "seat 1 ends with 47, the file says 48");
+    cases.add(&replace_once(&across, "'p1 sm Ac2c3c4c5dTcJs'", "'p1 sm'"), "seat 6 shows, the file says it mucks");
+    cases.check_engine_and_service();
     let mut files = Files::new();
-    // The second player has the lower seat, and so gets cards first and shows first (R9, R29).
-    let silent = replace_once(SHOWDOWN, ",\n  'p1 sm Ac2c3c4c5dTcJs', 'p2 sm'", "");
-    files.add("across.phh", &format!("{silent}seats = [6, 3]\n_show_order = 'p2 p1'\n"));
-    let run = replay(&files, &[]);
-    assert_eq!((run.lines[0].as_str(), run.code), ("across.phh: hand 1: ok", 0));
+    files.add("across.phh", &across);
+    let json = replay(&files, &["--json"]).lines.remove(0);
+    assert!(json.contains(r#"[{"seat":3,"stack":97},{"seat":6,"stack":103}]"#), "{json}");
 }
 
 #[test]

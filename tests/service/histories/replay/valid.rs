@@ -20,7 +20,11 @@ fn with_shows(shows: &str) -> String {
 
 /// Returns the `SHOWDOWN` hand with the wheel in the second seat, which shows last under the default rules.
 fn better_hand_last(shows: &str) -> String {
-    with_shows(shows) + "seats = [2, 1]\n"
+    swap_players(&with_shows(shows))
+}
+
+fn swap_players(hand: &str) -> String {
+    replace_once(&hand.replace("p1", "p0").replace("p2", "p1").replace("p0", "p2"), "[103, 97]", "[97, 103]")
 }
 
 fn hiding_p2(hand: &str) -> String {
@@ -75,7 +79,7 @@ fn unknown_cards_never_decide_replayed_showdown() {
     let undecided =
         "line 11: 'd dh p2 ????Kd' has an unspecified card (written with '?'), but the hand goes to showdown";
     cases.add(&hiding_p2(SHOWDOWN), "ok");
-    cases.add(&hiding_p2(&better_hand_last(SHOWS)), "ok");
+    cases.add(&swap_players(&hiding_p2(SHOWDOWN)), "ok");
     cases.add(&hiding_p2(&with_shows("'p1 sm -'")), "ok");
     cases.add(&hiding_p2(&with_shows("'p1 sm -', 'p2 sm ??????????????'")), "ok");
     cases.add(&replace_once(&hiding_p2(SHOWDOWN), "[103, 97]", "[97, 103]"), "seat 1 ends with 103, the file says 97");
