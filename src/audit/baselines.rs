@@ -10,13 +10,14 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::log::LeafSeries;
+use super::times::CLOCK_GAP;
 use crate::engine::{PlayerId, Seat};
 use crate::evidence::Frontier;
 use crate::ledger::TableId;
-use crate::record::{Hash, Seq, Tip};
+use crate::record::{Hash, Micros, Seq, Tip};
 
 /// The version of the audit's checks. Increment it whenever a check is added or the format of a baseline changes.
-pub(crate) const CHECKS_VERSION: u32 = 2;
+pub(crate) const CHECKS_VERSION: u32 = 3;
 
 /// The oldest version of the checks whose baselines an incremental audit accepts. Raising it makes every nightly job
 /// fail until a full audit is run.
@@ -104,6 +105,13 @@ impl ChainLink {
 }
 
 impl Baselines {
+    /// Whether a staff record is new, although it is older than a transfer that the last audit checked. This is false if
+    /// that audit saw no staff record, because it may have been unable to read them.
+    pub(super) fn would_have_seen_staff_record(&self, number: u64, at: Micros) -> bool {
+        let is_later = |wallet: &WalletBaseline| wallet.time > Some(at.0.saturating_add_unsigned(CLOCK_GAP));
+        self.staff.last_key_value().is_some_and(|(last, _)| *last < number) && self.wallets.values().any(is_later)
+    }
+
     /// Returns the number of hands that earlier audits have already checked.
     pub fn hand_count(&self) -> u64 {
         self.tables.values().map(|baseline| baseline.hand.number).fold(0, u64::saturating_add)

@@ -4,13 +4,16 @@ use std::fmt::Display;
 
 use parking_lot::Mutex;
 
+use super::exclusions::PlayerRecord;
 use super::incremental::IncrementalAudit;
 use super::log::{Fingerprint, LogSnapshot};
 use super::reports::Comparison;
 use super::rows::{PAGE, Rows};
 use super::seeds::RecentSeeds;
+use super::staff::StaffHistory;
+use super::times::{ClockStep, MisdatedRecord};
 use super::{Finding, LogFinding, Place, Progress, Report, Scope, Witness};
-use crate::record::{Origin, Sealed, Stream, Tip};
+use crate::record::{Micros, Origin, Sealed, Stream, Tip};
 use crate::replay::Wrong;
 use crate::store::{LogAudit, Store, StoreError, StoredRecord};
 
@@ -33,6 +36,8 @@ pub(super) struct Audit<'a> {
     pub incremental: Option<&'a IncrementalAudit<'a>>,
     /// The comparison with the stored reports. All jobs add their expected totals to it.
     pub comparison: Option<&'a Mutex<Option<Comparison>>>,
+    /// The staff records. `None` if they cannot be read.
+    pub staff: Option<&'a StaffHistory>,
     /// A callback that adds to the progress of the whole audit.
     add_progress: &'a (dyn Fn(Progress) + Sync),
     /// The progress made since the last call to `add_progress`.
@@ -44,10 +49,23 @@ pub(super) struct Audit<'a> {
     /// The fingerprint of the leaves that were compared with records.
     pub compared: Fingerprint,
     pub seeds: RecentSeeds,
+    pub deferred: DeferredChecks,
     /// The number of log differences that this job has found.
     log_findings: u64,
     /// The number of hands checked since the audit last yielded to other tasks.
     hands_since_yield: u32,
+}
+
+/// The records that can be judged only after the whole replay, and the evidence that may excuse them.
+#[derive(Default)]
+pub(super) struct DeferredChecks {
+    /// The records that lie inside a suspension.
+    pub suspended: Vec<PlayerRecord>,
+    pub misdated: Vec<MisdatedRecord>,
+    /// The steps of the clock that signed timestamps show.
+    pub clock_steps: Vec<ClockStep>,
+    /// The signed timestamps that differ from the time at which their record was stored.
+    pub unconfirmed_times: Vec<Micros>,
 }
 
 impl<'a> Audit<'a> {
@@ -61,12 +79,14 @@ impl<'a> Audit<'a> {
             log: None,
             incremental: None,
             comparison: None,
+            staff: None,
             add_progress,
             unreported,
             report,
             hashed,
             compared,
             seeds: RecentSeeds::default(),
+            deferred: DeferredChecks::default(),
             log_findings: 0,
             hands_since_yield: 0,
         }
@@ -74,8 +94,8 @@ impl<'a> Audit<'a> {
 
     /// Creates the state for a new job, with the same inputs as this audit and no results.
     pub fn new_job_state(&self) -> Audit<'a> {
-        let Audit { log, incremental, comparison, .. } = *self;
-        Audit { log, incremental, comparison, ..Audit::new(self.store, self.scope, self.add_progress) }
+        let Audit { log, incremental, comparison, staff, .. } = *self;
+        Audit { log, incremental, comparison, staff, ..Audit::new(self.store, self.scope, self.add_progress) }
     }
 
     /// Whether this audit is neither incremental nor limited to one table.
@@ -84,7 +104,11 @@ impl<'a> Audit<'a> {
     }
 
     /// Merges the results of a finished job into this audit.
-    pub fn merge(&mut self, part: Audit<'_>) {
+    pub fn merge(&mut self, mut part: Audit<'_>) {
+        self.deferred.suspended.append(&mut part.deferred.suspended);
+        self.deferred.misdated.append(&mut part.deferred.misdated);
+        self.deferred.clock_steps.append(&mut part.deferred.clock_steps);
+        self.deferred.unconfirmed_times.append(&mut part.deferred.unconfirmed_times);
         self.hashed.merge(part.hashed);
         self.compared.merge(part.compared);
         self.report.merge(part.finish());
@@ -127,7 +151,7 @@ impl<'a> Audit<'a> {
     }
 
     /// Adds a warning about an anomaly that may be fraud but may also be harmless.
-    pub fn warn(&mut self, at: &Place, what: &str) {
+    pub fn warn(&mut self, at: &impl Display, what: &str) {
         self.report.coverage.warnings += 1;
         self.report.add_warnings([format!("{at}: {what}")]);
     }

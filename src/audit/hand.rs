@@ -51,7 +51,7 @@ impl Audit<'_> {
             let cuts =
                 cut.get_or_insert_with(|| CutCheck::new(row.record.hash, hand.opening())).check_events(&record.events);
             activity.observe_hand_record(hand, &record);
-            self.warn_if_out_of_order(&at, activity.order.check_hand_time(&record));
+            self.warn_if_out_of_order(&at, record.origin.at, activity.order.check_hand_time(&record));
             self.compare_origin(&at, &record.origin, row);
             match &mut cards {
                 Some(cards) => cards.take(&record),
@@ -68,6 +68,7 @@ impl Audit<'_> {
         };
         self.compare_stored_value(at, "the number", &stored.number, &played.hand.number());
         self.check_hand_id_timestamp(at, stored, &played);
+        self.note_deal(at, played.hand.opening(), played.log.began_at);
         self.report.coverage.scripted_hands += u64::from(played.hand.opening().bond.origin == DeckOrigin::Scripted);
         // Skip the results if the replayed hand is still open, because the hand may have ended between reading its
         // records and reading its results.

@@ -27,7 +27,6 @@ enum Job {
     Total,
     Tree,
     Queue,
-    Staff,
     Seeds,
 }
 
@@ -55,6 +54,8 @@ impl Audit<'_> {
                 hash = self.check_table(id, row.as_ref()).await?;
             }
         }
+        self.excuse_clock_steps();
+        self.check_exclusions().await?;
         // Computing the tree's root reads the leaves of all tables, so do it only if there are checkpoints to compare.
         let tree = (!self.scope.checkpoints.is_empty()).then_some(Job::Tree);
         self.run_jobs(tree.into_iter().chain([Job::Queue]).collect()).await?;
@@ -75,9 +76,12 @@ impl Audit<'_> {
         self.check_all_wallets().await?;
         self.report_missing_rows();
         let mut jobs = if self.reads_all_hands() { vec![Job::Envelopes, Job::Orphans] } else { Vec::new() };
-        jobs.extend([Job::UniqueEnds, Job::Total, Job::Tree, Job::Queue, Job::Staff]);
+        jobs.extend([Job::UniqueEnds, Job::Total, Job::Tree, Job::Queue]);
         jobs.extend(self.scope.keys.is_some().then_some(Job::Seeds));
         self.run_jobs(jobs).await?;
+        self.check_staff_record_versions();
+        self.excuse_clock_steps();
+        self.check_exclusions().await?;
         self.report_unmatched_leaves().await?;
         if self.reads_all_hands() {
             self.check_reports().await?;
@@ -162,7 +166,6 @@ impl Audit<'_> {
             Job::Total => self.check_chip_totals().await,
             Job::Tree => self.check_tree().await,
             Job::Queue => self.check_queued_leaves().await,
-            Job::Staff => self.check_staff_records().await,
             Job::Seeds => self.check_all_seeds().await,
         }
     }

@@ -5,10 +5,12 @@
 //! records up to that snapshot, and those records never change.
 
 mod baselines;
+mod cases;
 mod conduct;
 mod context;
 mod currency;
 mod deck;
+mod exclusions;
 mod finding;
 mod hand;
 mod hand_columns;
@@ -168,6 +170,11 @@ async fn run_audit(
     if let (Some(store), Some(reads), Some(state)) = (store.log(), audit.reads, &state) {
         (audit.log, audit.report.coverage.leaves) = (Some(LogSnapshot { store, reads, state }), state.leaves);
     }
+    let staff = match audit.replay_staff_records().await {
+        Ok(staff) => staff,
+        Err(error) => return (audit.finish(), Err(error)),
+    };
+    audit.staff = staff.as_ref();
     let result = match scope.only {
         Some(table) => audit.audit_one_table(table).await,
         None => audit.audit_database().await.map(|()| Hash::default()),

@@ -36,15 +36,15 @@ pub struct Report {
     pub currencies: BTreeMap<String, i128>,
     /// The differences between the log and the records or a checkpoint, and inconsistencies within the log.
     pub log: Vec<LogFinding>,
-    /// Anomalies that may be fraud but may also be harmless. The list is capped, but warnings about late transfers are
-    /// always included.
+    /// Anomalies that may be fraud but may also be harmless. The list is capped, but warnings about late transfers and
+    /// about suspensions are always included.
     pub warnings: Vec<String>,
     /// Warnings about records that were stored late. They are added to `warnings` last, so that a single stall cannot
     /// crowd out other warnings.
     pub(super) late_records: Vec<String>,
-    /// Warnings about transfers that were stored late. This list is not capped, because the time at which a transfer
-    /// was stored determines its day in the books.
-    pub(super) late_transfers: Vec<String>,
+    /// The warnings that are always listed: about records inside a suspension, and about late transfers, because the
+    /// time at which a transfer was stored determines its day in the books.
+    pub(super) uncapped_warnings: Vec<String>,
     /// Statistics on how much the audit could verify.
     pub coverage: Coverage,
 }
@@ -105,11 +105,11 @@ impl Report {
         self.late_records.extend(more.into_iter().take(MAX_WARNINGS - self.late_records.len()));
     }
 
-    /// Moves `late_records` and `late_transfers` into `warnings`. Call this once, at the end of the audit.
+    /// Moves `late_records` and `uncapped_warnings` into `warnings`. Call this once, at the end of the audit.
     pub(super) fn flush_late_record_warnings(&mut self) {
         let late_records = std::mem::take(&mut self.late_records);
         self.add_warnings(late_records);
-        self.warnings.append(&mut self.late_transfers);
+        self.warnings.append(&mut self.uncapped_warnings);
     }
 
     /// Adds `chips` to the total of a currency.
@@ -122,7 +122,7 @@ impl Report {
 
     /// Merges the report of one job into this report, except for its progress counts.
     pub(super) fn merge(&mut self, part: Report) {
-        let Report { records, currencies, log, warnings, late_records, late_transfers, coverage } = part;
+        let Report { records, currencies, log, warnings, late_records, uncapped_warnings, coverage } = part;
         self.records.chips += records.chips;
         for (currency, chips) in currencies {
             self.add_chips(&currency, chips);
@@ -131,7 +131,7 @@ impl Report {
         self.log.extend(log);
         self.add_warnings(warnings);
         self.add_late_record_warnings(late_records);
-        self.late_transfers.extend(late_transfers);
+        self.uncapped_warnings.extend(uncapped_warnings);
         let sum = &mut self.coverage;
         sum.is_hashed |= coverage.is_hashed;
         sum.checkpoints += coverage.checkpoints;

@@ -1,31 +1,87 @@
-//! Checks the staff records. They are not in the signed log, so a change can be detected only by comparing them with an
-//! earlier audit.
+//! Checks the staff records. They are not in the signed log, so they are checked against each other, and against the
+//! versions that an earlier audit saw.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::baselines::StaffRecordVersion;
+use super::cases::Cases;
 use super::context::Audit;
 use super::rows::{PAGE, Rows};
 use super::{Finding, Place};
 use crate::history::rfc3339;
+use crate::replay::{CLOCK_SET_BACK, LatestTimestamp, TimingAnomaly};
 use crate::store::StoreError;
 use crate::store::staff::{StaffQuery, StaffRecord, StaffRequest};
 
+/// The staff records as they were when the audit began.
+#[derive(Default)]
+pub(super) struct StaffHistory {
+    versions: BTreeMap<u64, StaffRecordVersion>,
+    pub cases: Cases,
+    /// The numbers of the records whose time is earlier than that of a record before them.
+    pub out_of_order: BTreeSet<i64>,
+}
+
+impl StaffHistory {
+    pub fn last_number(&self) -> u64 {
+        self.versions.keys().next_back().copied().unwrap_or_default()
+    }
+}
+
 impl Audit<'_> {
-    /// Checks for missing or changed staff records. There are few of them, so even an incremental audit reads them all.
-    pub(super) async fn check_staff_records(&mut self) -> Result<(), StoreError> {
-        let mut seen = self.incremental.map(|since| since.earlier.staff.clone()).unwrap_or_default();
-        let mut stored = match self.read_staff_records().await {
-            // The schema is too old, or the database role is not allowed to read staff records. Tolerate this only if
-            // no earlier audit saw a staff record, because otherwise the error could hide that records were deleted.
-            Err(StoreError::Unusable(why)) if seen.is_empty() => {
-                if self.incremental.is_some() {
-                    self.warn(&Place::default(), &format!("the staff records cannot be read: {why}"));
-                }
-                return Ok(());
+    /// Reads and replays the staff records. There are few of them, so even an incremental audit reads them all. Returns
+    /// `None` if they cannot be read.
+    pub(super) async fn replay_staff_records(&mut self) -> Result<Option<StaffHistory>, StoreError> {
+        let records = match self.read_staff_records(0).await {
+            // The database role is not allowed to read staff records. Tolerate this only if no earlier audit saw a
+            // staff record, because otherwise the error could hide that records were deleted.
+            Err(StoreError::Unusable(why)) if self.incremental.is_none_or(|since| since.earlier.staff.is_empty()) => {
+                self.warn(&Place::default(), &format!("the staff records cannot be read: {why}"));
+                return Ok(None);
             }
-            stored => stored?,
+            records => records?,
         };
+        let mut history = StaffHistory::default();
+        let mut timeline = LatestTimestamp::default();
+        for record in records {
+            let StaffRecord { number, at, request: StaffRequest { kind, subject, caller, .. }, .. } = &record;
+            let validity = history.cases.apply(&record);
+            let step_back = timeline.observe_timestamp(*at);
+            history.out_of_order.extend(step_back.map(|_| *number));
+            // An audit of one table needs the cases, but reports only on that table.
+            if self.scope.only.is_none() {
+                if let Err(what) = validity {
+                    self.add_finding(Finding::Replay { at: Place::default(), what });
+                }
+                self.check_staff_time(&record, step_back);
+            }
+            let summary = format!("`{}` of {subject:?} by {caller:?} at {}", kind.name(), rfc3339(*at));
+            history.versions.insert(number.unsigned_abs(), StaffRecordVersion { summary, hash: record.digest() });
+        }
+        Ok(Some(history))
+    }
+
+    fn check_staff_time(&mut self, &StaffRecord { number, at, .. }: &StaffRecord, step_back: Option<TimingAnomaly>) {
+        if !at.is_in_range() {
+            let what = format!("staff record {number} has an invalid time");
+            return self.add_finding(Finding::Record { at: Place::default(), what });
+        }
+        let earlier = self.incremental.map(|since| since.earlier);
+        let is_backdated =
+            earlier.is_some_and(|earlier| earlier.would_have_seen_staff_record(number.unsigned_abs(), at));
+        let anomaly = match step_back {
+            Some(step_back) => step_back.to_string(),
+            None if self.is_in_future(at) => format!("its time {} is in the future", rfc3339(at)),
+            None if is_backdated => format!("its time {} is before the last check, which did not see it", rfc3339(at)),
+            None => return,
+        };
+        self.warn(&format!("database: staff record {number}"), &format!("{anomaly}. {CLOCK_SET_BACK}"));
+    }
+
+    /// Checks for missing or changed staff records.
+    pub(super) fn check_staff_record_versions(&mut self) {
+        let Some(StaffHistory { versions: stored, .. }) = self.staff else { return };
+        let mut seen = self.incremental.map(|since| since.earlier.staff.clone()).unwrap_or_default();
         let mut previous = 0;
         for number in seen.keys().chain(stored.keys()).copied().collect::<BTreeSet<u64>>() {
             let gap = match number - previous {
@@ -33,34 +89,32 @@ impl Audit<'_> {
                 2 => Some(format!("staff record {} is missing", number - 1)),
                 _ => Some(format!("staff records {} to {} are missing", previous + 1, number - 1)),
             };
-            let lost = update_seen_versions(seen.entry(number).or_default(), stored.remove(&number)).into_iter().map(
-                |version| {
+            let lost = update_seen_versions(seen.entry(number).or_default(), stored.get(&number).cloned())
+                .into_iter()
+                .map(|version| {
                     let summary = version.summary;
                     let hash = hex::encode(&version.hash[..16]);
                     format!("staff record {number} is missing or changed: an earlier check saw {summary} (hash {hash})")
-                },
-            );
+                });
             for what in gap.into_iter().chain(lost) {
                 self.add_finding(Finding::Record { at: Place::default(), what });
             }
             previous = number;
         }
         self.with_next_baselines(|reached| reached.staff = seen);
-        Ok(())
     }
 
-    async fn read_staff_records(&mut self) -> Result<BTreeMap<u64, StaffRecordVersion>, StoreError> {
-        let mut versions = BTreeMap::new();
-        let Some(store) = self.store.parts().staff else { return Ok(versions) };
+    /// Reads the staff records after number `last`.
+    pub(super) async fn read_staff_records(&mut self, last: u64) -> Result<Vec<StaffRecord>, StoreError> {
+        let mut records = Vec::new();
+        let Some(store) = self.store.parts().staff else { return Ok(records) };
         let number = |record: &StaffRecord| record.number.unsigned_abs();
         let after = |number: u64| StaffQuery::From(i64::try_from(number + 1).unwrap_or(i64::MAX));
-        let mut rows = Rows::new(0, PAGE, number, |last, limit| store.staff_records(after(last), limit));
+        let mut rows = Rows::new(last, PAGE, number, |last, limit| store.staff_records(after(last), limit));
         while let Some(record) = self.next_row(&Place::default(), &mut rows, |_| true).await? {
-            let StaffRequest { kind, subject, caller, .. } = &record.request;
-            let summary = format!("`{}` of {subject:?} by {caller:?} at {}", kind.name(), rfc3339(record.at));
-            versions.insert(number(&record), StaffRecordVersion { summary, hash: record.digest() });
+            records.push(record);
         }
-        Ok(versions)
+        Ok(records)
     }
 }
 

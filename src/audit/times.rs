@@ -2,7 +2,10 @@
 //!
 //! A record gets its timestamp before it is stored, and a frozen dealer or a stalled connection can delay the write
 //! indefinitely. A record that was stored late is therefore only a warning. No delay explains a record that was stored
-//! before its timestamp, so that is a finding.
+//! before its timestamp, or at a time that has not come yet. Those are findings, unless other records show that the
+//! clock was set back.
+
+use std::collections::BTreeSet;
 
 use super::context::Audit;
 use super::{Finding, Place};
@@ -11,24 +14,97 @@ use crate::history::rfc3339;
 use crate::record::{HandRecord, Micros, TableRecord};
 use crate::replay::{CLOCK_SET_BACK, LatestTimestamp, PlayedHand, TimingAnomaly};
 use crate::store::AuditedHand;
+use crate::world::World;
 
 /// The tolerance for comparing two times, in microseconds. A larger difference causes a warning or a finding.
 pub(super) const CLOCK_GAP: u64 = 5_000_000;
 
+/// Evidence that the clock was set back: a record has the time `to`, although one before it has the later time `from`.
+#[derive(Clone, Copy)]
+pub(super) struct ClockStep {
+    pub from: Micros,
+    pub to: Micros,
+}
+
+impl ClockStep {
+    /// Returns the step that `anomaly` shows, if any. `time` is the timestamp of the record that has the anomaly.
+    fn from_anomaly(time: Micros, anomaly: TimingAnomaly) -> Option<ClockStep> {
+        let TimingAnomaly::Backwards { by } = anomaly else { return None };
+        Some(ClockStep { from: by.after(time), to: time })
+    }
+
+    /// Returns the length of the step in microseconds.
+    pub const fn length(self) -> u64 {
+        self.from.0.abs_diff(self.to.0)
+    }
+
+    /// Whether this step can explain the gap between a record's two times. A step looks shorter than it was, because
+    /// time passes between its two records. It therefore needs to cover only half of the gap.
+    fn explains(self, signed_at: Micros, stored_at: Micros) -> bool {
+        let overlaps = self.to <= signed_at.max(stored_at) && self.from >= signed_at.min(stored_at);
+        overlaps && self.length() >= signed_at.0.abs_diff(stored_at.0) / 2
+    }
+}
+
+/// A record whose `stored_at` is a finding, unless the clock was set back.
+pub(super) struct MisdatedRecord {
+    at: Place,
+    time: Micros,
+    stored_at: Micros,
+    seconds: u64,
+}
+
 impl Audit<'_> {
+    /// Returns the current time. On Postgres this is the database's time, so a wrong clock on the auditor's machine
+    /// causes no finding.
+    pub(super) fn now(&self) -> Micros {
+        self.store.now().unwrap_or_else(|| Micros(World::system().now()))
+    }
+
+    pub(super) fn is_in_future(&self, time: Micros) -> bool {
+        time.0 > self.now().0.saturating_add_unsigned(CLOCK_GAP)
+    }
+
     /// Compares `time` with `stored_at`. Reports a late write as a warning, and any other mismatch as a finding.
     pub(super) fn compare_time(&mut self, at: &Place, time: Micros, stored_at: Micros) {
         let Some(seconds) = seconds_between(time, stored_at) else { return };
-        if !is_stored_later(time, stored_at) {
+        self.deferred.unconfirmed_times.push(time);
+        if !is_stored_later(time, stored_at) || self.is_in_future(stored_at) {
+            self.deferred.misdated.push(MisdatedRecord { at: at.clone(), time, stored_at, seconds });
             return self.add_finding(Finding::Time { at: at.clone(), seconds });
         }
         let [time, stored_at] = [time, stored_at].map(rfc3339);
         let warning =
             format!("{at}: it was stored {seconds} s late: its time is {time}, and it was stored at {stored_at}");
+        self.warn_of_stored_time(at, warning, "the later time");
+    }
+
+    /// Turns the findings of `compare_time` that a step of the clock explains into warnings. Call this after all
+    /// records have been replayed, because a later record or another stream can show the step.
+    pub(super) fn excuse_clock_steps(&mut self) {
+        // A step counts only if the database confirms both of its times. Otherwise a dealer could fake one by signing a
+        // wrong time, and a misdated record would excuse itself.
+        let unconfirmed: BTreeSet<Micros> = self.deferred.unconfirmed_times.drain(..).collect();
+        self.deferred.clock_steps.retain(|step| !unconfirmed.contains(&step.from) && !unconfirmed.contains(&step.to));
+        let mut excused = std::mem::take(&mut self.deferred.misdated);
+        excused.retain(|it| self.deferred.clock_steps.iter().any(|step| step.explains(it.time, it.stored_at)));
+        let keys: BTreeSet<_> = excused.iter().map(|it| (it.at.to_string(), it.seconds)).collect();
+        self.report.records.findings.retain(
+            |finding| !matches!(finding, Finding::Time { at, seconds } if keys.contains(&(at.to_string(), *seconds))),
+        );
+        for MisdatedRecord { at, time, stored_at, .. } in excused {
+            let [time, stored_at] = [time, stored_at].map(rfc3339);
+            let cause = "Other records show that the clock was set back";
+            let warning = format!("{at}: its time is {time}, but it was stored at {stored_at}. {cause}");
+            self.warn_of_stored_time(&at, warning, "the time at which it was stored");
+        }
+    }
+
+    fn warn_of_stored_time(&mut self, at: &Place, warning: String, listed_time: &str) {
         self.report.coverage.warnings += 1;
         let is_transfer = at.table.is_none();
         if is_transfer {
-            self.report.late_transfers.push(format!("{warning}. Lists of transfers and the feed use the later time"));
+            self.report.uncapped_warnings.push(format!("{warning}. Lists of transfers and the feed use {listed_time}"));
         } else {
             self.report.add_late_record_warnings([warning]);
         }
@@ -100,8 +176,10 @@ impl Timelines {
 }
 
 impl Audit<'_> {
-    pub(super) fn warn_if_out_of_order(&mut self, at: &Place, step_back: Option<TimingAnomaly>) {
+    /// Warns if the record with the timestamp `time` is older than the one before it.
+    pub(super) fn warn_if_out_of_order(&mut self, at: &Place, time: Micros, step_back: Option<TimingAnomaly>) {
         if let Some(step_back) = step_back {
+            self.deferred.clock_steps.extend(ClockStep::from_anomaly(time, step_back));
             self.warn(at, &format!("{step_back}. {CLOCK_SET_BACK}"));
         }
     }

@@ -137,7 +137,8 @@ impl Audit<'_> {
             Ok(record) => {
                 let at = at.record(sealed.seq);
                 self.compare_origin(&at, &record.origin, &next.stored);
-                self.warn_if_out_of_order(&at, timeline.observe_timestamp(record.origin.at));
+                self.warn_if_out_of_order(&at, record.origin.at, timeline.observe_timestamp(record.origin.at));
+                self.note_withdrawal(&at, &record, next.stored.stored_at);
                 // Take the reference from the record, because the row has no column for it.
                 let copy = Transfer { reference: record.transfer.reference.clone(), ..next.transfer.clone() };
                 self.compare_stored_value(&at, "the transfer in its row", &copy, &record.transfer);

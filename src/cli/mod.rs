@@ -150,8 +150,8 @@ enum Command {
     Reconcile(Box<reconcile::Options>),
     /// Copy an SQLite database while it is in use, and check the copy.
     Backup(admin::backup::BackupArgs),
-    /// Show what each open hand is waiting for, and settle the hands that are due.
-    Recover(recover::RecoverArgs),
+    /// List the open hands and settle those that are due. After a restore, also void the unfinished ones.
+    Recover(recover::Options),
     /// Cancel a hand on a running service, and refund every player's chips.
     Void(void::VoidArgs),
     /// Manage the keys that encrypt decks.
@@ -228,7 +228,7 @@ async fn dispatch(command: Command) -> anyhow::Result<u8> {
         Command::Replay(args) => signals::run_until_signal(Box::pin(replay::run_with(args))).await?,
         Command::Migrate(args) => admin::migrate::run(&args).await?,
         Command::Backup(args) => signals::run_until_signal(Box::pin(admin::backup::run(&args))).await?,
-        Command::Recover(args) => recover::run(&args).await?,
+        Command::Recover(args) => recover::run_with(&args).await?,
         Command::Void(args) => void::run(&args).await?,
         Command::Keys(keys) => keys::run(&keys).await?,
         Command::Config(config::ConfigCommand::Print(options)) => {

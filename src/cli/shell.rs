@@ -16,7 +16,7 @@ For example:
   bash  razz-dealer completions bash >~/.local/share/bash-completion/completions/razz-dealer
   fish  razz-dealer completions fish >~/.config/fish/completions/razz-dealer.fish
   zsh   razz-dealer completions zsh >_razz-dealer    (in a folder of $fpath)
-Then start a new shell.")]
+Create the folder first if it does not exist. Then start a new shell.")]
 pub struct CompletionsArgs {
     /// The shell to generate the script for.
     #[arg(value_name = "SHELL")]

@@ -193,12 +193,12 @@ impl DealerError {
     }
 
     /// Whether the store is unavailable, so that any other request would fail too.
-    pub(super) const fn is_outage(&self) -> bool {
+    pub(crate) const fn is_outage(&self) -> bool {
         matches!(self, DealerError::Store(error) if error.is_outage())
     }
 
     /// Whether a retry can succeed without manual intervention.
-    pub(super) const fn is_transient(&self) -> bool {
+    pub(crate) const fn is_transient(&self) -> bool {
         self.is_outage()
             || matches!(self, DealerError::Busy | DealerError::Crowded { .. } | DealerError::Store(StoreError::Busy))
     }

@@ -30,7 +30,9 @@ use std::sync::Arc;
 use tokio::sync::OwnedSemaphorePermit;
 
 pub use cancel::to_the_end;
-pub(crate) use command::{DeckRequest, PLATFORM, Rights};
+#[doc(hidden)]
+pub use command::Payment;
+pub(crate) use command::{DeckRequest, Rights};
 pub use command::{PLAYER, REQUEST_ID_MAX_BYTES, RequestContext, RequestId, SettingsUpdate, TableRequest};
 pub use error::{Crowd, DealerError, InvalidFields};
 pub use jobs::{IdleHands, Presence, Round};
@@ -139,6 +141,11 @@ impl Dealer {
     /// Returns the current time on the dealer's clock.
     pub(crate) fn time(&self) -> Micros {
         self.state.now()
+    }
+
+    /// Whether every dealer that may serve the next page of a list accepts a page token that is bound to that list.
+    pub(crate) async fn allows_bound_page_tokens(&self) -> Result<bool, DealerError> {
+        self.state.allows_bound_page_tokens().await
     }
 
     /// Returns the size of the table cache.

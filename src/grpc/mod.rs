@@ -17,7 +17,9 @@ mod status;
 
 pub use access::Callers;
 pub use convert::{BadRequest, ended_hand, hand_history, hands_in_format, head_of_format};
-pub(crate) use convert::{audit_coverage, audit_findings, audit_summary, build_feed_response, history_with_actors};
+pub(crate) use convert::{
+    actor_to_proto, audit_coverage, audit_findings, audit_summary, build_feed_response, history_with_actors,
+};
 pub use layers::limits::{Allowance, Allowances};
 pub use methods::ROLES;
 pub(crate) use net::admission::max_connections_for;

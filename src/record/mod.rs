@@ -212,6 +212,10 @@ pub fn chain(previous: Hash, stream: &Stream, seq: Seq, bytes: &[u8]) -> Hash {
 /// The actor name for commands that the dealer issues automatically.
 pub(crate) const DEALER: &str = "dealer";
 
+/// The actor name that all callers other than players share. They therefore also share one namespace of request IDs, so
+/// a platform can retry a request under a different caller name.
+pub(crate) const PLATFORM: &str = "platform";
+
 /// The prefix of the actor name for a player's own requests. The player's ID follows it.
 pub(crate) const PLAYER: &str = "player:";
 

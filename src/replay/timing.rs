@@ -31,6 +31,11 @@ impl Span {
         Span(until.0.saturating_sub(from.0))
     }
 
+    /// Returns the time at which this span ends if it begins at `start`.
+    pub(crate) const fn after(self, start: Micros) -> Micros {
+        Micros(start.0.saturating_add(self.0))
+    }
+
     /// Returns the sum of the given durations, each in milliseconds.
     pub(crate) fn from_total_millis<const N: usize>(parts: [u32; N]) -> Span {
         Span(parts.into_iter().map(i64::from).sum::<i64>() * 1000)

@@ -86,4 +86,11 @@ impl TransferQuery {
     pub const fn all(of: TransfersOf) -> TransferQuery {
         TransferQuery { of, from: None, until: None, oldest_first: true }
     }
+
+    /// Whether the query reads a single row of a wallet by its key. The response to a payment needs such a read, so it
+    /// must not wait behind lists.
+    pub(super) const fn is_point_read(&self, limit: u32) -> bool {
+        let is_whole_wallet = matches!(self.of, TransfersOf::Wallet { table: None, .. });
+        limit == 1 && is_whole_wallet && self.from.is_none() && self.until.is_none()
+    }
 }

@@ -27,6 +27,7 @@ const POSTGRES: &[(i64, &str, &str)] = &[
     (18, "tournament_clocks", include_str!("../../migrations/postgres/0018_tournament_clocks.sql")),
     (19, "guests", include_str!("../../migrations/postgres/0019_guests.sql")),
     (20, "cases", include_str!("../../migrations/postgres/0020_cases.sql")),
+    (21, "payment_seq", include_str!("../../migrations/postgres/0021_payment_seq.sql")),
 ];
 
 const SQLITE: &[(i64, &str, &str)] = &[
@@ -43,11 +44,20 @@ const SQLITE: &[(i64, &str, &str)] = &[
     (18, "tournament_clocks", include_str!("../../migrations/sqlite/0018_tournament_clocks.sql")),
     (19, "guests", include_str!("../../migrations/sqlite/0019_guests.sql")),
     (20, "cases", include_str!("../../migrations/sqlite/0020_cases.sql")),
+    (21, "payment_seq", include_str!("../../migrations/sqlite/0021_payment_seq.sql")),
 ];
 
 /// Migration lines with this prefix are skipped, because they need the CREATEROLE privilege even if the role exists.
 /// `migrate` creates missing roles separately. The checksum still covers the whole file.
 const CREATE_ROLE_PREFIX: &str = "DO $$ BEGIN CREATE ROLE ";
+
+/// The first migration's grant, and the one that is run instead. The original would also let dealers read the tables of
+/// any other application in the database.
+const FIRST_GRANT: [&str; 2] = [
+    "GRANT SELECT ON ALL TABLES IN SCHEMA public TO razz_dealer;",
+    "GRANT SELECT ON _sqlx_migrations, tables, table_records, hand_records, hands, hand_players, wallets, \
+     wallet_records, deck_keys TO razz_dealer;",
+];
 
 /// Checksum prefixes that identify a database written by commit `603530c`, one for Postgres and one for SQLite. Each is
 /// the first 8 bytes of the first migration's checksum.
@@ -75,6 +85,15 @@ pub(super) fn sqlite_migrator() -> Migrator {
     build_migrator(SQLITE)
 }
 
+/// Returns the names of the tables, sequences and indexes that the Postgres migrations create.
+pub(super) fn postgres_relations() -> impl Iterator<Item = &'static str> {
+    let created = |line: &'static str| {
+        let kinds = ["CREATE TABLE ", "CREATE SEQUENCE ", "CREATE INDEX ", "CREATE UNIQUE INDEX "];
+        kinds.iter().find_map(|kind| line.strip_prefix(kind))?.split([' ', ';']).next()
+    };
+    POSTGRES.iter().flat_map(|(.., sql)| sql.lines()).filter_map(created).chain(["_sqlx_migrations"])
+}
+
 /// Returns the version of the last migration.
 pub(super) fn newest_version(migrator: &Migrator) -> i64 {
     migrator.iter().map(|migration| migration.version).max().unwrap_or_default()
@@ -100,6 +119,7 @@ fn build_migrator(files: &[(i64, &'static str, &'static str)]) -> Migrator {
         let whole =
             Migration::new(version, name.into(), MigrationType::Simple, SqlStr::from_static(sql), no_transaction);
         let run: String = sql.split_inclusive('\n').filter(|line| !line.starts_with(CREATE_ROLE_PREFIX)).collect();
+        let run = run.replace(FIRST_GRANT[0], FIRST_GRANT[1]);
         Migration { sql: AssertSqlSafe(run).into_sql_str(), ..whole }
     };
     Migrator::with_migrations(files.iter().map(migration).collect())

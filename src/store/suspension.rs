@@ -1,10 +1,10 @@
 //! Decides which commits a suspension forbids. Each store checks this inside the commit's transaction, because an
-//! earlier check could race with the suspension.
+//! earlier check could race with the suspension. An audit applies the same rule afterwards.
 
 use super::Commit;
 use super::staff::StaffKind;
-use crate::engine::{Chips, PlayerId, TableEvent};
-use crate::ledger::TransferKind;
+use crate::engine::{Chips, Currency, PlayerId, TableEvent};
+use crate::ledger::{Transfer, TransferKind};
 use crate::record::TableRecord;
 
 /// Selects the [`SuspensionState`] of player `$1` with wallet `$2`. Returns no row if the player was never suspended.
@@ -46,26 +46,36 @@ pub enum SuspensionVerdict {
 
 impl SuspensionCheck {
     pub fn for_commit(commit: &Commit) -> Option<SuspensionCheck> {
-        let (player, currency, purpose) = match commit {
-            Commit::Transfer(new) if new.transfer.kind == TransferKind::Withdrawal => {
-                (new.transfer.player.clone(), &new.transfer.currency, Purpose::Withdrawal)
-            }
+        match commit {
+            Commit::Transfer(new) => SuspensionCheck::for_transfer(&new.transfer),
             Commit::Table(change) => {
-                let TableRecord { event, state, .. } = TableRecord::decode(&change.record.bytes).ok()?;
-                let (seat, purpose) = match event {
-                    TableEvent::SeatTaken { seat, chips, .. } if state.settings.tournament.is_some() => {
-                        (seat, Purpose::TournamentSeat(chips))
-                    }
-                    TableEvent::SeatTaken { seat, .. }
-                    | TableEvent::ChipsAdded { seat, .. }
-                    | TableEvent::SatOut { seat, sitting_out: false } => (seat, Purpose::Play),
-                    _ => return None,
-                };
-                (change.players[seat].clone()?, &change.currency, purpose)
+                SuspensionCheck::for_table_record(&TableRecord::decode(&change.record.bytes).ok()?)
             }
+            _ => None,
+        }
+    }
+
+    pub(crate) fn for_transfer(transfer: &Transfer) -> Option<SuspensionCheck> {
+        let purpose = (transfer.kind == TransferKind::Withdrawal).then_some(Purpose::Withdrawal)?;
+        Some(SuspensionCheck { player: transfer.player.clone(), wallet: transfer.wallet(), purpose })
+    }
+
+    pub(crate) fn for_play(player: &PlayerId, currency: &Currency) -> SuspensionCheck {
+        SuspensionCheck { player: player.clone(), wallet: player.wallet_key(currency), purpose: Purpose::Play }
+    }
+
+    pub(crate) fn for_table_record(TableRecord { event, state, .. }: &TableRecord) -> Option<SuspensionCheck> {
+        let (seat, purpose) = match *event {
+            TableEvent::SeatTaken { seat, chips, .. } if state.settings.tournament.is_some() => {
+                (seat, Purpose::TournamentSeat(chips))
+            }
+            TableEvent::SeatTaken { seat, .. }
+            | TableEvent::ChipsAdded { seat, .. }
+            | TableEvent::SatOut { seat, sitting_out: false } => (seat, Purpose::Play),
             _ => return None,
         };
-        Some(SuspensionCheck { wallet: player.wallet_key(currency), player, purpose })
+        let player = state.seats[seat].as_ref()?.player.clone();
+        Some(SuspensionCheck { wallet: player.wallet_key(&state.settings.currency), player, purpose })
     }
 
     pub fn verdict(&self, suspension: Option<SuspensionState>) -> SuspensionVerdict {

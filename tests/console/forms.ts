@@ -106,6 +106,20 @@ test("a player whom staff seat sits out, unless nobody has asked for it or they 
   assert.doesNotMatch(await anybody.page(withQuery("/do/seat", { table_id })), /sitting_out|deal_in/);
 });
 
+test("a tournament keeps its all-in hands open when its rules change", async () => {
+  const room = await Room.open({ builtIn: true });
+  const host = await room.visitor("host");
+  const values = settings({ rules: "RULES_PRESET_POKERSTARS" });
+  const before = String(new URLSearchParams(settings({})));
+  const isOpen = async (tableId: string) => {
+    await host.confirm("/do/change-table", { ...values, table_id: tableId, before });
+    const rules = (await room.api.getTable({ tableId })).table?.settings?.rules;
+    return [rules?.preset, rules?.openAllInHands];
+  };
+  const [cash, cup] = [await isOpen(await room.table({})), await isOpen(await room.tournament("cup"))];
+  assert.deepEqual([cash[1], cup], [false, [cash[0], true]]);
+});
+
 const WRONG_SETTINGS: [Values, string][] = [
   [{ min_buy_in: "2000", max_buy_in: "1" }, "at least the smallest buy-in, 2,000"],
   [{ "stakes.ante": "20" }, "less than the small bet, 20"],

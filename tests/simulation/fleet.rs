@@ -72,7 +72,7 @@ impl Fleet {
     }
 
     /// Creates a dealer with an empty cache.
-    fn new_dealer(&self, number: u64) -> Arc<Dealer> {
+    pub fn new_dealer(&self, number: u64) -> Arc<Dealer> {
         let store = Arc::clone(&self.store);
         let scheduler = Arc::clone(&self.scheduler);
         let connected = SimulatedStore { store, scheduler, checker: Arc::clone(&self.checker) };

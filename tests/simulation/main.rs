@@ -4,7 +4,8 @@
 //! After each step, the chips of each currency must add up (promise 2), and each acknowledged request must take effect
 //! exactly once. At the end, the audit must have no findings, the signed log must be complete (promise 5), each hand's
 //! evidence must verify, and the tournament table must have followed R42 to R45. At some tables the players cut (R46).
-//! The runs in `staff` add suspensions, tournament pauses and outages, and the runs in `catch_up` lose records.
+//! The runs in `staff` add suspensions, tournament pauses and outages, and the runs in `catch_up` lose records. The
+//! runs in `payments` delay first attempts until after their retries.
 //!
 //! `RAZZ_SIMULATION_SEED` sets the first seed. `RAZZ_SIMULATION_ACTIONS` sets the total number of records that the
 //! dealers write across all runs. Set it to 1 for a single run.
@@ -16,6 +17,7 @@ mod fleet;
 mod forged;
 mod log;
 mod memory;
+mod payments;
 mod scheduler;
 mod seats;
 mod staff;
@@ -132,8 +134,6 @@ fn simulate(seed: u64, start: &dyn Fn(&Rc<Fleet>, &mut Callers)) -> (u64, Hash, 
         assert_eq!(fleet.store.data().deposited, deposited, "each deposit and withdrawal was carried out once");
         let audited = audit::reconcile(&*fleet.store, None, &mut |_| {}).await.expect("it can be read");
         let findings: Vec<_> = audited.findings.iter().map(ToString::to_string).collect();
-        // Ignore findings about timestamps, because the clock may jump between a decision and its commit.
-        let findings: Vec<_> = findings.iter().filter(|finding| !finding.contains("its time is")).collect();
         assert!(findings.is_empty(), "{findings:#?}");
         assert!(fleet.checker.compared.load(Ordering::Relaxed) > 0, "no table was caught up");
         verify_hands(&fleet);

@@ -56,7 +56,7 @@ const ALLOWED_IMPORTS: &[(&str, &[&str])] = &[
         "audit",
         &[
             "engine", "fairness", "ledger", "record", "replay", "store", "text", "evidence", "tlog", "history",
-            "reports", "sha256",
+            "reports", "sha256", "world",
         ],
     ),
     (
@@ -81,6 +81,7 @@ const ALLOWED_IMPORTS: &[(&str, &[&str])] = &[
             "tlog",
             "reports",
             "https",
+            "sha256",
         ],
     ),
     ("client", &["engine", "input", "pb", "trust"]),

@@ -43,6 +43,9 @@ impl Comparison {
         salt: [u8; 16],
     ) -> Result<Option<Comparison>, StoreError> {
         let before = store.report_cursor().await?;
+        if before.head.size.cast_signed() < 0 {
+            return Err(StoreError::Corrupt("`report_cursor.size` is negative".to_owned()));
+        }
         if before.version != VERSION {
             return Ok(None);
         }
@@ -111,19 +114,31 @@ impl Comparison {
         let common = std::mem::take(&mut self.common);
         // Index 0 makes the common entries count towards every sum, because every sum includes the log's first entry.
         self.add_expected_sums(0, common);
-        self.read_hands(reads).await?;
-        self.read_seats(reads).await?;
+        let highest =
+            [("report_hands", self.read_hands(reads).await?), ("report_seats", self.read_seats(reads).await?)];
         let after = store.report_cursor().await?;
         // Check that the reports' cursor never moved back, as it can after a failover.
         let has_only_grown = self.sizes.values().chain([&self.head.size, &after.head.size]).is_sorted();
-        Ok((after.generation == self.generation && has_only_grown)
-            .then(|| self.stored.describe_differences(&self.counted)))
+        if after.generation != self.generation || !has_only_grown {
+            return Ok(None);
+        }
+        // A row is committed together with the cursor that counts it, and the cursor was read after all rows. A row at
+        // or beyond the cursor stops the reports when a dealer tries to add the real one.
+        let planted = highest.into_iter().filter(|(_, index)| *index >= after.head.size.cast_signed());
+        let planted = planted.map(|(table, index)| {
+            format!("`{table}` has a row for leaf {index}, which is not counted yet, so the reports will stop there")
+        });
+        Ok(Some(self.stored.describe_differences(&self.counted).into_iter().chain(planted).collect()))
     }
 
-    async fn read_hands(&mut self, reads: &dyn ReportAudit) -> Result<(), StoreError> {
-        let mut page = reads.stored_hands(None, self.head.size, PAGE).await?;
-        while let Some(last) = page.last() {
-            for stored in &page {
+    /// Adds the stored hand rows up to `head` to the totals, and returns the highest log index of any row.
+    async fn read_hands(&mut self, reads: &dyn ReportAudit) -> Result<i64, StoreError> {
+        let mut highest = i64::MIN;
+        let mut first = Some(i64::MIN);
+        while let Some(index) = first {
+            let page = reads.stored_hands(index, PAGE).await?;
+            let size = self.head.size.cast_signed();
+            for stored in page.iter().filter(|stored| stored.index < size) {
                 if !self.damaged.contains(&stored.index.cast_unsigned()) {
                     self.stored.add_hand(stored);
                 } else if let (Some((currency, row)), Ok(facts)) = (stored.decode(), Facts::decode(&stored.facts[..])) {
@@ -132,19 +147,25 @@ impl Comparison {
                     self.add_expected_sums(row.stamp.index, batch);
                 }
             }
-            page = reads.stored_hands(Some(last), self.head.size, PAGE).await?;
+            highest = page.last().map_or(highest, |last| last.index);
+            first = highest.checked_add(1).filter(|_| page.len() == PAGE as usize);
         }
-        Ok(())
+        Ok(highest)
     }
 
-    async fn read_seats(&mut self, reads: &dyn ReportAudit) -> Result<(), StoreError> {
-        let mut page = reads.stored_seats(None, self.head.size, PAGE).await?;
+    /// Like `read_hands`, for the seat rows.
+    async fn read_seats(&mut self, reads: &dyn ReportAudit) -> Result<i64, StoreError> {
+        let mut highest = i64::MIN;
+        let mut page = reads.stored_seats(None, PAGE).await?;
         while let Some(last) = page.last() {
-            for row in page.iter().filter(|row| !self.damaged.contains(&row.index.cast_unsigned())) {
-                self.stored.add_seat(row);
+            for row in &page {
+                highest = highest.max(row.index);
+                if row.index < self.head.size.cast_signed() && !self.damaged.contains(&row.index.cast_unsigned()) {
+                    self.stored.add_seat(row);
+                }
             }
-            page = reads.stored_seats(Some(last), self.head.size, PAGE).await?;
+            page = reads.stored_seats(Some(last), PAGE).await?;
         }
-        Ok(())
+        Ok(highest)
     }
 }

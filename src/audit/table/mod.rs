@@ -261,9 +261,11 @@ impl Audit<'_> {
                 // from its wallet's key.
                 let expected = currency_transfer(currency, replay.id, sealed.seq, &record.event);
                 self.compare_stored_value(&at, "its transfer", &format_list(&moved), &format_list(&expected));
-                self.warn_if_out_of_order(&at, replay.since_deal.order.check_table_time(table.table.hand(), &record));
+                let step_back = replay.since_deal.order.check_table_time(table.table.hand(), &record);
+                self.warn_if_out_of_order(&at, record.origin.at, step_back);
                 let before = replay.table.replace(table).map(|before| before.table);
                 let own = transfers.iter().find(|stored| Some(&stored.transfer) == expected.as_ref());
+                self.note_table_record(&at, &record, stored.stored_at, own);
                 let conduct = replay.since_deal.check_table_record(before.as_ref(), &record);
                 if let Err(what) = conduct.and_then(|()| check_transfer_request_matches(&record, own)) {
                     self.add_finding(Finding::Replay { at, what });

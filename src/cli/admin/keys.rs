@@ -39,8 +39,8 @@ pub enum Keys {
         #[arg(long)]
         json: bool,
     },
-    /// Re-encrypt decks so that they all use the first key. Dealers can keep running, and it is safe to interrupt and
-    /// rerun this command.
+    /// Re-encrypt decks so that they all use the first key. It is safe to interrupt and rerun this command. With
+    /// Postgres, dealers can keep running. With SQLite, stop the service first.
     Rewrap {
         /// The database and the keys. The first key is used to encrypt, and any of them to decrypt.
         #[command(flatten)]

@@ -7,6 +7,7 @@ pub mod export;
 mod opening;
 pub(super) mod openings;
 mod output;
+mod pots;
 pub mod proof;
 pub mod reconcile;
 pub mod show;

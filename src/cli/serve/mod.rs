@@ -33,7 +33,7 @@ fn telemetry_settings(config: &ServeConfig) -> telemetry::Settings {
     telemetry::Settings {
         log: config.log.clone(),
         log_json: config.log_json,
-        otlp_endpoint: config.otlp_endpoint.clone().filter(|endpoint| !endpoint.is_empty()),
+        otlp_endpoint: config.otlp_endpoint.clone().filter(|endpoint| !endpoint.trim().is_empty()),
         metrics_listen: config.metrics_listen,
     }
 }

@@ -110,9 +110,16 @@ async fn submit_settings_change(page: &PageContext) -> PageResult {
     paths.sort();
     paths.dedup();
     if !paths.is_empty() {
+        let mut settings = parse_settings(&page.params)?;
+        if let Some(rules) = settings.rules.as_mut().filter(|_| paths.iter().any(|path| path == "rules")) {
+            // Two presets would let an all-in loser muck unseen, which hides chip dumping in a tournament.
+            let request = pb::GetTableRequest { table_id: page.param("table_id"), as_player: String::new() };
+            let current = call!(page, tables.get_table(request))?.table.and_then(|table| table.settings);
+            rules.open_all_in_hands = current.and_then(|current| current.tournament).map(|_| true);
+        }
         let request = pb::UpdateTableRequest {
             table_id: page.param("table_id"),
-            settings: Some(parse_settings(&page.params)?),
+            settings: Some(settings),
             update_mask: Some(prost_types::FieldMask { paths }),
             request_id: page.param("request_id"),
         };

@@ -50,7 +50,7 @@ async fn deposit(page: &PageContext) -> PageResult {
     let [player_id, currency, reference, request_id] =
         ["player_id", "currency", "reference", "request_id"].map(|name| page.param(name));
     let amount = parse_number(&page.params, "amount").unwrap_or_default();
-    let request = pb::DepositRequest { player_id, amount, request_id, currency, reference };
+    let request = pb::DepositRequest { player_id, amount, request_id, currency, reference, expected_seq: None };
     Ok(redirect_to_wallet(page, call!(page, wallets.deposit(request))?.wallet))
 }
 
@@ -58,7 +58,7 @@ async fn withdraw(page: &PageContext) -> PageResult {
     let [player_id, currency, reference, request_id] =
         ["player_id", "currency", "reference", "request_id"].map(|name| page.param(name));
     let amount = parse_number(&page.params, "amount").unwrap_or_default();
-    let request = pb::WithdrawRequest { player_id, amount, request_id, currency, reference };
+    let request = pb::WithdrawRequest { player_id, amount, request_id, currency, reference, expected_seq: None };
     Ok(redirect_to_wallet(page, call!(page, wallets.withdraw(request))?.wallet))
 }
 

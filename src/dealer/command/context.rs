@@ -5,7 +5,7 @@ use sha2::{Digest, Sha256};
 use crate::dealer::error::DealerError;
 use crate::engine::{PlayerId, Viewer};
 use crate::ledger::HandId;
-use crate::record::{self, DEALER, Micros, Origin, RequestHash};
+use crate::record::{self, DEALER, Micros, Origin, PLATFORM, RequestHash};
 use crate::store::RequestKey;
 
 /// The maximum length of a request ID, in bytes.
@@ -13,10 +13,6 @@ pub const REQUEST_ID_MAX_BYTES: usize = 64;
 
 /// The prefix of a player's actor name. The player's ID follows it.
 pub const PLAYER: &str = record::PLAYER;
-
-/// The actor name that all callers other than players share. They therefore also share one namespace of request IDs, so
-/// a platform can retry a request under a different caller name.
-pub(crate) const PLATFORM: &str = "platform";
 
 /// A caller's ID for one request: 1 to 64 printable ASCII characters.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -71,7 +67,7 @@ impl RequestContext {
     }
 
     /// Creates the context for a command that the dealer runs on behalf of the staff member `caller`.
-    pub(super) fn for_staff(id: &str, caller: &str) -> RequestContext {
+    pub(crate) fn for_staff(id: &str, caller: &str) -> RequestContext {
         RequestContext { actor: PLATFORM.to_owned(), caller: caller.to_owned(), ..RequestContext::for_dealer(id) }
     }
 

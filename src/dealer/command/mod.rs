@@ -28,12 +28,12 @@ mod wallets;
 
 pub(super) use auto_commands::auto_command_request;
 pub(super) use clock_copy::is_heartbeat_overdue;
-pub(crate) use context::PLATFORM;
 pub use context::{PLAYER, REQUEST_ID_MAX_BYTES, RequestContext, RequestId};
 pub(crate) use decks::DeckRequest;
 pub(super) use execute::execute;
 pub use request::{SettingsUpdate, TableRequest};
 pub(crate) use rights::Rights;
+pub use wallets::Payment;
 pub(super) use wallets::WalletLocks;
 
 /// The maximum number of attempts for a command that conflicts with other dealers. After that, the caller must retry.

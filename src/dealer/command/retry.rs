@@ -6,7 +6,7 @@ use crate::dealer::error::DealerError;
 use crate::dealer::state::{BorrowedHand, State};
 use crate::engine::{PlayerId, TableEvent};
 use crate::ledger::{Seq, TableId};
-use crate::record::{HandRecord, RequestHash, TableRecord, WalletRecord};
+use crate::record::{HandRecord, RequestHash, TableRecord, Tip, WalletRecord};
 use crate::store::{Epoch, StoreError};
 
 /// The set of records within which a request ID is unique.
@@ -22,6 +22,8 @@ pub(super) enum RequestIdScope<'a> {
 /// A request that was already executed.
 #[must_use = "confirm that the original record is durable before responding"]
 pub(super) struct OriginalRequest {
+    /// The sequence number and hash of the record that the request created.
+    pub record: Tip,
     event: Option<TableEvent>,
 }
 
@@ -47,28 +49,32 @@ pub(super) async fn find_original_request(
     context: &RequestContext,
     hash: RequestHash,
 ) -> Result<Option<OriginalRequest>, DealerError> {
-    let (origin, event) = match scope {
+    let (record, origin, event) = match scope {
         RequestIdScope::Hand(hand) => {
             let Some(seq) = original_seq(hand, context) else { return Ok(None) };
             let records = state.store.hand(hand.log.id).await?.records;
             // The record existed a moment ago, so only a failover can have removed it. Return `Busy`, so that the
             // caller retries and the failover is detected.
             let record = records.into_iter().find(|record| record.seq == seq).ok_or(DealerError::Busy)?;
-            (HandRecord::decode(&record.bytes)?.origin, None)
+            (record.tip(), HandRecord::decode(&record.bytes)?.origin, None)
         }
         RequestIdScope::Table(table) | RequestIdScope::NewTable(table) => {
             let record = state.store.table_request(table, &context.key()).await?;
             let record = record.filter(|record| matches!(scope, RequestIdScope::Table(_)) || record.seq == Seq(1));
             let Some(record) = record else { return Ok(None) };
             let TableRecord { origin, event, .. } = TableRecord::decode(&record.bytes)?;
-            (origin, Some(event))
+            (record.tip(), origin, Some(event))
         }
         RequestIdScope::Wallet(player) => {
             let Some(record) = state.store.wallet_request(player, &context.key()).await? else { return Ok(None) };
-            (WalletRecord::decode(&record.bytes)?.origin, None)
+            (record.tip(), WalletRecord::decode(&record.bytes)?.origin, None)
         }
     };
-    if origin.request_hash == hash { Ok(Some(OriginalRequest { event })) } else { Err(DealerError::RequestIdReused) }
+    if origin.request_hash == hash {
+        Ok(Some(OriginalRequest { record, event }))
+    } else {
+        Err(DealerError::RequestIdReused)
+    }
 }
 
 /// Checks that the database has not failed over since `epoch`, and that the data read from it is durable. Call this

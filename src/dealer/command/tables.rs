@@ -141,6 +141,11 @@ impl Dealer {
         {
             done.table = Box::pin(self.state.snapshot(table)).await.map_err(DealerError::after_commit)?;
         }
+        // An action never conflicts with a change to its table, so the commit did not notice if the hand has continued
+        // at another dealer.
+        if done.is_new && done.table.table.hand().is_open() {
+            done.table = Box::pin(self.state.snapshot(table)).await.map_err(DealerError::after_commit)?;
+        }
         // Apply the spectator delay to the response if necessary, because a player can retry a request after leaving
         // the table.
         let viewer = if delay::delays_unary_calls(&done.table, &caller) { caller } else { Viewer::Public };

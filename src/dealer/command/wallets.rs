@@ -11,11 +11,12 @@ use crate::dealer::Dealer;
 use crate::dealer::cancel::check_cancelled;
 use crate::dealer::error::{Crowd, DealerError};
 use crate::dealer::limits::{Quota, lock_with_timeout};
+use crate::dealer::state::State;
 use crate::dealer::view::WalletAnswer;
 use crate::engine::{Chips, PlayerId};
-use crate::ledger::{Transfer, TransferKind};
-use crate::record::RequestHash;
-use crate::store::{Commit, StoreError};
+use crate::ledger::{Seq, Transfer, TransferKind};
+use crate::record::{RequestHash, Tip};
+use crate::store::{Commit, NewTransfer, StoreError, StoredWallet};
 use crate::telemetry;
 
 impl Dealer {
@@ -29,7 +30,7 @@ impl Dealer {
         chips: Chips,
         context: &RequestContext,
     ) -> Result<WalletAnswer, DealerError> {
-        self.execute_transfer(&Transfer::for_wallet(&player, chips, TransferKind::Deposit), context).await
+        Ok(self.pay(&Transfer::for_wallet(&player, chips, TransferKind::Deposit), None, context).await?.wallet)
     }
 
     /// Withdraws chips from the wallet whose key is `player`.
@@ -42,15 +43,20 @@ impl Dealer {
         chips: Chips,
         context: &RequestContext,
     ) -> Result<WalletAnswer, DealerError> {
-        self.execute_transfer(&Transfer::for_wallet(&player, chips, TransferKind::Withdrawal), context).await
+        Ok(self.pay(&Transfer::for_wallet(&player, chips, TransferKind::Withdrawal), None, context).await?.wallet)
     }
 
-    /// Executes a deposit or a withdrawal.
-    pub(crate) async fn execute_transfer(
+    /// Executes a deposit or a withdrawal, unless the wallet's `seq` differs from `expected_seq`.
+    ///
+    /// With `expected_seq`, every attempt of a payment is decided on the same state of the wallet. So a delayed attempt
+    /// can never book a payment that another attempt rejected because of that state.
+    #[doc(hidden)]
+    pub async fn pay(
         &self,
         transfer: &Transfer,
+        expected_seq: Option<Seq>,
         context: &RequestContext,
-    ) -> Result<WalletAnswer, DealerError> {
+    ) -> Result<Payment, DealerError> {
         let state = &*self.state;
         let player = &transfer.wallet();
         let hash = payment_hash(transfer);
@@ -58,41 +64,84 @@ impl Dealer {
         let _guard = self.wallet_locks.lock(player).await?;
         for _ in 0..MAX_ATTEMPTS {
             let (epoch, wallet) = state.store.wallet(player).await?;
-            let origin = context.build_origin(hash, state.now());
-            let error = match prepare_transfer(state, transfer.clone(), &wallet, context, origin).await {
-                Ok(new) => {
+            let rejection = match prepare_payment(state, transfer, expected_seq, &wallet, context).await {
+                Ok(Some(new)) => {
                     let balance = wallet.balance + transfer.gain();
                     let tip = new.record.tip();
                     match state.store.commit(epoch, Commit::Transfer(Box::new(new))).await {
-                        Ok(()) => return Ok(WalletAnswer { player: wallet.player, balance, tip }),
+                        Ok(()) => {
+                            let wallet = WalletAnswer { player: wallet.player, balance, tip };
+                            return Ok(Payment { wallet, record: Some(tip) });
+                        }
                         Err(StoreError::Conflict | StoreError::BalanceTooLow) => {
                             telemetry::count_conflict();
                             continue;
                         }
                         // Unless the check below finds that this is a retry, the cause must be the chip limit.
-                        Err(StoreError::ChipLimit | StoreError::DuplicateRequest) => DealerError::ChipLimit,
-                        Err(refusal @ StoreError::Suspended) => refusal.into(),
+                        Err(StoreError::ChipLimit | StoreError::DuplicateRequest) => Err(DealerError::ChipLimit),
+                        Err(refusal @ StoreError::Suspended) => Err(refusal.into()),
                         Err(error) => return Err(error.into()),
                     }
                 }
-                Err(refusal @ (DealerError::BalanceTooLow { .. } | DealerError::ChipLimit)) => refusal,
+                Ok(None) => Ok(Payment { wallet: wallet.into(), record: None }),
+                Err(
+                    refusal @ (DealerError::BalanceTooLow { .. }
+                    | DealerError::ChipLimit
+                    | DealerError::UpgradeNotFinished(_)),
+                ) => Err(refusal),
                 Err(error) => return Err(error),
             };
-            // The request may be a retry of one that already moved the chips.
-            let original = retry::find_original_request(state, RequestIdScope::Wallet(player), context, hash)
-                .await?
-                .ok_or(error)?;
+            // The request may be a retry of one that already moved the chips. This search must come after the read of
+            // the wallet, so that it finds the payment if that is what changed the wallet.
+            let Some(original) =
+                retry::find_original_request(state, RequestIdScope::Wallet(player), context, hash).await?
+            else {
+                if expected_seq.is_some() {
+                    // The rejection is final only if a failover cannot undo the state that it is based on.
+                    retry::confirm_durable(state, epoch).await?;
+                }
+                return rejection;
+            };
+            let record = Some(original.record);
             original.confirm_durable(state, epoch).await?;
             let (_, current) =
                 state.store.wallet(player).await.map_err(|error| DealerError::from(error).after_commit())?;
-            return Ok(current.into());
+            return Ok(Payment { wallet: current.into(), record });
         }
         Err(DealerError::Busy)
     }
 }
 
+/// The outcome of a deposit or withdrawal.
+#[derive(Debug)]
+pub struct Payment {
+    /// The current state of the wallet.
+    pub wallet: WalletAnswer,
+    /// The payment's record in the wallet. `None` if nothing was booked, because the wallet is not at `expected_seq`.
+    pub record: Option<Tip>,
+}
+
+/// Builds the record of a payment, or returns `None` if the wallet is not at `expected_seq`.
+async fn prepare_payment(
+    state: &State,
+    transfer: &Transfer,
+    expected_seq: Option<Seq>,
+    wallet: &StoredWallet,
+    context: &RequestContext,
+) -> Result<Option<NewTransfer>, DealerError> {
+    if let Some(expected) = expected_seq {
+        state.require_payment_field("expected_seq").await?;
+        if wallet.tip.seq != expected {
+            return Ok(None);
+        }
+    }
+    let origin = context.build_origin(payment_hash(transfer), state.now());
+    prepare_transfer(state, transfer.clone(), wallet, context, origin).await.map(Some)
+}
+
 /// Computes the request hash of a deposit or withdrawal. Without a currency or a reference, it equals the hash that
-/// older dealers stored, so a retry still matches.
+/// older dealers stored, so a retry still matches. `expected_seq` is left out, so that a caller who reads the wallet
+/// again before retrying still has the retry recognised.
 fn payment_hash(transfer: &Transfer) -> RequestHash {
     let wallet = transfer.wallet();
     let chips = transfer.chips.units().to_be_bytes();

@@ -74,6 +74,11 @@ impl Dealer {
         show::hand_view(&self.state, self.state.replay_hand(hand, &part, Duration::ZERO)?.as_borrowed(), viewer).await
     }
 
+    /// Whether this dealer lacks the key with which a hand's deck is encrypted.
+    pub(crate) async fn lacks_deck_key(&self, hand: HandId) -> Result<bool, DealerError> {
+        Ok(self.state.store.deck(hand).await?.is_some_and(|deck| !self.has_key(&deck.key_id)))
+    }
+
     /// Returns a page of open hands ordered by table, and the table after which the next page begins.
     ///
     /// # Errors
@@ -88,8 +93,8 @@ impl Dealer {
             let hand = open.number;
             match self.state.load_hand_by_number(table, hand).await {
                 Ok(loaded) => {
-                    let needs_key = loaded.as_borrowed().opening().settings.open_decks
-                        && self.state.store.deck(id).await?.is_some_and(|deck| !self.has_key(&deck.key_id));
+                    let needs_key =
+                        loaded.as_borrowed().opening().settings.open_decks && self.lacks_deck_key(id).await?;
                     let waits = pending_step(loaded.as_borrowed());
                     hands.extend(waits.map(|waits| OpenHand { table, id, hand, waits: Ok(waits), needs_key }));
                 }

@@ -5,9 +5,10 @@ use crate::dealer::error::DealerError;
 use crate::dealer::view::WalletAnswer;
 use crate::engine::{Currency, PlayerId};
 use crate::ledger::{Seq, TableId};
+use crate::record::{PLATFORM, Tip};
 use crate::store::{
-    PlayerTransferQuery, StoreError, StoredTransfer, TransferCursor, TransferQuery, TransfersOf, WalletFilter,
-    WalletLists,
+    PlayerTransferQuery, RequestKey, StoreError, StoredTransfer, TransferCursor, TransferQuery, TransfersOf,
+    WalletFilter, WalletLists,
 };
 
 impl Dealer {
@@ -46,6 +47,31 @@ impl Dealer {
         let _permit = self.state.permits.acquire_list().await?;
         let transfers = self.state.store.transfers(query, after, limit).await?;
         Ok(TransferPage { next: last_of_full_page(&transfers, limit).map(|last| query.of.position(last)), transfers })
+    }
+
+    /// Returns the transfer that a payment has booked at `record` of a wallet.
+    pub(crate) async fn booked_transfer(&self, wallet: &PlayerId, record: Tip) -> Result<StoredTransfer, DealerError> {
+        let _permit = self.state.permits.acquire_read().await?;
+        let query = TransferQuery::all(TransfersOf::wallet(wallet.clone()));
+        let row = self.state.store.transfers(&query, Some(Seq(record.seq.0.saturating_sub(1))), 1).await?.pop();
+        // The record existed a moment ago, so only a failover can have removed it. The caller should retry.
+        row.filter(|row| row.stored.record.tip() == record).ok_or(DealerError::Busy)
+    }
+
+    /// Finds a deposit or withdrawal by its request ID.
+    pub(crate) async fn find_payment(
+        &self,
+        wallet: &PlayerId,
+        id: &str,
+    ) -> Result<Option<StoredTransfer>, DealerError> {
+        self.state.require_payment_field("request_id in ListTransfers").await?;
+        let key = RequestKey { actor: PLATFORM.to_owned(), id: id.to_owned() };
+        let record = {
+            let _permit = self.state.permits.acquire_read().await?;
+            self.state.store.wallet_request(wallet, &key).await?
+        };
+        let Some(record) = record else { return Ok(None) };
+        self.booked_transfer(wallet, record.tip()).await.map(Some)
     }
 
     /// Returns a page of a player's transfers in all currencies, and the cursor after which the next page begins.

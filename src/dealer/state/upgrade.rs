@@ -19,6 +19,9 @@ const SCHEMA_OF_QUIET_OPENINGS: i64 = 6;
 const SCHEMA_OF_STAFF: i64 = 18;
 /// The first schema whose dealers hide private tables.
 const SCHEMA_OF_GUESTS: i64 = 19;
+/// The first schema whose dealers know the fields that make a payment safe to retry, and page tokens that are bound to
+/// their list.
+const SCHEMA_OF_SAFE_RETRIES: i64 = 21;
 /// For each record format, starting with format 1, the first schema whose dealers can read it. The entry for format 1
 /// is 0, so that an action never has to query the store.
 const SCHEMA_OF_FORMAT: [i64; FORMAT as usize] =
@@ -54,6 +57,16 @@ impl State {
     /// reinstatement.
     pub async fn allows_cases(&self) -> Result<bool, DealerError> {
         self.all_dealers_support(FIRST_SCHEMA_WITH_CASES).await
+    }
+
+    /// Rejects a request that sets `field` of a payment or of its lookup, if an older dealer would ignore that field.
+    pub async fn require_payment_field(&self, field: &'static str) -> Result<(), DealerError> {
+        let is_known = self.all_dealers_support(SCHEMA_OF_SAFE_RETRIES).await?;
+        is_known.then_some(()).ok_or(DealerError::UpgradeNotFinished(field))
+    }
+
+    pub async fn allows_bound_page_tokens(&self) -> Result<bool, DealerError> {
+        self.all_dealers_support(SCHEMA_OF_SAFE_RETRIES).await
     }
 
     /// Appends a record to its stream's hash chain. Rejects the record if any dealer may be too old to read it. Every

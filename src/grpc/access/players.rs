@@ -6,12 +6,13 @@ use std::sync::Arc;
 use tonic::metadata::MetadataMap;
 use tonic::{Request, Status};
 
-use crate::dealer::{DealerError, PLATFORM, PLAYER, RequestContext, RequestId, Rights};
+use crate::dealer::{DealerError, PLAYER, RequestContext, RequestId, Rights};
 use crate::engine::PlayerId;
 use crate::grpc::convert::{self, BadRequest};
 use crate::grpc::status;
 use crate::identity::{Caller, Role};
 use crate::ledger::HOUSE;
+use crate::record::PLATFORM;
 use crate::{pb, telemetry};
 
 /// The caller of a request, together with the request's headers.

@@ -26,7 +26,7 @@ pub fn parse_request_id(text: &str) -> Result<RequestId, BadRequest> {
 pub fn parse_traceparent(headers: &HeaderMap) -> Option<telemetry::Caller> {
     let mut given = headers.get_all("traceparent").iter();
     let only = given.next().filter(|_| given.next().is_none())?;
-    telemetry::Caller::read(only.to_str().ok()?)
+    telemetry::Caller::read(only.to_str().ok()?.trim())
 }
 
 /// Parses a non-nil UUID. Only the canonical spelling is accepted, so that callers can compare IDs as strings.

@@ -13,6 +13,7 @@ mod hand;
 mod history;
 mod ids;
 mod openings;
+mod page_tokens;
 mod pages;
 mod proofs;
 pub(super) mod reports;
@@ -29,7 +30,8 @@ mod wallets;
 
 pub(crate) use audit::{audit_findings, audit_summary};
 pub(super) use audit::{currency_totals, parse_audit_request, progress_response};
-pub(super) use event::{actor_to_proto, event_to_proto};
+pub(crate) use event::actor_to_proto;
+pub(super) use event::event_to_proto;
 pub(super) use export::{
     ExportCursor, PartialHand, SkippedHands, decode_export_token, encode_export_token, parse_export_format,
 };
@@ -50,6 +52,7 @@ pub(super) use ids::{
 pub(super) use openings::{
     deck_openings_response, decode_opening_token, decode_record_token, hand_records_response, parse_opening_filter,
 };
+pub(super) use page_tokens::{ListRequest, PageTokens};
 pub(super) use pages::{
     decode_lobby_token, encode_lobby_token, encode_transfer_token, parse_lobby_filter, parse_page_size,
 };
@@ -63,5 +66,5 @@ pub(super) use tables::{table_summary, table_to_proto, transfer_to_proto, wallet
 pub(super) use update::{parse_update, to_snake_case};
 pub(super) use wallets::{
     TransferPageQuery, decode_wallet_token, encode_transfer_cursor, encode_wallet_token, parse_deposit,
-    parse_transfer_page, parse_wallet_filter, parse_wallet_key, parse_withdrawal,
+    parse_transfer_page, parse_wallet_filter, parse_wallet_key, parse_wallet_seq, parse_withdrawal,
 };

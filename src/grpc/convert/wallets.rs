@@ -1,8 +1,13 @@
 //! Parses the requests of `WalletService`: deposits, withdrawals, and the filters and page tokens of lists.
 
+use std::ops::Bound;
+
 use super::fields::{BadRequest, ValidateAll, invalid_field};
-use super::ids::{parse_chips, parse_currency, parse_player_id, parse_text};
-use super::pages::{decode_transfer_token, encode_token, parse_currencies, parse_optional, parse_transfer_query};
+use super::ids::{parse_chips, parse_currency, parse_player_id, parse_request_id, parse_text};
+use super::pages::{
+    decode_transfer_token, encode_token, parse_currencies, parse_optional, parse_timestamp, parse_transfer_query,
+};
+use crate::dealer::RequestId;
 use crate::engine::{Currencies, Currency, Micros, PlayerId};
 use crate::ledger::{Seq, Transfer, TransferKind};
 use crate::pb;
@@ -36,6 +41,12 @@ fn parse_payment(
     Ok(Transfer { player, chips, kind, currency, reference })
 }
 
+/// Parses the optional `expected_seq` of a deposit or withdrawal.
+pub fn parse_wallet_seq(seq: Option<i32>) -> Result<Option<Seq>, BadRequest> {
+    let seq = seq.map(|seq| u64::try_from(seq).map(Seq)).transpose();
+    seq.map_err(|_| invalid_field("expected_seq", "the seq of the wallet, which is 0 for a new wallet, or no value"))
+}
+
 pub fn parse_wallet_key(request: &pb::GetWalletRequest) -> Result<PlayerId, BadRequest> {
     let (player, currency) =
         (parse_player_id("player_id", &request.player_id), parse_currency("currency", &request.currency)).all()?;
@@ -59,9 +70,14 @@ pub enum TransferPageQuery {
     InCurrency { query: TransferQuery, currency: Currency, after: Option<Seq> },
     /// One player's transfers in all currencies.
     OfOwner { query: PlayerTransferQuery, after: Option<TransferCursor> },
+    /// The deposit or withdrawal with a request ID, if it was stored during `period`.
+    Payment { wallet: PlayerId, id: RequestId, period: (Bound<Micros>, Bound<Micros>) },
 }
 
 pub fn parse_transfer_page(request: &pb::ListTransfersRequest) -> Result<TransferPageQuery, BadRequest> {
+    if !request.request_id.is_empty() {
+        return parse_payment_lookup(request);
+    }
     let query = parse_transfer_query(request);
     let currency = parse_currencies("", &request.currency, request.all_currencies);
     if request.all_currencies
@@ -79,6 +95,27 @@ pub fn parse_transfer_page(request: &pb::ListTransfersRequest) -> Result<Transfe
         currency: currency.single_currency().cloned().unwrap_or_default(),
         after,
     })
+}
+
+fn parse_payment_lookup(request: &pb::ListTransfersRequest) -> Result<TransferPageQuery, BadRequest> {
+    let unset = |field, is_set: bool, why| {
+        if is_set { Err(invalid_field(field, format!("no value if request_id is set, because {why}"))) } else { Ok(()) }
+    };
+    let bound = |field, time: Option<_>, kind: fn(Micros) -> Bound<Micros>| {
+        time.map_or(Ok(Bound::Unbounded), |time| parse_timestamp(field, &time).map(kind))
+    };
+    let (player, currency, id, from, until, ..) = (
+        parse_player_id("player_id", &request.player_id),
+        parse_currency("currency", &request.currency),
+        parse_request_id(&request.request_id),
+        bound("start_time", request.start_time, Bound::Included),
+        bound("end_time", request.end_time, Bound::Excluded),
+        unset("table_id", !request.table_id.is_empty(), "a deposit or withdrawal belongs to no table"),
+        unset("all_currencies", request.all_currencies, "a request ID is unique only within one wallet"),
+        unset("page_token", !request.page_token.is_empty(), "the list has at most one transfer"),
+    )
+        .all()?;
+    Ok(TransferPageQuery::Payment { wallet: player.wallet_key(&currency), id, period: (from, until) })
 }
 
 /// Encodes the token of the page that starts after the wallet `key`.

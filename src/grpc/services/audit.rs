@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
-use super::chunks::build_size_limited_page;
+use super::lists::{authorise_list, build_size_limited_page};
 use super::reconcile;
 use crate::dealer::{Dealer, DeckRequest, RequestContext};
 use crate::grpc::access;
@@ -36,7 +36,7 @@ impl AuditService for AuditApi {
         &self,
         request: Request<pb::ListDeckOpeningsRequest>,
     ) -> Result<Response<pb::ListDeckOpeningsResponse>, Status> {
-        let (_, request) = access::authorise(request)?;
+        let (_, request, tokens) = authorise_list(&self.0, request).await?;
         let (filter, size, before) = (
             convert::parse_opening_filter(&request),
             convert::parse_page_size(request.page_size),
@@ -48,27 +48,28 @@ impl AuditService for AuditApi {
             Ok(convert::deck_openings_response(request, self.0.deck_openings(filter, before, size).await?))
         })
         .await
+        .map(|page| tokens.issue_in(page))
     }
 
     async fn get_hand_records(
         &self,
         request: Request<pb::GetHandRecordsRequest>,
     ) -> Result<Response<pb::GetHandRecordsResponse>, Status> {
-        let (_, request) = access::authorise(request)?;
+        let (_, request, tokens) = authorise_list(&self.0, request).await?;
         let (hand, size, skip) = (
             convert::parse_hand_id(&request.hand_id),
             convert::parse_page_size(request.page_size),
             convert::decode_record_token(&request.page_token),
         )
             .all()?;
-        Ok(Response::new(convert::hand_records_response(self.0.hand_records(hand, skip, size).await?)))
+        Ok(tokens.issue_in(Response::new(convert::hand_records_response(self.0.hand_records(hand, skip, size).await?))))
     }
 
     async fn list_table_changes(
         &self,
         request: Request<pb::ListTableChangesRequest>,
     ) -> Result<Response<pb::ListTableChangesResponse>, Status> {
-        let (requester, request) = access::authorise(request)?;
+        let (requester, request, tokens) = authorise_list(&self.0, request).await?;
         let (table, size, from) = (
             convert::parse_table_id(&request.table_id),
             convert::parse_page_size(request.page_size),
@@ -80,6 +81,7 @@ impl AuditService for AuditApi {
             Ok(convert::table_changes_response(table, &self.0.table_changes(table, from, size).await?, is_auditor))
         })
         .await
+        .map(|page| tokens.issue_in(page))
     }
 
     type ReconcileStream = reconcile::ResponseStream;

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
-use super::chunks::{build_size_limited_page, convert_in_chunks};
 use super::export;
+use super::lists::{authorise_list, build_size_limited_page, convert_in_chunks};
 use crate::dealer::{Dealer, DealerError, ListedHand};
 use crate::grpc::convert::{self, ValidateAll};
 use crate::grpc::{access, status};
@@ -20,7 +20,7 @@ impl HistoryService for HistoryApi {
         &self,
         request: Request<pb::ListHandsRequest>,
     ) -> Result<Response<pb::ListHandsResponse>, Status> {
-        let (requester, request) = access::authorise(request)?;
+        let (requester, request, tokens) = authorise_list(&self.0, request).await?;
         let (query, after, size) = (
             convert::parse_hand_filter(request.filter.as_ref()),
             convert::decode_hand_token(&request.page_token),
@@ -42,6 +42,7 @@ impl HistoryService for HistoryApi {
             })
         })
         .await
+        .map(|page| tokens.issue_in(page))
     }
 
     async fn get_hand_history(

@@ -2,13 +2,13 @@
 //! converts the result.
 
 mod audit;
-mod chunks;
 mod dealer;
 mod direct;
 mod export;
 mod fairness;
 pub(super) mod health;
 mod history;
+mod lists;
 mod log;
 mod reconcile;
 mod report;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
-use super::chunks::build_size_limited_page;
+use super::lists::{authorise_list, build_size_limited_page};
 use crate::dealer::{Dealer, ReportQuery};
 use crate::grpc::access;
 use crate::grpc::convert::{self, ValidateAll, reports};
@@ -19,55 +19,55 @@ impl ReportService for ReportApi {
         &self,
         request: Request<pb::GetRakeReportRequest>,
     ) -> Result<Response<pb::GetRakeReportResponse>, Status> {
-        let (_, request) = access::authorise(request)?;
+        let (_, request, tokens) = authorise_list(&self.0, request).await?;
         let times = [request.start_time, request.end_time];
         let query = reports::parse_report_query(&request.currency, times, request.page_size, &request.page_token);
         let (query, by) = (query, reports::parse_grouping(&request)).all()?;
         let (report, coverage) = self.0.rake_report(&query, &by).await?;
-        Ok(Response::new(reports::rake_response(query, &by, report, coverage)))
+        Ok(tokens.issue_in(Response::new(reports::rake_response(query, &by, report, coverage))))
     }
 
     async fn list_results(
         &self,
         request: Request<pb::ListResultsRequest>,
     ) -> Result<Response<pb::ListResultsResponse>, Status> {
-        let (_, request) = access::authorise(request)?;
+        let (_, request, tokens) = authorise_list(&self.0, request).await?;
         let times = [request.start_time, request.end_time];
         let query = reports::parse_report_query(&request.currency, times, request.page_size, &request.page_token);
         let (query, table) = (query, reports::parse_table_filter(&request)).all()?;
         let (results, coverage) = self.0.results(&query, table).await?;
-        Ok(Response::new(reports::results_response(&query, &results, coverage)))
+        Ok(tokens.issue_in(Response::new(reports::results_response(&query, &results, coverage))))
     }
 
     async fn list_sessions(
         &self,
         request: Request<pb::ListSessionsRequest>,
     ) -> Result<Response<pb::ListSessionsResponse>, Status> {
-        let (_, request) = access::authorise(request)?;
+        let (_, request, tokens) = authorise_list(&self.0, request).await?;
         let times = [request.start_time, request.end_time];
         let query = reports::parse_report_query(&request.currency, times, request.page_size, &request.page_token);
         let (player, query) = (convert::parse_player_id("player_id", &request.player_id), query).all()?;
         let (sessions, coverage) = self.0.sessions(&query, &player).await?;
-        Ok(Response::new(reports::sessions_response(&query, &player, sessions, coverage)))
+        Ok(tokens.issue_in(Response::new(reports::sessions_response(&query, &player, sessions, coverage))))
     }
 
     async fn get_pair_report(
         &self,
         request: Request<pb::GetPairReportRequest>,
     ) -> Result<Response<pb::GetPairReportResponse>, Status> {
-        let (_, request) = access::authorise(request)?;
+        let (_, request, tokens) = authorise_list(&self.0, request).await?;
         let times = [request.start_time, request.end_time];
         let query = reports::parse_report_query(&request.currency, times, request.page_size, &request.page_token);
         let (players, query) = (reports::parse_player_pair(&request), query).all()?;
         let (report, coverage) = self.0.pair_report(&query, players.each_ref()).await?;
-        Ok(Response::new(reports::pair_response(&query, players.each_ref(), report, coverage)))
+        Ok(tokens.issue_in(Response::new(reports::pair_response(&query, players.each_ref(), report, coverage))))
     }
 
     async fn list_suspicious_pairs(
         &self,
         request: Request<pb::ListSuspiciousPairsRequest>,
     ) -> Result<Response<pb::ListSuspiciousPairsResponse>, Status> {
-        let (_, request) = access::authorise(request)?;
+        let (_, request, tokens) = authorise_list(&self.0, request).await?;
         let times = [request.start_time, request.end_time];
         let query = reports::parse_report_query(&request.currency, times, request.page_size, &request.page_token)?;
         let (verdict, coverage) = self.0.suspicious_pairs(&query).await?;
@@ -76,17 +76,18 @@ impl ReportService for ReportApi {
             std::future::ready(Ok(reports::suspicious_pairs_response(&query, verdict.clone(), coverage)))
         })
         .await
+        .map(|page| tokens.issue_in(page))
     }
 
     async fn list_quick_losses(
         &self,
         request: Request<pb::ListQuickLossesRequest>,
     ) -> Result<Response<pb::ListQuickLossesResponse>, Status> {
-        let (_, request) = access::authorise(request)?;
+        let (_, request, tokens) = authorise_list(&self.0, request).await?;
         let times = [request.start_time, request.end_time];
         let query = reports::parse_report_query(&request.currency, times, request.page_size, &request.page_token)?;
         let (found, coverage) = self.0.quick_losses(&query).await?;
-        Ok(Response::new(reports::quick_losses_response(&query, found, coverage)))
+        Ok(tokens.issue_in(Response::new(reports::quick_losses_response(&query, found, coverage))))
     }
 
     async fn get_books(&self, request: Request<pb::GetBooksRequest>) -> Result<Response<pb::GetBooksResponse>, Status> {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
+use super::lists::authorise_list;
 use crate::dealer::Dealer;
 use crate::grpc::access;
 use crate::grpc::convert::{self, ValidateAll};
@@ -26,9 +27,9 @@ impl ServerService for ServerApi {
         &self,
         request: Request<pb::ListDeckKeysRequest>,
     ) -> Result<Response<pb::ListDeckKeysResponse>, Status> {
-        let (_, request) = access::authorise(request)?;
+        let (_, request, tokens) = authorise_list(&self.0, request).await?;
         let (after, size) =
             (convert::decode_key_token(&request.page_token), convert::parse_page_size(request.page_size)).all()?;
-        Ok(Response::new(convert::deck_keys_response(&self.0.deck_keys().await?, after, size)))
+        Ok(tokens.issue_in(Response::new(convert::deck_keys_response(&self.0.deck_keys().await?, after, size))))
     }
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
-use super::chunks::build_size_limited_page;
+use super::lists::{authorise_list, build_size_limited_page};
 use crate::dealer::{Dealer, DealerError, RequestContext, to_the_end};
 use crate::grpc::access::{self, RevocationPoller};
 use crate::grpc::convert::{self, BadRequest, ValidateAll, staff};
@@ -146,7 +146,7 @@ impl StaffService for StaffApi {
         &self,
         request: Request<pb::ListStaffRecordsRequest>,
     ) -> Result<Response<pb::ListStaffRecordsResponse>, Status> {
-        let (_, request) = access::authorise(request)?;
+        let (_, request, tokens) = authorise_list(&self.dealer, request).await?;
         let (subject, size, before) = (
             staff::parse_subject(&request.subject),
             convert::parse_page_size(request.page_size),
@@ -159,5 +159,6 @@ impl StaffService for StaffApi {
             Ok(staff::records_response(records, self.dealer.list_open_cases(subject).await?))
         })
         .await
+        .map(|page| tokens.issue_in(page))
     }
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
-use super::chunks::{build_size_limited_page, convert_in_chunks};
+use super::lists::{authorise_list, build_size_limited_page, convert_in_chunks};
 use super::wallet::read_wallet_after_commit;
 use crate::dealer::{Dealer, DealerError, RequestContext, Rights, TableChanged, TableRequest, to_the_end};
 use crate::engine::{PlayerId, Rejection, TableCommand, TableEvent, Viewer};
@@ -93,7 +93,7 @@ impl TableService for TableApi {
         &self,
         request: Request<pb::ListTablesRequest>,
     ) -> Result<Response<pb::ListTablesResponse>, Status> {
-        let (_, request) = access::authorise(request)?;
+        let (_, request, tokens) = authorise_list(&self.0, request).await?;
         let (filter, before, size) = (
             convert::parse_lobby_filter(&request),
             convert::decode_lobby_token(&request.page_token),
@@ -111,6 +111,7 @@ impl TableService for TableApi {
             })
         })
         .await
+        .map(|page| tokens.issue_in(page))
     }
 
     async fn update_table(

@@ -1,17 +1,18 @@
 //! Implements `WalletService`: deposits, withdrawals, balances, transfers and rake collection.
 
+use std::ops::RangeBounds;
 use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 use tonic_types::{ErrorDetails, StatusExt};
 
-use super::chunks::convert_in_chunks;
-use crate::dealer::{Dealer, DealerError, RequestContext, WalletAnswer, to_the_end};
+use super::lists::{authorise_list, convert_in_chunks};
+use crate::dealer::{Dealer, DealerError, Payment, RequestContext, WalletAnswer, to_the_end};
 use crate::engine::{PlayerId, TableCommand, TableEvent};
 use crate::grpc::access;
 use crate::grpc::convert::{self, TransferPageQuery, ValidateAll};
-use crate::grpc::status::DOMAIN;
-use crate::ledger::{HOUSE, Transfer};
+use crate::grpc::status::{DOMAIN, wallet_changed};
+use crate::ledger::{HOUSE, Seq, Transfer};
 use crate::pb;
 use crate::pb::wallet_service_server::WalletService;
 use crate::store::{StoredTransfer, TransfersOf};
@@ -19,14 +20,19 @@ use crate::store::{StoredTransfer, TransfersOf};
 pub(super) struct WalletApi(pub Arc<Dealer>);
 
 impl WalletApi {
-    async fn run_transfer(
+    /// Executes a deposit or withdrawal, and returns the wallet and the payment's own transfer.
+    async fn run_payment(
         &self,
-        transfer: Transfer,
-        context: RequestContext,
-    ) -> Result<Option<pb::Wallet>, DealerError> {
+        (context, transfer, expected_seq): (RequestContext, Transfer, Option<Seq>),
+    ) -> Result<(pb::Wallet, pb::Transfer), Status> {
         let dealer = Arc::clone(&self.0);
-        let wallet = to_the_end(async move { dealer.execute_transfer(&transfer, &context).await }).await?;
-        Ok(Some(convert::wallet_to_proto(&wallet)))
+        let Payment { wallet, record } =
+            to_the_end(async move { dealer.pay(&transfer, expected_seq, &context).await }).await?;
+        let record = record.ok_or_else(|| wallet_changed(&wallet))?;
+        // Read the transfer back, because its time is the one at which the database stored it.
+        let booked = self.0.booked_transfer(&wallet.player, record).await;
+        let booked = booked.and_then(|booked| convert::transfer_to_proto(&booked));
+        Ok((convert::wallet_to_proto(&wallet), booked.map_err(DealerError::after_commit)?))
     }
 
     /// Returns a page of transfers and the token of the next page.
@@ -40,6 +46,10 @@ impl WalletApi {
             TransferPageQuery::OfOwner { query, after } => {
                 let (transfers, next) = self.0.transfers_in_all_currencies(&query, after.as_ref(), size).await?;
                 return Ok((transfers, next.as_ref().map(convert::encode_transfer_cursor)));
+            }
+            TransferPageQuery::Payment { wallet, id, period } => {
+                let found = self.0.find_payment(&wallet, id.as_str()).await?;
+                return Ok((Vec::from_iter(found.filter(|found| period.contains(&found.stored.stored_at))), None));
             }
         };
         // When filtering by table, use the table's currency. If the request specifies a different currency, no
@@ -64,16 +74,18 @@ impl WalletApi {
 impl WalletService for WalletApi {
     async fn deposit(&self, request: Request<pb::DepositRequest>) -> Result<Response<pb::DepositResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
-        let (context, transfer) =
-            (requester.build_request_context(&request.request_id), convert::parse_deposit(&request)).all()?;
-        Ok(Response::new(pb::DepositResponse { wallet: self.run_transfer(transfer, context).await? }))
+        let context = requester.build_request_context(&request.request_id);
+        let payment = (context, convert::parse_deposit(&request), convert::parse_wallet_seq(request.expected_seq));
+        let (wallet, transfer) = self.run_payment(payment.all()?).await?;
+        Ok(Response::new(pb::DepositResponse { wallet: Some(wallet), transfer: Some(transfer) }))
     }
 
     async fn withdraw(&self, request: Request<pb::WithdrawRequest>) -> Result<Response<pb::WithdrawResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
-        let (context, transfer) =
-            (requester.build_request_context(&request.request_id), convert::parse_withdrawal(&request)).all()?;
-        Ok(Response::new(pb::WithdrawResponse { wallet: self.run_transfer(transfer, context).await? }))
+        let context = requester.build_request_context(&request.request_id);
+        let payment = (context, convert::parse_withdrawal(&request), convert::parse_wallet_seq(request.expected_seq));
+        let (wallet, transfer) = self.run_payment(payment.all()?).await?;
+        Ok(Response::new(pb::WithdrawResponse { wallet: Some(wallet), transfer: Some(transfer) }))
     }
 
     async fn get_wallet(
@@ -89,7 +101,7 @@ impl WalletService for WalletApi {
         &self,
         request: Request<pb::ListWalletsRequest>,
     ) -> Result<Response<pb::ListWalletsResponse>, Status> {
-        let (_, request) = access::authorise(request)?;
+        let (_, request, tokens) = authorise_list(&self.0, request).await?;
         let (filter, after, size) = (
             convert::parse_wallet_filter(&request),
             convert::decode_wallet_token(&request.page_token),
@@ -98,7 +110,7 @@ impl WalletService for WalletApi {
             .all()?;
         let (wallets, next) = self.0.wallets(&filter, after.as_ref(), size).await?;
         let wallets = convert_in_chunks(&wallets, convert::wallet_to_proto).await;
-        let next_page_token = next.as_ref().map(convert::encode_wallet_token).unwrap_or_default();
+        let next_page_token = tokens.issue(next.as_ref().map(convert::encode_wallet_token).unwrap_or_default());
         Ok(Response::new(pb::ListWalletsResponse { wallets, next_page_token }))
     }
 
@@ -106,7 +118,7 @@ impl WalletService for WalletApi {
         &self,
         request: Request<pb::ListTransfersRequest>,
     ) -> Result<Response<pb::ListTransfersResponse>, Status> {
-        let (requester, request) = access::authorise(request)?;
+        let (requester, request, tokens) = authorise_list(&self.0, request).await?;
         let (list, size) =
             (convert::parse_transfer_page(&request), convert::parse_page_size(request.page_size)).all()?;
         let (mut stored, mut next) = self.read_transfer_page(list, size).await?;
@@ -119,7 +131,7 @@ impl WalletService for WalletApi {
             (stored, next) = self.read_transfer_page(convert::parse_transfer_page(&request)?, at.max(1)).await?;
             transfers = convert_in_chunks(&stored, convert::transfer_to_proto).await;
         }
-        let next_page_token = next.unwrap_or_default();
+        let next_page_token = tokens.issue(next.unwrap_or_default());
         let mut transfers: Vec<pb::Transfer> = match (transfers.into_iter().collect(), stored.first()) {
             (Err(DealerError::Corrupt(why)), Some(first)) => {
                 return Err(damaged_transfer_status(first, &why, next_page_token));

@@ -3,7 +3,7 @@
 use tonic::{Code, Status};
 
 use super::{INTERNAL_ERROR_MESSAGE, RETRY_DELAY, StatusParts, access, invalid_field_parts, outages, rejection};
-use crate::dealer::{Crowd, DealerError};
+use crate::dealer::{Crowd, DealerError, WalletAnswer};
 use crate::pb::ErrorReason;
 use crate::store::StoreError;
 use crate::tlog::LogError;
@@ -34,6 +34,16 @@ impl From<DealerError> for Status {
         }
         parts.into_status(message)
     }
+}
+
+/// Returns the error for a payment whose `expected_seq` differs from that of `wallet`.
+pub(in crate::grpc) fn wallet_changed(WalletAnswer { tip, balance, .. }: &WalletAnswer) -> Status {
+    let seq = tip.seq.0;
+    let parts = StatusParts::new(Code::Aborted, ErrorReason::WalletChanged);
+    parts.with_metadata("seq", &seq).with_metadata("balance", balance).into_status(format!(
+        "the wallet is at seq {seq} with {balance} chips, not at expected_seq: if you still want this payment, send it \
+         again with that seq"
+    ))
 }
 
 fn dealer_error_parts(error: &DealerError) -> StatusParts {

@@ -17,6 +17,7 @@ use tonic::metadata::{MetadataMap, MetadataValue};
 use tonic::{Code, Status};
 use tonic_types::pb::{BadRequest as WrongFields, ErrorInfo, RetryInfo, bad_request::FieldViolation};
 
+pub(super) use self::dealer::wallet_changed;
 use super::convert::{self, BadRequest};
 use super::net::admission::Limit;
 use super::net::memory::MAX_REQUEST_BYTES;

@@ -128,6 +128,7 @@ impl ClubTable {
         let schedule = Tournament::new(start, [1, 2, 3, 5, 8, 12].map(level).into()).expect("valid levels");
         let mut settings = self.cash_settings();
         settings.hand.rules.rake = None;
+        settings.hand.rules.open_all_in_hands = true;
         settings.currency = Currency::new("cup").expect("a valid currency");
         TableSettings { seat_count: 4, tournament: Some(Arc::new(schedule)), ..settings }
     }

@@ -34,7 +34,7 @@ use tokio::task::AbortHandle;
 
 pub(crate) use migrate::old_dealers::wait_for_old_dealers;
 pub use migrate::{Migrated, migrate};
-pub(crate) use migrate::{UpgradeOutcome, upgrade_database_schema};
+pub(crate) use migrate::{UpgradeOutcome, check_database_is_suitable, upgrade_database_schema};
 pub use settings::PostgresSettings;
 
 use crate::ledger::HandId;

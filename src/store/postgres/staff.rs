@@ -10,7 +10,8 @@ use crate::engine::PlayerId;
 use crate::store::StoreError;
 use crate::store::staff::{self, PendingSuspension, StaffQuery, StaffRecord, StaffRequest, StaffStore};
 
-const STORED_AT_MICROS: &str = "(extract(epoch FROM stored_at) * 1000000)::bigint";
+/// A damaged timestamp, such as infinity, must not fail the statement. It is clamped to a value that is out of range.
+const STORED_AT_MICROS: &str = "(least(greatest(extract(epoch FROM stored_at), -1), 1e12) * 1000000)::bigint";
 
 impl PostgresStore {
     /// Runs the statements in `first` and then adds a staff record, in one transaction. If the request is a duplicate,

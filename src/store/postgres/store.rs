@@ -93,7 +93,8 @@ impl Store for PostgresStore {
         after: Option<Seq>,
         limit: u32,
     ) -> Result<Vec<StoredTransfer>, StoreError> {
-        let rows = self.shares.lists.read(|| lists::transfers_query(query, after, limit)).await?;
+        let pool = if query.is_point_read(limit) { &self.pool } else { &self.shares.lists };
+        let rows = pool.read(|| lists::transfers_query(query, after, limit)).await?;
         rows.into_iter().map(lists::TransferRow::decode).collect()
     }
 

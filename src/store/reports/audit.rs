@@ -13,21 +13,11 @@ pub(crate) trait ReportAudit: Send + Sync {
     /// Reads a page of sums, and the number of log entries that they cover.
     async fn stored_sums(&self, after: &SumId, limit: u32) -> Result<(u64, Vec<StoredSum>), StoreError>;
 
-    /// Reads a page of hand rows with a log index below `size`.
-    async fn stored_hands(
-        &self,
-        after: Option<&StoredHand>,
-        size: u64,
-        limit: u32,
-    ) -> Result<Vec<StoredHand>, StoreError>;
+    /// Reads a page of hand rows, starting at the log index `first`.
+    async fn stored_hands(&self, first: i64, limit: u32) -> Result<Vec<StoredHand>, StoreError>;
 
-    /// Reads a page of seat rows with a log index below `size`.
-    async fn stored_seats(
-        &self,
-        after: Option<&StoredSeat>,
-        size: u64,
-        limit: u32,
-    ) -> Result<Vec<StoredSeat>, StoreError>;
+    /// Reads a page of seat rows.
+    async fn stored_seats(&self, after: Option<&StoredSeat>, limit: u32) -> Result<Vec<StoredSeat>, StoreError>;
 }
 
 /// The primary key of `report_rake`. The derived `Ord` matches the database's sort order.
@@ -79,10 +69,10 @@ pub(in crate::store) const SUMS: &str = "\
     ) AS page";
 pub(in crate::store) const HANDS: &str = "\
     SELECT currency, n, at, table_id, table_seq, hand, number, facts FROM report_hands \
-    WHERE n >= $1 AND n < $2 ORDER BY n LIMIT $3";
+    WHERE n >= $1 ORDER BY n LIMIT $2";
 pub(in crate::store) const SEATS: &str = "\
     SELECT currency, player, n, at, table_id, table_seq, kind, chips FROM report_seats \
-    WHERE (currency, player, n) >= ($1, $2, $3) AND n < $4 ORDER BY currency, player, n LIMIT $5";
+    WHERE (currency, player, n) > ($1, $2, $3) ORDER BY currency, player, n LIMIT $4";
 
 type SumColumns = (Option<String>, i64, i64, i64, String, i64, i64);
 type HandColumns = (String, i64, i64, Vec<u8>, i64, Vec<u8>, i64, Vec<u8>);
@@ -148,11 +138,6 @@ impl StoredHand {
         Currency::new(&currency)
             .zip(rows::decode_hands(vec![(index, at, table, table_seq, hand, number, facts)]).ok()?.pop())
     }
-
-    /// Returns the key at which the page after `row` starts.
-    pub fn next_page_key(row: Option<&StoredHand>) -> i64 {
-        row.map_or(i64::MIN, |row| row.index + 1)
-    }
 }
 
 impl StoredSeat {
@@ -167,9 +152,9 @@ impl StoredSeat {
         StoredSeat { currency, player, index, at, rest: (table, table_seq, kind, chips) }
     }
 
-    /// Returns the key at which the page after `row` starts.
+    /// Returns the key after which the page that follows `row` starts.
     pub fn next_page_key(row: Option<&StoredSeat>) -> (&str, &str, i64) {
-        row.map_or(("", "", i64::MIN), |row| (&row.currency, &row.player, row.index + 1))
+        row.map_or(("", "", i64::MIN), |row| (&row.currency, &row.player, row.index))
     }
 }
 

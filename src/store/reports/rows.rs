@@ -27,10 +27,10 @@ type SeatColumns = (i64, i64, Vec<u8>, i64, i64, i64);
 pub fn decode_cursor(mut rows: Vec<CursorColumns>) -> Result<Cursor, StoreError> {
     let missing = || StoreError::Corrupt("the row of report_cursor is missing".to_owned());
     let (version, generation, size, root, unreadable) = rows.pop().ok_or_else(missing)?;
-    // Fall back to the empty tree's root, because none is stored for an empty log. If the root is damaged instead, the
-    // cursor matches no log, and the reports are rebuilt.
+    // Fall back to the empty tree's root, because none is stored for an empty log. If the root is damaged instead, or
+    // the size is negative, the cursor matches no log, and the reports are rebuilt.
     let root = root.try_into().map_or(Head::default().root, TreeHash);
-    let head = Head { size: size.unsigned_abs(), root };
+    let head = Head { size: size.cast_unsigned(), root };
     Ok(Cursor { version, generation, head, unreadable: unreadable.unsigned_abs() })
 }
 

@@ -99,13 +99,16 @@ pub(crate) fn read_only_error(path: &Path) -> StoreError {
     ))
 }
 
+/// The text of the error for another program's file.
+pub(crate) const FOREIGN_FILE: &str = "it is not a database of this service";
+
 /// Rejects a file that is not a complete database of this service, before SQLite can modify it.
 pub(super) fn validate_database_file(path: &Path) -> Result<(), StoreError> {
     if is_blank(path) {
         return Err(StoreError::Corrupt("it is not a database of this service: it is empty".to_owned()));
     }
     if !may_be_razz_database(path)? {
-        return Err(StoreError::Corrupt("it is not a database of this service".to_owned()));
+        return Err(StoreError::Corrupt(FOREIGN_FILE.to_owned()));
     }
     check_not_truncated(path)
 }

@@ -51,7 +51,7 @@ use crate::record::{Hash, Micros, Sealed, Seq, Tip};
 use crate::world::World;
 pub(crate) use backup::{BackupSummary, back_up};
 use connection::Connection;
-pub(crate) use file::{JOURNAL, SUFFIXES, Schema, auxiliary_path, is_blank, read_only_error};
+pub(crate) use file::{FOREIGN_FILE, JOURNAL, SUFFIXES, Schema, auxiliary_path, is_blank, read_only_error};
 pub(crate) use lock::has_writer;
 use rows::{EPOCH, idle_duration};
 use types::to_integer;
@@ -227,7 +227,11 @@ impl Store for SqliteStore {
         after: Option<Seq>,
         limit: u32,
     ) -> Result<Vec<StoredTransfer>, StoreError> {
-        self.read_list_page(lists::transfers_query(query, after, limit)).await
+        let select = lists::transfers_query(query, after, limit);
+        if query.is_point_read(limit) {
+            return self.connection.lock().await.fetch_rows(select).await;
+        }
+        self.read_list_page(select).await
     }
 
     async fn lobby(

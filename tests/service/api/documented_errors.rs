@@ -5,12 +5,14 @@ use tonic::Code;
 
 const REASONS_PROTO: &str = include_str!("../../../proto/razz/dealer/v1/error_reason.proto");
 
-const SERVICE_PROTOS: [&str; 8] = [
+const SERVICE_PROTOS: [&str; 10] = [
     include_str!("../../../proto/razz/dealer/v1/audit_service.proto"),
     include_str!("../../../proto/razz/dealer/v1/dealer_service.proto"),
     include_str!("../../../proto/razz/dealer/v1/fairness_service.proto"),
     include_str!("../../../proto/razz/dealer/v1/history_service.proto"),
     include_str!("../../../proto/razz/dealer/v1/log_service.proto"),
+    include_str!("../../../proto/razz/dealer/v1/report_service.proto"),
+    include_str!("../../../proto/razz/dealer/v1/server_service.proto"),
     include_str!("../../../proto/razz/dealer/v1/staff_service.proto"),
     include_str!("../../../proto/razz/dealer/v1/table_service.proto"),
     include_str!("../../../proto/razz/dealer/v1/wallet_service.proto"),

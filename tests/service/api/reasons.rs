@@ -58,6 +58,10 @@ fn cases_before_first_hand(used_request_id: String) -> ErrorCases {
     vec![
         (change!(wallets.deposit(deposit(1, 0))), invalid_field("amount", "from 1 to 1000000000000000")),
         (read!(wallets.deposit(reused)), refusal!("REQUEST_ID_REUSED")),
+        (
+            change!(wallets.deposit(pb::DepositRequest { expected_seq: Some(0), ..deposit(1, 1) })),
+            refusal!("WALLET_CHANGED"),
+        ),
         (read!(tables.get_table(get_table(UNKNOWN_ID))), refusal!("TABLE_NOT_FOUND", UNKNOWN_ID)),
         (
             change!(tables.create_table(create(TABLE, settings(pb::RulesPreset::Club)))),

@@ -34,6 +34,7 @@ fn build_request(method: &MethodDescriptor, hand: &pb::Hand, as_player: &str, fo
             ("player_id", _) => text("ann"),
             ("other_player_id", _) => text("bob"),
             ("as_player", _) => text(as_player),
+            ("request_id", "ListTransfers") => continue,
             ("request_id", "Deal") => text("deal"),
             ("request_id" | "reason" | "opened_by", _) => text(&fresh_id()),
             ("hand_number", _) => Value::I32(1),

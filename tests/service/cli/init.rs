@@ -288,3 +288,42 @@ fn secret_passed_as_wrong_argument_is_neither_printed_nor_sent() {
     let RunOutput { err, .. } = run(&["init", "postgres://ann:hunter2@127.0.0.1/razz"]);
     assert!(err.contains("--database URL") && !err.contains("hunter2"), "{err}");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn init_checks_the_database_before_it_creates_anything() {
+    let foreign = "CREATE TABLE customers (name text); GRANT INSERT ON customers TO razz_dealer";
+    for (encoding, tables, code, words) in [
+        ("LATIN1", "", 2, "the encoding LATIN1, which cannot store the signed log"),
+        ("WIN1252", "", 0, "warning: the database has the encoding WIN1252"),
+        ("SQL_ASCII", "", 0, "is ready"),
+        ("UTF8", "CREATE TABLE wallets (); CREATE VIEW lobby AS SELECT 1", 2, "needs (\"lobby\", \"wallets\")"),
+        (
+            "UTF8",
+            "CREATE TABLE _sqlx_migrations AS SELECT 3 AS version, sha256('') AS checksum",
+            2,
+            "another application",
+        ),
+        ("UTF8", foreign, 0, "warning: the database has tables of another application (\"customers\")"),
+    ] {
+        let database = Database::create().await;
+        let (name, owner) = (database.name(), database.owner_url());
+        let create = format!("CREATE DATABASE {name} OWNER owner ENCODING '{encoding}' LOCALE 'C' TEMPLATE template0");
+        for sql in [format!("DROP DATABASE {name}"), create] {
+            database::run(&Database::server_url(), &sql).await;
+        }
+        database::run(&owner, tables).await;
+        let dir = InitDir::new(&["--database", &database.dealer_url(), "--owner-database", &owner]);
+        dir.init(&[], code, words);
+        let mut check = format!("ASSERT (to_regclass('hands') IS NULL) = {};", code != 0);
+        if code != 0 {
+            let migrated = run(&["migrate", "--database", &owner]);
+            assert!(migrated.code == Some(2) && migrated.err.contains(words), "{}", migrated.err);
+            assert!(dir.files().is_empty());
+        } else if tables == foreign {
+            check += "ASSERT has_table_privilege('razz_dealer', 'customers', 'INSERT'); \
+                      ASSERT NOT has_table_privilege('razz_dealer', 'customers', 'SELECT');";
+        }
+        database::run(&owner, &format!("DO $$ BEGIN {check} END $$")).await;
+    }
+}

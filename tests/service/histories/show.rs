@@ -1,10 +1,14 @@
 //! Tests `razz-dealer show`, which prints a hand in human-readable form.
 
-use razz_dealer::engine::{TableCommand, Viewer};
+use razz_dealer::engine::{Action, TableCommand, Viewer};
+use razz_dealer::fairness::Root;
 use razz_dealer::lab::players::deck;
 use razz_dealer::pb;
+use razz_dealer::record::HandRecord;
 use support::command::{Process, command, run};
-use support::requests::{TABLE, player};
+use support::forger;
+use support::requests::{self, TABLE, player};
+use support::six_max::hand_id;
 use support::test_dealer::{self, TestDb, TestDealer, settings};
 use support::test_server::{TestServer, seat};
 use support::wait::TIMEOUT;
@@ -102,5 +106,62 @@ async fn show_command_can_open_the_deck() {
     let openings =
         listed.get_ref().openings.iter().map(|opening| (&opening.opened_by[..], &opening.reason[..], opening.quiet));
     assert_eq!(openings.collect::<Vec<_>>(), [("ida", "complaint 17", false), ("ida", "collusion", true)]);
+    s.stop().await;
+}
+
+/// Three players are all-in for different amounts, after a fourth has paid the ante and folded.
+#[tokio::test(flavor = "multi_thread")]
+async fn show_and_verify_account_for_each_pot_and_verify_lists_the_signed_actions() {
+    let mut s = TestServer::start().await;
+    let rake = Some(pb::Rake { amount: 1, step: 20, ..Default::default() });
+    s.create_table(pb::TableSettings { rake, ..requests::settings(pb::RulesPreset::Wsop) }).await;
+    for (number, chips) in (1..).zip([20, 40, 60, 100]) {
+        s.deposit(number, chips).await;
+        s.client.tables.take_seat(requests::take_seat(number, chips)).await.expect("a seat");
+    }
+    let mut hand = s.deal().await;
+    while let Some(turn) = &hand.turn {
+        let offer = if turn.seat == 4 { turn.legal_actions.first() } else { turn.legal_actions.last() };
+        let action = offer.expect("an action").action;
+        hand = s.act(pb::ActRequest { action, ..requests::act(&hand, turn.seat, Action::Fold) }).await;
+    }
+    let [main, side] = &hand.pots[..] else { panic!("{hand:?}") };
+    let winners = |pot: &pb::Pot| format!("player-{} {}", pot.winners[0].seat, pot.winners[0].amount);
+    let expected = [
+        "Main pot: 61",
+        "paid in:    player-1 20, player-2 20, player-3 20, player-4 1",
+        "could win:  player-1, player-2, player-3",
+        "rake:       4",
+        &format!("won:        {}", winners(main)),
+        "Side pot 1: 40",
+        "paid in:    player-2 20, player-3 20",
+        "could win:  player-2, player-3",
+        "rake:       1",
+        &format!("won:        {}", winners(side)),
+    ];
+    let assert_lists_pots = |output: &str| {
+        let lines: Vec<&str> = output.lines().map(str::trim).collect();
+        assert!(lines.windows(expected.len()).any(|window| window == expected), "{output}");
+    };
+    let address = s.address().to_string();
+    assert_lists_pots(&tokio::task::block_in_place(|| run(&["show", &hand.hand_id, "--connect", &address])).out);
+
+    let id = hand_id(&hand.hand_id);
+    let mut records = s.store.hand(id).await.expect("the hand").records;
+    let mut deal = HandRecord::decode(&records[0].bytes).expect("a record");
+    deal.origin.caller = "lobby\x1b[2J".to_owned();
+    records[0].bytes = deal.encode();
+    let evidence = forger::signed_evidence(id, records.into_iter().map(|record| record.bytes).collect());
+    let file = tempfile::NamedTempFile::new().expect("a file");
+    std::fs::write(&file, evidence.to_json(Root([0; 32]))).expect("written");
+    let key = forger::signer().verifier().to_string();
+    let verify = ["verify", file.path().to_str().expect("UTF-8"), "--verifier-key", &key, "--actions"];
+    assert!(!run(&verify[..4]).out.contains("[by "));
+    let output = run(&verify).out;
+    assert_lists_pots(&output);
+    for part in ["Seat 4 (player-4) folds  [by an unnamed caller]\n", "[by caller \"lobby", "the callers sign nothing"]
+    {
+        assert!(output.contains(part) && !output.contains('\x1b'), "{part}: {output}");
+    }
     s.stop().await;
 }

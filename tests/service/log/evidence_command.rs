@@ -224,11 +224,12 @@ async fn documented_investigation_commands_produce_verified_evidence() {
     let page = fs::read_to_string(support::root().join("docs/audit/investigate.md")).expect("the page");
     let (steps, _) = page.split_once("## The verdict").expect("a verdict");
     let lines = steps.split("```sh\n").skip(1).flat_map(|block| block.lines().take_while(|line| *line != "```"));
+    fs::copy(stopped.path("x.db.tlog-key.pub"), stopped.path("house.pub")).expect("the published key");
     let mut outputs = Vec::new();
     for line in lines {
-        let line = line.replace("HAND_ID", &hand).replace("razz-dealer.db", "x.db").replace("player ann", "player p1");
+        let line = line.replace("HAND_ID", &hand).replace("player ann", "player p1");
         let line = line.replace(" --token-file auditor.token", "");
-        let is_offline = line.starts_with("cp ") || line.starts_with("razz-dealer verify ");
+        let is_offline = line.starts_with("razz-dealer verify ");
         let connect = if is_offline { String::new() } else { format!(" --connect {}", serve.addr()) };
         let line = line.replace("razz-dealer ", "\"$RAZZ_DEALER\" ") + &connect;
         let mut shell = command_for("sh", &["-c", &line]);
@@ -237,7 +238,8 @@ async fn documented_investigation_commands_produce_verified_evidence() {
         assert_eq!(ended.code, Some(0), "{line}: {}{}", ended.out, ended.err);
         outputs.push(ended.out);
     }
-    let [shown, transfers, hands, _, _, verdict] = &outputs[..] else { panic!("six commands: {outputs:?}") };
+    let [shown, _, actions, transfers, hands, _, verdict] = &outputs[..] else { panic!("seven commands: {outputs:?}") };
+    assert!(actions.contains("The signed actions:"), "{actions}");
     assert!(shown.contains("[by ") && transfers.contains("buy_in"), "{shown}{transfers}");
     assert!(hands.contains(&hand) && verdict.contains("PROVED"), "{hands}{verdict}");
 }

@@ -17,6 +17,7 @@ use super::room::Room;
 
 support::on_both_stores!(
     audit_detects_tampered_report: slow,
+    negative_cursor_is_a_finding_until_a_dealer_rebuilds_the_reports: slow,
     concurrent_play_and_report_rebuilds_cause_no_findings: slow,
 );
 
@@ -47,6 +48,17 @@ async fn audit_detects_tampered_report(db: &TestDb) {
              FROM report_hands WHERE currency = 'play'",
             "rows, but the records give",
         ),
+        // The dealer cannot add the real row at the cursor, and so stops counting.
+        (
+            "INSERT INTO report_hands SELECT size, at, table_seq, number, table_id, hand, currency, facts \
+             FROM report_hands, report_cursor LIMIT 1",
+            "`report_hands` has a row for leaf",
+        ),
+        (
+            "INSERT INTO report_seats SELECT currency, player, 9223372036854775807, at, table_id, table_seq, kind, \
+             chips FROM report_seats LIMIT 1",
+            "`report_seats` has a row for leaf 9223372036854775807",
+        ),
         // Only the record is damaged. The reports must not be blamed, since a rebuild would lose this hand's rake.
         (
             "UPDATE hand_records SET bytes = hash WHERE seq = 2 AND hand = (SELECT hand FROM hands ORDER BY 1 LIMIT 1)",
@@ -68,6 +80,19 @@ async fn audit_detects_tampered_report(db: &TestDb) {
         let are_expected = findings.iter().all(|finding| finding.to_string().contains(expected));
         assert!(are_expected && !findings.is_empty(), "{change}: {findings:#?}");
     }
+}
+
+async fn negative_cursor_is_a_finding_until_a_dealer_rebuilds_the_reports(db: &TestDb) {
+    let mut server = TestServer::with_store(db.store().await).await;
+    Room::open(server.client.clone(), 1).await.play(1).await;
+    let rake = wait_for_reports(&mut server.client).await.total_rake;
+    let store = server.stop_server().await;
+    db.tamper("UPDATE report_cursor SET size = -size").await;
+    let findings = run_full_audit(&*store).await.records.findings;
+    assert!(matches!(&findings[..], [one] if one.to_string().contains("size` is negative")), "{findings:#?}");
+    let mut server = TestServer::with_store(store).await;
+    assert_eq!(wait_for_reports(&mut server.client).await.total_rake, rake);
+    assert_eq!(run_full_audit(&*server.store).await.records.findings, []);
 }
 
 async fn concurrent_play_and_report_rebuilds_cause_no_findings(db: &TestDb) {

@@ -1,5 +1,6 @@
 //! Tests of player suspensions, token revocations and their staff records.
 
+mod audit;
 mod cases;
 mod races;
 mod records;

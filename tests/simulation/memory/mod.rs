@@ -98,6 +98,7 @@ impl Store for MemoryStore {
         let mut parts = Parts::default();
         parts.log_audit = self.log().and_then(LogStore::as_log_audit);
         parts.catch_up = Some(self);
+        parts.staff = Some(self);
         parts
     }
 

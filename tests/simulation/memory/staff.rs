@@ -9,7 +9,7 @@ use razz_dealer::store::suspension::{SuspensionCheck, SuspensionVerdict};
 use razz_dealer::store::tournaments::{ClockChange, ClockStore, StoredClock};
 use razz_dealer::store::{Commit, StoreError};
 
-use super::{Data, page};
+use super::{Data, MemoryStore, page};
 use crate::scheduler::SimulatedStore;
 
 #[derive(Default)]
@@ -97,40 +97,48 @@ impl Data {
 }
 
 #[async_trait]
-impl StaffStore for SimulatedStore {
+impl StaffStore for MemoryStore {
     async fn add_staff_record(&self, request: &StaffRequest) -> Result<StaffRecord, StoreError> {
-        self.write(async { self.store.data().add_staff_record(request) }).await
+        self.data().add_staff_record(request)
     }
 
     async fn staff_records(&self, query: StaffQuery<'_>, limit: u32) -> Result<Vec<StaffRecord>, StoreError> {
-        self.read(async {
-            let data = self.store.data();
-            Ok(match query {
-                StaffQuery::Cases(player) => page(data.staff.cases(player).cloned(), limit),
-                StaffQuery::Request(request) => Vec::from_iter(data.staff.find_request(request).cloned()),
-                _ => unimplemented!("no command needs the other queries"),
-            })
+        let staff = &self.data().staff;
+        Ok(match query {
+            StaffQuery::Cases(player) => page(staff.cases(player).cloned(), limit),
+            StaffQuery::Request(request) => Vec::from_iter(staff.find_request(request).cloned()),
+            StaffQuery::From(first) => page(staff.records.iter().filter(|it| it.number >= first).cloned(), limit),
+            _ => unimplemented!("neither a command nor an audit needs the other queries"),
         })
-        .await
     }
 
     async fn pending_suspensions(&self, player: Option<&PlayerId>) -> Result<Vec<PendingSuspension>, StoreError> {
-        self.read(async {
-            let all = self
-                .store
-                .data()
-                .staff
-                .pending
-                .clone()
-                .into_iter()
-                .map(|(id, player)| PendingSuspension { id, player });
-            Ok(all.filter(|pending| player.is_none_or(|player| *player == pending.player)).collect())
-        })
-        .await
+        let all = self.data().staff.pending.clone().into_iter().map(|(id, player)| PendingSuspension { id, player });
+        Ok(all.filter(|pending| player.is_none_or(|player| *player == pending.player)).collect())
     }
 
     async fn clear_pending_suspension(&self, id: &str) -> Result<(), StoreError> {
-        self.write(async { Ok(self.store.data().staff.pending.remove(id)) }).await.map(drop)
+        self.data().staff.pending.remove(id);
+        Ok(())
+    }
+}
+
+#[async_trait]
+impl StaffStore for SimulatedStore {
+    async fn add_staff_record(&self, request: &StaffRequest) -> Result<StaffRecord, StoreError> {
+        self.write(self.store.add_staff_record(request)).await
+    }
+
+    async fn staff_records(&self, query: StaffQuery<'_>, limit: u32) -> Result<Vec<StaffRecord>, StoreError> {
+        self.read(self.store.staff_records(query, limit)).await
+    }
+
+    async fn pending_suspensions(&self, player: Option<&PlayerId>) -> Result<Vec<PendingSuspension>, StoreError> {
+        self.read(self.store.pending_suspensions(player)).await
+    }
+
+    async fn clear_pending_suspension(&self, id: &str) -> Result<(), StoreError> {
+        self.write(self.store.clear_pending_suspension(id)).await
     }
 }
 

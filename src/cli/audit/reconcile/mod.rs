@@ -68,6 +68,7 @@ Checks that:
 - no chip was created, lost or moved to another currency,
 - every finished hand, table record and transfer is in the log exactly once, and the log contains nothing else,
 - the reports of rake, results and sessions match the records,
+- the suspensions follow from their cases, and no suspended player bought in, sat in or made a blocked withdrawal,
 - with the deck keys, every deck matches its commitment, and no seed was used twice,
 - with --state, no staff record has changed.
 Each finding is printed on one line. The summary lists what was not checked. The database is not modified.
@@ -214,7 +215,8 @@ impl Options {
     fn deck_keys(&self) -> anyhow::Result<Option<SealingKeys>> {
         if self.check_decks {
             let keys = deck_keys::available_keys(&DatabaseUrl::parse(&self.args.database)?, &self.keys)?;
-            return keys.context("--check-decks needs the deck keys: add --key-file").map(Some);
+            let remedy = "--check-decks needs the deck keys: add --key-file, or the dealer's --config";
+            return keys.context(remedy).map(Some);
         }
         match deck_keys::configured_keys(&self.keys) {
             // Keys in the environment are meant for `serve`, and this user may not be allowed to read them.

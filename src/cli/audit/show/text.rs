@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use crate::engine::Street;
+use crate::cli::audit::pots::Pots;
+use crate::engine::{Seat, Street};
 use crate::history::PlayerLabel;
 use crate::lists::actors;
 use crate::pb::{self, Coded, GameEventType as Type};
@@ -256,6 +257,16 @@ impl HandRenderer<'_> {
         }
     }
 
+    fn write_pots(&mut self) {
+        self.write_blank_line();
+        self.write_line("POTS");
+        let name = |seat: Seat| self.names.get(&seat.number().into()).cloned().unwrap_or_default();
+        let lines = Pots::from_proto(self.hand).map(|pots| pots.describe(name));
+        for line in lines.unwrap_or_else(|| vec!["The service has sent invalid pots.".to_owned()]) {
+            self.write_line(&format!("  {line}"));
+        }
+    }
+
     fn write_result(&mut self) {
         let hand = self.hand;
         let end = match hand.status() {
@@ -264,6 +275,10 @@ impl HandRenderer<'_> {
             pb::HandStatus::PlayedOut => "RESULT (not settled yet)",
             pb::HandStatus::Playing | pb::HandStatus::Unspecified => "STILL IN PROGRESS",
         };
+        let is_paid_out = matches!(hand.status(), pb::HandStatus::Settled | pb::HandStatus::PlayedOut);
+        if is_paid_out && !hand.pots.is_empty() {
+            self.write_pots();
+        }
         self.write_blank_line();
         self.write_line(end);
         if let Some(turn) = &hand.turn {
@@ -278,7 +293,7 @@ impl HandRenderer<'_> {
         if hand.status() == pb::HandStatus::Voided && !hand.has_cards() {
             self.write_line("  It was waiting for the players' cuts, so no card was dealt.");
         }
-        if !matches!(hand.status(), pb::HandStatus::Settled | pb::HandStatus::PlayedOut) {
+        if !is_paid_out {
             return;
         }
         for player in &hand.players {

@@ -61,6 +61,10 @@ pub(super) async fn run(args: &StartArgs) -> anyhow::Result<u8> {
                 let old = escape_for_terminal(before.checkpoint.origin());
                 say!("It replaces the log {old}. Give the new key to all dealers, and tell the watchers.");
                 say!("Older evidence needs the verifier key of {old}: keep it published, also in each console.");
+                say!(
+                    "If the database has lost records, as in a restore, run `razz-dealer recover --void-dealt-before \
+                     now` before any dealer starts."
+                );
             }
         }
         Ok(false) => say!("{url}: the log {origin} was already started"),

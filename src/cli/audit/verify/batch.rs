@@ -34,9 +34,9 @@ For the summary of all your hands, fetch them with `razz-dealer evidence --recei
 that folder.";
 
 /// Verifies the given files and folders, and returns the exit code.
-pub(super) fn run(paths: &[PathBuf], receipt_files: &[PathBuf], trusted: TrustedInputs<'_>) -> u8 {
+pub(super) fn run(paths: &[PathBuf], receipt_files: &[PathBuf], trusted: TrustedInputs<'_>, lists_actions: bool) -> u8 {
     let found = InputFiles::collect(paths, receipt_files);
-    let mut batch = Batch { trusted, ..Batch::default() };
+    let mut batch = Batch { trusted, lists_actions, ..Batch::default() };
     for (folder, error) in &found.errors {
         batch.report_unreadable(folder, error);
     }
@@ -84,6 +84,7 @@ pub(super) fn run(paths: &[PathBuf], receipt_files: &[PathBuf], trusted: Trusted
 #[derive(Default)]
 struct Batch<'a> {
     trusted: TrustedInputs<'a>,
+    lists_actions: bool,
     counts: Counts,
     /// The deal of each hand whose evidence is proved, and the keys that signed the evidence.
     deals: BTreeMap<HandId, (Deal, Vec<String>)>,
@@ -143,7 +144,8 @@ impl<'a> Batch<'a> {
         for warning in &checked.warnings {
             *self.counts.warnings.entry(warning.name()).or_default() += 1;
         }
-        say!("PROVED: {}\n{}", display_path(path), explanation::describe_hand(&checked, self.trusted).join("\n"));
+        let lines = explanation::describe_hand(&checked, self.trusted, self.lists_actions);
+        say!("PROVED: {}\n{}", display_path(path), lines.join("\n"));
         self.deals.insert(checked.id, (checked.deal, checked.logged.signers));
     }
 

@@ -3,7 +3,8 @@
 use jiff::Timestamp;
 use uuid::Uuid;
 
-use super::cuts;
+use super::{actions, cuts};
+use crate::cli::audit::pots::Pots;
 use crate::engine::{
     Card, Chips, DealtIn, DeckOrigin, Event, Hand, HouseRules, Low, Outcome, Player, Seat, SeatSet, Showing,
     low_in_words,
@@ -16,7 +17,7 @@ use crate::ledger::results;
 use crate::text::escape_for_terminal;
 
 /// Returns the report for a hand that has passed all checks, line by line.
-pub(super) fn describe_hand(checked: &CheckedHand, trusted: TrustedInputs<'_>) -> Vec<String> {
+pub(super) fn describe_hand(checked: &CheckedHand, trusted: TrustedInputs<'_>, lists_actions: bool) -> Vec<String> {
     let mut lines: Vec<String> = checked.warnings.iter().map(|warning| format!("WARNING: {warning}")).collect();
     let receipts = trusted.receipts.unwrap_or(Receipts::NONE);
     if trusted.receipts.is_some() || checked.hand.pledges().next().is_some() {
@@ -26,7 +27,7 @@ pub(super) fn describe_hand(checked: &CheckedHand, trusted: TrustedInputs<'_>) -
     // root.
     let has_root =
         trusted.root.is_some() || receipts.for_hand(checked.id).iter().any(|receipt| receipt.opening().is_some());
-    let limits = unprovable_claims(checked, has_root, receipts.grade_cut(checked));
+    let mut limits = unprovable_claims(checked, has_root, receipts.grade_cut(checked));
     lines.push(describe_own_cards(checked));
     lines.extend(describe_payments(&checked.hand));
     let owner = checked.hand.opening().dealt_in.iter().find(|dealt| Some(dealt.seat) == checked.own_seat);
@@ -38,6 +39,10 @@ pub(super) fn describe_hand(checked: &CheckedHand, trusted: TrustedInputs<'_>) -
     lines.extend(describe_currency(&checked.hand));
     lines.extend(checked.hand.opening().dealt_in.iter().filter_map(|dealt| describe_seat(checked, dealt)));
     lines.extend(checked.hand.common().map(|card| format!("  Common card: {card}")));
+    if lists_actions {
+        lines.extend(actions::describe_actions(checked));
+        limits.push(actions::UNPROVED.to_owned());
+    }
     lines.push("Not proved:".to_owned());
     lines.extend(unproved_claims(checked).into_iter().chain(limits).map(|line| format!("  - {line}")));
     lines
@@ -115,6 +120,8 @@ fn describe_payments(hand: &Hand) -> Vec<String> {
             describe_rake_rule(hand).unwrap_or_default()
         ));
     }
+    let name = |seat| hand.opening().dealt_in.iter().find(|it| it.seat == seat).map(player_name).unwrap_or_default();
+    lines.extend(Pots::from(hand).describe(name));
     lines
 }
 

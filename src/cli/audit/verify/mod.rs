@@ -1,5 +1,6 @@
 //! `razz-dealer verify`: checks evidence files and proof files, offline.
 
+mod actions;
 mod batch;
 mod cuts;
 mod explanation;
@@ -65,6 +66,9 @@ pub(in crate::cli) struct Options {
     /// A receipt file from your cutting program, such as `razz-dealer cut`. Repeat the option for each of your devices.
     #[arg(long, value_name = "FILE", conflicts_with = "proof")]
     receipts: Vec<PathBuf>,
+    /// Also print each hand's actions, with the time and the caller that the house has signed for each.
+    #[arg(long, conflicts_with = "proof")]
+    actions: bool,
     /// Check one proof file.
     #[arg(long, value_name = "FILE")]
     proof: Option<PathBuf>,
@@ -162,5 +166,5 @@ pub(in crate::cli) fn run_with(options: Options) -> anyhow::Result<u8> {
         card_secret: card_secret.as_ref(),
         receipts: receipts.as_ref(),
     };
-    Ok(batch::run(&options.files, &options.receipts, trusted))
+    Ok(batch::run(&options.files, &options.receipts, trusted, options.actions))
 }

@@ -11,7 +11,7 @@ use crate::cli::output::{warn, with_warnings_printed};
 use crate::cli::serve::checks::ValidatedConfig;
 use crate::config::{DatabaseUrl, PostgresConfig, PostgresUrl, ServeConfig};
 use crate::evidence::{Checkpoint, Signer};
-use crate::store::postgres::PostgresStore;
+use crate::store::postgres::{PostgresStore, check_database_is_suitable};
 use crate::store::{Store, StoreError, sqlite};
 use crate::tlog::Log;
 
@@ -62,6 +62,10 @@ impl<'a> Database<'a> {
     /// Determines the database's state without modifying it. `keys` are the log keys from an earlier run, if any.
     pub async fn inspect_state(&self, keys: &[Signer]) -> anyhow::Result<DatabaseState> {
         database_guard::check_database_not_lost(&self.url, true)?;
+        if let DatabaseUrl::Postgres(url) = &self.url {
+            let checked = check_database_is_suitable(&database::postgres_settings(url, self.postgres_config)).await;
+            checked.with_context(|| format!("database {}", self.url))?;
+        }
         let state = self.inspect_state_at_url(&self.url, keys).await?;
         if state == DatabaseState::NoSchema && self.owner != self.url {
             self.inspect_state_at_url(&self.owner, keys).await?;
@@ -78,6 +82,9 @@ impl<'a> Database<'a> {
             Err(error) => match error.downcast_ref() {
                 Some(StoreError::NotMigrated { found: 0, .. }) => return Ok(DatabaseState::NoSchema),
                 Some(StoreError::NotMigrated { .. }) => bail!("database {url}: {FROM_OLDER_RELEASE}"),
+                Some(StoreError::Corrupt(why)) if why == sqlite::FOREIGN_FILE => {
+                    bail!("database {url}: this file belongs to another program: name a file that does not exist yet")
+                }
                 _ => return Err(error),
             },
         };

@@ -2,6 +2,7 @@
 
 pub(super) mod old_dealers;
 mod repair;
+mod suitability;
 
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
@@ -17,6 +18,7 @@ use super::link::waits::warn_if_slow;
 use super::settings::PostgresSettings;
 use crate::store::{StoreError, migrations};
 use repair::Repairs;
+use suitability::DatabaseFacts;
 
 static MIGRATIONS: LazyLock<Migrator> = LazyLock::new(|| {
     let mut migrator = migrations::postgres_migrator();
@@ -74,10 +76,7 @@ pub(crate) async fn upgrade_database_schema(
     settings: &PostgresSettings,
     finish: bool,
 ) -> Result<UpgradeOutcome, StoreError> {
-    // Pooler mode sets no session timeouts, which suits a migration that may take a long time.
-    let servers = Servers::new(PostgresSettings { pooler: true, ..settings.clone() })?;
-    servers.find_primary().await?;
-    let mut conn = servers.connect(Workload::Writes).await.map_err(Failure::into_read_error)?.conn;
+    let mut conn = connect(settings).await?;
     let mut upgraded = run_migration_with_retry(&mut conn, finish).await?;
     let from = upgraded.schema.from;
     while upgraded.schema.to < migrations::newest_version(&MIGRATIONS) {
@@ -85,6 +84,27 @@ pub(crate) async fn upgrade_database_schema(
     }
     conn.close().await.map_err(migration_error)?;
     Ok(UpgradeOutcome { schema: Migrated { from, ..upgraded.schema }, ..upgraded })
+}
+
+/// Rejects a database in which a new installation cannot work. This changes nothing, and needs no privileges.
+pub(crate) async fn check_database_is_suitable(settings: &PostgresSettings) -> Result<(), StoreError> {
+    let mut conn = connect(settings).await?;
+    let mut transaction = conn.begin().await.map_err(migration_error)?;
+    let facts = DatabaseFacts::read(&mut transaction).await?;
+    // A schema from before 0.1.0 would be mistaken for another application's. Without that table, or the right to read
+    // it, this query fails.
+    let checksums = checksums_query().fetch_all(&mut *transaction).await.unwrap_or_default();
+    transaction.rollback().await.map_err(migration_error)?;
+    conn.close().await.map_err(migration_error)?;
+    migrations::reject_pre_release_schema(&checksums)?;
+    facts.check().map(drop)
+}
+
+async fn connect(settings: &PostgresSettings) -> Result<PgConnection, StoreError> {
+    // Pooler mode sets no session timeouts, which suits a migration that may take a long time.
+    let servers = Servers::new(PostgresSettings { pooler: true, ..settings.clone() })?;
+    servers.find_primary().await?;
+    Ok(servers.connect(Workload::Writes).await.map_err(Failure::into_read_error)?.conn)
 }
 
 /// Runs a migration step, and retries while a table is locked. Each attempt waits only briefly for a lock, because the
@@ -149,6 +169,13 @@ async fn run_migrations(conn: &mut PgConnection) -> Result<Migrated, StoreError>
         migrations::reject_pre_release_schema(
             &checksums_query().fetch_all(&mut *conn).await.map_err(migration_error)?,
         )?;
+    }
+    // An existing installation must keep working, so check only a database that does not have the schema yet.
+    let facts = DatabaseFacts::read(conn).await?;
+    if !facts.has_schema {
+        for warning in facts.check()? {
+            tracing::warn!("{warning}");
+        }
     }
     let (from,) =
         if has_versions { version_query().fetch_one(&mut *conn).await.map_err(migration_error)? } else { (0,) };
@@ -219,10 +246,7 @@ pub(super) async fn check_database_at_startup(pool: &Arc<Pool>) -> Result<(), St
     let sql = include_str!("server.sql");
     let rows: Vec<(i64, bool, bool, bool, bool)> = pool.read(|| sqlx::query_as(sql)).await?;
     let &[(version, is_durable, can_write, is_owner, is_cashier)] = rows.as_slice() else { return Ok(()) };
-    if version < 150_000 {
-        let found = version / 10_000;
-        return Err(StoreError::Unusable(format!("Postgres {found} is not supported: use version 15 or newer")));
-    }
+    suitability::check_server_version(version)?;
     if !is_durable {
         tracing::warn!("fsync or synchronous_commit is off: a power failure can lose acknowledged commands");
     }

@@ -5,7 +5,6 @@ use sqlx::query_as;
 
 use super::PostgresStore;
 use crate::store::StoreError;
-use crate::store::log::to_bigint;
 use crate::store::reports::audit::{self, ReportAudit, StoredHand, StoredSeat, StoredSum, SumId};
 
 #[async_trait]
@@ -16,27 +15,15 @@ impl ReportAudit for PostgresStore {
         Ok(audit::decode_sums(self.shares.lists.read_in_index_order(|| query().bind(i64::from(limit))).await?))
     }
 
-    async fn stored_hands(
-        &self,
-        after: Option<&StoredHand>,
-        size: u64,
-        limit: u32,
-    ) -> Result<Vec<StoredHand>, StoreError> {
-        let query = || query_as(audit::HANDS).bind(StoredHand::next_page_key(after)).bind(to_bigint(size));
-        let rows = self.shares.lists.read_in_index_order(|| query().bind(i64::from(limit))).await?;
-        Ok(rows.into_iter().map(StoredHand::new).collect())
+    async fn stored_hands(&self, first: i64, limit: u32) -> Result<Vec<StoredHand>, StoreError> {
+        let query = || query_as(audit::HANDS).bind(first).bind(i64::from(limit));
+        Ok(self.shares.lists.read_in_index_order(query).await?.into_iter().map(StoredHand::new).collect())
     }
 
-    async fn stored_seats(
-        &self,
-        after: Option<&StoredSeat>,
-        size: u64,
-        limit: u32,
-    ) -> Result<Vec<StoredSeat>, StoreError> {
+    async fn stored_seats(&self, after: Option<&StoredSeat>, limit: u32) -> Result<Vec<StoredSeat>, StoreError> {
         let (currency, player, index) = StoredSeat::next_page_key(after);
         let query = || query_as(audit::SEATS).bind(currency.to_owned()).bind(player.to_owned()).bind(index);
-        let rows =
-            self.shares.lists.read_in_index_order(|| query().bind(to_bigint(size)).bind(i64::from(limit))).await?;
+        let rows = self.shares.lists.read_in_index_order(|| query().bind(i64::from(limit))).await?;
         Ok(rows.into_iter().map(StoredSeat::new).collect())
     }
 }

@@ -5,7 +5,6 @@ use sqlx::query_as;
 
 use super::SqliteStore;
 use crate::store::StoreError;
-use crate::store::log::to_bigint;
 use crate::store::reports::audit::{self, ReportAudit, StoredHand, StoredSeat, StoredSum, SumId};
 
 #[async_trait]
@@ -16,26 +15,15 @@ impl ReportAudit for SqliteStore {
         Ok(audit::decode_sums(self.run_slow_read(query.bind(limit)).await?))
     }
 
-    async fn stored_hands(
-        &self,
-        after: Option<&StoredHand>,
-        size: u64,
-        limit: u32,
-    ) -> Result<Vec<StoredHand>, StoreError> {
-        let query = query_as(audit::HANDS).bind(StoredHand::next_page_key(after)).bind(to_bigint(size));
-        let rows = self.run_slow_read(query.bind(limit)).await?;
+    async fn stored_hands(&self, first: i64, limit: u32) -> Result<Vec<StoredHand>, StoreError> {
+        let rows = self.run_slow_read(query_as(audit::HANDS).bind(first).bind(limit)).await?;
         Ok(rows.into_iter().map(StoredHand::new).collect())
     }
 
-    async fn stored_seats(
-        &self,
-        after: Option<&StoredSeat>,
-        size: u64,
-        limit: u32,
-    ) -> Result<Vec<StoredSeat>, StoreError> {
+    async fn stored_seats(&self, after: Option<&StoredSeat>, limit: u32) -> Result<Vec<StoredSeat>, StoreError> {
         let (currency, player, index) = StoredSeat::next_page_key(after);
         let query = query_as(audit::SEATS).bind(currency).bind(player).bind(index);
-        let rows = self.run_slow_read(query.bind(to_bigint(size)).bind(limit)).await?;
+        let rows = self.run_slow_read(query.bind(limit)).await?;
         Ok(rows.into_iter().map(StoredSeat::new).collect())
     }
 }

@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 use razz_dealer::dealer::{DealerError, Decks, HandAnswer};
 use razz_dealer::engine::{Action, TableCommand, Viewer};
 use support::faults::{Fault, FaultyStore};
-use support::test_dealer::{TABLE, TestDb, TestDealer, act, player, sealing_key, settings};
+use support::test_dealer::{TABLE, TestDb, TestDealer, act, chips, context, player, sealing_key, settings};
 
 /// Plays the cheapest bet, call or check, so that the hand continues.
 async fn stay_in(dealer: &TestDealer, hand: &HandAnswer) -> HandAnswer {
@@ -45,4 +45,24 @@ async fn only_table_change_or_corruption_triggers_full_reload() {
     // Delete the record, so that the store is behind the first dealer's cache although its epoch is unchanged.
     db.tamper(&format!("DELETE FROM hand_records WHERE seq = {last}")).await;
     assert_eq!(first.table().await.hand.expect("a hand").tip, hand.tip);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn table_command_returns_the_hand_as_another_dealer_left_it() {
+    let db = TestDb::postgres().await;
+    let first = TestDealer::with_table(&db, settings(), 3).await;
+    let second = TestDealer::open(&db, sealing_key(1)).await;
+    second.dealer.deposit(player(4), chips(600), &context()).await.expect("a deposit");
+    let mut hand = second.deal().await;
+    for command in [
+        TableCommand::TakeSeat { seat: None, player: player(4), chips: chips(500) },
+        TableCommand::AddChips { player: player(4), chips: chips(100) },
+        TableCommand::SetSittingOut { player: player(4), sitting_out: true },
+        TableCommand::LeaveSeat { player: player(4), after_hand: false },
+    ] {
+        hand = stay_in(&first, &hand).await;
+        let changed = second.change(command.clone()).await.expect("a change");
+        assert_eq!(changed.table.hand.map(|hand| hand.tip), Some(hand.tip), "{command:?}");
+    }
 }

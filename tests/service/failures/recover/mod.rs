@@ -5,6 +5,7 @@
 mod automatic;
 mod clock;
 mod damaged;
+mod restore;
 mod table;
 
 use std::time::Duration;

@@ -25,7 +25,7 @@ fn build_request(kind: &MessageDescriptor, [table, hand]: [&str; 2], player: &st
             ("player_id" | "as_player", _) => Value::String(player.to_owned()),
             ("table_id", _) => Value::String(table.to_owned()),
             ("hand_id", _) => Value::String(hand.to_owned()),
-            ("request_id", _) => Value::String(fresh_id()),
+            ("request_id", _) if kind.name() != "ListTransfersRequest" => Value::String(fresh_id()),
             // The amount exceeds every balance, so that the call changes nothing.
             ("buy_in" | "amount", _) => Value::I64(9_999),
             ("expected_seq", _) => Value::I32(99),

@@ -1,14 +1,28 @@
-//! Builds large responses for the `List` methods, without blocking other calls or exceeding a client's message size
-//! limit.
+//! The steps that all lists share: checking the page token, and building a large response without blocking other calls
+//! or exceeding a client's message size limit.
 
 use prost::Message;
 use tokio::task::yield_now;
-use tonic::{Response, Status};
+use tonic::{Request, Response, Status};
 
+use crate::dealer::Dealer;
+use crate::grpc::access::{self, PlayerFields, Requester};
+use crate::grpc::convert::{ListRequest, PageTokens};
 use crate::grpc::net::memory::LARGE_RESPONSE_BYTES;
 
 /// The number of rows to convert before yielding to other tasks.
 const ROWS_PER_CHUNK: usize = 50;
+
+/// Like [`access::authorise`], but also checks that the request's page token belongs to this list.
+pub(super) async fn authorise_list<T: PlayerFields + ListRequest>(
+    dealer: &Dealer,
+    request: Request<T>,
+) -> Result<(Requester, T, PageTokens<T>), Status> {
+    // Authorise first, because that fills in the ID of a player who left it out.
+    let (requester, mut request) = access::authorise(request)?;
+    let tokens = PageTokens::check(&mut request, dealer.allows_bound_page_tokens().await?)?;
+    Ok((requester, request, tokens))
+}
 
 /// Converts each row into a message, yielding to other tasks between chunks.
 pub(super) async fn convert_in_chunks<T: Sync, M: Send>(rows: &[T], message: impl Fn(&T) -> M + Send) -> Vec<M> {

@@ -1,0 +1,223 @@
+//! Checks that no player bought in, sat in, was dealt in at a cash table or made a blocked withdrawal while suspended.
+//!
+//! Staff records are not in the signed log, so only times say whether a record lies inside a suspension. A stalled
+//! dealer can commit a record after the suspension has ended, and a clock that is set back can put the two in the wrong
+//! order. Such a record is therefore a finding only if neither can explain it, and otherwise a warning.
+
+use super::cases::{Cases, Suspension};
+use super::context::Audit;
+use super::times::{CLOCK_GAP, ClockStep};
+use super::{Finding, Place};
+use crate::engine::{Opening, TableEvent};
+use crate::history::rfc3339;
+use crate::ledger::TransferKind;
+use crate::record::{Micros, Seq, TableRecord, WalletRecord};
+use crate::store::staff::{StaffKind, StaffQuery};
+use crate::store::suspension::{SuspensionCheck, SuspensionVerdict};
+use crate::store::{StoreError, StoredTransfer, TransferQuery, TransfersOf};
+
+/// The longest stall or clock step, in microseconds, that is assumed to be possible although no record shows it.
+const MAX_UNRECORDED_ERROR: u64 = 3_600_000_000;
+
+const DEALT_IN: &str = "was dealt in";
+const INNOCENT_CAUSE: &str = "A stalled dealer or a clock that was set back can cause this";
+
+/// A record that a suspension would forbid.
+pub(super) struct PlayerRecord {
+    at: Place,
+    verb: &'static str,
+    check: SuspensionCheck,
+    signed_at: Micros,
+    stored_at: Micros,
+    /// For a new seat at a tournament table, the sequence number of its buy-in in the player's wallet.
+    tournament_buy_in: Option<Seq>,
+}
+
+impl PlayerRecord {
+    /// Returns the suspension that contains one of the record's two times.
+    fn find_suspension(&self, cases: &Cases) -> Option<Suspension> {
+        let forbids = |kind| self.verdict(kind, None) == SuspensionVerdict::Forbidden;
+        // The database stamps both the row and the staff records, so those times need no tolerance.
+        let contains = |it: &Suspension| it.contains(self.stored_at, 0) || it.contains(self.signed_at, CLOCK_GAP);
+        cases.suspensions(self.check.player.as_str(), forbids).into_iter().find(contains)
+    }
+
+    fn verdict(&self, kind: StaffKind, last_table_record: Option<Vec<u8>>) -> SuspensionVerdict {
+        self.check.verdict(Some((kind.name().to_owned(), last_table_record)))
+    }
+}
+
+impl Audit<'_> {
+    /// Keeps a table record for `check_exclusions` if it lies inside a suspension. `transfer` is the record's own.
+    pub(super) fn note_table_record(
+        &mut self,
+        at: &Place,
+        record: &TableRecord,
+        stored_at: Micros,
+        transfer: Option<&StoredTransfer>,
+    ) {
+        let Some(check) = SuspensionCheck::for_table_record(record) else { return };
+        let verb = if matches!(record.event, TableEvent::SatOut { .. }) { "sat in" } else { "bought in" };
+        let may_be_move =
+            matches!(record.event, TableEvent::SeatTaken { .. }) && record.state.settings.tournament.is_some();
+        let tournament_buy_in = transfer.filter(|_| may_be_move).map(|transfer| transfer.stored.record.seq);
+        let at = Place { player: Some(check.wallet.clone()), ..at.clone() };
+        self.defer_if_suspended(PlayerRecord {
+            at,
+            verb,
+            check,
+            signed_at: record.origin.at,
+            stored_at,
+            tournament_buy_in,
+        });
+    }
+
+    /// Like `note_table_record`, for a wallet's record.
+    pub(super) fn note_withdrawal(&mut self, at: &Place, record: &WalletRecord, stored_at: Micros) {
+        let Some(check) = SuspensionCheck::for_transfer(&record.transfer) else { return };
+        let signed_at = record.origin.at;
+        let verb = "withdrew chips";
+        self.defer_if_suspended(PlayerRecord {
+            at: at.clone(),
+            verb,
+            check,
+            signed_at,
+            stored_at,
+            tournament_buy_in: None,
+        });
+    }
+
+    /// Like `note_table_record`, for the players of a hand. A tournament keeps dealing to a suspended player.
+    pub(super) fn note_deal(&mut self, at: &Place, opening: &Opening, dealt_at: Micros) {
+        let Some(staff) = self.staff.filter(|_| opening.level.is_none()) else { return };
+        for player in opening.dealt_in.iter().map(|dealt| &dealt.player) {
+            // The dealer removes a player just after the suspension, so one more deal can come first.
+            let is_inside = |suspension: &Suspension| suspension.contains(dealt_at, CLOCK_GAP);
+            let Some(suspension) =
+                staff.cases.suspensions(player.as_str(), StaffKind::is_suspension).into_iter().find(is_inside)
+            else {
+                continue;
+            };
+            // Report only the first record at each table, rather than every hand.
+            let is_reported = |earlier: &PlayerRecord| {
+                earlier.at.table == at.table
+                    && earlier.check.player == *player
+                    && suspension.contains(earlier.signed_at, 0)
+            };
+            if !self.deferred.suspended.iter().any(is_reported) {
+                let check = SuspensionCheck::for_play(player, &opening.currency);
+                self.deferred.suspended.push(PlayerRecord {
+                    at: Place { player: Some(check.wallet.clone()), ..at.clone() },
+                    verb: DEALT_IN,
+                    check,
+                    signed_at: dealt_at,
+                    stored_at: dealt_at,
+                    tournament_buy_in: None,
+                });
+            }
+        }
+    }
+
+    fn defer_if_suspended(&mut self, entry: PlayerRecord) {
+        if self.staff.is_some_and(|staff| entry.find_suspension(&staff.cases).is_some()) {
+            self.deferred.suspended.push(entry);
+        }
+    }
+
+    /// Reports the records that lie inside a suspension. Call this after all tables and wallets have been replayed.
+    pub(super) async fn check_exclusions(&mut self) -> Result<(), StoreError> {
+        let Some(staff) = self.staff.filter(|_| !self.deferred.suspended.is_empty()) else { return Ok(()) };
+        // A player may have been reinstated, and may have played again, since the staff records were read.
+        let mut cases = staff.cases.clone();
+        for record in self.read_staff_records(staff.last_number()).await? {
+            // The next audit reports an invalid record.
+            _ = cases.apply(&record);
+        }
+        for entry in std::mem::take(&mut self.deferred.suspended) {
+            let Some(suspension) = entry.find_suspension(&cases) else { continue };
+            let is_move = self.is_tournament_move(&entry).await;
+            if self.report_if_corrupt(&entry.at, is_move)? != Some(false) {
+                continue;
+            }
+            let what = format!(
+                "{} {} at {}, during the suspension that staff record {} began at {}",
+                entry.check.player,
+                entry.verb,
+                rfc3339(entry.signed_at),
+                suspension.number,
+                rfc3339(suspension.start)
+            );
+            // No time is conclusive for a deal, because the removal of a player can stall for any length of time.
+            let is_conclusive = entry.verb != DEALT_IN && self.are_times_conclusive(&entry, suspension);
+            if is_conclusive || self.is_still_playing(&entry, suspension).await? {
+                self.add_finding(Finding::Replay { at: entry.at, what });
+            } else {
+                self.report.coverage.warnings += 1;
+                self.report.uncapped_warnings.push(format!("{}: {what}. {INNOCENT_CAUSE}", entry.at));
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether the record moved a player to another table of a tournament, which a suspension allows. Like the store,
+    /// this looks at the wallet's previous transfer that is not a deposit.
+    async fn is_tournament_move(&self, entry: &PlayerRecord) -> Result<bool, StoreError> {
+        let Some(mut seq) = entry.tournament_buy_in else { return Ok(false) };
+        let wallet = TransfersOf::wallet(entry.check.wallet.clone());
+        let newest_first = TransferQuery { oldest_first: false, ..TransferQuery::all(wallet) };
+        while let Some(previous) = self.store.transfers(&newest_first, Some(seq), 1).await?.pop() {
+            seq = previous.stored.record.seq;
+            if previous.transfer.kind == TransferKind::Deposit {
+                continue;
+            }
+            let Some((table, seq)) = previous.transfer.kind.table() else { break };
+            let record = self.store.table_records(table, Seq(seq.0.saturating_sub(1)), 1).await?.pop();
+            let verdict = entry.verdict(StaffKind::Suspend, record.map(|row| row.record.bytes));
+            return Ok(verdict == SuspensionVerdict::TournamentMove);
+        }
+        Ok(false)
+    }
+
+    /// Whether both of the record's times are so far inside the suspension that no stall or step of the clock explains
+    /// them.
+    fn are_times_conclusive(&self, entry: &PlayerRecord, suspension: Suspension) -> bool {
+        let time = entry.signed_at;
+        let is_near = |step: &&ClockStep| time.0.abs_diff(time.clamp(step.to, step.from).0) <= MAX_UNRECORDED_ERROR;
+        let longest_step = self.deferred.clock_steps.iter().filter(is_near).map(|step| step.length()).max();
+        let margin = MAX_UNRECORDED_ERROR.saturating_add(longest_step.unwrap_or_default());
+        // Other staff records are no evidence of a step, because the database's owner can append one with any time.
+        let began_after_step = self.staff.is_some_and(|staff| staff.out_of_order.contains(&suspension.number));
+        let was_clock_set_back = began_after_step || self.is_in_future(time);
+        !was_clock_set_back && [time, entry.stored_at].iter().all(|&time| suspension.contains(time, margin))
+    }
+
+    /// Whether the player is still suspended, and still active at the record's cash table. No clock explains that: had
+    /// the record come first, the dealer would have removed the player, or that work would be pending.
+    async fn is_still_playing(&self, entry: &PlayerRecord, suspension: Suspension) -> Result<bool, StoreError> {
+        let player = &entry.check.player;
+        let (Some(staff), Some(table), None) = (self.store.parts().staff, entry.at.table, suspension.end) else {
+            return Ok(false);
+        };
+        let checked = async {
+            // Dealers are running, so the order matters. They remove the player before they clear the pending work, and
+            // the second read of the cases detects a reinstatement in between.
+            let cases = staff.staff_records(StaffQuery::Cases(player.as_str()), 1).await?;
+            let is_pending = !staff.pending_suspensions(Some(player)).await?.is_empty();
+            let record = self.store.table(table).await?.and_then(|row| TableRecord::decode(&row.record.bytes).ok());
+            let is_unchanged = staff.staff_records(StaffQuery::Cases(player.as_str()), 1).await? == cases;
+            let is_suspended = cases.iter().any(|newest| newest.effective_kind.is_suspension());
+            let is_active = record.is_some_and(|TableRecord { state, .. }| {
+                let mut seated = state.seats.iter().filter_map(|(_, occupant)| occupant.as_ref());
+                state.settings.tournament.is_none()
+                    && !state.closed
+                    && seated.any(|it| it.player == *player && !it.leaving && !it.sitting_out)
+            });
+            Ok(is_suspended && is_unchanged && !is_pending && is_active)
+        };
+        match checked.await {
+            // Damage is reported elsewhere. The auditor's login may also lack the right to read the pending work.
+            Err(StoreError::Corrupt(_) | StoreError::Unusable(_)) => Ok(false),
+            checked => checked,
+        }
+    }
+}

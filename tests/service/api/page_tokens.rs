@@ -1,0 +1,80 @@
+//! Tests that a page token works only in the list that issued it.
+
+use prost_types::Timestamp;
+use razz_dealer::pb;
+use support::requests::{TABLE, player};
+use support::test_server::TestServer;
+
+use super::calls::{check_all, invalid_field, read};
+
+fn first_page_of_statement() -> pb::ListTransfersRequest {
+    pb::ListTransfersRequest { player_id: player(1), page_size: 1, ..Default::default() }
+}
+
+async fn start_with_token() -> (TestServer, String) {
+    let mut s = TestServer::with_table(pb::RulesPreset::Club, true).await;
+    let page = s.client.wallets.list_transfers(first_page_of_statement()).await.expect("a page");
+    (s, page.into_inner().next_page_token)
+}
+
+#[tokio::test]
+async fn only_times_and_page_size_may_change_between_pages() {
+    let (mut s, page_token) = start_with_token().await;
+    let next = pb::ListTransfersRequest { page_token, ..first_page_of_statement() };
+    let [start_time, end_time] = [1, 4_000_000_000].map(|seconds| Some(Timestamp { seconds, nanos: 0 }));
+    let changed = pb::ListTransfersRequest { start_time, end_time, page_size: 9, ..next.clone() };
+    let page = s.client.wallets.list_transfers(changed).await.expect("a page").into_inner();
+    assert_eq!(page.transfers.iter().map(|transfer| transfer.seq).collect::<Vec<_>>(), [1]);
+    let others = [
+        pb::ListTransfersRequest { player_id: player(2), ..next.clone() },
+        pb::ListTransfersRequest { currency: "eur".to_owned(), ..next.clone() },
+        pb::ListTransfersRequest { table_id: TABLE.to_owned(), ..next.clone() },
+        pb::ListTransfersRequest { oldest_first: true, ..next },
+    ];
+    let rows = others.map(|other| (read!(wallets.list_transfers(other)), invalid_field("page_token", "the same list")));
+    check_all(&mut s, rows.into()).await;
+
+    // A missing filter is the same list as a filter that has only times.
+    for _ in 0..2 {
+        let hand = s.deal().await;
+        s.play_out(hand).await;
+    }
+    let first = pb::ListHandsRequest { page_size: 1, ..Default::default() };
+    let page_token = s.client.histories.list_hands(first).await.expect("a page").into_inner().next_page_token;
+    let filter = Some(pb::HandFilter { start_time, ..Default::default() });
+    let next = s.client.histories.list_hands(pb::ListHandsRequest { filter, page_size: 0, page_token }).await;
+    assert_eq!(next.expect("a page").get_ref().hands.len(), 1);
+    s.stop().await;
+}
+
+#[tokio::test]
+async fn every_list_rejects_the_token_of_another_list() {
+    let (mut s, token) = start_with_token().await;
+    macro_rules! calls {
+        ($($service:ident.$rpc:ident($request:ident))*) => {
+            [$(read!($service.$rpc(pb::$request { page_token: token.clone(), ..Default::default() }))),*]
+        };
+    }
+    let calls = calls! {
+        audits.get_hand_records(GetHandRecordsRequest)
+        audits.list_deck_openings(ListDeckOpeningsRequest)
+        audits.list_table_changes(ListTableChangesRequest)
+        histories.list_hands(ListHandsRequest)
+        reports.get_pair_report(GetPairReportRequest)
+        reports.get_rake_report(GetRakeReportRequest)
+        reports.list_quick_losses(ListQuickLossesRequest)
+        reports.list_results(ListResultsRequest)
+        reports.list_sessions(ListSessionsRequest)
+        reports.list_suspicious_pairs(ListSuspiciousPairsRequest)
+        server.list_deck_keys(ListDeckKeysRequest)
+        staff.list_staff_records(ListStaffRecordsRequest)
+        tables.list_tables(ListTablesRequest)
+        wallets.list_transfers(ListTransfersRequest)
+        wallets.list_wallets(ListWalletsRequest)
+    };
+    let protos = support::root().join("proto/razz/dealer/v1").read_dir().expect("the protos");
+    let protos = protos.map(|file| std::fs::read_to_string(file.expect("a file").path()).expect("text"));
+    assert_eq!(protos.map(|text| text.matches("string page_token =").count()).sum::<usize>(), calls.len());
+    check_all(&mut s, calls.map(|call| (call, invalid_field("page_token", "the same list"))).into()).await;
+    s.stop().await;
+}

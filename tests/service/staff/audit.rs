@@ -1,0 +1,177 @@
+//! Tests that an audit replays the suspension cases, and reports what a player did while suspended.
+
+use std::time::Duration;
+
+use razz_dealer::audit::{Baselines, Extent, Scope, check, check_since};
+use razz_dealer::pb;
+use support::requests::{add_chips, leave_seat, settings, sit_in, sit_out, take_seat, withdraw};
+use support::test_dealer::TestDb;
+use support::test_server::TestServer;
+
+use super::{reinstate, suspend};
+
+support::on_both_stores!(
+    audit_reports_play_inside_a_suspension: slow,
+    audit_reports_a_suspended_player_who_is_still_dealt_in: slow,
+    audit_reports_staff_records_with_impossible_times: slow,
+    audit_replays_the_cases: slow,
+);
+
+/// The records of player 1 that a freeze forbids, in the order in which an audit reports them.
+const FORBIDDEN: [&str; 4] = [
+    "record 2: player-1 bought in",
+    "record 3: player-1 bought in",
+    "record 5: player-1 sat in",
+    "record 4: player-1 withdrew chips",
+];
+
+/// Staff records of player 1 that the owner plants after the play. Each is a kind and a time in minutes from now. Then
+/// follow the numbers of `FORBIDDEN` records that must be findings and warnings, and a part of another warning.
+type Case = (&'static [(&'static str, i64)], usize, usize, &'static str);
+const CASES: [Case; 9] = [
+    (&[("freeze", -600)], 4, 0, ""),
+    (&[("suspend", -600)], 3, 0, ""),
+    (&[("suspend", -600), ("freeze", -30)], 3, 1, ""),
+    (&[("freeze", -600), ("reinstate", -300)], 0, 0, ""),
+    // A clock step or a stall can explain a record near either end.
+    (&[("freeze", -30)], 0, 4, ""),
+    (&[("freeze", -600), ("reinstate", 30)], 0, 4, "is in the future"),
+    // Here the staff records show that the clock was set back.
+    (&[("revoke", -10), ("freeze", -600)], 0, 4, "staff record 2: its time is"),
+    // Anyone who can append a staff record could fake this step.
+    (&[("freeze", -600), ("revoke", 0), ("revoke", -900)], 4, 0, "staff record 3: its time is"),
+    (&[("freeze", 600)], 0, 0, "is in the future"),
+];
+
+/// Replaces all staff records with these rows of `kind`, `case_id`, `case_kind` and minutes from now.
+async fn plant_staff_records(db: &TestDb, rows: impl Iterator<Item = (&str, &str, &str, i64)>) {
+    let mut sql = "DELETE FROM staff_records;".to_owned();
+    for (number, (kind, case_id, case_kind, minutes)) in (1..).zip(rows) {
+        let (time, hash) = match db {
+            TestDb::Sqlite(_) => (format!("(unixepoch() + {minutes} * 60) * 1000000"), "zeroblob(32)"),
+            TestDb::Postgres(_) => (format!("now() + interval '{minutes} min'"), "sha256('')"),
+        };
+        sql += &[
+            "INSERT INTO staff_records VALUES ",
+            &format!("({number}, {time}, '{kind}', 'player-1', '', '', 'id {number}', {hash}, "),
+            &format!("'{case_id}', nullif('{case_kind}', ''));"),
+        ]
+        .concat();
+    }
+    db.tamper(&sql).await;
+}
+
+/// Returns the findings and warnings of a full audit, after checking that an audit with a state file agrees.
+async fn audit(s: &TestServer) -> (Vec<String>, Vec<String>) {
+    let scope = Scope::default();
+    let (report, ended) = check(&*s.store, &scope, &mut |_| {}).await;
+    ended.expect("a whole audit");
+    let first = check_since(&*s.store, &scope, &Baselines::default(), Extent::New, &mut |_| {}).await.0;
+    assert_eq!(first.records.findings, report.records.findings);
+    (report.records.findings.iter().map(ToString::to_string).collect(), report.warnings)
+}
+
+/// Starts a server whose records have the real time.
+async fn start_server(db: &TestDb) -> TestServer {
+    let dealer = support::test_dealer::TestDealer::open(db, support::test_dealer::sealing_key(1)).await;
+    let mut s = TestServer::serve(dealer.store, dealer.dealer, Into::into).await;
+    s.create_table(settings(pb::RulesPreset::Club)).await;
+    s.deposit(1, 1_000).await;
+    s
+}
+
+async fn audit_reports_play_inside_a_suspension(db: &TestDb) {
+    let mut s = start_server(db).await;
+    s.client.tables.take_seat(take_seat(1, 200)).await.expect("a seat");
+    s.client.tables.add_chips(add_chips(1, 10)).await.expect("chips");
+    s.client.tables.sit_out(sit_out(1)).await.expect("out");
+    s.client.tables.sit_in(sit_in(1)).await.expect("in");
+    s.client.wallets.withdraw(withdraw(1, 10)).await.expect("withdrawn");
+    let count = |lines: &[String]| lines.iter().filter(|line| FORBIDDEN.iter().any(|it| line.contains(it))).count();
+
+    // No clock explains that a suspended player is still playing.
+    plant_staff_records(db, [("freeze", "", "", -1)].into_iter()).await;
+    let (findings, warnings) = audit(&s).await;
+    assert_eq!((count(&findings), count(&warnings)), (3, 1), "{findings:#?} {warnings:#?}");
+
+    s.client.tables.leave_seat(leave_seat(1)).await.expect("left");
+    for (records, finding_count, warning_count, other) in CASES {
+        plant_staff_records(db, records.iter().map(|&(kind, minutes)| (kind, "", "", minutes))).await;
+        let (findings, warnings) = audit(&s).await;
+        let context = format!("{records:?}: {findings:#?} {warnings:#?}");
+        assert_eq!(
+            [findings.len(), count(&findings), count(&warnings)],
+            [finding_count, finding_count, warning_count],
+            "{context}"
+        );
+        assert!(other.is_empty() || warnings.iter().any(|warning| warning.contains(other)), "{context}");
+    }
+    s.stop().await;
+}
+
+async fn audit_reports_a_suspended_player_who_is_still_dealt_in(db: &TestDb) {
+    let mut s = start_server(db).await;
+    s.deposit(2, 1_000).await;
+    for number in [1, 2] {
+        s.client.tables.take_seat(take_seat(number, 200)).await.expect("a seat");
+    }
+    // The suspension must begin after the buy-ins, and more than the audit's tolerance before the deal.
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    plant_staff_records(db, [("suspend", "", "", 0)].into_iter()).await;
+    tokio::time::sleep(Duration::from_secs(6)).await;
+    for _ in 0..2 {
+        let hand = s.deal().await;
+        s.play_out(hand).await;
+    }
+    let is_deal = |lines: &[String]| matches!(lines, [only] if only.contains("player-1 was dealt in"));
+    let (findings, warnings) = audit(&s).await;
+    assert!(is_deal(&findings) && warnings.is_empty(), "{findings:#?} {warnings:#?}");
+    // A stall can explain the deals once the player has left.
+    s.client.tables.leave_seat(leave_seat(1)).await.expect("left");
+    let (findings, warnings) = audit(&s).await;
+    assert!(findings.is_empty() && is_deal(&warnings), "{findings:#?} {warnings:#?}");
+    s.stop().await;
+}
+
+async fn audit_reports_staff_records_with_impossible_times(db: &TestDb) {
+    let s = start_server(db).await;
+    s.dealer.log().catch_up().await.expect("hashed");
+    let records = [("suspend", "", "", -600), ("reinstate", "", "", -300)];
+    let mut baselines = Baselines::default();
+    for (count, is_backdated) in [(1, false), (2, true)] {
+        plant_staff_records(db, records[..count].iter().copied()).await;
+        let (report, next) = check_since(&*s.store, &Scope::default(), &baselines, Extent::New, &mut |_| {}).await;
+        assert_eq!(report.warnings.concat().contains("is before the last check"), is_backdated, "{report:#?}");
+        baselines = next.expect("a whole audit").expect("baselines");
+    }
+    let infinity = if matches!(db, TestDb::Sqlite(_)) { "9223372036854775807" } else { "'infinity'" };
+    db.tamper(&format!("UPDATE staff_records SET stored_at = {infinity} WHERE number = 2")).await;
+    assert_eq!(audit(&s).await.0, ["database: staff record 2 has an invalid time"]);
+    s.stop().await;
+}
+
+async fn audit_replays_the_cases(db: &TestDb) {
+    let mut s = start_server(db).await;
+    let freeze = pb::SuspendPlayerRequest { case_id: "card".to_owned(), block_withdrawals: true, ..suspend(1) };
+    s.client.staff.reinstate_player(reinstate(1)).await.expect("the shared case always exists");
+    s.client.staff.suspend_player(freeze).await.expect("suspended");
+    s.client.staff.suspend_player(suspend(1)).await.expect("suspended");
+    s.client.staff.reinstate_player(reinstate(1)).await.expect("reinstated");
+    assert_eq!(audit(&s).await, (vec![], vec![]));
+    let open = ("suspend", "self", "", -2);
+    for (planted, expected) in [
+        (
+            ("reinstate", "other", "", -1),
+            "record 2 reinstates \"player-1\" in the case \"other\", which was never opened",
+        ),
+        (("reinstate", "", "", -1), "has the kind `reinstate`, replay gives `suspend`"),
+        (("freeze", "self", "suspend", -1), "has the kind `freeze`, replay gives `suspend`"),
+        (("revoke", "card", "freeze", -1), "has the kind `revoke`, replay gives `freeze`"),
+        (("reinstate", "", "restore", -1), "has the kind `reinstate`, replay gives `restore`"),
+    ] {
+        plant_staff_records(db, [open, planted].into_iter()).await;
+        let (findings, _) = audit(&s).await;
+        assert!(matches!(&findings[..], [only] if only.contains(expected)), "{planted:?}: {findings:#?}");
+    }
+    s.stop().await;
+}
