@@ -80,9 +80,9 @@ def start_log(dealer: str, options: list[str]) -> list[str]:
 
 
 @contextmanager
-def service(args, options):
-    """Starts a dealer, and yields its address and its process."""
-    serve = [args.dealer, "serve", "--listen", "127.0.0.1:0", "--migrate", "--log-json", *options]
+def service(args, options, wrapper=()):
+    """Starts a dealer, and yields its address and its process. `wrapper` is a command that runs it."""
+    serve = [*wrapper, args.dealer, "serve", "--listen", "127.0.0.1:0", "--migrate", "--log-json", *options]
     with tempfile.NamedTemporaryFile() as errors, running(*serve, stderr=errors) as dealer:
         log = Path(errors.name)
         while not (found := re.search(r'"serving","address":"(.*?)"', log.read_text())):
