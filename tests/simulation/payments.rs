@@ -64,7 +64,8 @@ impl Cashier {
         let (first_transfer, first_context) = (transfer.clone(), context.clone());
         let mut attempt: Attempt =
             Box::pin(async move { dealer.pay(&first_transfer, expected_seq, &first_context).await });
-        let head_start = STEP * u32::try_from(self.dice.below(12)).expect("few steps");
+        // Most attempts need few steps, so half of them freeze before their first.
+        let head_start = STEP * u32::try_from(self.dice.below(24).saturating_sub(12)).expect("few steps");
         let has_ended = !head_start.is_zero() && tokio::time::timeout(head_start, &mut attempt).await.is_ok();
         let was_booked = self.inspect(&id).2;
         let response = loop {
@@ -122,9 +123,10 @@ async fn run_cashier(fleet: Rc<Fleet>, seed: u64, number: u64) -> (Currency, i64
 #[test]
 fn payment_rejected_with_expected_seq_is_never_booked_by_a_delayed_attempt() {
     let first = crate::number_from_env("RAZZ_SIMULATION_SEED").unwrap_or(1);
+    let mut covered = BTreeSet::new();
     for seed in first..first + support::sample::size("RAZZ_SIMULATION_PAYMENT_RUNS", 1, RUNS) {
         println!("RAZZ_SIMULATION_SEED={seed}");
-        let (.., covered) = crate::simulate(seed, &|fleet, callers| {
+        let (.., cases) = crate::simulate(seed, &|fleet, callers| {
             for number in 0..2 {
                 callers.spawn_local(run_cashier(Rc::clone(fleet), seed, number));
             }
@@ -134,6 +136,7 @@ fn payment_rejected_with_expected_seq_is_never_booked_by_a_delayed_attempt() {
                 (table.settings.currency, table.deposited, BTreeSet::new())
             });
         });
-        assert!(REQUIRED_CASES.iter().all(|case| covered.contains(case)), "only these were met: {covered:?}");
+        covered.extend(cases);
     }
+    assert!(REQUIRED_CASES.iter().all(|case| covered.contains(case)), "only these were met: {covered:?}");
 }

@@ -15,10 +15,10 @@ use support::wait::WithTimeout;
 use super::calls::change;
 use super::retries::{CallLog, send_all_commands};
 
-/// Removes hand IDs, timestamps, hashes and seeds from a response, because they differ between runs.
+/// Removes IDs, timestamps, hashes and seeds from a response, because they differ between runs.
 fn strip_volatile_fields(response: &str) -> String {
     let mut rest = response.to_owned();
-    for field in ["hand_id: \"", "_hash: [", "deck_root: [", "seed: [", "_time: Some("] {
+    for field in ["hand_id: \"", "_hash: [", "deck_root: [", "seed: [", "time: Some(", "request_id: \""] {
         let end = match field.chars().last() {
             Some('[') => ']',
             Some('(') => ')',

@@ -75,7 +75,7 @@ async fn row_stored_early_is_only_a_warning_if_other_records_show_the_clock_step
         ([0, HOUR], 1, finding),
     ] {
         let db = TestDb::sqlite();
-        for (name, [signed_at, stored_at]) in [("p1", [HOUR, 0]), ("p2", [HOUR, HOUR]), ("p2", times)] {
+        for (name, [signed_at, stored_at]) in [("p1", [HOUR + 1_000, 0]), ("p2", [HOUR, HOUR]), ("p2", times)] {
             let store = db.store().await;
             let world = World::scripted(start + signed_at, 1, 1);
             let dealer = Dealer::new(Arc::clone(&store), world, sealing_key(1), Decks::OsEntropy);

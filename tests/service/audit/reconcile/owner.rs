@@ -78,7 +78,8 @@ impl DbOwner {
         let drops: String = sqlx::query_scalar(drops).fetch_one(&mut connection).await.expect("triggers");
         sqlx::raw_sql(AssertSqlSafe(drops)).execute(&mut connection).await.expect("dropped");
         connection.close().await.expect("closed");
-        DbOwner { start: Micros(World::system().now()), database: Backend::File(folder) }
+        // Begin a minute ago, so that a test can make a row late without moving it into the future.
+        DbOwner { start: Micros(World::system().now() - 60_000_000), database: Backend::File(folder) }
     }
 
     pub async fn postgres() -> DbOwner {

@@ -68,7 +68,13 @@ fn each_command_has_an_example_that_parses() {
             let line = example.replace("KEY_ID", &"0".repeat(32));
             let id = "0198c0de-0000-7000-8000-000000000001";
             let words = line.split_whitespace().map(|word| if word.ends_with("_ID") { id } else { word });
-            Cli::try_parse_from(words).unwrap_or_else(|error| panic!("{example}: {error}"));
+            // A configuration file can supply required options. `tests/system/help-examples` runs those examples.
+            let is_from_config = |error: &clap::Error| {
+                error.kind() == clap::error::ErrorKind::MissingRequiredArgument && example.contains(" --config ")
+            };
+            if let Some(error) = Cli::try_parse_from(words).err().filter(|error| !is_from_config(error)) {
+                panic!("{example}: {error}");
+            }
         }
         command.get_subcommands().for_each(|subcommand| check_examples(subcommand, &path));
     }
