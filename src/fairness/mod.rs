@@ -13,6 +13,7 @@ mod seal;
 mod secret;
 mod stream;
 
+pub(crate) use commit::CommittedDeck;
 pub use commit::{
     CardProof, Commitment, HandRef, Multiproof, Node, OpenedDeck, OpenedFrom, PATH_NODES, ProofError, Revealed, Root,
     SALT_BYTES, Salt, SaltsKey,

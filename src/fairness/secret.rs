@@ -1,8 +1,10 @@
 //! The secret that is stored for each hand, and the deck that is derived from that secret.
 
+use zeroize::Zeroizing;
+
 use super::commit::{Commitment, HandRef, Revealed, Salt, SaltsKey};
 use super::order::{Seed, order};
-use crate::engine::Deck;
+use crate::engine::{Card, Deck};
 
 /// The secret from which a hand's deck and salts are derived. It is stored, encrypted, for as long as the cards may be
 /// needed.
@@ -29,7 +31,7 @@ impl DeckSecret {
     }
 }
 
-/// A deck, and the key from which its salts are derived. A hand in play needs to keep only these in memory.
+/// A deck, and the key from which its salts are derived.
 #[derive(Clone, Debug)]
 pub struct SaltedDeck {
     /// The order of the cards.
@@ -51,7 +53,11 @@ impl SaltedDeck {
 
     /// Returns the salts of the cards at `positions`. Positions outside the deck are skipped.
     pub fn salts(&self, positions: &[u8]) -> Vec<Salt> {
-        let all = self.salts.salts();
+        let all = self.all_salts();
         positions.iter().filter_map(|&position| all.get(usize::from(position)).copied()).collect()
+    }
+
+    pub(super) fn all_salts(&self) -> Zeroizing<[Salt; Card::COUNT]> {
+        self.salts.salts()
     }
 }

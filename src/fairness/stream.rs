@@ -27,6 +27,11 @@ impl KeyStream {
         KeyStream { cipher: ChaCha20Rng::from_seed(*key), word: Zeroizing::new([0; 4]), used: 4 }
     }
 
+    /// Fills `bytes` with the start of the key's stream.
+    pub(super) fn fill_from_start(key: &[u8; 32], bytes: &mut [u8]) {
+        KeyStream::new(key).cipher.fill_bytes(bytes);
+    }
+
     pub(super) fn next_byte(&mut self) -> u8 {
         if self.used == self.word.len() {
             // Always read a whole four-byte word. If fewer bytes were read, the generator would decide whether to keep

@@ -6,7 +6,7 @@ use super::State;
 use super::table::{BorrowedHand, CachedTable};
 use crate::dealer::error::DealerError;
 use crate::engine::{Deck, DeckBond, DeckOrigin};
-use crate::fairness::{self, DeckSecret, HandRef, SaltedDeck, SaltsKey, Seed};
+use crate::fairness::{self, CommittedDeck, DeckSecret, HandRef, SaltsKey, Seed};
 use crate::ledger::{HandId, TableId};
 use crate::record::Micros;
 use crate::store::{SealedDeck, StoreError, months};
@@ -30,7 +30,7 @@ pub(crate) struct NextDeck {
     /// The hand's start time. The hand's ID contains the same time, so that hands are listed in the order of their
     /// recorded times.
     pub at: Micros,
-    pub deck: SaltedDeck,
+    pub deck: Arc<CommittedDeck>,
     pub bond: DeckBond,
     /// The secret from which the deck is derived.
     pub secret: DeckSecret,
@@ -45,8 +45,8 @@ impl State {
         let id = HandId(self.world.uuid_v7(at.0)?);
         let (secret, origin) = self.new_secret(table, hand)?;
         let sealed = self.seal_deck(id, hand, &secret)?;
-        let deck = secret.dealt();
-        let root = deck.commit(HandRef(id.0)).root().0;
+        let deck = Arc::new(CommittedDeck::new(HandRef(id.0), secret.dealt()));
+        let root = deck.root().0;
         Ok(NextDeck { hand: id, at, deck, bond: DeckBond { origin, root }, secret, sealed })
     }
 
@@ -77,16 +77,16 @@ impl State {
     }
 
     /// Returns the deck of a hand, loading it on first use.
-    pub async fn deck_of(&self, hand: BorrowedHand<'_>) -> Result<SaltedDeck, DealerError> {
+    pub async fn deck_of(&self, hand: BorrowedHand<'_>) -> Result<Arc<CommittedDeck>, DealerError> {
         if let Some(deck) = hand.deck.get() {
-            return Ok(deck.clone());
+            return Ok(Arc::clone(deck));
         }
         let (_, deck) = self.load_deck(hand).await?;
-        Ok(hand.deck.get_or_init(|| deck).clone())
+        Ok(Arc::clone(hand.deck.get_or_init(|| Arc::new(deck))))
     }
 
     /// Loads a hand's secret and its deck. Fails if the deck does not match the commitment in the hand's record.
-    pub async fn load_deck(&self, hand: BorrowedHand<'_>) -> Result<(DeckSecret, SaltedDeck), DealerError> {
+    pub async fn load_deck(&self, hand: BorrowedHand<'_>) -> Result<(DeckSecret, CommittedDeck), DealerError> {
         let id = hand.log.id;
         let number = hand.number();
         let Some(stored) = self.store.deck(id).await? else {
@@ -97,8 +97,8 @@ impl State {
         };
         let secret = self.keys.open(id.0, number, &stored.sealed);
         let secret = secret.map_err(|why| deck_unreadable_error(number, &why.to_string()))?;
-        let deck = secret.dealt();
-        if deck.commit(HandRef(id.0)).root().0 != hand.opening().bond.root {
+        let deck = CommittedDeck::new(HandRef(id.0), secret.dealt());
+        if deck.root().0 != hand.opening().bond.root {
             return Err(deck_unreadable_error(number, "it does not match the commitment in the record"));
         }
         let is_scripted = hand.opening().bond.origin == DeckOrigin::Scripted;

@@ -84,7 +84,7 @@ impl State {
             && old.log.id == new.log.id
             && let Some(deck) = old.deck.get()
         {
-            new.deck.get_or_init(|| deck.clone());
+            new.deck.get_or_init(|| Arc::clone(deck));
         }
         Ok(loaded)
     }

@@ -1,11 +1,11 @@
 //! The in-memory representation of tables and hands.
 
 use std::ops::Deref;
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
 use crate::dealer::turn::{Turn, TurnClock};
 use crate::engine::{Award, CardKey, Chips, DealtIn, Due, Hand, Occupant, Opening, Seat, Table};
-use crate::fairness::SaltedDeck;
+use crate::fairness::CommittedDeck;
 use crate::ledger::{HandId, TableId};
 use crate::record::{Hash, Micros, Tip};
 use crate::replay::HandLog;
@@ -43,7 +43,7 @@ pub(crate) struct CachedHand {
     /// The time of the hand's last record, on this dealer's clock.
     pub moved_at: Micros,
     /// The deck, which is loaded on first use.
-    pub deck: OnceLock<SaltedDeck>,
+    pub deck: OnceLock<Arc<CommittedDeck>>,
 }
 
 /// Ignores the deck, which is determined by the hand and loaded lazily.
@@ -55,7 +55,7 @@ impl PartialEq for CachedHand {
 
 impl CachedHand {
     /// Creates the entry for a hand that is about to begin.
-    pub fn new(id: HandId, deck: SaltedDeck) -> CachedHand {
+    pub fn new(id: HandId, deck: Arc<CommittedDeck>) -> CachedHand {
         CachedHand { log: HandLog::new(id), moved_at: Micros(0), deck: deck.into() }
     }
 
@@ -89,7 +89,7 @@ pub(crate) struct BorrowedHand<'a> {
     hand: &'a Hand,
     pub log: &'a HandLog,
     pub moved_at: Micros,
-    pub deck: &'a OnceLock<SaltedDeck>,
+    pub deck: &'a OnceLock<Arc<CommittedDeck>>,
     /// The table, if this is its latest hand.
     pub latest_of: Option<&'a CachedTable>,
 }
@@ -177,9 +177,10 @@ impl CachedTable {
         let award = |award: &Award| size_of::<Award>() + award.shares.len() * size_of::<(Seat, Chips)>();
         let awards = hand.awards().iter().map(award).sum::<usize>();
         let cuts = if hand.opening().cut_time_ms > 0 { CUT_BYTES } else { 0 };
-        let requests = self.latest.as_ref().map_or(0, |latest| latest.log.requests.bytes());
+        // The deck counts even if it is not loaded yet, because the estimate is not updated when it is.
+        let latest = self.latest.as_ref().map_or(0, |latest| latest.log.requests.bytes() + size_of::<CommittedDeck>());
         let guests = self.table.state().settings.guests.as_deref().unwrap_or_default();
         let guests = guests.iter().map(|guest| guest.as_str().len() + 32).sum::<usize>();
-        size_of::<CachedTable>() + size_of::<Opening>() + 16 + dealt_in + names + awards + requests + cuts + guests
+        size_of::<CachedTable>() + size_of::<Opening>() + 16 + dealt_in + names + awards + latest + cuts + guests
     }
 }

@@ -75,7 +75,8 @@ pub(crate) async fn load_hand_with_deck(
         earlier = state.load_hand_by_number(table.id, number).await?;
         earlier.as_borrowed()
     };
-    let (secret, SaltedDeck { deck, .. }) = state.load_deck(hand).await?;
+    let (secret, committed) = state.load_deck(hand).await?;
+    let deck = committed.deck.clone();
     Ok(OpenedHand {
         hand: HandAnswer::for_viewer(hand, &Viewer::Auditor, Some(&deck)),
         bond: hand.opening().bond,

@@ -4,6 +4,7 @@
 //!
 //! The root reveals nothing about hidden cards, because each card is hashed with an unpredictable salt.
 
+mod committed;
 mod error;
 mod multiproof;
 mod opened;
@@ -17,6 +18,7 @@ use zeroize::Zeroizing;
 use crate::engine::{Card, Deck};
 use tree::{Tree, inner_hash, leaf_hash, proof_nodes};
 
+pub(crate) use committed::CommittedDeck;
 pub use error::ProofError;
 pub use multiproof::Multiproof;
 pub use opened::{OpenedDeck, OpenedFrom};

@@ -41,10 +41,7 @@ impl SaltsKey {
     /// `ChaCha20` stream. Knowing some salts reveals nothing about the others.
     pub(in crate::fairness) fn salts(&self) -> Zeroizing<[Salt; Card::COUNT]> {
         let mut salts = Zeroizing::new([Salt::default(); Card::COUNT]);
-        let mut stream = KeyStream::new(&self.0);
-        for byte in salts.iter_mut().flatten() {
-            *byte = stream.next_byte();
-        }
+        KeyStream::fill_from_start(&self.0, salts.as_flattened_mut());
         salts
     }
 }

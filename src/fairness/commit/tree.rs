@@ -17,7 +17,7 @@ const PADDING_TAG: &[u8] = b"razz.padding.v1";
 /// The tag of inner nodes.
 const NODE_TAG: &[u8] = b"razz.node.v1";
 
-const LEAVES: usize = 1 << PATH_NODES;
+pub(super) const LEAVES: usize = 1 << PATH_NODES;
 
 /// A bitmask of the padding leaves, whose hashes anyone can compute.
 pub(super) const PADDING_LEAVES: u64 = u64::MAX << Card::COUNT;
@@ -50,8 +50,9 @@ pub(super) const fn leaf_mask_below(node: usize) -> u64 {
 /// Returns the smallest set of nodes with which the root can be computed from the `known` leaves, from left to right. A
 /// node is included if it has no known leaf below it but its sibling has one.
 pub(super) fn proof_nodes(known: u64) -> Vec<usize> {
-    let mut found = Vec::new();
-    let mut below = vec![1];
+    let mut found = Vec::with_capacity(LEAVES / 2);
+    let mut below = Vec::with_capacity(PATH_NODES + 1);
+    below.push(1);
     while let Some(node) = below.pop() {
         if leaf_mask_below(node) & known == 0 {
             found.push(node);
