@@ -155,7 +155,7 @@ impl HandRecord {
     /// Returns the cards that the events reveal, each with its position in the deck. The proof has one salt per card,
     /// in the same order.
     pub fn revealed(&self) -> Vec<(u8, Card)> {
-        self.events.iter().flat_map(Event::revealed).collect()
+        self.events.iter().flat_map(Event::iter_revealed).collect()
     }
 }
 

@@ -3,7 +3,7 @@
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{BorrowedHand, State};
 use crate::engine::Event;
-use crate::fairness::{DeckSecret, HandRef, Node};
+use crate::fairness::{DeckSecret, Node};
 use crate::record::{OpenDeck, Proof};
 
 /// Builds the proof for `events`, which have already been applied to `hand`. `was_over` is whether play had ended
@@ -18,7 +18,7 @@ pub(super) async fn build_proof(
     events: &[Event],
     new_deck: Option<&DeckSecret>,
 ) -> Result<Proof, DealerError> {
-    let revealed: Vec<u8> = events.iter().flat_map(Event::revealed).map(|(position, _)| position).collect();
+    let revealed: Vec<u8> = events.iter().flat_map(Event::iter_revealed).map(|(position, _)| position).collect();
     let salts = if revealed.is_empty() { Vec::new() } else { state.deck_of(hand).await?.salts(&revealed) };
     let is_over = hand.is_played_out() || !hand.is_open();
     let nodes = if is_over && !was_over { Box::pin(multiproof_nodes(state, hand)).await? } else { Vec::new() };
@@ -36,9 +36,8 @@ pub(super) async fn build_proof(
 async fn multiproof_nodes(state: &State, hand: BorrowedHand<'_>) -> Result<Vec<Node>, DealerError> {
     let Some(deck) = none_if_unreadable(state.deck_of(hand).await)? else { return Ok(Vec::new()) };
     let positions: Vec<u8> = hand.revealed().collect();
-    let proof = deck.commit(HandRef(hand.log.id.0)).multiproof(&positions);
-    // The proof is `None` only if no card was revealed.
-    Ok(proof.map(|proof| proof.nodes).unwrap_or_default())
+    // This fails only if no card was revealed.
+    Ok(deck.multiproof_nodes(&positions).unwrap_or_default())
 }
 
 async fn load_open_deck(state: &State, hand: BorrowedHand<'_>) -> Result<Option<OpenDeck>, DealerError> {

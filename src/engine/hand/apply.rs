@@ -58,7 +58,7 @@ impl Hand {
         }
         let acting = self.waits_for();
         self.apply_play_event(event)?;
-        for (position, _) in event.revealed() {
+        for (position, _) in event.iter_revealed() {
             self.revealed |= 1 << position;
         }
         if let Some(seat) = acting.filter(|_| self.outcome.is_none()) {

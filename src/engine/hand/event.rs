@@ -315,13 +315,19 @@ pub enum Event {
 impl Event {
     /// Returns the cards that the event reveals, each with its position in the deck.
     pub fn revealed(&self) -> Vec<(u8, Card)> {
-        match self {
+        self.iter_revealed().collect()
+    }
+
+    /// Like [`Event::revealed`], but does not allocate.
+    pub(crate) fn iter_revealed(&self) -> impl Iterator<Item = (u8, Card)> {
+        let (dealt, shown) = match self {
             Event::CardDealt { position, card: Some(card), .. } | Event::CommonCardDealt { position, card } => {
-                vec![(*position, *card)]
+                (Some((*position, *card)), &[][..])
             }
-            Event::HandShown { cards, .. } => cards.clone(),
-            _ => Vec::new(),
-        }
+            Event::HandShown { cards, .. } => (None, &cards[..]),
+            _ => (None, &[][..]),
+        };
+        dealt.into_iter().chain(shown.iter().copied())
     }
 
     /// Returns the event's name in the protobuf schema of records.

@@ -104,6 +104,14 @@ impl Card {
     pub fn all() -> impl Iterator<Item = Card> {
         (0..52).map(Card)
     }
+
+    /// Returns the same text as `to_string`, at a fraction of its cost. A response has dozens of cards.
+    pub(crate) fn to_text(self) -> String {
+        let mut text = String::with_capacity(2);
+        text.push(self.rank().letter());
+        text.push(self.suit().letter());
+        text
+    }
 }
 
 impl Zeroize for Card {

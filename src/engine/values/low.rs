@@ -167,7 +167,7 @@ pub fn low_in_words(low: Low) -> String {
     };
     match (low.class(), ranks.as_slice()) {
         (LowClass::Unpaired, all) => {
-            let letters = all.iter().map(|rank| rank.letter().to_string()).collect::<Vec<_>>().join("-");
+            let letters = all.iter().flat_map(|rank| ['-', rank.letter()]).skip(1).collect::<String>();
             match all {
                 [first, second, _, _, _] => format!("{letters} ({}-{} low)", first.word(), second.word()),
                 _ => letters,

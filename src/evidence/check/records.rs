@@ -45,7 +45,7 @@ impl Records {
     }
 
     pub(super) fn revealed_cards(&self) -> impl Iterator<Item = (u8, Card)> {
-        self.events().flat_map(Event::revealed)
+        self.events().flat_map(Event::iter_revealed)
     }
 
     pub(super) fn seats_from_events(&self, seat_of: impl Fn(&Event) -> Option<Seat>) -> SeatSet {

@@ -13,6 +13,9 @@ pub(super) const HIDDEN_CARD: &str = "??";
 /// The number of down cards that a player is dealt before the up cards.
 const INITIAL_DOWN_CARDS: usize = 2;
 
+/// The number of cards in a complete low.
+const LOW_CARDS: usize = 5;
+
 pub fn hand_to_proto(answer: &HandAnswer) -> pb::Hand {
     let view = &answer.view;
     if view.seats.is_empty() {
@@ -126,9 +129,9 @@ const fn player_status(seat: &SeatView) -> pb::HandPlayerStatus {
 
 /// Returns a seat's cards in dealing order: two down, up to four up, and one down.
 fn cards_in_deal_order(seat: &SeatView) -> Vec<String> {
-    let down = |index: usize| seat.down.get(index).map_or_else(|| HIDDEN_CARD.to_owned(), Card::to_string);
+    let down = |index: usize| seat.down.get(index).map_or_else(|| HIDDEN_CARD.to_owned(), |card| card.to_text());
     let (first, last) = (0..seat.down_count.min(INITIAL_DOWN_CARDS), INITIAL_DOWN_CARDS..seat.down_count);
-    first.map(down).chain(seat.board.iter().map(Card::to_string)).chain(last.map(down)).collect()
+    first.map(down).chain(seat.board.iter().copied().map(Card::to_text)).chain(last.map(down)).collect()
 }
 
 /// Returns the cards of a seat's best low. Only visible cards are used, so the result reveals nothing about hidden
@@ -136,7 +139,9 @@ fn cards_in_deal_order(seat: &SeatView) -> Vec<String> {
 fn low_cards(seat: &SeatView, common: Option<Card>) -> Vec<String> {
     let (first, last) = seat.down.split_at(seat.down.len().min(INITIAL_DOWN_CARDS));
     let visible = first.iter().chain(&seat.board).chain(last).copied().chain(common);
-    Low::best_cards(visible).map(|card| card.to_string()).collect()
+    let mut cards = Vec::with_capacity(LOW_CARDS);
+    cards.extend(Low::best_cards(visible).map(Card::to_text));
+    cards
 }
 
 fn pots_to_proto(view: &View) -> Vec<pb::Pot> {

@@ -69,7 +69,7 @@ impl HandRecord {
                 if message.start.is_some() != opens {
                     return Err(bad_field("start", "set if the record opens a hand, and only then"));
                 }
-                let proof = hand::decode_proof(&message, events.iter().map(|event| event.revealed().len()).sum())?;
+                let proof = hand::decode_proof(&message, events.iter().flat_map(Event::iter_revealed).count())?;
                 let start = message.start.as_ref().map(decode_hand_start).transpose()?;
                 Ok(HandRecord { origin: decode_origin(message.origin)?, start, events, proof })
             },
