@@ -2,6 +2,7 @@
 
 use super::LogError;
 use super::signing::SigningState;
+use super::tile::RecentTiles;
 use super::tiles::{Tiles, push_leaves, read_leaves};
 use crate::evidence::{Frontier, Head, Subtree};
 use crate::store::{LogStore, StoredLog};
@@ -19,6 +20,7 @@ const HASHED: &str = "its head covers";
 /// index `suspect`.
 pub(super) async fn load_and_verify_tree(
     store: &dyn LogStore,
+    recent: &RecentTiles,
     stored: &StoredLog,
     known: Head,
     signing: &SigningState,
@@ -28,7 +30,7 @@ pub(super) async fn load_and_verify_tree(
     if stored.leaves < head.size {
         return Err(lost_head_error(head, HASHED));
     }
-    let mut tiles = Tiles::new(store, head.size);
+    let mut tiles = Tiles::new(store, head.size, recent);
     let tree = tiles.frontier().await?;
     if tree.head() != head {
         return Err(lost_head_error(head, HASHED));

@@ -9,6 +9,7 @@ pub(crate) mod feed;
 mod proofs;
 mod run;
 mod signing;
+mod tile;
 mod tiles;
 mod turn;
 pub mod watcher;
@@ -22,6 +23,7 @@ use tokio::sync::watch;
 
 pub use error::LogError;
 pub use proofs::LatestCheckpoint;
+pub(crate) use tile::RecentTiles;
 pub(crate) use tiles::Tiles;
 pub use turn::Progress;
 
@@ -40,6 +42,9 @@ pub struct Log {
     /// The index of a leaf that a reader failed to prove. The next call to `Log::run_once` determines whether the cause
     /// was a fork or a failover.
     suspect: Mutex<Option<u64>>,
+    recent_tiles: RecentTiles,
+    /// The checkpoint whose signatures were verified last, and the result.
+    last_verified: Mutex<Option<(String, signing::SigningState)>>,
     hashed: watch::Sender<HashedHead>,
     signed_size: AtomicU64,
     /// When the log was last up to date: fully hashed, and also signed if this process has a key. This is the start
@@ -82,6 +87,8 @@ impl Log {
             keys,
             known: tokio::sync::Mutex::default(),
             suspect: Mutex::default(),
+            recent_tiles: RecentTiles::default(),
+            last_verified: Mutex::default(),
             hashed: watch::Sender::default(),
             signed_size: AtomicU64::default(),
             hashed_at: Mutex::new(Stopwatch::start()),

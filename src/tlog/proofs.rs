@@ -32,7 +32,8 @@ impl Log {
         if let Some(fork) = self.fork_error().filter(|_| (1..=checkpoint.head().size).contains(&old_size)) {
             return Err(fork);
         }
-        let consistency = Tiles::new(store, checkpoint.head().size).consistency_proof(old_size).await?;
+        let consistency =
+            Tiles::new(store, checkpoint.head().size, &self.recent_tiles).consistency_proof(old_size).await?;
         Ok(LatestCheckpoint { note, checkpoint, consistency })
     }
 
@@ -61,7 +62,7 @@ impl Log {
             return Err(self.fork_error().unwrap_or(LogError::NotLoggedYet));
         }
         let proved = async {
-            let path = Tiles::new(store, size).inclusion_proof(index).await?;
+            let path = Tiles::new(store, size, &self.recent_tiles).inclusion_proof(index).await?;
             let inclusion = Inclusion::new(index, path, &note).map_err(unreadable_checkpoint)?;
             let false_proof = || LogError::Forked(format!("the stored checkpoint does not cover leaf {index}"));
             inclusion.proves(&bytes).then_some(inclusion).ok_or_else(false_proof)
@@ -80,7 +81,7 @@ impl Log {
             return Ok(None);
         }
         // Hash any leaves beyond the stored head, because a failover can lose the latest head but keep its leaves.
-        let mut tree = Tiles::new(store, size.min(stored.head.size)).frontier().await?;
+        let mut tree = Tiles::new(store, size.min(stored.head.size), &self.recent_tiles).frontier().await?;
         push_leaves(store, &mut tree, size).await?;
         Ok(Some(tree))
     }

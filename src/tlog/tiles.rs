@@ -4,8 +4,10 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::ops::Range;
+use std::sync::Arc;
 
 use super::LogError;
+use super::tile::{RecentTiles, Tile};
 use crate::evidence::tree::{TILE_HEIGHT, consistency_ranges, full_subtrees, inclusion_ranges};
 use crate::evidence::{Frontier, Subtree, TreeHash};
 use crate::store::LogStore;
@@ -19,12 +21,13 @@ const PAGE: u64 = 10_000;
 pub(crate) struct Tiles<'a> {
     store: &'a dyn LogStore,
     size: u64,
-    read: BTreeMap<(u32, u64), Vec<TreeHash>>,
+    recent: &'a RecentTiles,
+    read: BTreeMap<(u32, u64), Arc<Tile>>,
 }
 
 impl<'a> Tiles<'a> {
-    pub const fn new(store: &'a dyn LogStore, size: u64) -> Tiles<'a> {
-        Tiles { store, size, read: BTreeMap::new() }
+    pub const fn new(store: &'a dyn LogStore, size: u64, recent: &'a RecentTiles) -> Tiles<'a> {
+        Tiles { store, size, recent, read: BTreeMap::new() }
     }
 
     pub async fn frontier(&mut self) -> Result<Frontier, LogError> {
@@ -47,22 +50,21 @@ impl<'a> Tiles<'a> {
         Ok(hashes)
     }
 
-    /// Returns the hashes of the full subtrees that make up a range. Each is computed from adjacent hashes in a single
-    /// tile.
+    /// Returns the hashes of the full subtrees that make up a range. Each of them lies in a single tile.
     async fn compute_subtree_hashes(&mut self, range: Range<u64>) -> Result<Vec<TreeHash>, LogError> {
         let mut roots = Vec::new();
         for subtree in full_subtrees(range) {
             let height = (subtree.end - subtree.start).ilog2();
             let level = height / TILE_HEIGHT;
-            let count = 1 << (height % TILE_HEIGHT);
+            let row = (height % TILE_HEIGHT) as usize;
             let first = subtree.start >> (level * TILE_HEIGHT);
             let tile = self.load_tile(level, first / TILE_WIDTH).await?;
-            roots.push(subtree_root(&tile[(first % TILE_WIDTH) as usize..][..count]));
+            roots.push(tile.row(row)[(first % TILE_WIDTH) as usize >> row]);
         }
         Ok(roots)
     }
 
-    async fn load_tile(&mut self, level: u32, number: u64) -> Result<&[TreeHash], LogError> {
+    async fn load_tile(&mut self, level: u32, number: u64) -> Result<&Tile, LogError> {
         let slot = match self.read.entry((level, number)) {
             Entry::Occupied(tile) => return Ok(tile.into_mut()),
             Entry::Vacant(slot) => slot,
@@ -71,13 +73,14 @@ impl<'a> Tiles<'a> {
         let indexes = first..first.saturating_add(TILE_WIDTH).min(self.size >> (level * TILE_HEIGHT));
         if level == 0 {
             let leaves = read_leaves(self.store, indexes).await?;
-            return Ok(slot.insert(leaves.iter().map(|leaf| TreeHash::of_leaf(leaf)).collect()));
+            return Ok(slot.insert(self.recent.update(level, |earlier| Tile::from_leaves(leaves, earlier))));
         }
         let subtrees = self.store.subtrees(level, indexes.clone()).await?;
-        match first_gap(indexes, subtrees.iter().map(|subtree| subtree.index)) {
-            Some(index) => Err(LogError::Forked(format!("hash {index} of level {level} is missing"))),
-            None => Ok(slot.insert(subtrees.iter().map(|subtree| subtree.hash).collect())),
+        if let Some(index) = first_gap(indexes, subtrees.iter().map(|subtree| subtree.index)) {
+            return Err(LogError::Forked(format!("hash {index} of level {level} is missing")));
         }
+        let hashes = subtrees.iter().map(|subtree| subtree.hash).collect();
+        Ok(slot.insert(self.recent.update(level, |earlier| Tile::from_hashes(hashes, earlier))))
     }
 }
 
@@ -106,13 +109,4 @@ pub(super) async fn read_leaves(store: &dyn LogStore, indexes: Range<u64>) -> Re
 
 fn first_gap(mut expected: Range<u64>, mut found: impl Iterator<Item = u64>) -> Option<u64> {
     expected.find(|index| found.next() != Some(*index))
-}
-
-/// Computes the root of a full subtree. The number of hashes must be a power of two.
-fn subtree_root(hashes: &[TreeHash]) -> TreeHash {
-    if let [only] = hashes {
-        return *only;
-    }
-    let (left, right) = hashes.split_at(hashes.len() / 2);
-    TreeHash::of_pair(subtree_root(left), subtree_root(right))
 }

@@ -55,7 +55,7 @@ impl Log {
                 _ => Progress::Done,
             });
         }
-        let signing = SigningState::from_checkpoint(stored.checkpoint.as_deref(), &self.keys)?;
+        let signing = self.signing_state(stored.checkpoint.as_deref())?;
         let progress = match self.hash_and_sign(store, &stored, &signing, policy, &mut known).await {
             // A failover between two reads can look like a fork, so ignore the error if the epoch has changed.
             Err(LogError::Forked(_)) if store.read_log_state().await?.epoch != stored.epoch => Progress::Blocked,
@@ -66,6 +66,17 @@ impl Log {
             other => other?,
         };
         Ok(StepResult { progress, signing })
+    }
+
+    /// Verifies the signatures of the stored checkpoint, unless it is the same text as in the previous step.
+    fn signing_state(&self, checkpoint: Option<&str>) -> Result<SigningState, LogError> {
+        let mut last = self.last_verified.lock();
+        if let Some((_, state)) = last.as_ref().filter(|(note, _)| Some(note.as_str()) == checkpoint) {
+            return Ok(state.clone());
+        }
+        let state = SigningState::from_checkpoint(checkpoint, &self.keys)?;
+        *last = checkpoint.map(|note| (note.to_owned(), state.clone()));
+        Ok(state)
     }
 
     async fn hash_and_sign(
@@ -84,7 +95,7 @@ impl Log {
             self.publish_head(stored.head, stored.checkpoint.as_deref());
             return Ok(Progress::Done);
         }
-        let mut tree = load_and_verify_tree(store, stored, *known, signing, suspect).await?;
+        let mut tree = load_and_verify_tree(store, &self.recent_tiles, stored, *known, signing, suspect).await?;
         if starts {
             check_all_leaves(store, stored.head).await?;
         }

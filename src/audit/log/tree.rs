@@ -9,7 +9,7 @@ use crate::audit::{LogFinding, Place, Witness};
 use crate::evidence::tree::TILE_HEIGHT;
 use crate::evidence::{Checkpoint, Frontier, Head, Leaf, Subtree};
 use crate::store::{StoreError, StoredLeaf};
-use crate::tlog::{LogError, Tiles};
+use crate::tlog::{LogError, RecentTiles, Tiles};
 
 /// The number of leaves read per page.
 pub(super) const LEAVES_PER_PAGE: u32 = 4 * PAGE;
@@ -227,7 +227,8 @@ async fn verify_older_heads(
     let is_old = |claim: &ClaimedHead| claim.source == HeadSource::External && claim.head.size < start.size;
     let largest = claims.iter().rfind(|claim| is_old(claim)).map(|claim| claim.head.size);
     claims.retain(|claim| !is_old(claim) || Some(claim.head.size) == largest);
-    let mut tiles = Tiles::new(log.store, start.size);
+    let recent = RecentTiles::default();
+    let mut tiles = Tiles::new(log.store, start.size, &recent);
     let older = claims.partition_point(|claim| claim.head.size < start.size);
     for claim in &mut claims[..older] {
         claim.is_valid = match tiles.consistency_proof(claim.head.size).await {

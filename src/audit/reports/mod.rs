@@ -17,7 +17,7 @@ use crate::store::StoreError;
 use crate::store::reports::audit::ReportAudit;
 use crate::store::reports::{Batch, ReportStore};
 use crate::tlog::feed;
-use crate::tlog::{LogError, Tiles};
+use crate::tlog::{LogError, RecentTiles, Tiles};
 
 /// The advice that ends every finding about the reports.
 pub(crate) const REBUILD_REPORTS: &str = "Find out why, and then run `razz-dealer report rebuild`";
@@ -99,7 +99,7 @@ impl Audit<'_> {
         let is_sound = self.report.records.findings.is_empty() && self.report.log.is_empty();
         if !is_sound
             || head.size > log.state.head.size
-            || Tiles::new(log.store, head.size).frontier().await.ok()?.head() != head
+            || Tiles::new(log.store, head.size, &RecentTiles::default()).frontier().await.ok()?.head() != head
         {
             return None;
         }

@@ -1,0 +1,80 @@
+//! One tile of the stored tree, with the hashes of all full subtrees in it.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+
+use crate::evidence::TreeHash;
+
+/// Up to 256 adjacent hashes of one level of the tree.
+#[derive(Default)]
+pub(super) struct Tile {
+    /// The leaves from which the lowest row was hashed. Empty above level 0.
+    leaves: Vec<Vec<u8>>,
+    /// Row `h` has the roots of the full subtrees of height `h`.
+    rows: Vec<Vec<TreeHash>>,
+}
+
+impl Tile {
+    /// Hashes a tile of leaves. The hashes of `earlier` are reused as far as its leaves have the same bytes.
+    pub fn from_leaves(leaves: Vec<Vec<u8>>, earlier: &Tile) -> Tile {
+        let same = common_prefix_length(&leaves, &earlier.leaves);
+        let new = leaves[same..].iter().map(|leaf| TreeHash::of_leaf(leaf));
+        let hashes = earlier.row(0)[..same].iter().copied().chain(new).collect();
+        Tile { leaves, ..Tile::from_hashes(hashes, earlier) }
+    }
+
+    /// Computes the subtrees above `hashes`. Those of `earlier` are reused as far as it begins with the same hashes.
+    pub fn from_hashes(hashes: Vec<TreeHash>, earlier: &Tile) -> Tile {
+        let same = common_prefix_length(&hashes, earlier.row(0));
+        let mut rows = vec![hashes];
+        while let Some(below) = rows.last().filter(|below| below.len() > 1) {
+            let height = rows.len();
+            let reused = &earlier.row(height)[..same >> height];
+            let new = below.chunks_exact(2).skip(reused.len()).map(|pair| TreeHash::of_pair(pair[0], pair[1]));
+            rows.push(reused.iter().copied().chain(new).collect());
+        }
+        Tile { leaves: Vec::new(), rows }
+    }
+
+    /// Returns the roots of the full subtrees of this height, from left to right.
+    pub fn row(&self, height: usize) -> &[TreeHash] {
+        self.rows.get(height).map_or(&[], Vec::as_slice)
+    }
+}
+
+fn common_prefix_length<T: PartialEq>(one: &[T], other: &[T]) -> usize {
+    one.iter().zip(other).take_while(|(one, other)| one == other).count()
+}
+
+/// The tile of each level that was read last, which is usually the tree's right edge. It only saves hashing, and never
+/// replaces a read from the store.
+#[derive(Default)]
+pub(crate) struct RecentTiles(Mutex<BTreeMap<u32, Arc<Tile>>>);
+
+impl RecentTiles {
+    /// Builds a tile from the last one of its level, which it then replaces.
+    pub(super) fn update(&self, level: u32, build: impl FnOnce(&Tile) -> Tile) -> Arc<Tile> {
+        let earlier = self.0.lock().get(&level).cloned().unwrap_or_default();
+        let tile = Arc::new(build(&earlier));
+        self.0.lock().insert(level, Arc::clone(&tile));
+        tile
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn earlier_tile_never_changes_a_hash() {
+        let leaves = |count: u8, changed: u8| (0..count).map(|n| vec![n, u8::from(n == changed)]).collect::<Vec<_>>();
+        let pairs = (0..12).flat_map(|before| (0..12).map(move |after| (before, after)));
+        for ((before, after), changed) in pairs.flat_map(|pair| (0..12).map(move |changed| (pair, changed))) {
+            let earlier = Tile::from_leaves(leaves(before, u8::MAX), &Tile::default());
+            let [reused, fresh] = [earlier, Tile::default()].map(|it| Tile::from_leaves(leaves(after, changed), &it));
+            assert_eq!(reused.rows, fresh.rows, "{before} and then {after} leaves, of which {changed} differs");
+        }
+    }
+}
