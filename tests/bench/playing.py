@@ -5,7 +5,7 @@ import json
 import os
 import tempfile
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -43,14 +43,15 @@ def load(args: argparse.Namespace, *options: str) -> Figures:
     return figures | {name: echo["ratio"] for name, echo in echoes.items() if echo}
 
 
-def against_serve(args: argparse.Namespace, server: str | None, build: str | None = None) -> Figures:
-    """The `load` of `args.dealer` plays against the `serve` of `build`, which is the same program by default."""
+def against_serve(args: argparse.Namespace, server: str | None, build: str | None = None, dealers: int = 1) -> Figures:
+    """The `load` of `args.dealer` plays against the `serve` of `build`, which is the same program by default.
+
+    With several dealers, each call goes to one of them at random.
+    """
     with tempfile.TemporaryDirectory() as folder:
         # `load` counts the CPU time of the services that have its own name.
         link = Path(folder, Path(args.dealer).name)
         link.symlink_to(build or args.dealer)
-        with (
-            new_database(str(link), server) as options,
-            service(argparse.Namespace(dealer=link), options) as (address, _),
-        ):
-            return load(args, "--connect", address)
+        with new_database(str(link), server) as options, ExitStack() as stack:
+            started = [stack.enter_context(service(argparse.Namespace(dealer=link), options)) for _ in range(dealers)]
+            return load(args, "--connect", ",".join(address for address, _ in started))

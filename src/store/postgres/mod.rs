@@ -4,9 +4,10 @@
 //! schema and runs the migrations.
 //!
 //! Each layer uses only those before it: `clock`, `error`, `settings`, `values` and `warnings`; then `link`; then
-//! `migrate`, `notify`, `read` and `write`; then [`PostgresStore`], with its traits in `store`, `deck_keys`, `log`,
-//! `reports`, `staff`, `tournaments`, `wallet_lists` and `webhooks`.
+//! `migrate`, `notify`, `read` and `write`; then [`PostgresStore`], with its traits in `store`, `catch_up`,
+//! `deck_keys`, `log`, `reports`, `staff`, `tournaments`, `wallet_lists` and `webhooks`.
 
+mod catch_up;
 mod clock;
 mod deck_keys;
 mod error;
@@ -41,6 +42,7 @@ use crate::ledger::HandId;
 use crate::record::Micros;
 use crate::store::StoreError;
 use crate::world::Stopwatch;
+use catch_up::ProgressQueue;
 use clock::Clock;
 use error::Failure;
 use link::endpoint::Endpoint;
@@ -71,6 +73,7 @@ pub struct PostgresStore {
     pool: Arc<Pool>,
     shares: PoolShares,
     writers: Writers,
+    progress_queue: ProgressQueue,
     clock: Clock,
     notifier: Arc<Notifier>,
     /// Background tasks that are aborted when the store is closed or dropped.
@@ -96,8 +99,8 @@ impl PostgresStore {
         let writers = Writers::start(&servers);
         let clock = Clock::default();
         let notifier = Arc::default();
-        let mut store =
-            PostgresStore { shares: PoolShares::new(&pool), pool, writers, clock, notifier, tasks: Vec::new() };
+        let (shares, progress_queue) = (PoolShares::new(&pool), ProgressQueue::new());
+        let mut store = PostgresStore { pool, shares, writers, progress_queue, clock, notifier, tasks: Vec::new() };
         let monitor = |index| tokio::spawn(Arc::clone(&servers).monitor_server(index)).abort_handle();
         let monitored = if servers.settings.needs_primary { servers.settings.urls.len() } else { 1 };
         store.tasks.extend((0..monitored).map(monitor));
@@ -132,11 +135,15 @@ impl PostgresStore {
         hand: Option<HandId>,
         query: impl Fn() -> TypedQuery<T> + Send + Sync,
     ) -> Result<Vec<T>, StoreError> {
-        if hand.zip(self.clock.now()).is_some_and(|(hand, now)| hand.is_over_a_day_old(now)) {
+        if hand.is_some_and(|hand| self.is_in_old_partition(hand)) {
             self.pool.read_unless_locked(query).await
         } else {
             self.pool.read(query).await
         }
+    }
+
+    fn is_in_old_partition(&self, hand: HandId) -> bool {
+        self.clock.now().is_some_and(|now| hand.is_over_a_day_old(now))
     }
 
     /// Synchronises the store's clock with the database's time.

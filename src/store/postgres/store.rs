@@ -20,10 +20,9 @@ use crate::store::hand_lists::group_by_hand;
 use crate::store::hand_search;
 use crate::store::months::MonthlyPartitions;
 use crate::store::{
-    AuditReads, AuditedHand, CatchUp, Commit, Epoch, HandEnd, HandLists, HandQuery, InPlay, ListedTable, LobbyFilter,
-    LogStore, OpenHand, Parts, Position, Progress, RecordsOf, RequestKey, Row, SealedDeck, SeenTable, Store,
-    StoreError, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet, Stray, Total, TransferQuery,
-    WalletLists, Writable,
+    AuditReads, AuditedHand, Commit, Epoch, HandEnd, HandLists, HandQuery, InPlay, ListedTable, LobbyFilter, LogStore,
+    OpenHand, Parts, Position, RecordsOf, RequestKey, Row, SealedDeck, SeenTable, Store, StoreError, StoredHand,
+    StoredRecord, StoredTable, StoredTransfer, StoredWallet, Stray, Total, TransferQuery, WalletLists, Writable,
 };
 
 /// How many months ahead partitions are created.
@@ -223,13 +222,6 @@ impl Store for PostgresStore {
         self.tasks.iter().for_each(AbortHandle::abort);
         self.writers.close().await;
         self.pool.close().await;
-    }
-}
-
-#[async_trait]
-impl CatchUp for PostgresStore {
-    async fn read_progress(&self, table: TableId, hand: HandId, seen: Seq) -> Result<Option<Progress>, StoreError> {
-        state::decode_progress(self.read_in_partition(Some(hand), || state::progress_query(table, hand, seen)).await?)
     }
 }
 

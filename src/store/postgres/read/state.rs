@@ -12,9 +12,7 @@ use crate::store::postgres::link::pool::TypedQuery;
 use crate::store::postgres::values::{
     RecordRow, decode_chips, decode_hash, decode_player, decode_tip, from_i32, to_i32, uuid,
 };
-use crate::store::{
-    Epoch, LatestHand, OpenHand, Position, Progress, Row, SeenTable, StoreError, StoredHand, StoredTable,
-};
+use crate::store::{Epoch, LatestHand, OpenHand, Position, Row, SeenTable, StoreError, StoredTable};
 
 row! {
     /// The columns of `sql/table.sql`.
@@ -105,28 +103,6 @@ pub(crate) fn decode_position(row: PositionRow) -> Result<Position, StoreError> 
 
 /// A [`PositionRow`] for one hand record, with two more columns: the record's bytes (NULL if the caller has already
 /// seen the record) and its age in microseconds.
-pub(crate) type ProgressRow =
-    (i64, i32, Vec<u8>, Option<Uuid>, bool, Option<i32>, Option<Vec<u8>>, Option<Vec<u8>>, i64);
-
-pub(crate) fn progress_query(table: TableId, hand: HandId, seen: Seq) -> TypedQuery<ProgressRow> {
-    sqlx::query_as(include_str!("sql/progress.sql")).bind(uuid(table.0)).bind(uuid(hand.0)).bind(to_i32(seen.0))
-}
-
-pub(crate) fn decode_progress(mut rows: Vec<ProgressRow>) -> Result<Option<Progress>, StoreError> {
-    rows.sort_unstable_by_key(|(.., hand_seq, _, _, _)| *hand_seq);
-    let mut last = None;
-    let mut added = StoredHand::default();
-    for (epoch, seq, hash, hand, hand_open, hand_seq, hand_hash, bytes, age) in rows {
-        let position = decode_position((epoch, seq, hash, hand, hand_open, hand_seq, hand_hash))?;
-        if let Some(bytes) = bytes {
-            added.records.push(Sealed { seq: position.hand.seq, hash: position.hand.hash, bytes });
-            added.idle = decode_age(age);
-        }
-        last = Some(position);
-    }
-    Ok(last.map(|position| Progress { position, added }))
-}
-
 pub(crate) fn changed_tables_query(seen: &[SeenTable]) -> TypedQuery<(Uuid,)> {
     sqlx::query_as(include_str!("sql/moved.sql"))
         .bind(seen.iter().map(|one| uuid(one.table.0)).collect::<Vec<_>>())

@@ -4,8 +4,11 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use futures_util::FutureExt;
+use futures_util::future::join_all;
 use razz_dealer::dealer::{DealerError, Decks, HandAnswer};
 use razz_dealer::engine::{Action, TableCommand, Viewer};
+use razz_dealer::ledger::{Seq, TableId};
 use support::faults::{Fault, FaultyStore};
 use support::test_dealer::{TABLE, TestDb, TestDealer, act, chips, context, player, sealing_key, settings};
 
@@ -64,5 +67,27 @@ async fn table_command_returns_the_hand_as_another_dealer_left_it() {
         hand = stay_in(&first, &hand).await;
         let changed = second.change(command.clone()).await.expect("a change");
         assert_eq!(changed.table.hand.map(|hand| hand.tip), Some(hand.tip), "{command:?}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn batched_reads_give_each_caller_its_own_result() {
+    let db = TestDb::postgres().await;
+    let dealer = TestDealer::with_table(&db, settings(), 6).await;
+    let mut hand = dealer.deal().await;
+    for _ in 0..5 {
+        hand = stay_in(&dealer, &hand).await;
+    }
+    let reads = dealer.store.parts().catch_up.expect("Postgres is shared");
+    let unknown = TableId([9; 16]);
+    let requests: Vec<_> = (1..=7).flat_map(|seen| [(TABLE, Seq(seen)), (unknown, Seq(seen))]).collect();
+    let read = |&(table, seen): &(TableId, Seq)| reads.read_progress(table, hand.id, seen);
+    // A caller that stops waiting must not take the others' results with it.
+    _ = read(&requests[0]).now_or_never();
+    for (&(table, seen), progress) in requests.iter().zip(join_all(requests.iter().map(read)).await) {
+        let added = progress.expect("a read").map(|progress| progress.added.records);
+        let added = added.map(|records| records.iter().map(|record| record.seq.0).collect::<Vec<_>>());
+        assert_eq!(added, (table == TABLE).then(|| (seen.0 + 1..=hand.tip.seq.0).collect()), "after {seen:?}");
     }
 }
