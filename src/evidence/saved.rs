@@ -118,6 +118,9 @@ struct Word<'a> {
 
 /// Finds all checkpoints in `text`. Each damaged checkpoint yields an error. If the text contains no checkpoint at all,
 /// the result is a single error.
+///
+/// A checkpoint may stand among other text, and may be indented, quoted with `>` or wrapped between words. Blank lines
+/// may be added or missing, and any text may replace the em dash before a signature.
 pub(crate) fn find_checkpoints(text: &str) -> Vec<Result<RecoveredCheckpoint, Malformed>> {
     if let Some(intact) = parse_intact_note(text) {
         return vec![Ok(intact)];

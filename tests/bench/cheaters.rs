@@ -1,4 +1,4 @@
-//! Measures how many simulated cheaters the fraud reports detect, and prints the tables of `docs/audit/fraud.md`.
+//! Measures how many simulated cheaters the fraud reports detect, for the rates in `docs/audit/fraud.md`.
 //!
 //! `cargo bench -p razz-dealer-bench --bench cheaters` prints all tables. Add `-- quick-losses` for only the quick
 //! losses. Tune the detectors only on seeds below 1,000, so that this benchmark stays a fair test.

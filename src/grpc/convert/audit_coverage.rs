@@ -2,7 +2,8 @@
 
 use crate::pb;
 
-/// Descriptions of the stored data that no audit verifies. `docs/audit/check-the-records.md` lists the exact columns.
+/// Descriptions of the stored data that no audit verifies. `tests/service/audit/reconcile/columns.rs` lists the exact
+/// columns.
 const NEVER_CHECKED: [&str; 2] = [
     "the order of different tables in exports and in the queue of the log, and differences in time of up to 5 s",
     "the positions of webhooks, the lists of old keys and of migrations, and the signature of the stored checkpoint",

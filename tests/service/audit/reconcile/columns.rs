@@ -1,4 +1,4 @@
-//! Tests that no column is left unchecked by accident: an audit detects a change to any column, unless the manual
+//! Tests that no column is left unchecked by accident: an audit detects a change to any column, unless `UNCHECKED`
 //! explains why it does not.
 
 use std::collections::BTreeSet;
@@ -49,14 +49,6 @@ async fn every_column_is_audited_or_documented_as_unchecked() {
         UNCHECKED.iter().flat_map(|(table, names, _)| names.split(' ').map(move |name| format!("{table}.{name}")));
     let gone: Vec<String> = listed.filter(|name| !in_file.contains(name) && !in_server.contains(name)).collect();
     assert_eq!(gone, [""; 0], "listed, but in neither schema");
-
-    let manual = std::fs::read_to_string(support::root().join("docs/audit/check-the-records.md")).expect("the manual");
-    let (_, limits) = manual.split_once("\n### Columns that are not checked\n").expect("the section");
-    let rows: Vec<&str> =
-        limits.lines().take_while(|line| !line.starts_with('#')).filter(|line| line.starts_with("| `")).collect();
-    let row =
-        |(table, names, why): &(&str, &str, &str)| format!("| `{table}` | {} | {why} |", names.replace(' ', ", "));
-    assert_eq!(rows, UNCHECKED.iter().map(row).collect::<Vec<_>>());
 }
 
 /// Changes each column in the first row of its table, and then deletes that row. Returns the names of all columns.
