@@ -107,7 +107,7 @@ impl ChainLink {
 impl Baselines {
     /// Whether a staff record is new, although it is older than a transfer that the last audit checked. This is false
     /// if that audit saw no staff record, because it may have been unable to read them.
-    pub(super) fn would_have_seen_staff_record(&self, number: u64, at: Micros) -> bool {
+    pub(super) fn is_staff_record_backdated(&self, number: u64, at: Micros) -> bool {
         let is_later = |wallet: &WalletBaseline| wallet.time > Some(at.0.saturating_add_unsigned(CLOCK_GAP));
         self.staff.last_key_value().is_some_and(|(last, _)| *last < number) && self.wallets.values().any(is_later)
     }

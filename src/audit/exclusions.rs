@@ -48,7 +48,8 @@ impl PlayerRecord {
 }
 
 impl Audit<'_> {
-    /// Keeps a table record for `check_exclusions` if it lies inside a suspension. `transfer` is the record's own.
+    /// Keeps a table record for `check_exclusions` if it lies inside a suspension. `transfer` is the wallet transfer
+    /// that the record caused.
     pub(super) fn note_table_record(
         &mut self,
         at: &Place,
@@ -191,8 +192,8 @@ impl Audit<'_> {
         !was_clock_set_back && [time, entry.stored_at].iter().all(|&time| suspension.contains(time, margin))
     }
 
-    /// Whether the player is still suspended, and still active at the record's cash table. No clock explains that: had
-    /// the record come first, the dealer would have removed the player, or that work would be pending.
+    /// Whether the player is still suspended, and still active at the record's cash table. No clock explains that. If
+    /// the record preceded the suspension, the dealer would have removed the player, or the removal would be pending.
     async fn is_still_playing(&self, entry: &PlayerRecord, suspension: Suspension) -> Result<bool, StoreError> {
         let player = &entry.check.player;
         let (Some(staff), Some(table), None) = (self.store.parts().staff, entry.at.table, suspension.end) else {

@@ -67,8 +67,7 @@ impl Audit<'_> {
             return self.add_finding(Finding::Record { at: Place::default(), what });
         }
         let earlier = self.incremental.map(|since| since.earlier);
-        let is_backdated =
-            earlier.is_some_and(|earlier| earlier.would_have_seen_staff_record(number.unsigned_abs(), at));
+        let is_backdated = earlier.is_some_and(|earlier| earlier.is_staff_record_backdated(number.unsigned_abs(), at));
         let anomaly = match step_back {
             Some(step_back) => step_back.to_string(),
             None if self.is_in_future(at) => format!("its time {} is in the future", rfc3339(at)),

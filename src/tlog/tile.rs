@@ -54,7 +54,7 @@ fn common_prefix_length<T: PartialEq>(one: &[T], other: &[T]) -> usize {
 pub(crate) struct RecentTiles(Mutex<BTreeMap<u32, Arc<Tile>>>);
 
 impl RecentTiles {
-    /// Builds a tile from the last one of its level, which it then replaces.
+    /// Calls `build` with this level's cached tile, and caches the result.
     pub(super) fn update(&self, level: u32, build: impl FnOnce(&Tile) -> Tile) -> Arc<Tile> {
         let earlier = self.0.lock().get(&level).cloned().unwrap_or_default();
         let tile = Arc::new(build(&earlier));

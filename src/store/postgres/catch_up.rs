@@ -1,5 +1,6 @@
 //! Reads the progress of open hands in batches. Postgres plans each read anew, and that costs far more than running it.
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -18,8 +19,7 @@ use crate::record::Sealed;
 use crate::store::{CatchUp, Progress, StoreError, StoredHand};
 use crate::telemetry::in_current_call;
 
-/// How long a request waits for the running batch. After that it starts another, so that one stalled connection does
-/// not delay every table.
+/// How long a batch keeps the next one waiting. The limit keeps a stalled connection from delaying every table.
 const MAX_WAIT: Duration = Duration::from_millis(20);
 
 type Outcome = Result<Option<Progress>, StoreError>;
@@ -37,7 +37,7 @@ struct Request {
 /// The requests that wait for the next batch.
 pub(super) struct ProgressQueue {
     waiting: Mutex<Vec<(Request, oneshot::Sender<Outcome>)>>,
-    /// The running batch holds the only permit.
+    /// The running batch holds the only permit, for at most `MAX_WAIT`.
     running: Arc<Semaphore>,
 }
 
@@ -46,8 +46,8 @@ impl ProgressQueue {
         ProgressQueue { waiting: Mutex::default(), running: Arc::new(Semaphore::new(1)) }
     }
 
-    /// Reads at once if no batch is running. A request never joins a read that has begun, because that read could miss
-    /// a commit that was acknowledged before the request arrived.
+    /// Queues the request for the next batch, which starts at once if none is running. A request never joins a read
+    /// that has begun, because that read could miss a commit that was acknowledged before the request arrived.
     async fn read(&self, pool: &Arc<Pool>, request: Request) -> Outcome {
         let stopped = || Err(StoreError::Unreachable("the store is closed".to_owned()));
         let (responder, mut outcome) = oneshot::channel();
@@ -55,7 +55,7 @@ impl ProgressQueue {
         let permit = tokio::select! {
             biased;
             outcome = &mut outcome => return outcome.unwrap_or_else(|_| stopped()),
-            permit = timeout(MAX_WAIT, Arc::clone(&self.running).acquire_owned()) => permit,
+            permit = Arc::clone(&self.running).acquire_owned() => permit,
         };
         let batch = std::mem::take(&mut *self.waiting.lock());
         if batch.is_empty() {
@@ -65,8 +65,12 @@ impl ProgressQueue {
             // Use a separate task, so that the other callers get their results even if this one stops waiting.
             let pool = Arc::clone(pool);
             tokio::spawn(in_current_call(async move {
-                run_batch(&pool, batch).await;
+                let mut read = pin!(run_batch(&pool, batch));
+                let is_slow = timeout(MAX_WAIT, &mut read).await.is_err();
                 drop(permit);
+                if is_slow {
+                    read.await;
+                }
             }));
         }
         outcome.await.unwrap_or_else(|_| stopped())

@@ -101,8 +101,6 @@ pub(crate) fn decode_position(row: PositionRow) -> Result<Position, StoreError> 
     })
 }
 
-/// A [`PositionRow`] for one hand record, with two more columns: the record's bytes (NULL if the caller has already
-/// seen the record) and its age in microseconds.
 pub(crate) fn changed_tables_query(seen: &[SeenTable]) -> TypedQuery<(Uuid,)> {
     sqlx::query_as(include_str!("sql/moved.sql"))
         .bind(seen.iter().map(|one| uuid(one.table.0)).collect::<Vec<_>>())
