@@ -254,7 +254,10 @@ impl Command<'_> {
             | DealerError::UpgradeNotFinished(_)
             | DealerError::Store(StoreError::DuplicateRequest | StoreError::Suspended) => {
                 let current = self.state.snapshot_from_slot(self.table, self.slot).await?;
-                self.find_original_table_result(&current).await?.ok_or(error).map(Some)
+                let original = self.find_original_table_result(&current).await?;
+                // If a duplicate has no original, a failover has just removed it, and the caller must retry.
+                let is_duplicate = matches!(error, DealerError::Store(StoreError::DuplicateRequest));
+                original.ok_or(if is_duplicate { DealerError::Busy } else { error }).map(Some)
             }
             error => Err(error),
         }

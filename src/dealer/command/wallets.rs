@@ -77,8 +77,9 @@ impl Dealer {
                             telemetry::count_conflict();
                             continue;
                         }
-                        // Unless the check below finds that this is a retry, the cause must be the chip limit.
-                        Err(StoreError::ChipLimit | StoreError::DuplicateRequest) => Err(DealerError::ChipLimit),
+                        Err(StoreError::ChipLimit) => Err(DealerError::ChipLimit),
+                        // The search below finds the original, unless a failover has just removed it.
+                        Err(StoreError::DuplicateRequest) => Err(DealerError::Busy),
                         Err(refusal @ StoreError::Suspended) => Err(refusal.into()),
                         Err(error) => return Err(error.into()),
                     }
