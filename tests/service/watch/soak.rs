@@ -16,7 +16,7 @@ use razz_dealer::record::TableRecord;
 use razz_dealer::store::Store;
 use support::command::{ServeProcess, command, free_address};
 use support::fleet::Fleet;
-use support::wait::WithTimeout;
+use support::wait::{WithTimeout, eventually};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
@@ -66,6 +66,16 @@ async fn toggle_connection(mut client: Client, table_id: String, stopped: watch:
         let _ = client.tables.set_connected(request).await;
         tokio::time::sleep(Duration::from_millis(500)).await;
     }
+}
+
+/// Waits for the table's last record. Bots that stop during a hand keep their seats until the dealer has finished it.
+async fn wait_until_empty(client: &mut Client, table_id: &str) {
+    let request = pb::GetTableRequest { table_id: table_id.to_owned(), ..pb::GetTableRequest::default() };
+    eventually("the bots to leave", async || {
+        let response = client.tables.get_table(request.clone()).await.expect("a response").into_inner();
+        response.table.expect("a table").players.is_empty()
+    })
+    .await;
 }
 
 /// The positions of a player's down cards among their seven cards.
@@ -263,6 +273,9 @@ async fn watchers_receive_each_event_once_despite_dealer_crashes() {
         bots.with_timeout("the bots to stop").await.expect("joined").expect("played to the end");
     }
     flapping.join_all().await;
+    for table_id in &ids {
+        wait_until_empty(&mut client, table_id).await;
+    }
     let store = fleet.database.store().await;
 
     let (mut histories, mut count, mut flaps) = (BTreeMap::new(), 0, 0);
