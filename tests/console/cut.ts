@@ -59,7 +59,7 @@ test("the console sets up a table with a cut, and shows its hands", async () => 
   await picture("cut-voided");
   await tab.goto(`/hands/${handId}`);
   await shows(tab, "#caption", "Third street");
-  await shows(tab, "main", /in the order that the cut gave.*Only a player who cut/s);
+  await shows(tab, "main", /came from one deck, and were dealt in the order that the cut gave.*Only a player who cut/s);
   await picture("cut-hand");
   for (const step of ["The deck is cut by seats 1, 3", "waiting for cuts"]) {
     await tab.keyboard.press("ArrowLeft");

@@ -62,6 +62,7 @@ test("two players play a hand, by mouse and by keyboard, download its files, and
   await shows(bob, "#events", /(ann|bob) wins/);
   await press(bob, "#last a");
   await shows(bob, "#verdict", "The evidence verifies");
+  await shows(bob, "main", "The house has signed this hand. Its cards came from one deck, and were dealt in order.");
 
   await follow(ann, "Replay and verify");
   // It must be in none of the files.

@@ -49,20 +49,27 @@ fn verify_file(file: String, hand: &pb::Hand, keys: &[Verifier]) -> Verdict {
     }
 }
 
+/// Never claims that the deck was fixed before the play. That needs a deck root that somebody saved at the time.
 fn describe_what_is_proved(checked: &CheckedHand) -> &'static str {
-    if checked.hand.positions().is_some() {
-        "The house has signed this hand. The deck was fixed before the first card, and was dealt in the order that \
-         the cut gave. Every action and payment followed the rules, as far as the cards in the evidence show"
+    if has_unproved_cards(checked) {
+        "The house has signed this hand. Every action followed the rules, as far as the cards in the evidence show"
+    } else if checked.hand.positions().is_some() {
+        "The house has signed this hand. Its cards came from one deck, and were dealt in the order that the cut gave. \
+         Every action and payment followed the rules, as far as the cards in the evidence show"
     } else if checked.hand.pledges().next().is_some() {
         "The house has signed this hand. It was voided before the deck was cut, so no card was dealt"
     } else {
-        "The house has signed this hand. The deck was fixed before the first card, and was dealt in order. \
+        "The house has signed this hand. Its cards came from one deck, and were dealt in order. \
          Every action and payment followed the rules, as far as the cards in the evidence show"
     }
 }
 
+fn has_unproved_cards(checked: &CheckedHand) -> bool {
+    checked.hand.revealed().any(|position| checked.proved.card(position).is_none())
+}
+
 fn describe_caveat(checked: &CheckedHand) -> &'static str {
-    if checked.hand.revealed().any(|position| checked.proved.card(position).is_none()) {
+    if has_unproved_cards(checked) {
         "The cards are not proved, because the hand was voided without the key of its deck."
     } else if checked.hand.opening().bond.origin == DeckOrigin::Scripted {
         "The deck was not random: the record says that it was scripted."
