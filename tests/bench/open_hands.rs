@@ -20,10 +20,10 @@ const SAMPLE_TABLES: u32 = 2_000;
 
 fn main() {
     let tables = std::env::args().filter_map(|arg| arg.parse().ok()).next_back().unwrap_or(100_000);
-    tokio::runtime::Runtime::new().expect("a runtime").block_on(time_all_reports(tables));
+    tokio::runtime::Runtime::new().expect("a runtime").block_on(measure_open_hands(tables));
 }
 
-async fn time_all_reports(tables: u32) {
+async fn measure_open_hands(tables: u32) {
     let folder = tempfile::tempdir().expect("a folder");
     let store = Arc::new(SqliteStore::open(&folder.path().join("open.db")).await.expect("a store"));
     let limits = Limits { cache_bytes: 1024 * 1024 * 1024, ..Limits::default() };
