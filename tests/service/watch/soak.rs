@@ -68,14 +68,16 @@ async fn toggle_connection(mut client: Client, table_id: String, stopped: watch:
     }
 }
 
-/// Waits for the table's last record. Bots that stop during a hand keep their seats until the dealer has finished it.
-async fn wait_until_empty(client: &mut Client, table_id: &str) {
-    let request = pb::GetTableRequest { table_id: table_id.to_owned(), ..pb::GetTableRequest::default() };
-    eventually("the bots to leave", async || {
-        let response = client.tables.get_table(request.clone()).await.expect("a response").into_inner();
-        response.table.expect("a table").players.is_empty()
-    })
-    .await;
+/// Waits for each table's last record. Bots that stop during a hand keep their seats until the dealer has finished it.
+async fn wait_until_empty(client: &mut Client, table_ids: &[String]) {
+    for table_id in table_ids {
+        let request = pb::GetTableRequest { table_id: table_id.clone(), ..pb::GetTableRequest::default() };
+        eventually("the bots to leave", async || {
+            let response = client.tables.get_table(request.clone()).await.expect("a response").into_inner();
+            response.table.expect("a table").players.is_empty()
+        })
+        .await;
+    }
 }
 
 /// The positions of a player's down cards among their seven cards.
@@ -273,9 +275,7 @@ async fn watchers_receive_each_event_once_despite_dealer_crashes() {
         bots.with_timeout("the bots to stop").await.expect("joined").expect("played to the end");
     }
     flapping.join_all().await;
-    for table_id in &ids {
-        wait_until_empty(&mut client, table_id).await;
-    }
+    wait_until_empty(&mut client, &ids).await;
     let store = fleet.database.store().await;
 
     let (mut histories, mut count, mut flaps) = (BTreeMap::new(), 0, 0);
@@ -292,11 +292,8 @@ async fn watchers_receive_each_event_once_despite_dealer_crashes() {
         let (recorded, times) = &histories[&(table.clone(), viewer)];
         let received = received.with_timeout("the last event").await.expect("joined");
         let (received, changes): (Vec<_>, _) = received.into_iter().partition(is_in_hand);
-        assert_eq!(
-            &changes.iter().map(event_time_micros).collect::<Vec<_>>(),
-            times,
-            "one event for each change of {table}"
-        );
+        let received_times: Vec<_> = changes.iter().map(event_time_micros).collect();
+        assert_eq!(&received_times, times, "one event for each change of {table}");
         flaps += changes.iter().filter(|event| event.r#type() == GameEventType::ConnectionChanged).count();
         assert_same_events(&format!("{viewer:?} at {table}"), &received, recorded);
         count += received.len();
