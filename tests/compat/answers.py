@@ -9,6 +9,7 @@ import log_probes
 import probes
 import scripted_hands
 import staff_probes
+import stream_probes
 from sandbox import Sandbox
 
 # The probe for each file of a release, by the name of the file.
@@ -25,6 +26,7 @@ PROBES = {
     "tokens": probes.calls,
     "play": probes.play,
     "overdue": probes.overdue,
+    "recover": probes.recover,
     "feed": log_probes.feed,
     "webhook": log_probes.webhook,
     "checkpoint": log_probes.checkpoint,
@@ -40,6 +42,8 @@ PROBES = {
     "pause": staff_probes.pause,
     "json-calls": json_probes.json_calls,
     "json-errors": json_probes.json_calls,
+    "streams": stream_probes.streams,
+    "gzip": stream_probes.gzip_requests,
     "sandbox": scripted_hands.scripted_hands,
     "init-serve": init_folder.serve_from_folder,
     "init-again": init_folder.run_again,

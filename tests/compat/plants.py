@@ -116,6 +116,7 @@ PLANTS = {
     "tokens": (damage_tokens, "answer.events is missing"),
     "play": (wrapper('[ "$1" = reconcile ] && exit 1; exec "$real" "$@"'), "`reconcile --database {database}` ended"),
     "overdue": (edit("{name}.jsonl", "HAND_STATUS_SETTLED", "HAND_STATUS_VOIDED"), "answer.status was"),
+    "recover": (wrapper('exec "$real" "${@/#now/2020-01-01T00:00:00Z}"'), "answer.status was 'HAND_STATUS_VOIDED'"),
     "evidence": (edit("{store}/evidence/player.json", r'"position": ?0', '"position": 1'), "code was 0, and is 1"),
     "feed": (damage_tokens, "answer.entries is missing"),
     # Under another name, a webhook has no position.
@@ -140,6 +141,8 @@ PLANTS = {
     "pause": (update("tournament_clocks", "paused_for = paused_for + 600000"), "answer.keeps_time was True"),
     "json-calls": (edit("json-calls.jsonl", '"deckRoot":', '"deck_root":'), "deck_root is missing"),
     "json-errors": (wrapper('exec "$real" "${@/#--http-json/--cache-mib=32}"'), "answer.status was 400, and is 415"),
+    "streams": (edit("streams.jsonl", '"last-event-id"', '"x-last-event-id"'), "answer.message.events was"),
+    "gzip": (edit("gzip.jsonl", '"gzip":"1f8b', '"gzip":"1f8c'), "answer.status was 200, and is"),
     "sandbox": (edit("sandbox.jsonl", "As 2s 3s 4s 5s", "Js 2s 3s 4s 5s"), "answer.hand.pots[0].winners was"),
     "init-serve": (wrapper('RAZZ_TOKEN_AUDIENCE=other exec "$real" "$@"'), "NOT_AUTHENTICATED"),
     "init-again": (wrapper('echo >>razz.toml; exec "$real" "$@"'), "answer.changed was [], and is ['razz.toml']"),

@@ -188,6 +188,17 @@ def overdue(sandbox, hand_ids):
     sandbox.succeed("reconcile --database {database}")
 
 
+def recover(sandbox, hand_ids):
+    """What `recover` makes of each hand, as after the restore of a backup of the release."""
+    sandbox.restore()
+    sandbox.succeed("recover --database {database} --void-dealt-before now")
+
+    with serve(sandbox) as client:
+        for hand_id in hand_ids:
+            yield outcome(client.call("GetHand", hand_id=hand_id)["hand"])
+    sandbox.succeed("reconcile --database {database}")
+
+
 def metrics(sandbox, questions):
     """The type and the labels of each Prometheus metric. Some of them need TLS or a webhook."""
     make_certificate = (

@@ -15,7 +15,9 @@ import scene_cut
 import scene_formats
 import scene_json
 import scene_log
+import scene_recovery
 import scene_staff
+import scene_streams
 import scripted_hands
 from answers import answers
 from keys import LOG_PUBLIC, log_key_line
@@ -112,6 +114,7 @@ def play_scene(sandbox):
     """Returns the scene, and the questions about its log and its staff. The webhook is paused halfway."""
     with receive(sandbox) as receiver, serve(sandbox, *receiver.options) as client:
         scene = Scene(client)
+        scene_recovery.unfinished_hand(scene)
         scene.fill()
         scene_formats.removal(scene)
         scene_formats.play_money(scene)
@@ -121,10 +124,14 @@ def play_scene(sandbox):
         token = read_feed(client, posted)[-1]["resume_token"]
         receiver.wait_for_size(posted)
     assert sandbox.column("SELECT size FROM webhooks") == [posted], "the webhook has not stored its position"
+
+    scene_recovery.void(sandbox, scene)
+
     with serve(sandbox) as client:
         scene.client = client
         scene_formats.tournament(scene)
         scene_formats.wallets(scene)
+        scene_recovery.payments(scene)
         scene_cut.hands(sandbox, scene)
         questions = {
             "private": scene_staff.private_table(scene),
@@ -146,11 +153,16 @@ def play_scene(sandbox):
             "reports": scene_log.reports(),
             "office": [*scene_log.office(), *scene_staff.commands()],
         }
-        scene.json = {"json-calls": scene_json.calls(scene), "json-errors": scene_json.errors(scene)}
+        scene.json = {
+            "json-calls": scene_json.calls(scene),
+            "json-errors": scene_json.errors(scene),
+            "streams": scene_streams.streams(scene, token),
+            "gzip": scene_streams.gzip_requests(scene),
+        }
         with scene.unrepeated():
             scene_cut.overdue_table(scene)
             scene.overdue_tables()
-    return scene, questions
+    return scene, questions | {"recover": scene.play + scene.overdue}
 
 
 def check_formats(sandbox):

@@ -20,7 +20,7 @@ class Scene:
         self.proofs = []
         self.json = {}
         # For the proof files, `cards open`, the evidence and the console.
-        self.raked = self.sealed = self.folded_hand = self.tournament_hand = self.open_table_id = None
+        self.raked = self.sealed = self.folded_hand = self.tournament_hand = self.open_table_id = self.recovered = None
         self.requests = 0
 
     def write(self, method, **request):
@@ -123,6 +123,8 @@ class Scene:
         self.read_table(table_id)
         self.note_token("ListHands", "page_token", filter={"table_id": table_id}, page_size=1)
         self.note_token("ListTransfers", "page_token", player_id="ann", page_size=1)
+        # A page token is refused in another list.
+        self.tokens.append(["ListTransfers", self.tokens[-1][1] | {"player_id": "bob"}])
         self.calls.append(["ListTableChanges", {"table_id": table_id}])
         self.note_token("ListTableChanges", "page_token", table_id=table_id, page_size=2)
         self.calls += [["GetWallet", {"player_id": player}] for player in ("ann", "house")]

@@ -34,6 +34,7 @@ def calls(scene):
     headers = {"content-type": "application/json; charset=utf-8", "connect-timeout-ms": "30000"}
     return [
         *requests,
+        request(scene, "UpdateTable", first["UpdateTable"] | {"update_mask": "settle_after,open_decks"}),
         request(scene, "Deposit", deposit | {"amount": str(deposit["amount"]), "currency": None}),
         request(scene, "GetTable", first["GetTable"], headers=headers | {"razz-table": first["GetTable"]["table_id"]}),
     ]
@@ -50,6 +51,7 @@ def errors(scene):
     ann = {"sub": "ann", "roles": ["player"]}
     return [
         request(scene, "Withdraw", withdrawal),
+        request(scene, "Withdraw", withdrawal | {"expectedSeq": 0}),
         request(scene, "Deposit", wallet),
         request(scene, "Deposit", withdrawal | {"amount": 0.5}),
         request(scene, "GetWallet", wallet | {"noSuchField": 1}),

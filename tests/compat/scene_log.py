@@ -8,10 +8,11 @@ ZONE = "Asia/Tokyo"
 
 
 def evidence(sandbox, scene):
-    """Writes the evidence of a player, of a tournament's spectator, and of an auditor."""
+    """Writes the evidence of a player, of a tournament's spectator, of a voided hand, and of an auditor."""
     views = {
         "player": f"{scene.folded_hand} --as-player ann",
         "tournament": scene.tournament_hand,
+        "recovered": f"{scene.recovered['hand_id']} --as-player ann",
         "deck": f"{scene.raked['hand_id']} --open --auditor auditor --reason test",
     }
     (sandbox.release / sandbox.store / "evidence").mkdir(parents=True)
@@ -21,7 +22,7 @@ def evidence(sandbox, scene):
         sandbox.succeed(f"evidence {view} --connect {{service}} --out {name}.json")
         shutil.copyfile(sandbox.folder / f"{name}.json", sandbox.release / file)
         verify = f"verify {{release}}/{file} {VERIFIER_KEY}"
-        questions += [["word", verify], ["word", f"{verify} --root {'00' * 32}"]]
+        questions += [["word", verify], ["word", f"{verify} --actions"], ["word", f"{verify} --root {'00' * 32}"]]
     scene.calls.append(["GetEvidence", {"hand_id": scene.folded_hand, "as_player": "ann"}])
     return questions
 

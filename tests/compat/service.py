@@ -42,13 +42,14 @@ class Client:
         self.channel, self.address, self.log = channel, address, log
         self.methods, self.error_info = descriptors(release / "contract.binpb")
         self.metadata = []
+        self.compression = self.process = None
 
     def stream(self, name, /, **fields):
         method = self.methods[name]
         request = json_format.ParseDict(fields, message_factory.GetMessageClass(method.input_type)())
         response = message_factory.GetMessageClass(method.output_type)
         start = self.channel.unary_stream(f"/{method.containing_service.full_name}/{name}")
-        call = start(request.SerializeToString(), timeout=PATIENCE_S, metadata=self.metadata)
+        call = start(request.SerializeToString(), PATIENCE_S, metadata=self.metadata, compression=self.compression)
         try:
             for message in call:
                 yield json_format.MessageToDict(
@@ -96,6 +97,7 @@ def serve(sandbox, *options, certificate=None):
 
     try:
         with connect(sandbox, wait_for("the service", find_address)[1], log, certificate) as client:
+            client.process = process
             yield client
         process.terminate()
         assert process.wait(PATIENCE_S) == 0, f"the service did not stop cleanly: {log.read_text()}"
