@@ -28,6 +28,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo:rerun-if-changed=proto/google");
     // sqlx reads them at compile time.
     println!("cargo:rerun-if-changed=migrations");
+    enlarge_windows_stack()?;
+
     let out = PathBuf::from(std::env::var("OUT_DIR")?);
     let names = std::fs::read_dir(format!("proto/{API}"))?.map(|entry| entry.map(|entry| entry.file_name()));
     let mut names = names.collect::<Result<BTreeSet<_>, _>>()?;
@@ -49,6 +51,16 @@ fn main() -> Result<(), Box<dyn Error>> {
     // For the test that changes every field of every record.
     std::fs::write(out.join("record_descriptor.bin"), records.encode_file_descriptor_set())?;
     tonic_prost_build::configure().compile_fds(records.file_descriptor_set())?;
+    Ok(())
+}
+
+/// Gives the binary's main thread a stack of 8 MiB, as on Linux and macOS. MSVC's default is only 1 MiB, and an
+/// unoptimised build has large stack frames.
+fn enlarge_windows_stack() -> Result<(), Box<dyn Error>> {
+    if std::env::var("CARGO_CFG_TARGET_OS")? == "windows" {
+        let option = if std::env::var("CARGO_CFG_TARGET_ENV")? == "msvc" { "/STACK:" } else { "-Wl,--stack," };
+        println!("cargo:rustc-link-arg-bins={option}{}", 8 << 20);
+    }
     Ok(())
 }
 

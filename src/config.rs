@@ -13,6 +13,8 @@ use std::path::{Path, PathBuf};
 use clap::builder::{OsStringValueParser, PathBufValueParser, TypedValueParser};
 use url::Url;
 
+use crate::os::PATH_LIST_SEPARATOR;
+
 pub use database_url::{DatabaseUrl, NoDatabase, PostgresUrl, without_password};
 pub(crate) use file::load_file;
 pub use file::{FileMistake, FileOption, read_file};
@@ -161,11 +163,12 @@ pub struct ServeConfig {
 #[derive(Clone, Debug, clap::Args)]
 pub struct KeysConfig {
     /// The file with the deck key, which encrypts stored decks. Create one with `razz-dealer keys new`, and back it up,
-    /// because it cannot be replaced. For several files, repeat the option or separate the paths with colons. The first
-    /// key of the first file encrypts new decks. For SQLite, the default is the database path with `.key` appended, and
-    /// that file is created on the first start. Dealers that share a database need the same keys, so copy the file to
-    /// each dealer. The environment variable `RAZZ_KEYS` can hold additional keys, in the key file format.
-    #[arg(long, env = "RAZZ_KEY_FILE", value_name = "PATH", value_delimiter = ':',
+    /// because it cannot be replaced. For several files, repeat the option or separate the paths with colons
+    /// (semicolons on Windows). The first key of the first file encrypts new decks. For SQLite, the default is the
+    /// database path with `.key` appended, and that file is created on the first start. Dealers that share a database
+    /// need the same keys, so copy the file to each dealer. The environment variable `RAZZ_KEYS` can hold additional
+    /// keys, in the key file format.
+    #[arg(long, env = "RAZZ_KEY_FILE", value_name = "PATH", value_delimiter = PATH_LIST_SEPARATOR,
           value_parser = PathBufValueParser::new().try_map(parse_key_path))]
     pub key_file: Vec<PathBuf>,
 }
@@ -175,10 +178,10 @@ pub struct KeysConfig {
 #[doc(hidden)]
 pub struct LogKeysConfig {
     /// The file with the key that signs the log. Create one with `razz-dealer tlog new-key`. To rotate the key, repeat
-    /// the option or separate the paths with colons. Every key then signs, and all must have the same name. For SQLite,
-    /// the default is the database path with `.tlog-key` appended, and `serve` creates that file. With Postgres, the
-    /// log is not signed without this option.
-    #[arg(long, env = "RAZZ_TLOG_KEY_FILE", value_name = "FILE", value_delimiter = ':',
+    /// the option or separate the paths with colons (semicolons on Windows). Every key then signs, and all must have
+    /// the same name. For SQLite, the default is the database path with `.tlog-key` appended, and `serve` creates that
+    /// file. With Postgres, the log is not signed without this option.
+    #[arg(long, env = "RAZZ_TLOG_KEY_FILE", value_name = "FILE", value_delimiter = PATH_LIST_SEPARATOR,
           value_parser = OsStringValueParser::new().map(PathBuf::from).try_map(parse_key_path))]
     tlog_key_file: Vec<PathBuf>,
 }

@@ -6,15 +6,15 @@
 
 pub(crate) mod log;
 
-use std::fs::{File, Permissions};
+use std::fs::File;
 use std::io::{ErrorKind, Read, Write};
-use std::os::unix::fs::{FileTypeExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
 use zeroize::Zeroizing;
 
 use crate::evidence::saved;
 use crate::fairness::{KEY_BYTES, SealingKey, SealingKeys};
+use crate::os;
 use crate::world::{NoEntropy, World};
 
 const NAME: &str = "razz-dealer-key";
@@ -42,11 +42,11 @@ pub enum KeyFileError {
         source: std::io::Error,
     },
     /// Users other than the file's owner can access it.
-    #[error("key file {path} is accessible to other users (mode {mode:04o}); run chmod 600 on it")]
+    #[error("key file {}", os::describe_exposed_file(path, *mode))]
     TooOpen {
         /// The path of the key file.
         path: PathBuf,
-        /// The file's permission bits.
+        /// The file's permission bits. On Windows, this is always 0o666.
         mode: u32,
     },
     /// The file was written by a newer version of `razz-dealer`.
@@ -103,8 +103,7 @@ struct KeyFileContents {
 impl KeyFileContents {
     fn check_permissions(&self, path: &Path) -> Result<(), KeyFileError> {
         let mode = self.mode;
-        let is_open = self.mode & 0o077 != 0;
-        if is_open { Err(KeyFileError::TooOpen { path: path.to_owned(), mode }) } else { Ok(()) }
+        if os::is_private(mode) { Ok(()) } else { Err(KeyFileError::TooOpen { path: path.to_owned(), mode }) }
     }
 }
 
@@ -115,16 +114,18 @@ fn read(path: &Path) -> Result<Option<KeyFileContents>, KeyFileError> {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
         opened => opened.map_err(unreadable)?,
     };
+
     // Check the open file rather than the path, which could point to a different file by now.
-    let metadata = file.metadata().map_err(unreadable)?;
     let damaged = |what| KeyFileError::Damaged { path: path.to_owned(), what };
     let too_long = || damaged("the file is too long for a key file, which has at most 64 KiB");
-    if metadata.len() > MAX_BYTES {
-        return Err(too_long());
-    }
-    if metadata.file_type().is_char_device() {
+    if os::is_device(&file).map_err(unreadable)? {
         return Err(damaged("the path refers to a device"));
     }
+    if file.metadata().map_err(unreadable)?.len() > MAX_BYTES {
+        return Err(too_long());
+    }
+    let mode = os::file_mode(&file).map_err(unreadable)?;
+
     let mut text = Zeroizing::new(Vec::new());
     // Reserve the maximum size up front, because growing the buffer would leave copies of the key in memory.
     text.reserve_exact(usize::try_from(MAX_BYTES).unwrap_or_default() + 2);
@@ -132,7 +133,7 @@ fn read(path: &Path) -> Result<Option<KeyFileContents>, KeyFileError> {
     if text.len() as u64 > MAX_BYTES {
         return Err(too_long());
     }
-    Ok(Some(KeyFileContents { text, mode: metadata.permissions().mode() & 0o7777 }))
+    Ok(Some(KeyFileContents { text, mode }))
 }
 
 /// Parses keys from text in the key file format, in which a semicolon may also end a line. Errors show `name` where
@@ -200,9 +201,9 @@ fn write_new_file(path: &Path, text: &[u8]) -> std::io::Result<()> {
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let mut builder = tempfile::Builder::new();
     let mut file =
-        builder.prefix(".razz-dealer-key-").permissions(Permissions::from_mode(0o600)).tempfile_in(folder)?;
+        builder.prefix(".razz-dealer-key-").make_in(folder, |name| os::create_file(name, os::PRIVATE_MODE))?;
     file.write_all(text)?;
     file.as_file().sync_all()?;
     file.persist_noclobber(path).map_err(|error| error.error)?;
-    File::open(folder)?.sync_all()
+    os::sync_folder(folder)
 }

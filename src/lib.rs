@@ -11,6 +11,7 @@
 pub mod config;
 mod https;
 mod input;
+mod os;
 mod postgres_url;
 mod sha256;
 pub mod telemetry;

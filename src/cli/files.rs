@@ -1,15 +1,14 @@
 //! Writes files so that an interrupted command leaves no partial file under the final name.
 
-use std::fs::{self, File, OpenOptions, Permissions};
+use std::fs::{self, File, OpenOptions};
 use std::io::{self, ErrorKind, Write};
-use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
-use std::path::{Path, PathBuf};
+use std::path::{Path, PathBuf, is_separator};
 
-use rustix::io::Errno;
 use tempfile::TempPath;
 
-/// The permissions of a file that only its owner may read.
-pub(super) const PRIVATE_MODE: u32 = 0o600;
+use crate::os;
+pub(super) use crate::os::PRIVATE_MODE;
+
 /// The permissions of a file that is not secret, before the umask is applied.
 pub(super) const DEFAULT_MODE: u32 = 0o666;
 
@@ -37,11 +36,11 @@ impl AtomicFile {
 
     /// Starts writing a file that may replace an existing one.
     pub fn create_replacement(path: &Path, mode: u32) -> io::Result<(AtomicFile, File)> {
-        if path.file_name().is_none() || path.as_os_str().as_encoded_bytes().ends_with(b"/") {
+        if path.file_name().is_none() || path.to_string_lossy().ends_with(is_separator) {
             return Err(io::Error::new(ErrorKind::InvalidInput, "expected the name of a file"));
         }
         // Open the file ourselves, so that errors do not mention the temporary name.
-        let open = |name: &Path| OpenOptions::new().write(true).create_new(true).mode(mode).open(name);
+        let open = |name: &Path| os::create_file(name, mode);
         let created =
             tempfile::Builder::new().prefix(".razz-dealer-").suffix(".part").make_in(parent_folder(path), open)?;
         let (file, temporary) = created.into_parts();
@@ -73,12 +72,12 @@ fn parent_folder(path: &Path) -> &Path {
 
 /// Syncs the parent folder, so that creating, replacing or removing `path` is durable.
 pub(super) fn sync_parent_folder(path: &Path) -> io::Result<()> {
-    File::open(parent_folder(path))?.sync_all()
+    os::sync_folder(parent_folder(path))
 }
 
 fn ensure_absent(path: &Path) -> io::Result<()> {
     match path.symlink_metadata() {
-        Ok(_) => Err(Errno::EXIST.into()),
+        Ok(_) => Err(os::already_exists_error()),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
         Err(error) => Err(error),
     }
@@ -88,6 +87,7 @@ fn ensure_absent(path: &Path) -> io::Result<()> {
 pub(super) fn check_writable(path: &Path) -> io::Result<()> {
     match path.metadata() {
         // Do not open a pipe to test it, because closing it would signal end-of-file to its reader.
+        _ if os::is_stream(path) => Ok(()),
         Ok(old) if !old.is_file() && !old.is_dir() => Ok(()),
         Ok(_) => OpenOptions::new().write(true).open(path).map(drop),
         Err(_) => AtomicFile::create_replacement(path, DEFAULT_MODE).map(drop),
@@ -99,7 +99,7 @@ pub(super) fn check_writable(path: &Path) -> io::Result<()> {
 pub(super) fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let old = path.symlink_metadata().ok();
     // Write through a link, pipe or device directly, because a rename would replace it.
-    if old.as_ref().is_some_and(|old| !old.is_file()) {
+    if old.as_ref().is_some_and(|old| !old.is_file()) || os::is_stream(path) {
         return fs::write(path, bytes);
     }
     let (pending, mut file) = match AtomicFile::create_replacement(path, DEFAULT_MODE) {
@@ -107,8 +107,8 @@ pub(super) fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
         Err(error) if error.kind() == ErrorKind::PermissionDenied => return fs::write(path, bytes),
         created => created?,
     };
-    if let Some(old) = old {
-        file.set_permissions(Permissions::from_mode(old.permissions().mode()))?;
+    if old.is_some() {
+        os::copy_permissions(path, &file, pending.temporary_path())?;
     }
     file.write_all(bytes)?;
     file.sync_all()?;

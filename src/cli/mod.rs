@@ -30,7 +30,10 @@ use std::path::PathBuf;
 use std::pin::Pin;
 use std::sync::atomic::Ordering;
 
+use anyhow::Context;
 use clap::{Parser, Subcommand};
+
+use crate::os;
 
 pub use admin::{config, health, keys, recover, tokens, void};
 pub use audit::{cards, export, proof, reconcile, show, verify};
@@ -214,7 +217,7 @@ fn run_boxed(cli: Cli) -> Pin<Box<dyn Future<Output = anyhow::Result<u8>>>> {
 }
 
 async fn dispatch(command: Command) -> anyhow::Result<u8> {
-    serve::process::disable_core_dumps()?;
+    os::disable_core_dumps().context("cannot disable core dumps, which would contain keys")?;
     let code = match command {
         Command::Serve(config) => serve::run(&config).await?,
         Command::Init(args) => Box::pin(serve::init::run(&args)).await?,

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use url::Url;
 
+use crate::os;
 use crate::postgres_url::{UrlParts, has_connection_keywords, is_secret};
 
 /// A parsed database URL.
@@ -52,9 +53,10 @@ impl DatabaseUrl {
         if text.starts_with("postgres://") || text.starts_with("postgresql://") {
             return parse_postgres_url(text).map(DatabaseUrl::Postgres).map_err(NoDatabase::Postgres);
         }
-        let in_url = text.strip_prefix("sqlite://").or_else(|| text.strip_prefix("sqlite:"));
+        let in_url =
+            text.strip_prefix("sqlite://").or_else(|| text.strip_prefix("sqlite:")).map(strip_slash_before_drive);
         let path = in_url.unwrap_or(text);
-        if path.is_empty() || looks_like_server_address(path) {
+        if path.is_empty() || looks_like_server_address(os::without_drive(path)) {
             return Err(NoDatabase::Kind(redacted_url(text).map_or_else(String::new, |url| format!(" {url:?}"))));
         }
         Ok(DatabaseUrl::Sqlite(PathBuf::from(in_url.map_or(Ok(path), parse_sqlite_path)?)))
@@ -106,6 +108,11 @@ fn parse_postgres_url(text: &str) -> Result<PostgresUrl, &'static str> {
     let asks_for_primary = parts.requires_primary()?;
     let servers = parts.server_urls()?;
     Ok(PostgresUrl { needs_primary: asks_for_primary || servers.len() > 1, servers })
+}
+
+/// Turns the path of a Windows URL such as `sqlite:///C:/razz.db` into a file path.
+fn strip_slash_before_drive(path: &str) -> &str {
+    path.strip_prefix('/').filter(|rest| os::without_drive(rest) != *rest).unwrap_or(path)
 }
 
 /// Returns whether `path` looks like a server address rather than a file: a connection string, a URL with another

@@ -49,8 +49,13 @@ pub fn read_file(text: &str) -> Result<(Vec<FileOption>, Vec<FileMistake>), File
         let before = text.get(..span.map_or(0, |span| span.start)).unwrap_or(text);
         before.matches('\n').count() + 1
     };
-    let document = Document::parse(text)
-        .map_err(|error| FileMistake { line: line(error.span()), message: error.message().to_owned() })?;
+    let document = Document::parse(text).map_err(|error| {
+        let line = line(error.span());
+        let has_backslash = text.lines().nth(line - 1).is_some_and(|text| text.contains('\\'));
+        let advice = if has_backslash { ". Write a path with backslashes in single quotes" } else { "" };
+        FileMistake { line, message: [error.message(), advice].concat() }
+    })?;
+
     let mut options = Vec::new();
     let mut mistakes = Vec::new();
     for (name, item) in document.iter() {

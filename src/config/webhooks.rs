@@ -5,6 +5,8 @@ use std::path::{Path, PathBuf};
 
 use url::{Host, Url};
 
+use crate::os::PATH_LIST_SEPARATOR;
+
 const DEFAULT_NAME: &str = "default";
 const MAX_NAME_LEN: usize = 40;
 
@@ -22,8 +24,8 @@ pub struct WebhooksConfig {
 
     /// The file with the signing secrets of the webhook NAME, one per line. Each delivery is signed with all of them,
     /// and the file is reloaded before each delivery. For several webhooks, repeat the option or separate the values
-    /// with colons.
-    #[arg(long, env = "RAZZ_WEBHOOK_SECRET_FILE", value_name = "[NAME=]FILE", value_delimiter = ':',
+    /// with colons (semicolons on Windows).
+    #[arg(long, env = "RAZZ_WEBHOOK_SECRET_FILE", value_name = "[NAME=]FILE", value_delimiter = PATH_LIST_SEPARATOR,
           value_parser = parse_named_file)]
     webhook_secret_file: Vec<Option<WebhookValue<PathBuf>>>,
 
@@ -113,7 +115,10 @@ fn parse_named_value<T>(
     if text.is_empty() {
         return Ok(None);
     }
-    let (name, value) = text.split_once('=').filter(|(name, _)| !name.contains('/')).unwrap_or((DEFAULT_NAME, text));
+    let (name, value) = text
+        .split_once('=')
+        .filter(|(name, _)| !name.contains(std::path::is_separator))
+        .unwrap_or((DEFAULT_NAME, text));
     let is_plain = name.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_'));
     if !is_plain || !(1..=MAX_NAME_LEN).contains(&name.len()) {
         return Err(format!("expected a name of 1 to {MAX_NAME_LEN} characters from a-z, 0-9, - and _ before the ="));

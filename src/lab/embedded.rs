@@ -1,11 +1,7 @@
 //! Runs the whole service inside this process, on a free port. Used by `demo`, `replay`, `load` and tests.
 
-use std::io::ErrorKind::NotFound;
 use std::net::SocketAddr;
-use std::path::PathBuf;
 use std::sync::Arc;
-use std::thread;
-use std::time::Duration;
 
 use tokio::net::TcpListener;
 use tokio::sync::oneshot;
@@ -14,32 +10,16 @@ use tokio::task::JoinHandle;
 use crate::dealer::{Dealer, Decks, Limits};
 use crate::fairness::SealingKey;
 use crate::grpc;
+use crate::os::TempFolder;
 use crate::store::Store;
 use crate::store::sqlite::SqliteStore;
 use crate::world::World;
 
-/// A temporary folder that is deleted on drop.
-struct TempFolder(PathBuf);
-
-impl Drop for TempFolder {
-    /// Deletes the folder, and retries on failure. A deletion can fail if a signal ends the command while the database
-    /// is being opened, because the database thread may add a file to the folder at the same time.
-    fn drop(&mut self) {
-        let deletion_failed = |_: &u32| std::fs::remove_dir_all(&self.0).is_err_and(|error| error.kind() != NotFound);
-        if (0..100).take_while(deletion_failed).inspect(|_| thread::sleep(Duration::from_millis(2))).count() == 100 {
-            tracing::warn!(folder = %self.0.display(), "a temporary folder could not be deleted");
-        }
-    }
-}
-
-/// Creates an empty store that leaves no files behind, even if the process is killed.
+/// Creates an empty store in a [`TempFolder`].
 pub(crate) async fn temporary_store() -> anyhow::Result<SqliteStore> {
-    let folder = TempFolder(tempfile::Builder::new().prefix("razz-dealer-").tempdir()?.keep());
-    let store = SqliteStore::open(&folder.0.join("razz-dealer.db")).await?;
-    // The store keeps its files open and can use them after they are deleted. The operating system frees their
-    // space when the process ends.
-    drop(folder);
-    Ok(store)
+    let folder = TempFolder::create()?;
+    let store = SqliteStore::open(&folder.path().join("razz-dealer.db")).await?;
+    Ok(store.with_temp_folder(Some(folder)))
 }
 
 /// Whether a service updates the reports in the background, as `razz-dealer serve` does.
@@ -58,7 +38,7 @@ pub struct Embedded {
 }
 
 impl Embedded {
-    /// Starts a service with a temporary database, which leaves no files behind even if the process is killed.
+    /// Starts a service with a temporary database. On Unix, it leaves no files behind even if the process is killed.
     ///
     /// # Errors
     /// If the database cannot be created, the random source fails, or no port is free.

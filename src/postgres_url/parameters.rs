@@ -4,7 +4,6 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::os::unix::ffi::OsStringExt;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -13,6 +12,7 @@ use percent_encoding::percent_decode_str;
 use super::UrlParts;
 use super::rules::Rule::{Ignored, NoEffect, Number, OneOf, Only, Text};
 use super::rules::{self, PARAMETERS};
+use crate::os;
 
 /// The validated values of the supported connection parameters.
 #[derive(Default)]
@@ -76,7 +76,7 @@ impl Parameters {
             self.warnings.push(format!("the variable {variable} is ignored: it must be UTF-8"));
             return None;
         }
-        value.map(OsString::into_vec)
+        value.map(OsString::into_encoded_bytes)
     }
 
     pub fn get(&self, name: &str) -> Option<&str> {
@@ -100,10 +100,10 @@ impl Parameters {
         self.get_positive_integer(name).map(|seconds| Duration::from_secs(seconds.into()))
     }
 
-    /// Returns the path in the parameter `name`. If the parameter is unset, returns the file `default` in the home
+    /// Returns the path in the parameter `name`. If the parameter is unset, returns the file `default` in libpq's
     /// folder, provided that the file exists.
     pub fn path_or_default(&self, name: &str, default: &str) -> Option<PathBuf> {
-        let default = || Some(std::env::home_dir()?.join(default)).filter(|path| path.exists());
+        let default = || Some(os::libpq_folder()?.join(default)).filter(|path| path.exists());
         self.get(name).map(PathBuf::from).or_else(default)
     }
 }

@@ -1,7 +1,7 @@
 //! Sets up logging to standard error, and to the collector if there is one. Standard output is reserved for the output
 //! of commands.
 
-use std::io::{IsTerminal, stderr};
+use std::io::stderr;
 use std::time::Duration;
 
 use opentelemetry_appender_tracing::layer::OpenTelemetryTracingBridge;
@@ -16,6 +16,7 @@ use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
 
 use super::TelemetryError;
+use crate::os;
 use crate::world::Stopwatch;
 
 /// The minimum interval between repeats of an exporter's warning, for example about an unreachable collector.
@@ -53,7 +54,7 @@ pub(super) fn start_logging(
 ) -> Result<(), TelemetryError> {
     let filter = self::parse_filter(filter)?;
     let lines = tracing_subscriber::fmt::layer().with_writer(stderr);
-    let lines = if json { lines.json().boxed() } else { lines.with_ansi(stderr().is_terminal()).boxed() };
+    let lines = if json { lines.json().boxed() } else { lines.with_ansi(os::enable_ansi(&stderr())).boxed() };
     let lines = lines.with_filter(collector.map(|_| {
         let limit = WarningThrottle::default();
         dynamic_filter_fn(move |line, _| limit.should_log(line)).with_callsite_filter(|line| {

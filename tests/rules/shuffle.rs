@@ -3,8 +3,9 @@
 //! printed.
 
 use std::fs;
+#[cfg(unix)]
 use std::os::unix::fs::PermissionsExt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use chacha20::ChaCha20Rng;
 use chacha20::rand_core::{Rng, SeedableRng};
@@ -231,11 +232,6 @@ fn key_path(folder: &tempfile::TempDir) -> PathBuf {
     folder.path().join("dealer.key")
 }
 
-fn write_key_file(path: &Path, text: &str) {
-    fs::write(path, text).expect("writes");
-    fs::set_permissions(path, fs::Permissions::from_mode(0o600)).expect("sets the mode");
-}
-
 #[test]
 fn key_file_is_created_once_with_mode_0600() {
     let folder = tempfile::tempdir().expect("a folder");
@@ -243,6 +239,7 @@ fn key_file_is_created_once_with_mode_0600() {
     let world = World::scripted(0, 1, 1);
     let created = load_or_create(&path, &world).expect("makes");
     let text = fs::read_to_string(&path).expect("reads");
+    #[cfg(unix)]
     assert_eq!(fs::metadata(&path).expect("is there").permissions().mode() & 0o7777, 0o600);
     assert!(
         text.starts_with(&format!("razz-dealer-key v1 {} ", created.current().id())) && text.ends_with('\n'),
@@ -260,6 +257,7 @@ fn key_file_is_created_once_with_mode_0600() {
 }
 
 #[test]
+#[cfg(unix)]
 fn key_file_accessible_to_others_is_rejected() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = key_path(&folder);
@@ -296,13 +294,13 @@ fn damaged_key_file_is_rejected_and_not_overwritten() {
         original.repeat(600),
     ];
     for text in damaged {
-        write_key_file(&path, &text);
+        fs::write(&path, &text).expect("writes");
         let why = load_or_create(&path, &world).expect_err("is refused");
         assert!(matches!(why, KeyFileError::Damaged { .. }), "{text}: {why}");
         assert!(!why.to_string().contains(&hex[2..10]), "the key is in no error text");
         assert_eq!(fs::read_to_string(&path).expect("reads"), text, "never overwritten");
     }
-    write_key_file(&path, &original.replace("v1", "v2"));
+    fs::write(&path, original.replace("v1", "v2")).expect("writes");
     let why = load_or_create(&path, &world).expect_err("is refused");
     assert!(matches!(why, KeyFileError::UnknownVersion { found, .. } if found == "v2"));
 }

@@ -2,6 +2,9 @@
 //! of their time waiting. They are built without optimisation, so put CPU-heavy code in `tests/support`.
 //!
 //! `cargo test` runs the quick tests, on SQLite. The others state what they need in their `#[ignore]` attribute.
+//! The tests rely on Unix signals and permissions, so Windows runs only the short ones in `tests/binary`.
+
+#![cfg(unix)]
 
 mod api;
 mod audit;

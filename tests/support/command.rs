@@ -35,7 +35,13 @@ pub fn command(args: &[&str]) -> Command {
 
 /// Builds a command like `command` does, but for the binary at the path `program`.
 pub fn command_for(program: &str, args: &[&str]) -> Command {
-    let mut command = Command::new(program);
+    // A test that runs under qemu cannot start another ARM program directly.
+    let emulator = std::env::var("RAZZ_TEST_EMULATOR").ok();
+    let mut command = Command::new(emulator.as_deref().unwrap_or(program));
+    if emulator.is_some() {
+        command.arg(program);
+    }
+
     for name in std::env::vars_os().filter_map(|(name, _)| name.into_string().ok()) {
         if name.starts_with("RAZZ_") || name.starts_with("OTEL_") || name.to_lowercase().ends_with("_proxy") {
             command.env_remove(name);

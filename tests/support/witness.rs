@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use std::fs::OpenOptions;
 use std::io::Write;
 use std::net::SocketAddr;
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 use std::sync::{Arc, LazyLock, Mutex};
 use std::time::Duration;
@@ -23,7 +22,10 @@ pub static KEY: LazyLock<Signer> = LazyLock::new(|| Signer::new("test.example/ra
 
 /// Writes [`KEY`] to `key_file`, and starts the signed log with that key.
 pub async fn start_log(store: Arc<dyn Store>, key_file: &Path) {
-    let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(key_file).expect("a new file");
+    let mut options = OpenOptions::new();
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    let mut file = options.write(true).create_new(true).open(key_file).expect("a new file");
     writeln!(file, "{}", *KEY.to_secret_text()).expect("written");
     assert_eq!(Log::new(Arc::clone(&store), vec![KEY.clone()]).sign_first_checkpoint().await, Ok(true));
     store.close().await;

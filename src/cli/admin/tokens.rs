@@ -14,6 +14,7 @@ use crate::engine::Micros;
 use crate::identity::{Caller, Role, SigningKey, TokenKeys, TokenRules};
 use crate::input;
 use crate::ledger::HOUSE;
+use crate::os;
 use crate::world::World;
 
 /// The length of a day in microseconds.
@@ -115,8 +116,7 @@ fn read_key_set(path: &Path) -> anyhow::Result<Value> {
 /// umask prevents that.
 fn replace_atomically(path: &Path, text: &str) -> anyhow::Result<()> {
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    let mode = std::os::unix::fs::PermissionsExt::from_mode(0o644);
-    let mut file = tempfile::Builder::new().permissions(mode).tempfile_in(folder)?;
+    let mut file = tempfile::Builder::new().make_in(folder, |name| os::create_file(name, 0o644))?;
     file.write_all(text.as_bytes())?;
     file.as_file().sync_all()?;
     NamedTempFile::persist(file, path)?;

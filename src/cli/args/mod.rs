@@ -35,8 +35,3 @@ pub(super) fn parse_table(text: &str) -> Result<TableId, String> {
 pub(super) fn parse_currency(text: &str) -> Result<Currency, String> {
     Currency::new(text).ok_or_else(|| format!("expected {}", Currency::EXPECTED))
 }
-
-/// Quotes a path as a single shell word.
-pub(super) fn shell_quote(path: &std::path::Path) -> String {
-    format!("'{}'", path.to_string_lossy().replace('\'', r"'\''"))
-}

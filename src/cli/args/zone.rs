@@ -3,7 +3,7 @@
 use jiff::tz::TimeZone;
 
 use crate::cli::output::warn;
-use crate::input;
+use crate::{input, os};
 
 /// Parses the value of `--time-zone`.
 pub(in crate::cli) fn parse(name: &str) -> Result<TimeZone, &'static str> {
@@ -19,7 +19,7 @@ pub(in crate::cli) fn name(zone: &TimeZone) -> &str {
 /// Returns this machine's time zone. If its name cannot be determined, prints a warning and returns UTC.
 pub(in crate::cli) fn system_zone() -> TimeZone {
     const LOCAL: &str = "/etc/localtime";
-    let setting = std::env::var("TZ").unwrap_or_else(|_| LOCAL.to_owned());
+    let setting = std::env::var("TZ").unwrap_or_else(|_| os::time_zone_setting());
     let setting = setting.trim_start_matches(':');
     if setting.is_empty() || (setting == LOCAL && !std::path::Path::new(LOCAL).exists()) {
         return TimeZone::UTC;

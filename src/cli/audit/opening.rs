@@ -5,8 +5,8 @@ use uuid::Uuid;
 use super::source::HandSource;
 use crate::cli::args::database::Mode;
 use crate::dealer::DealerError;
-use crate::pb;
 use crate::world::World;
+use crate::{os, pb};
 
 /// Options for opening a hand's deck.
 #[derive(Clone, Debug, clap::Args)]
@@ -43,7 +43,7 @@ impl OpeningArgs {
         let Some(reason) = self.reason.clone().filter(|_| self.open) else { return Ok(None) };
         let opened_by = match &self.auditor {
             Some(auditor) => auditor.clone(),
-            None => source.caller_name().await?.unwrap_or_else(login_name),
+            None => source.caller_name().await?.unwrap_or_else(os::login_name),
         };
         let request_id = hex::encode(World::system().random::<16>()?);
         Ok(Some(pb::OpenDeckOptions { opened_by, reason, request_id, quiet: self.quiet }))
@@ -67,11 +67,4 @@ pub(super) async fn open_deck(
         }
     }
     source.open_deck(pb::OpenDeckRequest { hand_id, opened_by, reason, request_id, quiet }).await
-}
-
-/// Returns the login name of the current user, or the UID if no name is set, as is common in containers.
-fn login_name() -> String {
-    let from_env =
-        ["USER", "LOGNAME"].into_iter().find_map(|name| std::env::var(name).ok().filter(|value| !value.is_empty()));
-    from_env.unwrap_or_else(|| format!("uid {}", rustix::process::getuid().as_raw()))
 }

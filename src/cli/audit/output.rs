@@ -3,13 +3,13 @@
 
 use std::fs::{File, OpenOptions};
 use std::io::{ErrorKind, Write};
-use std::os::unix::fs::FileTypeExt;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 
 use crate::cli::files::AtomicFile;
 use crate::ledger::HandId;
+use crate::os;
 
 pub(super) enum Output {
     /// Standard output, a pipe or a device. Writes to a stream cannot be undone.
@@ -30,7 +30,7 @@ impl Output {
         if matches!(path.to_str(), Some("-" | "/dev/stdout")) {
             return Ok(Output::Stream(Box::new(std::io::stdout())));
         }
-        if path.metadata().is_ok_and(|found| found.file_type().is_fifo() || found.file_type().is_char_device()) {
+        if os::is_stream(path) {
             return Ok(Output::Stream(Box::new(OpenOptions::new().write(true).open(path).with_context(name)?)));
         }
         let (pending, file) = AtomicFile::create(path, mode).with_context(name)?;

@@ -17,6 +17,7 @@ use crate::client::Address;
 use crate::config::{DatabaseUrl, PostgresConfig};
 use crate::lab::embedded::{Embedded, temporary_store};
 use crate::lab::load::{Length, Plan, Players, ServiceThreads, WatchPlan, Watchers};
+use crate::os;
 use crate::store::Store;
 use crate::store::postgres::{PostgresSettings, PostgresStore};
 use crate::world::World;
@@ -214,7 +215,7 @@ impl Rounds {
         if !repeat {
             return Rounds::Once;
         }
-        eprintln!("Ready. Press Enter to measure, or Ctrl-D to end.");
+        eprintln!("Ready. Press Enter to measure, or {} to end.", os::END_OF_INPUT_KEYS);
         Rounds::ForEachLine
     }
 

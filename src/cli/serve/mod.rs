@@ -25,6 +25,7 @@ use crate::config::{DatabaseUrl, ServeConfig};
 use crate::dealer::{Dealer, Decks, Limits};
 use crate::evidence::Verifier;
 use crate::grpc::{self, Callers, Incoming};
+use crate::os;
 use crate::telemetry::{self, Telemetry};
 use crate::world::World;
 use checks::ValidatedConfig;
@@ -56,6 +57,10 @@ pub(super) async fn run(config: &ServeConfig) -> anyhow::Result<u8> {
 
 async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result<u8> {
     let ValidatedConfig { database: url, owner, keys, log_keys, old_verifier_keys, callers, receivers } = checked;
+    if let Some(warning) = os::MISSING_PROTECTIONS {
+        tracing::warn!("{warning}");
+    }
+
     let world = World::system();
     let (incoming, address, console) = bind_listeners(config, callers).await?;
     if config.migrate && matches!(url, DatabaseUrl::Postgres(_)) {
@@ -124,7 +129,7 @@ async fn bind_listeners(
     callers: Callers,
 ) -> anyhow::Result<(Incoming, SocketAddr, Option<console::BoundConsole>)> {
     process::warn_about_access(config);
-    process::handle_sigxfsz()?;
+    os::handle_file_size_limit()?;
     let max_connections = process::max_connections(config)?;
     let listener = TcpListener::bind(config.listen).await.with_context(|| format!("address {}", config.listen))?;
     let address = listener.local_addr()?;

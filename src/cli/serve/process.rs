@@ -4,14 +4,13 @@ use std::backtrace::{Backtrace, BacktraceStatus};
 use std::io::Write;
 use std::net::SocketAddr;
 
-use anyhow::{Context, ensure};
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use anyhow::ensure;
 
 use crate::cli::exit::UNAVAILABLE;
 use crate::client::Pool;
 use crate::config::ServeConfig;
-use crate::grpc;
 use crate::world::panics;
+use crate::{grpc, os};
 
 /// The number of file descriptors reserved for things other than client connections: the database file and its
 /// write-ahead log, the standard streams, and the runtime.
@@ -19,25 +18,6 @@ const RESERVED_FILES: u64 = 64;
 /// The sockets reserved for a console's connections to its dealer. The count is doubled, because an old connection may
 /// still be closing when its replacement opens.
 pub(super) const CONSOLE_POOL_FILES: u64 = 2 * Pool::MAX_CONNECTIONS as u64;
-
-/// Keeps keys out of core dumps, and hides them from other processes of the same user.
-///
-/// # Errors
-/// If the operating system rejects the change.
-pub(in crate::cli) fn disable_core_dumps() -> anyhow::Result<()> {
-    let none = Rlimit { current: Some(0), maximum: Some(0) };
-    setrlimit(Resource::Core, none).context("cannot disable core dumps, which would contain keys")?;
-    // If core dumps are piped to a program, Linux ignores the size limit and checks only the dumpable flag.
-    #[cfg(target_os = "linux")]
-    rustix::process::set_dumpable_behavior(rustix::process::DumpableBehavior::NotDumpable)
-        .context("cannot disable core dumps, which would contain keys")?;
-    Ok(())
-}
-
-/// Handles SIGXFSZ, so that a write past the file size limit returns an error instead of killing the process.
-pub(super) fn handle_sigxfsz() -> std::io::Result<()> {
-    signal_hook::flag::register(signal_hook::consts::SIGXFSZ, std::sync::Arc::default()).map(drop)
-}
 
 /// Installs a hook that logs every panic. Unless the panic will be caught, as in a call, the process exits so that its
 /// supervisor restarts it. No data is lost, because every acknowledged command is already in the database.
@@ -114,10 +94,7 @@ pub(super) fn max_connections(config: &ServeConfig) -> anyhow::Result<u32> {
 /// # Errors
 /// If the open file limit leaves no room for a connection.
 pub(super) fn cap_to_open_file_limit(configured: u32, reserved: u64, listeners: u64) -> anyhow::Result<u32> {
-    let limit = getrlimit(Resource::Nofile);
-    // Ignore errors and keep the old limit, because some systems reject the maximum that they report.
-    let _ = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit });
-    let Some(files) = getrlimit(Resource::Nofile).current else { return Ok(configured) };
+    let Some(files) = os::raise_open_file_limit() else { return Ok(configured) };
     let room = grpc::max_connections_for(files.saturating_sub(RESERVED_FILES + reserved) / listeners);
     ensure!(room > 0, "the limit of {files} open files is too low for any connection: raise it (ulimit -n)");
     let room = u32::try_from(room).unwrap_or(u32::MAX);

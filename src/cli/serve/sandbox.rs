@@ -17,12 +17,14 @@ use tokio::sync::oneshot;
 use super::{bind_listeners, checks, process, serve_console_until, webhooks};
 use crate::cli::exit::{CLEAN, UNAVAILABLE};
 use crate::cli::output;
-use crate::cli::signals::{hangup_signal, stop_signal};
+use crate::cli::signals::stop_signal;
 use crate::config::{IdentityConfig, ServeConfig, WebhooksConfig, parse_listen_address, parse_origin};
 use crate::dealer::Dealer;
 use crate::evidence::{Signer, Verifier};
 use crate::fairness::SealingKey;
 use crate::lab::embedded::temporary_store;
+use crate::os::{self, Signal, SignalListener};
+use crate::store::Store;
 use crate::world::World;
 use crate::{grpc, telemetry};
 
@@ -102,12 +104,12 @@ pub(in crate::cli) async fn run(args: &SandboxArgs) -> anyhow::Result<u8> {
     let uses_secret = args.webhooks.webhooks(false).iter().flatten().any(|(_, _, file)| file.is_none());
     telemetry::start_local_log(&args.log)?;
     process::exit_on_panic();
-    // Install the signal handlers first, so that a signal cannot leave the database's temporary folder behind. That
-    // folder is deleted as soon as the database is open.
+    // Install the signal handlers first, so that a signal cannot leave the database's temporary folder behind.
     let stop = stop_signal()?;
-    let hangup = hangup_signal()?;
+    let mut hangup = SignalListener::new(Signal::Hangup)?;
     let (incoming, address, console) = bind_listeners(&config, callers).await?;
-    let (dealer, key) = temporary_dealer().await?;
+    let store = open_temporary_store().await?;
+    let (dealer, key) = temporary_dealer(Arc::clone(&store)).await?;
     let _webhooks = webhooks::start(&args.webhooks, receivers, dealer.log()).await?;
     let fields = [
         ("address", Some(address.to_string())),
@@ -117,28 +119,42 @@ pub(in crate::cli) async fn run(args: &SandboxArgs) -> anyhow::Result<u8> {
     ];
     let fields = fields.into_iter().filter_map(|(name, value)| Some(format!(r#""{name}": {}"#, Value::from(value?))));
     say!("{{{}}}", fields.collect::<Vec<_>>().join(", "));
+
     // The sandbox persists nothing, so shutdown does not wait for in-flight calls or streams.
-    tokio::select! {
-        () = stop => return Ok(CLEAN),
-        () = hangup => return Ok(CLEAN),
-        () = wait_for_stdin_close(), if args.until_stdin_closes => return Ok(CLEAN),
-        served = Box::pin(grpc::serve_calls(incoming, Arc::clone(&dealer), None, Box::pin(pending()))) => served?,
-        () = dealer.run(pending()) => {}
-        () = serve_console_until(console, vec![key], pending()) => {}
+    let calls = Box::pin(grpc::serve_calls(incoming, Arc::clone(&dealer), None, Box::pin(pending())));
+    let code = tokio::select! {
+        () = stop => CLEAN,
+        () = hangup.receive() => CLEAN,
+        () = wait_for_stdin_close(), if args.until_stdin_closes => CLEAN,
+        served = calls => served.map(|()| UNAVAILABLE)?,
+        () = dealer.run(pending()) => UNAVAILABLE,
+        () = serve_console_until(console, vec![key], pending()) => UNAVAILABLE,
+    };
+    if code != CLEAN {
+        tracing::error!("a server task stopped unexpectedly, so the sandbox is exiting");
     }
-    tracing::error!("a server task stopped unexpectedly, so the sandbox is exiting");
-    Ok(UNAVAILABLE)
+
+    if !os::CAN_DELETE_OPEN_FILES {
+        store.close().await;
+    }
+    Ok(code)
+}
+
+async fn open_temporary_store() -> anyhow::Result<Arc<dyn Store>> {
+    let store = temporary_store()
+        .await
+        .with_context(|| format!("the temporary database cannot be created (check {})", os::TEMP_VARIABLE))?;
+    store.use_simulated_clock(World::system()).await?;
+    Ok(Arc::new(store))
 }
 
 /// Creates a dealer whose keys exist only in memory, and returns it with the verifier key of its signed log.
-async fn temporary_dealer() -> anyhow::Result<(Arc<Dealer>, Verifier)> {
+async fn temporary_dealer(store: Arc<dyn Store>) -> anyhow::Result<(Arc<Dealer>, Verifier)> {
     let world = World::system();
-    let store = temporary_store().await.context("the temporary database cannot be created (check TMPDIR)")?;
-    store.use_simulated_clock(world.clone()).await?;
     let signer = Signer::new("razz-dealer-sandbox", &world.random()?)?;
     let verifier = signer.verifier().clone();
     let deck_key = SealingKey::new(world.random()?);
-    let dealer = Dealer::sandbox(Arc::new(store), world, deck_key.into()).with_log_keys(vec![signer]);
+    let dealer = Dealer::sandbox(store, world, deck_key.into()).with_log_keys(vec![signer]);
     dealer.log().sign_first_checkpoint().await?;
     Ok((Arc::new(dealer), verifier))
 }

@@ -14,6 +14,7 @@ use tokio::time::{Interval, MissedTickBehavior, Sleep, interval, sleep};
 use tokio_rustls::server::TlsStream;
 
 use super::memory::Budget;
+use crate::os;
 use crate::world::Stopwatch;
 
 /// The bytes that an HTTP/2 client sends first.
@@ -27,7 +28,6 @@ const READ_PERIOD: u32 = 15;
 const SHORT_READ_PERIOD: u32 = 1;
 /// How long an HTTP/1.1 client may leave data unacknowledged. HTTP/1.1 has no pings, but streams send something every
 /// 15 seconds, so a reader that has vanished is detected within 40 seconds.
-#[cfg(target_os = "linux")]
 const ACK_TIMEOUT: Duration = Duration::from_secs(20);
 /// How long to wait for the client to close its side of the connection after we close ours, in seconds.
 const CLOSE_TIMEOUT: u32 = 2;
@@ -106,9 +106,8 @@ pub(super) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {
 
 impl Stream for TcpStream {
     fn set_ack_timeout(&self) {
-        // An error can be ignored: it means that the connection is lost, so the next read fails.
-        #[cfg(target_os = "linux")]
-        let _ = socket2::SockRef::from(self).set_tcp_user_timeout(Some(ACK_TIMEOUT));
+        // On Linux, an error means that the connection is lost, so the next read fails.
+        let _ = os::set_ack_timeout(self, ACK_TIMEOUT);
     }
 }
 

@@ -11,6 +11,7 @@ use super::error::{is_busy, to_store_error};
 use super::file::{self, Schema};
 use super::lock::{WriterLock, has_writer};
 use super::read_only::{self, FileStats, PrivateCopy};
+use crate::os;
 use crate::record::Micros;
 use crate::store::StoreError;
 use crate::world::World;
@@ -266,14 +267,14 @@ impl Connection {
         }
         // Read the file's device and inode numbers only after connecting. They can change when the file is first opened
         // for writing, because an overlay file system then copies it.
-        self.identity = self.identity.or_else(|| file::file_id(self.path()));
+        self.identity = self.identity.or_else(|| os::path_id(self.path()));
         Ok(open)
     }
 
     /// Fails if the file has been deleted or replaced since it was opened, because further commits would go to the
     /// unlinked file and be lost. Reacquires the writer's lock if the lock file was deleted.
     pub async fn check_file_not_replaced(&mut self) -> Result<(), StoreError> {
-        if self.identity.is_some() && file::file_id(self.path()) != self.identity {
+        if self.identity.is_some() && os::path_id(self.path()) != self.identity {
             let path = self.path().display();
             return Err(StoreError::Unusable(format!("{path} was deleted or replaced while the dealer was running")));
         }

@@ -1,17 +1,15 @@
 //! Creates, identifies and migrates the database file.
 
-use std::fs::{File, OpenOptions};
+use std::fs::File;
 use std::io::{self, Read};
-use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
-use rustix::fs::{Access, AtFlags, CWD, accessat};
-use rustix::io::Errno;
 use sqlx::SqliteConnection;
 use sqlx::migrate::{MigrateError, Migrator};
 
 use super::error::to_store_error;
+use crate::os;
 use crate::store::{StoreError, migrations};
 
 static MIGRATIONS: LazyLock<Migrator> = LazyLock::new(migrations::sqlite_migrator);
@@ -51,14 +49,14 @@ pub(crate) enum Schema {
 
 /// Makes a path absolute, because SQLite treats some relative paths as special names rather than files.
 pub(super) fn absolute_path(path: &Path) -> Result<PathBuf, StoreError> {
-    std::path::absolute(path).map_err(|error| io_error(path, &error))
+    os::sqlite_path(path).map_err(|error| io_error(path, &error))
 }
 
 /// Creates the file with owner-only permissions if it does not exist. Returns its absolute path.
 pub(super) fn create_file_if_missing(path: &Path) -> Result<PathBuf, StoreError> {
     let path = absolute_path(path)?;
     check_not_truncated(&path)?;
-    match OpenOptions::new().write(true).create_new(true).mode(0o600).open(&path) {
+    match os::create_file(&path, os::PRIVATE_MODE) {
         Err(error) if error.kind() != io::ErrorKind::AlreadyExists => Err(io_error(&path, &error)),
         _ => Ok(path),
     }
@@ -67,7 +65,7 @@ pub(super) fn create_file_if_missing(path: &Path) -> Result<PathBuf, StoreError>
 /// Returns the path of the auxiliary file with one of the [`SUFFIXES`]. If `path` is a symbolic link, the file is next
 /// to its target.
 pub(crate) fn auxiliary_path(path: &Path, suffix: &str) -> PathBuf {
-    let mut name = path.canonicalize().unwrap_or_else(|_| path.to_owned()).into_os_string();
+    let mut name = dunce::canonicalize(path).unwrap_or_else(|_| path.to_owned()).into_os_string();
     name.push(suffix);
     name.into()
 }
@@ -84,10 +82,8 @@ pub(super) fn may_be_open(path: &Path) -> bool {
 /// Rejects a write-protected database. SQLite would open it read-only, and leave auxiliary files behind.
 pub(super) fn check_not_read_only(path: &Path) -> Result<(), StoreError> {
     let files = ["", WAL, SHM].map(|suffix| auxiliary_path(path, suffix));
-    let is_protected = |path: &&Path| {
-        matches!(accessat(CWD, *path, Access::WRITE_OK, AtFlags::EACCESS), Err(Errno::ACCESS | Errno::ROFS))
-    };
-    let protected = files.iter().map(PathBuf::as_path).chain(files[0].parent()).find(is_protected);
+    let protected =
+        files.iter().map(PathBuf::as_path).chain(files[0].parent()).find(|path| os::is_write_protected(path));
     protected.map_or(Ok(()), |path| Err(read_only_error(path)))
 }
 
@@ -133,11 +129,6 @@ fn check_not_truncated(path: &Path) -> Result<(), StoreError> {
             .then_some("the end of the file is cut off")
     };
     what.map_or(Ok(()), |what| Err(StoreError::Corrupt(format!("{what}; restore the database from a backup"))))
-}
-
-/// Returns the device and inode numbers, which distinguish the file from a replacement at the same path.
-pub(super) fn file_id(path: &Path) -> Option<(u64, u64)> {
-    std::fs::metadata(path).ok().map(|file| (file.dev(), file.ino()))
 }
 
 /// Whether the file could be a database of this service. [`detect_schema`] does the definitive check.

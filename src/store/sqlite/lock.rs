@@ -1,16 +1,16 @@
 //! The lock that allows only one process to write. SQLite's own locks are not enough, because they last for only one
 //! transaction. A dealer's caches are valid only if no other process writes for as long as the dealer runs.
 //!
-//! The lock is a `flock`, so it is released when its process exits. It uses a separate file, because on macOS and NFS a
-//! `flock` on the database would conflict with SQLite's `fcntl` locks.
+//! The lock is released when its process exits. It uses a separate file, because on macOS, Windows and NFS a lock on
+//! the database would conflict with SQLite's own locks.
 
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io;
-use std::os::unix::fs::{MetadataExt, OpenOptionsExt, fchown};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use super::file;
+use crate::os;
 use crate::store::StoreError;
 
 /// The number of attempts to acquire the lock. Retrying gives an exiting process a quarter of a second to release the
@@ -44,21 +44,14 @@ impl WriterLock {
     }
 
     fn try_acquire(database: &Path, path: &Path) -> io::Result<Option<WriterLock>> {
-        let database_metadata = fs::metadata(database)?;
-        let file =
-            match OpenOptions::new().write(true).create_new(true).mode(database_metadata.mode() & 0o660).open(path) {
-                Ok(file) => {
-                    // Give the lock file the same owner as the database file. Otherwise a lock file left by a killed
-                    // root process would lock out the database's owner. This call may fail unless we run as root.
-                    let _ = fchown(&file, Some(database_metadata.uid()), Some(database_metadata.gid()));
-                    file
-                }
-                Err(error) if error.kind() != io::ErrorKind::AlreadyExists => return Err(error),
-                Err(_) => match OpenOptions::new().write(true).open(path) {
-                    Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-                    opened => opened?,
-                },
-            };
+        let file = match os::create_lock_file(path, database) {
+            Ok(file) => file,
+            Err(error) if error.kind() != io::ErrorKind::AlreadyExists => return Err(error),
+            Err(_) => match OpenOptions::new().write(true).open(path) {
+                Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+                opened => opened?,
+            },
+        };
         match file.try_lock() {
             // The previous holder may have deleted the file since we opened it.
             Ok(()) => Ok(Some(WriterLock { path: path.to_owned(), file }).filter(WriterLock::is_lock_file_unchanged)),
@@ -69,7 +62,7 @@ impl WriterLock {
 
     /// Whether the lock's path still refers to the locked file.
     pub fn is_lock_file_unchanged(&self) -> bool {
-        self.file.metadata().is_ok_and(|locked| file::file_id(&self.path) == Some((locked.dev(), locked.ino())))
+        os::file_id(&self.file).is_some_and(|locked| os::path_id(&self.path) == Some(locked))
     }
 }
 

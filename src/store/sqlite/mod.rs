@@ -47,6 +47,7 @@ use super::{
 };
 use crate::engine::PlayerId;
 use crate::ledger::{HandId, TableId};
+use crate::os::{self, TempFolder};
 use crate::record::{Hash, Micros, Sealed, Seq, Tip};
 use crate::world::World;
 pub(crate) use backup::{BackupSummary, back_up};
@@ -72,6 +73,8 @@ pub struct SqliteStore {
     /// Whether a commit has failed because of an outage or `check_writable` has failed to write, and no trial write has
     /// succeeded since.
     has_failed: AtomicBool,
+    /// The folder of a temporary database, if it cannot be deleted until the store is closed.
+    temp_folder: Mutex<Option<TempFolder>>,
 }
 
 impl SqliteStore {
@@ -103,8 +106,17 @@ impl SqliteStore {
     #[doc(hidden)]
     pub async fn open_reader(path: &Path) -> Result<SqliteStore, StoreError> {
         file::validate_database_file(path)?;
-        let (connection, _copy) = Box::pin(Connection::open_migrated_reader(path)).await?;
-        SqliteStore::from_connection(connection).await
+        let (connection, copy) = Box::pin(Connection::open_migrated_reader(path)).await?;
+        Ok(SqliteStore::from_connection(connection).await?.with_temp_folder(copy.map(|copy| copy.0)))
+    }
+
+    /// Takes the folder that contains this store's files, and deletes it as early as the system allows. On Unix that is
+    /// now: the store keeps using its open files, and the system frees their space when the process ends.
+    pub(crate) fn with_temp_folder(mut self, folder: Option<TempFolder>) -> SqliteStore {
+        if !os::CAN_DELETE_OPEN_FILES {
+            *self.temp_folder.get_mut() = folder;
+        }
+        self
     }
 
     /// Timestamps records with `clock`, and stops commits from waiting for the disk. Use this only on a temporary
@@ -123,7 +135,15 @@ impl SqliteStore {
         let connection = Arc::new(Mutex::new(connection));
         let (queue, received) = mpsc::channel(QUEUE_CAPACITY);
         tokio::spawn(writer::run_writer(Arc::clone(&connection), received));
-        Ok(SqliteStore { connection, lists, slow_reads, is_writer, queue, has_failed: AtomicBool::default() })
+        Ok(SqliteStore {
+            connection,
+            lists,
+            slow_reads,
+            is_writer,
+            queue,
+            has_failed: AtomicBool::default(),
+            temp_folder: Mutex::default(),
+        })
     }
 
     /// Reads one page of a list, without blocking commands.
@@ -308,6 +328,7 @@ impl Store for SqliteStore {
         for connection in [&self.slow_reads, &self.lists, &*self.connection] {
             connection.lock().await.close().await;
         }
+        *self.temp_folder.lock().await = None;
     }
 }
 

@@ -6,16 +6,15 @@
 
 use std::fs::{self, File};
 use std::io::{self, Read};
-use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
-use rustix::process::{Flock, FlockType, fcntl_getlk};
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use sqlx::sqlite::SqliteConnectOptions;
-use tempfile::TempDir;
 
 use super::file::{self, JOURNAL, SHM, WAL};
 use super::lock::has_writer;
+use crate::os::{self, TempFolder};
 use crate::store::StoreError;
 
 /// The size of the write-ahead log's header. A log of this size contains no commits.
@@ -84,8 +83,8 @@ pub(super) fn connect_options(usual: &SqliteConnectOptions) -> (SqliteConnectOpt
         // With `readonly_shm`, SQLite builds the write-ahead log's index in memory. SQLite still takes locks, and
         // notices if a dealer starts.
         (DatabaseState::Killed, Some(path)) => {
-            let path = path.replace('%', "%25").replace('?', "%3f").replace('#', "%23");
-            (options.read_only(true).filename(format!("file://{path}?readonly_shm=1")), None)
+            let path = utf8_percent_encode(path, NON_ALPHANUMERIC);
+            (options.read_only(true).filename(format!("file:{path}?readonly_shm=1")), None)
         }
         _ => (options, None),
     }
@@ -112,16 +111,13 @@ pub(super) async fn check_no_hidden_writer(path: &Path) -> Result<(), StoreError
 }
 
 fn is_locked(path: &Path) -> io::Result<bool> {
-    let mut file = File::open(path)?;
     let mut header = [0; WRITE_VERSION_OFFSET + 1];
-    file.read_exact(&mut header)?;
-    // With a write-ahead log, even a writer holds only a shared lock.
-    let wanted = if header[WRITE_VERSION_OFFSET] == 2 { FlockType::WriteLock } else { FlockType::ReadLock };
-    Ok(fcntl_getlk(&file, &Flock::from(wanted))?.is_some())
+    File::open(path)?.read_exact(&mut header)?;
+    os::has_sqlite_writer(path, header[WRITE_VERSION_OFFSET] == 2)
 }
 
 /// A temporary copy of a database, which can safely be recovered and migrated. It is deleted on drop.
-pub(super) struct PrivateCopy(TempDir);
+pub(super) struct PrivateCopy(pub TempFolder);
 
 impl PrivateCopy {
     /// Copies the database, or returns `None` if it changed during the copy. This process must not have the database
@@ -130,13 +126,12 @@ impl PrivateCopy {
         let failed = |error: io::Error| {
             StoreError::Unreachable(format!(
                 "cannot create a temporary copy in {} to recover or upgrade the database: {error}; \
-                 the database files must be readable, and TMPDIR must have enough space for them",
-                std::env::temp_dir().display()
+                 the database files must be readable, and {} must have enough space for them",
+                std::env::temp_dir().display(),
+                os::TEMP_VARIABLE
             ))
         };
-        let private = fs::Permissions::from_mode(0o700);
-        let folder = tempfile::Builder::new().prefix("razz-dealer-").permissions(private).tempdir();
-        let copy = PrivateCopy(folder.map_err(failed)?);
+        let copy = PrivateCopy(TempFolder::create().map_err(failed)?);
         let stats = FileStats::capture(path);
         let (from, to) = (path.to_owned(), copy.path());
         // Copy on a blocking thread, so that a signal can still cancel this future and delete the folder.

@@ -86,5 +86,5 @@ impl Script {
 /// Parses the rule numbers from a header such as `# R19 R21: ...`.
 fn parse_header(line: &str) -> Option<Vec<u8>> {
     let (rules, _) = line.strip_prefix("# ")?.split_once(':')?;
-    rules.split_whitespace().map(|rule| rule.strip_prefix('R')?.parse().ok()).collect()
+    rules.split_whitespace().map(|rule| rule.strip_prefix('R')?.parse::<u8>().ok()).collect()
 }

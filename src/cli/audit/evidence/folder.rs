@@ -11,13 +11,14 @@ use super::{
     EvidenceArgs, FETCH_TIMEOUT, RETRY_DELAY, has_error_reason, print_verify_hint, wait_for_evidence, without_receipt,
 };
 use crate::cli::args::database::Mode;
-use crate::cli::args::{error_hints, shell_quote};
+use crate::cli::args::error_hints;
 use crate::cli::audit::source::{HandSource, error_reason};
 use crate::cli::audit::verify::read_receipts;
 use crate::cli::exit::{CLEAN, FINDING, UNAVAILABLE, exit_code};
 use crate::cli::files::{AtomicFile, DEFAULT_MODE, PRIVATE_MODE};
 use crate::cli::output::{in_words, warn};
 use crate::evidence::receipts::Receipts;
+use crate::os::shell_quote;
 use crate::pb;
 
 /// The characters that are percent-encoded in file names, because a player ID can contain slashes.

@@ -8,13 +8,14 @@ use tokio::time::{sleep, timeout};
 use uuid::Uuid;
 
 use super::{FETCH_TIMEOUT, RETRY_DELAY, has_error_reason};
-use crate::cli::args::{error_hints, shell_quote};
+use crate::cli::args::error_hints;
 use crate::cli::audit::source::{HandSource, error_reason};
 use crate::cli::audit::verify::{format_hand_list, hand_list};
 use crate::cli::output::{in_words, warn};
 use crate::engine::PlayerId;
 use crate::evidence::receipts::{Receipt, Receipts, TableHandNumber};
 use crate::ledger::{HandId, TableId};
+use crate::os::shell_quote;
 use crate::pb;
 
 /// The search starts this long before the first receipt, because the player may have started their cutting program

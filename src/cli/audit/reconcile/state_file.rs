@@ -62,7 +62,7 @@ impl StateFile {
         let opened = async {
             // Resolve symlinks, because `replace` is not atomic for a symlink, so a killed run could leave a partial
             // file.
-            let path = path.canonicalize().unwrap_or_else(|_| path.to_owned());
+            let path = dunce::canonicalize(path).unwrap_or_else(|_| path.to_owned());
             match path.symlink_metadata() {
                 Ok(found) => ensure!(found.is_file(), "the path is not a regular file"),
                 // The state file does not exist yet. If its lock file does, the first check may still be running, so
@@ -97,7 +97,8 @@ impl StateFile {
 /// Waits for an exclusive lock on `path`. Without the lock, an incremental check that finishes after a concurrent full
 /// check would overwrite the full check's findings.
 async fn acquire_lock(path: &Path, name: &str) -> std::io::Result<File> {
-    let file = File::options().append(true).create(true).open(path)?;
+    // Windows cannot lock a file that is open only for appending.
+    let file = File::options().write(true).create(true).truncate(false).open(path)?;
     let mut has_warned = false;
     loop {
         match file.try_lock() {

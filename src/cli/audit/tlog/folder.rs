@@ -14,9 +14,9 @@ use crate::cli::audit::checkpoint_files::{
 };
 use crate::cli::files;
 use crate::evidence::{Checkpoint, Verifier, saved};
-use crate::input;
 use crate::text::escape_line;
 use crate::tlog::watcher::Alarm;
+use crate::{input, os};
 
 /// The number of recent checkpoints that are always kept. Older ones are pruned to one per [`PRUNED_SPACING`], because
 /// a checkpoint vouches for all earlier ones. The older ones that remain show when an entry was first signed.
@@ -34,7 +34,7 @@ impl WatcherFolder {
     pub fn open(path: &Path) -> anyhow::Result<Option<WatcherFolder>> {
         let context = || format!("folder {}", path.display());
         create_folder(path).with_context(context)?;
-        let lock = File::open(path).with_context(context)?;
+        let lock = os::open_folder_lock(path).with_context(context)?;
         // Lock the folder, because two watchers could accept different branches of a fork. Ignore other errors, because
         // some network file systems do not support locks.
         if let Err(TryLockError::WouldBlock) = lock.try_lock() {

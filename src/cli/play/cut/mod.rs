@@ -8,13 +8,14 @@ use std::path::PathBuf;
 use anyhow::Context;
 
 use crate::cli::args::access::AccessArgs;
-use crate::cli::args::{parse_player, parse_table, shell_quote};
+use crate::cli::args::{parse_player, parse_table};
 use crate::cli::exit::CLEAN;
 use crate::cli::signals::stop_signal;
 use crate::client::{Address, Client};
 use crate::cutter::{Cutter, run_cutter};
 use crate::engine::PlayerId;
 use crate::ledger::TableId;
+use crate::os::shell_quote;
 use crate::pb;
 use printer::Printer;
 

@@ -1,8 +1,7 @@
 //! Reads and writes the receipts file. It is append-only, so cutting programs for several tables can share it.
 
 use std::fs::OpenOptions;
-use std::io::{self, Write};
-use std::os::unix::fs::FileExt;
+use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::path::Path;
 
 use anyhow::{Context, ensure};
@@ -34,7 +33,8 @@ pub(super) fn append(path: &Path, lines: &str) -> io::Result<()> {
     let size = file.metadata()?.len();
     let mut start = [0; 2];
     if size >= 2 {
-        file.read_exact_at(&mut start, 0)?;
+        file.rewind()?;
+        file.read_exact(&mut start)?;
     }
     // Finish any incomplete last line first. Another program that shares the file may have crashed in the middle of a
     // line, or even of a UTF-16 code unit.
@@ -42,7 +42,8 @@ pub(super) fn append(path: &Path, lines: &str) -> io::Result<()> {
     let mut last = newline.clone();
     let width = newline.len() as u64;
     if let Some(at) = size.checked_sub(width) {
-        file.read_exact_at(&mut last, at)?;
+        file.seek(SeekFrom::Start(at))?;
+        file.read_exact(&mut last)?;
     }
     let mut bytes = vec![0; usize::from(!size.is_multiple_of(width))];
     if last != newline || !bytes.is_empty() {

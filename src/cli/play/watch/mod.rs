@@ -11,14 +11,13 @@ use std::io::{ErrorKind, Write};
 use std::time::Duration;
 
 use anyhow::Context;
-use signal_hook::consts::SIGTSTP;
-use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::mpsc::Receiver;
 
 use crate::cli::args::access::AccessArgs;
 use crate::cli::exit::CLEAN;
 use crate::cli::output::warn;
 use crate::client::{Address, Client, Failed, follow};
+use crate::os::{Signal, SignalListener};
 use crate::pb;
 use crate::record::Micros;
 use crate::text::escape_for_terminal;
@@ -83,8 +82,8 @@ async fn find_newest_table(client: &mut Client, as_player: &str) -> anyhow::Resu
 
 /// Draws the table on the screen, and redraws it after each change.
 async fn draw_updates(mut updates: Updates, mut screen: Screen) -> anyhow::Result<u8> {
-    let mut resized = signal(SignalKind::window_change())?;
-    let mut suspended = signal(SignalKind::from_raw(SIGTSTP))?;
+    let mut resized = SignalListener::new(Signal::Resize)?;
+    let mut suspended = SignalListener::new(Signal::Suspend)?;
     let world = World::system();
     let mut frames = tokio::time::interval(REDRAW_INTERVAL);
     let mut latest = None;
@@ -104,8 +103,8 @@ async fn draw_updates(mut updates: Updates, mut screen: Screen) -> anyhow::Resul
                 None => return Ok(CLEAN),
             },
             _ = frames.tick() => {}
-            _ = resized.recv() => {}
-            _ = suspended.recv() => screen.suspend()?,
+            () = resized.receive() => {}
+            () = suspended.receive() => screen.suspend()?,
         }
         let (width, height) = Screen::size();
         let lines = match &mut latest {

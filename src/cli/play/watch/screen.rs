@@ -1,12 +1,9 @@
 //! Controls the terminal in full-screen mode.
 
-use std::io::{self, IsTerminal, Write};
-
-use rustix::termios::{LocalModes, OptionalActions, Termios, tcgetattr, tcgetwinsize, tcsetattr};
-use signal_hook::consts::SIGTSTP;
-use signal_hook::low_level::emulate_default_handler;
+use std::io::{self, Write};
 
 use super::text::Line;
+use crate::os::{self, InputSettings};
 
 /// Switches to the alternate screen, which preserves the normal screen's text. Also hides the cursor and disables line
 /// wrapping.
@@ -21,7 +18,7 @@ pub(super) struct Screen {
     /// The text currently on the screen.
     shown: String,
     /// The original terminal settings, or `None` if standard input is not a terminal.
-    original_settings: Option<Termios>,
+    original_settings: Option<InputSettings>,
 }
 
 impl Screen {
@@ -30,20 +27,19 @@ impl Screen {
     /// # Errors
     /// If the terminal cannot be written to.
     pub fn open() -> io::Result<Option<Screen>> {
-        if !io::stdout().is_terminal() {
+        if !os::enable_ansi(&io::stdout()) {
             return Ok(None);
         }
         // See no-color.org for the `NO_COLOR` convention.
         let colours = std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty());
-        let mut screen = Screen { colours, shown: String::new(), original_settings: tcgetattr(io::stdin()).ok() };
+        let mut screen = Screen { colours, shown: String::new(), original_settings: InputSettings::read() };
         screen.enter()?;
         Ok(Some(screen))
     }
 
     /// Returns the terminal's size in columns and rows.
     pub fn size() -> (usize, usize) {
-        let size = tcgetwinsize(io::stdout()).map(|size| (size.ws_col.into(), size.ws_row.into()));
-        size.ok().filter(|&(columns, rows)| columns > 0 && rows > 0).unwrap_or(DEFAULT_SIZE)
+        os::terminal_size().filter(|&(columns, rows)| columns > 0 && rows > 0).unwrap_or(DEFAULT_SIZE)
     }
 
     /// Replaces the contents of the screen with `lines`.
@@ -68,15 +64,14 @@ impl Screen {
     /// If the terminal cannot be written to.
     pub fn suspend(&mut self) -> io::Result<()> {
         self.leave()?;
-        emulate_default_handler(SIGTSTP)?;
+        os::suspend_process()?;
         self.enter()
     }
 
     fn enter(&mut self) -> io::Result<()> {
-        if let Some(mut quiet) = self.original_settings.clone() {
+        if let Some(settings) = &self.original_settings {
             // Disable echo, or typed characters would appear in the middle of the table.
-            quiet.local_modes.remove(LocalModes::ECHO);
-            tcsetattr(io::stdin(), OptionalActions::Now, &quiet)?;
+            settings.disable_echo()?;
         }
         self.shown.clear();
         write_and_flush(ENTER_FULL_SCREEN)
@@ -84,7 +79,7 @@ impl Screen {
 
     fn leave(&self) -> io::Result<()> {
         if let Some(before) = &self.original_settings {
-            tcsetattr(io::stdin(), OptionalActions::Now, before)?;
+            before.restore()?;
         }
         write_and_flush(LEAVE_FULL_SCREEN)
     }

@@ -1,7 +1,7 @@
 //! The files that `init` creates. Each is written atomically, and an existing file is never replaced.
 
-use std::fs::{DirBuilder, File, TryLockError};
-use std::os::unix::fs::DirBuilderExt;
+use std::fs::{File, TryLockError};
+use std::io;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, ensure};
@@ -19,7 +19,7 @@ use crate::evidence::Signer;
 use crate::history::rfc3339;
 use crate::identity::{Caller, Role, SigningKey, TokenRules};
 use crate::world::World;
-use crate::{input, keyfile};
+use crate::{input, keyfile, os};
 
 pub(super) const CONFIG: &str = "razz.toml";
 pub(super) const DATABASE: &str = "razz.db";
@@ -45,15 +45,18 @@ impl Folder {
     /// Creates the folder if it is missing and locks it, waiting for any other `init` that holds the lock.
     pub fn lock(path: &Path) -> anyhow::Result<Folder> {
         let path = make_absolute(path)?;
-        // Reject colons, because the `key-file` option uses them to separate paths.
-        let is_usable =
-            path.to_str().is_some_and(|text| !text.contains(|letter: char| letter == ':' || letter.is_control()));
-        ensure!(is_usable, "the path must be valid UTF-8, without colons or control characters");
+        // The `key-file` option would split a path that contains the separator.
+        let separator = os::PATH_LIST_SEPARATOR;
+        let is_usable = path.to_str().is_some_and(|text| !text.contains(separator) && !text.contains(char::is_control));
+        let separators = if separator == ':' { "colons" } else { "semicolons" };
+        ensure!(is_usable, "the path must be valid UTF-8, without {separators} or control characters");
+
         if !path.is_dir() {
-            DirBuilder::new().recursive(true).mode(0o700).create(&path).context("the folder cannot be created")?;
+            create_private_folders(&path).context("the folder cannot be created")?;
             files::sync_parent_folder(&path)?;
         }
-        let lock = File::open(&path)?;
+
+        let lock = os::open_folder_lock(&path)?;
         // Ignore lock errors, since some network file systems cannot lock a folder. One of two concurrent runs may then
         // fail, but no file is overwritten.
         if let Err(TryLockError::WouldBlock) = lock.try_lock() {
@@ -170,9 +173,22 @@ impl Folder {
     }
 }
 
+/// Creates a folder and its missing parents.
+fn create_private_folders(path: &Path) -> io::Result<()> {
+    if let Some(parent) = path.parent().filter(|parent| !parent.exists()) {
+        create_private_folders(parent)?;
+    }
+
+    match os::create_private_folder(path) {
+        // Another `init` has just created the folder.
+        Err(error) if error.kind() == io::ErrorKind::AlreadyExists && path.is_dir() => Ok(()),
+        created => created,
+    }
+}
+
 /// Makes `path` absolute and resolves `..`, so that the path stays valid if the working directory is removed. Symlinks
 /// after the last `..` are not resolved, because renewing a certificate may point such a link at a new file.
-pub(super) fn make_absolute(path: &Path) -> std::io::Result<PathBuf> {
+pub(super) fn make_absolute(path: &Path) -> io::Result<PathBuf> {
     let path = std::path::absolute(path)?;
     let Some(parent) = path.ancestors().find(|prefix| prefix.ends_with("..")) else { return Ok(path) };
     Ok(parent.canonicalize()?.components().chain(path.components().skip(parent.components().count())).collect())

@@ -8,7 +8,7 @@ mod database;
 mod folder;
 mod options;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf, is_separator};
 
 use anyhow::{Context, ensure};
 
@@ -20,8 +20,8 @@ use crate::cli::exit::CLEAN;
 use crate::cli::files::PRIVATE_MODE;
 use crate::cli::output::warn;
 use crate::config::{DatabaseUrl, ServeConfig};
-use crate::keyfile;
 use crate::text::escape_for_terminal;
+use crate::{keyfile, os};
 
 pub(in crate::cli) const HELP: &str = "\
 This command accepts the options of `serve`, and writes them to DIR/razz.toml with access control enabled. It never
@@ -58,7 +58,7 @@ pub(in crate::cli) async fn run(args: &InitArgs) -> anyhow::Result<u8> {
     ensure!(args.config.is_none(), "init writes DIR/{CONFIG} and reads no configuration file: remove --config");
     // Reject a URL given as the folder, because later messages quote the folder and a URL can contain a password.
     ensure!(
-        !args.folder.to_string_lossy().contains(":/"),
+        !os::without_drive(&args.folder.to_string_lossy()).contains(":/"),
         "the argument must be a folder, not a URL: use `razz-dealer init DIR --database URL`"
     );
     let mut options = args.options.with_absolute_paths()?;
@@ -123,7 +123,7 @@ fn print_summary(folder: &Folder, config: &ServeConfig, database: &DatabaseUrl, 
         warn(&format!("warning: {CONFIG} does not include {names}: set them for the dealer too, or extend its URL"));
     }
     say!("The database {} is ready, and its signed log is started.", escape_for_terminal(&database.to_string()));
-    say!("\nFiles in {}:", folder.display_path("").trim_end_matches('/'));
+    say!("\nFiles in {}:", folder.display_path("").trim_end_matches(is_separator));
     let describe = |name: &str, text: &str| say!("  {name:17}{text}");
     describe(CONFIG, "The options of `serve`, with access control on.");
     describe(DECK_KEY, "Encrypts the decks. It cannot be replaced: without it, no stored deck can be opened.");
@@ -139,5 +139,5 @@ fn print_summary(folder: &Folder, config: &ServeConfig, database: &DatabaseUrl, 
 
 fn shell_quote_if_needed(word: &str) -> String {
     let is_plain = word.chars().all(|letter| letter.is_alphanumeric() || "/._-".contains(letter));
-    if is_plain { word.to_owned() } else { format!("'{}'", word.replace('\'', r"'\''")) }
+    if is_plain { word.to_owned() } else { os::shell_quote(Path::new(word)) }
 }

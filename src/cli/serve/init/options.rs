@@ -1,7 +1,7 @@
 //! The options of `serve` that `init` writes to the configuration file.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, is_separator};
 
 use anyhow::{Context, bail, ensure};
 use clap::error::ErrorKind;
@@ -13,6 +13,7 @@ use toml_edit::Value;
 use super::folder::{CONFIG, DATABASE, DECK_KEY, Folder, LOG_KEY, TOKEN_KEYS, VERIFIER_KEY};
 use crate::cli::output::warn;
 use crate::config::{DatabaseUrl, ServeConfig, load_file, read_file};
+use crate::os;
 
 /// The options of `serve` that `init` rejects, each with the reason.
 const REJECTED_OPTIONS: [(&str, &str); 4] = [
@@ -159,7 +160,9 @@ impl Options {
             !key_files.is_empty() || folder.has_file(VERIFIER_KEY),
             "init did not write this file: use an empty folder"
         );
-        if let Some(lost) = key_files.iter().flat_map(|list| list.split(':')).find(|path| !Path::new(path).exists()) {
+        if let Some(lost) =
+            key_files.iter().flat_map(|list| list.split(os::PATH_LIST_SEPARATOR)).find(|path| !Path::new(path).exists())
+        {
             bail!("the configured key file {lost} is missing: restore it from a backup, or correct the path");
         }
         let own_key = folder.path(DECK_KEY).canonicalize().ok();
@@ -187,7 +190,7 @@ fn make_value_absolute(option: &str, value: &str) -> anyhow::Result<String> {
             DatabaseUrl::Sqlite(path) => absolute_path_string(path),
             DatabaseUrl::Postgres(_) => make_url_paths_absolute(value),
         },
-        "webhook-secret-file" => match value.split_once('=').filter(|(name, _)| !name.contains('/')) {
+        "webhook-secret-file" => match value.split_once('=').filter(|(name, _)| !name.contains(is_separator)) {
             Some((name, file)) => Ok(format!("{name}={}", absolute_path_string(file)?)),
             None => absolute_path_string(value),
         },

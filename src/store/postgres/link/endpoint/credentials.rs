@@ -1,6 +1,6 @@
 //! Loads the password and locates the TLS files. As in libpq, this is repeated for each new connection.
 
-use std::os::unix::fs::PermissionsExt;
+use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use sqlx::postgres::{PgConnectOptions, PgSslMode};
@@ -9,8 +9,12 @@ use super::address::Address;
 use super::login::Login;
 use super::tls::TlsSettings;
 use super::tunnel::Tunnel;
-use crate::input;
 use crate::postgres_url::Parameters;
+use crate::{input, os};
+
+const NEEDS_UNIX_SOCKET: &str = "on Windows, a Postgres connection supports only a host, a port, a role, a password \
+    and sslmode. Unix sockets, certificate files, other TLS or login settings, keepalives and some characters in \
+    passwords need Linux or macOS. Run this command there, or reach a running dealer with --connect";
 
 /// The parameters from which a server's credentials are loaded.
 pub(super) struct CredentialSources {
@@ -50,6 +54,10 @@ impl CredentialSources {
         let mode = tls.mode;
         let password = String::from_utf8_lossy(&bytes).into_owned();
         let tunnel = Tunnel::new_if_needed(parameters, address, tls, Login::new(parameters, role, bytes)?);
+        if !os::HAS_UNIX_SOCKETS && (tunnel.is_some() || address.is_socket()) {
+            return Err(NEEDS_UNIX_SOCKET.to_owned());
+        }
+
         Ok(Credentials { mode, password, tunnel, warnings })
     }
 
@@ -60,7 +68,7 @@ impl CredentialSources {
         let wanted: [&[&str]; 4] = [&hosts, &[&port], &[&self.database], &[&self.role]];
         let named = self.parameters.get("passfile").map(PathBuf::from);
         let read = |path: PathBuf| find_password(&path, wanted).map_err(|warning| warnings.push(warning)).ok()?;
-        named.into_iter().chain(std::env::home_dir().map(|home| home.join(".pgpass"))).find_map(read)
+        named.into_iter().chain(os::libpq_password_file()).find_map(read)
     }
 }
 
@@ -73,7 +81,8 @@ pub(super) fn find_password(path: &Path, wanted: [&[&str]; 4]) -> Result<Option<
     if !metadata.is_file() {
         return Err(ignored("it must be a plain file"));
     }
-    if metadata.permissions().mode() & 0o077 != 0 {
+    let mode = File::open(path).and_then(|file| os::file_mode(&file)).map_err(|error| ignored(&error.to_string()))?;
+    if !os::is_private(mode) {
         return Err(ignored("only its owner may have access"));
     }
     let text = input::read_and_decode_file(path).map_err(|error| ignored(&error.to_string()))?;

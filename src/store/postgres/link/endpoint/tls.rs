@@ -41,7 +41,7 @@ pub(super) struct TlsSettings {
 
 impl TlsSettings {
     pub fn root_file(parameters: &Parameters) -> Option<PathBuf> {
-        parameters.path_or_default("sslrootcert", ".postgresql/root.crt")
+        parameters.path_or_default("sslrootcert", "root.crt")
     }
 
     /// Parses the TLS parameters. As in libpq, a Unix socket never uses TLS.
@@ -65,11 +65,9 @@ impl TlsSettings {
             }
             (_, None) => TrustedRoots::Any,
         };
-        let crl_file = parameters
-            .path_or_default("sslcrl", ".postgresql/root.crl")
-            .filter(|_| !matches!(roots, TrustedRoots::Any));
-        let certificate = parameters.path_or_default("sslcert", ".postgresql/postgresql.crt");
-        let key = parameters.path_or_default("sslkey", ".postgresql/postgresql.key");
+        let crl_file = parameters.path_or_default("sslcrl", "root.crl").filter(|_| !matches!(roots, TrustedRoots::Any));
+        let certificate = parameters.path_or_default("sslcert", "postgresql.crt");
+        let key = parameters.path_or_default("sslkey", "postgresql.key");
         let has_identity = certificate.is_some() || key.is_some();
         let is_off = matches!(mode, PgSslMode::Disable);
         let identity = match (certificate.filter(|_| !is_off && !parameters.has_value("sslcertmode", "disable")), key) {

@@ -5,23 +5,21 @@
 //! something that sqlx lacks, or if sqlx cannot use the password.
 
 use std::io;
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use rustls_pki_types::{CertificateDer, ServerName};
 use socket2::{SockRef, TcpKeepalive};
 use sqlx::postgres::{PgConnectOptions, PgSslMode};
-use tempfile::TempDir;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
-use tokio::net::{TcpStream, UnixListener, UnixStream};
+use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
 use super::address::Address;
 use super::login::Login;
 use super::tls::TlsSettings;
+use crate::os::{self, LocalListener};
 use crate::postgres_url::Parameters;
-use crate::world::World;
 
 /// The `SSLRequest` message, which asks the server to start TLS.
 const SSL_REQUEST: [u8; 8] = [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f];
@@ -83,8 +81,8 @@ impl Tunnel {
         connect: &impl Fn(PgConnectOptions) -> F,
     ) -> Result<T, sqlx::Error> {
         let (mut server, certificate) = self.dial(options.get_ssl_mode()).await?;
-        let listener = LocalListener::new(options.get_port())?;
-        let opened = connect(options.socket(&listener.folder).ssl_mode(PgSslMode::Disable));
+        let listener = LocalListener::bind(&format!(".s.PGSQL.{}", options.get_port()))?;
+        let opened = connect(options.socket(listener.folder()).ssl_mode(PgSslMode::Disable));
         let relayed = async move {
             let mut driver = listener.accept().await?;
             self.login.relay_login_messages(&mut driver, &mut *server, certificate.as_ref()).await?;
@@ -98,7 +96,7 @@ impl Tunnel {
     async fn dial(&self, mode: PgSslMode) -> Result<(Box<dyn Stream>, Option<CertificateDer<'static>>), sqlx::Error> {
         let Address { host, name, port } = &self.address;
         if self.address.is_socket() {
-            return Ok((Box::new(UnixStream::connect(format!("{host}/.s.PGSQL.{port}")).await?), None));
+            return Ok((Box::new(os::connect_unix_socket(&format!("{host}/.s.PGSQL.{port}")).await?), None));
         }
         let mut tcp = TcpStream::connect((host.as_str(), *port)).await?;
         let out_of_range =
@@ -126,47 +124,18 @@ impl Tunnel {
 
     fn set_socket_options(&self, tcp: &TcpStream) -> io::Result<()> {
         tcp.set_nodelay(true)?;
-        let socket = SockRef::from(tcp);
-        #[cfg(target_os = "linux")]
-        socket.set_tcp_user_timeout(self.user_timeout)?;
-        self.keepalive.as_ref().map_or(Ok(()), |keepalive| socket.set_tcp_keepalive(keepalive))
-    }
-}
-
-/// A Unix socket that accepts a single connection, and only from this process.
-struct LocalListener {
-    listener: UnixListener,
-    /// The socket's directory, to which sqlx appends the socket's file name.
-    folder: PathBuf,
-    _private: Option<TempDir>,
-}
-
-impl LocalListener {
-    /// Binds the socket. On Linux it has an abstract name, so no writable file system is needed.
-    fn new(port: u16) -> io::Result<LocalListener> {
-        let private = if cfg!(target_os = "linux") { None } else { Some(tempfile::tempdir()?) };
-        let random: [u8; 16] = World::system().random().map_err(io::Error::other)?;
-        let abstract_name = || format!("\0razz-dealer-{}", hex::encode(random)).into();
-        let folder = private.as_ref().map_or_else(abstract_name, |folder| folder.path().to_owned());
-        let listener = UnixListener::bind(folder.join(format!(".s.PGSQL.{port}")))?;
-        Ok(LocalListener { listener, folder, _private: private })
-    }
-
-    async fn accept(self) -> io::Result<UnixStream> {
-        loop {
-            let (stream, _) = self.listener.accept().await?;
-            // Accept only this process. Any process can connect to an abstract socket, and could otherwise use a
-            // connection that is authenticated with our client certificate.
-            if stream.peer_cred()?.pid().map(i32::unsigned_abs) == Some(std::process::id()) {
-                return Ok(stream);
-            }
+        match self.user_timeout.map(|timeout| os::set_ack_timeout(tcp, timeout)) {
+            // As in libpq, `tcp_user_timeout` has no effect on a system that lacks it.
+            Some(Err(error)) if error.kind() != io::ErrorKind::Unsupported => return Err(error),
+            _ => {}
         }
+        self.keepalive.as_ref().map_or(Ok(()), |keepalive| SockRef::from(tcp).set_tcp_keepalive(keepalive))
     }
 }
 
 /// Copies data in both directions until either side closes or fails, and then closes the other side.
-async fn relay_traffic(mut driver: UnixStream, server: Box<dyn Stream>) {
-    let (mut from_driver, mut to_driver) = driver.split();
+async fn relay_traffic(driver: impl Stream, server: Box<dyn Stream>) {
+    let (mut from_driver, mut to_driver) = tokio::io::split(driver);
     let (mut from_server, mut to_server) = tokio::io::split(server);
     let ended = tokio::select! {
         ended = tokio::io::copy(&mut from_driver, &mut to_server) => ended,
@@ -175,6 +144,6 @@ async fn relay_traffic(mut driver: UnixStream, server: Box<dyn Stream>) {
     if let Err(error) = ended {
         tracing::debug!(%error, "a tunnelled database connection failed");
     }
-    drop(driver);
+    drop((from_driver, to_driver));
     let _ = tokio::time::timeout(CLOSE_TIMEOUT, to_server.shutdown()).await;
 }

@@ -1,0 +1,5 @@
+//! Linux and macOS.
+
+pub(super) mod files;
+pub(super) mod net;
+pub(super) mod process;
