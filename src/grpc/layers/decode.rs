@@ -4,16 +4,15 @@
 //! admitted, and the limits on size and time also apply to the bytes on the wire.
 
 use std::convert::Infallible;
-use std::io::Read;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
-use flate2::bufread::MultiGzDecoder;
 use futures_util::FutureExt;
 use futures_util::future::Either;
 use futures_util::stream::try_unfold;
 use http_body::Frame;
 use http_body_util::{BodyExt, Full, StreamBody};
+use prost::bytes::{Buf, BytesMut};
 use prost_reflect::MessageDescriptor;
 use tonic::body::Body;
 use tonic::codegen::http::{HeaderName, HeaderValue, Request, Response};
@@ -25,6 +24,7 @@ use tower::ServiceExt;
 use super::budget::{MESSAGE_HEADER_BYTES, read_to_end};
 use super::connect::json::{find_method, read};
 use super::connect::{Codec, Format};
+use super::gzip::{GzipError, Inflater};
 use crate::grpc::net::BoxFuture;
 use crate::grpc::net::memory::{Budget, MAX_REQUEST_BYTES};
 use crate::grpc::net::peer::Peer;
@@ -77,6 +77,7 @@ async fn decode_request(request: Request<Body>) -> Result<Request<Body>, Status>
         json_type: format.filter(|it| it.codec() == Codec::Json).map(|_| method()).transpose()?.map(|it| it.input()),
         resume_token: head.headers.remove(LAST_EVENT_ID).map(|id| String::from_utf8_lossy(id.as_bytes()).into_owned()),
         is_gzip: parse_encoding(head.headers.remove(ENCODING).as_ref())?,
+        inflater: Inflater::default(),
         room: MAX_REQUEST_BYTES,
         budget: head.extensions.get::<Peer>().map(|peer| Arc::clone(&peer.budget)).unwrap_or_default(),
     };
@@ -84,7 +85,7 @@ async fn decode_request(request: Request<Body>) -> Result<Request<Body>, Status>
         Body::new(Full::new(decoder.decode_message(&read_to_end(body).await?, decoder.is_gzip)?))
     } else {
         // Decode each message as it arrives, because a reflection client waits for a response before it sends more.
-        let frames = try_unfold((decoder, body, Vec::new()), |(mut decoder, mut body, mut buffer)| async move {
+        let frames = try_unfold((decoder, body, BytesMut::new()), |(mut decoder, mut body, mut buffer)| async move {
             let Some((is_compressed, message)) = read_frame(&mut body, &mut buffer).await? else { return Ok(None) };
             let frame = Frame::data(decoder.decode_message(&message, is_compressed)?);
             Ok::<_, Status>(Some((frame, (decoder, body, buffer))))
@@ -111,7 +112,7 @@ fn parse_encoding(encoding: Option<&HeaderValue>) -> Result<bool, Status> {
 
 /// Reads the next length-prefixed message, and returns it with its compression flag. `buffer` keeps the bytes that
 /// follow it.
-async fn read_frame(body: &mut Body, buffer: &mut Vec<u8>) -> Result<Option<(bool, Vec<u8>)>, Status> {
+async fn read_frame(body: &mut Body, buffer: &mut BytesMut) -> Result<Option<(bool, BytesMut)>, Status> {
     let not_framed = || status::unreadable_request(Code::InvalidArgument, NOT_FRAMED);
     loop {
         if let Some((&[flags, a, b, c, d], rest)) = buffer.split_first_chunk() {
@@ -120,10 +121,9 @@ async fn read_frame(body: &mut Body, buffer: &mut Vec<u8>) -> Result<Option<(boo
                 return Err(not_framed());
             } else if length > MAX_REQUEST_BYTES {
                 return Err(status::request_too_long());
-            } else if let Some((message, later)) = rest.split_at_checked(length) {
-                let message = message.to_vec();
-                *buffer = later.to_vec();
-                return Ok(Some((flags == 1, message)));
+            } else if rest.len() >= length {
+                buffer.advance(MESSAGE_HEADER_BYTES);
+                return Ok(Some((flags == 1, buffer.split_to(length))));
             }
         }
         match body.frame().await {
@@ -141,6 +141,7 @@ struct MessageDecoder {
     /// A token that replaces the one in the message, unless it is empty.
     resume_token: Option<String>,
     is_gzip: bool,
+    inflater: Inflater,
     /// How many more uncompressed bytes the request's messages may have in total.
     room: usize,
     budget: Arc<Budget>,
@@ -160,19 +161,22 @@ impl MessageDecoder {
         Ok([&header[..], message].concat().into())
     }
 
-    /// Inflates at most one byte more than there is room for.
-    fn inflate(&self, compressed: &[u8]) -> Result<Vec<u8>, Status> {
+    fn inflate(&mut self, compressed: &[u8]) -> Result<Vec<u8>, Status> {
         if !self.is_gzip {
             return Err(status::unreadable_request(Code::InvalidArgument, NOT_ANNOUNCED));
         }
-        let mut inflated = Vec::new();
-        let outcome = MultiGzDecoder::new(compressed).take(self.room as u64 + 1).read_to_end(&mut inflated);
+
+        let earlier_cost = self.inflater.cost();
+        let inflated = self.inflater.inflate(compressed);
         // Without this charge, a few compressed bytes could cause as much work as a long request.
-        self.budget.charge_bytes(inflated.len());
-        outcome.map_err(|error| {
+        self.budget.charge_bytes(self.inflater.cost() - earlier_cost);
+
+        inflated.map_err(|error| {
+            if error == GzipError::TooLong {
+                return status::request_too_long();
+            }
             let message = format!("the request's encoding is gzip, but its body cannot be decompressed: {error}");
             status::unreadable_request(Code::InvalidArgument, message)
-        })?;
-        Ok(inflated)
+        })
     }
 }

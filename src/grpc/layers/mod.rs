@@ -7,6 +7,7 @@ pub(super) mod connect;
 pub(super) mod cors;
 mod deadline;
 pub(super) mod decode;
+mod gzip;
 pub(super) mod limits;
 pub(super) mod observe;
 pub(super) mod protocols;

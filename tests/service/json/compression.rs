@@ -24,6 +24,12 @@ pub fn gzip(bytes: &[u8]) -> Vec<u8> {
     encoder.finish().expect("finished")
 }
 
+/// Pads a gzip member to about 60 kB without changing its content. Each repetition is four empty deflate blocks.
+fn with_empty_blocks(member: &[u8]) -> Vec<u8> {
+    let (header, rest) = member.split_at(10);
+    [header, &[0x02, 0x08, 0x20, 0x80, 0x00].repeat(12_000), rest].concat()
+}
+
 /// Sends the compressed protobuf `message` as a deposit, in gRPC, gRPC-Web and Connect.
 async fn deposit_in_each_protocol(http: &HttpClient, encoding: &str, message: &[u8]) -> [HttpResponse; 3] {
     let grpc = |kind| [("content-type", kind), ("grpc-encoding", encoding), ("grpc-accept-encoding", "gzip")];
@@ -74,6 +80,8 @@ async fn oversized_damaged_or_unknown_compression_is_rejected_in_every_protocol(
         ("gzip", gzip(&vec![0; 65_537]), "3", 400, "longer than 65536 bytes"),
         // Many members, each of which is within the limit.
         ("gzip", gzip(&vec![0; 60_000]).repeat(100), "3", 400, "longer than 65536 bytes"),
+        ("gzip", with_empty_blocks(&valid), "3", 400, "more than 512 deflate blocks"),
+        ("gzip", [gzip(b"").repeat(3000), valid.clone()].concat(), "3", 400, "or gzip members"),
         ("gzip", valid[..valid.len() - 4].to_vec(), "3", 400, "cannot be decompressed"),
         ("gzip", deposit_request().encode_to_vec(), "3", 400, "cannot be decompressed"),
         ("br", valid, "12", 501, "expected gzip"),
@@ -97,4 +105,14 @@ async fn body_is_not_inflated_before_the_caller_is_admitted() {
     let server = AuthServer::start().await;
     let http = HttpClient::new(server.address(), false);
     http.post(DEPOSIT, &[JSON, ("content-encoding", "gzip")], "not gzip").await.assert_error(401, "send a token");
+}
+
+#[tokio::test]
+async fn health_check_without_a_token_accepts_gzip_but_no_padding() {
+    let server = AuthServer::start().await;
+    let http = HttpClient::new(server.address(), false);
+    let check = |body| http.post("grpc.health.v1.Health/Check", &[JSON, ("content-encoding", "gzip")], body);
+
+    assert_eq!(check(gzip(b"{}")).await.json()["status"], "SERVING");
+    check(with_empty_blocks(&gzip(b"{}"))).await.assert_error(400, "without flushing");
 }
