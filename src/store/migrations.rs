@@ -1,8 +1,9 @@
 //! The migrations of both stores, compiled into the binary. Add new ones at the end. Never edit a released migration,
 //! because each database stores the checksums of those that it has run.
 
+use sha2::{Digest, Sha384};
 use sqlx::migrate::{Migration, MigrationType, Migrator};
-use sqlx::{AssertSqlSafe, SqlSafeStr, SqlStr};
+use sqlx::{AssertSqlSafe, SqlSafeStr};
 
 use super::StoreError;
 
@@ -74,15 +75,17 @@ const OTHER_UNRELEASED_CHECKSUMS: &str = "\
     05cf663633f84040 502dcf35b5a7d44f 8420cbfd7bec2048 e37f7492e5bcd8b2 f3da06fa76d1c9b0 c9b0eaab35196b25 \
     f79470e696a61406 ae45aaf46eeeb42d f7a1f10a021d5f92 271a48da08608f63 46ce9025449a51cf b0e68cb9130d61d8";
 
-/// Selects the checksums to pass to [`reject_pre_release_schema`].
+/// Selects the checksums to pass to [`reject_pre_release_schema`] and to the migrators.
 pub(super) const SELECT_CHECKSUMS: &str = "SELECT checksum FROM _sqlx_migrations ORDER BY version";
 
-pub(super) fn postgres_migrator() -> Migrator {
-    build_migrator(POSTGRES)
+/// Returns the migrator for a Postgres database that has stored these checksums.
+pub(super) fn postgres_migrator(stored: &[(Vec<u8>,)]) -> Migrator {
+    build_migrator(POSTGRES, stored)
 }
 
-pub(super) fn sqlite_migrator() -> Migrator {
-    build_migrator(SQLITE)
+/// Returns the migrator for an SQLite file that has stored these checksums.
+pub(super) fn sqlite_migrator(stored: &[(Vec<u8>,)]) -> Migrator {
+    build_migrator(SQLITE, stored)
 }
 
 /// Returns the names of the tables, sequences and indexes that the Postgres migrations create.
@@ -113,21 +116,28 @@ pub(super) fn reject_pre_release_schema(checksums: &[(Vec<u8>,)]) -> Result<(), 
     Err(StoreError::Unusable(format!("this version cannot read a database from before release 0.1.0; {advice}")))
 }
 
-fn build_migrator(files: &[(i64, &'static str, &'static str)]) -> Migrator {
-    let migration = |&(version, name, sql): &(i64, &'static str, &'static str)| {
-        let no_transaction = sql.starts_with("-- no-transaction");
-        let whole =
-            Migration::new(version, name.into(), MigrationType::Simple, SqlStr::from_static(sql), no_transaction);
+/// Builds a migrator that does not depend on line endings. It runs and hashes each migration with LF. A build of 0.4.0
+/// or older from a checkout with CRLF has stored other checksums, so the migrator expects those where it finds them.
+/// They are never rewritten, because that build must still be able to open the database.
+fn build_migrator(files: &[(i64, &'static str, &str)], stored: &[(Vec<u8>,)]) -> Migrator {
+    let mut migrations = Vec::new();
+    for &(version, name, sql) in files {
+        let sql = sql.replace("\r\n", "\n");
+        let with_crlf = (Sha384::digest(sql.replace('\n', "\r\n")).to_vec(),);
+        let checksum = if stored.contains(&with_crlf) { with_crlf.0 } else { Sha384::digest(&sql).to_vec() };
+
         let run: String = sql.split_inclusive('\n').filter(|line| !line.starts_with(CREATE_ROLE_PREFIX)).collect();
-        let run = run.replace(FIRST_GRANT[0], FIRST_GRANT[1]);
-        Migration { sql: AssertSqlSafe(run).into_sql_str(), ..whole }
-    };
-    Migrator::with_migrations(files.iter().map(migration).collect())
+        let run = AssertSqlSafe(run.replace(FIRST_GRANT[0], FIRST_GRANT[1])).into_sql_str();
+        let no_transaction = sql.starts_with("-- no-transaction");
+        let migration = Migration::new(version, name.into(), MigrationType::Simple, run, no_transaction);
+        migrations.push(Migration { checksum: checksum.into(), ..migration });
+    }
+    Migrator::with_migrations(migrations)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{POSTGRES, SQLITE, postgres_migrator, reject_pre_release_schema, sqlite_migrator};
+    use super::{POSTGRES, SQLITE, build_migrator, postgres_migrator, reject_pre_release_schema, sqlite_migrator};
 
     #[test]
     fn every_migration_file_is_listed() {
@@ -144,13 +154,23 @@ mod tests {
     }
 
     #[test]
+    fn checkout_with_crlf_gives_the_same_migrations() {
+        let build = |sql: &str| {
+            let migration = build_migrator(&[(1, "streams", sql)], &[]).iter().next().cloned().expect("a migration");
+            (migration.sql.as_str().to_owned(), migration.checksum)
+        };
+
+        assert_eq!(build("-- One.\r\n-- Two.\r\n"), build("-- One.\n-- Two.\n"));
+    }
+
+    #[test]
     fn only_pre_release_schemas_are_rejected() {
         let check = |sums: [&str; 2]| reject_pre_release_schema(&sums.map(|sum| (hex::decode(sum).expect("hex"),)));
         let refusal = |sums| check(sums).expect_err("it is too old").to_string();
         assert!(refusal(["d16f4fb36a7541cb00", "e00d2ac95f4653d100"]).ends_with("commit 603530c reads it"));
         assert!(refusal(["d16f4fb36a7541cb00", "f3da06fa76d1c9b000"]).ends_with("the build that wrote it"));
         assert!(refusal(["3fb83d255c41ce4f00"; 2]).ends_with("the build that wrote it"));
-        for migrator in [postgres_migrator(), sqlite_migrator()] {
+        for migrator in [postgres_migrator(&[]), sqlite_migrator(&[])] {
             let released: Vec<_> = migrator.iter().map(|migration| (migration.checksum.to_vec(),)).collect();
             assert_eq!(reject_pre_release_schema(&released), Ok(()));
         }

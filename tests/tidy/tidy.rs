@@ -159,6 +159,7 @@ const TOP: &[&str] = &[
     ".cargo",
     ".ci",
     ".github",
+    ".gitattributes",
     ".gitignore",
 ];
 

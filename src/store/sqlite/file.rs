@@ -3,7 +3,6 @@
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
-use std::sync::LazyLock;
 
 use sqlx::SqliteConnection;
 use sqlx::migrate::{MigrateError, Migrator};
@@ -11,8 +10,6 @@ use sqlx::migrate::{MigrateError, Migrator};
 use super::error::to_store_error;
 use crate::os;
 use crate::store::{StoreError, migrations};
-
-static MIGRATIONS: LazyLock<Migrator> = LazyLock::new(migrations::sqlite_migrator);
 
 /// "Razz" in ASCII. The first migration writes it into the file's header.
 const APPLICATION_ID: i64 = 0x5261_7A7A;
@@ -147,39 +144,45 @@ fn may_be_razz_database(path: &Path) -> Result<bool, StoreError> {
 
 /// Validates and classifies the schema, without writing anything.
 pub(super) async fn detect_schema(conn: &mut SqliteConnection) -> Result<Schema, StoreError> {
+    inspect_schema(conn).await.map(|(schema, _)| schema)
+}
+
+/// Like [`detect_schema`], but also returns the migrator for this file.
+async fn inspect_schema(conn: &mut SqliteConnection) -> Result<(Schema, Migrator), StoreError> {
     let sql = "SELECT application_id, EXISTS ( \
                    SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name <> '_sqlx_migrations' \
                ) FROM pragma_application_id";
     let (id, has_tables): (i64, bool) = sqlx::query_as(sql).fetch_one(&mut *conn).await.map_err(to_store_error)?;
     if !has_tables {
-        return Ok(Schema::Older);
+        return Ok((Schema::Older, migrations::sqlite_migrator(&[])));
     }
     if id != APPLICATION_ID {
         return Err(StoreError::Corrupt("it is a database of another program".to_owned()));
     }
+
     let checksums = sqlx::query_as(migrations::SELECT_CHECKSUMS).fetch_all(&mut *conn).await.map_err(to_store_error)?;
     migrations::reject_pre_release_schema(&checksums)?;
+    let migrator = migrations::sqlite_migrator(&checksums);
+
     let sql = "SELECT version, checksum FROM _sqlx_migrations ORDER BY version DESC";
     let applied: Vec<(i64, Vec<u8>)> = sqlx::query_as(sql).fetch_all(conn).await.map_err(to_store_error)?;
     for (version, checksum) in &applied {
-        let Some(known) = MIGRATIONS.iter().find(|known| known.version == *version) else {
-            return Err(StoreError::NewerFormat { found: *version, known: migrations::newest_version(&MIGRATIONS) });
+        let Some(known) = migrator.iter().find(|known| known.version == *version) else {
+            return Err(StoreError::NewerFormat { found: *version, known: migrations::newest_version(&migrator) });
         };
         if *known.checksum != **checksum {
             return Err(StoreError::Corrupt(MigrateError::VersionMismatch(*version).to_string()));
         }
     }
-    Ok(if applied.first().is_some_and(|(version, _)| *version >= MIN_READABLE_SCHEMA) {
-        Schema::Current
-    } else {
-        Schema::Older
-    })
+
+    let is_readable = applied.first().is_some_and(|(version, _)| *version >= MIN_READABLE_SCHEMA);
+    Ok((if is_readable { Schema::Current } else { Schema::Older }, migrator))
 }
 
 /// Brings the schema up to date.
 pub(super) async fn migrate(conn: &mut SqliteConnection) -> Result<(), StoreError> {
-    detect_schema(conn).await?;
-    match MIGRATIONS.run_direct(None, conn, false).await {
+    let (_, migrator) = inspect_schema(conn).await?;
+    match migrator.run_direct(None, conn, false).await {
         Ok(()) => Ok(()),
         Err(MigrateError::Execute(error) | MigrateError::ExecuteMigration(error, _)) => Err(to_store_error(error)),
         Err(error) => Err(StoreError::Corrupt(error.to_string())),

@@ -9,6 +9,7 @@ mod currencies;
 mod currency_constraints;
 mod decks;
 mod hand_lists;
+mod line_endings;
 mod lists;
 mod lobby;
 mod money;

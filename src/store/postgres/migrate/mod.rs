@@ -20,12 +20,7 @@ use crate::store::{StoreError, migrations};
 use repair::Repairs;
 use suitability::DatabaseFacts;
 
-static MIGRATIONS: LazyLock<Migrator> = LazyLock::new(|| {
-    let mut migrator = migrations::postgres_migrator();
-    // Disable the sqlx migration lock. It is tied to a session, which a pooler does not preserve.
-    migrator.set_locking(false);
-    migrator
-});
+static MIGRATIONS: LazyLock<Migrator> = LazyLock::new(|| migrations::postgres_migrator(&[]));
 
 /// The SQL that begins one step of `migrate`. Each step is a single transaction, so that a pooler runs all of it in the
 /// same session.
@@ -165,11 +160,10 @@ fn prerequisite_error(error: sqlx::Error) -> StoreError {
 
 async fn run_migrations(conn: &mut PgConnection) -> Result<Migrated, StoreError> {
     let (has_versions,) = has_migrations_query().fetch_one(&mut *conn).await.map_err(migration_error)?;
-    if has_versions {
-        migrations::reject_pre_release_schema(
-            &checksums_query().fetch_all(&mut *conn).await.map_err(migration_error)?,
-        )?;
-    }
+    let checksums =
+        if has_versions { checksums_query().fetch_all(&mut *conn).await.map_err(migration_error)? } else { Vec::new() };
+    migrations::reject_pre_release_schema(&checksums)?;
+
     // An existing installation must keep working, so check only a database that does not have the schema yet.
     let facts = DatabaseFacts::read(conn).await?;
     if !facts.has_schema {
@@ -177,6 +171,7 @@ async fn run_migrations(conn: &mut PgConnection) -> Result<Migrated, StoreError>
             tracing::warn!("{warning}");
         }
     }
+
     let (from,) =
         if has_versions { version_query().fetch_one(&mut *conn).await.map_err(migration_error)? } else { (0,) };
     let newest = migrations::newest_version(&MIGRATIONS);
@@ -184,10 +179,15 @@ async fn run_migrations(conn: &mut PgConnection) -> Result<Migrated, StoreError>
         let (oldest,) = oldest_dealer_query().fetch_one(&mut *conn).await.map_err(migration_error)?;
         return check_newer_schema_is_usable(from, oldest).map(|()| Migrated { from, to: from });
     }
+
     sqlx::raw_sql(include_str!("prerequisites.sql")).execute(&mut *conn).await.map_err(prerequisite_error)?;
     let next = MIGRATIONS.iter().map(|migration| migration.version).find(|&version| from > 0 && version > from);
     let to = next.unwrap_or(newest);
-    match MIGRATIONS.run_direct(Some(to), conn, false).await {
+
+    let mut migrator = migrations::postgres_migrator(&checksums);
+    // Disable the sqlx migration lock. It is tied to a session, which a pooler does not preserve.
+    migrator.set_locking(false);
+    match migrator.run_direct(Some(to), conn, false).await {
         Ok(()) => {}
         Err(MigrateError::Execute(error) | MigrateError::ExecuteMigration(error, _)) => {
             return Err(migration_error(error));
