@@ -173,3 +173,25 @@ async fn no_libpq_variable_is_silently_ignored() {
         assert!(ended.code == Some(0) && ended.err.contains(&format!("{name} is ignored")), "{name}: {}", ended.err);
     }
 }
+
+#[tokio::test]
+#[ignore = "needs Postgres: tests/run"]
+async fn omitted_role_is_pguser_and_then_the_system_user() {
+    let cluster = Cluster::start();
+    std::fs::write(cluster.folder().join("data/pg_hba.conf"), "host all all all reject\n").expect("written");
+    run(cluster.url(), "SELECT pg_reload_conf()").await;
+    let system_user = Command::new("id").arg("-un").output_with_timeout().expect("id").stdout;
+    let system_user = str::from_utf8(&system_user).expect("a name").trim();
+
+    for (login, pguser, expected) in
+        [("ann@", Some("bob"), "ann"), ("", Some("bob"), "bob"), ("", Some(""), system_user), ("", None, system_user)]
+    {
+        let url = format!("postgres://{login}{}/postgres", host_and_port(cluster.url()));
+        let mut migrate = command(&["migrate", "--database", &url]);
+        migrate.env("USER", "cy").env_remove("PGUSER").envs(pguser.map(|role| ("PGUSER", role)));
+
+        // The server names the role that it rejects.
+        let ended = Process::spawn(migrate).finish(TIMEOUT);
+        assert!(ended.err.contains(&format!("\"{expected}\"")), "{login} {pguser:?}: {}", ended.err);
+    }
+}

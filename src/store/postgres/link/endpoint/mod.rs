@@ -17,6 +17,7 @@ use sqlx::{Connection as _, PgConnection};
 use tokio_rustls::rustls::{CertificateError, Error as TlsError};
 
 use super::options::{Workload, with_session_settings};
+use crate::os;
 use crate::postgres_url::Parameters;
 use crate::store::StoreError;
 use crate::store::postgres::error::connect_error;
@@ -152,6 +153,12 @@ fn is_untrusted_certificate(error: &sqlx::Error) -> bool {
     )
 }
 
+/// Returns the role in the URL or in `PGUSER`, or else the name of the system user, as libpq does.
+fn role_name(parameters: &Parameters) -> Result<String, &'static str> {
+    let role = parameters.get("user").map(str::to_owned).or_else(os::user_name);
+    role.ok_or("the URL names no role, and the system user has no name: use postgres://ROLE@HOST/NAME, or set PGUSER")
+}
+
 /// Builds the sqlx connection options, except for the password and TLS.
 fn driver_options(parameters: &Parameters, address: &Address) -> Result<PgConnectOptions, String> {
     // Build a URL, because that is the only way to pass `options` to sqlx verbatim. sqlx reads `PGOPTIONS` itself. The
@@ -159,7 +166,8 @@ fn driver_options(parameters: &Parameters, address: &Address) -> Result<PgConnec
     let mut query = url::form_urlencoded::Serializer::new(String::new());
     let differs_from_env = |options: &&str| std::env::var("PGOPTIONS").ok().as_deref() != Some(options);
     query.extend_pairs(parameters.get("options").filter(differs_from_env).map(|options| ("options", options)));
-    for name in ["user", "dbname", "statement-cache-capacity"] {
+    query.append_pair("user", &role_name(parameters)?);
+    for name in ["dbname", "statement-cache-capacity"] {
         query.extend_pairs(parameters.get(name).map(|value| (name, value)));
     }
     let options = format!("postgres:///?{}", query.append_pair("password", "").finish()).parse::<PgConnectOptions>();
