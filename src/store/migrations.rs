@@ -143,7 +143,10 @@ mod tests {
     fn every_migration_file_is_listed() {
         for (store, listed) in [("postgres", POSTGRES), ("sqlite", SQLITE)] {
             let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("migrations").join(store);
-            let files = folder.read_dir().expect("the folder").map(|file| file.expect("a file").path());
+            let files = folder.read_dir().expect("the folder").map(|file| file.expect("a file"));
+            // File managers leave other files behind, such as `.DS_Store` and `._0001_streams.sql`.
+            let files = files.filter(|file| !file.file_name().to_string_lossy().starts_with('.'));
+            let files = files.map(|file| file.path()).filter(|path| path.extension().is_some_and(|end| end == "sql"));
             let mut files: Vec<_> = files.map(|path| (std::fs::read_to_string(&path).expect("SQL"), path)).collect();
             files.sort_by(|one, other| one.1.cmp(&other.1));
             let file = |&(version, name, sql): &(i64, &str, &str)| {

@@ -50,9 +50,21 @@ pub mod verifiers;
 pub mod wait;
 pub mod witness;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// Returns the root directory of the repository.
 pub fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("this is tests/support")
+}
+
+/// Lists the files with this extension in a folder of the repository, in order. Leaves out hidden files, such as the
+/// `._NAME` that macOS creates on some drives.
+pub fn source_files(folder: impl AsRef<Path>, extension: &str) -> Vec<PathBuf> {
+    let entries = root().join(folder).read_dir().expect("the folder").map(|entry| entry.expect("an entry"));
+    let visible = entries.filter(|entry| !entry.file_name().to_string_lossy().starts_with('.'));
+
+    let mut paths: Vec<PathBuf> = visible.map(|entry| entry.path()).collect();
+    paths.retain(|path| path.extension().is_some_and(|end| end == extension));
+    paths.sort();
+    paths
 }

@@ -272,9 +272,11 @@ fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("this is tests/tidy")
 }
 
-/// Whether `name` is build output or a file left by a run. Git ignores these too.
+/// Whether `name` is build output or a file left by a run or a file manager. Git ignores these too.
 fn is_generated(name: &str) -> bool {
     [".git", "target", "node_modules", "gen", "__pycache__", ".venv", "venv"].contains(&name)
+        || [".DS_Store", "Thumbs.db", "desktop.ini"].contains(&name)
+        || name.starts_with("._")
         || name.starts_with("razz-dealer.db")
         || name.starts_with("mutants.out")
         || name.ends_with(".rs.bk")

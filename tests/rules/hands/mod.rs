@@ -75,17 +75,12 @@ mod words;
 use script::{Script, ScriptRun};
 
 fn load_scripts() -> Vec<Script> {
-    let folder = support::root().join("tests/hands");
-    let entries = std::fs::read_dir(&folder).expect("tests/hands is there");
-    let mut paths: Vec<_> = entries.map(|entry| entry.expect("its entries can be read").path()).collect();
-    paths.sort();
     let read = |path: &Path| {
         let name = path.file_name().expect("a file has a name").to_string_lossy().into_owned();
         let text = std::fs::read_to_string(path).expect("a script can be read");
         Script::parse(&name, &text).unwrap_or_else(|problem| panic!("{problem}"))
     };
-    let scripts = paths.iter().filter(|path| path.extension().is_some_and(|end| end == "hand"));
-    scripts.map(|path| read(path)).collect()
+    support::source_files("tests/hands", "hand").iter().map(|path| read(path)).collect()
 }
 
 fn play_all_scripts() -> Vec<(Script, Vec<ScriptRun>)> {

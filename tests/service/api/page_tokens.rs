@@ -72,8 +72,8 @@ async fn every_list_rejects_the_token_of_another_list() {
         wallets.list_transfers(ListTransfersRequest)
         wallets.list_wallets(ListWalletsRequest)
     };
-    let protos = support::root().join("proto/razz/dealer/v1").read_dir().expect("the protos");
-    let protos = protos.map(|file| std::fs::read_to_string(file.expect("a file").path()).expect("text"));
+    let protos = support::source_files("proto/razz/dealer/v1", "proto");
+    let protos = protos.iter().map(|path| std::fs::read_to_string(path).expect("text"));
     assert_eq!(protos.map(|text| text.matches("string page_token =").count()).sum::<usize>(), calls.len());
     check_all(&mut s, calls.map(|call| (call, invalid_field("page_token", "the same list"))).into()).await;
     s.stop().await;
