@@ -4,6 +4,7 @@
 pub(super) mod checks;
 mod connections;
 pub(super) mod console;
+mod forgotten_config;
 pub(super) mod init;
 mod log;
 pub(super) mod process;
@@ -57,6 +58,7 @@ pub(super) async fn run(config: &ServeConfig) -> anyhow::Result<u8> {
 
 async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result<u8> {
     let ValidatedConfig { database: url, owner, keys, log_keys, old_verifier_keys, callers, receivers } = checked;
+    forgotten_config::warn_about_forgotten_config(config, &url, keys.is_some());
     if let Some(warning) = os::MISSING_PROTECTIONS {
         tracing::warn!("{warning}");
     }

@@ -40,7 +40,7 @@ pub(super) fn exit_on_panic() {
     }));
 }
 
-fn has_authentication(config: &ServeConfig) -> bool {
+pub(super) fn has_authentication(config: &ServeConfig) -> bool {
     config.identity.token_keys.is_some() || config.tls.client_ca.is_some()
 }
 

@@ -327,3 +327,26 @@ async fn init_checks_the_database_before_it_creates_anything() {
         database::run(&owner, &format!("DO $$ BEGIN {check} END $$")).await;
     }
 }
+
+#[test]
+fn serve_warns_if_the_configuration_file_is_forgotten() {
+    let dir = InitDir::new(&[]);
+    dir.init(&[], 0, "is ready");
+
+    for (options, is_open, has_second_key) in [
+        ("--config razz.toml", false, false),
+        ("--database razz.db --key-file deck.key --token-keys token-keys.json", false, false),
+        ("--database ../other.db", false, false),
+        ("--database ../other.db --key-file deck.key", true, false),
+        ("--database razz.db --token-keys token-keys.json", false, true),
+        ("--database razz.db", true, true),
+        ("", true, true),
+    ] {
+        let mut serve = command(&["serve", "--listen=127.0.0.1:0", "--log-json"]);
+        serve.args(options.split_whitespace()).current_dir(dir.path(""));
+        let log = ServeProcess::spawn(serve).log();
+
+        let found = ["need no token", "a second key", "razz.toml'`"].map(|words| log.contains(words));
+        assert_eq!(found, [is_open, has_second_key, is_open || has_second_key], "{options}: {log}");
+    }
+}

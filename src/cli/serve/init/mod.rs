@@ -13,7 +13,8 @@ use std::path::{Path, PathBuf, is_separator};
 use anyhow::{Context, ensure};
 
 use self::database::{Database, DatabaseState};
-use self::folder::{CONFIG, DECK_KEY, Folder, LOG_KEY, TOKEN, TOKEN_KEY, TOKEN_KEYS, VERIFIER_KEY};
+pub(super) use self::folder::CONFIG;
+use self::folder::{DECK_KEY, Folder, LOG_KEY, TOKEN, TOKEN_KEY, TOKEN_KEYS, VERIFIER_KEY};
 use self::options::Options;
 use super::{checks, process};
 use crate::cli::exit::CLEAN;
