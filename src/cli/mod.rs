@@ -177,8 +177,9 @@ enum Command {
     RngReport(rng_report::RngReportArgs),
     /// Play many tables concurrently through the real service, and measure its performance.
     #[command(
-        after_help = "Never use --connect with a production service. This command creates tables, players and chips in \
-                      its database, and they cannot be deleted.\n\n\
+        after_help = "Never use this command on a real room. It creates tables, players and chips, and they cannot \
+                      be deleted. If the database has wallets that it did not create, it warns, and waits ten \
+                      seconds before it writes.\n\n\
                       A request that gets no response is retried with the same request_id, at another address if \
                       there are several. Exit codes: 1 if the service rejects a request, 3 if it does not respond \
                       for a minute."

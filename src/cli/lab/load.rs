@@ -9,6 +9,7 @@ use std::time::Duration;
 use anyhow::Context;
 use tokio::task::spawn_blocking;
 
+use super::load_guard::{self, Purpose};
 use crate::cli::args::access::AccessArgs;
 use crate::cli::args::{database, error_hints};
 use crate::cli::exit::{CLEAN, FINDING, UNUSABLE, exit_code};
@@ -37,6 +38,7 @@ pub struct LoadArgs {
     access: AccessArgs,
 
     /// The database of the in-process service: `sqlite:PATH` or `postgres://...`. Defaults to a temporary database.
+    /// On Postgres, run `migrate` first, and use a role that is a member of `razz_cashier`.
     #[arg(long, value_name = "URL")]
     database: Option<String>,
 
@@ -118,6 +120,13 @@ pub async fn run(args: LoadArgs) -> anyhow::Result<u8> {
     if let Some(watchers) = args.watchers {
         return run_watchers(&args, watchers, clock).await;
     }
+
+    for (url, purpose) in [(&args.database, Purpose::Play), (&args.scratch, Purpose::Scratch)] {
+        if let Some(url) = url {
+            Box::pin(load_guard::check_database(url, &args.postgres, purpose)).await?;
+        }
+    }
+
     let threads = ServiceThreads::start()?;
     let service = if args.connect.is_empty() {
         let args = args.clone();
@@ -133,6 +142,7 @@ pub async fn run(args: LoadArgs) -> anyhow::Result<u8> {
         }
         None => None,
     };
+
     let length = match (args.seconds, args.hands) {
         (Some(seconds), _) => Length::Seconds(seconds),
         (None, hands) => Length::Hands(hands.unwrap_or_default()),
@@ -141,6 +151,10 @@ pub async fn run(args: LoadArgs) -> anyhow::Result<u8> {
         Some(service) => vec![service.addr().into()],
         None => resolve_addresses(&args).await?,
     };
+    if service.is_none() {
+        load_guard::check_services(&addresses).await;
+    }
+
     let plan = Plan {
         addresses,
         tables: args.tables,
@@ -154,6 +168,7 @@ pub async fn run(args: LoadArgs) -> anyhow::Result<u8> {
         scratch: scratch.clone(),
     };
     let code = run_players(&args, plan, clock).await;
+
     let stopped = match service {
         Some(service) => service.shut_down().await,
         None => Ok(()),

@@ -320,3 +320,10 @@ impl Driver {
 fn is_finished(hand: &View) -> bool {
     matches!(hand.status, Status::Settled | Status::Voided(_))
 }
+
+/// Whether an ID has the form of [`Driver::player_id`], which is the same in all releases.
+pub(crate) fn is_load_player(id: &str) -> bool {
+    let [run, table, seat] = id.split('-').collect::<Vec<_>>()[..] else { return false };
+    let is_run = run.len() == 16 && run.bytes().all(|digit| digit.is_ascii_hexdigit());
+    is_run && table.parse::<u32>().is_ok() && seat.parse::<u8>().is_ok()
+}

@@ -22,6 +22,7 @@ use crate::store::Store;
 use crate::world::World;
 use connections::Connections;
 use cpu::CpuTime;
+pub(crate) use driver::is_load_player;
 use driver::{Driver, SharedState, StopCondition};
 use echo::EchoService;
 pub use report::Report;

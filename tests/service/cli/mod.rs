@@ -4,6 +4,7 @@ mod cut;
 mod encodings;
 mod init;
 mod load;
+mod load_guard;
 mod office;
 mod panics;
 mod process;

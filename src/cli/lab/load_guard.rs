@@ -1,0 +1,128 @@
+//! Gives the user time to stop a load test that is about to write to a real room. It neither prompts nor refuses,
+//! because released scripts must keep working.
+
+use std::time::Duration;
+
+use anyhow::Context;
+
+use crate::cli::args::database::postgres_settings;
+use crate::cli::output::{in_words, warn};
+use crate::client::{Address, Client};
+use crate::config::{DatabaseUrl, PostgresConfig};
+use crate::lab::load::is_load_player;
+use crate::pb;
+use crate::store::postgres::PostgresStore;
+use crate::store::sqlite::{self, SqliteStore};
+use crate::store::{Store, StoreError, WalletFilter};
+
+const DELAY: Duration = Duration::from_secs(10);
+/// How long a service may take to list a page of wallets.
+const PAGE_TIMEOUT: Duration = Duration::from_secs(10);
+const PAGE_SIZE: u16 = 1000;
+
+/// What `load` does with a database.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Purpose {
+    Play,
+    Scratch,
+}
+
+/// Warns and waits if the database may belong to a real room. This only reads, and does not migrate the database.
+pub(super) async fn check_database(url: &str, config: &PostgresConfig, purpose: Purpose) -> anyhow::Result<()> {
+    let url = DatabaseUrl::parse(url)?;
+    let found = match &url {
+        // A database that has a writer will be refused.
+        DatabaseUrl::Sqlite(path) if !path.exists() || sqlite::has_writer(path) => return Ok(()),
+        DatabaseUrl::Sqlite(path) => match SqliteStore::open_reader(path).await {
+            Ok(store) => search_and_close(&store).await,
+            Err(error @ StoreError::Unreachable(_)) => Err(error),
+            // The file is blank, or opening it for writing will report the same problem.
+            Err(_) => return Ok(()),
+        },
+        DatabaseUrl::Postgres(servers) => match PostgresStore::open(postgres_settings(servers, config)).await {
+            Ok(store) => search_and_close(&store).await,
+            Err(StoreError::NotMigrated { found: 0, .. }) => return Ok(()),
+            Err(error @ StoreError::NotMigrated { .. }) if purpose == Purpose::Scratch => Err(error),
+            Err(error) => return Err(error).with_context(|| format!("database {url}")),
+        },
+    };
+
+    let damage = match purpose {
+        Purpose::Play => "players, chips, and hands whose decks no key can open",
+        Purpose::Scratch => "records that belong to no hand",
+    };
+    match found {
+        Ok(None) => {}
+        Ok(Some(wallet)) => warn_and_wait(&describe_wallet(&format!("database {url}"), &wallet), damage).await,
+        Err(error) => {
+            warn_and_wait(&format!("the wallets of database {url} cannot be checked ({error})"), damage).await;
+        }
+    }
+    Ok(())
+}
+
+/// Warns and waits if the services' database may belong to a real room. They share it, so one answer is enough.
+pub(super) async fn check_services(addresses: &[Address]) {
+    let mut failure = None;
+    for address in addresses {
+        match search_service(Client::lazy(address.clone())).await {
+            Ok(None) => return,
+            Ok(Some(wallet)) => {
+                let sign = describe_wallet(&format!("the service at {address}"), &wallet);
+                return warn_and_wait(&sign, "players, chips and hands").await;
+            }
+            Err(error) => failure = Some(error),
+        }
+    }
+
+    if let Some(error) = failure {
+        warn(&format!("warning: cannot check whether the service has real players: {}", in_words(&error)));
+    }
+}
+
+fn describe_wallet(place: &str, wallet: &str) -> String {
+    format!("{place} has wallets that `load` did not create, such as {wallet:?}")
+}
+
+async fn warn_and_wait(sign: &str, damage: &str) {
+    warn(&format!("warning: {sign}, so it may be a real room. `load` will add {damage}. They can never be removed."));
+    warn(&format!("press Ctrl-C within {} seconds to stop, and use an empty database instead", DELAY.as_secs()));
+    tokio::time::sleep(DELAY).await;
+}
+
+async fn search_and_close(store: &dyn Store) -> Result<Option<String>, StoreError> {
+    let found = search_store(store).await;
+    store.close().await;
+    found
+}
+
+/// Returns the first wallet that `load` did not create.
+async fn search_store(store: &dyn Store) -> Result<Option<String>, StoreError> {
+    let Some(lists) = store.parts().wallet_lists else { return Ok(None) };
+    let mut after = None;
+    loop {
+        let mut page = lists.list_wallets(&WalletFilter::All, after.as_ref(), PAGE_SIZE.into()).await?;
+        if let Some(wallet) = page.iter().find(|wallet| !is_load_player(wallet.player.as_str())) {
+            return Ok(Some(wallet.player.as_str().to_owned()));
+        }
+
+        let Some(last) = page.pop() else { return Ok(None) };
+        after = Some(last.player);
+    }
+}
+
+/// Like [`search_store`], but through the API.
+async fn search_service(mut client: Client) -> anyhow::Result<Option<String>> {
+    let mut request =
+        pb::ListWalletsRequest { all_currencies: true, page_size: PAGE_SIZE.into(), ..Default::default() };
+    loop {
+        let response = tokio::time::timeout(PAGE_TIMEOUT, client.wallets.list_wallets(request.clone())).await;
+        let page = response.context("no response")??.into_inner();
+        let found = page.wallets.into_iter().map(|wallet| wallet.player_id).find(|player| !is_load_player(player));
+        if found.is_some() || page.next_page_token.is_empty() {
+            return Ok(found);
+        }
+
+        request.page_token = page.next_page_token;
+    }
+}
