@@ -8,6 +8,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures_util::TryFutureExt;
+use http_body_util::BodyExt;
+use hyper::header::TRANSFER_ENCODING;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto;
@@ -19,7 +21,7 @@ use tonic::codegen::http::{HeaderValue, Request, Response, Version};
 use tower::ServiceExt;
 use tower::util::BoxCloneSyncService;
 
-use super::memory::{MAX_CALLS, SEND_BUFFER_BYTES};
+use super::memory::{Budget, MAX_CALLS, SEND_BUFFER_BYTES};
 use super::peer::{CloseSignal, Peer};
 use super::socket::Connection;
 
@@ -43,6 +45,9 @@ const MAX_PAGE_HEADER_BYTES: u16 = 32 * 1024;
 /// The number of calls that a client may cancel before the service has seen them. A client that exceeds this is
 /// disconnected.
 const MAX_EARLY_CANCELS: usize = 20;
+/// A chunk of an HTTP/1.1 body counts as this many bytes against the client's sending rate, on top of its size. Each
+/// chunk wakes the whole call, even if it has only one byte. For HTTP/2, `h2` itself limits tiny frames.
+const CHUNK_COST_BYTES: usize = 512;
 
 /// Serves HTTP connections. The service is boxed, so that the HTTP stack is not compiled again for each service type.
 pub(in crate::grpc) struct Transport {
@@ -100,7 +105,7 @@ impl Transport {
         let is_http1 = Arc::clone(&connection.is_http1);
         let sends_notice = Arc::new(AtomicBool::new(false));
         let service = service_fn(|request: Request<hyper::body::Incoming>| {
-            let mut request = request.map(Body::new);
+            let mut request = charge_for_chunks(request.map(Body::new), &peer.budget);
             let is_http2 = request.version() == Version::HTTP_2;
             let mut peer = Peer { is_silent: is_http2.then(|| Arc::clone(&is_silent)), ..peer.clone() };
             if let Some(age) = max_age.filter(|_| !is_http2) {
@@ -146,4 +151,18 @@ impl Transport {
             tracing::debug!(error, "a connection failed");
         }
     }
+}
+
+fn charge_for_chunks(request: Request<Body>, budget: &Arc<Budget>) -> Request<Body> {
+    if request.version() == Version::HTTP_2 || !request.headers().contains_key(TRANSFER_ENCODING) {
+        return request;
+    }
+
+    let budget = Arc::clone(budget);
+    request.map(|body| {
+        Body::new(body.map_frame(move |chunk| {
+            budget.charge_bytes(CHUNK_COST_BYTES);
+            chunk
+        }))
+    })
 }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use razz_dealer::pb;
+use razz_dealer::world::World;
 use support::command::ServeProcess;
 use support::http2::Route;
 use support::requests::{TABLE, create, settings};
@@ -90,4 +91,23 @@ async fn streams_leave_connections_for_other_calls() {
     call(&mut BufReader::new(route.open().await)).await.expect("there is room for a call");
     drop(streams.pop());
     eventually("a reader that has gone frees its stream", async || open().await.status == 200).await;
+}
+
+#[tokio::test]
+#[ignore = "needs an idle machine: tests/run"]
+async fn body_in_tiny_chunks_is_accepted_but_read_slowly() {
+    let (_folder, serve) = start_server(&["--http-json"]);
+    let mut socket = connect(&serve).await;
+    let head = "POST /grpc.health.v1.Health/Check HTTP/1.1\r\ncontent-type: application/json\r\n\
+                transfer-encoding: chunked\r\n\r\n";
+    let request = [head, &"1\r\n \r\n".repeat(24_000), "2\r\n{}\r\n0\r\n\r\n"].concat();
+
+    let started = World::system().now();
+    let mut status = String::new();
+    socket.write_all(request.as_bytes()).await.expect("sent");
+    socket.read_line(&mut status).with_timeout("a response").await.expect("a response");
+    let micros = World::system().now() - started;
+
+    // The chunks count as 1.5 seconds of data. Those in the last two buffers would delay only the next request.
+    assert!(status.starts_with("HTTP/1.1 200") && micros > 400_000, "{status} after {micros} microseconds");
 }
