@@ -107,16 +107,16 @@ print_summary() {
     local name result seconds lines
     printf '\n==> summary\n'
     while read -r name result seconds; do
-        printf '%-10s %-10s %3d:%02d\n' "$name" "$result" $((seconds / 60)) $((seconds % 60))
+        printf '%-12s %-10s %3d:%02d\n' "$name" "$result" $((seconds / 60)) $((seconds % 60))
         lines='^(NOT RUN|OPTIONAL): '
         [ "$result" != FAILED ] || lines=$lines'|^(FAILED|PROBLEM|[^ :]+:[0-9]+): |^test .* FAILED$'
         grep -E "$lines" "$RAZZ_STAGE_RESULTS/$name.log" | sed 's/^/    /' || true
         [ "$result" != FAILED ] || print_causes <"$RAZZ_STAGE_RESULTS/$name.log" || true
     done <"$RAZZ_STAGE_RESULTS/list"
     for name in ${chosen-}; do
-        grep -q "^$name " "$RAZZ_STAGE_RESULTS/list" || printf '%-10s not finished\n' "$name"
+        grep -q "^$name " "$RAZZ_STAGE_RESULTS/list" || printf '%-12s not finished\n' "$name"
     done
-    printf '%-21s %3d:%02d\n' total $((SECONDS / 60)) $((SECONDS % 60))
+    printf '%-23s %3d:%02d\n' total $((SECONDS / 60)) $((SECONDS % 60))
 }
 
 # The exit trap. With `is_strict=true`, an incomplete stage is an error. It calls `clean_up`, if the script has one.
