@@ -70,7 +70,7 @@ async fn demo_banner(page: &PageContext, tables: &[pb::TableSummary]) -> Markup 
             div {
                 h2 { "This room is yours to try" }
                 p {
-                    "Play a hand against the bots, replay it, and check that the deal was fair. In Razz the lowest "
+                    "Play a hand against the bots, replay it, and verify its evidence. In Razz the lowest "
                     "five cards win, and aces are low. Two of the bots cheat: " a href="/suspicious" { "see who" } "."
                 }
             }
