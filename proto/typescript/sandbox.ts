@@ -51,7 +51,8 @@ export class SandboxError extends Error {
 /** Opens an unnamed file for the process's output. A pipe would fill up while a test blocks the event loop. */
 function unnamedFile(): number {
   const path = join(tmpdir(), `razz-output-${randomUUID()}`);
-  const file = openSync(path, "wx+", 0o600);
+  // Append, because on Windows a read briefly moves the position that the process writes at.
+  const file = openSync(path, "ax+", 0o600);
   unlinkSync(path);
   return file;
 }

@@ -5,6 +5,7 @@ import json
 import os
 import signal
 import subprocess
+import sys
 import time
 from contextlib import ExitStack, suppress
 from tempfile import TemporaryFile
@@ -25,10 +26,24 @@ class SandboxError(RuntimeError):
     """The error for a sandbox that could not be started."""
 
 
-def tail(file: IO[bytes]) -> str:
-    # Use `pread`, because a seek would also move the child process's write position.
-    start = max(0, os.fstat(file.fileno()).st_size - TAIL_BYTES)
-    return os.pread(file.fileno(), TAIL_BYTES, start).decode(errors="replace")
+class Output:
+    """A temporary file that a child process writes. Reading must not move the child's write position."""
+
+    def __init__(self, file: IO[bytes], files: ExitStack) -> None:
+        self.file = file
+        if sys.platform == "win32":
+            # Windows has no `pread`, so a second handle reads. A temporary file opens again only with O_TEMPORARY.
+            self._reader = os.open(self.file.name, os.O_RDONLY | os.O_BINARY | os.O_TEMPORARY)
+            files.callback(os.close, self._reader)
+
+    def tail(self) -> str:
+        start = max(0, os.fstat(self.file.fileno()).st_size - TAIL_BYTES)
+        if sys.platform == "win32":
+            os.lseek(self._reader, start, os.SEEK_SET)
+            content = os.read(self._reader, TAIL_BYTES)
+        else:
+            content = os.pread(self.file.fileno(), TAIL_BYTES, start)
+        return content.decode(errors="replace")
 
 
 def check_arguments(options: tuple[object, ...], token: object, timeout: object, *, can_await: bool) -> None:
@@ -40,22 +55,21 @@ def check_arguments(options: tuple[object, ...], token: object, timeout: object,
 
 
 class Process:
-    """A sandbox process. Its output goes to unnamed temporary files, because a full pipe would block it."""
+    """A sandbox process. Its output goes to temporary files, because a full pipe would block it."""
 
     def __init__(self, options: tuple[str, ...], timeout: float) -> None:
-        if os.name != "posix":
-            raise SandboxError("The sandbox helper needs Linux or macOS. On Windows, run the tests in WSL.")
         self._command = os.environ.get("RAZZ_DEALER") or "razz-dealer"
         self._timeout, self._deadline = timeout, time.monotonic() + seconds("timeout", timeout)
         self._is_ready = False
         with ExitStack() as files:
-            self._stdout, self._stderr = files.enter_context(TemporaryFile()), files.enter_context(TemporaryFile())
+            self._stdout = Output(files.enter_context(TemporaryFile()), files)
+            self._stderr = Output(files.enter_context(TemporaryFile()), files)
             try:
                 self._child = subprocess.Popen(
                     [self._command, "sandbox", "--until-stdin-closes", *options],
                     stdin=subprocess.PIPE,
-                    stdout=self._stdout,
-                    stderr=self._stderr,
+                    stdout=self._stdout.file,
+                    stderr=self._stderr.file,
                     # Start a new process group, so that signals also reach the children of a wrapper script.
                     start_new_session=True,
                 )
@@ -66,10 +80,10 @@ class Process:
     def poll(self) -> tuple[str, str, str | None] | None:
         """Returns the address, verifier key and console URL, or None while the sandbox is still starting."""
         if (status := self._child.poll()) is not None:
-            if "unrecognized subcommand 'sandbox'" in tail(self._stderr):
+            if "unrecognized subcommand 'sandbox'" in self._stderr.tail():
                 raise SandboxError(f"{self._command} is too old: it has no sandbox command. {INSTALL}")
             raise self._failure(f"exited with status {status} before it was ready")
-        line, newline, _ = tail(self._stdout).partition("\n")
+        line, newline, _ = self._stdout.tail().partition("\n")
         if not newline:
             if time.monotonic() > self._deadline:
                 raise self._failure(f"was not ready within the timeout of {self._timeout} s")
@@ -82,20 +96,26 @@ class Process:
         raise self._failure(f"printed {line!r} instead of its address")
 
     def _failure(self, problem: str) -> SandboxError:
-        return SandboxError(f"{self._command} sandbox {problem}.\n{tail(self._stderr)}".strip())
+        return SandboxError(f"{self._command} sandbox {problem}.\n{self._stderr.tail()}".strip())
 
     def stop(self) -> None:
         self._files.close()
         if self._child.stdin:
             self._child.stdin.close()
-        for limit, number in ((STOP_SECONDS if self._is_ready else 0, signal.SIGTERM), (STOP_SECONDS, signal.SIGKILL)):
+        for limit, force in ((STOP_SECONDS if self._is_ready else 0, False), (STOP_SECONDS, True)):
             try:
                 self._child.wait(limit)
             except subprocess.TimeoutExpired:
-                # The process may have just exited, which macOS reports as a permission error.
-                with suppress(ProcessLookupError, PermissionError):
-                    os.killpg(self._child.pid, number)
+                self._terminate(force=force)
         self._child.wait()
+
+    def _terminate(self, *, force: bool) -> None:
+        if sys.platform == "win32":
+            self._child.kill()
+        else:
+            # The process may have just exited, which macOS reports as a permission error.
+            with suppress(ProcessLookupError, PermissionError):
+                os.killpg(self._child.pid, signal.SIGKILL if force else signal.SIGTERM)
 
 
 class Sandbox:
