@@ -4,9 +4,11 @@ import json
 import os
 import re
 import stat
+import sys
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, fields
 from pathlib import Path
+from typing import BinaryIO
 
 UUID = "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}"
 PLAYER_ID = "[!-~]{1,64}"
@@ -116,9 +118,28 @@ def read(path: Path) -> Iterator[Receipt]:
                 yield receipt
 
 
+def open_to_append(path: Path) -> BinaryIO:
+    """Opens a file, unbuffered, so that the system itself puts each write at the end."""
+    if sys.platform == "win32":
+        # Here, mode "a" seeks and then writes, so concurrent writers could overwrite each other's receipts.
+        import ctypes
+        import msvcrt
+
+        read_and_append, share_all, open_always = 0x80000004, 7, 4
+        create_file = ctypes.WinDLL("kernel32", use_last_error=True).CreateFileW
+        create_file.restype = ctypes.c_ssize_t
+        handle = create_file(str(path), read_and_append, share_all, None, open_always, 0, None)
+        if handle == -1:
+            code = ctypes.get_last_error()
+            raise OSError(None, ctypes.FormatError(code), str(path), code)
+        return os.fdopen(msvcrt.open_osfhandle(handle, os.O_NOINHERIT), "a+b", buffering=0)
+
+    return path.open("a+b", buffering=0)
+
+
 def append(path: Path, receipts: Iterable[Receipt | NotCounted]) -> None:
     """Appends lines and syncs them to disk. Uses a single write, so that concurrent programs do not interleave."""
-    with path.open("a+b", buffering=0) as file:
+    with open_to_append(path) as file:
         file.seek(0)
         encoding = UTF_16.get(file.read(2), "utf-8")
         data, newline = "".join(map(to_line, receipts)).encode(encoding), "\n".encode(encoding)
