@@ -2,6 +2,7 @@
 
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 
 const API = "razz/dealer/v1";
@@ -16,9 +17,14 @@ for (const folder of ["gen", OUT]) rmSync(folder, { recursive: true, force: true
 const input = mkdtempSync(`${tmpdir()}/razz-protos-`);
 try {
   for (const path of ["google", ...protos]) cpSync(path, `${input}/${path}`, { recursive: true });
-  const plugins = [{ local: "protoc-gen-es", out: OUT, opt: ["target=ts", "import_extension=js"] }];
+
+  // Node runs the tools' scripts, because on Windows their commands are batch files, which need a shell.
+  const { resolve } = createRequire(import.meta.url);
+  const buf = resolve("@bufbuild/buf/bin/buf");
+  const local = [process.execPath, resolve("@bufbuild/protoc-gen-es/bin/protoc-gen-es")];
+  const plugins = [{ local, out: OUT, opt: ["target=ts", "import_extension=js"] }];
   const template = JSON.stringify({ version: "v2", plugins });
-  execFileSync("buf", ["generate", input, "--template", template], { stdio: "inherit" });
+  execFileSync(process.execPath, [buf, "generate", input, "--template", template], { stdio: "inherit" });
 } finally {
   rmSync(input, { recursive: true });
 }
