@@ -30,7 +30,7 @@ when others move the same chips:
 """
 
 import argparse
-import fcntl
+import errno
 import os
 import re
 import sqlite3
@@ -508,11 +508,30 @@ def parse(words: list[str]) -> argparse.Namespace:
     return args
 
 
+def wait_for_lock(descriptor: int) -> None:
+    """Locks a file until it is closed, or the process ends."""
+    if sys.platform == "win32":
+        import msvcrt
+
+        while True:
+            try:
+                msvcrt.locking(descriptor, msvcrt.LK_NBLCK, 1)
+                return
+            except OSError as error:
+                if error.errno in (errno.EBADF, errno.EINVAL):
+                    raise
+                time.sleep(0.05)
+    else:
+        import fcntl
+
+        fcntl.flock(descriptor, fcntl.LOCK_EX)
+
+
 def main(words: list[str]) -> int:
     args = parse(words)
     try:
         with Path(f"{args.file.resolve()}.lock").open("a") as lock, closing(sqlite3.connect(args.file)) as db:
-            fcntl.flock(lock, fcntl.LOCK_EX)
+            wait_for_lock(lock.fileno())
             books = Books(db, args.currency)
             try:
                 run(books, args)

@@ -254,9 +254,9 @@ class Processes(BackendTest):
         with log.open("w") as file:
             self.process = process = await asyncio.create_subprocess_exec(*command, env=env, stdout=file, stderr=file)
         self.stack.push_async_callback(self.kill, process)
-        await until(lambda: process.returncode is not None or re.search(ready, log.read_text()))
-        self.assertIsNone(process.returncode, log.read_text())
-        return str(re.findall(ready, log.read_text())[0])
+        await until(lambda: process.returncode is not None or re.search(ready, log.read_text("utf-8")))
+        self.assertIsNone(process.returncode, log.read_text("utf-8"))
+        return str(re.findall(ready, log.read_text("utf-8"))[0])
 
     async def kill(self, process: asyncio.subprocess.Process) -> None:
         if process.returncode is None:
@@ -285,6 +285,6 @@ class Processes(BackendTest):
         url = await self.spawn(sys.executable, "-B", str(here / "server.py"), self.address, "ann", ready=r"(ws:.*)\n")
         ann = await self.open("ann", url)
         await until(lambda: TABLE_ID in ann.lobby)
-        for command in re.findall(r"^> (.*)", (here / "README.md").read_text(), re.MULTILINE):
+        for command in re.findall(r"^> (.*)", (here / "README.md").read_text("utf-8"), re.MULTILINE):
             self.assertEqual(await ann.ask(command), "ok")
         await ann.expect("seated")
