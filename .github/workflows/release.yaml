@@ -12,25 +12,59 @@ jobs:
     uses: ./.github/workflows/test.yaml
 
   build:
-    runs-on: ubuntu-24.04
-    # Debian 12 has an older glibc than the runner, so the binary runs on more systems.
-    container: rust:1.95-bookworm
+    strategy:
+      fail-fast: false
+      matrix:
+        # Debian 12 has an older glibc than the runners, so the Linux binaries run on more systems.
+        include:
+          - system: Linux x86-64
+            runner: ubuntu-24.04
+            container: rust:1.95-bookworm
+            packages: true
+          - system: Linux ARM
+            runner: ubuntu-24.04-arm
+            container: rust:1.95-bookworm
+          - system: macOS
+            runner: macos-15
+          - system: Windows
+            runner: windows-2025
+    name: build (${{ matrix.system }})
+    runs-on: ${{ matrix.runner }}
+    container: ${{ matrix.container || '' }}
     timeout-minutes: 90
+    defaults:
+      run:
+        shell: bash
+    env:
+      RUSTUP_TOOLCHAIN: "1.95"
     steps:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v6
+      - if: matrix.packages
+        uses: actions/setup-node@v6
         with:
           node-version: "20"
-      - name: Trust the checkout, which belongs to the runner's user
-        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: tests/tools/debian python3-venv
-      - run: mkdir -p target && deploy/release --tag "$GITHUB_REF_NAME" target/dist >target/notes.md
-      - run: tests/system/release target/dist
+      - if: runner.os != 'Linux'
+        uses: actions/setup-python@v6
+        with:
+          python-version: "3.11"
+      - if: runner.os == 'Linux'
+        name: Trust the checkout, which belongs to the runner's user, and install Python
+        run: |
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          tests/tools/debian python3-venv python-is-python3
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --no-self-update
+      - name: Build the release
+        run: |
+          mkdir -p target
+          printf '\n## %s\n' '${{ matrix.system }}' >target/notes.md
+          python deploy/release --tag "$GITHUB_REF_NAME" target/dist \
+            ${{ !matrix.packages && '--archive-only' || '' }} >>target/notes.md
+      - run: python tests/system/release target/dist
       - uses: actions/upload-artifact@v7
         with:
-          name: release
+          name: ${{ matrix.runner }}
           path: |
             target/dist
             target/notes.md
@@ -46,7 +80,14 @@ jobs:
     steps:
       - uses: actions/download-artifact@v8
         with:
-          name: release
+          path: builds
+      - name: Join the builds
+        run: |
+          mkdir dist
+          mv builds/*/dist/razz* dist
+          cat builds/*/notes.md >notes.md
+          sort -k 2 builds/*/dist/SHA256SUMS >dist/SHA256SUMS
+          cd dist && sha256sum --strict -c SHA256SUMS
       - run: gh release create "$GITHUB_REF_NAME" dist/* --draft --verify-tag --notes-file notes.md
         env:
           GH_REPO: ${{ github.repository }}
