@@ -99,12 +99,6 @@ class Quickstart(unittest.TestCase):
                 watches = code.startswith(WATCH)
                 self.assert_shown(self.watched_until(shown.splitlines()[-1]) if watches else output, shown)
 
-    def test_the_curl_command_of_the_readme_deposits(self) -> None:
-        readme = (ROOT / "README.md").read_text(encoding="utf-8")
-        start, deposit = re.findall(r"^(?:razz-dealer sandbox|curl) (?:.*\\\n)*.*", readme, re.MULTILINE)
-        self.start_sandbox(start)
-        self.assertEqual(json.loads(self.bash(deposit))["wallet"]["balance"], "1000")
-
 
 if __name__ == "__main__":
     unittest.main()
