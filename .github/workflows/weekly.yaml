@@ -26,6 +26,7 @@ jobs:
           - chart
           - upgrades
           - installation
+          - readme
           - platforms
     runs-on: ubuntu-24.04
     # The tests need Debian's packages, and root with the right to create namespaces.
