@@ -53,7 +53,7 @@ pub(super) async fn check_database(url: &str, config: &PostgresConfig, purpose: 
     };
     match found {
         Ok(None) => {}
-        Ok(Some(wallet)) => warn_and_wait(&describe_wallet(&format!("database {url}"), &wallet), damage).await,
+        Ok(Some(sign)) => warn_and_wait(&format!("database {url} has {sign}"), damage).await,
         Err(error) => {
             warn_and_wait(&format!("the wallets of database {url} cannot be checked ({error})"), damage).await;
         }
@@ -68,7 +68,7 @@ pub(super) async fn check_services(addresses: &[Address]) {
         match search_service(Client::lazy(address.clone())).await {
             Ok(None) => return,
             Ok(Some(wallet)) => {
-                let sign = describe_wallet(&format!("the service at {address}"), &wallet);
+                let sign = format!("the service at {address} has {}", describe_wallet(&wallet));
                 return warn_and_wait(&sign, "players, chips and hands").await;
             }
             Err(error) => failure = Some(error),
@@ -80,8 +80,8 @@ pub(super) async fn check_services(addresses: &[Address]) {
     }
 }
 
-fn describe_wallet(place: &str, wallet: &str) -> String {
-    format!("{place} has wallets that `load` did not create, such as {wallet:?}")
+fn describe_wallet(wallet: &str) -> String {
+    format!("wallets that `load` did not create, such as {wallet:?}")
 }
 
 async fn warn_and_wait(sign: &str, damage: &str) {
@@ -96,22 +96,30 @@ async fn search_and_close(store: &dyn Store) -> Result<Option<String>, StoreErro
     found
 }
 
-/// Returns the first wallet that `load` did not create.
+/// Describes the first sign of a real room.
 async fn search_store(store: &dyn Store) -> Result<Option<String>, StoreError> {
     let Some(lists) = store.parts().wallet_lists else { return Ok(None) };
     let mut after = None;
     loop {
         let mut page = lists.list_wallets(&WalletFilter::All, after.as_ref(), PAGE_SIZE.into()).await?;
         if let Some(wallet) = page.iter().find(|wallet| !is_load_player(wallet.player.as_str())) {
-            return Ok(Some(wallet.player.as_str().to_owned()));
+            return Ok(Some(describe_wallet(wallet.player.as_str())));
         }
 
-        let Some(last) = page.pop() else { return Ok(None) };
+        let Some(last) = page.pop() else { break };
         after = Some(last.player);
+    }
+
+    // A room that has not opened yet has no wallets. But it has a signed log, which `load` never starts.
+    match store.log() {
+        Some(log) if after.is_none() && log.read_log_state().await?.checkpoint.is_some() => {
+            Ok(Some("a signed log".to_owned()))
+        }
+        _ => Ok(None),
     }
 }
 
-/// Like [`search_store`], but through the API.
+/// Returns the first wallet that `load` did not create.
 async fn search_service(mut client: Client) -> anyhow::Result<Option<String>> {
     let mut request =
         pb::ListWalletsRequest { all_currencies: true, page_size: PAGE_SIZE.into(), ..Default::default() };

@@ -350,3 +350,15 @@ fn serve_warns_if_the_configuration_file_is_forgotten() {
         assert_eq!(found, [is_open, has_second_key, is_open || has_second_key], "{options}: {log}");
     }
 }
+
+#[test]
+fn serve_warns_about_a_database_outside_the_folder() {
+    let dir = InitDir::new(&["--database", "outside.db"]);
+    dir.init(&[], 0, "is ready");
+
+    let mut serve = command(&["serve", "--listen=127.0.0.1:0", "--log-json", "--database=../outside.db"]);
+    serve.current_dir(dir.path(""));
+    let log = ServeProcess::spawn(serve).log();
+
+    assert!(log.contains("need no token") && log.contains("a second key"), "{log}");
+}

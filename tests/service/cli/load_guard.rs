@@ -67,3 +67,12 @@ async fn interrupted_load_has_written_nothing() {
         assert!(std::fs::read(&path).expect("the database") == before && !path.with_extension("db-wal").exists());
     }
 }
+
+#[test]
+#[ignore = "needs an idle machine: tests/run"]
+fn load_warns_about_a_room_that_has_not_opened_yet() {
+    let folder = tempfile::tempdir().expect("a folder");
+    assert_eq!(run(&["init", &folder.path().display().to_string()]).code, Some(0));
+
+    interrupt_load("--database", &folder.path().join("razz.db").display().to_string());
+}
