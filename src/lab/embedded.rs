@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 
+use anyhow::Context;
 use tokio::net::TcpListener;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
@@ -10,14 +11,15 @@ use tokio::task::JoinHandle;
 use crate::dealer::{Dealer, Decks, Limits};
 use crate::fairness::SealingKey;
 use crate::grpc;
-use crate::os::TempFolder;
+use crate::os::{TEMP_VARIABLE, TempFolder};
 use crate::store::Store;
 use crate::store::sqlite::SqliteStore;
 use crate::world::World;
 
 /// Creates an empty store in a [`TempFolder`].
 pub(crate) async fn temporary_store() -> anyhow::Result<SqliteStore> {
-    let folder = TempFolder::create()?;
+    let folder = TempFolder::create()
+        .with_context(|| format!("no folder can be created in {} ({TEMP_VARIABLE})", std::env::temp_dir().display()))?;
     let store = SqliteStore::open(&folder.path().join("razz-dealer.db")).await?;
     Ok(store.with_temp_folder(Some(folder)))
 }

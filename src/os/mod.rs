@@ -51,6 +51,13 @@ pub(crate) fn without_drive(text: &str) -> &str {
     }
 }
 
+/// Like [`shell_quote`], but leaves a path without special characters as it is.
+pub(crate) fn shell_quote_if_needed(path: &Path) -> String {
+    let text = path.to_string_lossy();
+    let is_plain = text.chars().all(|letter| letter.is_alphanumeric() || "/._-".contains(letter));
+    if is_plain { text.into_owned() } else { shell_quote(path) }
+}
+
 /// Returns the name of the user that runs this process. In a container, that user may have no name.
 pub(crate) fn user_name() -> Option<String> {
     whoami::username().ok()

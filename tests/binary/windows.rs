@@ -19,7 +19,7 @@ fn key_that_everyone_can_read_is_rejected() {
     fs::write(folder.path("copy.key"), fs::read(folder.path("own.key")).expect("a key")).expect("a copy");
 
     folder.expect("config print --strict --key-file own.key", 0, "");
-    folder.expect("config print --strict --key-file copy.key", 2, "is accessible to other users; run `icacls");
+    folder.expect("config print --strict --key-file copy.key", 2, "is accessible to other users");
 }
 
 #[test]
@@ -39,5 +39,20 @@ fn postgres_url_that_needs_a_unix_socket_is_refused() {
     let folder = Folder::new();
     for query in ["host=/socket", "host=127.0.0.1&channel_binding=require", "host=127.0.0.1&keepalives_idle=5"] {
         folder.expect(&format!("config print --strict --database postgres:///razz?{query}"), 2, "need Linux or macOS");
+    }
+}
+
+#[test]
+fn common_mistakes_in_paths_are_explained() {
+    let folder = Folder::new();
+    fs::write(folder.path("razz.toml"), r#"database = "C:\temp\razz.db""#).expect("written");
+
+    for (line, advice) in [
+        ("config print --config razz.toml", "in single quotes"),
+        ("config print --config temporary", "names a folder"),
+        ("replay *.phh", "has not expanded"),
+        ("init room\"", "Remove the backslash"),
+    ] {
+        folder.expect(line, 2, advice);
     }
 }

@@ -10,11 +10,14 @@ use zeroize::Zeroizing;
 use crate::cli::exit::{UNAVAILABLE, UNUSABLE};
 use crate::cli::output::{in_words, replace_error_message, warn};
 use crate::evidence::{EVIDENCE_FORMAT, Verifier, saved};
+use crate::os;
 use crate::text::escape_for_terminal;
 
 /// The number of bytes read from the start of a file to detect its type.
 const HEAD_BYTES: u16 = 32 * 1024;
 const SQLITE_MAGIC: &str = "SQLite format 3";
+/// The readers that also accept a folder.
+const FOLDER_READERS: [&str; 2] = ["verify", "--checkpoint"];
 
 struct FileKind {
     name: &'static str,
@@ -202,14 +205,22 @@ impl InputFiles {
             self.print_hints();
         }
         outcome.map_err(|error| {
-            self.wrong_file_kind_hints()
+            self.hints()
                 .fold(error, |error, hint| replace_error_message(&error, format!("{}\n  {hint}", in_words(&error))))
         })
     }
 
     /// Prints the file type hints to standard error.
     pub fn print_hints(&self) {
-        self.wrong_file_kind_hints().for_each(|hint| warn(&hint));
+        self.hints().for_each(|hint| warn(&hint));
+    }
+
+    fn hints(&self) -> impl Iterator<Item = String> {
+        let bad_paths = self.0.iter().filter_map(|(reader, path)| {
+            let advice = os::explain_bad_path(path, FOLDER_READERS.contains(reader))?;
+            Some(format!("`{reader}`: {advice}"))
+        });
+        bad_paths.chain(self.wrong_file_kind_hints())
     }
 
     /// Returns a hint for each input file of the wrong kind. Hints never quote a file's contents.

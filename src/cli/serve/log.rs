@@ -12,6 +12,7 @@ use crate::cli::output::in_words;
 use crate::config::DatabaseUrl;
 use crate::evidence::{Signer, Verifier};
 use crate::keyfile;
+use crate::os::shell_quote_if_needed;
 use crate::store::Store;
 use crate::tlog::{Log, LogError};
 use crate::world::World;
@@ -113,10 +114,11 @@ async fn create_default_key(
         Ok(latest) => bail!(
             "the database has a checkpoint of the log {origin}, but the key file {path} is missing. Restore the \
              file from a backup, or pass its location with --tlog-key-file. If the key is lost, replace it: stop the \
-             dealer, then run `razz-dealer tlog new-key {path} --name NEW_NAME` and `razz-dealer tlog start`. \
+             dealer, then run `razz-dealer tlog new-key {quoted} --name NEW_NAME` and `razz-dealer tlog start`. \
              Afterwards, notify the log watchers",
             origin = latest.checkpoint.origin(),
             path = default.secret.display(),
+            quoted = shell_quote_if_needed(&default.secret),
         ),
     }
     let key = keyfile::log::generate(&keyfile::log::random_name(world)?, world)?;

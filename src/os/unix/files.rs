@@ -119,3 +119,8 @@ pub fn libpq_password_file() -> Option<PathBuf> {
 pub fn shell_quote(path: &Path) -> String {
     format!("'{}'", path.to_string_lossy().replace('\'', r"'\''"))
 }
+
+/// Explains a mistake in a path for which the system's own error is unclear. Unix has none.
+pub fn explain_bad_path(_path: &Path, _may_be_folder: bool) -> Option<&'static str> {
+    None
+}

@@ -101,3 +101,21 @@ pub fn shell_quote(path: &Path) -> String {
     let path = path.components().as_path().to_string_lossy();
     if path.contains(['$', '`']) { format!("'{}'", path.replace('\'', "''")) } else { format!("\"{path}\"") }
 }
+
+/// Windows reports these only as an invalid name, or as denied access.
+pub fn explain_bad_path(path: &Path, may_be_folder: bool) -> Option<&'static str> {
+    let text = path.to_string_lossy();
+    if text.starts_with("postgres") && text.contains("://") {
+        None
+    } else if text.contains(char::is_control) {
+        Some("the path has a control character. In a TOML file, write a path with backslashes in single quotes")
+    } else if text.contains('"') {
+        Some("the path has a quotation mark. Remove the backslash before the closing quote")
+    } else if text.contains('*') {
+        Some("the shell has not expanded the `*`. List the files, in PowerShell with (Get-Item PATTERN)")
+    } else if !may_be_folder && path.is_dir() {
+        Some("the path names a folder, but a file is expected")
+    } else {
+        None
+    }
+}

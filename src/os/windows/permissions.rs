@@ -118,7 +118,7 @@ fn acl_as_text(descriptor: &SecurityDescriptor) -> io::Result<String> {
 pub fn describe_exposed_file(path: &Path, _mode: u32) -> String {
     let (file, user) = (shell_quote(path), login_name());
     format!(
-        "{} is accessible to other users; run `icacls {file} /reset`, and then \
+        "{} is accessible to other users; in PowerShell or cmd, run `icacls {file} /reset`, and then \
          `icacls {file} /inheritance:r /grant:r \"{user}:F\"`",
         path.display()
     )

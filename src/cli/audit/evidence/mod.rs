@@ -22,6 +22,7 @@ use crate::cli::output::{in_words, warn};
 use crate::config::{DatabaseUrl, LogKeysConfig};
 use crate::engine::PlayerId;
 use crate::evidence::Signer;
+use crate::os::shell_quote_if_needed;
 use crate::pb;
 use crate::store::sqlite;
 
@@ -126,7 +127,7 @@ async fn write_evidence(
     output.append(&response.evidence)?;
     output.publish()?;
 
-    let file = if is_file { args.out.display().to_string() } else { "FILE".to_owned() };
+    let file = if is_file { shell_quote_if_needed(&args.out) } else { "FILE".to_owned() };
     if response.confidential {
         warn("the evidence contains hidden cards");
     }

@@ -4,7 +4,7 @@ use std::fs::{File, TryLockError};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, bail, ensure};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde_json::{Value, json};
@@ -44,6 +44,9 @@ pub(super) struct Folder {
 impl Folder {
     /// Creates the folder if it is missing and locks it, waiting for any other `init` that holds the lock.
     pub fn lock(path: &Path) -> anyhow::Result<Folder> {
+        if let Some(advice) = os::explain_bad_path(path, true) {
+            bail!(advice);
+        }
         let path = make_absolute(path)?;
         // The `key-file` option would split a path that contains the separator.
         let separator = os::PATH_LIST_SEPARATOR;

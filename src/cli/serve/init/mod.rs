@@ -8,7 +8,7 @@ mod database;
 mod folder;
 mod options;
 
-use std::path::{Path, PathBuf, is_separator};
+use std::path::{PathBuf, is_separator};
 
 use anyhow::{Context, ensure};
 
@@ -76,7 +76,7 @@ pub(in crate::cli) async fn run(args: &InitArgs) -> anyhow::Result<u8> {
     if std::env::var_os("RAZZ_OWNER_DATABASE").is_some() {
         say!("\nUnset RAZZ_OWNER_DATABASE now: the dealer must not know the owner's URL.");
     }
-    say!("\nStart the dealer:\n  razz-dealer serve --config {}", shell_quote_if_needed(&folder.display_path(CONFIG)));
+    say!("\nStart the dealer:\n  razz-dealer serve --config {}", os::shell_quote_if_needed(&folder.path(CONFIG)));
     Ok(CLEAN)
 }
 
@@ -136,9 +136,4 @@ fn print_summary(folder: &Folder, config: &ServeConfig, database: &DatabaseUrl, 
         describe(TOKEN, &format!("A token with the roles platform and cashier. It expires at {expiry}."));
     }
     say!("\nBack up these files now, above all {DECK_KEY} and {LOG_KEY}, separately from the database.");
-}
-
-fn shell_quote_if_needed(word: &str) -> String {
-    let is_plain = word.chars().all(|letter| letter.is_alphanumeric() || "/._-".contains(letter));
-    if is_plain { word.to_owned() } else { os::shell_quote(Path::new(word)) }
 }
