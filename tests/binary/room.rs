@@ -87,7 +87,9 @@ async fn three_way_all_in_survives_kills() {
     let pots: Vec<i64> = hand.expect("a hand").pots.iter().map(|pot| pot.amount).collect();
     assert_eq!(pots, [33, 20]);
     assert_eq!(dealer.table().await.players.iter().map(|player| player.chips).sum::<i64>(), 53);
-    folder.expect(&format!("evidence {id} --as-player player-1 --out HERE/hand.json {}", dealer.access()), 0, "");
+
+    let quoted = if cfg!(windows) { "hand.json\" --verifier-key" } else { "hand.json' --verifier-key" };
+    folder.expect(&format!("evidence {id} --as-player player-1 --out HERE/hand.json {}", dealer.access()), 0, quoted);
     folder.expect(&format!("verify HERE/hand.json {KEY}"), 0, &id);
     drop(dealer);
 
@@ -118,6 +120,8 @@ async fn cut_is_saved_and_verified() {
     assert_eq!(cutter.finish(TIMEOUT).code, Some(0));
 
     folder.expect(&format!("evidence --out HERE/hands {receipts}"), 0, "1 written");
+    // A copy from a Mac has such a file beside each real one.
+    fs::write(folder.path("hands/._hand.json"), b"\x00\x05\x16\x07\x00\x02\x00\x00Mac OS X").expect("written");
     folder.expect(&format!("verify HERE/hands --receipts HERE/receipts.jsonl {KEY}"), 0, "1 of 1 hand");
 }
 

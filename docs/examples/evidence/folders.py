@@ -5,6 +5,8 @@ from pathlib import Path
 
 # White space, the byte order marks, and the zeros of UTF-16.
 BEFORE_JSON = b" \t\r\n\xef\xbb\xbf\xfe\xff\0"
+# The start of the `._NAME` files in which macOS stores attributes.
+APPLE_DOUBLE_MAGIC = b"\x00\x05\x16\x07"
 
 
 def read(path: Path, limit: int) -> bytes:
@@ -15,7 +17,15 @@ def read(path: Path, limit: int) -> bytes:
 
 def may_be_json(path: Path) -> bool:
     """By its name or its first KiB, so that false evidence is found under any name."""
-    return path.suffix.lower() == ".json" or read(path, 1023).lstrip(BEFORE_JSON).startswith(b"{")
+    try:
+        start = read(path, 1023)
+    except OSError:
+        # Checking the file reports the error.
+        return True
+    if start.startswith(APPLE_DOUBLE_MAGIC):
+        return False
+
+    return path.suffix.lower() == ".json" or start.lstrip(BEFORE_JSON).startswith(b"{")
 
 
 def is_hand_list(path: Path) -> bool:

@@ -6,6 +6,9 @@ use std::path::{Path, PathBuf};
 
 use super::hand_list;
 
+/// The start of the `._NAME` files in which macOS stores attributes, in zip files and on other systems' drives.
+const APPLE_DOUBLE_MAGIC: [u8; 4] = [0x00, 0x05, 0x16, 0x07];
+
 /// The files found under the given paths, grouped by kind.
 #[derive(Default)]
 pub(super) struct InputFiles {
@@ -76,6 +79,10 @@ fn is_hand_list(path: &Path) -> bool {
 fn may_be_json(path: &Path) -> bool {
     let mut start = Vec::new();
     let is_unreadable = File::open(path).and_then(|file| file.take(1024).read_to_end(&mut start)).is_err();
+    if start.starts_with(&APPLE_DOUBLE_MAGIC) {
+        return false;
+    }
+
     // Skip whitespace, byte order marks and the zero bytes of UTF-16.
     let first = start.iter().find(|byte| !b" \t\r\n\xef\xbb\xbf\xfe\xff\0".contains(byte));
     is_unreadable || first == Some(&b'{') || path.extension().is_some_and(|end| end.eq_ignore_ascii_case("json"))
