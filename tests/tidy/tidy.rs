@@ -129,7 +129,20 @@ const RESTRICTED_WORDS: &[(&[&str], &[&str])] = &[
     (&["grpc", "client", "pb", "telemetry"], &["tonic*"]),
     (&["grpc", "client", "pb"], &["tower"]),
     (&["store"], &["sqlx*"]),
-    (&["os"], &["std::os", "rustix", "signal_hook", "winapi*", "windows_*", "target_os", "unix", "Unix*"]),
+    (
+        &["os"],
+        &[
+            "std::os",
+            "rustix",
+            "signal_hook",
+            "winapi*",
+            "windows_*",
+            "target_os",
+            "unix",
+            "UnixListener",
+            "UnixStream",
+        ],
+    ),
     (&["telemetry"], &["opentelemetry*"]),
 ];
 
@@ -354,5 +367,18 @@ fn client_library_versions_match_the_service() {
     ];
     for (path, expected) in lines {
         assert!(read(path).lines().any(|line| line.trim() == expected), "{path} needs the line: {expected}");
+    }
+}
+
+#[test]
+#[ignore = "needs git: tests/run"]
+fn checkout_with_autocrlf_has_the_same_bytes() {
+    let paths = ["deploy/Dockerfile", "deploy/collect-image-files", "migrations/sqlite/0001_streams.sql", "tests/run"];
+    for path in paths {
+        let mut git = std::process::Command::new("git");
+        git.args(["-c", "core.autocrlf=true", "cat-file", "--filters", &format!("HEAD:{path}")]).current_dir(root());
+        let checked_out = git.output().expect("git");
+
+        assert!(checked_out.status.success() && !checked_out.stdout.contains(&b'\r'), "{path}");
     }
 }

@@ -7,7 +7,8 @@ use support::database::{self, Cluster};
 
 /// The schema of the old build. Later migrations add LF checksums to the same database.
 const OLD_SCHEMA: i64 = 19;
-const DAMAGE: &str = "UPDATE _sqlx_migrations SET checksum = (SELECT checksum FROM _sqlx_migrations WHERE version = 1) WHERE version = 2";
+const DAMAGE: &str = "UPDATE _sqlx_migrations SET checksum = \
+                      (SELECT checksum FROM _sqlx_migrations WHERE version = 1) WHERE version = 2";
 
 async fn stored_checksums(conn: &mut impl Migrate) -> Vec<Vec<u8>> {
     let applied = conn.list_applied_migrations("_sqlx_migrations").await.expect("the migrations");

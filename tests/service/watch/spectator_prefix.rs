@@ -89,7 +89,7 @@ async fn every_read_shows_spectators_the_delayed_state() {
                 let open = shown.view.seats.iter().map(|seat| seat.board.len() + seat.down.len()).sum::<usize>();
                 assert_eq!(dealer.card_proofs(shown.id, &spectator).await.expect("proofs").cards.len(), open);
             }
-            if hand.view.legal.seat.is_none() || past.len() % 4 == 0 {
+            if hand.view.legal.seat.is_none() || past.len().is_multiple_of(4) {
                 break;
             }
             hand = fixture.play_action(&hand).await;
