@@ -100,7 +100,7 @@ async fn body_in_tiny_chunks_is_accepted_but_read_slowly() {
     let mut socket = connect(&serve).await;
     let head = "POST /grpc.health.v1.Health/Check HTTP/1.1\r\ncontent-type: application/json\r\n\
                 transfer-encoding: chunked\r\n\r\n";
-    let request = [head, &"1\r\n \r\n".repeat(24_000), "2\r\n{}\r\n0\r\n\r\n"].concat();
+    let request = [head, &"1\r\n \r\n".repeat(64_000), "2\r\n{}\r\n0\r\n\r\n"].concat();
 
     let started = World::system().now();
     let mut status = String::new();
@@ -108,6 +108,6 @@ async fn body_in_tiny_chunks_is_accepted_but_read_slowly() {
     socket.read_line(&mut status).with_timeout("a response").await.expect("a response");
     let micros = World::system().now() - started;
 
-    // The chunks count as 1.5 seconds of data. Those in the last two buffers would delay only the next request.
-    assert!(status.starts_with("HTTP/1.1 200") && micros > 400_000, "{status} after {micros} microseconds");
+    // The chunks count as 4 seconds of data. Those in the last two buffers would delay only the next request.
+    assert!(status.starts_with("HTTP/1.1 200") && micros > 2_000_000, "{status} after {micros} microseconds");
 }
