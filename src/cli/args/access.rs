@@ -117,6 +117,9 @@ mod tests {
         let token = TokenConfig { token_file: Some("ada's token".into()) };
         let access = AccessArgs { ca: Some("ca.pem".into()), certificate, token };
         let line = access.format_connection_options(&"https://dealer:50051".parse().expect("an address"));
-        assert_eq!(line, r"--connect https://dealer:50051 --ca 'ca.pem' --token-file 'ada'\''s token'");
+
+        let (ca, token) =
+            if cfg!(windows) { (r#""ca.pem""#, r#""ada's token""#) } else { ("'ca.pem'", r"'ada'\''s token'") };
+        assert_eq!(line, format!("--connect https://dealer:50051 --ca {ca} --token-file {token}"));
     }
 }
