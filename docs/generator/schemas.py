@@ -1,24 +1,25 @@
 """Describes the API's messages in JSON Schema, as the dealer reads and writes them.
 
-Requests and responses need different schemas. A request must have no unknown field or enum value, and may give a 64-bit
-integer as a number. A response has all of its zero values, and may gain fields and enum values in a later release.
+A message has up to three schemas. A request must have no unknown field. A response has all of its zero values, and may
+gain fields in a later release. A webhook is like a response, but omits zero values.
+
+Each field has exactly one type, because OpenAPI Generator turns a union into a wrapper class that fails at run time.
 """
 
 import re
 import sys
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 
 from .descriptors import Call, Definition, Json, definitions, short_name
 from .reference import paragraphs
 
-INT64: Json = {"type": "string", "format": "int64", "pattern": "^-?[0-9]+$"}
 SCALARS: dict[str, Json] = {
     "TYPE_BOOL": {"type": "boolean"},
     "TYPE_BYTES": {"type": "string", "format": "byte", "contentEncoding": "base64"},
     # Protobuf writes NaN and infinity as strings, but all of the API's figures are finite.
     "TYPE_DOUBLE": {"type": "number", "format": "double"},
     "TYPE_INT32": {"type": "integer", "format": "int32"},
-    "TYPE_INT64": INT64,
+    "TYPE_INT64": {"type": "string", "format": "int64", "pattern": "^-?[0-9]+$"},
     "TYPE_STRING": {"type": "string"},
     # The format `duration` would mean ISO 8601.
     "google.protobuf.Duration": {"type": "string", "pattern": r"^-?[0-9]+(\.[0-9]{1,9})?s$", "examples": ["0.5s"]},
@@ -27,6 +28,9 @@ SCALARS: dict[str, Json] = {
 }
 # The suffix of the request schema of a message that responses contain too.
 INPUT = "Input"
+WEBHOOK_MESSAGE = "WatchLogResponse"
+# The fields that every webhook has. They are never empty, and the dealer writes `index` even if it is 0.
+WEBHOOK_REQUIRED = {WEBHOOK_MESSAGE: {"entries", "resume_token"}, "LogEntry": {"index", "leaf", "resume_token"}}
 
 
 def refer_to(name: str, section: str = "schemas") -> Json:
@@ -34,8 +38,12 @@ def refer_to(name: str, section: str = "schemas") -> Json:
 
 
 def open_enum(name: str) -> Json:
-    """A known value or any other string, so that a generated client accepts the values of later releases."""
-    return {"anyOf": [refer_to(name), {"type": "string"}]}
+    """A plain string. With a reference to the enum, a generated client would reject the values of later releases."""
+    return {"type": "string", "x-enum-schema": name, "description": f"The schema `{name}` lists the known values."}
+
+
+def webhook_name(message: str) -> str:
+    return "WebhookBody" if message == WEBHOOK_MESSAGE else f"Webhook{message}"
 
 
 def to_camel_case(name: str) -> str:
@@ -59,6 +67,7 @@ class Schemas:
         self.enums = definitions(files, "enumType")
         self.in_requests = self.find_types(call.request.name for call in calls)
         self.in_responses = self.find_types(call.response.name for call in calls)
+        self.in_webhooks = self.find_types([WEBHOOK_MESSAGE])
         self.streamed = {call.response.name for call in calls if call.is_stream}
         self.field_names = {field.name for message in self.messages.values() for field in message.members}
 
@@ -85,23 +94,25 @@ class Schemas:
     def request_name(self, message: str) -> str:
         return message + INPUT if message in self.in_responses else message
 
-    def value_schema(self, field: Definition, in_request: bool) -> Json:
+    def value_schema(self, field: Definition, schema_name: Callable[[str], str]) -> Json:
         name = type_name(field)
         if name in self.messages:
-            return refer_to(self.request_name(name) if in_request else name)
+            return refer_to(schema_name(name))
         if name in self.enums:
-            return refer_to(name) if in_request else open_enum(name)
+            return open_enum(name)
         if name not in SCALARS:
             sys.exit(f"docs/generate: add {name}, the type of {field.name}, to SCALARS in docs/generator/schemas.py")
-        return INT64 | {"type": ["string", "integer"]} if in_request and name == "TYPE_INT64" else SCALARS[name]
+        return SCALARS[name]
 
-    def object_schema(self, message: Definition, required: list[Definition], in_request: bool) -> Json:
+    def object_schema(self, message: Definition, required: list[Definition], schema_name: Callable[[str], str]) -> Json:
         properties = {}
         for field in message.members:
-            value = self.value_schema(field, in_request)
+            value = self.value_schema(field, schema_name)
+            description = f"{self.describe(field.comment)} {value.get('description', '')}".rstrip()
             if field.descriptor["label"] == "LABEL_REPEATED":
                 value = {"type": "array", "items": value}
-            properties[field.descriptor["jsonName"]] = value | {"description": self.describe(field.comment)}
+            properties[field.descriptor["jsonName"]] = value | {"description": description}
+
         schema: Json = {"type": "object", "description": self.describe(message.comment), "properties": properties}
         if required:
             schema["required"] = [field.descriptor["jsonName"] for field in required]
@@ -110,12 +121,17 @@ class Schemas:
     def request_schema(self, message: Definition) -> Json:
         # Settings have no required fields, because `UpdateTable` takes only those in its mask.
         required = [field for field in message.members if field.is_required]
-        return self.object_schema(message, required, in_request=True) | {"additionalProperties": False}
+        return self.object_schema(message, required, self.request_name) | {"additionalProperties": False}
 
     def response_schema(self, message: Definition) -> Json:
         # Tools apply a stream's schema to all of its events, and `end` and `error` have none of the message's fields.
         required = [] if message.name in self.streamed else list(filter(is_always_sent, message.members))
-        return self.object_schema(message, required, in_request=False)
+        return self.object_schema(message, required, lambda name: name)
+
+    def webhook_schema(self, message: Definition) -> Json:
+        required = [field for field in message.members if field.name in WEBHOOK_REQUIRED.get(message.name, ())]
+        description = f"`{message.name}` as a webhook delivers it, without zero and empty values."
+        return self.object_schema(message, required, webhook_name) | {"description": description}
 
     def enum_schema(self, enum: Definition, prefix: str = "") -> Json:
         meanings = {value.name.removeprefix(prefix): self.describe(value.comment) for value in enum.members}
@@ -129,6 +145,9 @@ class Schemas:
                 schemas[name] = self.response_schema(message)
             if name in self.in_requests:
                 schemas[self.request_name(name)] = self.request_schema(message)
+            if name in self.in_webhooks:
+                schemas[webhook_name(name)] = self.webhook_schema(message)
+
         for name in self.enums.keys() & (self.in_requests | self.in_responses):
             schemas[name] = self.enum_schema(self.enums[name])
         schemas["ErrorReason"] = self.enum_schema(self.enums["ErrorReason"], prefix="ERROR_REASON_")

@@ -9,12 +9,13 @@ from sandbox import TIMEOUT_SECONDS, CallError, schema
 
 CUT = bytes(range(32))
 RULES = {"preset": "RULES_PRESET_FULL_TILT"}
-CASH = {"stakes": {"smallBet": 20}, "rake": {"amount": 1, "step": "20"}, "rules": RULES, "timeToAct": "3600.5s"}
-LEVELS = [{"stakes": {"smallBet": 20}, "duration": "600s"}, {"duration": "60s"}, {"stakes": {"smallBet": 40}}]
+STAKES = {"smallBet": "20"}
+CASH = {"stakes": STAKES, "rake": {"amount": "1", "step": "20"}, "rules": RULES, "timeToAct": "3600.5s"}
+LEVELS = [{"stakes": STAKES, "duration": "600s"}, {"duration": "60s"}, {"stakes": {"smallBet": "40"}}]
 
 # The values of required fields that do not depend on the table.
 CONSTANTS = {
-    "amount": 10,
+    "amount": "10",
     "buyIn": "100",
     "connected": False,
     "cut": b64encode(CUT).decode(),
@@ -39,8 +40,8 @@ class Game:
         self.values |= {"playerId": players[0], "otherPlayerId": players[1]}
         self.call("CreateTable", settings=settings)
         for player in players:
-            self.call("Deposit", playerId=player, amount=2000, currency=settings.get("currency", ""))
-            self.call("TakeSeat", playerId=player, buyIn=1000)
+            self.call("Deposit", playerId=player, amount="2000", currency=settings.get("currency", ""))
+            self.call("TakeSeat", playerId=player, buyIn="1000")
 
     def request(self, call, **fields):
         values = self.values | {"requestId": str(uuid4())}
@@ -102,5 +103,5 @@ def example(api, call):
         "TakeSeat": {"playerId": f"cat-{game.table_id}"},
     }.get(call, {})
     if call == "TakeSeat":
-        game.call("Deposit", amount=1000, **special)
+        game.call("Deposit", amount="1000", **special)
     return game.request(call, **special)

@@ -23,13 +23,14 @@ def close_schemas(value):
         return [close_schemas(item) for item in value]
     if not isinstance(value, dict):
         return value
-    if "anyOf" in value:
-        return value["anyOf"][0]
+    if "x-enum-schema" in value:
+        return {"$ref": f"#/components/schemas/{value['x-enum-schema']}"}
     closed = {key: close_schemas(member) for key, member in value.items()}
     return closed | {"additionalProperties": False} if "properties" in value else closed
 
 
-DOCUMENT = close_schemas(json.loads((ROOT / "docs/api/openapi.json").read_text(encoding="utf-8")))
+PUBLISHED = json.loads((ROOT / "docs/api/openapi.json").read_text(encoding="utf-8"))
+DOCUMENT = close_schemas(PUBLISHED)
 DOCUMENT["components"]["headers"]["razz-reason"]["required"] = True
 PATHS = {item["post"]["operationId"]: path for path, item in DOCUMENT["paths"].items()}
 

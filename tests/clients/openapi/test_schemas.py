@@ -33,7 +33,7 @@ class Calls(SandboxTest):
         self.assertEqual(update["table"]["settings"]["rules"]["maxRaises"], 2)
 
     def test_a_payment_takes_an_expected_seq_of_zero_and_is_found_by_its_request_id(self) -> None:
-        payment = {"playerId": "new", "amount": 5, "expectedSeq": 0}
+        payment = {"playerId": "new", "amount": "5", "expectedSeq": 0}
         transfer = self.api.call("Deposit", payment | {"requestId": "pay-1"})["transfer"]
         with self.assertRaises(CallError) as caught:
             self.api.call("Withdraw", payment | {"requestId": "pay-2"})
@@ -41,6 +41,17 @@ class Calls(SandboxTest):
         for request_id, expected in [("pay-1", [transfer["seq"]]), ("pay-2", [])]:
             found = self.api.call("ListTransfers", {"playerId": "new", "requestId": request_id})["transfers"]
             self.assertEqual([each["seq"] for each in found], expected)
+
+    def test_dealer_accepts_numbers_where_the_file_has_strings(self):
+        preset = schema("RulesPreset")["enum"].index("RULES_PRESET_CLUB")
+        settings = CASH | {"stakes": {"smallBet": 40}, "rules": {"preset": preset}}
+        update = Game(self.api).request("UpdateTable", settings=settings, updateMask="stakes,rules")
+
+        updated = self.api.post("UpdateTable", update).json()["table"]["settings"]
+        paid = self.api.post("Deposit", {"playerId": "number", "amount": 10**12, "requestId": "pay-1"}).json()
+
+        self.assertEqual((updated["stakes"]["smallBet"], updated["rules"]["preset"]), ("40", "RULES_PRESET_CLUB"))
+        self.assertEqual(paid["wallet"]["balance"], "1000000000000")
 
     def test_settings_of_a_response_are_valid_in_a_request(self):
         Game(self.api, Game(self.api).call("GetTable")["table"]["settings"])
@@ -50,9 +61,9 @@ class Calls(SandboxTest):
         winner, loser = game.values["playerId"], game.values["otherPlayerId"]
         seats = [{"seat": 1, "cards": ["As", "2s", "3s", "4s", "5s", "6s", "7s"]}]
         seats.append({"seat": 2, "cards": ["Ks", "Kh", "Kd", "Qs", "Qh", "Qd", "Js"]})
-        game.call("Deposit", playerId=loser, amount=20_000)
-        game.call("AddChips", playerId=winner, amount=1000)
-        game.call("AddChips", playerId=loser, amount=20_000)
+        game.call("Deposit", playerId=loser, amount="20000")
+        game.call("AddChips", playerId=winner, amount="1000")
+        game.call("AddChips", playerId=loser, amount="20000")
         # Steady losses give a report with floating-point figures.
         for _ in range(22):
             game.call("ScriptHand", seats=seats)
