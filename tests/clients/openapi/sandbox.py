@@ -65,6 +65,10 @@ def start_sandbox(*options):
         yield "http://" + json.loads(process.stdout.readline())["address"]
 
 
+def run_tokens(*arguments):
+    return subprocess.run([DEALER, "tokens", *arguments], check=True, capture_output=True, text=True).stdout.strip()
+
+
 def parse_events(lines):
     """Yields the fields of each server-sent event."""
     event = {}

@@ -1,6 +1,5 @@
 """Plays a hand with `razz_json`, the client that openapi-python-client generates from docs/api/openapi.json."""
 
-import subprocess
 import unittest
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -11,14 +10,10 @@ from razz_json import AuthenticatedClient, Client, models
 from razz_json.api.dealer_service import act, deal
 from razz_json.api.table_service import create_table, leave_seat, take_seat
 from razz_json.api.wallet_service import deposit, get_wallet, withdraw
-from sandbox import DEALER, TIMEOUT_SECONDS, start_sandbox
+from sandbox import TIMEOUT_SECONDS, run_tokens, start_sandbox
 
 # More than a 32-bit integer can hold.
 CHIPS = 10**12
-
-
-def run_tokens(*arguments):
-    return subprocess.run([DEALER, "tokens", *arguments], check=True, capture_output=True, text=True).stdout.strip()
 
 
 def new_id():

@@ -43,14 +43,15 @@ class Calls(SandboxTest):
             self.assertEqual([each["seq"] for each in found], expected)
 
     def test_dealer_accepts_numbers_where_the_file_has_strings(self):
-        preset = schema("RulesPreset")["enum"].index("RULES_PRESET_CLUB")
+        preset = schema("RulesPreset")["enum"].index("RULES_PRESET_FULL_TILT")
         settings = CASH | {"stakes": {"smallBet": 40}, "rules": {"preset": preset}}
         update = Game(self.api).request("UpdateTable", settings=settings, updateMask="stakes,rules")
 
         updated = self.api.post("UpdateTable", update).json()["table"]["settings"]
         paid = self.api.post("Deposit", {"playerId": "number", "amount": 10**12, "requestId": "pay-1"}).json()
 
-        self.assertEqual((updated["stakes"]["smallBet"], updated["rules"]["preset"]), ("40", "RULES_PRESET_CLUB"))
+        self.assertEqual(updated["stakes"]["smallBet"], "40")
+        self.assertEqual(updated["rules"]["preset"], "RULES_PRESET_FULL_TILT")
         self.assertEqual(paid["wallet"]["balance"], "1000000000000")
 
     def test_settings_of_a_response_are_valid_in_a_request(self):
