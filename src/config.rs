@@ -137,6 +137,7 @@ pub struct ServeConfig {
     pub max_commands: u32,
 
     /// Send traces, metrics and log lines to this collector over OTLP/gRPC, for example `http://collector:4317`.
+    /// For OTLP/HTTP, usually on port 4318, also set `OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf`.
     /// `OTEL_SERVICE_NAME` and `OTEL_RESOURCE_ATTRIBUTES` identify the sender. If a caller sends a trace context, that
     /// context decides whether the trace is recorded. Otherwise one trace in a hundred is recorded, unless
     /// `OTEL_TRACES_SAMPLER` and `OTEL_TRACES_SAMPLER_ARG` override this.

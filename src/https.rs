@@ -94,7 +94,7 @@ fn tls_advice(error: &rustls::Error) -> &'static str {
 
 type ClientOver<C> = Client<HttpsConnector<C>, Full<Bytes>>;
 
-/// An HTTPS client that trusts the same certificates as [`Verifier::with_curl_rules`].
+/// An HTTPS client. By default, it trusts the same certificates as [`Verifier::with_curl_rules`].
 pub(crate) struct HttpsClient {
     direct: ClientOver<HttpConnector>,
     proxied: Option<(Proxy, ClientOver<Tunnel<HttpsConnector<HttpConnector>>>)>,
@@ -115,13 +115,12 @@ impl HttpsClient {
 
     /// Creates a client for many POST requests to `url`, which reuses its connection between them.
     pub fn for_repeated_posts(url: &Url, timeout: Duration, proxy: Option<&Proxy>) -> Result<HttpsClient, HttpsError> {
-        let mut pool = Client::builder(TokioExecutor::new());
-        Ok(HttpsClient::build(
-            pool.pool_idle_timeout(IDLE_TIMEOUT),
-            &tls_config(url.scheme() != "http")?,
-            timeout,
-            proxy,
-        ))
+        Ok(HttpsClient::with_tls(&tls_config(url.scheme() != "http")?, timeout, proxy))
+    }
+
+    /// Like [`HttpsClient::for_repeated_posts`], but with the caller's own TLS settings.
+    pub fn with_tls(tls: &ClientConfig, timeout: Duration, proxy: Option<&Proxy>) -> HttpsClient {
+        HttpsClient::build(Client::builder(TokioExecutor::new()).pool_idle_timeout(IDLE_TIMEOUT), tls, timeout, proxy)
     }
 
     fn build(pool: &Builder, tls: &ClientConfig, timeout: Duration, proxy: Option<&Proxy>) -> HttpsClient {
@@ -167,6 +166,12 @@ impl HttpsClient {
             response.map_err(|error| self.with_proxy_hint(HttpsError::from_transport(&error), &target))?.into_parts();
         let _ = tokio::time::timeout(DRAIN_TIMEOUT, Limited::new(body, self.max_bytes).collect()).await;
         Ok(head)
+    }
+
+    /// Sends any request, and returns the whole response. Does not follow redirects.
+    pub async fn exchange(&self, request: Request<Bytes>) -> Result<Response<Bytes>, HttpsError> {
+        let response = tokio::time::timeout(self.timeout, self.send(request.map(Full::new))).await;
+        response.map_err(|_| self.timeout_error())?
     }
 
     /// Downloads a JSON document.

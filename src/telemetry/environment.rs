@@ -108,6 +108,13 @@ impl Signal {
     }
 }
 
+/// How a signal is sent to its collector.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Protocol {
+    Grpc,
+    HttpProtobuf,
+}
+
 /// Interprets the OpenTelemetry environment variables. Warnings are saved for later, because logging has not started
 /// yet.
 #[derive(Default)]
@@ -130,22 +137,34 @@ impl Environment {
     ///
     /// # Errors
     /// If the signal would be exported, but its endpoint or protocol cannot be used.
-    pub fn endpoint(&mut self, signal: Signal, common: Option<&str>) -> Result<Option<Url>, TelemetryError> {
+    pub fn endpoint(
+        &mut self,
+        signal: Signal,
+        common: Option<&str>,
+    ) -> Result<Option<(Url, Protocol)>, TelemetryError> {
         if self.is_disabled() || !self.is_exported(signal) {
             return Ok(None);
         }
-        let url = match (signal.signal_specific_setting("ENDPOINT"), common) {
+
+        let own = signal.signal_specific_setting("ENDPOINT");
+        let mut url = match (&own, common) {
             // The message does not quote the URL, because it may contain a password.
             (Some(own), _) => parse_endpoint(&own.value)
                 .ok_or_else(|| own.config_error("expected http://HOST:PORT or https://HOST:PORT"))?,
             (None, Some(common)) => parse_endpoint(common).ok_or(TelemetryError::Endpoint)?,
             (None, None) => return Ok(None),
         };
-        self.check_protocol(signal)?;
+
+        // The specification treats the common endpoint as a base URL, and a signal's own endpoint as complete.
+        let protocol = self.protocol(signal)?;
+        if protocol == Protocol::HttpProtobuf && own.is_none() {
+            url.set_path(&format!("{}/v1/{}", url.path().trim_end_matches('/'), signal.name().to_ascii_lowercase()));
+        }
+
         if let Some(compression) = signal.setting("COMPRESSION").filter(|given| given.lowercase_value() != "none") {
             self.warn_of_ignored_variable(&compression, "none");
         }
-        Ok(Some(url))
+        Ok(Some((url, protocol)))
     }
 
     fn is_disabled(&mut self) -> bool {
@@ -168,20 +187,19 @@ impl Environment {
         !names.contains(&"none") && (names.contains(&"otlp") || !wants_another)
     }
 
-    fn check_protocol(&mut self, signal: Signal) -> Result<(), TelemetryError> {
+    fn protocol(&mut self, signal: Signal) -> Result<Protocol, TelemetryError> {
         let given = [signal.signal_specific_setting("PROTOCOL"), Variable::read("OTEL_EXPORTER_OTLP_PROTOCOL")];
         for protocol in given.iter().flatten() {
             match protocol.lowercase_value().as_str() {
                 "grpc" => break,
-                name @ ("http/protobuf" | "http/json") => {
-                    return Err(protocol.config_error(format_args!(
-                        "{name} is not supported. Set it to grpc, and use the collector's port for gRPC, usually 4317"
-                    )));
+                "http/protobuf" => return Ok(Protocol::HttpProtobuf),
+                "http/json" => {
+                    return Err(protocol.config_error("http/json is not supported. Use http/protobuf or grpc"));
                 }
-                _ => self.warn_of_ignored_variable(protocol, "grpc"),
+                _ => self.warn_of_ignored_variable(protocol, "grpc or http/protobuf"),
             }
         }
-        Ok(())
+        Ok(Protocol::Grpc)
     }
 
     /// Reads a whole number. Returns `None` if the variable is unset, invalid, or less than `least`.

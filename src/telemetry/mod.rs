@@ -15,6 +15,7 @@ mod prometheus;
 mod signed_log;
 mod spans;
 mod traceparent;
+mod transport;
 mod webhooks;
 
 use std::net::SocketAddr;

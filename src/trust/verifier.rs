@@ -53,7 +53,12 @@ impl Verifier {
 
     /// Creates a verifier for HTTPS that follows curl's rules and trusts [`super::ca_certificates`].
     pub fn with_curl_rules() -> Result<Verifier, String> {
-        Verifier::new(Some(super::ca_certificates()?), Vec::new(), Emulation::Curl).map_err(|_| NO_ROOTS.to_owned())
+        Verifier::with_curl_rules_for(super::ca_certificates()?).ok_or_else(|| NO_ROOTS.to_owned())
+    }
+
+    /// Like [`Verifier::with_curl_rules`], but trusts only `roots`. Returns `None` if none of them is usable.
+    pub fn with_curl_rules_for(roots: Vec<CertificateDer<'static>>) -> Option<Verifier> {
+        Verifier::new(Some(roots), Vec::new(), Emulation::Curl).ok()
     }
 
     fn new(

@@ -22,7 +22,7 @@ const ALLOWED_IMPORTS: &[(&str, &[&str])] = &[
     ("trust", &["input"]),
     ("https", &["trust"]),
     ("config", &["input", "text", "postgres_url", "os"]),
-    ("telemetry", &["input", "text", "world", "trust", "os"]),
+    ("telemetry", &["input", "text", "world", "trust", "https", "os"]),
     ("pb", &["engine"]),
     ("fairness", &["engine", "sha256"]),
     ("ledger", &["engine"]),

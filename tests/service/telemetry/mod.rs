@@ -2,6 +2,7 @@
 
 mod collector_down;
 mod currencies;
+mod http;
 mod log_lines;
 pub mod prometheus;
 mod signed_log;

@@ -10,7 +10,7 @@ use tonic::transport::{Identity, Server, ServerTlsConfig};
 use super::serve_with_collector;
 
 /// Creates a self-signed certificate for 127.0.0.1.
-fn self_signed_certificate(folder: &Path, name: &str) -> Identity {
+pub fn self_signed_certificate(folder: &Path, name: &str) -> Identity {
     let certificate = folder.join(name);
     let key = folder.join(format!("{name}.key"));
     let mut make = Command::new("openssl");

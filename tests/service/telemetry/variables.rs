@@ -17,7 +17,7 @@ use tonic::transport::server::TcpIncoming;
 
 /// Builds a `serve` command with variables such as `SDK_DISABLED=true`. Each name is prefixed with `OTEL_`, and `*`
 /// stands for `EXPORTER_OTLP`.
-fn serve_with(variables: &str) -> (TempDir, Command) {
+pub fn serve_with(variables: &str) -> (TempDir, Command) {
     let folder = tempfile::tempdir().expect("a folder");
     let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--database", "sqlite:x.db", "--log-json"]);
     serve.current_dir(folder.path()).env("OTEL_TRACES_SAMPLER", "Always_On");
@@ -28,7 +28,7 @@ fn serve_with(variables: &str) -> (TempDir, Command) {
 }
 
 /// Starts the service, makes one call, and stops it. Returns the log output from before the shutdown.
-async fn run_once(serve: Command) -> String {
+pub async fn run_once(serve: Command) -> String {
     let serve = ServeProcess::spawn(serve);
     let request = razz_dealer::pb::GetServerInfoRequest {};
     serve.client().await.server.get_server_info(request).await.expect("an answer");
@@ -38,7 +38,7 @@ async fn run_once(serve: Command) -> String {
 }
 
 /// Returns the initials of the signals received: `t` for traces, `m` for metrics and `l` for logs.
-fn received_signals(received: &Collector) -> String {
+pub fn received_signals(received: &Collector) -> String {
     let all =
         [("t", received.spans().len()), ("m", received.last_metrics().len()), ("l", received.log_records().len())];
     all.iter().filter(|(_, count)| *count > 0).map(|(initial, _)| *initial).collect()
@@ -119,7 +119,7 @@ async fn prometheus_endpoint_ignores_otel_variables() {
 #[test]
 fn invalid_otel_setting_is_rejected_with_variable_name() {
     for (variables, words) in [
-        ("*_ENDPOINT=http://@ *_PROTOCOL=http/protobuf", "OTLP_PROTOCOL: http/protobuf is not supported"),
+        ("*_ENDPOINT=http://@ *_PROTOCOL=http/json", "OTLP_PROTOCOL: http/json is not supported"),
         ("*_LOGS_ENDPOINT=http://@ *_LOGS_PROTOCOL=HTTP/JSON", "LOGS_PROTOCOL: http/json is not supported"),
         ("*_TRACES_ENDPOINT=tcp://me:SECRET@@", "TRACES_ENDPOINT: expected http://HOST:PORT"),
         ("*_ENDPOINT=https://@ *_CERTIFICATE=missing.pem", "OTLP_CERTIFICATE: missing.pem"),
