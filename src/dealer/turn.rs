@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::engine::{Chips, Legal, PlayerId};
+use crate::engine::{Chips, Legal, PlayerId, TurnTime};
 use crate::record::Micros;
 
 /// The player who must act, and their legal actions.
@@ -27,4 +27,14 @@ pub struct TurnClock {
     pub left: Duration,
     /// The part of `left` that comes from the time bank.
     pub bank: Duration,
+}
+
+impl TurnClock {
+    /// Returns the clock of a turn that started at `began`, as of `now`.
+    pub(super) fn new(began: Micros, time: TurnTime, now: Micros) -> TurnClock {
+        let deadline = began.0.saturating_add(time.free + time.bank);
+        let left = deadline.saturating_sub(now.0).clamp(0, time.free + time.bank);
+        let duration = |micros: i64| Duration::from_micros(micros.unsigned_abs());
+        TurnClock { deadline: Micros(deadline), left: duration(left), bank: duration(left.min(time.bank)) }
+    }
 }

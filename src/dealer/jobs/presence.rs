@@ -18,13 +18,15 @@ use crate::dealer::Dealer;
 use crate::dealer::command::{RequestContext, TableRequest, execute};
 use crate::dealer::error::{DealerError, catch_panic};
 use crate::dealer::view::TableAnswer;
-use crate::engine::{PlayerId, Seat, Settings, TableCommand, TableEvent};
+use crate::engine::{Micros, PlayerId, Seat, Settings, TableCommand, TableEvent};
 use crate::ledger::{Seq, TableId};
 use crate::record::{DEALER, TableRecord};
 
-/// How long a player still counts as connected after their last stream ends. This gives them time to open a new stream,
-/// which they routinely do whenever a token expires.
+/// How long a player still counts as connected after their last stream ends. This gives them time to open a new stream.
 const RECONNECT_GRACE: Duration = Duration::from_secs(1);
+/// Replaces `RECONNECT_GRACE` when the stream's token has expired. The client must fetch a new token, and stock SSE
+/// clients wait up to three seconds if they ignore `retry:`.
+const RENEWAL_GRACE: Duration = Duration::from_secs(4);
 
 /// The maximum number of connection changes recorded concurrently. Thousands of streams can break at once, and must not
 /// exhaust the connection pool.
@@ -81,6 +83,7 @@ pub struct Presence {
     is_counted: bool,
     /// The latest table record at which this stream showed the player as connected.
     connected_at: Option<Seq>,
+    token_expires: Option<Micros>,
     is_closed_by_dealer: Arc<dyn Fn() -> bool + Send + Sync>,
 }
 
@@ -98,8 +101,15 @@ impl Presence {
             key: (table, player),
             is_counted: false,
             connected_at: None,
+            token_expires: None,
             is_closed_by_dealer: Arc::new(is_closed_by_dealer),
         }
+    }
+
+    /// Sets when the token of the stream expires.
+    pub(crate) const fn with_token_expiry(mut self, expires: Option<Micros>) -> Presence {
+        self.token_expires = expires;
+        self
     }
 
     /// Updates the player's connection status from the table. Call this for every message on the stream.
@@ -135,8 +145,13 @@ impl Drop for Presence {
         let dealer = Arc::clone(&self.dealer);
         let key = self.key.clone();
         let is_closed_by_dealer = Arc::clone(&self.is_closed_by_dealer);
+        let token_expires = self.token_expires;
+
         runtime.spawn(async move {
             tokio::time::sleep(RECONNECT_GRACE).await;
+            if token_expires.is_some_and(|expires| expires.0 <= dealer.state.world.now()) {
+                tokio::time::sleep(RENEWAL_GRACE.saturating_sub(RECONNECT_GRACE)).await;
+            }
             if dealer.player_streams.remove_stream(&key) && !is_closed_by_dealer() {
                 dealer.report_connection(&key, None).await;
             }

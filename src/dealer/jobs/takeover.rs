@@ -14,6 +14,7 @@ use crate::ledger::{HandId, Seq, TableId};
 use crate::record::Micros;
 use crate::store::{OpenHand, turn_check_delay_ms};
 use crate::telemetry;
+use crate::world::Stopwatch;
 
 /// The interval between searches.
 const INTERVAL: Duration = Duration::from_secs(2);
@@ -27,6 +28,36 @@ const MAX_BACKOFF: i64 = 3_600_000_000;
 
 /// Searches periodically for overdue hands and tables. Never returns.
 pub(super) async fn run(dealer: Arc<Dealer>) {
+    tokio::join!(take_over_earlier_turns(&dealer), search_periodically(&dealer));
+}
+
+/// Sets timers for the turns that were running when this dealer started, because it may have held them before.
+async fn take_over_earlier_turns(dealer: &Dealer) {
+    let state = &dealer.state;
+    let uptime = Stopwatch::start();
+    let mut after = None;
+
+    // Most hands of other dealers advance during this wait, and then need not be loaded.
+    tokio::time::sleep(INTERVAL).await;
+    loop {
+        let least_idle = uptime.elapsed();
+        // Errors are ignored here, because the periodic search logs them.
+        let Ok(page) = state.store.open_hands(after, PAGE).await else {
+            tokio::time::sleep(INTERVAL).await;
+            continue;
+        };
+        let Some(last) = page.last() else { return };
+        after = Some(last.table);
+
+        for open in page.iter().filter(|open| open.idle >= least_idle) {
+            if let Ok(cached) = catch_panic(state.snapshot(open.table)).await {
+                state.take_over_turn(&cached);
+            }
+        }
+    }
+}
+
+async fn search_periodically(dealer: &Dealer) {
     let mut idle = IdleHands::default();
     loop {
         tokio::time::sleep(INTERVAL).await;
@@ -174,8 +205,8 @@ impl Dealer {
         Ok(done)
     }
 
-    /// Sets timers for tables that have a pending deal or departure which no dealer is handling. Also completes
-    /// suspensions that were interrupted by a crash.
+    /// Sets timers for tables that have a pending deal or departure which no dealer is handling, and for watched
+    /// tables whose turn has expired. Also completes suspensions that were interrupted by a crash.
     ///
     /// # Errors
     /// If the store fails.
@@ -187,7 +218,12 @@ impl Dealer {
             // An outage can be ignored here, because the search below hits it too and records it.
             _ => {}
         }
+
         let state = &self.state;
+        for cached in self.hub.watched_tables().into_iter().filter_map(|table| state.cache.peek(table)) {
+            state.take_over_expired_turn(&cached);
+        }
+
         let mut after = None;
         let soon = Micros(state.now().0.saturating_add(RECHECK_DELAY));
         loop {

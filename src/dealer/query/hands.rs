@@ -68,10 +68,19 @@ impl Dealer {
         }
         let latest = cached.as_ref().and_then(|cached| cached.latest_hand()).filter(|latest| latest.log.id == hand);
         let found = latest.or(stored).ok_or(DealerError::HandUnknown(hand))?;
-        let Some(part) = delay::load_visible_records(&self.state, found, viewer).await? else {
-            return show::hand_view(&self.state, found, viewer).await;
-        };
-        show::hand_view(&self.state, self.state.replay_hand(hand, &part, Duration::ZERO)?.as_borrowed(), viewer).await
+        if let Some(table) = &cached {
+            self.state.take_over_expired_turn(table);
+        }
+
+        if let Some(part) = delay::load_visible_records(&self.state, found, viewer).await? {
+            let table = self.state.snapshot(found.table).await?;
+            let released = self.state.replay_hand(hand, &part, Duration::ZERO)?;
+            return show::delayed_hand_view(&self.state, &table, released.as_borrowed(), viewer).await;
+        }
+        match found.latest_of.filter(|table| delay::delays_unary_calls(table, viewer)) {
+            Some(table) => show::delayed_hand_view(&self.state, table, found, viewer).await,
+            None => show::hand_view(&self.state, found, viewer).await,
+        }
     }
 
     /// Whether this dealer lacks the key with which a hand's deck is encrypted.

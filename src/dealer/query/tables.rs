@@ -27,6 +27,7 @@ impl Dealer {
         let _permit = self.state.permits.acquire_read().await?;
         let cached = self.state.snapshot(table).await?;
         guests::check_table_access(&cached, viewer)?;
+        self.state.take_over_expired_turn(&cached);
         show::table_view(&self.state, &cached, viewer).await
     }
 

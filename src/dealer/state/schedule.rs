@@ -1,10 +1,9 @@
 //! Derives a table's scheduled tasks, such as time-outs and automatic deals, from its state.
 
-use std::time::Duration;
-
 use super::State;
+use super::cursor::TablePlace;
 use super::table::CachedTable;
-use super::turn_fairness::MAX_LAG;
+use super::turn_fairness::{MAX_LAG, MAX_STALL};
 use crate::dealer::turn::TurnClock;
 use crate::engine::{AutoCommand, Event, TurnTime};
 use crate::record::Micros;
@@ -129,10 +128,7 @@ impl CachedTable {
     /// Returns the clock of the player to act, as of `now`.
     pub(super) fn turn_clock(&self, now: Micros) -> Option<TurnClock> {
         let (began, time) = self.turn_start_and_allowance()?;
-        let deadline = began.0.saturating_add(time.free + time.bank);
-        let left = deadline.saturating_sub(now.0).clamp(0, time.free + time.bank);
-        let duration = |micros: i64| Duration::from_micros(micros.unsigned_abs());
-        Some(TurnClock { deadline: Micros(deadline), left: duration(left), bank: duration(left.min(time.bank)) })
+        Some(TurnClock::new(began, time, now))
     }
 
     /// Returns the time bank charge for the player to act if they act at `now`, or `None` if there is no charge.
@@ -150,5 +146,31 @@ impl State {
     /// Returns the current clock of the player to act, if the table has a clock.
     pub fn turn_clock(&self, table: &CachedTable) -> Option<TurnClock> {
         table.has_clock().then(|| table.turn_clock(self.now())).flatten()
+    }
+
+    /// Returns when this dealer may take over a turn that the store would report too late. The store reports a turn as
+    /// overdue only after `reconnect_time`, even if the player is connected and has no such time.
+    fn takeover_time(&self, table: &CachedTable) -> Option<Micros> {
+        if table.table.hand().opening().settings.clock.reconnect_ms == 0 {
+            return None;
+        }
+
+        // Another dealer may hold the timer, and only be slow. After this wait, a takeover never counts as fair (R40).
+        let wait = if self.store.is_shared() { MAX_LAG + MAX_STALL } else { 0 };
+        Some(Micros(self.turn_clock(table)?.deadline.0.saturating_add(wait)))
+    }
+
+    /// Sets a timer for a turn that may have none. The timer does nothing if the hand advances first.
+    pub fn take_over_turn(&self, table: &CachedTable) {
+        if let Some(at) = self.takeover_time(table) {
+            self.timers.set_if_none(table.id, at, Some(TablePlace::at_end_of(table)));
+        }
+    }
+
+    /// Takes over a turn whose time is up, in case the dealer that held its timer has gone.
+    pub fn take_over_expired_turn(&self, table: &CachedTable) {
+        if self.takeover_time(table).is_some_and(|at| at.0.saturating_add(MAX_STALL) <= self.now().0) {
+            self.take_over_turn(table);
+        }
     }
 }

@@ -7,7 +7,8 @@ use super::delay;
 use super::response::{HandAnswer, OpenedHand, TableAnswer};
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{BorrowedHand, CachedTable, LoadedHand, State};
-use crate::engine::{PerSeat, Seat, Sight, Viewer};
+use crate::dealer::turn::TurnClock;
+use crate::engine::{Micros, PerSeat, Seat, Sight, Viewer};
 use crate::fairness::{HandRef, SaltedDeck, hand_over};
 use crate::history::KnownCards;
 
@@ -34,6 +35,27 @@ pub(crate) async fn hand_view(
     };
     let clock = hand.latest_of.and_then(|table| state.turn_clock(table));
     Ok(HandAnswer { clock, sealed, ..HandAnswer::for_viewer(hand, viewer, deck.as_ref().map(|salted| &salted.deck)) })
+}
+
+/// Like [`hand_view`], but for a spectator. `hand` has only released records.
+///
+/// The clock is delayed like the actions. The real clock would run out before the spectator sees the player act, and
+/// its absence would reveal a hidden action.
+pub(crate) async fn delayed_hand_view(
+    state: &State,
+    table: &CachedTable,
+    hand: BorrowedHand<'_>,
+    viewer: &Viewer,
+) -> Result<HandAnswer, DealerError> {
+    let mut view = hand_view(state, hand, viewer).await?;
+
+    let delay = i64::from(hand.opening().settings.spectator_delay_ms) * 1000;
+    if delay > 0 {
+        let began = hand.log.at;
+        let delayed_now = Micros(state.now().0.saturating_sub(delay));
+        view.clock = table.table.turn_time_in(&hand, began).map(|time| TurnClock::new(began, time, delayed_now));
+    }
+    Ok(view)
 }
 
 /// Returns the down cards that the viewer may see. Call [`hand_view`] first, which loads the deck if necessary.
@@ -116,15 +138,21 @@ pub(crate) async fn delayed_table_view(
     table: &CachedTable,
     viewer: &Viewer,
 ) -> Result<TableAnswer, DealerError> {
-    let Some(past) = delay::spectator_state(state, table).await? else {
-        let mut response = table_view_with_hand(state, table, table.latest_hand(), viewer).await?;
+    let past = delay::spectator_state(state, table).await?;
+    let shown = match past.as_ref().map_or(table.latest_hand(), |past| past.last.as_ref().map(LoadedHand::as_borrowed))
+    {
+        Some(hand) => Some(delayed_hand_view(state, table, hand, viewer).await?),
+        None => None,
+    };
+    let mut response = TableAnswer::from_cached(state, table, shown);
+
+    let Some(past) = past else {
         let open = table.latest_hand().filter(|latest| latest.is_open());
         if delay::delay_ms(table, None).max(delay::delay_ms(table, open.as_ref())) > 0 {
             response.pledges = PerSeat::default();
         }
         return Ok(response);
     };
-    let response = table_view_with_hand(state, table, past.last.as_ref().map(LoadedHand::as_borrowed), viewer).await?;
     Ok(TableAnswer { chips: past.chips, next_hand: past.hands + 1, pledges: PerSeat::default(), ..response })
 }
 

@@ -171,13 +171,12 @@ impl Follower {
         self.pending.push_back(Arc::new(Change::new(self.cursor, self.cursor, table, earlier, Vec::new())));
     }
 
-    /// Waits for the next change. Returns `None` when a heartbeat is due.
+    /// Waits for the next change. Returns `None` when a heartbeat is due. `silent` runs since the last message.
     ///
     /// # Errors
     /// [`DealerError::TooSlow`] if the watcher falls too far behind, or [`DealerError::Closed`] if it must restart the
     /// stream.
-    pub async fn next(&mut self) -> Result<Option<Arc<Change>>, DealerError> {
-        let silent = Stopwatch::start();
+    pub async fn next(&mut self, silent: &Stopwatch) -> Result<Option<Arc<Change>>, DealerError> {
         loop {
             // The rare steps are boxed, so that they do not enlarge the future of every waiting watcher.
             match self.next_step() {

@@ -116,7 +116,7 @@ impl Hub {
         Some(Arc::clone(channel))
     }
 
-    pub(super) fn watched_tables(&self) -> Vec<TableId> {
+    pub fn watched_tables(&self) -> Vec<TableId> {
         let mut channels = self.channels.lock();
         channels.retain(|_, channel| channel.has_watchers());
         channels.keys().copied().collect()

@@ -8,12 +8,13 @@ use super::change::{Change, TableUpdate};
 use super::follower::Follower;
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
-use crate::dealer::state::{BorrowedHand, CachedTable, TablePlace};
+use crate::dealer::state::{BorrowedHand, CachedTable, LoadedHand, TablePlace};
 use crate::dealer::view::{HandAnswer, delay, show};
-use crate::engine::Viewer;
+use crate::engine::{Micros, Viewer};
 use crate::history::{GameEvent, KnownCards};
 use crate::ledger::{HandId, TableId};
 use crate::record::Tip;
+use crate::world::Stopwatch;
 
 /// A batch of events in a hand, and the resulting state of the hand.
 #[derive(Clone, Debug)]
@@ -42,12 +43,24 @@ pub struct HandWatch {
     hand: HandId,
     /// The last record that was sent.
     sent: Tip,
+    /// The deadline of the turn that was last sent.
+    deadline: Option<Micros>,
+    /// The change whose state heartbeats show. There is none while the spectator delay hides the whole hand.
     last: Option<Arc<Change>>,
-    /// The state that heartbeats show while the spectator delay hides the first change.
-    waiting: Option<Box<HandAnswer>>,
-    /// Whether the stream begins with a heartbeat that shows `waiting`.
+    /// What heartbeats show while the spectator delay hides the whole hand.
+    placeholder: Option<Box<HandAnswer>>,
+    /// Whether a change has been delivered.
+    has_delivered: bool,
+    /// Whether the stream begins with a heartbeat, because its first change is still hidden.
     shows_start: bool,
     is_finished: bool,
+}
+
+/// How much of a hand a viewer may see when their stream starts.
+enum Released {
+    All,
+    Part(Box<LoadedHand>),
+    Nothing,
 }
 
 impl Dealer {
@@ -108,47 +121,63 @@ impl Dealer {
         let (mut follower, now) =
             Follower::start(&self.state, &self.hub, table, Some(loaded.as_borrowed()), viewer).await?;
         let now = follower.check_access(now).await?;
-        let waiting = Box::pin(self.released_hand_view(&now, loaded.as_borrowed(), viewer, from)).await?;
-        let sent = from.or(waiting.as_ref().map(|shown| shown.tip)).unwrap_or(tip);
+
+        let released = Box::pin(self.load_released_part(&now, loaded.as_borrowed(), viewer, from)).await?;
+        let sent = from.unwrap_or(match &released {
+            Released::All => tip,
+            Released::Part(part) => part.as_borrowed().log.tip,
+            Released::Nothing => Tip::default(),
+        });
         follower.seek(TablePlace { hands: number, hand: Some(hand), hand_tip: sent, ..follower.cursor }, &now);
         Box::pin(follower.hold_until_hand(&now, number)).await?;
+
+        let cursor = follower.cursor;
+        let (last, placeholder) = match released {
+            Released::All => (None, None),
+            Released::Part(part) => {
+                (Some(Change::new(cursor, cursor, Arc::clone(&now), Some(*part), Vec::new())), None)
+            }
+            Released::Nothing => (None, Some(HandAnswer::placeholder(loaded.as_borrowed()))),
+        };
         if sent == tip {
             // Prefer the table's copy of the latest hand, which also has the clock.
             let is_latest = now.latest_hand().is_some_and(|latest| latest.log.tip == tip);
             follower.queue_initial_state(now, (!is_latest).then_some(loaded));
         }
-        let shows_start = waiting.as_ref().is_some_and(|shown| from.is_none() && shown.tip != Tip::default());
+
         Ok(HandWatch {
             follower,
             hand,
             sent,
-            last: None,
-            waiting: waiting.map(Box::new),
-            shows_start,
+            deadline: None,
+            shows_start: from.is_none() && last.is_some(),
+            last: last.map(Arc::new),
+            placeholder: placeholder.map(Box::new),
+            has_delivered: false,
             is_finished: false,
         })
     }
 
-    /// Returns the part of a hand whose spectator delay has passed, up to the cursor `from`. Returns `None` if this
-    /// viewer may see the whole hand.
-    async fn released_hand_view(
+    /// Returns the part of a hand whose spectator delay has passed, up to the cursor `from`.
+    async fn load_released_part(
         &self,
         table: &CachedTable,
         hand: BorrowedHand<'_>,
         viewer: &Viewer,
         from: Option<Tip>,
-    ) -> Result<Option<HandAnswer>, DealerError> {
+    ) -> Result<Released, DealerError> {
         if !delay::is_spectator(table, viewer) || self.state.is_known_public_from_cache(table) {
-            return Ok(None);
+            return Ok(Released::All);
         }
         let _permit = self.state.permits.acquire_read().await?;
-        let Some(mut part) = delay::load_released_records(&self.state, table, hand).await? else { return Ok(None) };
+        let Some(mut part) = delay::load_released_records(&self.state, table, hand).await? else {
+            return Ok(Released::All);
+        };
         part.retain(|record| from.is_none_or(|from| record.seq <= from.seq));
         if part.is_empty() {
-            return Ok(Some(HandAnswer::placeholder(hand)));
+            return Ok(Released::Nothing);
         }
-        let released = self.state.replay_hand(hand.log.id, &part, Duration::ZERO)?;
-        show::hand_view(&self.state, released.as_borrowed(), viewer).await.map(Some)
+        Ok(Released::Part(Box::new(self.state.replay_hand(hand.log.id, &part, Duration::ZERO)?)))
     }
 }
 
@@ -158,7 +187,8 @@ impl TableWatch {
     /// # Errors
     /// If the stream cannot continue.
     pub async fn next(&mut self) -> Result<Arc<TableUpdate>, DealerError> {
-        let next = if mem::take(&mut self.shows_start) { None } else { self.follower.next().await? };
+        let next =
+            if mem::take(&mut self.shows_start) { None } else { self.follower.next(&Stopwatch::start()).await? };
         let Follower { state, viewer, is_released, .. } = &self.follower;
         let change = next.as_deref().unwrap_or(&self.last);
         // An empty change is specific to this watcher, so its update is not shared.
@@ -174,34 +204,46 @@ impl TableWatch {
 
 impl HandWatch {
     /// Waits for the next update. If the hand is idle for a while, returns the last state without events as a
-    /// heartbeat. Returns `None` after the hand has ended.
+    /// heartbeat. It does so at once if the deadline changes. Returns `None` after the hand has ended.
     ///
     /// # Errors
     /// If the stream cannot continue.
     pub async fn next(&mut self) -> Result<Option<HandUpdate>, DealerError> {
+        let mut silent = Stopwatch::start();
         while !self.is_finished {
-            let next = if mem::take(&mut self.shows_start) { None } else { self.follower.next().await? };
-            let (change, events) = match (next, &self.last) {
-                (Some(change), Some(_)) if change.to.hand_tip == self.sent => continue,
-                (Some(change), _) => {
-                    let events = change.events.iter().filter(|event| event.what.is_in_hand()).cloned().collect();
-                    (change, events)
-                }
-                (None, Some(last)) => (Arc::clone(last), Vec::new()),
-                (None, None) => {
-                    let Some(hand) = self.waiting.as_deref().cloned() else { continue };
-                    return Ok(Some(HandUpdate { hand, events: Vec::new(), known: KnownCards::default() }));
-                }
+            let next = if mem::take(&mut self.shows_start) { None } else { self.follower.next(&silent).await? };
+            let is_heartbeat = next.is_none();
+            let Some(change) = next.or_else(|| self.last.clone()) else {
+                let Some(hand) = self.placeholder.as_deref().cloned() else {
+                    silent = Stopwatch::start();
+                    continue;
+                };
+                return Ok(Some(HandUpdate { hand, events: Vec::new(), known: KnownCards::default() }));
             };
+
             let Some(shown) = change.hand().filter(|hand| hand.log.id == self.hand) else { break };
-            let Follower { state, viewer, .. } = &self.follower;
-            let hand = show::hand_view(state, shown, viewer).await?;
+            let Follower { state, viewer, is_released, .. } = &self.follower;
+            let hand = if delay::is_spectator(&change.table, viewer) && !is_released {
+                show::delayed_hand_view(state, &change.table, shown, viewer).await?
+            } else {
+                show::hand_view(state, shown, viewer).await?
+            };
             let known = show::known_cards(shown, viewer);
+
+            // A change to the table alone is sent only if it moves the deadline, as a disconnect does (R38).
+            let deadline = hand.clock.map(|clock| clock.deadline);
+            let is_new = !self.has_delivered || (hand.tip, deadline) != (self.sent, self.deadline);
+            let events = if is_heartbeat { &[] } else { &change.events[..] };
+            let events = events.iter().filter(|event| event.what.is_in_hand()).cloned().collect();
+
+            (self.sent, self.deadline) = (hand.tip, deadline);
+            self.has_delivered |= !is_heartbeat;
             self.is_finished = hand.ended_at.is_some();
-            self.sent = hand.tip;
             // Free a finished hand now, because a slow client may take long to read its last update.
             self.last = (!self.is_finished).then_some(change);
-            return Ok(Some(HandUpdate { hand, events, known }));
+            if is_new || is_heartbeat {
+                return Ok(Some(HandUpdate { hand, events, known }));
+            }
         }
         Ok(None)
     }

@@ -1,6 +1,7 @@
 //! Computes the time allowed for a turn, and determines which players are absent (R38, R40).
 
 use super::Table;
+use crate::engine::hand::Hand;
 use crate::engine::values::seat::Seat;
 use crate::engine::values::time::{Micros, TimeUsed};
 
@@ -53,8 +54,13 @@ impl Table {
     /// Returns the time allowed for the current turn, which started at `began`. Returns `None` if the table has no
     /// clock or no player has to act.
     pub fn turn_time(&self, began: Micros) -> Option<TurnTime> {
-        let seat = self.hand.waits_for()?;
-        let clock = self.hand.opening().settings.clock;
+        self.turn_time_in(&self.hand, began)
+    }
+
+    /// Like [`Table::turn_time`], but for an earlier state of a hand at this table.
+    pub(crate) fn turn_time_in(&self, hand: &Hand, began: Micros) -> Option<TurnTime> {
+        let seat = hand.waits_for()?;
+        let clock = hand.opening().settings.clock;
         let micros = |millis: u32| i64::from(millis) * 1000;
         let reconnects = |seat: Seat| {
             self.state.seats[seat]
@@ -62,8 +68,7 @@ impl Table {
                 .is_some_and(|occupant| occupant.disconnected || occupant.reconnected_at >= began)
         };
         let reconnect = if reconnects(seat) { micros(clock.reconnect_ms) } else { 0 };
-        let time =
-            TurnTime { free: micros(clock.time_to_act_ms) + reconnect, bank: micros(self.hand.bank_left_ms(seat)) };
+        let time = TurnTime { free: micros(clock.time_to_act_ms) + reconnect, bank: micros(hand.bank_left_ms(seat)) };
         clock.is_on().then_some(time)
     }
 }

@@ -97,7 +97,10 @@ async fn watch_table(dealer: Arc<Dealer>, request: Request<pb::WatchTableRequest
     let from = convert::decode_table_cursor(&request.resume_token, table)?;
     let watch = dealer.watch_table(table, &viewer, from).await?;
     let player = requester.caller.player.clone();
-    let presence = player.map(|player| Presence::new(dealer, table, player, move || peer.is_closed_by_dealer()));
+    let presence = player.map(|player| {
+        Presence::new(dealer, table, player, move || peer.is_closed_by_dealer())
+            .with_token_expiry(requester.caller.expires)
+    });
     Ok(Box::pin(try_unfold((watch, presence), |(mut watch, mut presence)| async move {
         let update = watch.next().await?;
         if let Some(presence) = &mut presence {

@@ -42,9 +42,8 @@ async fn expect_events(updates: &mut Updates, expected: &[&str]) {
     assert_eq!(texts, expected);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn r38_player_is_connected_while_their_stream_is_open() {
-    let server = AuthServer::start().await;
+/// Returns the client of the platform.
+async fn deal_with_reconnect_time(server: &AuthServer) -> Client {
     server.deal().await;
     let mut platform = server.client(&[Role::Platform], "lobby").await;
     let hour = duration_ms(HOUR_MS);
@@ -55,6 +54,13 @@ async fn r38_player_is_connected_while_their_stream_is_open() {
         request_id: "clock".to_owned(),
     };
     platform.tables.update_table(update).await.expect("a clock");
+    platform
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn r38_player_is_connected_while_their_stream_is_open() {
+    let server = AuthServer::start().await;
+    let mut platform = deal_with_reconnect_time(&server).await;
     let mut table = open_stream(&mut platform, "").await;
     let (mut ann, mut bob) = (server.client(&[Role::Player], "ann").await, server.client(&[Role::Player], "bob").await);
 
@@ -104,4 +110,25 @@ async fn r38_player_is_connected_while_their_stream_is_open() {
     eventually("the report about bob", async || disconnected().await[1]).await;
     assert_eq!(disconnected().await, [false, true]);
     drop((ann_stream, bob_stream));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an idle machine: tests/run"]
+async fn r38_player_has_time_to_renew_an_expired_token() {
+    let server = AuthServer::start().await;
+    let mut table = open_stream(&mut deal_with_reconnect_time(&server).await, "").await;
+    let watch_until_expiry = async |name| {
+        let mut client = server.client_with_token(&issue_token(&signing_key(1), &[Role::Player], name, 2)).await;
+        let mut stream = open_stream(&mut client, "").await;
+        let expired = stream.message().with_timeout("the end").await.expect_err("the token expires");
+        assert_eq!(expired.code(), tonic::Code::Unauthenticated);
+    };
+
+    // Ann reconnects as late as eventsource-client does by default. Bob does not return.
+    tokio::join!(watch_until_expiry("ann"), watch_until_expiry("bob"));
+    tokio::time::sleep(Duration::from_secs(2)).await;
+    let _renewed = open_stream(&mut server.client(&[Role::Player], "ann").await, "").await;
+
+    expect_events(&mut table, &["Seat 2 has disconnected"]).await;
+    assert!(timeout(Duration::from_secs(1), table.message()).await.is_err(), "Ann has stayed connected");
 }

@@ -59,6 +59,7 @@ pub struct MessageStream {
     pub headers: HeaderMap,
     /// The `id` of the last event that had one.
     pub last_id: Option<String>,
+    retry_ms: Option<u32>,
 }
 
 impl HttpClient {
@@ -94,6 +95,7 @@ impl HttpClient {
             status,
             headers: head.headers,
             last_id: None,
+            retry_ms: None,
         }
     }
 }
@@ -165,7 +167,11 @@ impl MessageStream {
             let (name, value) = line.split_once(": ").expect("a field");
             match name {
                 "" => {}
-                "id" => self.last_id = Some(value.to_owned()),
+                "retry" => self.retry_ms = Some(value.parse().expect("milliseconds")),
+                "id" => {
+                    assert!(self.retry_ms.is_some_and(|ms| ms < 1_000), "a client must resume within a second");
+                    self.last_id = Some(value.to_owned());
+                }
                 "event" => value.clone_into(&mut kind),
                 "data" => {
                     assert_eq!(self.read_line().await, "", "each event has one line of data");

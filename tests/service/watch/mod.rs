@@ -6,6 +6,7 @@ mod blocked_commands;
 mod failing_tasks;
 mod long_delay;
 mod notifications;
+mod restart;
 mod resume;
 mod soak;
 mod spectator_prefix;

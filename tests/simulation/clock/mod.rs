@@ -11,6 +11,7 @@ mod no_chips;
 pub mod room;
 mod stale_timers;
 mod tournament;
+mod viewers;
 
 use razz_dealer::dealer::DealerError;
 use razz_dealer::engine::{Action, Clock, TableCommand, TableEvent, TableSettings};

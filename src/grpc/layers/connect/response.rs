@@ -28,6 +28,9 @@ const PIECE_BYTES: usize = 8 * 1024;
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(15);
 /// A comment without a blank line after it, which some clients would report as an empty event.
 const KEEP_ALIVE: &[u8] = b": keep-alive\n";
+/// Tells a client how many milliseconds to wait before it reconnects. Stock clients would wait a second or more, and
+/// their player would count as disconnected. Like `KEEP_ALIVE`, it is a line of the next event.
+const RETRY: &[u8] = b"retry: 500\n";
 
 /// Reads the messages of a gRPC response.
 pub(super) struct Messages {
@@ -202,7 +205,9 @@ impl Translator {
             Some(Err(end)) if end.code() == Code::Ok => Pieces::raw("event: end\ndata: {}\n\n"),
             Some(Err(error)) => Pieces::raw(format!("event: error\ndata: {}\n\n", error::to_json(&error))),
         });
-        Ok(self.build_body(items))
+
+        let retry = is_watch.then(|| Pieces::raw(RETRY));
+        Ok(self.build_body(stream::iter(retry).chain(items)))
     }
 
     /// If a piece cannot be written, the body fails. The client then sees a broken response, never a complete one.

@@ -36,7 +36,7 @@ fn key_file(db: &TestDb) -> PathBuf {
 }
 
 /// Starts a test dealer that uses the database's key file, so that `razz-dealer` can decrypt its decks.
-async fn dealer_with_key_file(db: &TestDb) -> TestDealer {
+pub async fn dealer_with_key_file(db: &TestDb) -> TestDealer {
     TestDealer::open(db, load_or_create(&key_file(db), &World::system()).expect("a key")).await
 }
 
