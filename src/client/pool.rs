@@ -17,14 +17,14 @@ use tonic::{Code, Status};
 use super::{Address, Bearer, CONNECT_TIMEOUT, Client, new_client};
 use crate::pb;
 
-/// The maximum number of shared connections. The dealer attributes each connection to its first caller, who may be the
-/// same player every time. This number therefore stays within the default limit of 48 connections per player.
+/// The maximum number of shared connections. The dealer counts a connection for a player until somebody else uses it
+/// too. This number therefore stays within the default limit of 48 connections per player.
 const MAX_SHARED_CONNECTIONS: usize = 32;
 /// The pool opens another connection once every connection has this many leases. The number is low because the dealer
 /// runs only a few list calls concurrently per connection.
 const BUSY_LEASES: usize = 16;
-/// The maximum number of leases per connection. It is below the dealer's limit of 100 streams, because the dealer may
-/// still be counting streams that the client has dropped.
+/// The maximum number of leases per connection. It is below the 100 streams that fill a connection, because the dealer
+/// may still be counting streams that the client has dropped.
 const MAX_LEASES: usize = 90;
 /// The maximum number of unknown tokens that are checked concurrently. Further checks wait.
 const MAX_TOKEN_CHECKS: usize = 16;

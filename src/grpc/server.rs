@@ -16,6 +16,7 @@ use super::layers::budget::BudgetLayer;
 use super::layers::catch_panic::CatchPanic;
 use super::layers::decode::Decode;
 use super::layers::limits::{Allowances, CallerLimits};
+use super::layers::probes::Probes;
 use super::layers::protocols::Protocols;
 use super::layers::{cors, observe};
 use super::net::BoxFuture;
@@ -170,7 +171,7 @@ pub(crate) async fn serve_calls(
     }
     let (reporter, health) = tonic_health::server::health_reporter();
     let routes = services::build_routes(&dealer, Arc::clone(&revocations), health)?;
-    let stop = services::health::report_health(stop, reporter, dealer, writable);
+    let stop = services::health::report_health(stop, reporter.clone(), dealer, writable);
     let origins = Arc::clone(&incoming.web_origins);
     let callers = Arc::clone(&incoming.callers);
     callers.publish_expiry_metrics();
@@ -178,6 +179,7 @@ pub(crate) async fn serve_calls(
     let web = !origins.is_empty();
     let json = incoming.accepts_json;
     let service = ServiceBuilder::new()
+        .layer_fn(|inner| Probes { inner, health: reporter.clone() })
         // If only gRPC is enabled, origins are not checked: a page cannot send gRPC directly, and a proxy that
         // translates gRPC-Web may forward the `Origin` header.
         .layer(option_layer((web || json).then(|| cors::OriginLayer(Arc::clone(&origins)))))

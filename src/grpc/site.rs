@@ -8,7 +8,7 @@ use std::task::{Context, Poll, ready};
 use axum::body::{Body, Bytes};
 use http_body::{Body as HttpBody, Frame, SizeHint};
 use hyper::header::{CONNECTION, CONTENT_TYPE, HeaderValue};
-use hyper::{Request, Response, StatusCode, Version};
+use hyper::{Request, Response, StatusCode};
 use tokio::net::TcpListener;
 
 use super::net::BoxFuture;
@@ -17,6 +17,7 @@ use super::net::http::Transport;
 use super::net::listener::{self, ConnectionLimits};
 use super::net::memory::Budget;
 use super::net::peer::Peer;
+use super::net::ticket::StreamSlot;
 use super::net::tls::{Tls, TlsFiles};
 use crate::world::panics;
 
@@ -55,25 +56,32 @@ impl PageServer {
 }
 
 async fn handle_request(pages: PageHandler, mut request: Request<Body>) -> Response<Body> {
-    let Peer { ticket, budget, closing, .. } = request.extensions_mut().remove::<Peer>().unwrap_or_default();
-    if ticket.is_some_and(|ticket| ticket.admit_by_address().is_err()) {
-        let mut response =
-            error_response(StatusCode::SERVICE_UNAVAILABLE, "There are too many visitors. Try again later.\n");
-        if request.version() < Version::HTTP_2 {
-            response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
-        }
-        return response;
+    let peer = request.extensions_mut().remove::<Peer>().unwrap_or_default();
+    if peer.admit(None, false).is_err() {
+        return too_many_visitors(&peer);
     }
+
     let Some(response) = panics::catch_panics(async move { pages(request).await }).await else {
         return error_response(
             StatusCode::INTERNAL_SERVER_ERROR,
             "Internal error. See the server's log for details.\n",
         );
     };
+
     let kind = response.headers().get(CONTENT_TYPE);
     let is_endless = kind.is_some_and(|kind| kind.as_bytes().starts_with(b"text/event-stream"));
-    let end = is_endless.then(|| -> BoxFuture<()> { Box::pin(closing.wait()) });
-    response.map(|body| Body::new(PageBody { body, budget, end }))
+    let Ok(slot) = peer.admit(None, is_endless) else { return too_many_visitors(&peer) };
+    let end = is_endless.then(|| -> BoxFuture<()> { Box::pin(peer.closing.wait()) });
+    response.map(|body| Body::new(PageBody { body, budget: peer.budget, end, _slot: slot }))
+}
+
+fn too_many_visitors(peer: &Peer) -> Response<Body> {
+    let mut response =
+        error_response(StatusCode::SERVICE_UNAVAILABLE, "There are too many visitors. Try again later.\n");
+    if peer.is_http1 {
+        response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+    }
+    response
 }
 
 fn error_response(status: StatusCode, text: &'static str) -> Response<Body> {
@@ -83,13 +91,14 @@ fn error_response(status: StatusCode, text: &'static str) -> Response<Body> {
     response
 }
 
-/// Wraps a response body, so that the client has limited time to read it and a panic fails only this response.
+/// Wraps a response body, so that its unread bytes are counted and a panic fails only this response.
 struct PageBody {
     body: Body,
     budget: Arc<Budget>,
     /// A future that ends the body when the connection begins to close. It is set only for event streams, which the
     /// browser resumes. A download must not end this way, because the truncated file would look complete.
     end: Option<BoxFuture<()>>,
+    _slot: Option<StreamSlot>,
 }
 
 impl HttpBody for PageBody {

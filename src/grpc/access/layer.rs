@@ -96,11 +96,11 @@ impl<S> AccessService<S> {
             }
             _ => {}
         }
-        if let Some(Peer { ticket: Some(ticket), budget, is_occupied_by_stream, .. }) = peer {
-            // Count a rejection against the connection's read rate, because searching for a connection to evict costs
-            // more than sending a call.
-            let admitted = ticket.admit(&caller, *is_occupied_by_stream);
-            admitted.inspect_err(|_| budget.charge_wasted_call()).map_err(AccessError::ConnectionLimit)?;
+        if let Some(peer) = peer
+            && let Some(slot) = peer.admit(Some(&caller), kind.is_stream()).map_err(AccessError::ConnectionLimit)?
+        {
+            // The budget layer keeps the slot for as long as the response lasts.
+            request.extensions_mut().insert(Arc::new(slot));
         }
         request.extensions_mut().insert(caller);
         Ok(permit.map(|permit| CredentialExpiry::new(permit, kind)))

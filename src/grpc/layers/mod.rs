@@ -10,4 +10,5 @@ pub(super) mod decode;
 mod gzip;
 pub(super) mod limits;
 pub(super) mod observe;
+pub(super) mod probes;
 pub(super) mod protocols;

@@ -6,8 +6,8 @@
 use std::convert::Infallible;
 use std::task::{Context, Poll};
 
-use futures_util::FutureExt;
 use futures_util::future::Either;
+use futures_util::{FutureExt, TryFutureExt};
 use tonic::Code;
 use tonic::body::Body;
 use tonic::codegen::Service;
@@ -43,8 +43,8 @@ pub(in crate::grpc) struct Protocols {
 }
 
 enum Route {
-    /// gRPC or gRPC-Web.
     Grpc,
+    GrpcWeb,
     Connect(Format),
     Rejected(StatusCode, &'static str),
 }
@@ -60,7 +60,7 @@ impl Protocols {
             media_type.get(..connect::GRPC.len()).is_some_and(|text| text.eq_ignore_ascii_case(connect::GRPC));
         let is_post = request.method() == Method::POST;
         if self.web && is_grpc_web(media_type) {
-            return if is_post { Route::Grpc } else { Route::Rejected(StatusCode::METHOD_NOT_ALLOWED, NOT_A_POST) };
+            return if is_post { Route::GrpcWeb } else { Route::Rejected(StatusCode::METHOD_NOT_ALLOWED, NOT_A_POST) };
         } else if is_grpc && request.version() == Version::HTTP_2 {
             return Route::Grpc;
         } else if is_grpc && (self.web || self.json) {
@@ -113,7 +113,14 @@ where
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
         Either::Right(match self.protocols.choose_route(&request) {
-            Route::Grpc => return Either::Left(self.inner.call(request)),
+            Route::GrpcWeb if methods::lookup_method(request.uri().path()).kind.is_stream() => {
+                let unbuffered = self.inner.call(request).map_ok(|mut response| {
+                    connect::forbid_buffering(response.headers_mut());
+                    response
+                });
+                unbuffered.boxed()
+            }
+            Route::Grpc | Route::GrpcWeb => return Either::Left(self.inner.call(request)),
             Route::Connect(format) => {
                 // Turn a panic into a gRPC status here, so that it is translated like any other error.
                 let inner = CatchPanic(self.inner.clone());

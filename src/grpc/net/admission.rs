@@ -1,23 +1,24 @@
 //! Decides which connections may stay open. This module uses no clock or sockets, and returns its decisions as values.
 //!
 //! The caller behind a new connection is unknown, so the connection is accepted even if the dealer is full. It waits in
-//! a spare slot, where it can make health checks. The caller of its first authorised call becomes its `QuotaOwner`, and
-//! only then does the connection count against the limits. If a limit has been reached, either another connection is
-//! evicted or the call is rejected.
+//! a spare slot, where it can make health checks. It counts against the limits only from its first authorised call.
 //!
 //! The total limit and the per-address limit follow the same rules:
-//! - Players and non-players are each entitled to half of the limit. Either side may use what the other leaves free.
-//! - Otherwise, the caller with the most connections must give one up to a caller that has at least two fewer.
-//! - Over HTTP/1.1, each stream needs a connection. One caller's streams must leave a tenth of the limit for other
-//!   calls. If there is still no room for such a call, it evicts its caller's newest stream.
+//! - At the limit, a holder with more than its share gives up a connection. If there is none, the call is rejected.
+//! - Connections with open streams must leave a tenth of the limit, because some proxies open one for each stream.
+//! - A unary call never ends a stream to get room, and is never rejected while streams take some of the room. It runs
+//!   in its spare slot instead, and its connection closes afterwards.
+
+mod holders;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
+pub(super) use self::holders::Holder;
+use self::holders::Holdings;
+pub(in crate::grpc) use self::holders::QuotaOwner;
 use super::peer::client_network;
-use crate::engine::PlayerId;
-use crate::identity::Caller;
 
 /// The base number of spare slots for connections whose caller is not yet known. A tenth of the limit is added to it.
 const SPARE_SLOTS: usize = 16;
@@ -25,6 +26,9 @@ const SPARE_SLOTS: usize = 16;
 const LOOPBACK_SLOTS: usize = 8;
 /// While a limit is exceeded, a new connection has this many ticks to make an authorised call or a health check.
 const FIRST_CALL_TIMEOUT_TICKS: u64 = 3;
+/// A player never loses a stream to another player while they have at most this many connections with streams.
+/// Otherwise every new spectator would end a stream of somebody who plays at two tables.
+const PROTECTED_STREAMS: usize = 4;
 
 /// Returns the highest connection limit that needs at most this many sockets, including spare slots.
 pub(crate) fn max_connections_for(sockets: u64) -> u64 {
@@ -34,28 +38,14 @@ pub(crate) fn max_connections_for(sockets: u64) -> u64 {
 /// The ID of a connection. Later connections have higher IDs.
 pub(super) type Id = u64;
 
-/// The caller against whose limits a call or connection is counted.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub(in crate::grpc) enum QuotaOwner {
-    Player(PlayerId),
-    Name(String),
-    Address(IpAddr),
-}
-
-impl QuotaOwner {
-    /// Returns the `QuotaOwner` against which a call is counted. If authentication is off, callers have no names and
-    /// are distinguished by address.
-    pub fn for_caller(caller: Option<&Caller>, address: Option<IpAddr>) -> QuotaOwner {
-        match caller {
-            Some(Caller { player: Some(player), .. }) => QuotaOwner::Player(player.clone()),
-            Some(Caller { name, .. }) if !name.is_empty() => QuotaOwner::Name(name.clone()),
-            _ => QuotaOwner::Address(client_network(address.unwrap_or(Ipv6Addr::UNSPECIFIED.into()))),
-        }
-    }
-
-    pub const fn is_player(&self) -> bool {
-        matches!(self, QuotaOwner::Player(_))
-    }
+/// How a call uses its connection.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(in crate::grpc) enum CallKind {
+    Stream,
+    Unary,
+    /// A unary call over HTTP/1.1. If a connection must close, this call's own is the best choice, because its response
+    /// can announce that. A proxy would still send other callers' requests on an idle connection that is closing.
+    UnaryOverHttp1,
 }
 
 /// One of the connection limits, with its value.
@@ -64,7 +54,7 @@ pub(in crate::grpc) enum Limit {
     Total(u32),
     Address(u32),
     Player(u32),
-    /// The number of connections that one caller's streams can occupy.
+    /// The number of connections that can have open streams.
     Streams(u32),
 }
 
@@ -90,23 +80,34 @@ enum State {
     New(u64),
     /// The connection has made only health checks. Load balancers keep such connections open.
     Probe,
-    Owned(QuotaOwner),
+    Owned {
+        holder: Holder,
+        streams: Option<OpenStreams>,
+    },
     /// The connection was evicted, and is finishing its last calls.
     Closing,
+}
+
+/// The streams of one connection. They have their own holder, because a proxy can give one caller's stream a connection
+/// that other callers have used before.
+#[derive(Clone)]
+struct OpenStreams {
+    holder: Holder,
+    count: usize,
 }
 
 /// A set of connections that share a limit: either all connections of the dealer, or those from one address.
 #[derive(Default)]
 struct ConnectionGroup {
     unowned: BTreeSet<Id>,
-    by_owner: HashMap<QuotaOwner, BTreeSet<Id>>,
-    owned: usize,
-    player_owned: usize,
+    owned: Holdings,
+    /// The part of `owned` that has open streams.
+    streaming: Holdings,
 }
 
 impl ConnectionGroup {
     fn len(&self) -> usize {
-        self.unowned.len() + self.owned
+        self.unowned.len() + self.owned.len()
     }
 
     fn is_at_hard_limit(&self, limit: u32) -> bool {
@@ -114,43 +115,30 @@ impl ConnectionGroup {
     }
 
     fn insert(&mut self, id: Id, state: &State) {
-        let State::Owned(owner) = state else {
+        let State::Owned { holder, streams } = state else {
             self.unowned.insert(id);
             return;
         };
-        self.by_owner.entry(owner.clone()).or_default().insert(id);
-        self.owned += 1;
-        self.player_owned += usize::from(owner.is_player());
+        self.owned.insert(id, holder);
+        if let Some(streams) = streams {
+            self.streaming.insert(id, &streams.holder);
+        }
     }
 
     fn remove(&mut self, id: Id, state: &State) {
-        let State::Owned(owner) = state else {
+        let State::Owned { holder, streams } = state else {
             self.unowned.remove(&id);
             return;
         };
-        if self.by_owner.get_mut(owner).is_some_and(|ids| ids.remove(&id) && ids.is_empty()) {
-            self.by_owner.remove(owner);
+        self.owned.remove(id, holder);
+        if let Some(streams) = streams {
+            self.streaming.remove(id, &streams.holder);
         }
-        self.owned -= 1;
-        self.player_owned -= usize::from(owner.is_player());
-    }
-
-    /// Picks a connection to evict so that `newcomer` can have one more. The result is always the newest connection of
-    /// the caller that loses it.
-    fn pick_connection_to_evict(&self, newcomer: &QuotaOwner) -> Option<Id> {
-        let own = self.by_owner.get(newcomer).map_or(0, BTreeSet::len);
-        let players = self.player_owned;
-        let others = self.owned - self.player_owned;
-        let can_evict = |owner: &QuotaOwner, count: usize| match (newcomer.is_player(), owner.is_player()) {
-            (false, true) if others < players => true,
-            (true, false) if others <= players + 1 => false,
-            (true, false) => count >= 2,
-            _ => count >= own + 2,
-        };
-        let candidates = self.by_owner.iter().filter(|(owner, ids)| can_evict(owner, ids.len()));
-        candidates.filter_map(|(_, ids)| Some((ids.len(), *ids.last()?))).max().map(|(_, id)| id)
     }
 }
+
+/// The connection, if any, that must close so that a call can run, or the limit for which the call is rejected.
+type Room = Result<Option<(Id, Limit)>, Limit>;
 
 /// The admission state of all connections.
 pub(super) struct Admission {
@@ -158,22 +146,28 @@ pub(super) struct Admission {
     connections: BTreeMap<Id, (IpAddr, State)>,
     all: ConnectionGroup,
     by_network: HashMap<IpAddr, ConnectionGroup>,
-    /// The connections that are occupied by a stream.
-    streams: BTreeSet<Id>,
     next: Id,
     ticks: u64,
 }
 
 impl Admission {
     pub fn new(limits: Limits) -> Admission {
-        let (connections, all, by_network, streams) = Default::default();
-        Admission { limits, connections, all, by_network, streams, next: 0, ticks: 0 }
+        let (connections, all, by_network) = Default::default();
+        Admission { limits, connections, all, by_network, next: 0, ticks: 0 }
     }
 
-    /// Adds a new connection. If all spare slots of its address are taken, evicts the oldest unowned connection from
-    /// that address. Otherwise, if all spare slots of the dealer are taken, evicts one from the address with the most
-    /// unowned connections. Connections without an owner therefore evict only each other.
+    /// Adds a new connection, and evicts another one if there is no spare slot for it.
     pub fn accept(&mut self, address: IpAddr) -> (Id, Option<Eviction>) {
+        let eviction = self.find_displaced(address).map(|(id, limit)| self.evict_now(id, limit));
+        self.next += 1;
+        self.insert(self.next, address, State::New(self.ticks));
+        (self.next, eviction)
+    }
+
+    /// Returns the connection that a new one from `address` would evict. If all spare slots of the address are taken,
+    /// that is its oldest unowned connection. Otherwise, if all spare slots of the dealer are taken, it is one from the
+    /// address with the most unowned connections. Connections without an owner therefore evict only each other.
+    pub fn find_displaced(&self, address: IpAddr) -> Option<(Id, Limit)> {
         let Limits { total, per_address, .. } = self.limits;
         let own = self.by_network.get(&client_network(address)).filter(|own| own.is_at_hard_limit(per_address));
         let crowded = own.map(|own| (own, Limit::Address(per_address))).or_else(|| {
@@ -181,11 +175,11 @@ impl Admission {
             let most = groups.max_by_key(|group| (group.unowned.len(), Reverse(group.unowned.first())))?;
             Some((most, Limit::Total(total)))
         });
-        let victim = crowded.and_then(|(group, limit)| Some((*group.unowned.first()?, limit)));
-        let eviction = victim.map(|(id, limit)| self.evict_now(id, limit));
-        self.next += 1;
-        self.insert(self.next, address, State::New(self.ticks));
-        (self.next, eviction)
+        crowded.and_then(|(group, limit)| Some((*group.unowned.first()?, limit)))
+    }
+
+    pub fn has_streams_from(&self, address: IpAddr) -> bool {
+        self.by_network.get(&client_network(address)).is_some_and(|group| !group.streaming.is_empty())
     }
 
     /// Records that the connection has made a health check.
@@ -195,82 +189,116 @@ impl Admission {
         }
     }
 
-    /// Assigns the connection to `owner` after an authorised call. A connection stays assigned to its first caller,
-    /// even if a proxy sends it the calls of many callers. The only exception is that a player's connection is
-    /// reassigned when a non-player calls on it. If `is_stream` is set, the call occupies the connection until it
-    /// closes.
+    /// Counts the connection for `caller` after an authorised call. The eviction can be that of the connection itself.
+    /// A stream counts until [`Admission::end_stream`] is called.
     ///
     /// # Errors
-    /// Fails if there is no room. The connection keeps its spare slot, and its next call can try again.
-    pub fn admit(&mut self, id: Id, owner: QuotaOwner, is_stream: bool) -> Result<Option<Eviction>, Limit> {
-        let Some((address, state)) = self.connections.get(&id) else { return Ok(None) };
-        if is_stream {
-            self.check_stream_limits(*address, &owner)?;
-        }
-        let (victim, is_assigned) = match state {
-            State::New(_) | State::Probe => (self.find_eviction(*address, &owner, is_stream)?, true),
-            State::Owned(first) => (None, first.is_player() && !owner.is_player()),
-            State::Closing => (None, false),
+    /// Fails if there is no room. The connection keeps its slot, and its next call can try again.
+    pub fn admit(&mut self, id: Id, caller: &QuotaOwner, kind: CallKind) -> Result<Option<Eviction>, Limit> {
+        let (address, holder, mut streams) = match self.connections.get(&id) {
+            None | Some((_, State::Closing)) => return Ok(None),
+            Some((address, State::New(_) | State::Probe)) => (*address, None, None),
+            Some((address, State::Owned { holder, streams })) => (*address, Some(holder), streams.clone()),
         };
-        if is_assigned {
-            self.set_state(id, State::Owned(owner));
+
+        let newcomer = Holder::One(caller.clone());
+        let mut victim = None;
+        if kind == CallKind::Stream && streams.is_none() {
+            victim = self.find_room_for_stream(address, &newcomer)?;
         }
-        self.streams.extend(is_stream.then_some(id));
-        Ok(victim.map(|(id, limit)| {
-            self.set_state(id, State::Closing);
-            Eviction { id, limit, is_graceful: true }
-        }))
+        if holder.is_none() && victim.is_none() {
+            victim = self.find_room_for_connection(id, address, &newcomer, kind)?;
+        }
+
+        if kind == CallKind::Stream {
+            streams = Some(OpenStreams {
+                holder: Holder::after_call(streams.as_ref().map(|open| &open.holder), caller, address),
+                count: streams.map_or(0, |open| open.count) + 1,
+            });
+        }
+        let holder = Holder::after_call(holder, caller, address);
+        self.set_state(id, State::Owned { holder, streams });
+
+        let Some((id, limit)) = victim else { return Ok(None) };
+        self.set_state(id, State::Closing);
+        Ok(Some(Eviction { id, limit, is_graceful: true }))
     }
 
-    /// Returns the connections in `group` that are occupied by the streams of `owner`, oldest first.
-    fn find_streams<'a>(
-        &'a self,
-        group: &'a ConnectionGroup,
-        owner: &QuotaOwner,
-    ) -> impl Iterator<Item = Id> + use<'a> {
-        group.by_owner.get(owner).into_iter().flat_map(|own| own.intersection(&self.streams)).copied()
+    /// Records that one of the connection's streams has ended.
+    pub fn end_stream(&mut self, id: Id) {
+        let Some((_, State::Owned { holder, streams: Some(open) })) = self.connections.get_mut(&id) else { return };
+        open.count -= 1;
+        if open.count == 0 {
+            let holder = holder.clone();
+            self.set_state(id, State::Owned { holder, streams: None });
+        }
     }
 
-    fn check_stream_limits(&self, address: IpAddr, owner: &QuotaOwner) -> Result<(), Limit> {
+    fn find_stream_holder(&self, id: Id) -> Option<&Holder> {
+        let (_, State::Owned { streams: Some(open), .. }) = self.connections.get(&id)? else { return None };
+        Some(&open.holder)
+    }
+
+    /// Whether the streams of a connection may be ended for a stream of `newcomer`.
+    fn can_end_streams(&self, id: Id, newcomer: &Holder) -> bool {
+        match self.find_stream_holder(id) {
+            Some(Holder::Shared { .. }) => !newcomer.is_player(),
+            Some(holder) if holder.is_player() && newcomer.is_player() => {
+                self.all.streaming.count(holder) > PROTECTED_STREAMS
+            }
+            _ => true,
+        }
+    }
+
+    /// Finds room for the first stream of a connection. An eviction also makes room for the connection itself.
+    fn find_room_for_stream(&self, address: IpAddr, newcomer: &Holder) -> Room {
+        let Limits { total, per_address, .. } = self.limits;
         let local = self.by_network.get(&client_network(address)).unwrap_or(&self.all);
-        for (group, limit) in [(local, self.limits.per_address), (&self.all, self.limits.total)] {
-            let most = limit - limit.div_ceil(10);
-            if self.find_streams(group, owner).count() >= most as usize {
-                return Err(Limit::Streams(most));
+
+        for (group, limit) in [(local, per_address), (&self.all, total)] {
+            let most = (limit - limit.div_ceil(10)).max(1);
+            if group.streaming.len() >= most as usize {
+                let group = if local.owned.len() >= per_address as usize { local } else { group };
+                let victim = group.streaming.pick_victim(newcomer, |id| self.can_end_streams(id, newcomer));
+                return Ok(Some((victim.ok_or(Limit::Streams(most))?, Limit::Streams(most))));
             }
         }
-        Ok(())
+        Ok(None)
     }
 
-    /// Returns the connection, if any, that must be evicted so that `owner` can have one more.
-    fn find_eviction(
-        &self,
-        address: IpAddr,
-        owner: &QuotaOwner,
-        is_stream: bool,
-    ) -> Result<Option<(Id, Limit)>, Limit> {
+    /// Finds room for the connection `id` at its first call.
+    fn find_room_for_connection(&self, id: Id, address: IpAddr, newcomer: &Holder, kind: CallKind) -> Room {
         let Limits { total, per_address, per_player } = self.limits;
-        let is_local =
-            [IpAddr::from(Ipv4Addr::LOCALHOST), Ipv6Addr::LOCALHOST.into()].contains(&address.to_canonical());
-        let extra = if is_local && !owner.is_player() { LOOPBACK_SLOTS } else { 0 };
-        let group = self.by_network.get(&client_network(address)).unwrap_or(&self.all);
-        let is_address_full = group.owned >= per_address as usize;
+        let local = self.by_network.get(&client_network(address)).unwrap_or(&self.all);
+
         // A player at their limit loses their oldest connection. That one may be dead anyway, because a phone does not
         // close its connections when it switches networks.
-        let own = self.all.by_owner.get(owner).filter(|ids| owner.is_player() && ids.len() >= per_player as usize);
-        if let Some(own) = own {
-            let candidates = if is_address_full { group.by_owner.get(owner) } else { Some(own) };
-            let oldest = candidates.and_then(BTreeSet::first).ok_or(Limit::Player(per_player))?;
-            return Ok(Some((*oldest, Limit::Player(per_player))));
+        if newcomer.is_player() && self.all.owned.count(newcomer) >= per_player as usize {
+            let group = if local.owned.len() >= per_address as usize { local } else { &self.all };
+            let victim = if kind == CallKind::UnaryOverHttp1 { Some(id) } else { group.owned.oldest(newcomer) };
+            return Ok(Some((victim.ok_or(Limit::Player(per_player))?, Limit::Player(per_player))));
         }
+
+        let is_loopback =
+            [IpAddr::from(Ipv4Addr::LOCALHOST), Ipv6Addr::LOCALHOST.into()].contains(&address.to_canonical());
+        let extra = if is_loopback && !newcomer.is_player() { LOOPBACK_SLOTS } else { 0 };
+
         // Check the address limit first, because an eviction at the same address makes room under both limits.
-        let groups = [(group, per_address, Limit::Address(per_address)), (&self.all, total, Limit::Total(total))];
-        for (group, most, limit) in groups.into_iter().filter(|(group, most, _)| group.owned >= *most as usize) {
-            match group.pick_connection_to_evict(owner) {
-                Some(victim) => return Ok(Some((victim, limit))),
-                None if group.owned < most as usize + extra => {}
-                None if is_stream => return Err(limit),
-                None => return self.find_streams(group, owner).last().map(|victim| Some((victim, limit))).ok_or(limit),
+        let groups = [(local, per_address, Limit::Address(per_address)), (&self.all, total, Limit::Total(total))];
+        for (group, most, limit) in groups.into_iter().filter(|(group, most, _)| group.owned.len() >= *most as usize) {
+            let itself = (!group.streaming.is_empty()).then_some(id);
+            let idle = group.owned.pick_victim(newcomer, |id| self.find_stream_holder(id).is_none());
+            let victim = match kind {
+                CallKind::UnaryOverHttp1 => itself.or(idle),
+                CallKind::Unary => idle.or(itself),
+                CallKind::Stream => {
+                    idle.or_else(|| group.owned.pick_victim(newcomer, |id| self.can_end_streams(id, newcomer)))
+                }
+            };
+
+            let has_loopback_slot = group.owned.len() < most as usize + extra;
+            if victim.is_some_and(|victim| victim != id) || !has_loopback_slot {
+                return Ok(Some((victim.ok_or(limit)?, limit)));
             }
         }
         Ok(None)
@@ -300,7 +328,6 @@ impl Admission {
     pub fn remove(&mut self, id: Id) -> Option<IpAddr> {
         let (address, state) = self.connections.remove(&id)?;
         self.all.remove(id, &state);
-        self.streams.remove(&id);
         let group = self.by_network.get_mut(&client_network(address))?;
         group.remove(id, &state);
         if group.len() == 0 {

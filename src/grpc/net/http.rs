@@ -8,10 +8,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures_util::TryFutureExt;
+use futures_util::future::{Either, select};
 use http_body_util::BodyExt;
 use hyper::header::TRANSFER_ENCODING;
 use hyper::service::service_fn;
-use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
+use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::server::conn::auto;
 use tokio::time::{sleep, timeout};
 use tonic::body::Body;
@@ -23,6 +24,7 @@ use tower::util::BoxCloneSyncService;
 
 use super::memory::{Budget, MAX_CALLS, SEND_BUFFER_BYTES};
 use super::peer::{CloseSignal, Peer};
+use super::readers::CallExecutor;
 use super::socket::Connection;
 
 /// How often an idle client is pinged.
@@ -43,15 +45,15 @@ const MAX_HEADER_BYTES: u32 = 8 * 1024;
 /// application on the same host.
 const MAX_PAGE_HEADER_BYTES: u16 = 32 * 1024;
 /// The number of calls that a client may cancel before the service has seen them. A client that exceeds this is
-/// disconnected.
-const MAX_EARLY_CANCELS: usize = 20;
+/// disconnected. A proxy can cancel all its new calls at once, and must not lose its other callers' streams for that.
+const MAX_EARLY_CANCELS: usize = MAX_CALLS as usize;
 /// A chunk of an HTTP/1.1 body counts as this many bytes against the client's sending rate, on top of its size. Each
 /// chunk wakes the whole call, even if it has only one byte. For HTTP/2, `h2` itself limits tiny frames.
 const CHUNK_COST_BYTES: usize = 512;
 
 /// Serves HTTP connections. The service is boxed, so that the HTTP stack is not compiled again for each service type.
 pub(in crate::grpc) struct Transport {
-    http: auto::Builder<TokioExecutor>,
+    http: auto::Builder<CallExecutor>,
     service: BoxCloneSyncService<Request<Body>, Response<Body>, Infallible>,
 }
 
@@ -62,7 +64,7 @@ impl Transport {
         S: Service<Request<Body>, Response = Response<Body>, Error = Infallible> + Clone + Send + Sync + 'static,
         S::Future: Send,
     {
-        let mut http = auto::Builder::new(TokioExecutor::new());
+        let mut http = auto::Builder::new(CallExecutor);
 
         http.http1()
             .timer(TokioTimer::new())
@@ -87,7 +89,7 @@ impl Transport {
 
     /// Serves a connection until the client closes it. If `end` completes or the connection reaches `max_age` first,
     /// the client is told to reconnect, endless streams are ended, and the connection closes as soon as its calls have
-    /// finished.
+    /// finished. The client is also told to reconnect if the connection is full, but its streams then continue.
     ///
     /// HTTP/1.1 can tell the client only in a response, and many clients lose a call if a connection closes without
     /// notice. So an old HTTP/1.1 connection stays open until its next response or `IDLE_TIMEOUT`, and `max_age`
@@ -104,20 +106,29 @@ impl Transport {
         let is_silent = Arc::clone(&connection.is_silent);
         let is_http1 = Arc::clone(&connection.is_http1);
         let sends_notice = Arc::new(AtomicBool::new(false));
+        let readers = Arc::clone(&connection.readers);
+
         let service = service_fn(|request: Request<hyper::body::Incoming>| {
             let mut request = charge_for_chunks(request.map(Body::new), &peer.budget);
-            let is_http2 = request.version() == Version::HTTP_2;
-            let mut peer = Peer { is_silent: is_http2.then(|| Arc::clone(&is_silent)), ..peer.clone() };
-            if let Some(age) = max_age.filter(|_| !is_http2) {
+            peer.budget.forwarded.record_call(request.headers());
+            let mut peer = Peer { is_http1: request.version() < Version::HTTP_2, ..peer.clone() };
+            if !peer.is_http1 {
+                peer.is_silent = Some(Arc::clone(&is_silent));
+            } else if let Some(age) = max_age {
                 peer.closing.limit_age(age);
             }
+            let notice = peer.is_http1.then(|| (Arc::clone(&sends_notice), peer.ticket.clone()));
             request.extensions_mut().insert(peer);
-            let sends_notice = (!is_http2).then(|| Arc::clone(&sends_notice));
+
+            let readers = Arc::clone(&readers);
             self.service.clone().oneshot(request).map_ok(move |mut response| {
-                if sends_notice.is_some_and(|flag| flag.load(Ordering::Relaxed)) {
+                // Ask the ticket too, because a call can evict its own connection and respond before `end` is polled.
+                if let Some((flag, ticket)) = notice
+                    && (flag.load(Ordering::Relaxed) || ticket.is_some_and(|ticket| ticket.eviction_limit().is_some()))
+                {
                     response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
                 }
-                response
+                response.map(|body| readers.track(body))
             })
         });
         let reach_max_age = async {
@@ -127,15 +138,25 @@ impl Transport {
                 sends_notice.store(true, Ordering::Relaxed);
                 pending::<()>().await;
             }
+            peer.budget.forwarded.wait_for_pause().await;
         };
+
         let mut serving = pin!(self.http.serve_connection(TokioIo::new(connection), service));
+        let (end, reach_max_age) = (pin!(end), pin!(reach_max_age));
+        let mut must_close = select(end, reach_max_age);
         let ended = 'served: {
             tokio::select! {
                 ended = &mut serving => break 'served ended,
-                () = end => {}
-                () = reach_max_age => {}
+                // Only the first GOAWAY comes with a ping, so a full connection never counts as silent.
+                _ = &mut must_close => is_silent.store(true, Ordering::Relaxed),
+                () = peer.budget.wait_until_full() => {
+                    serving.as_mut().graceful_shutdown();
+                    if let Either::Left((ended, _)) = select(&mut serving, must_close).await {
+                        break 'served ended;
+                    }
+                }
             }
-            is_silent.store(true, Ordering::Relaxed);
+
             sends_notice.store(true, Ordering::Relaxed);
             is_closing.send_replace(true);
             if is_http1.load(Ordering::Relaxed)

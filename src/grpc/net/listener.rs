@@ -22,6 +22,7 @@ use super::socket::{CloseCounts, Connection, FailureCounter, Socket};
 use super::ticket::{Ticket, TicketIssuer};
 use super::tls::Tls;
 use crate::telemetry::{Fault, count_closed};
+use crate::world::Stopwatch;
 use crate::world::panics::catch_panics;
 
 /// How long calls in progress may continue after the stop signal, or after their connection is evicted. The period is
@@ -32,6 +33,10 @@ const GRACE_PERIOD: Duration = Duration::from_secs(8);
 const LOG_INTERVAL: Duration = Duration::from_secs(10);
 /// How long to wait after `accept` fails. An error such as "too many open files" would recur on an immediate retry.
 const RETRY_DELAY: Duration = Duration::from_millis(100);
+/// How long a new connection is protected from a burst of newer ones. See [`Acceptor::wait_for_spare_slot`].
+const FIRST_CALL_TIME: Duration = Duration::from_secs(1);
+/// How long accepting may pause for that in each `LOG_INTERVAL`. A pause also delays the clients of other addresses.
+const MAX_PAUSE: Duration = Duration::from_secs(3);
 
 /// The limits on the number and age of connections.
 pub(in crate::grpc) struct ConnectionLimits {
@@ -48,6 +53,10 @@ pub(in crate::grpc) async fn serve(
     transport: Transport,
     stop: impl Future<Output = ()>,
 ) {
+    // Ask for the longest queue that the system allows. The default of 128 overflows in a proxy's burst, and each
+    // further connection then loses a second or more. A system that cannot change the queue keeps the default.
+    let _ = socket2::SockRef::from(&listener).listen(i32::MAX);
+
     let shared = Arc::new(ListenerState { transport, tls, total_unread: Arc::default(), closed: Arc::default() });
     let (stopping, stopped) = watch::channel(());
     let mut acceptor = Acceptor::new(Arc::clone(&shared), &limits, stopped);
@@ -126,6 +135,8 @@ struct Acceptor {
     spread: u32,
     /// Counts the connections that could not be accepted, and keeps the latest error.
     failed: FailureCounter,
+    /// What remains of `MAX_PAUSE`.
+    pause_left: Duration,
 }
 
 impl Acceptor {
@@ -139,6 +150,7 @@ impl Acceptor {
             stopped,
             spread: 0,
             failed: FailureCounter::default(),
+            pause_left: MAX_PAUSE,
         }
     }
 
@@ -156,11 +168,15 @@ impl Acceptor {
                 }
                 _ = log_timer.tick() => {
                     self.log_failures();
+                    self.pause_left = MAX_PAUSE;
                     continue;
                 }
             };
             match accepted {
-                Ok((socket, address)) => self.accept(socket, address.ip()),
+                Ok((socket, address)) => {
+                    self.wait_for_spare_slot(address.ip()).await;
+                    self.accept(socket, address.ip());
+                }
                 // The client closed the connection before it was accepted.
                 Err(error) if matches!(error.kind(), ErrorKind::ConnectionAborted | ErrorKind::ConnectionReset) => {}
                 Err(error) => {
@@ -168,6 +184,16 @@ impl Acceptor {
                     sleep(RETRY_DELAY).await;
                 }
             }
+        }
+    }
+
+    /// Leaves a burst of connections in the system's queue until the earlier ones have been served. If thousands of
+    /// spectators connect through a proxy at once, they would otherwise evict an action that has not been read yet.
+    async fn wait_for_spare_slot(&mut self, address: IpAddr) {
+        while !self.pause_left.is_zero() && self.tickets.is_crowded_by_streams(address, FIRST_CALL_TIME) {
+            let paused = Stopwatch::start();
+            sleep(Duration::from_millis(1)).await;
+            self.pause_left = self.pause_left.saturating_sub(paused.elapsed());
         }
     }
 
@@ -237,6 +263,10 @@ impl Acceptor {
                 count_closed(fault, count);
                 tracing::warn!(count, "connections were closed: their clients did not {what}");
             }
+        }
+        let count = closed.reset_calls.swap(0, Ordering::Relaxed);
+        if count > 0 {
+            tracing::warn!(count, "calls were cancelled: their clients did not read their responses");
         }
         if let Some((error, count)) = self.failed.take_failures() {
             tracing::error!(%error, count, "connections could not be accepted");

@@ -6,9 +6,10 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 use tonic::codegen::Bytes;
 
+use super::forwarded::ForwardedCalls;
 use crate::grpc::methods::Kind;
 
 /// The maximum number of concurrent calls per connection. HTTP/2 advertises it, so clients queue further calls.
@@ -22,10 +23,11 @@ const MAX_SLOW_LISTS: (usize, usize) = (3, 2);
 /// The maximum number of concurrent `History` calls per connection. Further calls wait in the service.
 const MAX_HISTORIES: usize = 4;
 
-/// The maximum number of `Watch` streams per connection. It is below `MAX_CALLS`, because streams may last for hours
-/// and must leave room for other calls.
+/// A connection is full when it has more endless streams than this. The number is below `MAX_CALLS`, because streams
+/// may last for hours, and a client would queue its actions behind them. A proxy opens another connection
+/// instead, so its connection is full only when all its calls are streams.
 const MAX_STREAMS: usize = 100;
-/// The maximum number of streams with large messages per connection.
+/// A connection is also full when it has more streams with large messages than this.
 const MAX_LONG_STREAMS: usize = 4;
 
 /// The maximum buffer size of a large response. A page of results ends early rather than exceed this size.
@@ -69,10 +71,6 @@ pub(in crate::grpc) struct Budget {
     partial_requests: AtomicUsize,
     /// The bytes charged for cancelled, rejected or compressed calls. They are throttled like bytes that were sent.
     wasted: AtomicUsize,
-    /// The bytes of unread responses, counted separately for the current read period and the previous one. The two
-    /// entries swap roles with each period.
-    unread: [AtomicUsize; 2],
-    period: AtomicUsize,
     /// The bytes of unread responses on all connections.
     total_unread: Arc<AtomicUsize>,
     /// The semaphores that limit list calls. A report needs a permit from all three. A lobby call needs only the last,
@@ -83,6 +81,8 @@ pub(in crate::grpc) struct Budget {
     long_streams: Arc<Semaphore>,
     /// One permit for each of the `RESERVABLE_BYTES`.
     reservable: Arc<Semaphore>,
+    on_full: Notify,
+    pub(super) forwarded: ForwardedCalls,
 }
 
 impl Default for Budget {
@@ -91,7 +91,7 @@ impl Default for Budget {
     }
 }
 
-/// The permits that a list call or a stream holds until the client has read its whole response.
+/// The permits of a call. A stream holds them until the client has read its whole response.
 pub(in crate::grpc) type Permit = Option<Arc<[OwnedSemaphorePermit]>>;
 
 async fn acquire_all_permits(limits: &[Arc<Semaphore>]) -> Permit {
@@ -135,42 +135,67 @@ impl Drop for CancelGuard {
     }
 }
 
-/// The connection already has the maximum number of streams of this kind. Holds the limit.
-pub(in crate::grpc) struct TooManyStreams(pub usize);
-
 impl Budget {
     /// Creates the budget of a new connection. All connections share `total_unread`.
     pub fn new(total_unread: Arc<AtomicUsize>) -> Budget {
         Budget {
             partial_requests: AtomicUsize::new(0),
             wasted: AtomicUsize::new(0),
-            unread: Default::default(),
-            period: AtomicUsize::new(0),
             total_unread,
             lists: [MAX_SLOW_LISTS.1, MAX_SLOW_LISTS.0, MAX_LISTS].map(|most| Arc::new(Semaphore::new(most))),
             histories: [Arc::new(Semaphore::new(MAX_HISTORIES))],
             reservable: Arc::new(Semaphore::new(RESERVABLE_BYTES)),
-            streams: Arc::new(Semaphore::new(MAX_STREAMS)),
+            streams: Arc::new(Semaphore::new(MAX_CALLS as usize)),
             long_streams: Arc::new(Semaphore::new(MAX_LONG_STREAMS)),
+            on_full: Notify::new(),
+            forwarded: ForwardedCalls::default(),
         }
     }
 
-    /// Waits until a call of this kind may begin. A stream does not wait, but either begins or fails immediately.
+    /// Waits until a call of this kind may begin.
     ///
-    /// # Errors
-    /// If the call is a stream, and the connection has reached its limit on streams.
-    pub async fn begin_call(&self, kind: Kind) -> Result<Permit, TooManyStreams> {
-        let (streams, limit) = match kind {
-            Kind::SlowReport => return Ok(acquire_all_permits(&self.lists).await),
-            Kind::List => return Ok(acquire_all_permits(&self.lists[1..]).await),
-            Kind::Lobby => return Ok(acquire_all_permits(&self.lists[2..]).await),
-            Kind::History => return Ok(acquire_all_permits(&self.histories).await),
-            Kind::Watch => (&self.streams, MAX_STREAMS),
-            Kind::Export | Kind::Reflection => (&self.long_streams, MAX_LONG_STREAMS),
-            Kind::Unary | Kind::Read | Kind::ReportStream | Kind::Health | Kind::HealthWatch => return Ok(None),
+    /// A full connection still accepts streams, because a proxy would pass a rejection on to its caller instead of
+    /// opening another connection. `MAX_CALLS` limits those that arrive before the client learns that it is full.
+    pub async fn begin_call(&self, kind: Kind) -> Permit {
+        let permit = match kind {
+            Kind::SlowReport => return acquire_all_permits(&self.lists).await,
+            Kind::List => return acquire_all_permits(&self.lists[1..]).await,
+            Kind::Lobby => return acquire_all_permits(&self.lists[2..]).await,
+            Kind::History => return acquire_all_permits(&self.histories).await,
+            Kind::Watch | Kind::HealthWatch => Arc::clone(&self.streams).try_acquire_owned().ok(),
+            Kind::Export | Kind::Reflection => Box::pin(self.begin_long_stream()).await,
+            Kind::Unary | Kind::Read | Kind::ReportStream | Kind::Health => return None,
         };
-        let permit = Arc::clone(streams).try_acquire_owned().map_err(|_| TooManyStreams(limit))?;
-        Ok(Some(Arc::from([permit])))
+
+        let unused = self.streams.available_permits();
+        let is_full = if self.forwarded.is_proxy() {
+            unused <= MAX_LONG_STREAMS - self.long_streams.available_permits()
+        } else {
+            MAX_CALLS as usize - unused > MAX_STREAMS
+        };
+        if is_full {
+            self.on_full.notify_one();
+        }
+        Some(Arc::from([permit?]))
+    }
+
+    /// Beyond `MAX_LONG_STREAMS`, a stream uses the memory of the lists, which a full connection no longer gets.
+    async fn begin_long_stream(&self) -> Option<OwnedSemaphorePermit> {
+        if let Ok(permit) = Arc::clone(&self.long_streams).try_acquire_owned() {
+            return Some(permit);
+        }
+
+        self.on_full.notify_one();
+        tokio::select! {
+            permit = Arc::clone(&self.long_streams).acquire_owned() => permit.ok(),
+            Reservation(permit) = self.reserve(LARGE_RESPONSE_BYTES) => permit,
+        }
+    }
+
+    /// Waits until the connection has so many streams that the client must open another one for new calls.
+    pub async fn wait_until_full(&self) {
+        self.on_full.notified().await;
+        self.forwarded.wait_for_pause().await;
     }
 
     /// Extends `reserved` to cover a message of this size. Returns `false` if the connection has no room for it now.
@@ -219,17 +244,8 @@ impl Budget {
 
     /// Counts these response bytes as unread until the transport drops them, and keeps `held` alive for as long.
     pub fn track_unread(self: &Arc<Self>, bytes: Bytes, held: impl Send + 'static) -> Bytes {
-        let period = self.period.load(Ordering::Relaxed) % 2;
-        self.unread[period].fetch_add(bytes.len(), Ordering::Relaxed);
         self.total_unread.fetch_add(bytes.len(), Ordering::Relaxed);
-        Bytes::from_owner(UnreadBytes { bytes, budget: Arc::clone(self), period, _held: held })
-    }
-
-    /// Starts a new read period. Returns `false` if the client left a response unread for the whole period that just
-    /// ended.
-    pub fn start_next_read_period(&self) -> bool {
-        let period = self.period.fetch_add(1, Ordering::Relaxed) + 1;
-        self.unread[period % 2].load(Ordering::Relaxed) == 0
+        Bytes::from_owner(UnreadBytes { bytes, budget: Arc::clone(self), _held: held })
     }
 
     /// Whether the unread responses of all connections together use too much memory.
@@ -242,7 +258,6 @@ impl Budget {
 struct UnreadBytes<T> {
     bytes: Bytes,
     budget: Arc<Budget>,
-    period: usize,
     _held: T,
 }
 
@@ -254,7 +269,6 @@ impl<T> AsRef<[u8]> for UnreadBytes<T> {
 
 impl<T> Drop for UnreadBytes<T> {
     fn drop(&mut self) {
-        self.budget.unread[self.period].fetch_sub(self.bytes.len(), Ordering::Relaxed);
         self.budget.total_unread.fetch_sub(self.bytes.len(), Ordering::Relaxed);
     }
 }

@@ -8,8 +8,10 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
+use super::admission::{CallKind, Limit};
 use super::memory::Budget;
-use super::ticket::Ticket;
+use super::ticket::{StreamSlot, Ticket};
+use crate::identity::Caller;
 use crate::world::Stopwatch;
 
 /// Information about the client's connection, which every request carries in its extensions.
@@ -26,13 +28,27 @@ pub(in crate::grpc) struct Peer {
     /// Whether the client has sent nothing since the connection began to close. HTTP/2 sends a ping at that moment, so
     /// silence means that the client is unresponsive. `None` for HTTP/1.1.
     pub is_silent: Option<Arc<AtomicBool>>,
-    /// Whether the call is an endless stream that has this HTTP/1.1 connection to itself.
-    pub is_occupied_by_stream: bool,
+    /// Whether the client uses HTTP/1.1 or older. The request no longer shows that once it is translated to gRPC.
+    pub is_http1: bool,
     /// The handle through which the connection is counted against the connection limits.
     pub ticket: Option<Arc<Ticket>>,
 }
 
 impl Peer {
+    /// Counts an authorised call against the connection limits. See [`Ticket::admit`].
+    pub fn admit(&self, caller: Option<&Caller>, is_stream: bool) -> Result<Option<StreamSlot>, Limit> {
+        let Some(ticket) = &self.ticket else { return Ok(None) };
+        let kind = match (is_stream, self.is_http1) {
+            (true, _) => CallKind::Stream,
+            (false, true) => CallKind::UnaryOverHttp1,
+            (false, false) => CallKind::Unary,
+        };
+
+        // Count a rejection against the connection's read rate, because searching for a connection to evict costs more
+        // than sending a call.
+        ticket.admit(caller, kind).inspect_err(|_| self.budget.charge_wasted_call())
+    }
+
     /// Whether the dealer closed the connection while the client was still responsive.
     pub fn is_closed_by_dealer(&self) -> bool {
         self.closing.has_fired() && !self.is_silent.as_ref().is_some_and(|flag| flag.load(Ordering::Relaxed))

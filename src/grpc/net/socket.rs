@@ -14,6 +14,7 @@ use tokio::time::{Interval, MissedTickBehavior, Sleep, interval, sleep};
 use tokio_rustls::server::TlsStream;
 
 use super::memory::Budget;
+use super::readers::{MinimumRate, Readers};
 use crate::os;
 use crate::world::Stopwatch;
 
@@ -21,11 +22,6 @@ use crate::world::Stopwatch;
 const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 /// How long the client may take to send the preface, in seconds.
 const PREFACE_TIMEOUT: u32 = 10;
-/// How long a client has to read a response, in seconds. This is checked only once per period, so a stalled client may
-/// stay connected for up to twice as long.
-const READ_PERIOD: u32 = 15;
-/// Replaces `READ_PERIOD` while the unread responses of all connections use too much memory.
-const SHORT_READ_PERIOD: u32 = 1;
 /// How long an HTTP/1.1 client may leave data unacknowledged. HTTP/1.1 has no pings, but streams send something every
 /// 15 seconds, so a reader that has vanished is detected within 40 seconds.
 const ACK_TIMEOUT: Duration = Duration::from_secs(20);
@@ -80,6 +76,8 @@ pub(in crate::grpc) struct CloseCounts {
     pub no_preface: AtomicU64,
     /// The client did not read its responses.
     pub not_reading: AtomicU64,
+    /// The calls that were cancelled for that reason, while their connections stayed open.
+    pub reset_calls: AtomicU64,
 }
 
 /// The latest error, and the number of errors since they were last logged.
@@ -127,14 +125,14 @@ pub(super) struct Connection {
     /// The number of preface bytes that have not arrived yet.
     missing_preface: usize,
     every_second: Interval,
-    /// The seconds since the current read period (see `READ_PERIOD`) began. The same counter times the preface and the
-    /// shutdown.
+    /// The seconds spent waiting for the preface, or for the end of the shutdown.
     seconds: u32,
-    /// The number of read periods for which writes to the client have been blocked, or 0 if the last write succeeded.
+    /// The number of seconds for which writes to the client have been blocked, or 0 if the last write succeeded.
     blocked: u32,
     /// Whether the write side has been shut down.
     is_shut_down: bool,
     limit: ReadThrottle,
+    pub readers: Arc<Readers>,
     /// Set by the transport when the connection begins to close, and cleared when anything arrives from the client.
     pub is_silent: Arc<AtomicBool>,
     /// Set once the client has sent something other than the HTTP/2 preface.
@@ -156,6 +154,7 @@ impl Connection {
             blocked: 0,
             is_shut_down: false,
             limit: ReadThrottle::new(),
+            readers: Arc::default(),
             is_silent: Arc::default(),
             is_http1: Arc::default(),
         }
@@ -165,19 +164,22 @@ impl Connection {
     /// transport so that the check also runs on an idle connection.
     fn check_client_not_stalled(&mut self, cx: &mut Context<'_>) -> io::Result<()> {
         while self.every_second.poll_tick(cx).is_ready() {
-            self.seconds += 1;
             if self.missing_preface > 0 {
+                self.seconds += 1;
                 if self.seconds > PREFACE_TIMEOUT {
                     self.closed.no_preface.fetch_add(1, Ordering::Relaxed);
                     return Err(io::Error::new(ErrorKind::TimedOut, "the client does not speak HTTP/2"));
                 }
                 continue;
             }
-            let period = if self.budget.is_total_unread_high() { SHORT_READ_PERIOD } else { READ_PERIOD };
-            if self.seconds >= period {
-                self.seconds = 0;
-                self.blocked += u32::from(self.blocked > 0);
-                if !self.budget.start_next_read_period() || self.blocked > 2 {
+
+            let rate = if self.budget.is_total_unread_high() { MinimumRate::STRICT } else { MinimumRate::USUAL };
+            self.blocked += u32::from(self.blocked > 0);
+            match self.readers.cancel_stalled_calls(rate) {
+                Ok(calls) if self.blocked <= rate.seconds => {
+                    _ = self.closed.reset_calls.fetch_add(calls, Ordering::Relaxed);
+                }
+                _ => {
                     self.closed.not_reading.fetch_add(1, Ordering::Relaxed);
                     return Err(io::Error::new(ErrorKind::TimedOut, "the client is not reading its responses"));
                 }

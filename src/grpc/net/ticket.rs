@@ -4,14 +4,15 @@
 use std::collections::{BTreeMap, HashMap};
 use std::net::IpAddr;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 use std::{fmt, mem};
 
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
-use super::admission::{Admission, Eviction, Id, Limit, Limits, QuotaOwner};
+use super::admission::{Admission, CallKind, Eviction, Holder, Id, Limit, Limits, QuotaOwner};
 use crate::identity::Caller;
+use crate::world::Stopwatch;
 
 /// Registers new connections with the `Admission` that they all share, and issues a ticket to each.
 #[derive(Clone)]
@@ -19,15 +20,22 @@ pub(super) struct TicketIssuer(Arc<Mutex<IssuerState>>);
 
 struct IssuerState {
     admission: Admission,
-    evictions: HashMap<Id, watch::Sender<Option<Eviction>>>,
+    issued: HashMap<Id, IssuedTicket>,
     /// For each limit, the number of connections that were closed to enforce it since the counts were last logged.
     closed: BTreeMap<Limit, u64>,
+}
+
+struct IssuedTicket {
+    eviction: watch::Sender<Option<Eviction>>,
+    age: Stopwatch,
 }
 
 impl IssuerState {
     fn evict(&mut self, evictions: impl IntoIterator<Item = Eviction>) {
         for eviction in evictions {
-            if self.evictions.get(&eviction.id).is_some_and(|sender| sender.send_replace(Some(eviction)).is_none()) {
+            if let Some(ticket) = self.issued.get(&eviction.id)
+                && ticket.eviction.send_replace(Some(eviction)).is_none()
+            {
                 *self.closed.entry(eviction.limit).or_default() += 1;
             }
         }
@@ -36,8 +44,7 @@ impl IssuerState {
 
 impl TicketIssuer {
     pub fn new(limits: Limits) -> TicketIssuer {
-        let shared =
-            IssuerState { admission: Admission::new(limits), evictions: HashMap::new(), closed: BTreeMap::new() };
+        let shared = IssuerState { admission: Admission::new(limits), issued: HashMap::new(), closed: BTreeMap::new() };
         TicketIssuer(Arc::new(Mutex::new(shared)))
     }
 
@@ -47,9 +54,20 @@ impl TicketIssuer {
         let mut shared = self.0.lock();
         let (id, victim) = shared.admission.accept(address);
         shared.evict(victim);
-        shared.evictions.insert(id, sender);
-        let (admits_players, admits_others) = Default::default();
-        Ticket { tickets: self.clone(), id, address, eviction, admits_players, admits_others }
+        shared.issued.insert(id, IssuedTicket { eviction: sender, age: Stopwatch::start() });
+        Ticket { tickets: self.clone(), id, address, eviction, holder: Mutex::default() }
+    }
+
+    /// Whether a new connection from `address` would evict one that is younger than `age`, although authorised callers
+    /// have streams from that address.
+    pub fn is_crowded_by_streams(&self, address: IpAddr, age: Duration) -> bool {
+        let shared = self.0.lock();
+        if !shared.admission.has_streams_from(address) {
+            return false;
+        }
+
+        let displaced = shared.admission.find_displaced(address).and_then(|(id, _)| shared.issued.get(&id));
+        displaced.is_some_and(|ticket| ticket.age.elapsed() < age)
     }
 
     /// While a connection limit is exceeded, evicts connections that have not made their first call in time. Call this
@@ -72,38 +90,38 @@ pub(in crate::grpc) struct Ticket {
     id: Id,
     address: IpAddr,
     eviction: watch::Receiver<Option<Eviction>>,
-    /// This flag and the next cache a successful admission, so that later calls need not take the lock that all
-    /// connections share.
-    admits_players: AtomicBool,
-    admits_others: AtomicBool,
+    /// Whom the connection was admitted for. Their unary calls need not take the lock that all connections share.
+    holder: Mutex<Option<Holder>>,
+}
+
+/// Counts a stream as open on its connection, until this value is dropped.
+pub(in crate::grpc) struct StreamSlot(Arc<Ticket>);
+
+impl Drop for StreamSlot {
+    fn drop(&mut self) {
+        self.0.tickets.0.lock().admission.end_stream(self.0.id);
+    }
 }
 
 impl Ticket {
-    /// Admits the connection on behalf of `caller`. Call this for each authorised call. `is_stream` means that the call
-    /// occupies the connection until it closes.
+    /// Admits the connection on behalf of `caller`, or of its address if there is no caller. Call this for each
+    /// authorised call. Returns a slot if the call is a stream.
     ///
     /// # Errors
-    /// If there is no room for the connection.
-    pub fn admit(&self, caller: &Caller, is_stream: bool) -> Result<(), Limit> {
-        self.admit_as(Some(caller), is_stream)
-    }
-
-    /// Like `admit`, but for a client that is known only by its address.
-    pub fn admit_by_address(&self) -> Result<(), Limit> {
-        self.admit_as(None, false)
-    }
-
-    fn admit_as(&self, caller: Option<&Caller>, is_stream: bool) -> Result<(), Limit> {
-        let is_player = caller.is_some_and(|caller| caller.player.is_some());
-        let is_admitted = if is_player { &self.admits_players } else { &self.admits_others };
-        if is_stream || !is_admitted.load(Ordering::Relaxed) {
-            let mut shared = self.tickets.0.lock();
-            let victim =
-                shared.admission.admit(self.id, QuotaOwner::for_caller(caller, Some(self.address)), is_stream)?;
-            shared.evict(victim);
-            is_admitted.store(true, Ordering::Relaxed);
+    /// If there is no room for the connection or the stream.
+    pub fn admit(self: &Arc<Self>, caller: Option<&Caller>, kind: CallKind) -> Result<Option<StreamSlot>, Limit> {
+        let caller = QuotaOwner::for_caller(caller, Some(self.address));
+        let mut holder = self.holder.lock();
+        if kind != CallKind::Stream && holder.as_ref().is_some_and(|holder| holder.includes(&caller)) {
+            return Ok(None);
         }
-        Ok(())
+
+        let mut shared = self.tickets.0.lock();
+        let victim = shared.admission.admit(self.id, &caller, kind)?;
+        shared.evict(victim);
+
+        *holder = Some(Holder::after_call(holder.as_ref(), &caller, self.address));
+        Ok((kind == CallKind::Stream).then(|| StreamSlot(Arc::clone(self))))
     }
 
     /// Records a health check on this connection.
@@ -133,7 +151,7 @@ impl Ticket {
 
 impl Drop for Ticket {
     fn drop(&mut self) {
-        self.tickets.0.lock().evictions.remove(&self.id);
+        self.tickets.0.lock().issued.remove(&self.id);
     }
 }
 

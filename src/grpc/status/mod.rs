@@ -149,14 +149,6 @@ pub(super) fn no_such_method() -> Status {
     StatusParts::new(Code::Unimplemented, ErrorReason::MethodNotFound).into_status(message.to_owned())
 }
 
-/// Returns the status for a new stream on a connection that already has the maximum number of streams of that kind.
-pub(super) fn too_many_streams(limit: usize) -> Status {
-    let message =
-        format!("this connection already has {limit} streams of this kind: close one, or open another connection");
-    let parts = StatusParts::new(Code::ResourceExhausted, ErrorReason::Overloaded).with_metadata("limit", &limit);
-    parts.into_status(message)
-}
-
 /// Returns the status for a large request on a connection that already has too many incomplete requests.
 pub(super) fn too_many_partial_requests() -> Status {
     let parts = StatusParts::new(Code::ResourceExhausted, ErrorReason::Overloaded).retry_after(RETRY_DELAY);
@@ -174,7 +166,10 @@ pub(super) fn rate_limited(what: &str, limit: u32, retry_after: Duration) -> Sta
 pub(super) fn too_many_connections(limit: Limit) -> Status {
     let (count, scope) = describe_limit(limit);
     let advice = match limit {
-        Limit::Streams(_) => "close a stream, or use HTTP/2, where streams share a connection",
+        Limit::Streams(_) => {
+            "retry later, share an HTTP/2 connection between streams, or raise the dealer's \
+             --max-connections and --max-connections-per-address"
+        }
         _ => "reuse an open connection, or retry later",
     };
     let message = format!("too many connections {scope} (the limit is {count}): {advice}");
@@ -207,7 +202,7 @@ const fn describe_limit(limit: Limit) -> (u32, &'static str) {
         Limit::Total(count) => (count, "to this dealer"),
         Limit::Address(count) => (count, "from one address"),
         Limit::Player(count) => (count, "from one player"),
-        Limit::Streams(count) => (count, "for one caller's streams over HTTP/1.1"),
+        Limit::Streams(count) => (count, "with open streams"),
     }
 }
 

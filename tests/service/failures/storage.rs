@@ -27,6 +27,9 @@ async fn expect_not_ready(serve: &ServeProcess, cause: &str) {
     let is_logged = || serve.log().lines().any(|line| line.contains("not ready") && line.contains(cause));
     wait_until(cause, serve, is_logged).await;
     wait_until("alive, but not ready", serve, || !is_healthy(serve, &[]) && is_healthy(serve, &["--live"])).await;
+
+    let http = crate::json::HttpClient::new(serve.addr(), false);
+    assert_eq!((http.probe("GET", "/readyz").await, http.probe("GET", "/healthz").await), (503, 200));
 }
 
 /// Checks that a write fails with `cause`, and that after `repair` the dealer becomes ready again without any API call.

@@ -92,6 +92,13 @@ impl HttpClient {
         self.send("POST", name, headers, Body::new(Full::new(body.into()))).await
     }
 
+    /// Sends a request without a body to any path, and returns the status.
+    pub async fn probe(&self, verb: &str, path: &str) -> u16 {
+        let request = Request::builder().method(verb).uri(format!("http://{}{path}", self.1)).body(Body::empty());
+        let response = self.0.request(request.expect("a request")).with_timeout("a response").await;
+        response.expect("a response").status().as_u16()
+    }
+
     async fn start(&self, verb: &str, name: &str, headers: &[(&str, &str)], body: Body) -> Response<Incoming> {
         let package = if name.contains('.') { "" } else { "razz.dealer.v1." };
         let request = Request::builder().method(verb).uri(format!("http://{}/{package}{name}", self.1));

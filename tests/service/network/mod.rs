@@ -6,8 +6,10 @@ pub mod certificates;
 mod limits;
 #[cfg(target_os = "linux")]
 mod open_files;
+mod proxy_connections;
 mod resources;
 mod saturation;
+mod shared_connection;
 mod tls;
 mod unread;
 mod web;

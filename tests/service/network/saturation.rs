@@ -17,41 +17,47 @@ use zeroize::Zeroizing;
 
 use super::LIST_TABLES;
 
-const PLATFORM: (Role, &str) = (Role::Platform, "lobby");
+pub const PLATFORM: (Role, &str) = (Role::Platform, "lobby");
 
 /// A dealer that allows 12 connections in total, 6 per address and 4 per player.
-struct SmallDealer {
-    serve: ServeProcess,
+pub struct SmallDealer {
+    pub serve: ServeProcess,
     key: SigningKey,
     _folder: TempDir,
 }
 
 impl SmallDealer {
-    fn start(checks_callers: bool) -> SmallDealer {
+    pub fn start(checks_callers: bool) -> SmallDealer {
         let folder = tempfile::tempdir().expect("a folder");
         let key = SigningKey::new(&Zeroizing::new([1; 32])).expect("a key");
         let keys = serde_json::json!({ "keys": [key.public()] }).to_string();
         std::fs::write(folder.path().join("keys.json"), keys).expect("written");
         let mut command = command(&["serve", "--listen", "127.0.0.1:0", "--log-json", "--max-connections", "12"]);
-        command.args(["--player-calls", "2", "--player-streams", "2", "--player-rate", "0"]).current_dir(&folder);
+        command
+            .args(["--player-calls", "2", "--player-streams", "2", "--player-rate", "0", "--http-json"])
+            .current_dir(&folder);
         if checks_callers {
             command.args(["--token-keys", "keys.json"]);
         }
         SmallDealer { serve: ServeProcess::spawn(command), key, _folder: folder }
     }
 
-    /// Calls a method on the connection `raw`, and returns the response body.
-    async fn call(
-        &self,
-        raw: &mut RawClient,
-        (role, name): (Role, &str),
-        path: &str,
-        request: &impl prost::Message,
-    ) -> Result<h2::RecvStream, Status> {
+    pub fn bearer(&self, (role, name): (Role, &str)) -> String {
         let now = World::system().now();
         let caller = Caller::new(name, vec![role], Some(Micros(now + 600_000_000))).expect("a caller");
         let rules = TokenRules { audience: "razz-dealer".to_owned(), issuer: None };
-        let token = format!("Bearer {}", self.key.issue(&caller, &rules, Micros(now)).expect("a token"));
+        format!("Bearer {}", self.key.issue(&caller, &rules, Micros(now)).expect("a token"))
+    }
+
+    /// Calls a method on the connection `raw`, and returns the response body.
+    pub async fn call(
+        &self,
+        raw: &mut RawClient,
+        caller: (Role, &str),
+        path: &str,
+        request: &impl prost::Message,
+    ) -> Result<h2::RecvStream, Status> {
+        let token = self.bearer(caller);
         let mut call = raw.start_call(path, &[("authorization", &token)]).await.expect("a call");
         // Ignore a send error, because the server may reject the call before its body is sent.
         _ = call.request.send_data(grpc_frame(request), true);
@@ -59,12 +65,12 @@ impl SmallDealer {
         Status::from_header_map(response.headers()).map_or_else(|| Ok(response.into_body()), Err)
     }
 
-    async fn list(&self, raw: &mut RawClient, caller: (Role, &str)) -> Result<(), Status> {
+    pub async fn list(&self, raw: &mut RawClient, caller: (Role, &str)) -> Result<(), Status> {
         self.call(raw, caller, LIST_TABLES, &pb::ListTablesRequest::default()).await.map(drop)
     }
 
     /// Opens a connection from 127.0.0.`last`.
-    async fn connect(&self, last: u8) -> RawClient {
+    pub async fn connect(&self, last: u8) -> RawClient {
         let to: SocketAddr = self.serve.addr();
         RawClient::connect(Route { from: Ipv4Addr::new(127, 0, 0, last).into(), ..to.into() }, 65_535).await
     }

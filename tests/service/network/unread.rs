@@ -24,10 +24,10 @@ use crate::json::stream_client::{Format, frame};
 use crate::json::{HttpClient, JSON, WATCH_TABLE, compression, watch_request};
 use crate::telemetry::prometheus::{http_request, metric_value};
 
-const HISTORY: &str = "razz.dealer.v1.HistoryService/GetHandHistory";
-const WATCH_HAND: &str = "razz.dealer.v1.WatchService/WatchHand";
+pub const HISTORY: &str = "razz.dealer.v1.HistoryService/GetHandHistory";
+pub const WATCH_HAND: &str = "razz.dealer.v1.WatchService/WatchHand";
 
-fn serve_json(db: &TestDb, options: &[&str]) -> ServeProcess {
+pub fn serve_json(db: &TestDb, options: &[&str]) -> ServeProcess {
     let mut serve =
         command(&["serve", "--listen", "127.0.0.1:0", "--log-json", "--http-json", "--database", &db.url()]);
     // Return freed memory at once, so that the resident size shows what is held. Each thread has a heap of its own.
@@ -44,7 +44,7 @@ async fn wait_until_idle(serve: &ServeProcess) {
     eventually("the dealer waits for the client", is_idle).await;
 }
 
-async fn start_calls(raw: &mut RawClient, path: &str, content_type: &str, body: &Bytes, count: usize) -> Vec<Call> {
+pub async fn start_calls(raw: &mut RawClient, path: &str, content_type: &str, body: &Bytes, count: usize) -> Vec<Call> {
     let mut calls = Vec::new();
     for _ in 0..count {
         let mut call = raw.start_call(path, &[("content-type", content_type)]).await.expect("a call");
@@ -55,7 +55,7 @@ async fn start_calls(raw: &mut RawClient, path: &str, content_type: &str, body: 
 }
 
 /// Returns the length of the response, and its gRPC error, if any.
-async fn read_response(call: Call) -> (usize, Option<Status>) {
+pub async fn read_response(call: Call) -> (usize, Option<Status>) {
     let mut body = call.response.await.expect("a response").into_body();
     let mut length = 0;
     while let Some(data) = body.data().await {
@@ -68,7 +68,7 @@ async fn read_response(call: Call) -> (usize, Option<Status>) {
 }
 
 /// Returns a token that resumes the hand's stream from its start.
-fn token_for_start(hand: &str) -> String {
+pub fn token_for_start(hand: &str) -> String {
     use base64::Engine;
     let id = uuid::Uuid::parse_str(hand).expect("an ID");
     base64::engine::general_purpose::URL_SAFE_NO_PAD.encode([&id.as_bytes()[..], &[0; 36]].concat())

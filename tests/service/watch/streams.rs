@@ -4,10 +4,10 @@ use razz_dealer::client::reason;
 use razz_dealer::pb;
 use support::command::ServeProcess;
 use support::six_max::{NO_DELAY, SixMaxTable};
-use support::wait::{WithTimeout, eventually};
+use support::wait::WithTimeout;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn connection_at_stream_limit_still_serves_unary_calls() {
+async fn client_with_hundreds_of_streams_can_still_make_calls() {
     let folder = tempfile::tempdir().expect("a folder");
     let serve = ServeProcess::start(&folder.path().join("x.db"));
     let mut client = serve.client().await;
@@ -21,17 +21,19 @@ async fn connection_at_stream_limit_still_serves_unary_calls() {
         let refused = client.watch.watch_table(wrong).await.expect_err("no token of this table");
         assert_eq!(reason(&refused), "RESUME_TOKEN_INVALID", "{refused}");
     }
+
+    // tonic notices that a connection is full only when it fails to send a call. Other gRPC clients retry that call.
     let mut streams = Vec::new();
-    let refused = loop {
-        match client.watch.watch_table(request.clone()).with_timeout("a stream or a refusal").await {
+    let mut unsent = 0;
+    for _ in 0..250 {
+        match client.watch.watch_table(request.clone()).with_timeout("a stream").await {
             Ok(stream) => streams.push(stream),
-            Err(status) => break status,
+            Err(status) if reason(&status).is_empty() => unsent += 1,
+            Err(status) => panic!("{status:?}"),
         }
-    };
-    assert_eq!((streams.len(), reason(&refused).as_str()), (100, "OVERLOADED"), "{refused}");
+    }
+    assert!(unsent <= 4, "{unsent} calls failed on two full connections");
+
     let get = pb::GetTableRequest { table_id, ..pb::GetTableRequest::default() };
-    client.tables.get_table(get).await.expect("an answer");
-    // The server notices a closed stream only after a moment, so retry until a new stream is accepted.
-    streams.pop();
-    eventually("room for a stream", async || client.watch.watch_table(request.clone()).await.is_ok()).await;
+    client.tables.get_table(get).with_timeout("an answer").await.expect("an answer");
 }

@@ -26,8 +26,9 @@ use super::limits::{CallGuard, CallerLimits, LimitExceeded};
 use crate::dealer::to_the_end;
 use crate::grpc::methods::{self, Kind};
 use crate::grpc::net::BoxFuture;
-use crate::grpc::net::memory::{Budget, CancelGuard, Reservation, TooManyStreams};
+use crate::grpc::net::memory::{Budget, CancelGuard, Reservation};
 use crate::grpc::net::peer::Peer;
+use crate::grpc::net::ticket::StreamSlot;
 use crate::grpc::status;
 use crate::identity::Caller;
 
@@ -76,10 +77,11 @@ where
         self.inner.poll_ready(cx)
     }
 
-    fn call(&mut self, request: Request<Body>) -> Self::Future {
+    fn call(&mut self, mut request: Request<Body>) -> Self::Future {
         let peer: Peer = request.extensions().get().cloned().unwrap_or_default();
         let kind = methods::lookup_method(request.uri().path()).kind;
         let counted = self.count_call(&request, &peer, kind);
+        let slot = request.extensions_mut().remove::<Arc<StreamSlot>>();
         // Use the service on which `poll_ready` was called, and leave the clone in its place.
         let clone = self.inner.clone();
         let mut inner = mem::replace(&mut self.inner, clone);
@@ -93,10 +95,7 @@ where
                     return Ok(status::rate_limited(what, limit, retry_after).into_http());
                 }
             };
-            let permit = match budget.begin_call(kind).await {
-                Ok(permit) => permit,
-                Err(TooManyStreams(limit)) => return Ok(status::too_many_streams(limit).into_http()),
-            };
+            let permit = budget.begin_call(kind).await;
             let final_status = move |()| {
                 // A health stream has already reported the shutdown in a message, so it ends with `OK`.
                 if kind.is_health() {
@@ -127,8 +126,18 @@ where
                 Ok(response) => response,
                 Err(status) => return Ok(status::add_error_reason(status.into_http())),
             };
-            let charge =
-                |body| ResponseBody { body, kind, budget, permit, reserved, unread: None, end, _counted: counted };
+            // A list has reserved its memory by now. If it kept its permits, a slow reader would delay other lists.
+            let permit = if kind.is_stream() { permit } else { None };
+            let charge = |body| ResponseBody {
+                body,
+                kind,
+                budget,
+                permit,
+                reserved,
+                unread: None,
+                end,
+                _guards: (counted, slot),
+            };
             Ok(response.map(|body| Body::new(charge(body))))
         };
         // Box the future, because each enclosing future would otherwise hold and move a copy of it.

@@ -16,6 +16,7 @@ use crate::grpc::layers::limits::CallGuard;
 use crate::grpc::methods::Kind;
 use crate::grpc::net::BoxFuture;
 use crate::grpc::net::memory::{Budget, Permit, Reservation, SMALL_RESPONSE_BYTES};
+use crate::grpc::net::ticket::StreamSlot;
 use crate::grpc::status;
 
 /// A response body whose bytes count against the budget until the client has read them.
@@ -31,7 +32,8 @@ pub(super) struct ResponseBody {
     pub unread: Option<oneshot::Receiver<Infallible>>,
     /// Set only for endless streams. Resolves to the stream's final status when the connection begins to close.
     pub end: Option<BoxFuture<Status>>,
-    pub _counted: Option<CallGuard>,
+    /// Count the call against the limits of its caller and of the connections.
+    pub _guards: (Option<CallGuard>, Option<Arc<StreamSlot>>),
 }
 
 impl ResponseBody {

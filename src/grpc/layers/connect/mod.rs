@@ -25,7 +25,6 @@ use super::decode::{ENCODING, LAST_EVENT_ID};
 use super::observe;
 use crate::grpc::methods::{self, Kind};
 use crate::grpc::net::BoxFuture;
-use crate::grpc::net::peer::Peer;
 use crate::grpc::status;
 use crate::telemetry::RpcSystem;
 
@@ -91,12 +90,17 @@ impl Format {
         let headers = response.headers_mut();
         headers.insert(CONTENT_TYPE, HeaderValue::from_static(self.media_type()));
         if !matches!(self, Format::Unary(_)) {
-            // `no-transform` stops proxies from compressing, which would delay messages. nginx needs its own header.
-            headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-cache, no-store, no-transform"));
-            headers.insert("x-accel-buffering", HeaderValue::from_static("no"));
+            forbid_buffering(headers);
         }
         response
     }
+}
+
+/// Tells proxies to forward each message of a stream at once.
+pub(super) fn forbid_buffering(headers: &mut HeaderMap) {
+    // `no-transform` stops proxies from compressing, which would delay messages. nginx needs its own header.
+    headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-cache, no-store, no-transform"));
+    headers.insert("x-accel-buffering", HeaderValue::from_static("no"));
 }
 
 /// Returns the prefix that gRPC and Connect streams put before a message.
@@ -124,9 +128,6 @@ pub(super) async fn handle_connect_request(
         if let Err(why) = translate_request(&mut request, format, is_resumable) {
             return Err(observe::record_rejection(&request, || status::unreadable_request(Code::InvalidArgument, why)));
         }
-        if let Some(peer) = request.extensions_mut().get_mut::<Peer>() {
-            peer.is_occupied_by_stream = occupies_connection;
-        }
         let messages = Messages::new(grpc(request).map(|Ok(response)| response));
         match format {
             Format::Unary(codec) => translator.into_unary(messages, codec).await,
@@ -146,7 +147,7 @@ pub(super) async fn handle_connect_request(
         }
     };
     if occupies_connection {
-        // The connection counts as a stream for as long as it is open.
+        // Free the slot as soon as the stream ends or is rejected.
         response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
     }
     response

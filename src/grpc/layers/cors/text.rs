@@ -197,6 +197,7 @@ impl HttpBody for EncodingBody {
 mod tests {
     use std::convert::Infallible;
     use std::sync::Arc;
+    use std::sync::atomic::{AtomicUsize, Ordering};
 
     use futures_util::FutureExt;
     use http_body_util::{BodyExt, Full};
@@ -208,9 +209,9 @@ mod tests {
 
     #[tokio::test]
     async fn unread_text_response_uses_the_memory_budget() {
-        let budget = Arc::new(Budget::default());
-        let has_unread = || !(budget.start_next_read_period() & budget.start_next_read_period());
-        let counted = Arc::clone(&budget);
+        let unread = Arc::new(AtomicUsize::new(0));
+        let has_unread = || unread.load(Ordering::Relaxed) > 0;
+        let counted = Arc::new(Budget::new(Arc::clone(&unread)));
         let service = service_fn(move |_| {
             let response = counted.track_unread(vec![7; CHUNK_BYTES + 1].into(), ());
             std::future::ready(Ok::<_, Infallible>(Response::new(Full::new(response))))

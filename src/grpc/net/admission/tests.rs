@@ -1,23 +1,34 @@
 //! Tests which connections are admitted, and which are evicted for them.
 
 use super::*;
+use crate::engine::PlayerId;
 
 const LIMITS: Limits = Limits { total: 6, per_address: 4, per_player: 3 };
 
-/// Connects and admits the client that `word` describes, such as `a1`. The letter is the caller, and the digit is
-/// the address. Lower-case letters are players. A final `s` marks a stream over HTTP/1.1.
+/// Connects the client that `word` describes, such as `a1`, and admits its calls. Each letter before the digit is a
+/// caller, and lower-case letters are players. The digit is the address. After it, `s` makes every call a stream, `l`
+/// only the last one, and `h` stands for HTTP/1.1.
 fn connect_client(admission: &mut Admission, word: &str) -> (Id, Result<Option<Eviction>, Limit>) {
-    let (name, address) = word.trim_end_matches('s').split_at(1);
+    let (names, rest) = word.split_at(word.find(|it: char| it.is_ascii_digit()).expect("a digit"));
+    let (address, suffix) = rest.split_at(1);
     let (id, _) = admission.accept(IpAddr::from([10, 0, 0, address.parse().expect("a digit")]));
-    let player = PlayerId::new(name).filter(|_| name == name.to_lowercase());
-    (
-        id,
-        admission.admit(
-            id,
-            player.map_or_else(|| QuotaOwner::Name(name.to_owned()), QuotaOwner::Player),
-            word.ends_with('s'),
-        ),
-    )
+
+    let mut admitted = Ok(None);
+    for letter in names.chars() {
+        let caller = if letter.is_lowercase() {
+            QuotaOwner::Player(PlayerId::new(&letter.to_string()).expect("an ID"))
+        } else {
+            QuotaOwner::Name(letter.to_string())
+        };
+        let kind = match suffix {
+            "s" => CallKind::Stream,
+            "l" if names.ends_with(letter) => CallKind::Stream,
+            "h" => CallKind::UnaryOverHttp1,
+            _ => CallKind::Unary,
+        };
+        admitted = admission.admit(id, &caller, kind);
+    }
+    (id, admitted)
 }
 
 #[test]
@@ -41,10 +52,29 @@ fn only_heavier_users_are_evicted_at_the_connection_limit() {
         ("P1s P1s P1s", "P1s", Err(Limit::Streams(3))),
         ("P1s P1s P1s", "P1", Ok(None)),
         ("P1s P1s P1s P2s P2s", "P3s", Err(Limit::Streams(5))),
-        ("a1 b1 c1 P2s P2s P2", "P3", Ok(Some((5, total)))),
+        ("a1 b1 c1 P2s P2s P2", "P3", Ok(Some((7, total)))),
         ("a1 b1 c1 P2s P2s P2", "P3s", Err(total)),
         ("a1 b1 c1 d1 e2", "f1", Err(address)),
         ("a1 b1 c1 d1 e2", "P1", Ok(Some((4, address)))),
+        // The streams of all callers together leave room, and a call never ends one.
+        ("a1s b1s c1s", "d1s", Err(Limit::Streams(3))),
+        ("a1s b1s c1s", "a1", Ok(None)),
+        ("a1s b1s c1s d1", "a1", Ok(Some((5, address)))),
+        ("a1s a1s a1s d1", "P1", Ok(Some((4, address)))),
+        ("a1s b1 b1 b1", "c1", Ok(Some((4, address)))),
+        ("a1s b1 b1 b1", "c1h", Ok(Some((5, address)))),
+        // A stream replaces only that of a heavy user.
+        ("a1s a1s b1s", "c1s", Err(Limit::Streams(3))),
+        ("a1s a1s b1 c1", "d1s", Err(address)),
+        ("ba1l ba1l ba1l ba2l ba2l", "c3s", Ok(Some((5, Limit::Streams(5))))),
+        ("ab1s ab1s ab1s", "c1s", Err(Limit::Streams(3))),
+        ("P1s P1s P1s", "a1s", Ok(Some((3, Limit::Streams(3))))),
+        ("a1s b1s c1s", "P1s", Ok(Some((3, Limit::Streams(3))))),
+        // A player's limit ignores connections that others have used.
+        ("ab1l aP1 ab1s", "a2", Ok(None)),
+        ("ab1l a1 a2 a2", "a3", Ok(Some((2, player)))),
+        ("a1s a1 a1", "a1h", Ok(Some((4, player)))),
+        ("ab1 ab2 ab3 ab4 ab5 ab6", "P7", Ok(Some((6, total)))),
     ];
     for (before, newcomer, expected) in rows {
         let mut admission = Admission::new(LIMITS);
@@ -56,12 +86,17 @@ fn only_heavier_users_are_evicted_at_the_connection_limit() {
 }
 
 #[test]
-fn player_limit_ignores_a_connection_shared_with_the_platform() {
+fn connection_counts_for_streams_until_its_last_one_ends() {
     let mut admission = Admission::new(LIMITS);
-    for _ in 0..4 {
-        let (id, admitted) = connect_client(&mut admission, "a1");
-        assert_eq!((admitted, admission.admit(id, QuotaOwner::Name("lobby".to_owned()), false)), (Ok(None), Ok(None)));
+    let [shared, ..] = ["ab1s", "c1s", "d1s"].map(|word| connect_client(&mut admission, word).0);
+
+    for expected in [Err(Limit::Streams(3)), Ok(None)] {
+        admission.end_stream(shared);
+        assert_eq!(connect_client(&mut admission, "e1s").1, expected);
     }
+
+    (0..=admission.next).for_each(|id| _ = admission.remove(id));
+    assert!(admission.all.owned.is_empty() && admission.all.streaming.is_empty());
 }
 
 #[test]
@@ -75,10 +110,10 @@ fn idle_connections_evict_only_each_other() {
         assert!(eviction.is_none_or(|eviction| eviction.id > slow));
         assert!(max_connections_for(admission.all.len() as u64) <= u64::from(LIMITS.total));
     }
-    assert_eq!(admission.admit(slow, QuotaOwner::Name("lobby".to_owned()), false), Ok(None));
+    assert_eq!(admission.admit(slow, &QuotaOwner::Name("lobby".to_owned()), CallKind::Unary), Ok(None));
     (0..FIRST_CALL_TIMEOUT_TICKS).for_each(|_| _ = admission.evict_overdue_connections());
     assert_eq!(admission.all.len(), LIMITS.total as usize);
     assert!(admission.connections.contains_key(&probe));
     (0..=admission.next).for_each(|id| _ = admission.remove(id));
-    assert!(admission.by_network.is_empty() && admission.all.by_owner.is_empty());
+    assert!(admission.by_network.is_empty() && admission.all.owned.is_empty());
 }
