@@ -29,7 +29,7 @@ async function startNginx(upstream: string, host: string): Promise<string> {
   const files = "-keyout privkey.pem -out fullchain.pem";
   execFileSync("openssl", `${certificate} ${files}`.split(" "), { cwd: folder, stdio: "pipe" });
   const port = await freePort();
-  const block = all(section("console", "TLS and proxies"), /```nginx\n(.*?)```/gs)[0]
+  const block = all(section("proxies", "The console"), /```nginx\n(.*?)```/gs)[0]
     .replace("listen 443", `listen 127.0.0.1:${port}`)
     .replace("http://127.0.0.1:8080", upstream)
     .replaceAll("/etc/letsencrypt/live/poker.example", folder);
