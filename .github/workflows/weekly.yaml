@@ -21,6 +21,7 @@ jobs:
           - recovery
           - sweeps
           - browsers
+          - proxies
           - image
           - soak
           - chart

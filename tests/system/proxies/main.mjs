@@ -1,0 +1,145 @@
+// The tests of the proxies that the arguments name. `run` prepares the working directory.
+import assert from "node:assert/strict";
+import { afterEach, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Client, ORIGIN } from "./client.mjs";
+import { ALL_PROTOCOLS, codeBlocks, MINIMAL, NGINX_KEEPALIVE } from "./configurations.mjs";
+import { Room, times } from "./room.mjs";
+import { eventually, startDatabaseRelay, startDealer, startProxy } from "./servers.mjs";
+
+const [MANUAL_OPTIONS] = codeBlocks("Set up the dealers");
+const MINIMAL_OPTIONS = `http-json = true\ngrpc-web-origin = ["${ORIGIN}"]`;
+/** After eight minutes, streams would end because of the maximum age of their connections. */
+const LIMIT = { timeout: 8 * 60_000 };
+const ACTION_PAUSE_MS = 400;
+/** Keeps a table's two players within their rate limits. */
+const FAST_ACTION_PAUSE_MS = 60;
+/** Outlasts the proxies' default timeouts of one minute. */
+const WATCH_MS = 65_000;
+
+async function openRoom(t, proxy, { files, protocols }, dealers) {
+  const address = await startProxy(t, proxy, files, dealers);
+  const room = new Room(await Client.connect(dealers[0], { protocol: "grpc" }), address, protocols);
+  for (let count = 0; count < 23; count++) await room.addTable();
+  return room;
+}
+
+/** Opens streams in bursts. At three tables without spectators, players act quickly, so that calls race the streams. */
+async function addSpectators(room, count, burst) {
+  const [fast, watched] = [room.tables.slice(0, 3), room.tables.slice(3)];
+  const spectators = [];
+  while (spectators.length < count) {
+    spectators.push(...(await Promise.all(times(50, () => room.logIn({ mayUseHttp1: true })))));
+  }
+
+  const opening = openStreams(room, spectators, watched, burst);
+  await Promise.all([
+    room.playDuring(opening, watched, FAST_ACTION_PAUSE_MS),
+    ...fast.map((table) => room.playDuring(opening, [table], FAST_ACTION_PAUSE_MS)),
+  ]);
+  room.assertNoFailures();
+}
+
+async function openStreams(room, spectators, tables, burst) {
+  while (spectators.length > 0) {
+    const batch = spectators.splice(0, burst);
+    await Promise.all(batch.map(({ client }, index) => room.watch("spectator", client, tables[index % tables.length])));
+  }
+}
+
+async function watchWhileReadersStall(t, room, count) {
+  // The stalled readers come in the middle, so that a proxy puts them on connections with other streams.
+  await addSpectators(room, count / 2, 20);
+  const stalled = await room.addStalledReaders();
+  await addSpectators(room, count / 2, count / 2);
+
+  await room.playDuring(Promise.all([room.overflow(stalled), sleep(WATCH_MS)]), room.tables, ACTION_PAUSE_MS);
+
+  await room.assertAllEventsArrived();
+  t.diagnostic(`${room.watchers.length} streams, ${room.tables.flatMap((table) => table.actions).length} actions`);
+}
+
+async function playWithTooManySpectators(t, room) {
+  room.mayRefuse = true;
+
+  await addSpectators(room, 600, 20);
+  await addSpectators(room, 300, 300);
+  await room.playDuring(sleep(5000), room.tables, FAST_ACTION_PAUSE_MS);
+
+  await room.assertAllEventsArrived();
+  assert(room.refused > 0 && room.watchers.length >= 400, `${room.watchers.length} streams were admitted`);
+  t.diagnostic(`${room.watchers.length} streams, ${room.refused} refused`);
+}
+
+/** Asks for readiness with so many routing keys that every dealer in use gets a request. */
+async function allRespondWith(status, address) {
+  const client = await Client.connect(address);
+  const requests = times(40, () => client.send("GET", "/readyz", { "razz-table": crypto.randomUUID() }));
+  return (await Promise.all(requests)).every((response) => response.status === status);
+}
+
+async function assertCommandsSucceed(address) {
+  for (const protocol of ALL_PROTOCOLS) {
+    const client = await Client.connect(address, { protocol });
+    for (let count = 0; count < 15; count++) {
+      await client.command("WalletService/Deposit", { playerId: "ann", amount: 1 }, crypto.randomUUID());
+    }
+  }
+}
+
+async function avoidUnreadyDealer(t, proxy) {
+  const relays = [await startDatabaseRelay(t), await startDatabaseRelay(t)];
+  const dealers = [];
+  for (const relay of relays) dealers.push(await startDealer(t, MANUAL_OPTIONS, relay.url));
+  const address = await startProxy(t, proxy, codeBlocks(proxy), dealers);
+
+  // The second round also shows that the proxy takes the first dealer back.
+  for (const [index, relay] of relays.entries()) {
+    relay.cut();
+    await eventually("the dealer is not ready", () => allRespondWith(503, dealers[index]));
+    await eventually("the proxy uses only the other dealer", () => allRespondWith(200, address));
+
+    await assertCommandsSucceed(address);
+    relay.restore();
+  }
+}
+
+async function avoidStoppedDealer(t, proxy) {
+  const dealers = [await startDealer(t, MANUAL_OPTIONS), await startDealer(t, MANUAL_OPTIONS)];
+  const address = await startProxy(t, proxy, codeBlocks(proxy), dealers);
+  await assertCommandsSucceed(address);
+
+  await dealers[0].stop();
+
+  await assertCommandsSucceed(address);
+}
+
+afterEach(Client.closeAll);
+
+for (const proxy of process.argv.slice(2)) {
+  test(`${proxy} serves 2,000 watchers with the manual's settings`, LIMIT, async (t) => {
+    const dealers = [await startDealer(t, MANUAL_OPTIONS), await startDealer(t, MANUAL_OPTIONS)];
+    const room = await openRoom(t, proxy, { files: codeBlocks(proxy), protocols: ALL_PROTOCOLS }, dealers);
+    await watchWhileReadersStall(t, room, 2000);
+  });
+
+  for (const configuration of MINIMAL[proxy]) {
+    test(`${proxy} serves 300 watchers with defaults and ${configuration.name}`, LIMIT, async (t) => {
+      const room = await openRoom(t, proxy, configuration, [await startDealer(t, MINIMAL_OPTIONS)]);
+      await watchWhileReadersStall(t, room, 300);
+    });
+  }
+
+  if (proxy !== "nginx") {
+    test(`${proxy} avoids a dealer that has lost its database`, LIMIT, (t) => avoidUnreadyDealer(t, proxy));
+    continue;
+  }
+
+  test("nginx avoids a dealer that has stopped", LIMIT, (t) => avoidStoppedDealer(t, proxy));
+  for (const configuration of [...MINIMAL.nginx, ...NGINX_KEEPALIVE]) {
+    test(`too many spectators disturb no player behind nginx with ${configuration.name}`, LIMIT, async (t) => {
+      const room = await openRoom(t, proxy, configuration, [await startDealer(t, MINIMAL_OPTIONS)]);
+      await playWithTooManySpectators(t, room);
+    });
+  }
+}
