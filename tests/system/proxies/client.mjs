@@ -91,9 +91,15 @@ export class Client {
     for (const connection of Client.#open.splice(0)) connection.destroy();
   }
 
+  /** Returns a client for another caller on the same connection. */
+  share({ token, protocol }) {
+    return Object.assign(new Client(), this, { token, protocol });
+  }
+
   /** Sends an HTTP request. The response's trailers are later added to its headers. */
   send(method, path, headers, payload) {
     return new Promise((resolve, reject) => {
+      assert(!this.socket.destroyed, "the connection is closed");
       const request = this.session
         ? this.session.request({ ":method": method, ":path": path, ...headers })
         : http.request({ method, path, headers: { host: HOST, ...headers }, createConnection: () => this.socket });

@@ -11,7 +11,10 @@ const [MANUAL_OPTIONS] = codeBlocks("Set up the dealers");
 const MINIMAL_OPTIONS = `http-json = true\ngrpc-web-origin = ["${ORIGIN}"]`;
 /** After eight minutes, streams would end because of the maximum age of their connections. */
 const LIMIT = { timeout: 8 * 60_000 };
-const ACTION_PAUSE_MS = 400;
+const FAST_TABLES = 3;
+const WATCHED_TABLES = 25;
+const GROUP = 50;
+const ACTION_PAUSE_MS = 500;
 /** Keeps a table's two players within their rate limits. */
 const FAST_ACTION_PAUSE_MS = 60;
 /** Outlasts the proxies' default timeouts of one minute. */
@@ -20,38 +23,45 @@ const WATCH_MS = 65_000;
 async function openRoom(t, proxy, { files, protocols }, dealers) {
   const address = await startProxy(t, proxy, files, dealers);
   const room = new Room(await Client.connect(dealers[0], { protocol: "grpc" }), address, protocols);
-  for (let count = 0; count < 23; count++) await room.addTable();
+  for (let count = 0; count < FAST_TABLES + WATCHED_TABLES; count++) await room.addTable();
   return room;
 }
 
-/** Opens streams in bursts. At three tables without spectators, players act quickly, so that calls race the streams. */
-async function addSpectators(room, count, burst) {
-  const [fast, watched] = [room.tables.slice(0, 3), room.tables.slice(3)];
-  const spectators = [];
-  while (spectators.length < count) {
-    spectators.push(...(await Promise.all(times(50, () => room.logIn({ mayUseHttp1: true })))));
+/** Spectators arrive in groups. Most of a group share a connection, because TLS handshakes take much CPU time. */
+async function addSpectators(room, count) {
+  for (let added = 0; added < count; added += GROUP) {
+    const shared = await Client.connect(room.proxy);
+    const logins = times(GROUP, (index) => room.logIn(index < GROUP / 5 ? { mayUseHttp1: true } : { shared }));
+    await openStreams(room, await Promise.all(logins));
   }
+}
 
-  const opening = openStreams(room, spectators, watched, burst);
+/** Spectators arrive all at once, as after a restart. */
+async function addBurst(room, count) {
+  const connections = await Promise.all(times(count / GROUP, () => Client.connect(room.proxy)));
+  const logins = connections.flatMap((shared) => times(GROUP, () => room.logIn({ shared })));
+  await openStreams(room, await Promise.all(logins));
+}
+
+/** Players act meanwhile, so that calls race the streams. Tables without spectators can do that often and cheaply. */
+async function openStreams(room, spectators) {
+  const [fast, watched] = [room.tables.slice(0, FAST_TABLES), room.tables.slice(FAST_TABLES)];
+  const opening = Promise.all(
+    spectators.map(({ client }, index) => room.watch("spectator", client, watched[index % watched.length])),
+  );
+
   await Promise.all([
-    room.playDuring(opening, watched, FAST_ACTION_PAUSE_MS),
+    room.playDuring(opening, watched, ACTION_PAUSE_MS),
     ...fast.map((table) => room.playDuring(opening, [table], FAST_ACTION_PAUSE_MS)),
   ]);
   room.assertNoFailures();
 }
 
-async function openStreams(room, spectators, tables, burst) {
-  while (spectators.length > 0) {
-    const batch = spectators.splice(0, burst);
-    await Promise.all(batch.map(({ client }, index) => room.watch("spectator", client, tables[index % tables.length])));
-  }
-}
-
 async function watchWhileReadersStall(t, room, count) {
   // The stalled readers come in the middle, so that a proxy puts them on connections with other streams.
-  await addSpectators(room, count / 2, 20);
+  await addSpectators(room, count / 2);
   const stalled = await room.addStalledReaders();
-  await addSpectators(room, count / 2, count / 2);
+  await addBurst(room, count / 2);
 
   await room.playDuring(Promise.all([room.overflow(stalled), sleep(WATCH_MS)]), room.tables, ACTION_PAUSE_MS);
 
@@ -62,8 +72,8 @@ async function watchWhileReadersStall(t, room, count) {
 async function playWithTooManySpectators(t, room) {
   room.mayRefuse = true;
 
-  await addSpectators(room, 600, 20);
-  await addSpectators(room, 300, 300);
+  await addSpectators(room, 500);
+  await addBurst(room, 300);
   await room.playDuring(sleep(5000), room.tables, FAST_ACTION_PAUSE_MS);
 
   await room.assertAllEventsArrived();

@@ -1,4 +1,4 @@
-// Tables whose players and watchers each have their own token, and their own connection to the proxy.
+// Tables whose players and watchers each have their own token, and connect through the proxy.
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -12,8 +12,6 @@ const { signPlayerToken } = await import(pathToFileURL("login.mjs"));
 
 const ACTED = enumNumber("GameEventType", "ACTED");
 const FOLD = enumNumber("ActionType", "FOLD");
-/** Go's HTTP/2 client buffers 4 MiB of a stream, and so can each socket on the way. */
-const STALL_BYTES = 12 * 1024 * 1024;
 const GUESTS = 100;
 const ID_BYTES = 64;
 
@@ -47,12 +45,13 @@ export class Room {
   }
 
   /** Connects a new player. Successive players take turns with the protocols, and with the versions of HTTP. */
-  async logIn({ mayUseHttp1 = false } = {}) {
+  async logIn({ mayUseHttp1 = false, shared } = {}) {
     const index = this.#logins++;
     const protocol = this.protocols[index % this.protocols.length];
     const isHttp1 = mayUseHttp1 && protocol !== "grpc" && index % 4 < 2;
     const id = newPlayerId();
-    return { id, client: await Client.connect(this.proxy, { token: await signPlayerToken(id), protocol, isHttp1 }) };
+    const options = { token: await signPlayerToken(id), protocol, isHttp1 };
+    return { id, client: shared?.share(options) ?? (await Client.connect(this.proxy, options)) };
   }
 
   async #createTable(players, extraSettings) {
@@ -123,8 +122,8 @@ export class Room {
       isDone = true;
     });
 
-    while (!isDone) {
-      for (const table of tables) await Promise.all([this.#act(table), sleep(pauseMs)]);
+    for (let turn = 0; !isDone; turn++) {
+      await Promise.all([this.#act(tables[turn % tables.length]), sleep(pauseMs)]);
     }
     return work;
   }
@@ -143,16 +142,20 @@ export class Room {
     return { tableId, streams };
   }
 
-  /** Changes the stalled readers' table until the buffers are full, and the dealer no longer has their streams. */
+  /**
+   * Changes the stalled readers' table until the dealer no longer has their streams. That takes megabytes, because Go's
+   * HTTP/2 client buffers 4 MiB of a stream, and so can each socket on the way.
+   */
   async overflow({ tableId, streams }) {
-    let bytes = 0;
     await eventually("the stalled readers are disconnected", async () => {
       this.assertNoFailures();
-      for (let count = 0; count < 50 && bytes < STALL_BYTES; count++) {
-        const request = { tableId, settings: { displayName: `${bytes}` }, updateMask: "displayName" };
-        await this.platform.command("TableService/UpdateTable", request);
-        bytes += GUESTS * ID_BYTES;
+      // nginx closes a client's connection after 1,000 calls, so each round has its own.
+      const platform = await Client.connect(this.proxy, { protocol: this.protocols[0] });
+      for (let count = 0; count < 20; count++) {
+        const request = { tableId, settings: { displayName: crypto.randomUUID() }, updateMask: "displayName" };
+        await platform.command("TableService/UpdateTable", request);
       }
+      platform.session.close();
 
       const { table } = await this.platform.call("TableService/GetTable", { tableId });
       return table.players.every((player) => player.disconnected);
@@ -165,7 +168,10 @@ export class Room {
   /** Checks that each watcher has exactly the events since its first message. Play must have stopped. */
   async assertAllEventsArrived() {
     const lastPlayer = newPlayerId();
-    for (const table of this.tables) await this.#seat(table.id, lastPlayer);
+    for (const table of this.tables) {
+      await this.#act(table);
+      await this.#seat(table.id, lastPlayer);
+    }
     await eventually("every watcher has the last event", () => {
       this.assertNoFailures();
       return this.watchers.every(({ events }) => events.at(-1)?.playerId === lastPlayer);
