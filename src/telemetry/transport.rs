@@ -106,7 +106,7 @@ impl HttpClient for HttpSender {
 
         // The exporter does not log the cause. With this target, the line is throttled and is not exported itself.
         if let Err(error) = &response {
-            tracing::warn!(target: "opentelemetry_http", %error, "cannot send to the collector's HTTP port, usually 4318");
+            tracing::warn!(target: "opentelemetry_http", %error, "cannot export over OTLP/HTTP (usually port 4318)");
         }
         Ok(response?)
     }

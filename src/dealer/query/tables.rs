@@ -5,7 +5,7 @@ use tokio::task::yield_now;
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
 use crate::dealer::view::{TableAnswer, guests, show};
-use crate::engine::{TableState, Viewer};
+use crate::engine::{PlayerId, TableState, Viewer};
 use crate::ledger::TableId;
 use crate::record::Micros;
 use crate::replay::PlayedTable;
@@ -29,6 +29,11 @@ impl Dealer {
         guests::check_table_access(&cached, viewer)?;
         self.state.take_over_expired_turn(&cached);
         show::table_view(&self.state, &cached, viewer).await
+    }
+
+    pub(crate) async fn is_seated(&self, table: TableId, player: &PlayerId) -> Result<bool, DealerError> {
+        let _permit = self.state.permits.acquire_read().await?;
+        Ok(self.state.snapshot(table).await?.table.seat_of(player).is_some())
     }
 
     /// Returns a page of the lobby, newest table first.

@@ -14,11 +14,13 @@ use tower::Layer;
 use super::callers::Callers;
 use super::credentials::NotAuthenticated;
 use super::expiry::{CredentialExpiry, ExpiringBody};
-use crate::grpc::methods::{AllowedCallers, Method};
+use crate::grpc::methods::{AllowedCallers, Kind, Method};
 use crate::grpc::net::admission::Limit;
 use crate::grpc::net::peer::Peer;
+use crate::grpc::net::ticket::NeedsSeat;
 use crate::grpc::status;
 use crate::identity::{Caller, Role};
+use crate::pb::watch_service_server::SERVICE_NAME as WATCH_SERVICE;
 
 /// Admits only the calls that the method table allows. Adds an `Arc<Caller>` to the extensions of an admitted request,
 /// unless its method is open to anybody.
@@ -96,15 +98,28 @@ impl<S> AccessService<S> {
             }
             _ => {}
         }
-        if let Some(peer) = peer
-            && let Some(slot) = peer.admit(Some(&caller), kind.is_stream()).map_err(AccessError::ConnectionLimit)?
-        {
-            // The budget layer keeps the slot for as long as the response lasts.
-            request.extensions_mut().insert(Arc::new(slot));
-        }
+        admit_to_connection(request, &caller, kind).map_err(AccessError::ConnectionLimit)?;
         request.extensions_mut().insert(caller);
         Ok(permit.map(|permit| CredentialExpiry::new(permit, kind)))
     }
+}
+
+/// Counts an authorised call against the connection limits.
+fn admit_to_connection(request: &mut Request<Body>, caller: &Caller, kind: Kind) -> Result<(), Limit> {
+    let Some(peer @ Peer { ticket: Some(ticket), .. }) = request.extensions().get() else { return Ok(()) };
+
+    match peer.admit(Some(caller), kind.is_stream()) {
+        Ok(None) => {}
+        // The budget layer keeps the slot for as long as the response lasts.
+        Ok(Some(slot)) => drop(request.extensions_mut().insert(Arc::new(slot))),
+        // Only the service knows which table the stream is for.
+        Err(limit @ Limit::Streams(_)) if caller.player.is_some() && request.uri().path().contains(WATCH_SERVICE) => {
+            let needs_seat = NeedsSeat { ticket: Arc::clone(ticket), limit };
+            request.extensions_mut().insert(needs_seat);
+        }
+        Err(limit) => return Err(limit),
+    }
+    Ok(())
 }
 
 impl<S> Service<Request<Body>> for AccessService<S>

@@ -6,6 +6,7 @@
 //! The total limit and the per-address limit follow the same rules:
 //! - At the limit, a holder with more than its share gives up a connection. If there is none, the call is rejected.
 //! - Connections with open streams must leave a tenth of the limit, because some proxies open one for each stream.
+//!   Only the streams of seated players may use that tenth, so that spectators cannot hide a player's turn from them.
 //! - A unary call never ends a stream to get room, and is never rejected while streams take some of the room. It runs
 //!   in its spare slot instead, and its connection closes afterwards.
 
@@ -42,10 +43,18 @@ pub(super) type Id = u64;
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(in crate::grpc) enum CallKind {
     Stream,
+    /// A stream of a table at which the caller sits.
+    SeatedStream,
     Unary,
     /// A unary call over HTTP/1.1. If a connection must close, this call's own is the best choice, because its response
     /// can announce that. A proxy would still send other callers' requests on an idle connection that is closing.
     UnaryOverHttp1,
+}
+
+impl CallKind {
+    pub const fn is_stream(self) -> bool {
+        matches!(self, CallKind::Stream | CallKind::SeatedStream)
+    }
 }
 
 /// One of the connection limits, with its value.
@@ -210,7 +219,7 @@ impl Admission {
             victim = self.find_room_for_connection(id, address, &newcomer, kind)?;
         }
 
-        if kind == CallKind::Stream {
+        if kind.is_stream() {
             streams = Some(OpenStreams {
                 holder: Holder::after_call(streams.as_ref().map(|open| &open.holder), caller, address),
                 count: streams.map_or(0, |open| open.count) + 1,
@@ -291,7 +300,7 @@ impl Admission {
             let victim = match kind {
                 CallKind::UnaryOverHttp1 => itself.or(idle),
                 CallKind::Unary => idle.or(itself),
-                CallKind::Stream => {
+                CallKind::Stream | CallKind::SeatedStream => {
                     idle.or_else(|| group.owned.pick_victim(newcomer, |id| self.can_end_streams(id, newcomer)))
                 }
             };

@@ -103,6 +103,13 @@ impl Drop for StreamSlot {
     }
 }
 
+/// A request extension for a player's watch stream that has found no room, and may run only if the player is seated.
+#[derive(Clone)]
+pub(in crate::grpc) struct NeedsSeat {
+    pub ticket: Arc<Ticket>,
+    pub limit: Limit,
+}
+
 impl Ticket {
     /// Admits the connection on behalf of `caller`, or of its address if there is no caller. Call this for each
     /// authorised call. Returns a slot if the call is a stream.
@@ -112,7 +119,7 @@ impl Ticket {
     pub fn admit(self: &Arc<Self>, caller: Option<&Caller>, kind: CallKind) -> Result<Option<StreamSlot>, Limit> {
         let caller = QuotaOwner::for_caller(caller, Some(self.address));
         let mut holder = self.holder.lock();
-        if kind != CallKind::Stream && holder.as_ref().is_some_and(|holder| holder.includes(&caller)) {
+        if !kind.is_stream() && holder.as_ref().is_some_and(|holder| holder.includes(&caller)) {
             return Ok(None);
         }
 
@@ -121,7 +128,7 @@ impl Ticket {
         shared.evict(victim);
 
         *holder = Some(Holder::after_call(holder.as_ref(), &caller, self.address));
-        Ok((kind == CallKind::Stream).then(|| StreamSlot(Arc::clone(self))))
+        Ok(kind.is_stream().then(|| StreamSlot(Arc::clone(self))))
     }
 
     /// Records a health check on this connection.

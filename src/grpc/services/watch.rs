@@ -24,9 +24,13 @@ use crate::dealer::{Dealer, HandUpdate, Presence, TableUpdate};
 use crate::grpc::convert::{self, ValidateAll};
 use crate::grpc::layers::connect::frame_header;
 use crate::grpc::net::BoxFuture;
+use crate::grpc::net::admission::CallKind;
 use crate::grpc::net::memory::MAX_REQUEST_BYTES;
 use crate::grpc::net::peer::Peer;
+use crate::grpc::net::ticket::{NeedsSeat, StreamSlot};
 use crate::grpc::{access, status};
+use crate::identity::Caller;
+use crate::ledger::TableId;
 use crate::pb;
 use crate::pb::watch_service_server::SERVICE_NAME;
 
@@ -89,35 +93,66 @@ fn add_prefix(message: &[u8]) -> Bytes {
     [&frame_header(0, message.len()), message].concat().into()
 }
 
+/// Admits a stream for which a spectator would have no room. `table` is `None` if it is unknown.
+async fn admit_if_seated(
+    dealer: &Dealer,
+    NeedsSeat { ticket, limit }: NeedsSeat,
+    caller: &Caller,
+    table: Option<TableId>,
+) -> Result<Option<StreamSlot>, Status> {
+    // Every failure gets the same status, which reveals neither a private table nor a hidden hand.
+    if let (Some(table), Some(player)) = (table, &caller.player)
+        && dealer.is_seated(table, player).await.unwrap_or(false)
+    {
+        return ticket.admit(Some(caller), CallKind::SeatedStream).map_err(status::too_many_connections);
+    }
+    Err(status::too_many_connections(limit))
+}
+
 async fn watch_table(dealer: Arc<Dealer>, request: Request<pb::WatchTableRequest>) -> Result<Frames, Status> {
     let peer: Peer = request.extensions().get().cloned().unwrap_or_default();
+    let needs_seat = request.extensions().get::<NeedsSeat>().cloned();
     let (requester, request) = access::authorise(request)?;
     let (table, viewer) =
         (convert::parse_table_id(&request.table_id), convert::parse_viewer(&request.as_player)).all()?;
     let from = convert::decode_table_cursor(&request.resume_token, table)?;
+
+    let mut slot = None;
+    if let Some(needs_seat) = needs_seat {
+        slot = admit_if_seated(&dealer, needs_seat, &requester.caller, Some(table)).await?;
+    }
+
     let watch = dealer.watch_table(table, &viewer, from).await?;
     let player = requester.caller.player.clone();
     let presence = player.map(|player| {
         Presence::new(dealer, table, player, move || peer.is_closed_by_dealer())
             .with_token_expiry(requester.caller.expires)
     });
-    Ok(Box::pin(try_unfold((watch, presence), |(mut watch, mut presence)| async move {
+    Ok(Box::pin(try_unfold((watch, presence, slot), |(mut watch, mut presence, slot)| async move {
         let update = watch.next().await?;
         if let Some(presence) = &mut presence {
             presence.update(&update.table);
         }
         let message = update.message.get_or_init(|| encode_table_update(&update).encode_to_vec().into());
-        Ok(Some((add_prefix(message), (watch, presence))))
+        Ok(Some((add_prefix(message), (watch, presence, slot))))
     })))
 }
 
 async fn watch_hand(dealer: Arc<Dealer>, request: Request<pb::WatchHandRequest>) -> Result<Frames, Status> {
-    let (_, request) = access::authorise(request)?;
+    let needs_seat = request.extensions().get::<NeedsSeat>().cloned();
+    let (requester, request) = access::authorise(request)?;
     let (hand, viewer) = (convert::parse_hand_id(&request.hand_id), convert::parse_viewer(&request.as_player)).all()?;
     let from = convert::decode_hand_cursor(&request.resume_token, hand)?;
+
+    let mut slot = None;
+    if let Some(needs_seat) = needs_seat {
+        let table = dealer.locate(hand).await.ok().map(|(table, _)| table);
+        slot = admit_if_seated(&dealer, needs_seat, &requester.caller, table).await?;
+    }
+
     let watch = dealer.watch_hand(hand, &viewer, from).await?;
-    Ok(Box::pin(try_unfold(watch, |mut watch| async move {
-        Ok(watch.next().await?.map(|update| (add_prefix(&encode_hand_update(&update).encode_to_vec()), watch)))
+    Ok(Box::pin(try_unfold((watch, slot), |(mut watch, slot)| async move {
+        Ok(watch.next().await?.map(|update| (add_prefix(&encode_hand_update(&update).encode_to_vec()), (watch, slot))))
     })))
 }
 

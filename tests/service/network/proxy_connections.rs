@@ -5,7 +5,7 @@ use razz_dealer::client::reason;
 use razz_dealer::identity::Role;
 use razz_dealer::pb;
 use support::http2::RawClient;
-use support::requests::{TABLE, close_table, create, settings};
+use support::requests::{TABLE, close_table, create, deposit, player, settings, take_seat};
 use support::wait::{WithTimeout, eventually};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
@@ -94,6 +94,27 @@ async fn spectators_leave_room_for_calls() {
 
     drop(streams.pop());
     streams.push(eventually("room for a stream", async || watch(&dealer, &mut idle, "ed").await.ok()).await);
+    assert_streams_continue(&dealer, &mut streams).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
+async fn spectators_leave_room_for_the_stream_of_a_seated_player() {
+    let dealer = start_with_table().await;
+    let mut cashier = dealer.connect(2).await;
+    let path = "razz.dealer.v1.WalletService/Deposit";
+    drop(dealer.call(&mut cashier, (Role::Cashier, "bank"), path, &deposit(1, 200)).await.expect("a deposit"));
+    let mut streams = fill_with_streams(&dealer).await;
+
+    let mut raw = dealer.connect(1).await;
+    assert_eq!(reason(&watch(&dealer, &mut raw, &player(1)).await.expect_err("still a spectator")), "OVERLOADED");
+    manage_table(&dealer, "TakeSeat", &take_seat(1, 200)).await;
+    for stream in &mut streams {
+        expect_event(stream).await;
+    }
+    streams.push(watch(&dealer, &mut raw, &player(1)).await.expect("a seated player's stream"));
+
+    dealer.list(&mut dealer.connect(1).await, (Role::Player, &player(1))).await.expect("room for a call");
     assert_streams_continue(&dealer, &mut streams).await;
 }
 
