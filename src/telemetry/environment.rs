@@ -161,6 +161,9 @@ impl Environment {
             url.set_path(&format!("{}/v1/{}", url.path().trim_end_matches('/'), signal.name().to_ascii_lowercase()));
         }
 
+        if url.password().is_some() {
+            self.warn("the password in the collector's URL is ignored: use OTEL_EXPORTER_OTLP_HEADERS".to_owned());
+        }
         if let Some(compression) = signal.setting("COMPRESSION").filter(|given| given.lowercase_value() != "none") {
             self.warn_of_ignored_variable(&compression, "none");
         }

@@ -106,6 +106,7 @@ impl HttpClient for HttpSender {
 
         // The exporter does not log the cause. With this target, the line is throttled and is not exported itself.
         if let Err(error) = &response {
+            let error = error.to_string().replace("SSL_CERT_FILE", "OTEL_EXPORTER_OTLP_CERTIFICATE");
             tracing::warn!(target: "opentelemetry_http", %error, "cannot export over OTLP/HTTP (usually port 4318)");
         }
         Ok(response?)

@@ -11,8 +11,8 @@ use futures_util::{FutureExt, TryFutureExt};
 use tonic::Code;
 use tonic::body::Body;
 use tonic::codegen::Service;
-use tonic::codegen::http::header::CONTENT_TYPE;
-use tonic::codegen::http::{Method, Request, Response, StatusCode, Version};
+use tonic::codegen::http::header::{CONNECTION, CONTENT_TYPE};
+use tonic::codegen::http::{HeaderValue, Method, Request, Response, StatusCode, Version};
 use tower::{Layer, ServiceExt};
 
 use super::catch_panic::CatchPanic;
@@ -114,8 +114,13 @@ where
     fn call(&mut self, request: Request<Body>) -> Self::Future {
         Either::Right(match self.protocols.choose_route(&request) {
             Route::GrpcWeb if methods::lookup_method(request.uri().path()).kind.is_stream() => {
-                let unbuffered = self.inner.call(request).map_ok(|mut response| {
+                let is_http1 = request.version() < Version::HTTP_2;
+                let unbuffered = self.inner.call(request).map_ok(move |mut response| {
                     connect::forbid_buffering(response.headers_mut());
+                    if is_http1 {
+                        // Free the slot as soon as the stream ends or is rejected.
+                        response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+                    }
                     response
                 });
                 unbuffered.boxed()

@@ -87,7 +87,7 @@ pub(super) struct Eviction {
 enum State {
     /// The connection was accepted at this tick, and has made neither an authorised call nor a health check yet.
     New(u64),
-    /// The connection has made only health checks. Load balancers keep such connections open.
+    /// The connection has made only health checks, or calls that found no room. Proxies keep such connections open.
     Probe,
     Owned {
         holder: Holder,
@@ -191,8 +191,8 @@ impl Admission {
         self.by_network.get(&client_network(address)).is_some_and(|group| !group.streaming.is_empty())
     }
 
-    /// Records that the connection has made a health check.
-    pub fn record_health_check(&mut self, id: Id) {
+    /// Records that the connection is in use although it is not admitted, so that it is never overdue.
+    pub fn record_use(&mut self, id: Id) {
         if let Some((_, state @ State::New(_))) = self.connections.get_mut(&id) {
             *state = State::Probe;
         }

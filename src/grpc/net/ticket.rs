@@ -27,10 +27,19 @@ struct IssuerState {
 
 struct IssuedTicket {
     eviction: watch::Sender<Option<Eviction>>,
+    /// Runs since the connection was accepted, or since a call on it was last rejected.
     age: Stopwatch,
 }
 
 impl IssuerState {
+    /// Protects a connection whose call was rejected, because a proxy may be about to send an action on it.
+    fn record_rejection(&mut self, id: Id) {
+        self.admission.record_use(id);
+        if let Some(ticket) = self.issued.get_mut(&id) {
+            ticket.age = Stopwatch::start();
+        }
+    }
+
     fn evict(&mut self, evictions: impl IntoIterator<Item = Eviction>) {
         for eviction in evictions {
             if let Some(ticket) = self.issued.get(&eviction.id)
@@ -124,7 +133,8 @@ impl Ticket {
         }
 
         let mut shared = self.tickets.0.lock();
-        let victim = shared.admission.admit(self.id, &caller, kind)?;
+        let victim =
+            shared.admission.admit(self.id, &caller, kind).inspect_err(|_| shared.record_rejection(self.id))?;
         shared.evict(victim);
 
         *holder = Some(Holder::after_call(holder.as_ref(), &caller, self.address));
@@ -133,7 +143,7 @@ impl Ticket {
 
     /// Records a health check on this connection.
     pub fn record_health_check(&self) {
-        self.tickets.0.lock().admission.record_health_check(self.id);
+        self.tickets.0.lock().admission.record_use(self.id);
     }
 
     /// Returns the limit that caused the connection's eviction, if it has been evicted.

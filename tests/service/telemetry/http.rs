@@ -127,11 +127,13 @@ async fn https_uses_the_given_authority_and_client_certificate() {
 
 #[test]
 fn unreachable_collector_is_logged_without_secrets() {
-    let variables = format!("*_ENDPOINT=http://{}/?SECRET *_PROTOCOL=http/protobuf *_HEADERS=a=SECRET", free_address());
+    let variables =
+        format!("*_ENDPOINT=http://me:SECRET@{}/?SECRET *_PROTOCOL=http/protobuf *_HEADERS=a=SECRET", free_address());
     let (_folder, serve) = serve_with(&variables);
 
     let serve = ServeProcess::spawn(serve);
 
+    serve.wait_for_log("the password in the collector's URL is ignored");
     serve.wait_for_log("the server cannot be reached");
     assert!(!serve.log().contains("SECRET"), "{}", serve.log());
 }

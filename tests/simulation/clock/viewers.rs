@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use razz_dealer::dealer::{HandAnswer, HandWatch};
 use razz_dealer::engine::{TableCommand, Viewer};
+use razz_dealer::world::Stopwatch;
 use tokio::time::{sleep, timeout};
 
 use super::room::{Room, TABLE, player};
@@ -42,7 +43,7 @@ async fn seat_changes_do_not_postpone_the_heartbeat_of_a_hand_stream() {
     let mut watch = room.dealer(0).watch_hand(hand.id, &Viewer::Public, None).await.expect("a stream");
     next_hand(&mut watch).await;
 
-    let start = tokio::time::Instant::now();
+    let start = Stopwatch::start();
     let take_seats = async {
         for seat in 4..=6 {
             sleep(Duration::from_secs(10)).await;

@@ -103,7 +103,7 @@ fn connection_counts_for_streams_until_its_last_one_ends() {
 fn idle_connections_evict_only_each_other() {
     let mut admission = Admission::new(LIMITS);
     let (probe, _) = admission.accept(IpAddr::from([10, 0, 1, 1]));
-    admission.record_health_check(probe);
+    admission.record_use(probe);
     let (slow, _) = admission.accept(IpAddr::from([10, 0, 1, 2]));
     for number in 0..200 {
         let (_, eviction) = admission.accept(IpAddr::from([10, 0, 0, number % 3]));
