@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
+import { isDeepStrictEqual } from "node:util";
 import { Client, enumNumber } from "./client.mjs";
 import { codeBlocks } from "./configurations.mjs";
 import { eventually } from "./servers.mjs";
@@ -167,23 +168,33 @@ export class Room {
 
   /** Checks that each watcher has exactly the events since its first message. Play must have stopped. */
   async assertAllEventsArrived() {
-    const lastPlayer = newPlayerId();
-    for (const table of this.tables) {
-      await this.#act(table);
-      await this.#seat(table.id, lastPlayer);
-    }
+    for (const table of this.tables) await this.#act(table);
+
     await eventually("every watcher has the last event", () => {
       this.assertNoFailures();
-      return this.watchers.every(({ events }) => events.at(-1)?.playerId === lastPlayer);
+      return this.watchers.every(
+        (it) => countMissingActions(it) <= 0 && isDeepStrictEqual(it.events.at(-1), it.table.reference.events.at(-1)),
+      );
     });
 
-    for (const { table, start, events } of this.watchers) {
-      const actions = table.actions.filter((position) => position > start).length;
-      assert(actions > 0, "a watcher had no action to see");
-      assert.equal(events.filter((event) => event.type === ACTED).length, actions);
-      assert.deepEqual(events, table.reference.events.slice(-events.length));
+    for (const watcher of this.watchers) {
+      assert.equal(countMissingActions(watcher), 0);
+      assert.deepEqual(watcher.events, watcher.table.reference.events.slice(-watcher.events.length));
     }
+
+    // The events of the table itself must arrive too.
+    const newcomer = newPlayerId();
+    for (const table of this.tables) await this.#seat(table.id, newcomer);
+    await eventually("every watcher has seen the new player", () => {
+      this.assertNoFailures();
+      return this.watchers.every(({ events }) => events.some((event) => event.playerId === newcomer));
+    });
   }
+}
+
+function countMissingActions({ table, start, events }) {
+  const played = table.actions.filter((position) => position > start);
+  return played.length - events.filter((event) => event.type === ACTED).length;
 }
 
 /** Keeps the fields that are the same for every viewer. It fails when the stream ends, even without an error. */
