@@ -178,16 +178,22 @@ export class Room {
     });
 
     for (const watcher of this.watchers) {
+      assert(watcher.table.actions.at(-1) > watcher.start, "a watcher had no action to see");
       assert.equal(countMissingActions(watcher), 0);
       assert.deepEqual(watcher.events, watcher.table.reference.events.slice(-watcher.events.length));
     }
 
-    // The events of the table itself must arrive too.
+    // An action and a change of the table may race at two dealers. Both must arrive, in either order.
     const newcomer = newPlayerId();
-    for (const table of this.tables) await this.#seat(table.id, newcomer);
+    for (const table of this.tables) {
+      await this.#act(table);
+      await this.#seat(table.id, newcomer);
+    }
     await eventually("every watcher has seen the new player", () => {
       this.assertNoFailures();
-      return this.watchers.every(({ events }) => events.some((event) => event.playerId === newcomer));
+      return this.watchers.every(
+        (it) => countMissingActions(it) === 0 && it.events.some((event) => event.playerId === newcomer),
+      );
     });
   }
 }
