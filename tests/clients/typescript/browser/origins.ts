@@ -89,7 +89,7 @@ async function checkStreams(dealer: Dealer) {
 
   const first = await readFrom(allowed, url, { headers }, json, "\n\n");
   equal(first?.type, "text/event-stream");
-  const resume = { ...headers, "Last-Event-ID": first.text.match(/^id: (.+)/)?.[1] ?? fail(first.text) };
+  const resume = { ...headers, "Last-Event-ID": first.text.match(/^retry: 500\nid: (.+)/)?.[1] ?? fail(first.text) };
   await act(call, hand);
   // Only a resumed stream has events in its first message.
   match((await readFrom(allowed, url, { headers: resume }, json, "\n\n"))?.text ?? "", /GAME_EVENT_TYPE_ACTED/);
