@@ -10,6 +10,7 @@ use super::PostgresStore;
 use super::error::Failure;
 use super::link::servers::confirm_commits;
 use super::migrate::{check_schema_version, oldest_dealer_query};
+use super::read::scope::HandScope;
 use super::read::{audit, hand_lists, lists, state};
 use super::values::{decode_record, decode_tip, uuid};
 use crate::engine::PlayerId;
@@ -124,8 +125,8 @@ impl Store for PostgresStore {
     }
 
     async fn open_hands(&self, after: Option<TableId>, limit: u32) -> Result<Vec<OpenHand>, StoreError> {
-        self.pool
-            .read(|| state::open_hands_query(after, limit))
+        HandScope::recent(self.now())
+            .read_until_complete(&self.pool, || state::open_hands_query(after, limit), |(_, hand, ..)| *hand)
             .await?
             .into_iter()
             .map(state::decode_open_hand)
@@ -133,8 +134,8 @@ impl Store for PostgresStore {
     }
 
     async fn overdue_hands(&self, after: Option<TableId>, limit: u32) -> Result<Vec<OpenHand>, StoreError> {
-        self.pool
-            .read(|| state::overdue_hands_query(after, limit))
+        HandScope::recent(self.now())
+            .read_until_complete(&self.pool, || state::overdue_hands_query(after, limit), |(_, hand, ..)| *hand)
             .await?
             .into_iter()
             .map(state::decode_open_hand)
@@ -142,7 +143,8 @@ impl Store for PostgresStore {
     }
 
     async fn idle_tables(&self, after: Option<TableId>, limit: u32) -> Result<Vec<TableId>, StoreError> {
-        let rows = self.pool.read(|| state::idle_tables_query(after, limit)).await?;
+        let scope = HandScope::recent(self.now());
+        let rows = self.pool.read(|| scope.bind_range(state::idle_tables_query(after, limit))).await?;
         Ok(rows.into_iter().map(|(id,)| TableId(id.into_bytes())).collect())
     }
 
@@ -171,7 +173,7 @@ impl Store for PostgresStore {
             Ok(start) if Epoch(start) == epoch => Ok(()),
             Ok(_) => Err(StoreError::Conflict),
             // The server rejected the commit, for example because its disk is full or it is read-only.
-            Err(Failure::NotExecuted(error)) => Err(error),
+            Err(Failure::NotExecuted(error) | Failure::Rejected(error)) => Err(error),
             Err(failure) => Err(Failure::Lost(failure.to_string()).into_commit_error()),
         }
     }
@@ -190,7 +192,10 @@ impl Store for PostgresStore {
 
     async fn moved(&self, seen: &[SeenTable]) -> Result<Vec<TableId>, StoreError> {
         self.notifier.announce_watchers();
-        let moved = self.pool.read(|| state::changed_tables_query(seen)).await?;
+
+        let mut scope = HandScope::recent(self.now());
+        scope.include(seen.iter().filter_map(|table| table.hand).map(|hand| uuid(hand.0)));
+        let moved = self.pool.read(|| scope.bind(state::changed_tables_query(seen))).await?;
         Ok(moved.into_iter().map(|(table,)| TableId(table.into_bytes())).collect())
     }
 

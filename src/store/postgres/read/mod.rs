@@ -3,6 +3,7 @@
 pub(super) mod audit;
 pub(super) mod hand_lists;
 pub(super) mod lists;
+pub(super) mod scope;
 pub(super) mod state;
 
 /// Declares a struct whose `FromRow` implementation reads each field from the column of the same name.

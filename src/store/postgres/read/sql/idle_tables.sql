@@ -12,7 +12,12 @@ CROSS JOIN LATERAL (
 CROSS JOIN LATERAL (
     SELECT greatest(
         (SELECT stored_at FROM table_records WHERE table_id = id AND table_records.seq = tables.seq),
-        (SELECT stored_at FROM hand_records WHERE hand_records.hand = tables.hand ORDER BY seq DESC LIMIT 1)
+        -- Only recent hands are read, so that old partitions cost nothing. If an older hand has just ended, its table
+        -- is listed early. That is harmless, because the dealer checks what is due.
+        (
+            SELECT stored_at FROM hand_records WHERE hand = tables.hand AND hand BETWEEN $3 AND $4
+            ORDER BY seq DESC LIMIT 1
+        )
     ) AS at
 ) AS moved
 WHERE (NOT closed OR leaving) AND ($1 IS NULL OR id > $1)

@@ -5,4 +5,6 @@ JOIN tables USING (id)
 WHERE tables.seq <> seen.seq OR tables.hand IS DISTINCT FROM seen.hand
     OR (
         SELECT next.seq FROM hand_records AS next WHERE next.hand = seen.hand AND next.seq = seen.hand_seq + 1
+            -- This `HandScope` has all the hands. It only selects the partitions.
+            AND (next.hand BETWEEN $5 AND $6 OR next.hand = ANY ($7))
     ) IS NOT NULL
