@@ -20,6 +20,8 @@ const ADDED_CALLS: &[&str] = &[
     "list_results",
     "list_quick_losses",
     "list_table_changes",
+    "stop_play",
+    "resume_play",
 ];
 
 fn main() -> Result<(), Box<dyn Error>> {
