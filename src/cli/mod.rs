@@ -115,7 +115,7 @@ enum Command {
     Report(Box<office::report::Report>),
     #[command(flatten)]
     Staff(Box<office::staff::StaffCommand>),
-    /// List suspensions, revocations and pauses, newest first, with who requested each, when and why.
+    /// List suspensions, revocations, pauses and stops, newest first, with who requested each, when and why.
     StaffRecords(Box<office::lists::StaffRecordsArgs>),
 
     /// Show a table of a running service, live.

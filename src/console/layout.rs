@@ -11,7 +11,7 @@ use crate::identity::Role;
 use crate::text;
 
 /// The success notices, keyed by the `done` parameter that a form sets when it redirects to its result.
-const SUCCESS_NOTICES: [(&str, &str); 20] = [
+const SUCCESS_NOTICES: [(&str, &str); 22] = [
     ("new-game", "The game is ready. Go back to the invitations, and show each player their code."),
     ("create-table", "The table is open."),
     ("change-table", "The settings are saved. Stakes, rules and rake apply from the next hand."),
@@ -32,6 +32,8 @@ const SUCCESS_NOTICES: [(&str, &str); 20] = [
     ("restore-tokens", "The restoration is recorded. Revoked tokens with a time of issue stay revoked."),
     ("pause", "The pause is recorded."),
     ("resume", "The end of the pause is recorded."),
+    ("stop-play", "The stop is recorded. All dealers apply it within 3 seconds."),
+    ("resume-play", "The end of the stop is recorded."),
 ];
 
 pub(super) fn render_page(page: &PageContext, title: &str, content: &Markup) -> Response {

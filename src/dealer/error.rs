@@ -138,6 +138,12 @@ pub enum DealerError {
     /// A sandbox table cannot deal the scripted hand.
     #[error("{0}")]
     ScriptMismatch(String),
+    /// Staff have stopped play at all tables.
+    #[error("staff have stopped play at all tables: try again after they have resumed it")]
+    PlayStopped {
+        /// Whether the request was for a tournament table.
+        is_tournament: bool,
+    },
 }
 
 /// The limit that was reached.

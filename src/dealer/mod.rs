@@ -143,6 +143,11 @@ impl Dealer {
         self.state.now()
     }
 
+    /// Whether play is stopped, as this dealer last read it.
+    pub(crate) fn is_play_stopped(&self) -> bool {
+        self.state.play.last_read().is_stopped()
+    }
+
     /// Whether every dealer that may serve the next page of a list accepts a page token that is bound to that list.
     pub(crate) async fn allows_bound_page_tokens(&self) -> Result<bool, DealerError> {
         self.state.allows_bound_page_tokens().await

@@ -37,7 +37,7 @@ pub use table::event::{TableCommand, TableEvent};
 pub use table::occupant::Occupant;
 pub use table::settings::{Departure, TableSettings, TableState};
 #[doc(hidden)]
-pub use table::stops::{Stops, TournamentClock, TournamentKey};
+pub use table::stops::{ClockHold, PlayStatus, Stops, TournamentClock, TournamentKey};
 #[doc(hidden)]
 pub use table::tournament::{CurrentLevel, Level, Tournament, TournamentError};
 pub use table::{Table, TableChips};

@@ -16,6 +16,7 @@ mod site;
 mod status;
 
 pub use access::Callers;
+pub(crate) use convert::staff::parse_reason as parse_staff_reason;
 pub use convert::{BadRequest, ended_hand, hand_history, hands_in_format, head_of_format};
 pub(crate) use convert::{
     actor_to_proto, audit_coverage, audit_findings, audit_summary, build_feed_response, history_with_actors,

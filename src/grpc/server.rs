@@ -161,12 +161,12 @@ pub(crate) async fn serve_calls(
     writable: Option<Arc<dyn Writable>>,
     mut stop: BoxFuture<()>,
 ) -> anyhow::Result<()> {
-    // Load revocations and tournament clocks before serving. Otherwise a restarted dealer would accept a revoked token
+    // Load these before serving. Otherwise a restarted dealer would accept a revoked token, omit a stop from its views,
     // or show the wrong tournament level.
     let revocations = Arc::new(RevocationPoller::new(Arc::clone(&dealer), Arc::clone(&incoming.callers)));
     tokio::select! {
         biased;
-        _ = futures_util::future::join(revocations.load_revocations(), dealer.load_clocks()) => {}
+        _ = futures_util::future::join(revocations.load_revocations(), dealer.load_clocks_and_play_status()) => {}
         () = &mut stop => return Ok(()),
     }
     let (reporter, health) = tonic_health::server::health_reporter();

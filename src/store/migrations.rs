@@ -29,6 +29,7 @@ const POSTGRES: &[(i64, &str, &str)] = &[
     (19, "guests", include_str!("../../migrations/postgres/0019_guests.sql")),
     (20, "cases", include_str!("../../migrations/postgres/0020_cases.sql")),
     (21, "payment_seq", include_str!("../../migrations/postgres/0021_payment_seq.sql")),
+    (22, "play_stops", include_str!("../../migrations/postgres/0022_play_stops.sql")),
 ];
 
 const SQLITE: &[(i64, &str, &str)] = &[
@@ -46,6 +47,7 @@ const SQLITE: &[(i64, &str, &str)] = &[
     (19, "guests", include_str!("../../migrations/sqlite/0019_guests.sql")),
     (20, "cases", include_str!("../../migrations/sqlite/0020_cases.sql")),
     (21, "payment_seq", include_str!("../../migrations/sqlite/0021_payment_seq.sql")),
+    (22, "play_stops", include_str!("../../migrations/sqlite/0022_play_stops.sql")),
 ];
 
 /// Migration lines with this prefix are skipped, because they need the CREATEROLE privilege even if the role exists.

@@ -1,4 +1,4 @@
-//! Staff records of suspensions, revocations and pauses, and the SQL that both stores use for them.
+//! Staff records of suspensions, revocations, pauses and stops, and the SQL that both stores use for them.
 
 use async_trait::async_trait;
 use sha2::{Digest, Sha256};
@@ -19,6 +19,10 @@ pub enum StaffKind {
     Restore,
     Pause,
     Resume,
+    /// A stop of play at all tables.
+    Stop,
+    /// The end of a stop.
+    Reopen,
 }
 
 impl StaffKind {
@@ -32,12 +36,16 @@ impl StaffKind {
             StaffKind::Restore => "restore",
             StaffKind::Pause => "pause",
             StaffKind::Resume => "resume",
+            StaffKind::Stop => "stop",
+            StaffKind::Reopen => "reopen",
         }
     }
 
     pub(super) fn from_name(name: &str) -> Option<StaffKind> {
-        use StaffKind::{Freeze, Pause, Reinstate, Restore, Resume, Revoke, Suspend};
-        [Suspend, Freeze, Reinstate, Revoke, Restore, Pause, Resume].into_iter().find(|kind| kind.name() == name)
+        use StaffKind::{Freeze, Pause, Reinstate, Reopen, Restore, Resume, Revoke, Stop, Suspend};
+        [Suspend, Freeze, Reinstate, Revoke, Restore, Pause, Resume, Stop, Reopen]
+            .into_iter()
+            .find(|kind| kind.name() == name)
     }
 
     pub const fn is_suspension(self) -> bool {
@@ -49,14 +57,14 @@ impl StaffKind {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct StaffRequest {
     pub kind: StaffKind,
-    /// The player, caller name or table that the request applies to.
+    /// The player, caller name or table that the request applies to. Empty for a stop and its end.
     pub subject: String,
     pub reason: String,
     pub caller: String,
     /// The request ID, which is unique per subject.
     pub id: String,
     pub hash: Vec<u8>,
-    /// The ID of the suspension case. Empty if the request specified no case, and for revocations and pauses.
+    /// The ID of the suspension case. Empty if the request specified no case, and for all other kinds.
     pub case_id: String,
 }
 
@@ -103,6 +111,9 @@ pub enum StaffQuery<'a> {
     Cases(&'a str),
     /// The record with the same subject and ID as this request.
     Request(&'a StaffRequest),
+    /// The record that last stopped or resumed play, followed by the repetitions that changed nothing. There is none if
+    /// play was never stopped.
+    PlayStatus,
 }
 
 /// A suspension that the dealer has not fully enforced yet: the player may still have to leave a seat or sit out.
@@ -142,6 +153,13 @@ pub(super) const CASE_COLUMNS: &str = "case_id, case_kind";
 const NEWEST_PER_CASE: &str = "number IN (SELECT max(number) FROM staff_records \
     WHERE subject = $2 AND kind IN ('suspend', 'freeze', 'reinstate') GROUP BY case_id)";
 
+/// Matches the stops after the last reopening, or else the reopenings after the last stop. No other kind of record has
+/// an empty subject, so the index of subjects finds them.
+const SINCE_PLAY_CHANGED: &str = "subject = '' AND ( \
+    number > (SELECT max(number) FROM staff_records WHERE subject = '' AND kind = 'stop') \
+    OR number > (SELECT coalesce(max(number), 0) FROM staff_records WHERE subject = '' AND kind = 'reopen') \
+    ) AND kind IN ('stop', 'reopen') ORDER BY number";
+
 /// A staff record's row: `stored_at` in microseconds, followed by [`COLUMNS`] and [`CASE_COLUMNS`].
 pub(super) type StaffRow = (i64, i64, String, String, String, String, String, Vec<u8>, String, Option<String>);
 
@@ -178,6 +196,7 @@ impl<'a> StaffQuery<'a> {
                 ("kind IN ('revoke', 'restore') AND number >= $1 ORDER BY number", from, "", "")
             }
             StaffQuery::From(from) => ("number >= $1 ORDER BY number", from, "", ""),
+            StaffQuery::PlayStatus => (SINCE_PLAY_CHANGED, 0, "", ""),
             StaffQuery::Cases(player) => (newest_of_cases.as_str(), 0, player, ""),
             StaffQuery::Request(request) => ("subject = $2 AND request_id = $3", 0, &*request.subject, &*request.id),
         };

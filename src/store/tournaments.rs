@@ -5,7 +5,7 @@ use sqlx::AssertSqlSafe;
 
 use super::StoreError;
 use super::staff::{StaffRecord, StaffRequest};
-use crate::engine::{Currency, Micros, Stops, TournamentClock, TournamentKey};
+use crate::engine::{ClockHold, Currency, Micros, Stops, TournamentClock, TournamentKey};
 
 #[derive(Clone, Debug)]
 pub struct StoredClock {
@@ -29,8 +29,8 @@ pub struct ClockChange<'a> {
 
 #[async_trait]
 pub trait ClockStore: Send + Sync {
-    /// Loads the clock with this key. If `key` is `None`, loads every clock that has a heartbeat or that some table may
-    /// not have copied yet.
+    /// Loads the clock with this key. If `key` is `None`, loads every clock that has a heartbeat, that a stop of
+    /// play holds, or that some table may not have copied yet.
     async fn clocks(&self, key: Option<&TournamentKey>) -> Result<Vec<StoredClock>, StoreError>;
 
     /// Applies `change`, or returns `false` if the clock has changed since it was read.
@@ -60,12 +60,13 @@ pub(super) const MARK_COPIED: &str = "UPDATE tournament_clocks SET copied = $3 \
 /// Compares and swaps a clock. The parameters are the currency and [`ClockChange::to_sql_parameters`]. Returns one row
 /// on success, and none otherwise.
 pub(super) const SWAP_CLOCK: &str = "INSERT INTO tournament_clocks AS stored \
-    (currency, start_time, version, pause_time, paused_for, alive_at) VALUES ($1, $2, $3, $4, $5, $6) \
-    ON CONFLICT (currency, start_time) DO UPDATE SET version = $3, pause_time = $4, paused_for = $5, alive_at = $6 \
-    WHERE stored.version = $7 AND stored.alive_at IS NOT DISTINCT FROM $8 RETURNING version";
+    (currency, start_time, version, pause_time, paused_for, alive_at, play_stop) VALUES ($1, $2, $3, $4, $5, $6, $7) \
+    ON CONFLICT (currency, start_time) \
+    DO UPDATE SET version = $3, pause_time = $4, paused_for = $5, alive_at = $6, play_stop = $7 \
+    WHERE stored.version = $8 AND stored.alive_at IS NOT DISTINCT FROM $9 AND stored.play_stop = $10 RETURNING version";
 
 impl ClockChange<'_> {
-    pub(super) fn to_sql_parameters(self) -> [Option<i64>; 7] {
+    pub(super) fn to_sql_parameters(self) -> [Option<i64>; 9] {
         let ClockChange { key, old, new } = self;
         let time = |at: Option<Micros>| at.map(|at| at.0);
         [
@@ -74,20 +75,26 @@ impl ClockChange<'_> {
             time(new.stops.pause_time),
             Some(new.stops.paused_ms),
             time(new.alive_at),
+            Some(new.hold as i64),
             Some(i64::from(old.stops.version)),
             time(old.alive_at),
+            Some(old.hold as i64),
         ]
     }
 }
 
-pub(super) type ClockRow = (String, i64, i64, Option<i64>, i64, Option<i64>, i64, Option<i64>);
+pub(super) type ClockRow = (String, i64, i64, Option<i64>, i64, Option<i64>, i64, i64, Option<i64>);
 
 /// Builds the query for clocks. If `has_key` is set, its parameters are the key's fields. `now` is the store's
 /// expression for [`StoredClock::read_at`].
 pub(super) fn build_clocks_query(has_key: bool, now: &str) -> AssertSqlSafe<String> {
-    let clause = if has_key { "currency = $1 AND start_time = $2" } else { "alive_at IS NOT NULL OR copied < version" };
+    let clause = if has_key {
+        "currency = $1 AND start_time = $2"
+    } else {
+        "alive_at IS NOT NULL OR copied < version OR play_stop <> 0"
+    };
     AssertSqlSafe(format!(
-        "SELECT currency, start_time, version, pause_time, paused_for, alive_at, copied, {now} \
+        "SELECT currency, start_time, version, pause_time, paused_for, alive_at, copied, play_stop, {now} \
          FROM tournament_clocks WHERE {clause}"
     ))
 }
@@ -99,7 +106,7 @@ pub(super) fn decode_clocks(rows: Vec<ClockRow>, has_key: bool) -> Result<Vec<St
 }
 
 fn decode_clock(row: ClockRow) -> Result<StoredClock, StoreError> {
-    let (currency, start, version, pause_time, paused_ms, alive_at, copied, now) = row;
+    let (currency, start, version, pause_time, paused_ms, alive_at, copied, play_stop, now) = row;
     let damaged = || StoreError::Corrupt(format!("the row of {currency:?} in tournament_clocks is not a valid clock"));
     let start = Micros(start);
     let pause_time = pause_time.map(Micros);
@@ -108,9 +115,12 @@ fn decode_clock(row: ClockRow) -> Result<StoredClock, StoreError> {
     if !stops.is_valid_for_start_time(start) || alive_at.is_some_and(|at| at < start) {
         return Err(damaged());
     }
+
+    let holds = [ClockHold::NoStop, ClockHold::Stop, ClockHold::StopAndPause];
+    let hold = holds.into_iter().find(|hold| *hold as i64 == play_stop).ok_or_else(damaged)?;
     Ok(StoredClock {
         key: TournamentKey { currency: Currency::new(&currency).ok_or_else(damaged)?, start },
-        clock: TournamentClock { start, stops, alive_at },
+        clock: TournamentClock { start, stops, alive_at, hold },
         is_copied: copied >= version,
         read_at: now.map(Micros),
     })

@@ -58,8 +58,13 @@ pub struct Gauges {
 }
 
 static IS_READY: AtomicBool = AtomicBool::new(false);
+static IS_PLAY_STOPPED: AtomicBool = AtomicBool::new(false);
 
 impl Gauges {
+    pub(crate) fn set_play_stopped(is_stopped: bool) {
+        IS_PLAY_STOPPED.store(is_stopped, Ordering::Relaxed);
+    }
+
     /// Records the readiness that the health check reports.
     pub(crate) fn set_ready(is_ready: bool) {
         IS_READY.store(is_ready, Ordering::Relaxed);
@@ -215,6 +220,8 @@ fn register_gauges(meter: &Meter, gauges: &Arc<Mutex<Gauges>>) {
     gauge(metric::CACHE_TABLES, "{table}", "Cached tables.", |gauges| Some(gauges.cache_tables));
     let about = "1 while the database responds and accepts writes, otherwise 0.";
     gauge(metric::READY, "{dealer}", about, |_| Some(IS_READY.load(Ordering::Relaxed).into()));
+    let about = "1 while staff have stopped play at all tables, otherwise 0.";
+    gauge(metric::PLAY_STOPPED, "{stop}", about, |_| Some(IS_PLAY_STOPPED.load(Ordering::Relaxed).into()));
     let about = "When the TLS certificate expires, in seconds since 1970.";
     gauge(metric::CERTIFICATE_EXPIRY, "s", about, |_| {
         Some(CERTIFICATE_EXPIRY.load(Ordering::Relaxed)).filter(|expiry| *expiry > 0)

@@ -32,6 +32,7 @@ pub(super) mod metric {
     pub const CACHE_SIZE: &str = "razz.cache.size";
     pub const CACHE_TABLES: &str = "razz.cache.tables";
     pub const READY: &str = "razz.ready";
+    pub const PLAY_STOPPED: &str = "razz.play.stopped";
     pub const RAKE: &str = "razz.rake";
     pub const SETTLEMENTS_FAILED: &str = "razz.settlements.failed";
     pub const CONNECTIONS_CLOSED: &str = "razz.connections.closed";

@@ -1,9 +1,9 @@
-//! Tests how pauses and outages affect a tournament's clock (R43). All times are in seconds.
+//! Tests how pauses, outages and stops of all play affect a tournament's clock (R43). All times are in seconds.
 
-use razz_dealer::engine::{Level, Micros, Stakes, Tournament, TournamentClock};
+use razz_dealer::engine::{Level, Micros, PlayStatus, Stakes, Tournament, TournamentClock};
 use support::random_tables::chips;
 
-use self::ClockStep::{EnableHeartbeats, Heartbeat, Pause, Resume};
+use self::ClockStep::{EnableHeartbeats, Heartbeat, Pause, Reopen, Resume, Stop};
 
 #[derive(Clone, Copy)]
 enum ClockStep {
@@ -11,6 +11,10 @@ enum ClockStep {
     Heartbeat(i64),
     Pause(i64),
     Resume(i64),
+    /// The time of a stop, and the time at which a dealer applies it.
+    Stop(i64, i64),
+    /// The time at which a stop ends. A dealer applies that two seconds later.
+    Reopen(i64),
 }
 
 /// A case's name and steps, then the expected results: the clock's version, its total paused time, and the number and
@@ -60,6 +64,18 @@ const CASES: &[Case] = &[
         3,
         Some(300),
     ),
+    ("a stop that is applied late", &[Stop(159, 230)], 1, 0, 1, None),
+    ("after a stop", &[Stop(130, 131), Stop(130, 140), Reopen(240), Reopen(240)], 2, 110, 1, Some(270)),
+    ("a stop outlasts a pause", &[Pause(130), Stop(140, 140), Resume(150)], 1, 0, 1, None),
+    ("a pause outlasts a stop", &[Stop(130, 130), Pause(140), Reopen(150)], 1, 0, 1, None),
+    ("a pause in a stop", &[Stop(130, 130), Pause(140), Resume(150), Reopen(160)], 2, 30, 3, Some(310)),
+    ("a stop in a pause", &[Pause(130), Stop(140, 140), Reopen(150), Resume(160)], 2, 30, 3, Some(310)),
+    ("a stop, then a pause", &[Stop(130, 130), Pause(140), Reopen(150), Resume(160)], 2, 30, 3, Some(310)),
+    ("a pause, then a stop", &[Pause(130), Stop(140, 140), Resume(150), Reopen(160)], 2, 30, 3, Some(310)),
+    ("a stop before the start", &[Stop(10, 10), Reopen(99)], 0, 0, 3, Some(280)),
+    ("a stop holds the start", &[Stop(10, 10), Stop(10, 200)], 1, 0, 1, None),
+    ("a stop across the start", &[Stop(10, 10), Reopen(240)], 2, 140, 1, Some(300)),
+    ("an outage before a stop", &[EnableHeartbeats(110), Stop(200, 230), Reopen(240)], 3, 130, 1, Some(290)),
 ];
 
 const fn at_second(second: i64) -> Micros {
@@ -76,6 +92,8 @@ fn r43_pauses_and_outages_do_not_count_towards_tournament_level_time() {
             EnableHeartbeats(second) => clock.with_heartbeats(true, at_second(second)),
             Heartbeat(second) => clock.after_heartbeat(at_second(second)),
             Pause(second) => clock.pause(at_second(second)),
+            Stop(since, now) => clock.follow_play(PlayStatus::Stopped(at_second(since)), at_second(now)),
+            Reopen(second) => clock.follow_play(PlayStatus::Resumed(at_second(second)), at_second(second + 2)),
             Resume(second) => clock.resume(at_second(second)),
         });
         assert_eq!((clock.stops.version, clock.stops.paused_ms), (version, paused * 1000), "{name}");

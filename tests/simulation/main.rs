@@ -4,7 +4,7 @@
 //! After each step, the chips of each currency must add up (promise 2), and each acknowledged request must take effect
 //! exactly once. At the end, the audit must have no findings, the signed log must be complete (promise 5), each hand's
 //! evidence must verify, and the tournament table must have followed R42 to R45. At some tables the players cut (R46).
-//! The runs in `staff` add suspensions, tournament pauses and outages, and the runs in `catch_up` lose records. The
+//! The runs in `staff` add suspensions, pauses, stops and outages, and the runs in `catch_up` lose records. The
 //! runs in `payments` delay first attempts until after their retries.
 //!
 //! `RAZZ_SIMULATION_SEED` sets the first seed. `RAZZ_SIMULATION_ACTIONS` sets the total number of records that the

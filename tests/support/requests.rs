@@ -62,6 +62,14 @@ pub fn pause(table_id: &str) -> pb::PauseTournamentRequest {
     pb::PauseTournamentRequest { table_id: table_id.to_owned(), reason: "a dispute".to_owned(), request_id: fresh_id() }
 }
 
+pub fn stop_play() -> pb::StopPlayRequest {
+    pb::StopPlayRequest { reason: "incident 17".to_owned(), request_id: fresh_id() }
+}
+
+pub fn resume_play() -> pb::ResumePlayRequest {
+    pb::ResumePlayRequest { reason: String::new(), request_id: fresh_id() }
+}
+
 pub fn resume(table_id: &str) -> pb::ResumeTournamentRequest {
     pb::ResumeTournamentRequest { table_id: table_id.to_owned(), reason: String::new(), request_id: fresh_id() }
 }

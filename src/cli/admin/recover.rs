@@ -1,25 +1,29 @@
-//! `razz-dealer recover`: lists open hands, settles those that are due, and voids unfinished hands after a restore.
+//! `razz-dealer recover`: lists open hands, settles those that are due, and prepares a restored database.
 
-use anyhow::Context;
+use anyhow::{Context, anyhow};
 use jiff::Timestamp;
 
 use crate::cli::args::database::{self, Mode};
 use crate::cli::args::times::Time;
 use crate::cli::args::{deck_keys, zone};
 use crate::cli::exit::{CLEAN, FINDING, UNAVAILABLE};
+use crate::cli::office::staff::{describe_stop, new_request_id};
 use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
-use crate::dealer::{Dealer, DealerError, Decks, OpenHand, RequestContext, TableRequest, Waits};
+use crate::dealer::{Dealer, DealerError, Decks, OpenHand, RequestContext, RequestId, TableRequest, Waits};
 use crate::engine::{Rejection, Viewer};
 use crate::fairness::SealingKey;
+use crate::grpc::parse_staff_reason;
 use crate::history::rfc3339;
 use crate::ledger::TableId;
 use crate::record::Micros;
+use crate::store::staff::{StaffKind, StaffRequest};
 use crate::text::escape_for_terminal;
 use crate::world::World;
 
 /// The caller and the reason in the record of each void.
 const CALLER: &str = "recover";
 const VOID_REASON: &str = "the database lost its latest records, so later cards of this hand may be known";
+const DEFAULT_STOP_REASON: &str = "the database was restored";
 
 /// How far a running dealer's clock may be ahead of this command's, in microseconds.
 const CLOCK_TOLERANCE: i64 = 5_000_000;
@@ -32,8 +36,9 @@ play has ended and its table's `settle_after` time has passed. With --dry-run, n
 settles due hands automatically, and no hand is ever settled twice. A table with damaged records is reported, and hands
 at the other tables are still handled.
 
-After a restore, run this with --void-dealt-before before any dealer starts. Otherwise the unfinished hands are played
-again, with cards that the players have already seen. A hand that only waits for Settle is still paid.
+After a restore, run this with --stop-play and --void-dealt-before before any dealer starts. Otherwise hands are dealt
+before lost suspensions are repeated, and unfinished hands are played again, with cards that the players have already
+seen. A hand that only waits for Settle is still paid.
 
 Exit codes: 0 success, 1 a hand cannot be read, voided or settled, 2 wrong usage or the database is not set up for this
 command, 3 the database is unavailable.")]
@@ -44,9 +49,40 @@ pub(in crate::cli) struct Options {
     /// the deck keys. A time without an offset is in this machine's time zone.
     #[arg(long, value_name = "TIME")]
     void_dealt_before: Option<Time>,
+    #[command(flatten)]
+    stop: StopArgs,
 }
 
-/// The options of `recover` without `--void-dealt-before`.
+#[derive(Clone, Debug, Default, clap::Args)]
+struct StopArgs {
+    /// First stop play at all tables, until staff run `razz-dealer resume-play`.
+    #[arg(long)]
+    stop_play: bool,
+    /// The reason for --stop-play, up to 200 characters. The default says that the database was restored.
+    #[arg(long, value_name = "TEXT", requires = "stop_play")]
+    reason: Option<String>,
+    /// The idempotency key for --stop-play. A later run with the same key does not stop play again.
+    #[arg(long, value_name = "ID", requires = "stop_play")]
+    request_id: Option<String>,
+}
+
+impl StopArgs {
+    fn build_request(&self) -> anyhow::Result<Option<StaffRequest>> {
+        if !self.stop_play {
+            return Ok(None);
+        }
+
+        let reason = parse_staff_reason(StaffKind::Stop, self.reason.as_deref().unwrap_or(DEFAULT_STOP_REASON));
+        let reason = reason.map_err(|invalid| anyhow!("--{invalid}"))?;
+        let id = self.request_id.clone().map_or_else(new_request_id, Ok)?;
+        let request_id = RequestId::new(&id).context("--request-id: expected 1 to 64 printable ASCII characters")?;
+
+        let context = RequestContext { request_id, ..RequestContext::for_staff("", CALLER) };
+        Ok(Some(context.staff_request(StaffKind::Stop, "", &reason, "")))
+    }
+}
+
+/// The options of `recover` without those for a restore.
 #[derive(Clone, Debug, clap::Args)]
 pub struct RecoverArgs {
     /// The database, in the same format as for `serve`.
@@ -68,11 +104,14 @@ pub struct RecoverArgs {
 /// # Errors
 /// If the database cannot be opened, or fails.
 pub async fn run(args: &RecoverArgs) -> anyhow::Result<u8> {
-    run_with(&Options { common: args.clone(), void_dealt_before: None }).await
+    run_with(&Options { common: args.clone(), void_dealt_before: None, stop: StopArgs::default() }).await
 }
 
 /// Like [`run`], but with all command-line options.
-pub(in crate::cli) async fn run_with(Options { common: args, void_dealt_before }: &Options) -> anyhow::Result<u8> {
+pub(in crate::cli) async fn run_with(
+    Options { common: args, void_dealt_before, stop }: &Options,
+) -> anyhow::Result<u8> {
+    let stop = stop.build_request()?;
     let url = DatabaseUrl::parse(&args.database)?;
     let world = World::system();
     let keys = match deck_keys::available_keys(&url, &args.keys)? {
@@ -80,17 +119,37 @@ pub(in crate::cli) async fn run_with(Options { common: args, void_dealt_before }
         // Use a throwaway key: this command encrypts nothing, and most hands can be settled without their deck's key.
         None => SealingKey::new(world.random()?).into(),
     };
+
     let store = database::open(&url, &args.postgres, if args.dry_run { Mode::Read } else { Mode::Write }).await?;
     let dealer = Dealer::new(std::sync::Arc::clone(&store), world, keys, Decks::OsEntropy);
     let outcome = async {
         // `now` is read from the dealer's clock, which stamped the deals. This machine's clock may differ.
         let void_before = void_dealt_before.map(|time| resolve_time(time, dealer.time())).transpose();
         let void_before = void_before.context("--void-dealt-before")?;
+
+        if let Some(request) = &stop {
+            stop_play(&dealer, args.dry_run, request).await.with_context(|| format!("database {url}"))?;
+        }
         recover_hands(&dealer, args.dry_run, void_before).await.with_context(|| format!("database {url}"))
     };
     let outcome = outcome.await;
     store.close().await;
     outcome
+}
+
+async fn stop_play(dealer: &Dealer, dry_run: bool, request: &StaffRequest) -> Result<(), DealerError> {
+    if dry_run {
+        say!("no stop of play was recorded (dry run)");
+        return Ok(());
+    }
+
+    // The cause of a failure after the commit determines the exit code. It is safe to run the command again.
+    let (record, is_stopped) = Box::pin(dealer.stop_or_resume_play(request)).await.map_err(|error| match error {
+        DealerError::AnswerUnread(cause) => *cause,
+        error => error,
+    })?;
+    say!("staff record {}: {}", record.number, describe_stop(is_stopped));
+    Ok(())
 }
 
 fn resolve_time(time: Time, now: Micros) -> anyhow::Result<Micros> {

@@ -221,6 +221,8 @@ calls! {
     RestoreTokensRequest => RestoreTokensResponse, staff.restore_tokens;
     PauseTournamentRequest => PauseTournamentResponse, staff.pause_tournament;
     ResumeTournamentRequest => ResumeTournamentResponse, staff.resume_tournament;
+    StopPlayRequest => StopPlayResponse, staff.stop_play;
+    ResumePlayRequest => ResumePlayResponse, staff.resume_play;
     GetRakeReportRequest => GetRakeReportResponse [rows: RakeReportRow], reports.get_rake_report;
     ListSessionsRequest => ListSessionsResponse [sessions: PlayerSession], reports.list_sessions;
     GetPairReportRequest => GetPairReportResponse [hands: SharedHand], reports.get_pair_report;

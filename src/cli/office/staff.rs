@@ -1,4 +1,4 @@
-//! Commands that add a staff record: they suspend players, pause tournaments or revoke tokens, or undo those changes.
+//! Commands that add a staff record: they begin or end a suspension, a pause, a stop of play or a revocation.
 
 use anyhow::{bail, ensure};
 use clap::builder::NonEmptyStringValueParser;
@@ -35,6 +35,13 @@ Seats are not changed, so a tournament player must sit in again.";
 const PAUSE_HELP: &str = "\
 The pause applies to all tables with the same currency and start time as this table. Hands in progress continue.";
 const RESUME_HELP: &str = "The current level or break continues with its remaining time.";
+const STOP_PLAY_HELP: &str = "\
+Within 3 seconds, no table deals a new hand, cash tables take no more chips, and all tournament clocks stop. Hands in
+progress continue, and players can leave and withdraw. The stop lasts until `resume-play`, even if dealers restart.
+
+If no dealer is running, use `razz-dealer recover --stop-play` instead.";
+const RESUME_PLAY_HELP: &str = "\
+Automatic deals continue, and so does each tournament's clock, unless that tournament is also paused.";
 const REVOKE_HELP: &str = "\
 The caller's open calls and streams are ended. Tokens issued afterwards are accepted, so also disable the account at
 your identity provider. Certificates, and tokens without an `iat` claim, are rejected until you run `tokens restore`.
@@ -110,6 +117,12 @@ pub(in crate::cli) enum StaffCommand {
         #[command(flatten)]
         args: OptionalReasonArgs,
     },
+    /// Stop play at all tables: deal no new hands, and accept no buy-ins at cash tables.
+    #[command(after_help = build_help(STOP_PLAY_HELP, "operator or platform"))]
+    StopPlay(RequiredReasonArgs),
+    /// Resume play after a stop.
+    #[command(after_help = build_help(RESUME_PLAY_HELP, "operator or platform"))]
+    ResumePlay(OptionalReasonArgs),
 }
 
 #[derive(Clone, Debug, clap::Subcommand)]
@@ -164,9 +177,25 @@ pub(in crate::cli) async fn run(change: StaffCommand) -> anyhow::Result<u8> {
             let service = service.connect().await?;
             let table_id = resolve_table_id(&service, &table).await?;
             let response = service.call(pb::ResumeTournamentRequest { table_id, reason, request_id }).await?;
-            print_outcome(response.record, &format!("the tournament of table {table} goes on"))
+            let is_stopped = response.table.is_some_and(|table| table.play_stopped);
+            let when = if is_stopped { " after `razz-dealer resume-play`, because play is stopped" } else { "" };
+            print_outcome(response.record, &format!("the tournament of table {table} goes on{when}"))
+        }
+        StaffCommand::StopPlay(RequiredReasonArgs { reason, service }) => {
+            let response = service.connect().await?.call(pb::StopPlayRequest { reason, request_id }).await?;
+            print_outcome(response.record, describe_stop(response.play_stopped))
+        }
+        StaffCommand::ResumePlay(OptionalReasonArgs { reason, service }) => {
+            let response = service.connect().await?.call(pb::ResumePlayRequest { reason, request_id }).await?;
+            let outcome = if response.play_stopped { "play was resumed, but is stopped again" } else { "play goes on" };
+            print_outcome(response.record, outcome)
         }
     })
+}
+
+/// Describes the outcome of a request to stop play.
+pub(in crate::cli) const fn describe_stop(is_stopped: bool) -> &'static str {
+    if is_stopped { "play is stopped" } else { "play goes on, because it was resumed after this stop" }
 }
 
 pub(in crate::cli) async fn run_revocation(change: RevocationCommand) -> anyhow::Result<u8> {
@@ -249,7 +278,7 @@ fn print_cases(open: &[pb::OpenCase]) {
     }
 }
 
-fn new_request_id() -> anyhow::Result<String> {
+pub(in crate::cli) fn new_request_id() -> anyhow::Result<String> {
     let random: [u8; 32] = World::system().random()?;
     Ok(hex::encode(random))
 }

@@ -1,4 +1,4 @@
-// Polls the home page of a player who has no seat, so that new tables appear automatically.
+// Polls the home page of a player who has no seat, or during a stop of play, so that changes appear automatically.
 
 import { byId } from "./dom.js";
 

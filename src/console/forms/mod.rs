@@ -18,7 +18,7 @@ use super::context::PageContext;
 use super::http::{self, PageResult};
 use crate::client::ProblemKind;
 
-const FORMS: [&Form; 18] = [
+const FORMS: [&Form; 20] = [
     &game::START,
     &settings::CREATE,
     &settings::CHANGE,
@@ -37,6 +37,8 @@ const FORMS: [&Form; 18] = [
     &staff::RESTORE,
     &staff::PAUSE,
     &staff::RESUME,
+    &staff::STOP_PLAY,
+    &staff::RESUME_PLAY,
 ];
 
 fn find_form(page: &PageContext, name: &str) -> PageResult<&'static Form> {

@@ -112,6 +112,29 @@ pub const RESUME: Form = Form {
     run: |page| Box::pin(resume_tournament(page)),
 };
 
+pub const STOP_PLAY: Form = Form {
+    name: "stop-play",
+    title: "Stop play",
+    effect: "No table deals a new hand, cash tables take no more chips, and all tournament clocks stop. \
+             Open hands play on. Players can still leave and withdraw.",
+    method: "StopPlay",
+    subject: Subject::Room,
+    fields: &[REASON],
+    needs_confirmation: true,
+    run: |page| Box::pin(stop_play(page)),
+};
+
+pub const RESUME_PLAY: Form = Form {
+    name: "resume-play",
+    title: "Resume play",
+    effect: "All tables deal again. Each tournament goes on with the time that it had left, unless it is also paused.",
+    method: "ResumePlay",
+    subject: Subject::Room,
+    fields: &[OPTIONAL_REASON],
+    needs_confirmation: true,
+    run: |page| Box::pin(resume_play(page)),
+};
+
 fn staff_request_params(page: &PageContext, subject: &str) -> [String; 3] {
     [subject, "reason", "request_id"].map(|name| page.param(name))
 }
@@ -206,6 +229,16 @@ async fn resume_tournament(page: &PageContext) -> PageResult {
     let [table_id, reason, request_id] = staff_request_params(page, "table_id");
     let request = pb::ResumeTournamentRequest { table_id, reason, request_id };
     call!(page, staff.resume_tournament(request)).map(|_| redirect_to_table(page))
+}
+
+async fn stop_play(page: &PageContext) -> PageResult {
+    let request = pb::StopPlayRequest { reason: page.param("reason"), request_id: page.param("request_id") };
+    call!(page, staff.stop_play(request)).map(|_| redirect_to_result(page, "/staff-records", &[]))
+}
+
+async fn resume_play(page: &PageContext) -> PageResult {
+    let request = pb::ResumePlayRequest { reason: page.param("reason"), request_id: page.param("request_id") };
+    call!(page, staff.resume_play(request)).map(|_| redirect_to_result(page, "/staff-records", &[]))
 }
 
 fn redirect_to_player(page: &PageContext, notice: &str) -> Response {

@@ -52,6 +52,7 @@ const REASON_MESSAGES: &[(&str, &str)] = &[
     ("LOG_FORKED", "The signed log is not what it was: the database was restored or changed."),
     ("UPGRADE_NOT_FINISHED", "An operator must first finish the upgrade, with `razz-dealer migrate --finish`."),
     ("TOURNAMENT_PAUSED", "No hand is dealt now: the tournament has not started, has a break, or is paused."),
+    ("PLAY_STOPPED", PLAY_STOPPED),
     ("NOT_A_TOURNAMENT", "This is a cash table. To stop its deals, empty “Pause between hands” in its settings."),
 ];
 
@@ -68,6 +69,7 @@ const CAUSE_MESSAGES: &[(&str, &str)] = &[
         "Only a platform may add a clock, or shorten the time to act or the time bank, while anybody is seated.",
     ),
     ("MORE_CARDS_SHOWN", "Only a platform may change to rules that show more cards while anybody is seated."),
+    ("PLAY_STOPPED", PLAY_STOPPED),
     ("ALREADY_LEAVING", "This player is already leaving after the hand."),
 ];
 
@@ -80,6 +82,7 @@ const VIOLATION_MESSAGES: &[(&str, &str)] = &[
     ("UNKNOWN_VALUE", "expected a choice from the list"),
 ];
 
+const PLAY_STOPPED: &str = "Play is stopped. Try again after staff have resumed it.";
 pub const NO_SELF_SERVICE: &str = "At this table, only staff can seat you or add chips.";
 
 /// Messages for errors in hidden fields, which the visitor does not type.

@@ -130,8 +130,12 @@ fn has_two_players(table: &pb::Table) -> bool {
     table.players.iter().filter(|player| player.chips > 0 && (!player.sitting_out || table.level.is_some())).count() > 1
 }
 
-/// Returns the reason why a tournament is not dealing hands, if there is one.
+/// Returns the reason why the table is not dealing hands, if there is one.
 fn halt_reason(table: &pb::Table) -> Option<&'static str> {
+    if table.play_stopped {
+        return Some("Waiting for play to resume.");
+    }
+
     match table.level.as_ref()? {
         _ if paused_level(table).is_some() => Some("Play is paused."),
         level if level.number == 0 => Some("Waiting for the start."),

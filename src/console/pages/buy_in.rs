@@ -101,6 +101,9 @@ impl Funds {
     }
 
     pub fn current_offer(&self, page: &PageContext, table: &pb::Table) -> Option<Offer> {
+        if table.play_stopped {
+            return None;
+        }
         Some(self.build_offer(offer_kind(page, table)?, table.settings.as_ref()?))
     }
 
@@ -147,7 +150,8 @@ pub async fn sit_down_button(page: &PageContext, table: &pb::TableSummary, balan
     let settings = table.settings.as_ref().filter(|settings| can_buy_in_without_staff(page, settings))?;
     let has_room = i32::try_from(table.player_ids.len()).is_ok_and(|taken| taken < settings.seat_count);
     let is_seated = table.player_ids.iter().any(|id| id == page.player());
-    if !has_room || is_seated || table.closing || table.status() != pb::TableStatus::Open {
+    let is_open = !table.closing && table.status() == pb::TableStatus::Open;
+    if !has_room || is_seated || !is_open || page.caller.play_stopped {
         return None;
     }
     let recent_cash_out = fetch_recent_cash_out(page, &table.table_id, settings).await;

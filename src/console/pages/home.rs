@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 
-use super::{buy_in, lobby, room};
+use super::{buy_in, lobby, room, staff};
 use crate::console::context::PageContext;
 use crate::console::html::format;
 use crate::console::html::widgets::{amount, panel};
@@ -29,6 +29,7 @@ pub async fn page(page: &PageContext) -> PageResult {
     let content = html! {
         div id="home" {
             h1 { "Hello, " (format::text(page.player())) }
+            @if page.caller.play_stopped { (staff::stop_notice(page)) }
             (render_balances(&wallets))
             @for (title, tables) in groups {
                 @if !tables.is_empty() {
@@ -44,7 +45,7 @@ pub async fn page(page: &PageContext) -> PageResult {
             }
             @if tables.has_others || page.params.has("closed") { (room::render_tables(page).await?) }
         }
-        @if tables.seated.is_empty() { script type="module" src="/assets/home.js" {} }
+        @if tables.seated.is_empty() || page.caller.play_stopped { script type="module" src="/assets/home.js" {} }
     };
     Ok(layout::render_page(page, "The room", &content))
 }

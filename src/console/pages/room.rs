@@ -4,7 +4,7 @@
 use jiff::civil::Date;
 use maud::{Markup, html};
 
-use super::{buy_in, days, filter, home, lobby};
+use super::{buy_in, days, filter, home, lobby, staff};
 use crate::console::context::PageContext;
 use crate::console::html::widgets::{self, amount, panel};
 use crate::console::html::{charts, format, links};
@@ -28,8 +28,10 @@ pub async fn page(page: &PageContext) -> PageResult {
                 (links::form_button(page, "CreateTable", "create-table", "New table", &[]))
                 @let currency = page.params.get("currency");
                 (links::form_button(page, "Deposit", "deposit", "Deposit", &[("currency", currency)]))
+                (staff::stop_or_resume_button(page))
             }
         }
+        @if page.caller.play_stopped { (staff::stop_notice(page)) }
         @if page.may_call("ListTables") { (render_tables(page).await?) }
         @if page.may_call("GetBooks") { (filter::render(page, &[("currency", "Currency of the figures")], &[]).await) }
         div.columns {

@@ -1,4 +1,4 @@
-//! The staff records page, and the panel that shows a player's suspension status.
+//! The staff records page, and the parts of other pages that show a suspension or a stop of play.
 
 use maud::{Markup, html};
 
@@ -32,8 +32,10 @@ pub async fn page(context: &PageContext) -> PageResult {
             div.buttons {
                 (links::form_button(context, "RevokeTokens", "revoke-tokens", "Revoke tokens", &name))
                 (links::form_button(context, "RestoreTokens", "restore-tokens", "Restore tokens", &name))
+                (stop_or_resume_button(context))
             }
         }
+        @if context.caller.play_stopped { (stop_notice(context)) }
         (filter::render(context, &[("subject", "Player, name, or table id")], &[]).await)
         (widgets::panel("Records", Ok(list)))
     };
@@ -46,6 +48,7 @@ fn render_row(page: &PageContext, names: &TableNames, record: &pb::StaffRecord) 
         widgets::plain_text(kind_label(record)),
         match record.kind() {
             Kind::TournamentPaused | Kind::TournamentResumed => names.link(page, &record.subject),
+            Kind::PlayStopped | Kind::PlayResumed => widgets::plain_text("All tables"),
             _ if is_about_player(record) => links::player(page, &record.subject, ""),
             _ => format::text(&record.subject),
         },
@@ -70,7 +73,29 @@ fn kind_label(record: &pb::StaffRecord) -> &'static str {
         Kind::TokensRestored => "Tokens restored",
         Kind::TournamentPaused => "Tournament paused",
         Kind::TournamentResumed => "Tournament resumed",
+        Kind::PlayStopped => "Play stopped",
+        Kind::PlayResumed => "Play resumed",
         Kind::Unspecified => "Other",
+    }
+}
+
+pub fn stop_or_resume_button(page: &PageContext) -> Markup {
+    if page.caller.play_stopped {
+        links::form_button(page, "ResumePlay", "resume-play", "Resume play", &[])
+    } else {
+        links::form_button(page, "StopPlay", "stop-play", "Stop play", &[])
+    }
+}
+
+/// Renders the notice that play is stopped. Only staff get a link to the reason.
+pub fn stop_notice(page: &PageContext) -> Markup {
+    html! {
+        p.notice.warn role="status" {
+            "Play is stopped until staff resume it. Open hands play on. "
+            @if page.may_call("ListStaffRecords") && page.path != "/staff-records" {
+                a href="/staff-records" { "Who stopped it, and why" }
+            }
+        }
     }
 }
 

@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 
 use super::buy_in::{self, Funds, OfferKind};
-use super::{action_bar, backfill, play};
+use super::{action_bar, backfill, play, staff};
 use crate::client::{Problem, ProblemKind};
 use crate::console::context::{PageContext, with_timeout};
 use crate::console::html::format::{self, number};
@@ -164,7 +164,9 @@ fn render_title(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
                 }
             }
         }
-        @if let Some(level) = paused_level(table) {
+        @if table.play_stopped && is_open(table) {
+            (staff::stop_notice(page))
+        } @else if let Some(level) = paused_level(table) {
             p.notice.warn role="status" {
                 "The tournament is paused. Open hands play on. "
                 @if let Some(left) = level.time_left {

@@ -36,7 +36,18 @@ pub(super) async fn read_clock(state: &State, key: &TournamentKey) -> Result<(To
     Ok((stored.map_or(TournamentClock::new(key.start), |stored| stored.clock), now))
 }
 
-/// Accounts for any outage, applies `change`, and returns the new clock. Writes nothing if the clock is unchanged.
+/// Applies a stop of play, or its end, to a clock that was read at `now`. The status is read after the clock and never
+/// from the cache, because an older status would undo what another dealer has applied.
+pub(super) async fn follow_play(
+    state: &State,
+    clock: TournamentClock,
+    now: Micros,
+) -> Result<TournamentClock, StoreError> {
+    Ok(clock.follow_play(state.read_play_status(now).await?, now))
+}
+
+/// Accounts for any stop or outage, applies `change`, and returns the new clock. Writes nothing if the clock is
+/// unchanged.
 pub(super) async fn update_clock(
     state: &State,
     key: &TournamentKey,
@@ -45,7 +56,9 @@ pub(super) async fn update_clock(
     for _ in 0..MAX_ATTEMPTS {
         let began = state.now();
         let (old, now) = read_clock(state, key).await?;
-        let new = change(if is_heartbeat_overdue(old, now) { old.after_heartbeat(now) } else { old }, now);
+        let current = follow_play(state, old, now).await?;
+        let new = change(if is_heartbeat_overdue(current, now) { current.after_heartbeat(now) } else { current }, now);
+
         let is_stored = new == old || state.clock_store()?.change_clock(ClockChange { key, old, new }).await?;
         // If the store was slow to respond, that delay may itself count as an outage, so check again.
         if is_stored && (new.alive_at.is_none() || state.now().0.abs_diff(began.0) <= MAX_HEARTBEAT_AGE) {

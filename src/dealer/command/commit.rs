@@ -80,7 +80,7 @@ impl InFlightCommit {
             state.timers.unfollow(after.id);
         }
         if is_only_change {
-            state.timers.update_after_commit(before, &after);
+            state.timers.update_after_commit(before, &after, state.play.last_read());
         } else {
             state.timers.schedule_table_recheck(after.id);
         }
@@ -99,7 +99,7 @@ impl Drop for InFlightCommit {
             if self.must_follow {
                 self.state.timers.follow(&self.before);
             }
-            if self.before.next_task().is_some() {
+            if self.before.next_task(self.state.play.last_read()).is_some() {
                 self.state.timers.schedule_table_recheck(self.before.id);
             }
             self.hub.schedule_catch_up(self.before.id);

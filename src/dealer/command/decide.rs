@@ -8,7 +8,7 @@ use super::request::TableRequest;
 use crate::dealer::error::{DealerError, InvalidFields};
 use crate::dealer::state::{BorrowedHand, CachedTable, NextDeck, QueueWait, State, Task, TurnFairness};
 use crate::dealer::view::show;
-use crate::engine::{CallerKind, Command, Event, TableCommand, TableEvent};
+use crate::engine::{CallerKind, Command, Event, LeaveCause, TableCommand, TableEvent};
 use crate::record::{DEALER, Micros, Seq};
 
 /// The events that a command causes, grouped by the kind of commit that stores them.
@@ -74,18 +74,8 @@ async fn decide_effect(
     let table = &cached.table;
     let hand_effect = |events: Vec<Event>| (!events.is_empty()).then(|| (Effect::Hand(events), state.now()));
     Ok(match request {
-        TableRequest::Deal { hand } | TableRequest::DealInPause { hand } => {
-            // Check this first, so that a rejected command consumes no random numbers.
-            table.ready_to_deal(*hand)?;
-            if matches!(request, TableRequest::Deal { .. }) {
-                table.check_not_paused()?;
-            }
-            let revision = Box::pin(state.rules_revision()).await?;
-            let next = state.next_deck(cached, *hand)?;
-            let events = table.deal_with_revision(revision, next.at, *hand, &next.deck.deck, next.bond)?;
-            let at = next.at;
-            Some((Effect::Deal(events, Box::new(next)), at))
-        }
+        TableRequest::Deal { hand } => Some(Box::pin(decide_deal(state, cached, *hand, false)).await?),
+        TableRequest::DealInPause { hand } => Some(Box::pin(decide_deal(state, cached, *hand, true)).await?),
         TableRequest::Act { hand, player, action, expected_seq } => {
             let latest = hand_awaiting_action(cached, *hand)?;
             if let Some(expected) = expected_seq {
@@ -140,6 +130,62 @@ async fn decide_effect(
             event.map(|event| (Effect::Table(event), now.at))
         }
     })
+}
+
+async fn decide_deal(
+    state: &State,
+    cached: &CachedTable,
+    hand: u64,
+    during_pause: bool,
+) -> Result<(Effect, Micros), DealerError> {
+    // Check these first, so that a rejected command consumes no random numbers.
+    let table = &cached.table;
+    table.ready_to_deal(hand)?;
+    if state.play.last_read().is_stopped() {
+        check_play_not_stopped(state, cached, state.now()).await?;
+    }
+    if !during_pause {
+        table.check_not_paused()?;
+    }
+
+    let revision = state.rules_revision().await?;
+    let next = state.next_deck(cached, hand)?;
+    let at = next.at;
+    check_play_not_stopped(state, cached, at).await?;
+
+    let events = table.deal_with_revision(revision, at, hand, &next.deck.deck, next.bond)?;
+    Ok((Effect::Deal(events, Box::new(next)), at))
+}
+
+async fn check_play_not_stopped(state: &State, cached: &CachedTable, at: Micros) -> Result<(), DealerError> {
+    if state.play_status_for_command(at).await?.is_stopped() {
+        return Err(DealerError::PlayStopped { is_tournament: cached.table.state().settings.tournament.is_some() });
+    }
+    Ok(())
+}
+
+/// Rejects a table event that a stop of play forbids at the time `at`. A tournament's moves and rebuys are allowed,
+/// because its director could otherwise be left with a player between two tables.
+pub(super) async fn check_event_against_stop(
+    state: &State,
+    cached: &CachedTable,
+    event: &TableEvent,
+    at: Micros,
+) -> Result<(), DealerError> {
+    let settings = &cached.table.state().settings;
+    match event {
+        TableEvent::SeatTaken { .. } | TableEvent::ChipsAdded { .. } if settings.tournament.is_none() => {
+            check_play_not_stopped(state, cached, at).await
+        }
+        TableEvent::SeatLeft { cause: LeaveCause::Idle, .. } => {
+            let earliest = state.play_status_for_command(at).await?.earliest_idle_deadline(settings.sit_out_limit_ms);
+            if earliest.is_none_or(|earliest| at < earliest) {
+                return Err(DealerError::PlayStopped { is_tournament: false });
+            }
+            Ok(())
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Returns the kind of caller that the engine's rules should assume for this command.

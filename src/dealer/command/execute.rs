@@ -6,7 +6,7 @@ use super::MAX_ATTEMPTS;
 use super::clock_copy::copy_clock_to_table;
 use super::commit::commit;
 use super::context::RequestContext;
-use super::decide::{Effect, decide_request};
+use super::decide::{Effect, check_event_against_stop, decide_request};
 use super::prepare::{prepare_deal, prepare_hand_commit, prepare_table_commit, transfer_for_event};
 use super::request::TableRequest;
 use super::retry::{self, RequestIdScope};
@@ -181,7 +181,10 @@ impl Command<'_> {
             Effect::Hand(events) => (prepare_hand_commit(state, cached, origin, events).await?, None),
             Effect::Deal(events, deck) => (Box::pin(prepare_deal(state, cached, origin, events, *deck)).await?, None),
             Effect::Table(event) => match transfer_for_event(cached, &event) {
-                None => (Box::pin(prepare_table_commit(state, cached, context, origin, event, None)).await?, None),
+                None => {
+                    Box::pin(check_event_against_stop(state, cached, &event, at)).await?;
+                    (Box::pin(prepare_table_commit(state, cached, context, origin, event, None)).await?, None)
+                }
                 Some(transfer) => {
                     let key = transfer.wallet();
                     let guard = Box::pin(dealer.wallet_locks.lock(&key)).await?;
@@ -189,6 +192,8 @@ impl Command<'_> {
                     // Take a new timestamp, because the wait for the wallet can last seconds. Never go below the time
                     // of the decision.
                     let origin = Origin { at: state.now().max(at), ..origin };
+                    Box::pin(check_event_against_stop(state, cached, &event, origin.at)).await?;
+
                     let prepared =
                         prepare_table_commit(state, cached, context, origin, event, Some((transfer, &wallet)));
                     (Box::pin(prepared).await?, Some(guard))
@@ -252,6 +257,7 @@ impl Command<'_> {
             DealerError::BalanceTooLow { .. }
             | DealerError::ChipLimit
             | DealerError::UpgradeNotFinished(_)
+            | DealerError::PlayStopped { .. }
             | DealerError::Store(StoreError::DuplicateRequest | StoreError::Suspended) => {
                 let current = self.state.snapshot_from_slot(self.table, self.slot).await?;
                 let original = self.find_original_table_result(&current).await?;

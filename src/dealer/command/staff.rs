@@ -15,8 +15,8 @@ use crate::store::{StoreError, WalletFilter};
 const SECOND: i64 = 1_000_000;
 
 impl RequestContext {
-    /// Builds a staff request. `case_id` is empty for revocations and pauses, and for requests that use a player's
-    /// default (shared) case.
+    /// Builds a staff request. `case_id` is empty for revocations, pauses and stops, and for requests that use a
+    /// player's default (shared) case.
     #[doc(hidden)]
     pub fn staff_request(&self, kind: StaffKind, subject: &str, reason: &str, case_id: &str) -> StaffRequest {
         let mut fields = vec![subject.as_bytes(), reason.as_bytes()];

@@ -1,17 +1,18 @@
 //! Operations on all tables of a tournament: pausing, distributing its clock, and stopping its heartbeats.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use futures_util::future::join_all;
 
 use super::MAX_ATTEMPTS;
-use super::clock_copy::{read_clock, sync_table_clock, update_clock};
+use super::clock_copy::{follow_play, read_clock, sync_table_clock, update_clock};
 use super::staff::add_staff_record_once;
 use crate::dealer::Dealer;
 use crate::dealer::error::{DealerError, catch_panic};
 use crate::dealer::state::{CachedTable, State};
 use crate::dealer::view::{TableAnswer, show};
-use crate::engine::{Currencies, Micros, TableSettings, TournamentKey, Viewer};
+use crate::engine::{Currencies, Micros, TableSettings, TableState, TournamentKey, Viewer};
 use crate::ledger::TableId;
 use crate::replay::PlayedTable;
 use crate::store::staff::{StaffKind, StaffRecord, StaffRequest};
@@ -98,7 +99,9 @@ impl Dealer {
 async fn store_pause(state: &State, key: &TournamentKey, request: &StaffRequest) -> Result<StaffRecord, StoreError> {
     for _ in 0..MAX_ATTEMPTS {
         let (old, now) = read_clock(state, key).await?;
-        let new = if request.kind == StaffKind::Pause { old.pause(now) } else { old.resume(now) };
+        let current = follow_play(state, old, now).await?;
+        let new = if request.kind == StaffKind::Pause { current.pause(now) } else { current.resume(now) };
+
         // Write the clock even if it is unchanged. Otherwise the latest staff record could contradict the clock.
         match state.clock_store()?.change_clock_as_staff(ClockChange { key, old, new }, request).await {
             Err(StoreError::Conflict) => {}
@@ -116,18 +119,38 @@ async fn find_tournament_tables(
     enough: usize,
     test: &(dyn Fn(&TableSettings) -> bool + Sync),
 ) -> Result<Vec<TableId>, StoreError> {
-    let filter = LobbyFilter { currencies: Currencies::One(key.currency.clone()), ..LobbyFilter::default() };
+    let select = |id, table: Option<TableState>| {
+        table.is_none_or(|table| table.clock_key().as_ref() == Some(key) && test(&table.settings)).then_some(id)
+    };
+    scan_open_tables(state, Currencies::One(key.currency.clone()), enough, &select).await
+}
+
+/// Lists the tournaments that have a readable open table.
+pub(super) async fn list_open_tournaments(state: &State) -> Result<BTreeSet<TournamentKey>, StoreError> {
+    let keys = scan_open_tables(state, Currencies::All, usize::MAX, &|_, table| table?.clock_key()).await?;
+    Ok(BTreeSet::from_iter(keys))
+}
+
+/// Collects what `select` returns for each open table, until there are at least `enough` results. The state of an
+/// unreadable table is `None`.
+async fn scan_open_tables<T>(
+    state: &State,
+    currencies: Currencies,
+    enough: usize,
+    select: &(dyn Fn(TableId, Option<TableState>) -> Option<T> + Sync),
+) -> Result<Vec<T>, StoreError> {
+    let filter = LobbyFilter { currencies, ..LobbyFilter::default() };
     let mut found = Vec::new();
     let mut before = None::<(Micros, TableId)>;
+
     loop {
         let page = state.store.lobby(&filter, before, PAGE_SIZE).await?;
         before = page.get(PAGE_SIZE as usize - 1).map(|last| last.key);
         for Row { key: (_, id), row } in page {
             let record = row.ok().and_then(|listed| PlayedTable::read(id, &listed.record, listed.previous).ok());
-            if record.is_none_or(|it| it.state.clock_key().as_ref() == Some(key) && test(&it.state.settings)) {
-                found.push(id);
-            }
+            found.extend(select(id, record.map(|record| record.state)));
         }
+
         if before.is_none() || found.len() >= enough {
             return Ok(found);
         }

@@ -16,6 +16,7 @@ use crate::dealer::state::{Outages, TablePlace, Task, Timer};
 use crate::ledger::TableId;
 use crate::record::Micros;
 use crate::store::StoreError;
+use crate::telemetry::Gauges;
 
 /// The maximum number of timers that fire concurrently. The limit keeps timers from delaying players' requests.
 const MAX_CONCURRENT_TIMERS: usize = 64;
@@ -24,10 +25,34 @@ const MAX_CONCURRENT_TIMERS: usize = 64;
 /// pick up such a table in every search, for example while a player is sitting out and no hand can be dealt.
 pub(super) const RECHECK_DELAY: i64 = 10_000_000;
 
+const PLAY_POLL_INTERVAL: Duration = Duration::from_secs(1);
+
 impl Dealer {
     /// Runs the tables' scheduled tasks as they become due, for as long as the dealer is serving.
     pub async fn run_clock(self: Arc<Dealer>) {
-        tokio::join!(self.fire_timers(), self.run_follow_loop(), run_heartbeats(&self), run_clock_repairs(&self));
+        tokio::join!(
+            self.fire_timers(),
+            self.run_follow_loop(),
+            run_heartbeats(&self),
+            run_clock_repairs(&self),
+            self.run_play_poll()
+        );
+    }
+
+    /// Polls whether play is stopped, so that commands need not read it.
+    async fn run_play_poll(&self) {
+        loop {
+            self.poll_play_status_or_log().await;
+            tokio::time::sleep(PLAY_POLL_INTERVAL).await;
+        }
+    }
+
+    async fn poll_play_status_or_log(&self) {
+        match self.poll_play_status().await {
+            Ok(is_stopped) => Gauges::set_play_stopped(is_stopped),
+            // Deals and buy-ins then read the status themselves, and report the error.
+            Err(error) => tracing::debug!(%error, "cannot read whether play is stopped"),
+        }
     }
 
     async fn fire_timers(self: &Arc<Dealer>) {
@@ -57,7 +82,11 @@ impl Dealer {
     /// Fires the timers that are currently due, and returns how many fired. Intended for callers that drive the clock
     /// manually.
     pub async fn do_due(&self) -> usize {
+        if self.is_play_stopped() {
+            Box::pin(self.poll_play_status_or_log()).await;
+        }
         Box::pin(self.poll_followed_hands()).await;
+
         let now = self.record_clock_tick();
         let due: Vec<_> = std::iter::from_fn(|| self.state.timers.take_due(now)).collect();
         for (table, timer) in &due {
@@ -89,19 +118,25 @@ impl Dealer {
         // Check the store for changes, because a player may have left or disconnected through another dealer.
         let cached = state.snapshot(table).await?;
         let cursor = TablePlace::at_end_of(&cached);
+        let play = state.play.last_read();
+        let tasks = cached.scheduled_tasks(play);
+
         // The timer belongs to the dealer that last advanced the hand. Another dealer's table change does not transfer
         // the timer, because this dealer may have committed an action after that change.
         let is_same_hand = |timed: TablePlace| TablePlace { table: cursor.table, ..timed } == cursor;
-        let is_ours = |timed| timed == cursor || (is_same_hand(timed) && cached.next_task().is_some());
+        let is_ours = |timed| timed == cursor || (is_same_hand(timed) && !tasks.is_empty());
         if !timer.cursor.is_none_or(is_ours) {
             return Ok(());
         }
-        if cached.next_task().is_none() {
+        if tasks.is_empty() && play.is_stopped() {
+            state.timers.wait_for_play(&cached);
+        } else if tasks.is_empty() {
             state.timers.set_if_none(table, Micros(state.now().0.saturating_add(RECHECK_DELAY)), Some(cursor));
         }
+
         let is_locked = |error: &DealerError| matches!(error, DealerError::Store(StoreError::Busy));
         let mut failure = None;
-        for scheduled in cached.scheduled_tasks() {
+        for scheduled in tasks {
             // After a lock timeout, skip the remaining automatic commands, because waiting again for each seat would
             // delay actions and time-outs. Still run the hand's task, because the lock may affect only a leaving
             // player's wallet.

@@ -38,7 +38,7 @@ impl Dealer {
         let moved = moved.inspect_err(|error| tracing::debug!(%error, "cannot poll the followed hands"));
         for (table, seen) in moved.unwrap_or_default() {
             match catch_panic(self.state.snapshot(table)).await {
-                Ok(current) => timers.update_followed_timer(seen, &current),
+                Ok(current) => timers.update_followed_timer(seen, &current, self.state.play.last_read()),
                 Err(error) if error.is_transient() => tracing::debug!(%table, %error, "cannot load a followed hand"),
                 // Leave the table to the clock job, which logs the error and backs off.
                 Err(_) => {
@@ -63,8 +63,10 @@ impl Dealer {
         });
         for (table, _) in self.tables_changed_since(&timed).await? {
             // Load errors are ignored here, because the clock job logs them.
-            if let Some(scheduled) =
-                catch_panic(state.snapshot(table)).await.ok().and_then(|now| now.next_task_for_follower())
+            if let Some(scheduled) = catch_panic(state.snapshot(table))
+                .await
+                .ok()
+                .and_then(|now| now.next_task_for_follower(state.play.last_read()))
             {
                 state.timers.bring_forward(table, scheduled.at.max(state.now()));
             }
@@ -73,7 +75,7 @@ impl Dealer {
     }
 
     /// Returns the tables whose position in the store differs from the given cursor.
-    async fn tables_changed_since(
+    pub(super) async fn tables_changed_since(
         &self,
         tables: &[(TableId, TablePlace)],
     ) -> Result<Vec<(TableId, TablePlace)>, DealerError> {

@@ -231,12 +231,34 @@ impl Dealer {
             let page = page.inspect_err(|error| state.record_if_outage(error))?;
             let Some(last) = page.last() else { return self.correct_tournament_timers().await };
             after = Some(*last);
-            for table in page {
+            for table in self.without_waiting_tables(page).await? {
                 if !state.timers.is_scheduled(table, soon) {
                     state.timers.set(table, state.now(), None);
                 }
             }
         }
+    }
+
+    /// Leaves out the tables that only wait for play to resume. A table that another dealer has changed is kept,
+    /// because a player may now be waiting to leave it.
+    async fn without_waiting_tables(&self, tables: Vec<TableId>) -> Result<Vec<TableId>, DealerError> {
+        if !self.is_play_stopped() {
+            return Ok(tables);
+        }
+
+        let mut kept = Vec::new();
+        let mut waiting = Vec::new();
+        for table in tables {
+            match self.state.timers.waiting_position(table) {
+                Some(position) => waiting.push((table, position)),
+                None => kept.push(table),
+            }
+        }
+
+        if self.state.store.is_shared() {
+            kept.extend(self.tables_changed_since(&waiting).await?.into_iter().map(|(table, _)| table));
+        }
+        Ok(kept)
     }
 
     /// Returns whether this dealer already has the timer for the current turn. If so, the hand need not be read,
@@ -279,7 +301,7 @@ impl Dealer {
 
     /// Sets a timer for an overdue turn that no dealer has ended. Returns the time of the next check.
     fn take_over_clock(&self, cached: &CachedTable) -> Option<Micros> {
-        let due = cached.next_task()?.at.max(cached.latest_hand()?.moved_at);
+        let due = cached.next_task(self.state.play.last_read())?.at.max(cached.latest_hand()?.moved_at);
         // Wait until `MAX_LAG` after the due time, because the dealer that holds the timer may only be slow.
         let lost = Micros(due.0.saturating_add(MAX_LAG));
         let now = self.state.now();

@@ -34,7 +34,7 @@ pub(super) async fn perform_task(
             }
             Ok(TaskOutcome::Done)
         }
-        Ok(_) => Ok(TaskOutcome::NotDue),
+        Ok(_) | Err(DealerError::PlayStopped { .. }) => Ok(TaskOutcome::NotDue),
         Err(
             DealerError::HandChanged { .. }
             | DealerError::HandUnknown(_)

@@ -6,12 +6,14 @@
 
 use std::time::Duration;
 
+use futures_util::TryFutureExt;
 use tokio::time::sleep;
 
 use crate::dealer::Dealer;
 use crate::dealer::command::is_heartbeat_overdue;
 use crate::dealer::error::{DealerError, catch_panic};
 use crate::dealer::state::State;
+use crate::engine::PlayStatus;
 use crate::store::StoreError;
 use crate::store::tournaments::StoredClock;
 
@@ -27,6 +29,9 @@ impl Dealer {
     /// Runs one round of the heartbeat and repair loops. Intended for simulations that schedule the jobs themselves.
     #[doc(hidden)]
     pub async fn maintain_clocks(&self) -> Result<(), DealerError> {
+        self.poll_play_status().await?;
+        finish_stop(self, &mut PlayStatus::default()).await?;
+
         record_heartbeat(&self.state).await?;
         for stored in self.state.clocks.all() {
             Box::pin(repair_clock(self, &stored, true)).await?;
@@ -34,11 +39,12 @@ impl Dealer {
         Ok(())
     }
 
-    /// Loads the active tournament clocks, and retries on failure. Without the clocks, a response could show a level
-    /// that has not begun yet because of an outage.
-    pub(crate) async fn load_clocks(&self) {
-        while let Err(error) = self.state.read_active_clocks().await {
-            tracing::warn!(%error, "cannot read the tournament clocks");
+    /// Loads the active tournament clocks and whether play is stopped, and retries on failure. Without them, a response
+    /// could omit a stop, or show a level that has not begun yet because of an outage.
+    pub(crate) async fn load_clocks_and_play_status(&self) {
+        let state = &self.state;
+        while let Err(error) = state.read_active_clocks().and_then(|()| state.read_play_status(state.now())).await {
+            tracing::warn!(%error, "cannot read the tournament clocks, or whether play is stopped");
             sleep(INTERVAL).await;
         }
     }
@@ -67,8 +73,14 @@ async fn record_heartbeat(state: &State) -> Result<(), StoreError> {
 
 /// Periodically repairs stale copies of tournament clocks. Never returns.
 pub(super) async fn run_clock_repairs(dealer: &Dealer) {
-    dealer.load_clocks().await;
+    dealer.load_clocks_and_play_status().await;
+    let mut finished_stop = PlayStatus::default();
+
     for round in (0..REVIEW_ROUNDS).cycle() {
+        if let Err(error) = catch_panic(Box::pin(finish_stop(dealer, &mut finished_stop))).await {
+            tracing::warn!(%error, "cannot apply the stop of play to the tournament clocks yet");
+        }
+
         for (index, stored) in dealer.state.clocks.all().into_iter().enumerate() {
             let should_review = index % REVIEW_ROUNDS == round;
             let Err(error) = catch_panic(Box::pin(repair_clock(dealer, &stored, should_review))).await else {
@@ -83,8 +95,20 @@ pub(super) async fn run_clock_repairs(dealer: &Dealer) {
     }
 }
 
+/// Applies a new stop of play to all clocks, in case the dealer that stored the stop has crashed since.
+async fn finish_stop(dealer: &Dealer, finished: &mut PlayStatus) -> Result<(), DealerError> {
+    let play = dealer.state.play.last_read();
+    if play.is_stopped() && play != *finished {
+        dealer.apply_stop_to_clocks().await?;
+        *finished = play;
+    }
+    Ok(())
+}
+
 async fn repair_clock(dealer: &Dealer, stored: &StoredClock, should_review: bool) -> Result<(), DealerError> {
-    if !stored.is_copied || is_heartbeat_overdue(stored.clock, dealer.state.now()) {
+    let now = dealer.state.now();
+    let follows_play = stored.clock.follow_play(dealer.state.play.last_read(), now) == stored.clock;
+    if !stored.is_copied || !follows_play || is_heartbeat_overdue(stored.clock, now) {
         dealer.copy_clock_to_tables(&stored.key).await?;
     }
     if should_review && stored.clock.alive_at.is_some() {

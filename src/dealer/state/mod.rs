@@ -9,6 +9,7 @@ mod decks;
 mod load;
 mod outages;
 mod past_table;
+mod play_status;
 mod records;
 mod schedule;
 mod scripts;
@@ -49,6 +50,7 @@ pub(super) struct State {
     pub cache: cache::TableCache,
     pub timers: timers::Timers,
     pub clocks: clocks::ActiveClocks,
+    pub play: play_status::CachedPlayStatus,
     pub outages: Outages,
     pub permits: Permits,
     /// The scripted decks of a sandbox, or `None` in any other dealer.
@@ -69,6 +71,7 @@ impl State {
             cache: cache::TableCache::new(limits.cache_bytes),
             timers: timers::Timers::default(),
             clocks: clocks::ActiveClocks::default(),
+            play: play_status::CachedPlayStatus::default(),
             outages: Outages::default(),
             permits: Permits::new(limits),
             scripts: None,

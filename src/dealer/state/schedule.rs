@@ -5,7 +5,7 @@ use super::cursor::TablePlace;
 use super::table::CachedTable;
 use super::turn_fairness::{MAX_LAG, MAX_STALL};
 use crate::dealer::turn::TurnClock;
-use crate::engine::{AutoCommand, Event, TurnTime};
+use crate::engine::{AutoCommand, Event, PlayStatus, TurnTime};
 use crate::record::Micros;
 
 /// A task that the dealer must perform at a given time.
@@ -37,13 +37,13 @@ const IMMEDIATELY: Micros = Micros(0);
 
 impl CachedTable {
     /// Returns the table's earliest scheduled task.
-    pub fn next_task(&self) -> Option<ScheduledTask> {
-        self.unsorted_tasks().min_by_key(|scheduled| scheduled.at)
+    pub fn next_task(&self, play: PlayStatus) -> Option<ScheduledTask> {
+        self.unsorted_tasks(play).min_by_key(|scheduled| scheduled.at)
     }
 
     /// Returns all of the table's scheduled tasks, earliest first, so that one failing task need not block the others.
-    pub fn scheduled_tasks(&self) -> Vec<ScheduledTask> {
-        let mut tasks: Vec<ScheduledTask> = self.unsorted_tasks().collect();
+    pub fn scheduled_tasks(&self, play: PlayStatus) -> Vec<ScheduledTask> {
+        let mut tasks: Vec<ScheduledTask> = self.unsorted_tasks(play).collect();
         tasks.sort_by_key(|scheduled| scheduled.at);
         tasks
     }
@@ -51,18 +51,28 @@ impl CachedTable {
     /// Returns the earliest task of a followed table that another dealer might run too late, because its copy of the
     /// table is stale. Ordinary time-outs are left to that dealer, which announced the deadline and knows best whether
     /// the player could act (R40).
-    pub fn next_task_for_follower(&self) -> Option<ScheduledTask> {
-        self.unsorted_tasks().filter(|scheduled| scheduled.task != Task::TimeOut).min_by_key(|scheduled| scheduled.at)
+    pub fn next_task_for_follower(&self, play: PlayStatus) -> Option<ScheduledTask> {
+        self.unsorted_tasks(play)
+            .filter(|scheduled| scheduled.task != Task::TimeOut)
+            .min_by_key(|scheduled| scheduled.at)
     }
 
     /// Returns the scheduled tasks, not sorted by time. Automatic commands come first, so that they run before a hand's
     /// task that is due at the same time. This matters because they determine who plays the next hand.
-    fn unsorted_tasks(&self) -> impl Iterator<Item = ScheduledTask> + '_ {
-        let auto_commands = self
-            .table
-            .auto_commands()
-            .map(|(at, command)| ScheduledTask { at: at.unwrap_or(IMMEDIATELY), task: Task::AutoCommand(command) });
-        auto_commands.chain(self.scheduled_hand_task())
+    /// While play is stopped, no deal is scheduled and no idle seat is freed.
+    fn unsorted_tasks(&self, play: PlayStatus) -> impl Iterator<Item = ScheduledTask> + '_ {
+        let idle_limit_ms = self.table.state().settings.sit_out_limit_ms;
+        let auto_commands = self.table.auto_commands().filter_map(move |(idle_deadline, command)| {
+            let at = match idle_deadline {
+                Some(deadline) => deadline.max(play.earliest_idle_deadline(idle_limit_ms)?),
+                None => IMMEDIATELY,
+            };
+            Some(ScheduledTask { at, task: Task::AutoCommand(command) })
+        });
+
+        let hand_task =
+            self.scheduled_hand_task().filter(|scheduled| scheduled.task != Task::Deal || !play.is_stopped());
+        auto_commands.chain(hand_task)
     }
 
     /// Returns the time until which a task must wait, or `None` if it is due.

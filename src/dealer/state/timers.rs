@@ -9,6 +9,7 @@ use tokio::sync::Notify;
 use super::cursor::TablePlace;
 use super::table::CachedTable;
 use super::turn_fairness::{MAX_LAG, MAX_STALL, QueueWait};
+use crate::engine::PlayStatus;
 use crate::ledger::TableId;
 use crate::record::Micros;
 
@@ -45,6 +46,8 @@ struct Queue {
     by_time: BTreeSet<(Micros, TableId)>,
     /// The tables that this dealer changed during an open hand, each with its last known position.
     followed: BTreeMap<TableId, TablePlace>,
+    /// The tables that have no task while play is stopped, each with its last known position.
+    waiting_for_play: BTreeMap<TableId, TablePlace>,
     polled_at: Micros,
     /// When the last long gap between polls ended. A gap is caused by a stall or by an idle period.
     moving_since: Micros,
@@ -88,11 +91,15 @@ impl Queue {
 
 impl Timers {
     /// Sets or removes the timer of a table after a commit.
-    pub fn update_after_commit(&self, before: &CachedTable, after: &CachedTable) {
-        match after.next_task() {
+    pub fn update_after_commit(&self, before: &CachedTable, after: &CachedTable, play: PlayStatus) {
+        match after.next_task(play) {
             Some(scheduled) => self.set(after.id, scheduled.at, Some(TablePlace::at_end_of(after))),
+            None if play.is_stopped() => {
+                self.queue.lock().remove(after.id);
+                self.wait_for_play(after);
+            }
             // Most tables have no timer, and need no lock here.
-            None if before.next_task().is_none() => {}
+            None if before.next_task(play).is_none() => {}
             None => drop(self.queue.lock().remove(after.id)),
         }
     }
@@ -199,7 +206,7 @@ impl Timers {
     }
 
     /// Sets the timer of a followed table whose position has advanced from `seen`.
-    pub fn update_followed_timer(&self, seen: TablePlace, current: &CachedTable) {
+    pub fn update_followed_timer(&self, seen: TablePlace, current: &CachedTable, play: PlayStatus) {
         let table = current.id;
         let cursor = TablePlace::at_end_of(current);
         let mut queue = self.queue.lock();
@@ -212,11 +219,31 @@ impl Timers {
         } else {
             queue.followed.remove(&table);
         }
-        let Some(scheduled) = current.next_task_for_follower() else { return };
+        let Some(scheduled) = current.next_task_for_follower(play) else { return };
         match queue.by_table.get(&table).copied().filter(|timer| timer.cursor.is_none()) {
             Some(check) => queue.set(table, scheduled.at.min(check.at), None, check.failures),
             None => queue.set(table, scheduled.at, Some(cursor), 0),
         };
         self.wake.notify_one();
+    }
+}
+
+/// Tracks the tables that need no timer until play resumes, so that they are not loaded again and again.
+impl Timers {
+    pub fn wait_for_play(&self, table: &CachedTable) {
+        self.queue.lock().waiting_for_play.insert(table.id, TablePlace::at_end_of(table));
+    }
+
+    /// Returns the position at which the table began to wait, if it is waiting.
+    pub fn waiting_position(&self, table: TableId) -> Option<TablePlace> {
+        self.queue.lock().waiting_for_play.get(&table).copied()
+    }
+
+    /// Schedules a check of each waiting table.
+    pub fn end_wait_for_play(&self, now: Micros) {
+        let waiting = mem::take(&mut self.queue.lock().waiting_for_play);
+        for (table, cursor) in waiting {
+            self.set_if_none(table, now, Some(cursor));
+        }
     }
 }

@@ -22,6 +22,8 @@ const SCHEMA_OF_GUESTS: i64 = 19;
 /// The first schema whose dealers know the fields that make a payment safe to retry, and page tokens that are bound to
 /// their list.
 const SCHEMA_OF_SAFE_RETRIES: i64 = 21;
+/// The first schema whose dealers obey a stop of all play.
+const SCHEMA_OF_PLAY_STOPS: i64 = 22;
 /// For each record format, starting with format 1, the first schema whose dealers can read it. The entry for format 1
 /// is 0, so that an action never has to query the store.
 const SCHEMA_OF_FORMAT: [i64; FORMAT as usize] =
@@ -51,6 +53,10 @@ impl State {
 
     pub async fn allows_staff_records(&self) -> Result<bool, DealerError> {
         self.all_dealers_support(SCHEMA_OF_STAFF).await
+    }
+
+    pub async fn allows_play_stops(&self) -> Result<bool, DealerError> {
+        self.all_dealers_support(SCHEMA_OF_PLAY_STOPS).await
     }
 
     /// Whether suspensions can have separate cases. An older dealer would end all of a player's cases with one

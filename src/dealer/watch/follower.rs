@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use tokio::sync::broadcast::Receiver;
 use tokio::sync::broadcast::error::RecvError;
+use tokio::sync::watch;
 
 use super::change::Change;
 use super::departure::table_at_departure;
@@ -81,6 +82,7 @@ pub(super) struct Follower {
     table: TableId,
     subject: StreamSubject,
     receiver: Receiver<Arc<Change>>,
+    is_play_stopped: watch::Receiver<bool>,
     /// The snapshot up to which changes must be read from the store.
     goal: Option<Arc<CachedTable>>,
     /// Changes received but not yet delivered. For a spectator, they may be waiting for the delay to pass.
@@ -119,6 +121,7 @@ impl Follower {
             table,
             subject,
             receiver,
+            is_play_stopped: state.play.subscribe(),
             goal: None,
             pending: VecDeque::new(),
             hold: (Stopwatch::start(), Duration::ZERO),
@@ -171,7 +174,8 @@ impl Follower {
         self.pending.push_back(Arc::new(Change::new(self.cursor, self.cursor, table, earlier, Vec::new())));
     }
 
-    /// Waits for the next change. Returns `None` when a heartbeat is due. `silent` runs since the last message.
+    /// Waits for the next change. Returns `None` when a heartbeat is due, or when a table's watcher must learn that
+    /// play was stopped or resumed. `silent` runs since the last message.
     ///
     /// # Errors
     /// [`DealerError::TooSlow`] if the watcher falls too far behind, or [`DealerError::Closed`] if it must restart the
@@ -193,7 +197,15 @@ impl Follower {
                     if until_heartbeat.is_zero() {
                         return Ok(None);
                     }
-                    self.receive_change(limit.min(until_heartbeat)).await?;
+
+                    let watches_table = matches!(self.subject, StreamSubject::Table);
+                    let received = tokio::select! {
+                        biased;
+                        received = self.receiver.recv() => received,
+                        Ok(()) = self.is_play_stopped.changed(), if watches_table => return Ok(None),
+                        () = tokio::time::sleep(limit.min(until_heartbeat)) => continue,
+                    };
+                    self.accept_change(received).await?;
                 }
             }
         }
@@ -235,10 +247,9 @@ impl Follower {
         if length.is_zero() { Duration::ZERO } else { length.saturating_sub(start.elapsed()) }
     }
 
-    /// Waits up to `timeout` for a change from the hub, and queues it. If the change does not follow the cursor, or the
-    /// queue is full, sets `goal` so that it is read from the store instead.
-    async fn receive_change(&mut self, timeout: Duration) -> Result<(), DealerError> {
-        let Ok(received) = tokio::time::timeout(timeout, self.receiver.recv()).await else { return Ok(()) };
+    /// Queues a change from the hub. If the change does not follow the cursor, or the queue is full, sets `goal` so
+    /// that it is read from the store instead.
+    async fn accept_change(&mut self, received: Result<Arc<Change>, RecvError>) -> Result<(), DealerError> {
         match received {
             Ok(change) if change.from == self.cursor && self.pending.len() < MAX_PENDING => self.queue_change(change),
             // Skip a change that was already read from the store.

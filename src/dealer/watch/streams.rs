@@ -182,6 +182,11 @@ impl Dealer {
 }
 
 impl TableWatch {
+    /// Whether play is stopped now. No spectator delay applies, because a stop reveals nothing about a hand.
+    pub(crate) fn is_play_stopped(&self) -> bool {
+        self.follower.state.play.last_read().is_stopped()
+    }
+
     /// Waits for the next update. If the table is idle for a while, returns its state without events as a heartbeat.
     ///
     /// # Errors

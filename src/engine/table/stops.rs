@@ -1,4 +1,4 @@
-//! The shared clock of a tournament, which stops during pauses and outages (R43).
+//! The shared clock of a tournament, which stops during pauses, outages and stops of all play (R43).
 
 use crate::engine::values::currency::Currency;
 use crate::engine::values::time::Micros;
@@ -38,6 +38,45 @@ pub struct TournamentKey {
     pub start: Micros,
 }
 
+/// Whether staff have stopped play at all tables.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum PlayStatus {
+    /// Play has never been stopped.
+    #[default]
+    NeverStopped,
+    /// Play has been stopped since this time.
+    Stopped(Micros),
+    /// The last stop ended at this time.
+    Resumed(Micros),
+}
+
+impl PlayStatus {
+    pub(crate) const fn is_stopped(self) -> bool {
+        matches!(self, PlayStatus::Stopped(_))
+    }
+
+    /// Returns the earliest time at which a `sit_out_limit` can expire, or `None` while play is stopped. Nobody can
+    /// buy chips during a stop, so the limit starts again from zero afterwards.
+    pub(crate) fn earliest_idle_deadline(self, limit_ms: u32) -> Option<Micros> {
+        match self {
+            PlayStatus::NeverStopped => Some(Micros(i64::MIN)),
+            PlayStatus::Stopped(_) => None,
+            PlayStatus::Resumed(at) => Some(Micros(at.0.saturating_add(i64::from(limit_ms) * 1000))),
+        }
+    }
+}
+
+/// How a stop of all play affects a clock. The values are stored.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum ClockHold {
+    /// Play is not stopped. The tournament may be paused.
+    NoStop = 0,
+    /// Play is stopped, and the clock runs again when play resumes.
+    Stop = 1,
+    /// Play is stopped, and the tournament is also paused.
+    StopAndPause = 2,
+}
+
 /// The clock that all tables of a tournament share.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct TournamentClock {
@@ -48,6 +87,8 @@ pub struct TournamentClock {
     /// The time of the last heartbeat from any dealer, but no earlier than `start`. It is `None` if this clock keeps
     /// running during outages.
     pub alive_at: Option<Micros>,
+    /// Distinguishes a stop of all play from a pause. Both set `stops.pause_time`.
+    pub hold: ClockHold,
 }
 
 impl TournamentClock {
@@ -56,7 +97,7 @@ impl TournamentClock {
 
     /// Creates a clock that has never stopped.
     pub fn new(start: Micros) -> TournamentClock {
-        TournamentClock { start, stops: Stops::default(), alive_at: None }
+        TournamentClock { start, stops: Stops::default(), alive_at: None, hold: ClockHold::NoStop }
     }
 
     /// Returns the time since the last heartbeat, in microseconds. The result is 0 if no heartbeat is expected, and
@@ -81,15 +122,59 @@ impl TournamentClock {
         TournamentClock { alive_at: enabled.then_some(now.max(self.start)), ..self }
     }
 
-    /// Returns the clock paused at `now`. A clock that is already paused is unchanged.
+    /// Returns the clock paused at `now`. A clock that is not running keeps its `pause_time`.
     #[must_use]
     pub fn pause(self, now: Micros) -> TournamentClock {
+        let hold = if self.hold == ClockHold::NoStop { ClockHold::NoStop } else { ClockHold::StopAndPause };
+        TournamentClock { hold, ..self.halt(now) }
+    }
+
+    /// Returns the clock after its pause has ended at `now`. It runs again unless play is stopped.
+    #[must_use]
+    pub fn resume(self, now: Micros) -> TournamentClock {
+        if self.hold == ClockHold::NoStop {
+            return self.restart(now);
+        }
+        TournamentClock { hold: ClockHold::Stop, ..self }
+    }
+
+    /// Returns the clock after it has caught up with `play`. The change takes effect at the time in `play`, so the
+    /// result does not depend on how late a dealer calls this.
+    #[must_use]
+    pub fn follow_play(self, play: PlayStatus, now: Micros) -> TournamentClock {
+        let resumed_at = match play {
+            PlayStatus::Stopped(since) => {
+                let hold = match (self.hold, self.stops.pause_time) {
+                    (ClockHold::NoStop, None) => ClockHold::Stop,
+                    (ClockHold::NoStop, Some(_)) => ClockHold::StopAndPause,
+                    (hold, _) => hold,
+                };
+                return TournamentClock { hold, ..self.halt_if_started(since, now) };
+            }
+            PlayStatus::Resumed(at) => at.min(now),
+            PlayStatus::NeverStopped => now,
+        };
+
+        let released = TournamentClock { hold: ClockHold::NoStop, ..self };
+        match self.hold {
+            // If this clock has not been halted yet, its start came after the stop.
+            ClockHold::Stop => released.halt_if_started(self.start, resumed_at).restart(resumed_at),
+            ClockHold::NoStop | ClockHold::StopAndPause => released,
+        }
+    }
+
+    /// Halts the clock from `since`, unless its start is after `now`. A clock that was never halted can still get
+    /// another start time, and a stop must not take that away from tomorrow's tournament.
+    fn halt_if_started(self, since: Micros, now: Micros) -> TournamentClock {
+        if now < self.start { self } else { self.halt(since.clamp(self.start, now)) }
+    }
+
+    fn halt(self, now: Micros) -> TournamentClock {
         if self.stops.pause_time.is_some() { self } else { self.after_heartbeat(now).next_version(Some(now), 0) }
     }
 
-    /// Returns the clock resumed at `now`. Any part of the pause before the tournament's start is not counted.
-    #[must_use]
-    pub fn resume(self, now: Micros) -> TournamentClock {
+    /// Lets the clock run from `now`. Any part of the pause before the tournament's start is not counted.
+    fn restart(self, now: Micros) -> TournamentClock {
         let Some(since) = self.stops.pause_time else { return self };
         self.after_heartbeat(now).next_version(None, now.0.saturating_sub(since.max(self.start).0).max(0))
     }

@@ -178,6 +178,7 @@ fields! {
     ReconcileRequest {}
     ReinstatePlayerRequest { player: [player_id] }
     RestoreTokensRequest {}
+    ResumePlayRequest {}
     ResumeTournamentRequest {}
     RevokeTokensRequest {}
     ScriptHandRequest {}
@@ -186,6 +187,7 @@ fields! {
     SettleRequest {}
     SitInRequest { player: [player_id] }
     SitOutRequest { player: [player_id] }
+    StopPlayRequest {}
     SuspendPlayerRequest { player: [player_id] }
     TakeSeatRequest { player: [player_id] }
     UpdateTableRequest {}

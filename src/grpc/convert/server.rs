@@ -7,13 +7,14 @@ use crate::dealer::DeckKey;
 use crate::identity::{Caller, Role};
 use crate::pb;
 
-pub fn server_info(caller: &Caller) -> pb::GetServerInfoResponse {
+pub fn server_info(caller: &Caller, play_stopped: bool) -> pb::GetServerInfoResponse {
     pb::GetServerInfoResponse {
         version: env!("CARGO_PKG_VERSION").to_owned(),
         caller_name: caller.name.clone(),
         caller_roles: caller.roles.iter().map(|role| caller_role(*role).into()).collect(),
         player_id: caller.player.as_ref().map(ToString::to_string).unwrap_or_default(),
         expire_time: caller.expires.map(timestamp),
+        play_stopped,
     }
 }
 

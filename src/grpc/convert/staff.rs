@@ -10,12 +10,12 @@ use crate::identity::NAME_MAX;
 use crate::pb::{self, StaffRecordKind as Kind};
 use crate::store::staff::{StaffKind, StaffRecord};
 
-/// Validates the reason for a staff action. A reason is required unless the action ends a suspension, revocation or
-/// pause.
+/// Validates the reason for a staff action. A reason is required unless the action ends a suspension, revocation,
+/// pause or stop.
 pub fn parse_reason(kind: StaffKind, reason: &str) -> Result<Arc<str>, BadRequest> {
     match kind {
         _ if !reason.trim().is_empty() => ids::parse_reason(reason),
-        StaffKind::Reinstate | StaffKind::Restore | StaffKind::Resume => Ok(Arc::default()),
+        StaffKind::Reinstate | StaffKind::Restore | StaffKind::Resume | StaffKind::Reopen => Ok(Arc::default()),
         _ => Err(invalid_field("reason", "a short explanation for the staff record")),
     }
 }
@@ -77,6 +77,8 @@ pub fn staff_record_to_proto(StaffRecord { number, at, request, effective_kind }
         StaffKind::Restore => Kind::TokensRestored,
         StaffKind::Pause => Kind::TournamentPaused,
         StaffKind::Resume => Kind::TournamentResumed,
+        StaffKind::Stop => Kind::PlayStopped,
+        StaffKind::Reopen => Kind::PlayResumed,
     };
     pb::StaffRecord {
         number,

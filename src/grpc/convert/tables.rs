@@ -37,7 +37,7 @@ pub(super) fn display_name(name: Option<&PlayerName>) -> String {
     name.map(|name| name.as_str().to_owned()).unwrap_or_default()
 }
 
-pub fn table_to_proto(answer: &TableAnswer) -> pb::Table {
+pub fn table_to_proto(answer: &TableAnswer, play_stopped: bool) -> pb::Table {
     let state = &answer.state;
     let player = |seat: Seat, occupant: &Occupant| pb::TablePlayer {
         seat: seat_number(seat),
@@ -61,6 +61,7 @@ pub fn table_to_proto(answer: &TableAnswer) -> pb::Table {
         next_hand_number: saturating_i32(answer.next_hand),
         seq: saturating_i32(answer.tip.seq.0),
         record_hash: answer.tip.hash.0.to_vec(),
+        play_stopped,
         create_time: Some(timestamp(state.created_at)),
         level: state
             .settings

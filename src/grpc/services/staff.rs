@@ -1,4 +1,4 @@
-//! Implements `StaffService`: suspensions, revocations, pauses, and their records.
+//! Implements `StaffService`: suspensions, revocations, pauses, stops, and their records.
 
 use std::sync::Arc;
 
@@ -71,7 +71,22 @@ impl StaffApi {
         let request = context.staff_request(kind, &table.to_string(), &reason, "");
         let (table, record) =
             to_the_end(Box::pin(async move { dealer.pause_or_resume(table, &request).await })).await?;
-        Ok((convert::table_to_proto(&table), staff::staff_record_to_proto(record)))
+        Ok((convert::table_to_proto(&table, self.dealer.is_play_stopped()), staff::staff_record_to_proto(record)))
+    }
+
+    async fn change_play_status(
+        &self,
+        kind: StaffKind,
+        reason: &str,
+        context: Result<RequestContext, BadRequest>,
+    ) -> Result<(pb::StaffRecord, bool), Status> {
+        let (context, reason) = (context, staff::parse_reason(kind, reason)).all()?;
+        let request = context.staff_request(kind, "", &reason, "");
+
+        let dealer = Arc::clone(&self.dealer);
+        let (record, is_stopped) =
+            to_the_end(Box::pin(async move { dealer.stop_or_resume_play(&request).await })).await?;
+        Ok((staff::staff_record_to_proto(record), is_stopped))
     }
 }
 
@@ -140,6 +155,23 @@ impl StaffService for StaffApi {
         let context = requester.build_request_context(&request.request_id);
         let (table, record) = self.change_pause(StaffKind::Resume, &request.table_id, &request.reason, context).await?;
         Ok(Response::new(pb::ResumeTournamentResponse { table: Some(table), record: Some(record) }))
+    }
+
+    async fn stop_play(&self, request: Request<pb::StopPlayRequest>) -> Result<Response<pb::StopPlayResponse>, Status> {
+        let (requester, request) = access::authorise(request)?;
+        let context = requester.build_request_context(&request.request_id);
+        let (record, play_stopped) = self.change_play_status(StaffKind::Stop, &request.reason, context).await?;
+        Ok(Response::new(pb::StopPlayResponse { record: Some(record), play_stopped }))
+    }
+
+    async fn resume_play(
+        &self,
+        request: Request<pb::ResumePlayRequest>,
+    ) -> Result<Response<pb::ResumePlayResponse>, Status> {
+        let (requester, request) = access::authorise(request)?;
+        let context = requester.build_request_context(&request.request_id);
+        let (record, play_stopped) = self.change_play_status(StaffKind::Reopen, &request.reason, context).await?;
+        Ok(Response::new(pb::ResumePlayResponse { record: Some(record), play_stopped }))
     }
 
     async fn list_staff_records(

@@ -6,7 +6,7 @@ use tonic::{Request, Response, Status};
 
 use super::lists::{authorise_list, build_size_limited_page, convert_in_chunks};
 use super::wallet::read_wallet_after_commit;
-use crate::dealer::{Dealer, DealerError, RequestContext, Rights, TableChanged, TableRequest, to_the_end};
+use crate::dealer::{Dealer, DealerError, RequestContext, Rights, TableAnswer, TableChanged, TableRequest, to_the_end};
 use crate::engine::{PlayerId, Rejection, TableCommand, TableEvent, Viewer};
 use crate::grpc::access::{self, Requester};
 use crate::grpc::convert::{self, BadRequest, ValidateAll};
@@ -18,6 +18,10 @@ use crate::pb::table_service_server::TableService;
 pub(super) struct TableApi(pub Arc<Dealer>);
 
 impl TableApi {
+    fn table_to_proto(&self, table: &TableAnswer) -> pb::Table {
+        convert::table_to_proto(table, self.0.is_play_stopped())
+    }
+
     async fn run_command(
         &self,
         table: TableId,
@@ -78,7 +82,7 @@ impl TableService for TableApi {
         let table =
             to_the_end(async move { dealer.create_table_with_hash_input(table, &settings, &hashed, &context).await })
                 .await?;
-        Ok(Response::new(pb::CreateTableResponse { table: Some(convert::table_to_proto(&table)) }))
+        Ok(Response::new(pb::CreateTableResponse { table: Some(self.table_to_proto(&table)) }))
     }
 
     async fn get_table(&self, request: Request<pb::GetTableRequest>) -> Result<Response<pb::GetTableResponse>, Status> {
@@ -86,7 +90,7 @@ impl TableService for TableApi {
         let (table, viewer) =
             (convert::parse_table_id(&request.table_id), convert::parse_viewer(&request.as_player)).all()?;
         let table = self.0.table(table, &viewer).await?;
-        Ok(Response::new(pb::GetTableResponse { table: Some(convert::table_to_proto(&table)) }))
+        Ok(Response::new(pb::GetTableResponse { table: Some(self.table_to_proto(&table)) }))
     }
 
     async fn list_tables(
@@ -127,7 +131,7 @@ impl TableService for TableApi {
             .all()?;
         let table =
             self.run_command_with_rights(requester.rights(), table, TableRequest::Update(update), context).await?.table;
-        Ok(Response::new(pb::UpdateTableResponse { table: Some(convert::table_to_proto(&table)) }))
+        Ok(Response::new(pb::UpdateTableResponse { table: Some(self.table_to_proto(&table)) }))
     }
 
     async fn close_table(
@@ -149,7 +153,7 @@ impl TableService for TableApi {
             return Err(rejection::cannot_close_mid_hand(number, hand));
         }
         let closed = closed?;
-        Ok(Response::new(pb::CloseTableResponse { table: Some(convert::table_to_proto(&closed.table)) }))
+        Ok(Response::new(pb::CloseTableResponse { table: Some(self.table_to_proto(&closed.table)) }))
     }
 
     async fn take_seat(&self, request: Request<pb::TakeSeatRequest>) -> Result<Response<pb::TakeSeatResponse>, Status> {
@@ -173,7 +177,7 @@ impl TableService for TableApi {
             Some(TableEvent::SeatTaken { seat, .. }) => i32::from(seat.number()),
             _ => 0,
         };
-        let table = Some(convert::table_to_proto(&taken.table));
+        let table = Some(self.table_to_proto(&taken.table));
         let wallet = self.read_wallet_in_table_currency(&player, &taken).await?;
         Ok(Response::new(pb::TakeSeatResponse { table, wallet, seat }))
     }
@@ -187,7 +191,7 @@ impl TableService for TableApi {
             .all()?;
         let added = self.run_command(table, TableCommand::AddChips { player: player.clone(), chips }, context).await;
         let added = added.map_err(|error| rejection::convert_add_chips_error(error, chips))?;
-        let table = Some(convert::table_to_proto(&added.table));
+        let table = Some(self.table_to_proto(&added.table));
         let wallet = self.read_wallet_in_table_currency(&player, &added).await?;
         Ok(Response::new(pb::AddChipsResponse { table, wallet }))
     }
@@ -210,7 +214,7 @@ impl TableService for TableApi {
             Some(TableEvent::SeatLeft { chips, .. }) => chips.units(),
             _ => 0,
         };
-        let table = Some(convert::table_to_proto(&left.table));
+        let table = Some(self.table_to_proto(&left.table));
         let wallet = self.read_wallet_in_table_currency(&player, &left).await?;
         Ok(Response::new(pb::LeaveSeatResponse { table, wallet, amount }))
     }
@@ -221,7 +225,7 @@ impl TableService for TableApi {
             parse_seat_request(&request.request_id, &requester, &request.table_id, &request.player_id)?;
         let command = TableCommand::SetSittingOut { player, sitting_out: true };
         let changed = self.run_command(table, command, context).await?;
-        Ok(Response::new(pb::SitOutResponse { table: Some(convert::table_to_proto(&changed.table)) }))
+        Ok(Response::new(pb::SitOutResponse { table: Some(self.table_to_proto(&changed.table)) }))
     }
 
     async fn sit_in(&self, request: Request<pb::SitInRequest>) -> Result<Response<pb::SitInResponse>, Status> {
@@ -230,7 +234,7 @@ impl TableService for TableApi {
             parse_seat_request(&request.request_id, &requester, &request.table_id, &request.player_id)?;
         let command = TableCommand::SetSittingOut { player, sitting_out: false };
         let changed = self.run_command(table, command, context).await?;
-        Ok(Response::new(pb::SitInResponse { table: Some(convert::table_to_proto(&changed.table)) }))
+        Ok(Response::new(pb::SitInResponse { table: Some(self.table_to_proto(&changed.table)) }))
     }
 
     async fn set_connected(

@@ -133,8 +133,14 @@ async fn watch_table(dealer: Arc<Dealer>, request: Request<pb::WatchTableRequest
         if let Some(presence) = &mut presence {
             presence.update(&update.table);
         }
-        let message = update.message.get_or_init(|| encode_table_update(&update).encode_to_vec().into());
-        Ok(Some((add_prefix(message), (watch, presence, slot))))
+
+        // Watchers read a shared update at different times, so its cached encoding must not contain a stop.
+        let frame = if watch.is_play_stopped() {
+            add_prefix(&encode_table_update(&update, true).encode_to_vec())
+        } else {
+            add_prefix(update.message.get_or_init(|| encode_table_update(&update, false).encode_to_vec().into()))
+        };
+        Ok(Some((frame, (watch, presence, slot))))
     })))
 }
 
@@ -156,10 +162,10 @@ async fn watch_hand(dealer: Arc<Dealer>, request: Request<pb::WatchHandRequest>)
     })))
 }
 
-fn encode_table_update(update: &TableUpdate) -> pb::WatchTableResponse {
+fn encode_table_update(update: &TableUpdate, play_stopped: bool) -> pb::WatchTableResponse {
     let hand = update.place.hand.filter(|_| update.events.iter().any(|event| event.what.is_in_hand()));
     pb::WatchTableResponse {
-        table: Some(convert::table_to_proto(&update.table)),
+        table: Some(convert::table_to_proto(&update.table, play_stopped)),
         events: update.events.iter().map(|event| convert::event_to_proto(event, &update.known)).collect(),
         resume_token: convert::encode_table_cursor(update.table.id, &update.place),
         events_hand_id: hand.map(|id| id.to_string()).unwrap_or_default(),

@@ -57,6 +57,11 @@ fn dealer_error_parts(error: &DealerError) -> StatusParts {
         DealerError::TableUnknown(_) => StatusParts::new(Code::NotFound, ErrorReason::TableNotFound),
         DealerError::PlayerUnknown(_) => StatusParts::new(Code::NotFound, ErrorReason::PlayerNotFound),
         DealerError::NotATournament(_) => StatusParts::failed_precondition(ErrorReason::NotATournament),
+        DealerError::PlayStopped { is_tournament: false } => StatusParts::failed_precondition(ErrorReason::PlayStopped),
+        // Released directors wait after this reason, but fail after an unknown one.
+        DealerError::PlayStopped { is_tournament: true } => {
+            StatusParts::failed_precondition(ErrorReason::TournamentPaused).with_cause("PLAY_STOPPED")
+        }
         DealerError::ScriptMismatch(_) => StatusParts::failed_precondition(ErrorReason::ScriptMismatch),
         DealerError::TableExists(_) => StatusParts::new(Code::AlreadyExists, ErrorReason::TableAlreadyExists),
         DealerError::HandUnknown(_) => StatusParts::new(Code::NotFound, ErrorReason::HandNotFound),

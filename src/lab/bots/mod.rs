@@ -116,8 +116,8 @@ impl TableBots {
                     () = tokio::time::sleep(self.delay_before(&step, &table)) => {}
                 }
                 match self.execute_step(step, &table).await {
-                    // Poll during a tournament break, because no table update announces the end of the break.
-                    Err(failed) if failed.reason == "TOURNAMENT_PAUSED" => tokio::select! {
+                    // Poll during a tournament break, whose end has no table update, and if a stop has just begun.
+                    Err(failed) if matches!(&*failed.reason, "TOURNAMENT_PAUSED" | "PLAY_STOPPED") => tokio::select! {
                         () = &mut stop => return self.leave_table().await,
                         () = tokio::time::sleep(BREAK_POLL_INTERVAL) => continue,
                     },

@@ -25,6 +25,10 @@ pub fn next_step(table: &pb::Table, players: &[&'static str]) -> Option<Step> {
     {
         return Some(Step::Act(player, hand.hand_id.clone()));
     }
+    if table.play_stopped {
+        return None;
+    }
+
     let is_between_hands =
         hand.is_none_or(|hand| matches!(hand.status(), pb::HandStatus::Settled | pb::HandStatus::Voided));
     let is_free =

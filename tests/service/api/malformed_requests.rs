@@ -23,7 +23,7 @@ use tonic::{Code, Status};
 
 use super::calls::{Call, CallFuture, Refusal, change, refusal};
 
-const PATHS: [&str; 35] = [
+const PATHS: [&str; 37] = [
     "DealerService/Deal",
     "DealerService/Act",
     "DealerService/Settle",
@@ -53,6 +53,8 @@ const PATHS: [&str; 35] = [
     "TableService/CloseTable",
     "StaffService/PauseTournament",
     "StaffService/ResumeTournament",
+    "StaffService/StopPlay",
+    "StaffService/ResumePlay",
     "WalletService/Deposit",
     "WalletService/Withdraw",
     "WalletService/GetWallet",

@@ -10,7 +10,7 @@ use razz_dealer::pb;
 use razz_dealer::world::World;
 use support::requests::{
     ONE_HOUR, TABLE, UNKNOWN_ID, act, add_chips, close_table, create, deal, deposit, get_hand, get_table, leave_seat,
-    pause, player, resume, settings, settle, sit_out, take_seat, void, withdraw,
+    pause, player, resume, resume_play, settings, settle, sit_out, stop_play, take_seat, void, withdraw,
 };
 use support::test_server::{TestServer, seat};
 
@@ -211,6 +211,17 @@ async fn every_error_reason_is_triggered_or_tested_elsewhere() {
     coverage.check_rejected(cases_before_first_hand(used.request_id)).await;
     coverage.play_and_void_hand().await;
     coverage.play_and_settle_hand().await;
+
+    coverage.server.client.staff.stop_play(stop_play()).await.expect("stopped");
+    coverage
+        .check_rejected(vec![
+            (change!(dealer.deal(deal(3))), refusal!("PLAY_STOPPED", "stopped play")),
+            (change!(tables.take_seat(take_seat(4, 100))), refusal!("PLAY_STOPPED")),
+            (change!(tables.add_chips(add_chips(1, 1))), refusal!("PLAY_STOPPED")),
+        ])
+        .await;
+    coverage.server.client.staff.resume_play(resume_play()).await.expect("resumed");
+
     for number in 1..=3 {
         coverage.server.client.tables.sit_out(sit_out(number)).await.expect("sitting out");
     }

@@ -1,10 +1,11 @@
-//! Tests of player suspensions, token revocations and their staff records.
+//! Tests of player suspensions, token revocations, stops of play and their staff records.
 
 mod audit;
 mod cases;
 mod races;
 mod records;
 mod revocations;
+mod stops;
 mod suspensions;
 
 use razz_dealer::client::{Client, reason};

@@ -17,7 +17,7 @@ const TRACE: &str = "0af7651916cd43dd8448eb211c80319c";
 const SPAN: &str = "b7ad6b7169203331";
 
 /// The documented metrics and their units.
-const METRICS: [(&str, &str); 15] = [
+const METRICS: [(&str, &str); 16] = [
     ("rpc.server.call.duration", "s"),
     ("razz.refusals", "{refusal}"),
     ("razz.commit.batch.size", "{command}"),
@@ -30,6 +30,7 @@ const METRICS: [(&str, &str); 15] = [
     ("razz.cache.size", "By"),
     ("razz.cache.tables", "{table}"),
     ("razz.rake", "{chip}"),
+    ("razz.play.stopped", "{stop}"),
     ("razz.ready", "{dealer}"),
     ("razz.settlements.failed", "{settlement}"),
     ("razz.connections.closed", "{connection}"),

@@ -2,6 +2,7 @@
 
 mod outages;
 mod pauses;
+mod stops;
 mod wsop;
 
 use prost_types::{Duration, Timestamp};

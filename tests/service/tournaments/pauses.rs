@@ -25,7 +25,7 @@ on_both_stores!(
 );
 
 /// Starts a dealer without background jobs, so that each call must copy the clock to the tables itself.
-async fn serve_without_jobs(db: &TestDb) -> TestServer {
+pub async fn serve_without_jobs(db: &TestDb) -> TestServer {
     let store = db.store().await;
     let dealer = Dealer::new(Arc::clone(&store), World::system(), sealing_key(1), Decks::OsEntropy);
     TestServer::serve(store, Arc::new(dealer), Incoming::from).await

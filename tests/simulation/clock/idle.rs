@@ -6,18 +6,18 @@ use razz_dealer::ledger::TableId;
 use super::room::{Room, chips, player, settings};
 
 /// Returns settings with a one-minute sit-out limit and no action clock.
-fn with_sit_out_limit() -> TableSettings {
+pub fn with_sit_out_limit() -> TableSettings {
     let mut settings = TableSettings { sit_out_limit_ms: 60_000, ..settings() };
     settings.hand.clock = Clock::default();
     settings
 }
 
-fn sit_out(seat: u8, sitting_out: bool) -> TableCommand {
+pub fn sit_out(seat: u8, sitting_out: bool) -> TableCommand {
     TableCommand::SetSittingOut { player: player(seat), sitting_out }
 }
 
 /// Returns the seats that the dealer freed automatically, each with the cause.
-fn freed_seats(room: &Room) -> Vec<(u8, LeaveCause)> {
+pub fn freed_seats(room: &Room) -> Vec<(u8, LeaveCause)> {
     let left = |event| match event {
         TableEvent::SeatLeft { seat, cause, .. } => Some((seat.number(), cause)),
         _ => None,

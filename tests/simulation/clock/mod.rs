@@ -10,6 +10,7 @@ mod idle;
 mod no_chips;
 pub mod room;
 mod stale_timers;
+mod stopped;
 mod tournament;
 mod viewers;
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use async_trait::async_trait;
-use razz_dealer::engine::{Micros, PlayerId, TournamentClock, TournamentKey};
+use razz_dealer::engine::{ClockHold, Micros, PlayerId, TournamentClock, TournamentKey};
 use razz_dealer::store::staff::{PendingSuspension, StaffKind, StaffQuery, StaffRecord, StaffRequest, StaffStore};
 use razz_dealer::store::suspension::{SuspensionCheck, SuspensionVerdict};
 use razz_dealer::store::tournaments::{ClockChange, ClockStore, StoredClock};
@@ -34,6 +34,16 @@ impl StaffRows {
             let StaffRequest { kind, subject, case_id, .. } = &record.request;
             subject == player && (kind.is_suspension() || *kind == StaffKind::Reinstate) && seen.insert(case_id.clone())
         })
+    }
+
+    pub fn last_change_of_play(&self) -> Option<&StaffRecord> {
+        let mut last = None::<&StaffRecord>;
+        for record in self.records.iter().filter(|record| record.request.subject.is_empty()) {
+            if record.request.kind != last.map_or(StaffKind::Reopen, |last| last.request.kind) {
+                last = Some(record);
+            }
+        }
+        last
     }
 
     fn find_request(&self, request: &StaffRequest) -> Option<&StaffRecord> {
@@ -108,6 +118,7 @@ impl StaffStore for MemoryStore {
             StaffQuery::Cases(player) => page(staff.cases(player).cloned(), limit),
             StaffQuery::Request(request) => Vec::from_iter(staff.find_request(request).cloned()),
             StaffQuery::From(first) => page(staff.records.iter().filter(|it| it.number >= first).cloned(), limit),
+            StaffQuery::PlayStatus => Vec::from_iter(staff.last_change_of_play().cloned()),
             _ => unimplemented!("neither a command nor an audit needs the other queries"),
         })
     }
@@ -155,7 +166,10 @@ impl ClockStore for SimulatedStore {
             });
             Ok(all
                 .filter(|stored| {
-                    key.map_or(stored.clock.alive_at.is_some() || !stored.is_copied, |key| *key == stored.key)
+                    let is_held = stored.clock.hold != ClockHold::NoStop;
+                    key.map_or(is_held || stored.clock.alive_at.is_some() || !stored.is_copied, |key| {
+                        *key == stored.key
+                    })
                 })
                 .collect())
         })

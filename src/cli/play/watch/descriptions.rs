@@ -34,3 +34,7 @@ fn describe_seats(table: &pb::Table) -> String {
     let seats: Vec<String> = table.players.iter().map(seat).collect();
     if seats.is_empty() { "Nobody sits at the table.".to_owned() } else { format!("Seats: {}", seats.join(", ")) }
 }
+
+pub(super) const fn describe_play(is_stopped: bool) -> &'static str {
+    if is_stopped { "Play is stopped. No new hand is dealt." } else { "Play has resumed." }
+}

@@ -25,6 +25,9 @@ pub struct Scene<'a> {
 /// Draws the table for a terminal of the given size.
 pub fn draw(scene: &Scene<'_>, width: usize, height: usize) -> Vec<Line> {
     let mut lines = vec![draw_title(scene.table)];
+    if scene.table.play_stopped {
+        lines.push(Line::new(Style::Warning, super::descriptions::describe_play(true)));
+    }
     lines.extend(level::describe_level(scene.table).map(|words| Line::new(Style::Plain, &words)));
     let hand = scene.table.hand.as_ref();
     lines.extend(hand.map(draw_pots));

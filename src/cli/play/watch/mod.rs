@@ -123,15 +123,23 @@ async fn draw_updates(mut updates: Updates, mut screen: Screen) -> anyhow::Resul
 /// closes the pipe, as with `| head`.
 async fn print_updates(mut updates: Updates) -> anyhow::Result<u8> {
     let mut before = Vec::new();
+    let mut was_stopped = false;
     let mut output = std::io::stdout();
+
     while let Some(live_update) = updates.recv().await {
         match live_update {
             Ok(update) => {
                 let facts = update.table.as_ref().map(descriptions::describe_table).unwrap_or_default();
                 let live_update = facts.iter().filter(|fact| !before.contains(*fact));
-                let live_update: Vec<String> =
+                let mut live_update: Vec<String> =
                     live_update.map(|fact| format!("{}\n", escape_for_terminal(fact))).collect();
                 before = facts;
+
+                let is_stopped = update.table.as_ref().is_some_and(|table| table.play_stopped);
+                if std::mem::replace(&mut was_stopped, is_stopped) != is_stopped {
+                    live_update.push(format!("{}\n", descriptions::describe_play(is_stopped)));
+                }
+
                 let events = update
                     .events
                     .iter()

@@ -102,6 +102,27 @@ async fn watch_command_shows_when_a_tournament_is_paused() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn watch_command_shows_when_play_is_stopped() {
+    let server = AuthServer::start().await;
+    server.deal().await;
+    let office = OfficeCli(server.address());
+    let operator = token_option(&server, Role::Operator);
+
+    assert_eq!(office.run(&format!("stop-play --reason fire {operator}"), 0).out, "staff record 1: play is stopped\n");
+    let mut watcher = office.command(&format!("watch {operator}")).stdout(Stdio::piped()).spawn().expect("it starts");
+    let mut lines = lines_with_timeout(watcher.stdout.take().expect("a pipe")).filter(|line| line.starts_with("Play "));
+    let stopped = lines.next();
+    office.run(&format!("resume-play {operator}"), 0);
+    let resumed = lines.next();
+    watcher.kill().and_then(|()| watcher.wait()).expect("it ends");
+
+    assert_eq!(stopped.as_deref(), Some("Play is stopped. No new hand is dealt."));
+    assert_eq!(resumed.as_deref(), Some("Play has resumed."));
+    assert_eq!(office.column(&format!("staff-records {operator}"), "kind"), ["play_resumed", "play_stopped"]);
+    server.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn reinstatement_ends_only_one_case() {
     let server = AuthServer::start().await;
     let office = OfficeCli(server.address());

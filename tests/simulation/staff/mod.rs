@@ -2,6 +2,8 @@
 //! trying to play, while a director pauses and resumes their tournament (R43). Each task checks that the guarantees of
 //! its responses hold, regardless of what the other tasks and the dealers do.
 
+mod stops;
+
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -54,6 +56,17 @@ fn player_id(name: &str) -> PlayerId {
 }
 
 impl StaffSimulation {
+    fn new(fleet: Rc<Fleet>, seed: u64) -> StaffSimulation {
+        StaffSimulation {
+            fleet,
+            currency: Currency::new("cup").expect("a currency"),
+            dice: RefCell::new(Dice::new(seed, 10)),
+            requests: Cell::new(1),
+            deposited: Cell::new(0),
+            covered: RefCell::default(),
+        }
+    }
+
     fn random_below(&self, limit: u64) -> u64 {
         self.dice.borrow_mut().below(limit)
     }
@@ -114,6 +127,7 @@ impl StaffSimulation {
         match self.call(async |dealer| dealer.change_table(table, command.clone(), &context).await).await {
             Ok(changed) => return changed.event,
             Err(DealerError::Store(StoreError::Suspended)) => self.mark_covered("buy-in refused", table == CASH),
+            Err(DealerError::PlayStopped { .. }) if table == CASH => self.mark_covered("buy-in during a stop", true),
             Err(DealerError::Rejected { .. }) => {}
             Err(error) => panic!("{command:?}: {error:?}"),
         }
@@ -297,16 +311,7 @@ impl StaffSimulation {
 }
 
 async fn run_staff_simulation(fleet: Rc<Fleet>, seed: u64) -> (Currency, i64, BTreeSet<&'static str>) {
-    let currency = Currency::new("cup").expect("a currency");
-    let dice = RefCell::new(Dice::new(seed, 10));
-    let simulation = StaffSimulation {
-        fleet,
-        currency,
-        dice,
-        requests: Cell::new(1),
-        deposited: Cell::new(0),
-        covered: RefCell::default(),
-    };
+    let simulation = StaffSimulation::new(fleet, seed);
     simulation.set_up().await;
     tokio::join!(
         simulation.run_players(),

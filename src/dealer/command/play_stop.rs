@@ -1,0 +1,75 @@
+//! Stops and resumes play at all tables.
+//!
+//! The staff record alone stops the deals. Each tournament clock catches up with the current status whenever it is
+//! read, so any dealer can finish the work after a crash. A clock that nobody read during a stop would miss that stop,
+//! so all clocks are updated once more before play resumes.
+
+use super::clock_copy::update_clock;
+use super::staff::add_staff_record_once;
+use super::tournament::list_open_tournaments;
+use crate::dealer::Dealer;
+use crate::dealer::error::DealerError;
+use crate::engine::{ClockHold, TournamentKey};
+use crate::store::staff::{StaffKind, StaffRecord, StaffRequest};
+
+impl Dealer {
+    /// Stops or resumes play. Returns the request's staff record, and whether play is now stopped.
+    #[doc(hidden)]
+    pub async fn stop_or_resume_play(&self, request: &StaffRequest) -> Result<(StaffRecord, bool), DealerError> {
+        let state = &*self.state;
+        if !state.allows_play_stops().await? {
+            return Err(DealerError::UpgradeNotFinished("a stop of play"));
+        }
+        if request.kind == StaffKind::Reopen && self.poll_play_status().await? {
+            self.apply_stop_to_clocks().await?;
+        }
+
+        let record = add_staff_record_once(state, request, state.staff_store()?.add_staff_record(request)).await?;
+        Ok((record, self.apply_play_status().await.map_err(DealerError::after_commit)?))
+    }
+
+    /// Reads whether play is stopped. If it is not, sets the timers that were waiting for it to resume.
+    pub(in crate::dealer) async fn poll_play_status(&self) -> Result<bool, DealerError> {
+        let now = self.state.now();
+        let is_stopped = self.state.read_play_status(now).await?.is_stopped();
+        if !is_stopped {
+            self.state.timers.end_wait_for_play(now);
+        }
+        Ok(is_stopped)
+    }
+
+    /// Updates the clocks of all open tournaments, but not their tables' copies.
+    pub(in crate::dealer) async fn apply_stop_to_clocks(&self) -> Result<(), DealerError> {
+        for key in list_open_tournaments(&self.state).await? {
+            skip_if_damaged(&key, update_clock(&self.state, &key, &|clock, _| clock).await.map(drop))?;
+        }
+        Ok(())
+    }
+
+    /// Applies the stored status to all tournament tables, and returns whether play is stopped.
+    async fn apply_play_status(&self) -> Result<bool, DealerError> {
+        let is_stopped = self.poll_play_status().await?;
+        if is_stopped {
+            self.apply_stop_to_clocks().await?;
+        }
+
+        let Some(store) = self.state.store.parts().clocks else { return Ok(is_stopped) };
+        for stored in store.clocks(None).await? {
+            if !stored.is_copied || (!is_stopped && stored.clock.hold != ClockHold::NoStop) {
+                skip_if_damaged(&stored.key, Box::pin(self.copy_clock_to_tables(&stored.key)).await)?;
+            }
+        }
+        Ok(is_stopped)
+    }
+}
+
+/// Logs a permanent error instead of returning it, because one damaged tournament must not keep all tables stopped.
+fn skip_if_damaged(key: &TournamentKey, result: Result<(), DealerError>) -> Result<(), DealerError> {
+    match result {
+        Err(error) if !error.is_transient() => {
+            tracing::error!(currency = %key.currency, %error, "cannot stop or resume a tournament's clock");
+            Ok(())
+        }
+        result => result,
+    }
+}

@@ -1,0 +1,94 @@
+//! Tests of tournaments while play is stopped.
+
+use razz_dealer::client::{fact, reason};
+use razz_dealer::pb;
+use razz_dealer::store::staff::StaffKind;
+use support::on_both_stores;
+use support::requests::{TABLE, UNKNOWN_ID, add_chips, deal, leave_seat, pause, resume, resume_play, stop_play};
+use support::test_dealer::{TestDb, context};
+use support::wait::eventually;
+
+use super::pauses::serve_without_jobs;
+use super::{HOUR, THIRD, cup_settings, fetch_table, open_table, pause_state, seat_player, tournament_mut};
+
+on_both_stores!(
+    r43_clock_runs_only_without_a_stop_and_a_pause,
+    stop_leaves_later_tournaments_alone,
+    any_dealer_applies_a_stop_to_the_clocks,
+);
+
+fn micros(record: Option<&pb::StaffRecord>) -> i64 {
+    let time = record.and_then(|record| record.time).expect("a time");
+    time.seconds * 1_000_000 + i64::from(time.nanos / 1000)
+}
+
+async fn r43_clock_runs_only_without_a_stop_and_a_pause(db: &TestDb) {
+    let mut s = serve_without_jobs(db).await;
+    let cup = cup_settings(60, false);
+    open_table(&mut s.client, TABLE, &cup, &[1, 2, 3, 4]).await;
+    let stop = s.client.staff.stop_play(stop_play()).await.expect("stopped").into_inner().record;
+    s.client.staff.stop_play(stop_play()).await.expect("only a record");
+
+    let halted = (stop.as_ref().and_then(|stop| stop.time), 0);
+    assert_eq!(pause_state(&s.table().await), halted);
+    assert_eq!(pause_state(&open_table(&mut s.client, UNKNOWN_ID, &cup, &[]).await), halted);
+    assert_eq!(pause_state(&open_table(&mut s.client, THIRD, &cup_settings(HOUR, true), &[]).await), halted);
+    for during_pause in [false, true] {
+        let refusal = s.client.dealer.deal(pb::DealRequest { during_pause, ..deal(1) }).await.expect_err("stopped");
+        assert_eq!((&*reason(&refusal), fact(&refusal, "resumeTime")), ("TOURNAMENT_PAUSED", None));
+        assert_eq!(fact(&refusal, "cause").as_deref(), Some("PLAY_STOPPED"));
+    }
+
+    s.client.tables.leave_seat(leave_seat(3)).await.expect("a move");
+    seat_player(&mut s.client, UNKNOWN_ID, 3).await;
+    let chips = pb::DepositRequest { currency: cup.currency, ..support::requests::deposit(4, 100) };
+    s.client.wallets.deposit(chips).await.expect("chips");
+    s.client.tables.add_chips(add_chips(4, 100)).await.expect("a rebuy");
+
+    s.client.staff.pause_tournament(pause(TABLE)).await.expect("paused");
+    s.client.staff.resume_tournament(resume(TABLE)).await.expect("resumed");
+    s.client.staff.pause_tournament(pause(THIRD)).await.expect("paused");
+    assert_eq!(pause_state(&s.table().await), halted);
+
+    let end = s.client.staff.resume_play(resume_play()).await.expect("resumed").into_inner().record;
+    let running = (None, (micros(end.as_ref()) - micros(stop.as_ref())) / 1000);
+    for (table, expected) in [(TABLE, running), (UNKNOWN_ID, running), (THIRD, halted)] {
+        assert_eq!(pause_state(&fetch_table(&mut s.client, table).await), expected, "{table}");
+    }
+    s.deal().await;
+    s.stop().await;
+    db.reconcile().await;
+}
+
+async fn stop_leaves_later_tournaments_alone(db: &TestDb) {
+    let mut s = serve_without_jobs(db).await;
+    let mut tomorrow = cup_settings(-24 * HOUR, false);
+    open_table(&mut s.client, TABLE, &tomorrow, &[]).await;
+
+    s.client.staff.stop_play(stop_play()).await.expect("stopped");
+    tournament_mut(&mut tomorrow).start_time.as_mut().expect("a start").seconds += HOUR;
+    s.update_table(tomorrow, &["tournament.start_time"]).await;
+    s.client.staff.resume_play(resume_play()).await.expect("resumed");
+
+    assert_eq!(s.table().await.seq, 2);
+    assert_eq!(pause_state(&open_table(&mut s.client, THIRD, &cup_settings(HOUR, false), &[]).await), (None, 0));
+    s.stop().await;
+}
+
+/// Each staff record is stored alone, as by a dealer that crashes right after its commit.
+async fn any_dealer_applies_a_stop_to_the_clocks(db: &TestDb) {
+    let mut s = serve_without_jobs(db).await;
+    open_table(&mut s.client, TABLE, &cup_settings(60, false), &[]).await;
+    let jobs = tokio::spawn(std::sync::Arc::clone(&s.dealer).run_clock());
+
+    let mut times = Vec::new();
+    for kind in [StaffKind::Stop, StaffKind::Reopen] {
+        let request = context().staff_request(kind, "", "why", "");
+        times.push(s.store.parts().staff.expect("a store").add_staff_record(&request).await.expect("stored").at.0);
+        eventually("a copy", async || pause_state(&s.table().await).0.is_some() == (kind == StaffKind::Stop)).await;
+    }
+
+    assert_eq!(pause_state(&s.table().await), (None, (times[1] - times[0]) / 1000));
+    jobs.abort();
+    s.stop().await;
+}

@@ -1,0 +1,91 @@
+//! Tests of the timers of cash tables while play is stopped.
+
+use razz_dealer::engine::{LeaveCause, TableCommand, TableSettings};
+use razz_dealer::store::staff::StaffKind::{self, Reopen, Stop};
+
+use super::cut::with_cuts;
+use super::idle::{freed_seats, sit_out, with_sit_out_limit};
+use super::room::{Room, player};
+
+/// Stops or resumes play through a dealer that dies at once, so that the others must find out for themselves.
+async fn change_play(room: &mut Room, kind: StaffKind) {
+    let request = room.context().staff_request(kind, "", "why", "");
+    room.start_dealer();
+    room.dealers.pop().flatten().expect("a dealer").stop_or_resume_play(&request).await.expect("a record");
+}
+
+fn count_table_reads(room: &Room) -> u64 {
+    let data = room.store.data();
+    data.records_read + data.position_reads
+}
+
+#[tokio::test]
+async fn open_hand_finishes_and_the_next_waits_without_reloads() {
+    for restarts in [false, true] {
+        let mut room = Room::new(TableSettings { deal_after_ms: Some(1_000), ..with_cuts() }, 2, 3).await;
+        room.pledge(1, 1).await;
+        room.pledge(2, 1).await;
+        room.deal().await;
+        change_play(&mut room, Stop).await;
+
+        room.wait(3_000).await;
+        room.cut(1, 1, 1).await.expect("in time");
+        room.wait(2_000).await;
+        room.fold_out().await;
+        if restarts {
+            room.dealers.clear();
+            room.start_dealer();
+        }
+        room.wait(15_000).await;
+
+        let reads = count_table_reads(&room);
+        room.wait(60_000).await;
+        assert_eq!(count_table_reads(&room), reads);
+        assert_eq!(room.hand().await.view.number, 1);
+
+        change_play(&mut room, Reopen).await;
+        room.wait(0).await;
+        assert_eq!(room.hand().await.view.number, 2);
+    }
+}
+
+#[tokio::test]
+async fn idle_time_starts_from_zero_after_a_stop() {
+    // The limit would expire after the short stop, or during the long one.
+    for (stop_ms, restarts) in [(5_000, false), (5_000, true), (200_000, false), (200_000, true)] {
+        let mut room = Room::new(with_sit_out_limit(), 2, 2).await;
+        room.change(sit_out(1, true)).await;
+        room.wait(50_000).await;
+
+        change_play(&mut room, Stop).await;
+        room.wait(stop_ms).await;
+        change_play(&mut room, Reopen).await;
+        if restarts {
+            room.dealers.clear();
+            room.start_dealer();
+        }
+        room.wait(30_000).await;
+        change_play(&mut room, Reopen).await;
+
+        room.wait(29_999).await;
+        assert_eq!(freed_seats(&room), [], "{stop_ms}");
+        room.wait(1).await;
+        assert_eq!(freed_seats(&room), [(1, LeaveCause::Idle)], "{stop_ms}");
+    }
+}
+
+#[tokio::test]
+async fn player_leaves_during_a_stop_even_if_their_dealer_dies() {
+    let mut room = Room::new(with_sit_out_limit(), 2, 3).await;
+    room.change(sit_out(3, true)).await;
+    room.deal().await;
+    change_play(&mut room, Stop).await;
+    room.wait(90_000).await;
+
+    room.change(TableCommand::LeaveSeat { player: player(1), after_hand: true }).await;
+    room.fold_out().await;
+    room.dealers.swap_remove(0);
+    room.wait(3_000).await;
+
+    assert_eq!(freed_seats(&room), [(1, LeaveCause::Asked)]);
+}
