@@ -10,13 +10,15 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::log::LeafSeries;
+use super::lost_decks::OpenedDecks;
 use super::times::CLOCK_GAP;
 use crate::engine::{PlayerId, Seat};
 use crate::evidence::Frontier;
 use crate::ledger::TableId;
 use crate::record::{Hash, Micros, Seq, Tip};
 
-/// The version of the audit's checks. Increment it whenever a check is added or the format of a baseline changes.
+/// The version of the audit's checks. Increment it whenever a check of the records is added or the format of a
+/// baseline changes. An older program then needs a full audit before it can continue.
 pub(crate) const CHECKS_VERSION: u32 = 3;
 
 /// The oldest version of the checks whose baselines an incremental audit accepts. Raising it makes every nightly job
@@ -33,6 +35,8 @@ pub struct Baselines {
     /// The versions of each staff record that audits have seen, oldest first. An unchanged record has exactly one
     /// version.
     pub(crate) staff: BTreeMap<u64, Vec<StaffRecordVersion>>,
+    /// The decks that any audit has opened, even beyond the boundary. An audit without their keys keeps them here.
+    pub(crate) opened_decks: BTreeMap<TableId, OpenedDecks>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]

@@ -7,6 +7,7 @@ use parking_lot::Mutex;
 use super::exclusions::PlayerRecord;
 use super::incremental::IncrementalAudit;
 use super::log::{Fingerprint, LogSnapshot};
+use super::lost_decks::LostDecks;
 use super::reports::Comparison;
 use super::rows::{PAGE, Rows};
 use super::seeds::RecentSeeds;
@@ -49,6 +50,8 @@ pub(super) struct Audit<'a> {
     /// The fingerprint of the leaves that were compared with records.
     pub compared: Fingerprint,
     pub seeds: RecentSeeds,
+    /// The current table's decks that do not open, and that an earlier audit may have opened.
+    pub possibly_lost_decks: LostDecks,
     pub deferred: DeferredChecks,
     /// The number of log differences that this job has found.
     log_findings: u64,
@@ -59,6 +62,7 @@ pub(super) struct Audit<'a> {
 /// The records that can be judged only after the whole replay, and the evidence that may excuse them.
 #[derive(Default)]
 pub(super) struct DeferredChecks {
+    pub lost_decks: LostDecks,
     /// The records that lie inside a suspension.
     pub suspended: Vec<PlayerRecord>,
     pub misdated: Vec<MisdatedRecord>,
@@ -86,6 +90,7 @@ impl<'a> Audit<'a> {
             hashed,
             compared,
             seeds: RecentSeeds::default(),
+            possibly_lost_decks: LostDecks::default(),
             deferred: DeferredChecks::default(),
             log_findings: 0,
             hands_since_yield: 0,
@@ -105,6 +110,7 @@ impl<'a> Audit<'a> {
 
     /// Merges the results of a finished job into this audit.
     pub fn merge(&mut self, mut part: Audit<'_>) {
+        self.deferred.lost_decks.merge(std::mem::take(&mut part.deferred.lost_decks));
         self.deferred.suspended.append(&mut part.deferred.suspended);
         self.deferred.misdated.append(&mut part.deferred.misdated);
         self.deferred.clock_steps.append(&mut part.deferred.clock_steps);

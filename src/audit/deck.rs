@@ -79,10 +79,17 @@ impl<'a> Audit<'a> {
             {
                 self.check_seed_reuse(&at, deck);
             }
-            let opened = deck.and_then(|(_, deck)| decrypt_deck(keys, &stored, bond, deck));
+
+            let opened = deck.clone().and_then(|(_, deck)| decrypt_deck(keys, &stored, bond, deck));
+            match (&opened, deck) {
+                (Ok(Some(_)), _) => self.note_opened_deck(table, stored.number),
+                (Ok(None), Ok((_, deck))) => self.note_deck_without_key(table, &stored, deck),
+                _ => {}
+            }
             let is_opened = keys.is_some() && !matches!(opened, Ok(None));
             self.report.coverage.opened_decks += u64::from(is_opened);
             opened_in_baseline += u64::from(is_opened && is_in_baseline);
+
             match opened {
                 Err(what) => self.add_finding(Finding::Deck { at, what }),
                 // Skip open hands, because a finding could reveal something about hidden cards to a player.

@@ -8,6 +8,7 @@ use parking_lot::Mutex;
 use super::baselines::{Baselines, StaffRecordVersion, TableBaseline, WalletBaseline};
 use super::context::Audit;
 use super::log::LeafSeries;
+use super::lost_decks::OpenedDecks;
 use super::{Finding, Place};
 use crate::engine::PlayerId;
 use crate::evidence::Frontier;
@@ -45,16 +46,17 @@ pub(super) struct NextBaselines {
     /// The lowest ID among the finished hands that were checked.
     pub first_hand: Option<HandId>,
     pub staff: BTreeMap<u64, Vec<StaffRecordVersion>>,
+    pub opened_decks: BTreeMap<TableId, OpenedDecks>,
 }
 
 impl NextBaselines {
     pub fn into_baselines(self) -> Option<Baselines> {
-        let NextBaselines { log, mut tables, mut wallets, staff, .. } = self;
+        let NextBaselines { log, mut tables, mut wallets, staff, opened_decks, .. } = self;
         // Drop the tables and wallets that have no leaf under the log's stored head yet, because a failover may still
         // lose them.
         tables.retain(|_, baseline| *baseline != TableBaseline::default());
         wallets.retain(|_, baseline| *baseline != WalletBaseline::default());
-        Some(Baselines { log: log?, tables, wallets, staff })
+        Some(Baselines { log: log?, tables, wallets, staff, opened_decks })
     }
 }
 

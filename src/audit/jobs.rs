@@ -73,6 +73,7 @@ impl Audit<'_> {
         let months = months::check_partitions_exist(self.store, months::ALL_HANDS).await;
         self.report_if_corrupt(&Place::default(), months)?;
         self.check_all_tables().await?;
+        self.report_lost_decks();
         self.check_all_wallets().await?;
         self.report_missing_rows();
         let mut jobs = if self.reads_all_hands() { vec![Job::Envelopes, Job::Orphans] } else { Vec::new() };

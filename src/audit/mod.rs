@@ -17,6 +17,7 @@ mod hand_columns;
 mod incremental;
 mod jobs;
 mod log;
+mod lost_decks;
 mod report;
 mod reports;
 mod resume;
@@ -31,6 +32,7 @@ use parking_lot::Mutex;
 
 pub(crate) use baselines::{CHECKS_VERSION, MIN_CHECKS_VERSION, StaffRecordVersion, TableBaseline, WalletBaseline};
 pub use finding::{Finding, Place};
+pub(crate) use lost_decks::{LOST_DECKS, OpenedDecks};
 #[doc(hidden)]
 pub use report::{Coverage, LogFinding, Report, Scope, Witness};
 #[doc(hidden)]
@@ -41,7 +43,7 @@ use crate::ledger::TableId;
 use crate::record::Hash;
 use crate::store::{Store, StoreError};
 use context::Audit;
-use incremental::IncrementalAudit;
+use incremental::{IncrementalAudit, NextBaselines};
 use log::LogSnapshot;
 
 /// Counts of what an audit has checked so far.
@@ -139,7 +141,8 @@ pub async fn check_since(
     extent: Extent,
     on_progress: &mut (dyn FnMut(Progress) + Send),
 ) -> (Report, Result<Option<Baselines>, StoreError>) {
-    let since = IncrementalAudit { earlier, extent, next_baselines: Mutex::default() };
+    let next = NextBaselines { opened_decks: earlier.opened_decks.clone(), ..NextBaselines::default() };
+    let since = IncrementalAudit { earlier, extent, next_baselines: Mutex::new(next) };
     let (report, result) = Box::pin(run_audit(store, scope, Some(&since), on_progress)).await;
     (report, result.map(|_| since.next_baselines.into_inner().into_baselines()))
 }

@@ -45,6 +45,8 @@ pub struct Report {
     /// The warnings that are always listed: about records inside a suspension, and about late transfers, because the
     /// time at which a transfer was stored determines its day in the books.
     pub(super) uncapped_warnings: Vec<String>,
+    /// Whether any deck was decrypted and found intact. `coverage` also counts damaged decks as opened.
+    pub(crate) has_intact_deck: bool,
     /// Statistics on how much the audit could verify.
     pub coverage: Coverage,
 }
@@ -122,7 +124,8 @@ impl Report {
 
     /// Merges the report of one job into this report, except for its progress counts.
     pub(super) fn merge(&mut self, part: Report) {
-        let Report { records, currencies, log, warnings, late_records, uncapped_warnings, coverage } = part;
+        let Report { records, currencies, log, warnings, late_records, uncapped_warnings, has_intact_deck, coverage } =
+            part;
         self.records.chips += records.chips;
         for (currency, chips) in currencies {
             self.add_chips(&currency, chips);
@@ -132,6 +135,7 @@ impl Report {
         self.add_warnings(warnings);
         self.add_late_record_warnings(late_records);
         self.uncapped_warnings.extend(uncapped_warnings);
+        self.has_intact_deck |= has_intact_deck;
         let sum = &mut self.coverage;
         sum.is_hashed |= coverage.is_hashed;
         sum.checkpoints += coverage.checkpoints;

@@ -169,6 +169,7 @@ impl Audit<'_> {
         }
         self.check_suspect_timeouts(&mut replay.since_deal);
         replay.baseline.opened_decks += self.check_decks(id, std::mem::take(&mut replay.pending_decks)).await?;
+        self.compare_deck_count(id);
         (replay.baseline.logged_record, replay.baseline.logged_hand) = (record_leaves.logged, hand_leaves.logged);
         self.finish_sequence(record_leaves, None).await?;
         self.finish_sequence(hand_leaves, replay.open).await?;

@@ -70,7 +70,7 @@ Checks that:
 - the reports of rake, results and sessions match the records,
 - the suspensions follow from their cases, and no suspended player bought in, sat in or made a blocked withdrawal,
 - with the deck keys, every deck matches its commitment, and no seed was used twice,
-- with --state, no staff record has changed.
+- with --state, no staff record has changed, and the deck keys still open every deck that opened before.
 Each finding is printed on one line. The summary lists what was not checked. The database is not modified.
 The chip total in the last line covers the default currency. Each other currency gets a separate line.
 
@@ -82,8 +82,8 @@ If a finding has an explanation but cannot be fixed, run once with --acknowledge
 
 An SQLite file can be checked while a service is using it.
 
-Exit codes: 0 no findings, 1 findings, 2 wrong usage, a checkpoint or state file that cannot be used, or a database or
-service that is not set up for this check, 3 the database or the service is unavailable."
+Exit codes: 0 no findings, 1 findings, 2 wrong usage, a checkpoint or state file that cannot be used, deck keys that
+open no deck, or a database or service that is not set up for this check, 3 the database or the service is unavailable."
 )]
 pub(in crate::cli) struct Options {
     // This field must come first, because parsing the other fields removes their values from `ArgMatches`.
@@ -263,6 +263,7 @@ async fn check_database(
     outcome.print_findings(args.json);
     let has_lost_reports = result?;
     let code = outcome.print_summary(args, external, scope.keys.is_some());
+    outcome.ensure_keys_fit(scope.keys.is_some())?;
     anyhow::ensure!(
         !has_lost_reports || !outcome.findings.is_empty(),
         "this check could not compare the reports with the records, although an earlier check compared the reports. \
@@ -337,8 +338,10 @@ async fn check_via_service(address: &Address, options: &Options, checkpoints: &C
     outcome.print_findings(options.args.json);
     let (summary, records) = result?.context("the service ended the check without a summary")?;
     let chips = summary.total_chips.into();
-    let outcome = CheckOutcome { summary, records, chips, ..outcome };
+    let has_opened_deck = summary.coverage.is_some_and(|coverage| coverage.opened_deck_count > 0);
+    let outcome = CheckOutcome { summary, records, has_opened_deck, chips, ..outcome };
     let code = outcome.print_summary(&options.args, checkpoints, check_decks);
+    outcome.ensure_keys_fit(check_decks)?;
     // An older service ignores unknown request fields. Detect that, because exit code 0 would otherwise claim success
     // for checks that never ran.
     let compared = summary.coverage.map(|coverage| coverage.checkpoint_count);

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::ReconcileArgs;
 use super::checkpoints::Checkpoints;
-use super::saved_findings::MAX_FINDINGS;
+use super::saved_findings::{MAX_FINDINGS, is_about_lost_decks};
 use crate::audit::{Extent, Report, SEED_DAYS};
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::grpc::audit_coverage::{AuditInputs, applicable_lines, describe_completed_checks, pluralise};
@@ -21,6 +21,7 @@ pub(super) struct CheckOutcome {
     pub warnings: Vec<String>,
     pub summary: pb::ReconcileSummary,
     pub records: u64,
+    pub has_opened_deck: bool,
     /// The total chips in the default currency. `summary` has this total too, but only as a 64-bit number.
     pub chips: i128,
     /// The total chips in each currency other than the default.
@@ -139,10 +140,24 @@ impl CheckOutcome {
             warnings: report.warnings.clone(),
             summary,
             records: report.records.progress.records,
+            has_opened_deck: report.has_intact_deck,
             chips: report.records.chips,
             currencies: report.currencies.clone(),
             ..CheckOutcome::default()
         }
+    }
+
+    /// Fails if decks were tried and the keys opened none. Findings take precedence, except for those that wrong keys
+    /// cause.
+    pub fn ensure_keys_fit(&self, has_keys: bool) -> anyhow::Result<()> {
+        let lacks_key = self.summary.coverage.is_some_and(|it| it.opened_deck_count < self.summary.hand_count);
+        if has_keys && lacks_key && !self.has_opened_deck && self.findings.iter().all(is_about_lost_decks) {
+            anyhow::bail!(
+                "the deck keys opened none of the decks that this check tried. `razz-dealer keys list` shows which \
+                 keys the decks need. If nobody has those keys, treat the decks as destroyed"
+            );
+        }
+        Ok(())
     }
 
     pub fn print_findings(&self, as_json: bool) {

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::finding_hash;
 use super::outcome::{Acknowledged, CheckOutcome};
 use super::state::CompletedRun;
-use crate::audit::{Extent, REBUILD_REPORTS, Scope};
+use crate::audit::{Extent, LOST_DECKS, REBUILD_REPORTS, Scope};
 use crate::pb::{self, FindingType};
 use crate::store::{Store, StoreError};
 
@@ -81,8 +81,8 @@ impl SavedFindings {
         let mut new: BTreeSet<&str> = outcome.findings.iter().map(|finding| finding.text.as_str()).collect();
         // Only a full check clears findings. An incremental check does not read old leaves, so it cannot distinguish a
         // repair from a record that was rewritten together with its leaf.
-        let is_covered = |needs: RequiredCoverage| run.extent == Extent::Full && needs.is_met_by(&outcome.summary);
-        self.0.retain(|saved| new.remove(saved.finding.text.as_str()) || !is_covered(saved.needs));
+        let is_covered = |saved: &SavedFinding| run.extent == Extent::Full && saved.is_covered_by(run.scope, outcome);
+        self.0.retain(|saved| new.remove(saved.finding.text.as_str()) || !is_covered(saved));
         let room = MAX_FINDINGS.saturating_sub(self.0.iter().filter(|saved| saved.acknowledgement.is_none()).count());
         let mut added = outcome.findings.iter().filter(|finding| new.remove(finding.text.as_str()));
         for finding in added.by_ref().take(room) {
@@ -176,6 +176,12 @@ impl SavedFinding {
         self.finding.text == OVERFLOW_TEXT
     }
 
+    /// Whether a full check would have repeated this finding if it still applied.
+    fn is_covered_by(&self, scope: &Scope, outcome: &CheckOutcome) -> bool {
+        // The state file remembers which decks have opened, so a check with any key reports all that are still lost.
+        if is_about_lost_decks(&self.finding) { scope.keys.is_some() } else { self.needs.is_met_by(&outcome.summary) }
+    }
+
     fn check_acknowledgeable(&self, run: &CompletedRun<'_>) -> anyhow::Result<()> {
         if matches!(self.finding.r#type(), FindingType::Log | FindingType::Checkpoint) {
             bail!("the finding is about the signed log or a checkpoint, and later checks need both to be intact");
@@ -236,6 +242,10 @@ impl RequiredCoverage {
             RequiredCoverage::Checkpoint(size) => format!("--full with a --checkpoint of size {size} or more"),
         }
     }
+}
+
+pub(super) fn is_about_lost_decks(finding: &pb::Finding) -> bool {
+    finding.r#type() == FindingType::Deck && finding.text.contains(LOST_DECKS)
 }
 
 pub(super) fn parse_id(text: &str) -> Result<String, String> {

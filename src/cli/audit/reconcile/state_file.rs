@@ -1,6 +1,7 @@
 //! Reads and writes the file of `--state`. It consists of JSON lines: the first is a header, and the last is a
 //! checksum.
 
+use std::collections::BTreeMap;
 use std::fs::{File, TryLockError};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -13,7 +14,9 @@ use uuid::Uuid;
 
 use super::saved_findings::SavedFinding;
 use super::state::{HouseIdentity, State};
-use crate::audit::{CHECKS_VERSION, Extent, MIN_CHECKS_VERSION, StaffRecordVersion, TableBaseline, WalletBaseline};
+use crate::audit::{
+    CHECKS_VERSION, Extent, MIN_CHECKS_VERSION, OpenedDecks, StaffRecordVersion, TableBaseline, WalletBaseline,
+};
 use crate::cli::files::{self, AtomicFile};
 use crate::cli::output::warn;
 use crate::engine::PlayerId;
@@ -38,6 +41,9 @@ enum Line {
         has_compared_reports: bool,
         leaves: u64,
         subtrees: Vec<String>,
+        /// By table ID. This is in the header because versions up to 0.4.0 ignore an unknown field, but reject an
+        /// unknown line.
+        decks: Option<BTreeMap<String, OpenedDecks>>,
     },
     Finding(SavedFinding),
     Table(String, Box<TableBaseline>),
@@ -123,6 +129,7 @@ fn encode(
         has_compared_reports: *has_compared_reports,
         leaves: baselines.log.size(),
         subtrees: baselines.log.subtrees().iter().map(ToString::to_string).collect(),
+        decks: Some(baselines.opened_decks.iter().map(|(id, decks)| (id.to_string(), decks.clone())).collect()),
     };
     let findings = findings.0.iter().cloned().map(Line::Finding);
     let tables = baselines.tables.iter().map(|(id, baseline)| Line::Table(id.to_string(), Box::new(*baseline)));
@@ -147,16 +154,19 @@ fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
     let mut lines = text.trim().lines();
     let Some(Line::Sha256(sum)) = lines.next_back().and_then(parse) else { return Err(damaged()) };
     let header = (sum == checksum(lines.clone())).then(|| lines.next().and_then(parse)).flatten();
-    let Some(Line::RazzAuditState { checks, house, last_full_check, has_compared_reports, leaves, subtrees }) = header
+    let Some(Line::RazzAuditState { checks, house, last_full_check, has_compared_reports, leaves, subtrees, decks }) =
+        header
     else {
         return Err(damaged());
     };
+
     let is_current = (MIN_CHECKS_VERSION..=CHECKS_VERSION).contains(&checks);
     ensure!(
         is_current || extent == Extent::Full,
         "the file cannot be used for an incremental check, because it was written by version {checks} of the checks \
          and this program has version {CHECKS_VERSION}: add --full"
     );
+
     let subtrees: Option<Vec<TreeHash>> = subtrees.iter().map(|text| TreeHash::from_base64(text)).collect();
     let subtrees = subtrees.filter(|all| all.len() == leaves.count_ones() as usize).ok_or_else(damaged)?;
     let mut state = State { house, last_full_check, has_compared_reports, ..State::default() };
@@ -167,10 +177,7 @@ fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
             Some(Line::Staff(number, versions)) => _ = state.baselines.staff.insert(number, versions),
             _ if !is_current => {}
             Some(Line::Table(id, baseline)) => {
-                state
-                    .baselines
-                    .tables
-                    .insert(TableId(Uuid::parse_str(&id).map_err(|_| damaged())?.into_bytes()), *baseline);
+                state.baselines.tables.insert(parse_table_id(&id).ok_or_else(damaged)?, *baseline);
             }
             Some(Line::Wallet(key, baseline)) => {
                 state.baselines.wallets.insert(PlayerId::from_wallet_key(&key).ok_or_else(damaged)?, baseline);
@@ -178,10 +185,23 @@ fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
             _ => return Err(damaged()),
         }
     }
+
+    let tables = state.baselines.tables.iter();
+    state.baselines.opened_decks = match decks {
+        Some(decks) => {
+            let decks = decks.into_iter().map(|(id, decks)| Some((parse_table_id(&id)?, decks)));
+            decks.collect::<Option<_>>().ok_or_else(damaged)?
+        }
+        None => tables.filter_map(|(id, baseline)| Some((*id, OpenedDecks::from_count(baseline)?))).collect(),
+    };
     if checks == 1 {
         state.findings.upgrade_from_version_1();
     }
     Ok(state)
+}
+
+fn parse_table_id(text: &str) -> Option<TableId> {
+    Uuid::parse_str(text).ok().map(|id| TableId(id.into_bytes()))
 }
 
 /// Computes a checksum of the lines without their line endings, which may be converted when the file is copied.

@@ -12,6 +12,7 @@ mod forged;
 mod incremental;
 mod late;
 mod log;
+mod lost_decks;
 mod owner;
 mod played_db;
 mod populated_db;

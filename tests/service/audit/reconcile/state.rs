@@ -21,8 +21,8 @@ use super::owner::{DbOwner, history, signer};
 pub struct AuditedDb {
     pub owner: DbOwner,
     pub honest: ForgedDb,
-    folder: TempDir,
-    state: PathBuf,
+    pub folder: TempDir,
+    pub state: PathBuf,
 }
 
 impl AuditedDb {
