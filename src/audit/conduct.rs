@@ -36,8 +36,9 @@ pub(super) struct ActivitySinceDeal {
     /// The seats that have missed two turns in a row.
     missed_turns: SeatSet,
     suspect_timeouts: Vec<SuspectTimeout>,
-    /// The latest timestamps seen. Unlike the other fields, this one carries over from one deal to the next.
-    pub order: Timelines,
+    /// The latest signed times, and the latest values of `stored_at`. Unlike the other fields, this one carries over
+    /// from one deal to the next.
+    pub order: [Timelines; 2],
 }
 
 /// A time-out that is valid only if the table's records justify it.
@@ -64,12 +65,13 @@ impl ActivitySinceDeal {
     /// of this struct must be saved here too, unless it is needed only while the hand itself is checked.
     pub fn to_baseline(&self) -> ConductBaseline {
         let micros = |time: Option<Micros>| time.map(|time| time.0);
+        let [signed, _] = self.order;
         ConductBaseline {
             moved_at: micros(self.last_record_at),
             pause_ms: self.pause_ms,
             missed_turns: self.missed_turns.iter().map(|seat| 1_u16 << seat.number()).sum(),
-            hands_time: micros(self.order.hands.0),
-            table_time: micros(self.order.table.0),
+            hands_time: micros(signed.hands.0),
+            table_time: micros(signed.table.0),
         }
     }
 
@@ -80,7 +82,8 @@ impl ActivitySinceDeal {
             last_record_at: baseline.moved_at.map(Micros),
             pause_ms: baseline.pause_ms,
             missed_turns: Seat::all().filter(|seat| baseline.missed_turns & (1 << seat.number()) != 0).collect(),
-            order: Timelines { hands, table },
+            // The signed times also serve as `stored_at`, because the earlier audit has reported any difference.
+            order: [Timelines { hands, table }; 2],
             // The earlier audit has already checked this hand's actions and time-outs, so these fields are not needed.
             began_at: Micros::default(),
             is_damaged: false,

@@ -4,6 +4,7 @@ use std::fmt::Display;
 
 use parking_lot::Mutex;
 
+use super::clock_steps::{ClockEvidence, ClockStep};
 use super::exclusions::PlayerRecord;
 use super::incremental::IncrementalAudit;
 use super::log::{Fingerprint, LogSnapshot};
@@ -12,9 +13,9 @@ use super::reports::Comparison;
 use super::rows::{PAGE, Rows};
 use super::seeds::RecentSeeds;
 use super::staff::StaffHistory;
-use super::times::{ClockStep, MisdatedRecord};
+use super::times::MisdatedRecord;
 use super::{Finding, LogFinding, Place, Progress, Report, Scope, Witness};
-use crate::record::{Micros, Origin, Sealed, Stream, Tip};
+use crate::record::{Origin, Sealed, Stream, Tip};
 use crate::replay::Wrong;
 use crate::store::{LogAudit, Store, StoreError, StoredRecord};
 
@@ -66,10 +67,9 @@ pub(super) struct DeferredChecks {
     /// The records that lie inside a suspension.
     pub suspended: Vec<PlayerRecord>,
     pub misdated: Vec<MisdatedRecord>,
-    /// The steps of the clock that signed timestamps show.
+    pub clock: ClockEvidence,
+    /// The confirmed steps of the clock, which `excuse_clock_steps` derives from `clock`.
     pub clock_steps: Vec<ClockStep>,
-    /// The signed timestamps that differ from the time at which their record was stored.
-    pub unconfirmed_times: Vec<Micros>,
 }
 
 impl<'a> Audit<'a> {
@@ -113,8 +113,7 @@ impl<'a> Audit<'a> {
         self.deferred.lost_decks.merge(std::mem::take(&mut part.deferred.lost_decks));
         self.deferred.suspended.append(&mut part.deferred.suspended);
         self.deferred.misdated.append(&mut part.deferred.misdated);
-        self.deferred.clock_steps.append(&mut part.deferred.clock_steps);
-        self.deferred.unconfirmed_times.append(&mut part.deferred.unconfirmed_times);
+        self.deferred.clock.append(&mut part.deferred.clock);
         self.hashed.merge(part.hashed);
         self.compared.merge(part.compared);
         self.report.merge(part.finish());

@@ -5,8 +5,9 @@
 //! order. Such a record is therefore a finding only if neither can explain it, and otherwise a warning.
 
 use super::cases::{Cases, Suspension};
+use super::clock_steps::ClockStep;
 use super::context::Audit;
-use super::times::{CLOCK_GAP, ClockStep};
+use super::times::CLOCK_GAP;
 use super::{Finding, Place};
 use crate::engine::{Opening, TableEvent};
 use crate::history::rfc3339;

@@ -51,7 +51,8 @@ impl Audit<'_> {
             let cuts =
                 cut.get_or_insert_with(|| CutCheck::new(row.record.hash, hand.opening())).check_events(&record.events);
             activity.observe_hand_record(hand, &record);
-            self.warn_if_out_of_order(&at, record.origin.at, activity.order.check_hand_time(&record));
+            let times = [record.origin.at, row.stored_at];
+            self.check_order(&at, &mut activity.order, times, |order, time| order.check_hand_time(&record, time));
             self.compare_origin(&at, &record.origin, row);
             match &mut cards {
                 Some(cards) => cards.take(&record),

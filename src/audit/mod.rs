@@ -6,6 +6,7 @@
 
 mod baselines;
 mod cases;
+mod clock_steps;
 mod conduct;
 mod context;
 mod currency;

@@ -19,33 +19,6 @@ use crate::world::World;
 /// The tolerance for comparing two times, in microseconds. A larger difference causes a warning or a finding.
 pub(super) const CLOCK_GAP: u64 = 5_000_000;
 
-/// Evidence that the clock was set back: a record has the time `to`, although one before it has the later time `from`.
-#[derive(Clone, Copy)]
-pub(super) struct ClockStep {
-    pub from: Micros,
-    pub to: Micros,
-}
-
-impl ClockStep {
-    /// Returns the step that `anomaly` shows, if any. `time` is the timestamp of the record that has the anomaly.
-    fn from_anomaly(time: Micros, anomaly: TimingAnomaly) -> Option<ClockStep> {
-        let TimingAnomaly::Backwards { by } = anomaly else { return None };
-        Some(ClockStep { from: by.after(time), to: time })
-    }
-
-    /// Returns the length of the step in microseconds.
-    pub const fn length(self) -> u64 {
-        self.from.0.abs_diff(self.to.0)
-    }
-
-    /// Whether this step can explain the gap between a record's two times. A step looks shorter than it was, because
-    /// time passes between its two records. It therefore needs to cover only half of the gap.
-    fn explains(self, signed_at: Micros, stored_at: Micros) -> bool {
-        let overlaps = self.to <= signed_at.max(stored_at) && self.from >= signed_at.min(stored_at);
-        overlaps && self.length() >= signed_at.0.abs_diff(stored_at.0) / 2
-    }
-}
-
 /// A record whose `stored_at` is a finding, unless the clock was set back.
 pub(super) struct MisdatedRecord {
     at: Place,
@@ -68,7 +41,7 @@ impl Audit<'_> {
     /// Compares `time` with `stored_at`. Reports a late write as a warning, and any other mismatch as a finding.
     pub(super) fn compare_time(&mut self, at: &Place, time: Micros, stored_at: Micros) {
         let Some(seconds) = seconds_between(time, stored_at) else { return };
-        self.deferred.unconfirmed_times.push(time);
+        self.deferred.clock.add_mismatch(time, stored_at);
         if !is_stored_later(time, stored_at) || self.is_in_future(stored_at) {
             self.deferred.misdated.push(MisdatedRecord { at: at.clone(), time, stored_at, seconds });
             return self.add_finding(Finding::Time { at: at.clone(), seconds });
@@ -82,12 +55,10 @@ impl Audit<'_> {
     /// Turns the findings of `compare_time` that a step of the clock explains into warnings. Call this after all
     /// records have been replayed, because a later record or another stream can show the step.
     pub(super) fn excuse_clock_steps(&mut self) {
-        // A step counts only if the database confirms both of its times. Otherwise a dealer could fake one by signing a
-        // wrong time, and a misdated record would excuse itself.
-        let unconfirmed: BTreeSet<Micros> = self.deferred.unconfirmed_times.drain(..).collect();
-        self.deferred.clock_steps.retain(|step| !unconfirmed.contains(&step.from) && !unconfirmed.contains(&step.to));
+        self.deferred.clock_steps = std::mem::take(&mut self.deferred.clock).into_confirmed_steps();
         let mut excused = std::mem::take(&mut self.deferred.misdated);
         excused.retain(|it| self.deferred.clock_steps.iter().any(|step| step.explains(it.time, it.stored_at)));
+
         let keys: BTreeSet<_> = excused.iter().map(|it| (it.at.to_string(), it.seconds)).collect();
         self.report.records.findings.retain(
             |finding| !matches!(finding, Finding::Time { at, seconds } if keys.contains(&(at.to_string(), *seconds))),
@@ -148,20 +119,20 @@ pub(super) struct Timelines {
 }
 
 impl Timelines {
-    /// Checks a hand record's timestamp. A deal must come after the previous hand and the previous table record, and
+    /// Checks a hand record's `time`. A deal must come after the previous hand and the previous table record, and
     /// before the next table record.
-    pub fn check_hand_time(&mut self, record: &HandRecord) -> Option<TimingAnomaly> {
+    pub fn check_hand_time(&mut self, record: &HandRecord, time: Micros) -> Option<TimingAnomaly> {
         if record.start.is_none() {
-            return self.hands.observe_timestamp(record.origin.at);
+            return self.hands.observe_timestamp(time);
         }
         self.hands = self.hands.max(self.table);
-        let step_back = self.hands.observe_timestamp(record.origin.at);
+        let step_back = self.hands.observe_timestamp(time);
         self.table = self.hands;
         step_back
     }
 
-    /// Checks a table record's timestamp. Some events must also come after the end of the table's latest hand.
-    pub fn check_table_time(&mut self, latest: &Hand, record: &TableRecord) -> Option<TimingAnomaly> {
+    /// Checks a table record's `time`. Some events must also come after the end of the table's latest hand.
+    pub fn check_table_time(&mut self, latest: &Hand, record: &TableRecord, time: Micros) -> Option<TimingAnomaly> {
         let needs_end = match record.event {
             TableEvent::DeckOpened { hand, .. } => hand == latest.number(),
             TableEvent::SeatLeft { seat, .. } => latest.player(seat).is_some(),
@@ -171,15 +142,23 @@ impl Timelines {
         if needs_end {
             self.table = self.table.max(std::mem::take(&mut self.hands));
         }
-        self.table.observe_timestamp(record.origin.at)
+        self.table.observe_timestamp(time)
     }
 }
 
 impl Audit<'_> {
-    /// Warns if the record with the timestamp `time` is older than the one before it.
-    pub(super) fn warn_if_out_of_order(&mut self, at: &Place, time: Micros, step_back: Option<TimingAnomaly>) {
+    /// Calls `observe` with each of a record's two times and its timeline: first the signed time, and then `stored_at`.
+    /// Warns if the signed time is earlier than that of a record before it.
+    pub(super) fn check_order<T>(
+        &mut self,
+        at: &Place,
+        [signed, stored]: &mut [T; 2],
+        [signed_at, stored_at]: [Micros; 2],
+        observe: impl Fn(&mut T, Micros) -> Option<TimingAnomaly>,
+    ) {
+        let step_back = observe(signed, signed_at);
+        self.deferred.clock.add_steps([signed_at, stored_at], [step_back, observe(stored, stored_at)]);
         if let Some(step_back) = step_back {
-            self.deferred.clock_steps.extend(ClockStep::from_anomaly(time, step_back));
             self.warn(at, &format!("{step_back}. {CLOCK_SET_BACK}"));
         }
     }

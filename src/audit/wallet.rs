@@ -59,10 +59,10 @@ impl Audit<'_> {
         let seq = |stored: &StoredTransfer| stored.stored.record.seq.0;
         let mut transfers = Rows::new(done, PAGE, seq, |after, limit| store.transfers(&all, Some(Seq(after)), limit));
         let last = row.map_or(u64::MAX, |row| row.tip.seq.0);
-        let mut timeline = LatestTimestamp(baseline.time.map(Micros));
+        let mut timelines = [LatestTimestamp(baseline.time.map(Micros)); 2];
         let mut leaves = self.leaf_sequence(LeafSeries::Wallet(player.clone()), done);
         while let Some(next) = self.next_row(&at, &mut transfers, |next| seq(next) <= last).await? {
-            self.replay_transfer(&at, &mut wallet, &mut timeline, &next);
+            self.replay_transfer(&at, &mut wallet, &mut timelines, &next);
             let Sealed { seq, hash, .. } = next.stored.record;
             self.compare_with_table(at.record(seq), &next).await?;
             self.compare_with_leaf(
@@ -71,7 +71,8 @@ impl Audit<'_> {
             )
             .await?;
             if leaves.is_logged(seq.0) {
-                let time = timeline.0.map(|time| time.0);
+                let [signed, _] = timelines;
+                let time = signed.0.map(|time| time.0);
                 *baseline = WalletBaseline { logged: leaves.logged, balance: wallet.balance.units(), time };
             }
         }
@@ -128,7 +129,7 @@ impl Audit<'_> {
         &mut self,
         at: &Place,
         wallet: &mut PlayedWallet,
-        timeline: &mut LatestTimestamp,
+        timelines: &mut [LatestTimestamp; 2],
         next: &StoredTransfer,
     ) {
         self.count_record();
@@ -137,7 +138,8 @@ impl Audit<'_> {
             Ok(record) => {
                 let at = at.record(sealed.seq);
                 self.compare_origin(&at, &record.origin, &next.stored);
-                self.warn_if_out_of_order(&at, record.origin.at, timeline.observe_timestamp(record.origin.at));
+                let times = [record.origin.at, next.stored.stored_at];
+                self.check_order(&at, timelines, times, LatestTimestamp::observe_timestamp);
                 self.note_withdrawal(&at, &record, next.stored.stored_at);
                 // Take the reference from the record, because the row has no column for it.
                 let copy = Transfer { reference: record.transfer.reference.clone(), ..next.transfer.clone() };

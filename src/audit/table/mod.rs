@@ -262,8 +262,10 @@ impl Audit<'_> {
                 // from its wallet's key.
                 let expected = currency_transfer(currency, replay.id, sealed.seq, &record.event);
                 self.compare_stored_value(&at, "its transfer", &format_list(&moved), &format_list(&expected));
-                let step_back = replay.since_deal.order.check_table_time(table.table.hand(), &record);
-                self.warn_if_out_of_order(&at, record.origin.at, step_back);
+                let times = [record.origin.at, stored.stored_at];
+                self.check_order(&at, &mut replay.since_deal.order, times, |order, time| {
+                    order.check_table_time(table.table.hand(), &record, time)
+                });
                 let before = replay.table.replace(table).map(|before| before.table);
                 let own = transfers.iter().find(|stored| Some(&stored.transfer) == expected.as_ref());
                 self.note_table_record(&at, &record, stored.stored_at, own);

@@ -3,6 +3,7 @@
 
 mod acknowledged;
 mod checkpoints;
+mod clock_steps;
 mod columns;
 mod command_and_rpc;
 mod concurrent_play;
