@@ -32,6 +32,8 @@ pub(super) struct PlayerRecord {
     stored_at: Micros,
     /// For a new seat at a tournament table, the sequence number of its buy-in in the player's wallet.
     tournament_buy_in: Option<Seq>,
+    /// For a deal, the times of the player's later hands at the same table and in the same suspension.
+    later_deals: Vec<Micros>,
 }
 
 impl PlayerRecord {
@@ -41,6 +43,18 @@ impl PlayerRecord {
         // The database stamps both the row and the staff records, so those times need no tolerance.
         let contains = |it: &Suspension| it.contains(self.stored_at, 0) || it.contains(self.signed_at, CLOCK_GAP);
         cases.suspensions(self.check.player.as_str(), forbids).into_iter().find(contains)
+    }
+
+    /// Returns a sentence about the later hands, or nothing if there are none.
+    fn describe_later_deals(&self, suspension: Suspension) -> String {
+        // The suspension may have ended since these hands were noted.
+        let inside = self.later_deals.iter().filter(|time| suspension.contains(**time, CLOCK_GAP));
+        let Some(last) = inside.clone().max() else { return String::new() };
+        format!(
+            " That was the first of {} such hands, and the last was dealt at {}.",
+            inside.count() + 1,
+            rfc3339(*last)
+        )
     }
 
     fn verdict(&self, kind: StaffKind, last_table_record: Option<Vec<u8>>) -> SuspensionVerdict {
@@ -71,6 +85,7 @@ impl Audit<'_> {
             signed_at: record.origin.at,
             stored_at,
             tournament_buy_in,
+            later_deals: Vec::new(),
         });
     }
 
@@ -86,6 +101,7 @@ impl Audit<'_> {
             signed_at,
             stored_at,
             tournament_buy_in: None,
+            later_deals: Vec::new(),
         });
     }
 
@@ -100,13 +116,17 @@ impl Audit<'_> {
             else {
                 continue;
             };
-            // Report only the first record at each table, rather than every hand.
-            let is_reported = |earlier: &PlayerRecord| {
-                earlier.at.table == at.table
+
+            // Report the hands at each table together, rather than one by one.
+            let is_first_deal = |earlier: &&mut PlayerRecord| {
+                earlier.verb == DEALT_IN
+                    && earlier.at.table == at.table
                     && earlier.check.player == *player
                     && suspension.contains(earlier.signed_at, 0)
             };
-            if !self.deferred.suspended.iter().any(is_reported) {
+            if let Some(first) = self.deferred.suspended.iter_mut().find(is_first_deal) {
+                first.later_deals.push(dealt_at);
+            } else {
                 let check = SuspensionCheck::for_play(player, &opening.currency);
                 self.deferred.suspended.push(PlayerRecord {
                     at: Place { player: Some(check.wallet.clone()), ..at.clone() },
@@ -115,6 +135,7 @@ impl Audit<'_> {
                     signed_at: dealt_at,
                     stored_at: dealt_at,
                     tournament_buy_in: None,
+                    later_deals: Vec::new(),
                 });
             }
         }
@@ -155,7 +176,8 @@ impl Audit<'_> {
                 self.add_finding(Finding::Replay { at: entry.at, what });
             } else {
                 self.report.coverage.warnings += 1;
-                self.report.uncapped_warnings.push(format!("{}: {what}. {INNOCENT_CAUSE}", entry.at));
+                let later = entry.describe_later_deals(suspension);
+                self.report.uncapped_warnings.push(format!("{}: {what}.{later} {INNOCENT_CAUSE}", entry.at));
             }
         }
         Ok(())
@@ -187,10 +209,17 @@ impl Audit<'_> {
         let is_near = |step: &&ClockStep| time.0.abs_diff(time.clamp(step.to, step.from).0) <= MAX_UNRECORDED_ERROR;
         let longest_step = self.deferred.clock_steps.iter().filter(is_near).map(|step| step.length()).max();
         let margin = MAX_UNRECORDED_ERROR.saturating_add(longest_step.unwrap_or_default());
+
+        // If the suspension began just after a step, a record from before the step can seem that much further inside.
         // Other staff records are no evidence of a step, because the database's owner can append one with any time.
-        let began_after_step = self.staff.is_some_and(|staff| staff.out_of_order.contains(&suspension.number));
-        let was_clock_set_back = began_after_step || self.is_in_future(time);
-        !was_clock_set_back && [time, entry.stored_at].iter().all(|&time| suspension.contains(time, margin))
+        let own_step = self.staff.and_then(|staff| staff.steps.get(&suspension.number));
+        let start = own_step.map(|step| step.from).filter(|from| from.is_in_range()).unwrap_or(suspension.start);
+        let after_step = Suspension { start, ..suspension };
+
+        !self.is_in_future(time)
+            && [time, entry.stored_at]
+                .iter()
+                .all(|&time| suspension.contains(time, margin) && after_step.contains(time, MAX_UNRECORDED_ERROR))
     }
 
     /// Whether the player is still suspended, and still active at the record's cash table. No clock explains that. If

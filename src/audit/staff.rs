@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::baselines::StaffRecordVersion;
 use super::cases::Cases;
+use super::clock_steps::ClockStep;
 use super::context::Audit;
 use super::rows::{PAGE, Rows};
 use super::{Finding, Place};
@@ -18,8 +19,8 @@ use crate::store::staff::{StaffQuery, StaffRecord, StaffRequest};
 pub(super) struct StaffHistory {
     versions: BTreeMap<u64, StaffRecordVersion>,
     pub cases: Cases,
-    /// The numbers of the records whose time is earlier than that of a record before them.
-    pub out_of_order: BTreeSet<i64>,
+    /// The step of each record whose time is earlier than that of a record before it, by the record's number.
+    pub steps: BTreeMap<i64, ClockStep>,
 }
 
 impl StaffHistory {
@@ -47,7 +48,7 @@ impl Audit<'_> {
             let StaffRecord { number, at, request: StaffRequest { kind, subject, caller, .. }, .. } = &record;
             let validity = history.cases.apply(&record);
             let step_back = timeline.observe_timestamp(*at);
-            history.out_of_order.extend(step_back.map(|_| *number));
+            history.steps.extend(ClockStep::from_anomaly(*at, step_back).map(|step| (*number, step)));
             // An audit of one table needs the cases, but reports only on that table.
             if self.scope.only.is_none() {
                 if let Err(what) = validity {

@@ -9,6 +9,7 @@ mod command_and_rpc;
 mod concurrent_play;
 mod damage;
 mod decks;
+mod exclusions;
 mod forged;
 mod incremental;
 mod late;
