@@ -23,16 +23,29 @@ struct ClockReading {
     max_error: Duration,
 }
 
+impl ClockReading {
+    fn now(self) -> Micros {
+        Micros(self.at.0 + to_micros(self.since.elapsed()))
+    }
+
+    fn is_better_than(self, last: ClockReading) -> bool {
+        let last_error = last.max_error + last.since.elapsed() / DRIFT_DIVISOR;
+        let difference = Duration::from_micros(self.now().0.abs_diff(last.now().0));
+        // Beyond twice this reading's error, the old estimate is certain to be further from the database's time.
+        self.max_error <= last_error || difference > last_error + 2 * self.max_error
+    }
+}
+
 impl Clock {
     /// Sets the clock from a time that the database returned. `round_trip` must have been started when the query was
     /// sent. The database is assumed to have read its clock halfway through the round trip. A reading that is less
-    /// precise than the current estimate is ignored.
+    /// precise than the current estimate is ignored, unless it shows that the database's clock was set.
     pub fn set_from_database_time(&self, database_time: Micros, round_trip: Stopwatch) {
         let max_error = round_trip.elapsed() / 2;
         let new =
             ClockReading { at: Micros(database_time.0 + to_micros(max_error)), since: Stopwatch::start(), max_error };
         let mut last = self.0.lock();
-        if last.is_none_or(|last| max_error <= last.max_error + last.since.elapsed() / DRIFT_DIVISOR) {
+        if last.is_none_or(|last| new.is_better_than(last)) {
             *last = Some(new);
         }
     }
@@ -40,10 +53,24 @@ impl Clock {
     /// Returns the database's current time, or `None` if the clock has not been set yet.
     pub fn now(&self) -> Option<Micros> {
         let last = *self.0.lock();
-        last.map(|last| Micros(last.at.0 + to_micros(last.since.elapsed())))
+        last.map(ClockReading::now)
     }
 }
 
 fn to_micros(duration: Duration) -> i64 {
     i64::try_from(duration.as_micros()).unwrap_or(i64::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn slow_reading_is_used_only_if_the_clock_was_set() {
+        let last = ClockReading { at: Micros(0), since: Stopwatch::start(), max_error: Duration::ZERO };
+        for (minutes, is_used) in [(0, false), (1, false), (-1, false), (10, true), (-10, true)] {
+            let slow = ClockReading { at: Micros(minutes * 60_000_000), max_error: Duration::from_mins(1), ..last };
+            assert_eq!(slow.is_better_than(last), is_used, "{minutes} minutes");
+        }
+    }
 }
