@@ -4,10 +4,10 @@ use anyhow::{Context, anyhow};
 use jiff::Timestamp;
 
 use crate::cli::args::database::{self, Mode};
+use crate::cli::args::staff::{describe_stop, new_request_id};
 use crate::cli::args::times::Time;
 use crate::cli::args::{deck_keys, zone};
 use crate::cli::exit::{CLEAN, FINDING, UNAVAILABLE};
-use crate::cli::office::staff::{describe_stop, new_request_id};
 use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
 use crate::dealer::{Dealer, DealerError, Decks, OpenHand, RequestContext, RequestId, TableRequest, Waits};
 use crate::engine::{Rejection, Viewer};

@@ -7,6 +7,7 @@ pub(super) mod deck_keys;
 pub(super) mod error_hints;
 pub(super) mod file_kinds;
 pub(super) mod log_keys;
+pub(super) mod staff;
 pub(super) mod times;
 pub(super) mod verifier_keys;
 pub(super) mod zone;

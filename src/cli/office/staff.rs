@@ -7,12 +7,12 @@ use uuid::Uuid;
 use super::names::TableNames;
 use super::service::{Service, ServiceArgs};
 use crate::cli::args::parse_player;
+use crate::cli::args::staff::{describe_stop, new_request_id};
 use crate::cli::exit::CLEAN;
 use crate::cli::output::warn;
 use crate::engine::PlayerId;
 use crate::pb;
 use crate::text::escape_for_terminal;
-use crate::world::World;
 
 fn build_help(effect: &str, roles: &str) -> String {
     format!(
@@ -193,11 +193,6 @@ pub(in crate::cli) async fn run(change: StaffCommand) -> anyhow::Result<u8> {
     })
 }
 
-/// Describes the outcome of a request to stop play.
-pub(in crate::cli) const fn describe_stop(is_stopped: bool) -> &'static str {
-    if is_stopped { "play is stopped" } else { "play goes on, because it was resumed after this stop" }
-}
-
 pub(in crate::cli) async fn run_revocation(change: RevocationCommand) -> anyhow::Result<u8> {
     let request_id = new_request_id()?;
     Ok(match change {
@@ -276,11 +271,6 @@ fn print_cases(open: &[pb::OpenCase]) {
         let block = if case.block_withdrawals { ", blocks withdrawals" } else { "" };
         say!("  open case {}{block}: {}", escape_for_terminal(id), escape_for_terminal(&case.reason));
     }
-}
-
-pub(in crate::cli) fn new_request_id() -> anyhow::Result<String> {
-    let random: [u8; 32] = World::system().random()?;
-    Ok(hex::encode(random))
 }
 
 async fn resolve_table_id(service: &Service, id_or_name: &str) -> anyhow::Result<String> {
