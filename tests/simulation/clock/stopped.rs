@@ -14,11 +14,6 @@ async fn change_play(room: &mut Room, kind: StaffKind) {
     room.dealers.pop().flatten().expect("a dealer").stop_or_resume_play(&request).await.expect("a record");
 }
 
-fn count_table_reads(room: &Room) -> u64 {
-    let data = room.store.data();
-    data.records_read + data.position_reads
-}
-
 #[tokio::test]
 async fn open_hand_finishes_and_the_next_waits_without_reloads() {
     for restarts in [false, true] {
@@ -38,9 +33,13 @@ async fn open_hand_finishes_and_the_next_waits_without_reloads() {
         }
         room.wait(15_000).await;
 
-        let reads = count_table_reads(&room);
-        room.wait(60_000).await;
-        assert_eq!(count_table_reads(&room), reads);
+        for _ in 0..30 {
+            room.pause(2_000);
+            for dealer in room.dealers.iter().flatten() {
+                dealer.take_over_tables().await.expect("a search");
+                assert_eq!(dealer.do_due().await, 0, "a timer would load the table");
+            }
+        }
         assert_eq!(room.hand().await.view.number, 1);
 
         change_play(&mut room, Reopen).await;

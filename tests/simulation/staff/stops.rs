@@ -42,7 +42,8 @@ impl StaffSimulation {
             () = crash => {
                 self.fleet.restart(self.random_below(8));
                 let is_unfinished = (self.clock().hold == ClockHold::NoStop) == (kind == Stop);
-                self.mark_covered(if kind == Stop { "unfinished stop" } else { "unfinished resumption" }, is_unfinished);
+                let case = if kind == Stop { "unfinished stop" } else { "unfinished resumption" };
+                self.mark_covered(case, is_unfinished);
             }
             response = self.call(async |dealer| dealer.stop_or_resume_play(&request).await) => {
                 assert_eq!(response.expect("a record").1, kind == Stop);
