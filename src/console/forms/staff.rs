@@ -104,7 +104,8 @@ pub const PAUSE: Form = Form {
 pub const RESUME: Form = Form {
     name: "resume",
     title: "Resume the tournament",
-    effect: "At all its tables, the level or break goes on with the time that it had left.",
+    effect: "At all its tables, the level or break goes on with the time that it had left. \
+             If all play is stopped, that happens when play resumes.",
     method: "ResumeTournament",
     subject: Subject::Table,
     fields: &[OPTIONAL_REASON],

@@ -133,6 +133,7 @@ pub fn hand_in_progress(table: &pb::Table) -> Option<&pb::Hand> {
 fn render_title(page: &PageContext, table: &pb::Table, settings: &pb::TableSettings) -> Markup {
     let id = table.table_id.as_str();
     let level = table.level.as_ref();
+    let is_stopped = table.play_stopped && is_open(table);
     let seconds = |time: prost_types::Duration| time.to_string().replace('s', " s");
     let form = |method, form, label| links::form_button(page, method, form, label, &[("table_id", id)]);
     html! {
@@ -140,6 +141,7 @@ fn render_title(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
             div.about {
                 h1 { (format::text(&format::table_name(id, Some(settings)))) }
                 p.muted {
+                    @if is_stopped { span.tag.warn { "Play is stopped" } " " }
                     @if table.closing && hand_in_progress(table).is_some() { span.tag.warn { "last hand" } " " }
                     @if settings.guests.is_some() { span.tag { "private" } " " }
                     "Razz " (format::stakes_and_level(settings, level))
@@ -158,14 +160,16 @@ fn render_title(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
                 @if settings.tournament.is_none() { (form("CollectRake", "collect-rake", "Collect rake")) }
                 @if is_open(table) {
                     @if paused_level(table).is_some() {
-                        (form("ResumeTournament", "resume", "Resume")) (form("PauseTournament", "pause", "Pause again"))
+                        (form("ResumeTournament", "resume", if is_stopped { "End any pause" } else { "Resume" }))
+                        (form("PauseTournament", "pause", if is_stopped { "Pause" } else { "Pause again" }))
                     } @else if level.is_some() { (form("PauseTournament", "pause", "Pause")) }
                     (form("UpdateTable", "change-table", "Settings")) (form("CloseTable", "close-table", "Close"))
                 }
             }
         }
-        @if table.play_stopped && is_open(table) {
-            (staff::stop_notice(page))
+        @if is_stopped {
+            // During a hand, the notice would move the action buttons.
+            @if hand_in_progress(table).is_none() { (staff::stop_notice(page)) }
         } @else if let Some(level) = paused_level(table) {
             p.notice.warn role="status" {
                 "The tournament is paused. Open hands play on. "
