@@ -73,6 +73,8 @@ pub(in crate::cli) async fn run(args: BotsArgs) -> anyhow::Result<u8> {
         }
         None => (create_bot_table(&mut client, &world, args.cut_time).await?, at_new_table),
     };
+    let is_stopped = client.server.get_server_info(pb::GetServerInfoRequest {}).await?.into_inner().play_stopped;
+
     if players < wanted {
         say!("There is no seat for more than {players} of the {wanted} bots.");
     }
@@ -80,6 +82,10 @@ pub(in crate::cli) async fn run(args: BotsArgs) -> anyhow::Result<u8> {
     let options = args.access.format_connection_options(&args.connect);
     say!("{bots} at table {table_id}. To watch: razz-dealer watch {table_id} {options}");
     say!("Press Ctrl-C to make them leave with their chips.");
+    if is_stopped {
+        say!("Play is stopped, so they wait until it resumes.");
+    }
+
     let plan = Plan { table_id, players, buy_in: args.buy_in, pace: args.pace };
     let bots = TableBots::new(client, plan, u64::from_be_bytes(world.random()?));
     let first = stop_signal()?;

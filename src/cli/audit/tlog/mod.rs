@@ -43,7 +43,7 @@ pub(in crate::cli) enum Tlog {
         after_help = "Run this command once for each log name. Never run it at every start of a dealer, because it \
                       signs whatever is in the database. If the key has already signed the stored checkpoint, nothing \
                       changes. With Postgres, dealers can keep running. With SQLite, stop the service first.\n\n\
-                      After a restore, also run `recover --void-dealt-before now` before any dealer starts."
+                      After a restore, run `recover --stop-play --void-dealt-before now` before any dealer starts."
     )]
     Start(Box<start::StartArgs>),
     /// Print the latest checkpoint of a running service, as a signed note.

@@ -62,8 +62,8 @@ pub(super) async fn run(args: &StartArgs) -> anyhow::Result<u8> {
                 say!("It replaces the log {old}. Give the new key to all dealers, and tell the watchers.");
                 say!("Older evidence needs the verifier key of {old}: keep it published, also in each console.");
                 say!(
-                    "If the database has lost records, as in a restore, run `razz-dealer recover --void-dealt-before \
-                     now` before any dealer starts."
+                    "If the database has lost records, as in a restore, start no dealer unless you have run \
+                     `razz-dealer recover --stop-play --void-dealt-before now`."
                 );
             }
         }
