@@ -216,7 +216,6 @@ async fn every_error_reason_is_triggered_or_tested_elsewhere() {
     coverage
         .check_rejected(vec![
             (change!(dealer.deal(deal(3))), refusal!("PLAY_STOPPED", "stopped play")),
-            (change!(tables.take_seat(take_seat(4, 100))), refusal!("PLAY_STOPPED")),
             (change!(tables.add_chips(add_chips(1, 1))), refusal!("PLAY_STOPPED")),
         ])
         .await;

@@ -67,6 +67,9 @@ impl StaffSimulation {
     }
 
     async fn run_operator(&self) {
+        // A stop leaves a clock alone before its start, so the random jumps of the time must not reach back that far.
+        self.fleet.store.data().clock += 24 * 3_600 * SECOND;
+
         while self.wait(100).await {
             self.pause_or_resume_at_random().await;
             let stopped_at = self.change_play(Stop).await;
