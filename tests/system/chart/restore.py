@@ -1,4 +1,6 @@
-"""The job `recover` voids the hands that were dealt before `voidDealtBefore`, and no later ones."""
+"""The job `recover` voids the hands that were dealt before `voidDealtBefore`, and stops play once for `stopPlay`."""
+
+import re
 
 from node import Node, start_node
 from support import BINARY, pod_templates, render, run
@@ -20,8 +22,20 @@ def main(node: Node) -> None:
     run("tests/system/leave-hand-open", *serve, **env)
     assert "0 voided" in node.run_job(job).splitlines()
     assert run(BINARY, "recover", "--dry-run", **env).count("waits for seat") == 1
+    assert node.sql("SELECT count(*) FROM staff_records") == "0", "voidDealtBefore alone must not stop play"
     run(BINARY, "reconcile", **env)
     print("ok: a restore voids the open hands, and a later upgrade voids none")
+
+    def stop_play(name: str) -> None:
+        node.run_job(pod_templates(render(values | {"stopPlay": name}))["razz-recover"])
+
+    stop_play("restore-1")
+    with node.serve("dealer", serve, env | {"RAZZ_LISTEN": "127.0.0.1:0"}):
+        run(BINARY, "resume-play", "--connect", re.findall(r"serving address=(\S+)", node.read("dealer.log"))[0])
+    for name, kinds in (("restore-1", ["stop", "reopen"]), ("restore-2", ["stop", "reopen", "stop"])):
+        stop_play(name)
+        assert node.sql("SELECT kind FROM staff_records ORDER BY number").split() == kinds
+    print("ok: each name in stopPlay stops play once")
 
 
 with start_node() as started:

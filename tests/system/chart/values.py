@@ -9,6 +9,7 @@ import yaml
 from support import CHART, MINIMAL, Object, all_values, attempt, pod_templates, render
 
 AUDIT: Object = {"audit": {"enabled": True, "volumeClaim": "state"}}
+RESTORE: Object = {"replicas": 0, "stopPlay": "restore-1", "restoreTokenKeys": "own"}
 POD_FIELDS = [
     "nodeSelector", "tolerations", "affinity", "topologySpreadConstraints", "priorityClassName", "runtimeClassName",
     "schedulerName", "dnsPolicy", "dnsConfig", "hostAliases",
@@ -25,13 +26,16 @@ REFUSED: list[tuple[Object, str]] = [
     *(({"voidDealtBefore": time}, "does not match") for time in ("now", "1h", "2025-01-31", "2025-01-31T19:30:00")),
     ({"voidDealtBefore": "2025-02-31T19:30:00Z"}, "out of range"),
     ({"voidDealtBefore": "2999-01-31T19:30:00Z"}, "in the future"),
+    ({"stopPlay": True}, "want string"),
+    ({"stopPlay": "$(PGPASSWORD)"}, "does not match"),
+    ({"replicas": 0, "restoreTokenKeys": "own"}, "set stopPlay too"),
+    (RESTORE | {"restoreTokenKeys": "tokens"}, "use a new key"),
     ({"resourceAttributes": {"a=b": "c"}}, "does not match"),
     ({"resourceAttributes": {"service.instance.id": "one"}}, "the name of each pod"),
 ]
 
 
-def check_every_pod() -> None:
-    values = all_values()
+def check_every_pod(values: Object, count: int) -> None:
     objects = render(values)
     for item in objects:
         if item["kind"] != "ConfigMap":
@@ -39,7 +43,7 @@ def check_every_pod() -> None:
             assert values["commonAnnotations"].items() <= item["metadata"]["annotations"].items(), item
     accounts = [item["metadata"]["name"] for item in objects if item["kind"] == "ServiceAccount"]
     pods = pod_templates(objects)
-    assert len(pods) == 7, list(pods)
+    assert len(pods) == count, list(pods)
     for name, pod in pods.items():
         spec, main = pod["spec"], pod["spec"]["containers"][0]
         assert values["podLabels"].items() <= pod["metadata"]["labels"].items(), name
@@ -80,6 +84,25 @@ def check_recover_job() -> None:
     assert "razz-database-app" not in json.dumps(pod), "the deck key and the owner's login must not meet"
 
 
+def check_restore() -> None:
+    def arguments(values: Object) -> dict[str, list[str]]:
+        return {name: pod["spec"]["containers"][0]["args"] for name, pod in pod_templates(render(values)).items()}
+
+    assert arguments(RESTORE)["razz-migrate"] == ["migrate", "--finish"]
+    assert arguments(RESTORE | {"finishUpgrade": False})["razz-migrate"] == ["migrate"]
+    later = arguments(RESTORE | {"replicas": 2})
+    assert later["razz-migrate"] == ["migrate"] and "razz-restore" not in later
+    assert later["razz-recover"] == ["recover", "--stop-play", "--request-id", "restore-1"]
+
+    objects = render(all_values() | RESTORE)
+    (pod,) = (pod for name, pod in pod_templates(objects).items() if name.endswith("-restore"))
+    env = {variable["name"]: variable.get("value") for variable in pod["spec"]["containers"][0]["env"]}
+    assert env["RAZZ_LISTEN"] == "127.0.0.1:50051"
+    assert not env.keys() & {"RAZZ_CLIENT_CA", "RAZZ_CONSOLE", "RAZZ_TLOG_KEY_FILE", "RAZZ_WEBHOOK_URL"}
+    for service in (item for item in objects if item["kind"] == "Service"):
+        assert not service["spec"]["selector"].items() <= pod["metadata"]["labels"].items()
+
+
 def check_resource_attributes() -> None:
     name, own = "OTEL_RESOURCE_ATTRIBUTES", "service.instance.id=$(POD)"
 
@@ -115,9 +138,11 @@ def check_reused_values() -> None:
             assert render(values, chart) == render(values), values
 
 
-check_every_pod()
+check_every_pod(all_values(), 7)
+check_every_pod(all_values() | RESTORE, 8)
 check_overrides()
 check_recover_job()
+check_restore()
 check_resource_attributes()
 check_reused_values()
 for bad, advice in REFUSED:

@@ -6,6 +6,7 @@ image:
   pullSecrets: [{name: registry}]
 database: {host: "db1,[2001:db8::2]:5433", sslmode: verify-ca}
 voidDealtBefore: "2025-01-31T19:30:00Z"
+stopPlay: restore-20250131
 logKey: razz-log-key
 webhooks: {books: razz-webhook-books, fraud_desk: razz-webhook-fraud}
 access: {tokenKeys: razz-token-keys, clientCa: razz-clients, probeCertificate: razz-probe}

@@ -3,6 +3,9 @@
 {{- if ne (toString .Values.finishUpgrade) "false" }}
 {{- $_ := set $hooks "finish" "post-upgrade" }}
 {{- end }}
+{{- /* The stop needs a finished upgrade. But a stopPlay that stays in the values must not finish a later rolling
+upgrade while its old dealers still serve. */}}
+{{- $finishFirst := and .Values.stopPlay (not .Values.replicas) (hasKey $hooks "finish") }}
 {{- $pod := dict "root" . "component" "migrate" "login" .Values.database.ownerLogin }}
 {{- range $job, $hook := $hooks }}
 {{- with $ }}
@@ -30,7 +33,7 @@ spec:
       containers:
         - name: migrate
           {{- include "razz.container" $pod | nindent 10 }}
-          args: [migrate{{ if eq $job "finish" }}, --finish{{ end }}]
+          args: [migrate{{ if or $finishFirst (eq $job "finish") }}, --finish{{ end }}]
           {{- with .Values.extraEnvFrom }}
           envFrom: {{- toYaml . | nindent 12 }}
           {{- end }}

@@ -1,8 +1,15 @@
-{{- /* After a restore, this job voids the open hands. It runs after the migration, and before the dealers start. */}}
-{{- if .Values.voidDealtBefore }}
-{{- if (mustToDate "2006-01-02T15:04:05Z07:00" .Values.voidDealtBefore).After now }}
+{{- /* After a restore, this job stops play and voids the open hands: after the migration, and before any dealer. */}}
+{{- $args := list }}
+{{- with .Values.stopPlay }}
+{{- $args = list "--stop-play" "--request-id" . }}
+{{- end }}
+{{- with .Values.voidDealtBefore }}
+{{- if (mustToDate "2006-01-02T15:04:05Z07:00" .).After now }}
 {{- fail "voidDealtBefore: the time is in the future, so a later upgrade would void live hands. Use the current time" }}
 {{- end }}
+{{- $args = concat $args (list "--void-dealt-before" .) }}
+{{- end }}
+{{- if $args }}
 {{- $pod := dict "root" . "component" "migrate" "login" .Values.database.login "asDealer" true }}
 {{- $annotations := dict "helm.sh/hook" "pre-install,pre-upgrade" "helm.sh/hook-weight" "1"
     "helm.sh/hook-delete-policy" "before-hook-creation" }}
@@ -26,7 +33,7 @@ spec:
       containers:
         - name: recover
           {{- include "razz.container" $pod | nindent 10 }}
-          args: [recover, --void-dealt-before, {{ quote .Values.voidDealtBefore }}]
+          args: {{ prepend $args "recover" | toJson }}
           {{- with .Values.extraEnvFrom }}
           envFrom: {{- toYaml . | nindent 12 }}
           {{- end }}
