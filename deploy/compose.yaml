@@ -39,7 +39,7 @@ x-dealer: &dealer
   networks: [calls, database, telemetry]
   # Compose stops a service before its dependencies. Envoy drops its connections at SIGTERM, so it must keep running
   # until the dealers have answered their last calls.
-  # No dealer may depend on another: a restore runs `recover` in this service, before any dealer serves.
+  # No dealer may depend on another: after a fork, `recover` runs in this service before any dealer serves.
   depends_on:
     envoy:
       condition: service_started
@@ -82,6 +82,25 @@ services:
     environment:
       <<: *dealer-settings
       OTEL_RESOURCE_ATTRIBUTES: service.instance.id=dealer-2
+
+  # The operator's own dealer in docs/operate/restore.md. It runs only when it is named, and accepts none of the usual
+  # tokens. It has no log key, so it cannot sign a restored database with the old one.
+  restore:
+    <<: *dealer
+    profiles: [restore]
+    restart: "no"
+    environment:
+      RAZZ_LISTEN: 0.0.0.0:50051
+      RAZZ_HTTP_JSON: 1
+      RAZZ_TOKEN_KEYS: /keys/restore.json
+      RAZZ_DATABASE: postgres://dealer@postgres/razz
+      PGPASSWORD: ${DEALER_PASSWORD:?run ./make-passwords first}
+      RAZZ_KEY_FILE: /keys/razz.key
+    networks: [published, database]
+    ports: ["127.0.0.1:50059:50051"]
+    depends_on:
+      postgres:
+        condition: service_healthy
 
   # Sends all calls to dealer-1, and to dealer-2 while that fails.
   envoy:
