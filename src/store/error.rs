@@ -39,8 +39,9 @@ pub enum StoreError {
     /// The connection was lost during the commit, which may or may not have succeeded.
     #[error("the connection to the database was lost during the commit: retry the call with the same request_id")]
     OutcomeUnknown,
-    /// The stored data is invalid or inconsistent.
-    #[error("the stored data is damaged: {0}")]
+    /// The stored data is invalid or inconsistent, a change would have made it so, or the database is not this
+    /// service's. The message speaks of damage only in the first case.
+    #[error("{}{}", damage_prefix(.0), .0)]
     Corrupt(String),
     /// Another process is using the database file.
     #[error("another process is using the database")]
@@ -69,7 +70,23 @@ pub enum StoreError {
 /// The text before and after the month in [`StoreError::missing_month`].
 const MISSING_MONTH: (&str, &str) = ("a partition of ", " is missing: attach or restore it");
 
+/// The start of the text in [`StoreError::rejected_change`].
+const REJECTED_CHANGE: &str = "the change breaks a rule of the database, and was not stored";
+
+/// How the text of a `Corrupt` begins if it shows no damage: for a rejected change, another program's file, and sqlx's
+/// errors about the migrations of another build. They have no variants, because callers match on `StoreError`.
+const NOT_DAMAGE: [&str; 4] = [REJECTED_CHANGE, "it is not a database of", "it is a database of", "migration "];
+
+fn damage_prefix(why: &str) -> &'static str {
+    if NOT_DAMAGE.iter().any(|start| why.starts_with(start)) { "" } else { "the stored data is damaged: " }
+}
+
 impl StoreError {
+    /// Returns the error for a change that violates a constraint. The fault may be in the change or in the stored data.
+    pub(crate) fn rejected_change(why: &str) -> StoreError {
+        StoreError::Corrupt(format!("{REJECTED_CHANGE}: {why}; run `razz-dealer reconcile` to check the stored data"))
+    }
+
     /// Returns the error for a monthly partition that was detached or dropped. The error is a `Corrupt`, because adding
     /// a variant would break callers that match on `StoreError`.
     pub(crate) fn missing_month(month: &str) -> StoreError {

@@ -36,8 +36,9 @@ const TLS_ADVICE: [(&str, &str); 7] = [
 pub(in crate::store) enum Failure {
     /// The server rejected the data, for example because of a constraint. Nothing was written.
     Rejected(StoreError),
-    /// Another session won a race, or a deadlock occurred. Nothing was written, and the statement can be retried.
-    Raced,
+    /// Another session won a race, a deadlock occurred, or a standby cancelled a read that held up its recovery.
+    /// Nothing was written, and the statement can be retried.
+    Raced(String),
     /// Another session holds a lock that the statement needs. Nothing was written.
     Locked,
     /// The statement is known not to have taken effect.
@@ -50,7 +51,7 @@ impl std::fmt::Display for Failure {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Failure::Rejected(error) | Failure::NotExecuted(error) => error.fmt(f),
-            Failure::Raced => f.write_str("the statement conflicted with another session"),
+            Failure::Raced(why) => write!(f, "the statement conflicted with another session: {why}"),
             Failure::Locked => f.write_str("another session holds a lock"),
             Failure::Lost(why) => f.write_str(why),
         }
@@ -74,7 +75,7 @@ impl Failure {
     pub fn into_read_error(self) -> StoreError {
         match self {
             Failure::Rejected(error) | Failure::NotExecuted(error) => error,
-            Failure::Raced | Failure::Locked | Failure::Lost(_) => StoreError::Unreachable(self.to_string()),
+            Failure::Raced(_) | Failure::Locked | Failure::Lost(_) => StoreError::Unreachable(self.to_string()),
         }
     }
 
@@ -82,7 +83,7 @@ impl Failure {
     pub fn into_commit_error(self) -> StoreError {
         match self {
             Failure::Rejected(error) | Failure::NotExecuted(error) => error,
-            Failure::Raced => StoreError::Conflict,
+            Failure::Raced(_) => StoreError::Conflict,
             // A held lock is not an outage, because other commands can still proceed.
             Failure::Locked => StoreError::Busy,
             Failure::Lost(why) => {
@@ -114,22 +115,30 @@ fn classify_server_error(database: &PgDatabaseError) -> Failure {
         ("23505", "table_requests" | "wallet_requests" | "staff_requests") => {
             Failure::Rejected(StoreError::DuplicateRequest)
         }
-        // Two sessions inserted the same row, or deadlocked.
-        ("23505" | "40001" | "40P01", _) => Failure::Raced,
+        // Two sessions inserted the same row or deadlocked, or a read conflicted with a standby's recovery.
+        ("23505" | "40001" | "40P01", _) => Failure::Raced(message()),
+        ("40003", _) => Failure::Lost(message()),
         ("55P03", _) => Failure::Locked,
-        // The partition for the row's month does not exist yet. `maintain` creates it.
-        ("23514", "") if database.message().starts_with("no partition") => {
+        // The partition for the row's month does not exist yet. `maintain` creates it. The message is no guide, because
+        // the server may translate it.
+        ("23514", "") if database.routine() == Some("ExecFindPartition") => {
             Failure::Rejected(StoreError::Unreachable(format!("{}; it will be created soon", message())))
         }
-        // A constraint violation, a value out of range or too large, or a damaged page. Only this row is affected.
-        (code, _) if ["23", "RZ", "22", "54", "XX00"].iter().any(|class| code.starts_with(class)) => {
-            Failure::Rejected(StoreError::Corrupt(message()))
+        // A damaged page or index, or a number or time that is out of range. Such a value must be a stored one, because
+        // the dealer limits its parameters.
+        ("XX001" | "XX002" | "22003" | "22008", _) => Failure::Rejected(StoreError::Corrupt(message())),
+        (code, _) if code.starts_with("23") || code == "RZ001" => {
+            Failure::Rejected(StoreError::rejected_change(database.message()))
+        }
+        // One row may have caused these errors, so the rest of its batch is tried again.
+        (code, _) if ["22", "54", "XX"].iter().any(|class| code.starts_with(class)) => {
+            Failure::Rejected(error_for_sqlstate(code, database.message()))
         }
         (code, _) => Failure::NotExecuted(error_for_sqlstate(code, database.message())),
     }
 }
 
-/// Converts a server error that is not caused by a particular row. A transient error becomes `Unreachable`, and one
+/// Converts a server error that does not indicate damaged data. A transient error becomes `Unreachable`, and one
 /// that an operator must fix becomes `Unusable`.
 fn error_for_sqlstate(code: &str, message: &str) -> StoreError {
     match code {
@@ -138,6 +147,13 @@ fn error_for_sqlstate(code: &str, message: &str) -> StoreError {
         "42P05" | "26000" => StoreError::Unusable(format!("{message}: {POOLER_ADVICE}")),
         "08P01" if message.contains("startup parameter") => StoreError::Unusable(format!("{message}: {POOLER_ADVICE}")),
         "42501" => StoreError::Unusable(format!("{message}: {ROLE_ADVICE}")),
+        // A standby rejects some writes with an internal error, whose message is never translated.
+        "XX000" if message.ends_with("during recovery") => {
+            StoreError::Unusable(format!("{message}: this server is a standby, so send writes to the primary"))
+        }
+        "XX000" => StoreError::Unreachable(format!("{message}: see the server's log for this internal error")),
+        // The server cannot represent a value, or has reached a limit, such as that of its transaction IDs.
+        _ if code.starts_with("22") || code.starts_with("54") => StoreError::Unusable(message.to_owned()),
         // The server is read-only, or something is wrong or missing: the role, password, database, schema or table.
         "3D000" | "3F000" | "25006" => StoreError::Unusable(message.to_owned()),
         _ if code.starts_with("28") || code.starts_with("42") => StoreError::Unusable(message.to_owned()),

@@ -86,6 +86,7 @@ pub(super) async fn unbalanced_hand_results_are_rejected(store: SharedStore) {
     for (what, commit) in unbalanced {
         let error = assert_rejected(&*store, &model, commit).await;
         assert!(matches!(error, StoreError::Corrupt(_)), "{what}: {error:?}");
+        assert!(!error.to_string().contains("damaged"), "{what}: {error}");
     }
     model.commit(&*store, model.settle("settle")).await.expect("the true results");
     assert_matches_model(&*store, &model).await;

@@ -107,7 +107,7 @@ impl Pool {
         Ok(())
     }
 
-    /// Runs a read, and retries once on another connection if the first one is broken.
+    /// Runs a read, and retries once on another connection if the first one is broken or a standby cancelled the read.
     pub async fn read<T: DecodeRow>(
         self: &Arc<Pool>,
         query: impl Fn() -> TypedQuery<T> + Send + Sync,
@@ -141,7 +141,11 @@ impl Pool {
         mode: ReadMode,
     ) -> Result<Vec<PgRow>, Failure> {
         let first = self.try_read(query()?, mode).await;
-        if matches!(first, Err(Failure::Lost(_))) { self.try_read(query()?, mode).await } else { first }
+        if matches!(first, Err(Failure::Lost(_) | Failure::Raced(_))) {
+            self.try_read(query()?, mode).await
+        } else {
+            first
+        }
     }
 
     /// Runs a read with a timeout of one hour.

@@ -26,7 +26,7 @@ pub(super) async fn commit_in_transaction(pool: &Pool, epoch: Epoch, commit: &Co
         drop(measured);
         match done {
             Ok(outcome) => return outcome,
-            Err(Failure::Raced) => {}
+            Err(Failure::Raced(_)) => {}
             Err(failure) => return Err(failure.into_commit_error()),
         }
     }

@@ -108,7 +108,7 @@ async fn write_batch(kind: WriterKind, connection: &mut WriterConnection, batch:
 fn handle_failure(connection: &mut WriterConnection, failure: Failure) -> Option<CommitResult> {
     match &failure {
         Failure::Rejected(_) => {}
-        Failure::Raced | Failure::Locked => return None,
+        Failure::Raced(_) | Failure::Locked => return None,
         // Reconnect, because the problem may be specific to this session. For example, it may be read-only.
         Failure::NotExecuted(_) => connection.discard(),
         Failure::Lost(_) => connection.report_lost_connection(),

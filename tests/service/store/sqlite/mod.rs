@@ -144,7 +144,10 @@ async fn newer_schema_is_rejected_and_left_unchanged() {
 #[tokio::test]
 async fn corrupt_or_foreign_database_cannot_be_opened() {
     let (folder, path) = temp_db_path();
-    let is_corrupt = |error: StoreError| assert!(matches!(error, StoreError::Corrupt(_)), "{error:?}");
+    let is_corrupt = |error: StoreError| {
+        assert!(matches!(error, StoreError::Corrupt(_)), "{error:?}");
+        assert!(!error.to_string().contains("damaged"), "{error}");
+    };
     std::fs::write(&path, "Dear diary, today I was dealt the wheel.".repeat(100)).expect("written");
     is_corrupt(open_error(&path).await);
 
