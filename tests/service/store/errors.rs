@@ -1,0 +1,60 @@
+//! Tests how the store reports the errors of Postgres.
+
+use razz_dealer::store::{Store, StoreError};
+use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
+use support::database::{Database, run};
+use support::model::player;
+
+/// Makes reads of a wallet fail with the SQLSTATE in `fault`, until the sequence `attempts` passes `fault.last`.
+const FAILING_WALLETS: &str = "
+    CREATE TABLE fault AS SELECT '40001' AS code, 1000 AS last;
+    CREATE SEQUENCE attempts;
+    CREATE FUNCTION fail() RETURNS boolean LANGUAGE plpgsql STABLE SECURITY DEFINER AS $$ BEGIN
+        IF nextval('attempts') <= (SELECT last FROM fault) THEN
+            RAISE 'the cause' USING ERRCODE = (SELECT code FROM fault);
+        END IF;
+        RETURN true;
+    END $$;
+    ALTER TABLE wallets RENAME TO real_wallets;
+    CREATE VIEW wallets AS SELECT * FROM real_wallets WHERE fail();
+    GRANT SELECT ON wallets TO razz_dealer";
+
+const DAMAGE: [&str; 4] = ["XX001", "XX002", "22003", "22008"];
+
+/// A code of each class of errors, and more of the classes whose codes are treated differently.
+const NOT_DAMAGE: &str = "03000 08006 09000 0A000 0B000 0F000 0L000 0P000 0Z000 20000 21000 2200H 22021 22P05 23502 \
+    23505 23514 24000 25006 26000 27000 28000 2B000 2D000 2F000 34000 38000 39000 3B000 3D000 3F000 40001 40003 40P01 \
+    42501 44000 53100 53200 54000 54001 55000 57014 58030 72000 F0000 HV000 P0001 RZ001 XX000";
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn only_damage_is_called_damage() {
+    let database = Database::create().await;
+    let store = database.store().await;
+    let mut owner = PgConnection::connect(&database.owner_url()).await.expect("a connection");
+    sqlx::raw_sql(FAILING_WALLETS).execute(&mut owner).await.expect("a view");
+
+    for code in NOT_DAMAGE.split(' ').chain(DAMAGE) {
+        let update = format!("UPDATE fault SET code = '{code}'");
+        sqlx::raw_sql(AssertSqlSafe(update)).execute(&mut owner).await.expect("a code");
+
+        let error = store.wallet(&player("ann")).await.expect_err(code);
+
+        let is_damage = DAMAGE.contains(&code);
+        let is_violation = ["23502", "23514", "RZ001"].contains(&code);
+        assert_eq!(error.to_string().contains("damaged"), is_damage, "{code}: {error}");
+        assert_eq!(matches!(error, StoreError::Corrupt(_)), is_damage || is_violation, "{code}: {error}");
+        assert!(error.to_string().contains("the cause"), "{code}: {error}");
+    }
+}
+
+/// A standby cancels a read with 40001 if the read holds up its recovery.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn read_is_repeated_after_a_conflict() {
+    let database = Database::create().await;
+    let store = database.store().await;
+    run(&database.owner_url(), &format!("{FAILING_WALLETS}; UPDATE fault SET last = 1")).await;
+
+    store.wallet(&player("ann")).await.expect("the second attempt");
+}
