@@ -29,6 +29,8 @@ pub(crate) async fn warn_if_slow<T>(notice: &str, work: impl Future<Output = T>)
 
 /// Waits for all transactions that may currently be writing to the SQL table `table`. Any later writer sees what was
 /// committed before this call, because a statement locks the table before taking its snapshot.
+///
+/// On a standby, waits for the deals and hand ends whose start has been replayed.
 pub(crate) async fn wait_for_writers(pool: &Arc<Pool>, table: &'static str) -> Result<(), StoreError> {
     let waiting = Stopwatch::start();
     let mut pending = current_writers(pool, table).await?;

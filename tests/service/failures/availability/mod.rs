@@ -7,6 +7,7 @@ mod pooled;
 mod recovery;
 mod sessions;
 mod split;
+mod standby;
 mod upgrade;
 
 use razz_dealer::client::Client;

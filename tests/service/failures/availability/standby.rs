@@ -1,0 +1,138 @@
+//! Tests the commands and calls that read from a hot standby.
+
+use razz_dealer::client::Client;
+use razz_dealer::pb;
+use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
+use razz_dealer::store::{Store, StoreError};
+use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
+use support::command::run;
+use support::model::player;
+use support::six_max::{SixMaxTable, send_ok, set_up_table, void_latest_hand};
+use support::test_dealer::HOUR_MS;
+use support::wait::{WithTimeout, eventually};
+
+use super::ReplicatedPair;
+
+/// Makes the end of a hand wait for advisory locks. Table 1 waits for lock 1 before it takes its end number, and table
+/// 2 waits for lock 2 after that.
+const HOLD_ENDS: &str = "
+    CREATE FUNCTION hold() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+        PERFORM pg_advisory_xact_lock(TG_ARGV[0]::int)
+        FROM tables WHERE hand = NEW.hand AND right(id::text, 1) = TG_ARGV[0];
+        RETURN NEW;
+    END $$;
+    CREATE TRIGGER hold BEFORE INSERT ON hand_records FOR EACH ROW EXECUTE FUNCTION hold(1);
+    CREATE TRIGGER hold BEFORE INSERT ON hand_players FOR EACH ROW EXECUTE FUNCTION hold(2);
+    SELECT pg_advisory_lock(1), pg_advisory_lock(2)";
+
+const PATIENT: [&str; 4] = ["--database-timeout-ms", "60000", "--database-wait-ms", "30000"];
+
+async fn wait_until(url: &str, condition: &str) {
+    let mut conn = PgConnection::connect(url).await.expect("the server");
+    eventually(condition, async || {
+        let query = sqlx::query_scalar::<_, bool>(AssertSqlSafe(format!("SELECT {condition}")));
+        query.fetch_one(&mut conn).await.expect(condition)
+    })
+    .await;
+}
+
+async fn table_with_open_hand(client: &mut Client, number: u8) -> SixMaxTable {
+    let mut table = SixMaxTable::new(number, 1_000, HOUR_MS);
+    set_up_table(client, &mut table).await;
+    send_ok(client, &table.deal(1)).await;
+    table
+}
+
+/// Returns the number of exported hands, and the token to resume with. An export that gives up waiting has no hands.
+async fn export(mut client: Client, mut token: String) -> (i32, String) {
+    let format = pb::ExportFormat::Csv.into();
+    let request = pb::ExportHandsRequest { format, resume_token: token.clone(), ..Default::default() };
+    let mut stream = client.histories.export_hands(request).await.expect("an export").into_inner();
+    let mut count = 0;
+    while let Ok(Some(part)) = stream.message().with_timeout("a part").await {
+        count += part.hand_count;
+        token = part.resume_token;
+    }
+    (count, token)
+}
+
+/// The late hand has the lower end number but the newer transaction, so the standby's snapshot does not show it.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn resumed_export_includes_a_hand_that_commits_late() {
+    let pair = ReplicatedPair::start().await;
+    let [primary, standby] = [&pair.first, &pair.second].map(|server| pair.url_on(server, "dealer"));
+    let dealers = [&primary, &primary, &standby].map(|url| pair.fleet.serve_with(url, &PATIENT));
+    let reader = &dealers[2];
+    let mut tables = Vec::new();
+    for (number, dealer) in (1..=2).zip(&dealers) {
+        let mut client = dealer.client().await;
+        tables.push((table_with_open_hand(&mut client, number).await, client));
+    }
+
+    // A long transaction that ends no hand must not hold up an export.
+    let mut owner = PgConnection::connect(&pair.fleet.database.owner_url()).await.expect("the primary");
+    sqlx::raw_sql(HOLD_ENDS).execute(&mut owner).await.expect("triggers");
+    sqlx::raw_sql("BEGIN; CREATE TABLE unrelated ()").execute(&mut owner).await.expect("a transaction");
+    for (number, (table, mut client)) in (1..).zip(tables) {
+        tokio::spawn(async move { void_latest_hand(&mut client, &table).await });
+        wait_until(&primary, &format!("EXISTS (SELECT FROM pg_locks WHERE objid = {number} AND NOT granted)")).await;
+    }
+    sqlx::raw_sql("SELECT pg_advisory_unlock(1)").execute(&mut owner).await.expect("the first commit");
+    wait_until(&standby, "EXISTS (SELECT FROM hand_players WHERE ended = 2)").await;
+
+    let first = tokio::spawn(export(reader.client().await, String::new()));
+    eventually("the export", async || first.is_finished() || reader.log().contains("backend_xid")).await;
+    sqlx::raw_sql("SELECT pg_advisory_unlock(2)").execute(&mut owner).await.expect("the late commit");
+    let (before, token) = first.await.expect("an export");
+    wait_until(&standby, "EXISTS (SELECT FROM hand_players WHERE ended = 1)").await;
+    let (after, _) = export(reader.client().await, token).await;
+
+    assert_eq!(before + after, 2);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn back_office_reads_from_a_standby_without_reporting_damage() {
+    let pair = ReplicatedPair::start().await;
+    let [primary, standby] = [&pair.first, &pair.second].map(|server| pair.url_on(server, "dealer"));
+    let (log_key, _) = pair.fleet.start_log();
+    let options = [&PATIENT[..], &["--tlog-key-file", &log_key]].concat();
+    let dealer = pair.fleet.serve_with(&primary, &options);
+    let mut client = dealer.client().await;
+    let table = table_with_open_hand(&mut client, 1).await;
+    let hand = void_latest_hand(&mut client, &table).await.hand_id;
+    // The leaves are those of the table, the hand, and each player's deposit, buy-in and seat.
+    wait_until(&standby, "size = 20 FROM report_cursor").await;
+    dealer.kill();
+
+    // The standby of a busy room often has leaves that are not hashed yet.
+    let store = pair.fleet.database.store().await;
+    support::model::Model::with_players(&*store, 2, &[100]).await;
+    support::database::run(&primary, "SELECT razz_tlog_append(100)").await;
+    wait_until(&standby, "count(*) > 20 FROM tlog_leaves").await;
+    let reader = pair.fleet.serve_with(&standby, &options);
+
+    let (address, key) = (reader.addr().to_string(), pair.fleet.key_file());
+    let direct = [&PATIENT[..], &["--database", &standby, "--key-file", &key]].concat();
+    let served = vec!["--connect", &address];
+    let commands: [(&[&str], _, &str); 6] = [
+        (&["reconcile"], &direct, "0 findings"),
+        (&["export", "--format", "csv", "--out", "-"], &direct, &hand),
+        (&["export", "--format", "csv", "--out", "-"], &served, &hand),
+        (&["evidence", &hand, "--out", "-"], &direct, "test.example/razz/1"),
+        (&["evidence", &hand, "--out", "-"], &served, "test.example/razz/1"),
+        (&["report", "sessions", &table.player(1), "--csv"], &served, &table.id),
+    ];
+    for (command, source, expected) in commands {
+        let ended = run(&[command, source.as_slice()].concat());
+        assert!(ended.code == Some(0) && ended.out.contains(expected), "{command:?}: {}{}", ended.out, ended.err);
+    }
+    assert!(!reader.log().contains("damaged"), "{}", reader.log());
+
+    let settings = PostgresSettings { urls: vec![standby.clone()], ..pair.fleet.database.settings() };
+    let store = PostgresStore::open(settings).await.expect("a store");
+    let (epoch, _) = store.wallet(&player("ann")).await.expect("a wallet");
+    let error = store.confirm(epoch).await;
+    assert!(matches!(&error, Err(StoreError::Unusable(why)) if why.contains("standby")), "{error:?}");
+}
