@@ -27,7 +27,7 @@ const UNCHECKED: &[(&str, &str, &str)] = &[
     ("old_keys", "key_id retired_at", KEY_ROTATION_REASON),
     (
         "tournament_clocks",
-        "currency start_time version pause_time paused_for alive_at copied",
+        "currency start_time version pause_time paused_for alive_at copied play_stop",
         "Hands are checked against the copies in their tables' records.",
     ),
     ("tlog_head", "checkpoint", "Its size and root are checked. Its name and signature need the log's key."),

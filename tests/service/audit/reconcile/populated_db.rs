@@ -22,7 +22,7 @@ const EXTRA_ROWS: &str = "INSERT INTO webhooks (name, size, root) VALUES ('hook'
                     INSERT INTO staff_records (number, kind, subject, reason, caller, request_id, request_hash) \
                         VALUES (1, 'suspend', 'ann', 'why', 'desk', 'id', :B); \
                     INSERT INTO pending_suspensions (player) VALUES ('ann'); \
-                    INSERT INTO tournament_clocks VALUES ('cup', 1, 0, NULL, 0, NULL, 0)";
+                    INSERT INTO tournament_clocks VALUES ('cup', 1, 0, NULL, 0, NULL, 0, 0)";
 
 const DISABLE_POSTGRES_CHECKS: &str = "
     SET session_replication_role = replica;
