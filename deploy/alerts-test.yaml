@@ -210,6 +210,31 @@ tests:
           - {labels: '{alertname="RazzLogLags", namespace="no-key"}', value: 1}
           - {labels: '{alertname="RazzLogNotSigned", namespace="unstarted"}', value: 1}
 
+  - name: a stop has one alert, which ends when play resumes
+    interval: 1m
+    input_series:
+      - {series: 'up{job="razz-dealer", instance="a"}', values: 1x120}
+      - {series: 'razz_play_stopped{job="razz-dealer", instance="a"}', values: 0x9 1x90 0x20}
+      - {series: 'razz_play_stopped{job="razz-dealer", instance="b"}', values: 0x9 1x90 0x20}
+      - {series: 'razz_play_stopped{job="razz-dealer", namespace="brief"}', values: 0x96 1x3 0x20}
+      # One hand waits for an absent player, and the platform keeps asking for deals.
+      - {series: 'razz_hands_open{job="razz-dealer", instance="a"}', values: 1x120}
+      - {series: 'razz_hands_finished_total{job="razz-dealer", instance="a"}', values: 0+1x9 9x110}
+      - {series: 'razz_refusals_total{job="razz-dealer", instance="a", reason="PLAY_STOPPED"}', values: 0x9 0+60x90}
+    promql_expr_test:
+      - expr: count by (alertname, namespace) (ALERTS{alertstate="firing"})
+        eval_time: 100m
+        exp_samples:
+          - {labels: '{alertname="RazzPlayStopped"}', value: 1}
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 104m
+        exp_samples: []
+      # Play has resumed, and still no hand ends.
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 110m
+        exp_samples:
+          - {labels: '{alertname="RazzHandsStuck"}', value: 1}
+
   - name: a webhook that stays behind has one alert
     interval: 1m
     input_series:

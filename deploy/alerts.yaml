@@ -36,6 +36,14 @@ groups:
           summary: The dealer {{ $labels.instance }} can read its database, but cannot write to it.
           runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzdatabasetakesnowrites
 
+      - alert: RazzPlayStopped
+        expr: max by (namespace) (razz_play_stopped{job="razz-dealer"}) == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: Play is stopped. No hand is dealt until staff resume it.
+          runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzplaystopped
+
       - alert: RazzCallsFail
         expr: |
           sum by (namespace) (rate(rpc_server_call_duration_seconds_count{
@@ -78,10 +86,12 @@ groups:
           summary: The dealer {{ $labels.instance }} refuses calls because it has too many.
           runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzoverloaded
 
+      # During a stop, one hand that waits for an absent player would be enough, because no other hand ends.
       - alert: RazzHandsStuck
         expr: |
           max by (namespace) (min_over_time(razz_hands_open{job="razz-dealer"}[1h])) > 0
           and sum by (namespace) (increase(razz_hands_finished_total{job="razz-dealer"}[1h])) == 0
+          unless max by (namespace) (razz_play_stopped{job="razz-dealer"}) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
