@@ -11,8 +11,12 @@ from grpc import StatusCode
 
 CURRENCY = "play"
 RETRY_SECONDS = 1
-# These errors are final. After any other, the command may have succeeded, so it is retried with the same request_id.
 REFUSALS = (StatusCode.FAILED_PRECONDITION, StatusCode.INVALID_ARGUMENT, StatusCode.DATA_LOSS)
+
+
+def is_final(error: razz.RazzError) -> bool:
+    """After any other error, the command may have succeeded or can succeed later, and is retried with the same key."""
+    return error.code in REFUSALS and error.reason != "PLAY_STOPPED"
 
 
 def can_host(table: razz.Table) -> bool:
@@ -72,8 +76,14 @@ class Host:
                 async with self.lock:
                     await self.step()
                 publish(self)
-            except Exception:
-                logging.exception("a step at table %s failed, and will be retried", self.table_id)
+                # The feed does not report that play has resumed, so a stopped table is polled.
+                must_repeat = self.table.play_stopped and can_host(self.table)
+            except Exception as error:
+                must_repeat = True
+                if not (isinstance(error, razz.RazzError) and error.reason == "PLAY_STOPPED"):
+                    logging.exception("a step at table %s failed, and will be retried", self.table_id)
+
+            if must_repeat:
                 await asyncio.sleep(RETRY_SECONDS)
                 self.changed.set()
 
@@ -83,7 +93,7 @@ class Host:
     async def step(self) -> None:
         """Works from the current table and not from an event, so it is safe to repeat at any time."""
         await self.refresh()
-        if not can_host(self.table):
+        if self.table.play_stopped or not can_host(self.table):
             return
         await self.seat_waiting_players()
         is_playing = self.table.hand.status in (razz.HAND_STATUS_PLAYING, razz.HAND_STATUS_PLAYED_OUT)
@@ -112,7 +122,7 @@ class Host:
             except razz.RazzError as error:
                 if error.reason == "TABLE_FULL":
                     return
-                if error.code not in REFUSALS:
+                if not is_final(error):
                     raise
                 self.notify(player, type="seatRefused", tableId=self.table_id, reason=error.reason)
             del self.waiting[player]
@@ -123,7 +133,7 @@ class Host:
         try:
             await self.dealer.add_chips(table_id=self.table_id, player_id=player, amount=amount, request_id=key)
         except razz.RazzError as error:
-            if error.code not in REFUSALS:
+            if not is_final(error):
                 raise
             if error.reason != "REQUEST_ID_REUSED":
                 del self.top_up_levels[player]

@@ -5,6 +5,8 @@ import json
 import os
 import re
 import sys
+from functools import partial
+from logging import ERROR
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from time import monotonic
@@ -174,6 +176,55 @@ class TopUp(BackendTest):
             hand = (await self.dealer.act(request, action=hand.turn.legal_actions[-1].action)).hand
         self.assertEqual(await bob.starting_stacks(2), [100, 200])
         self.assertGreaterEqual(monotonic() - last_action_time, 0.5)
+
+
+class StoppedPlay(BackendTest):
+    async def test_players_keep_their_places_and_top_ups_until_play_resumes(self) -> None:
+        ann, bob = await self.start_game("ann", "bob")
+        cy = await self.log_in("cy", self.table_id)
+        await ann.do("topUp", to=100)
+
+        await self.dealer.stop_play(reason="test")
+        await until(lambda: cy.received("view")[-1]["table"].get("playStopped"))
+        await bob.do("leave")
+        await lose_nine_chips(ann, bob)
+        await cy.do("join", buyIn=150)
+        await until(lambda: [cy.lobby[self.table_id][key] for key in ("players", "waiting")] == [["ann"], ["cy"]])
+        await self.dealer.resume_play()
+
+        self.assertEqual(await cy.starting_stacks(2), [100, 150])
+
+    async def test_a_stop_just_before_a_command_only_delays_it(self) -> None:
+        async def stop_once(name: str, *request: Any, **fields: Any) -> Any:
+            if name in stopped:
+                return await getattr(self.dealer, name)(*request, **fields)
+            stopped.append(name)
+            await self.dealer.stop_play(reason="test")
+            try:
+                return await getattr(self.dealer, name)(*request, **fields)
+            finally:
+                await self.dealer.resume_play()
+
+        stopped: list[str] = []
+        calls: dict[str, Any] = {name: partial(stop_once, name) for name in ("take_seat", "deal", "add_chips")}
+        with patch.multiple(self.lobby.dealer, **calls), patch("host.RETRY_SECONDS", 0), self.assertNoLogs(level=ERROR):
+            ann, bob = await self.start_game("ann", "bob")
+            await ann.do("topUp", to=100)
+            await lose_nine_chips(ann, bob)
+            self.assertEqual(await ann.starting_stacks(2), [100, 109])
+
+        self.assertEqual((stopped, await self.buy_ins("ann")), (list(calls), [100, 9]))
+
+    async def test_a_stopped_table_is_read_once_a_second_until_it_closes(self) -> None:
+        await self.dealer.stop_play(reason="test")
+        start_time = monotonic()
+        with patch.object(self.lobby.dealer, "get_table", wraps=self.dealer.get_table) as reads:
+            table_id = await self.create_table()
+            await until(lambda: reads.call_count >= 2)
+        self.assertLessEqual(reads.call_count, 1.5 + monotonic() - start_time)
+
+        await self.dealer.close_table(table_id=table_id)
+        await until(lambda: not self.lobby.hosts)
 
 
 class ActionsInAdvance(BackendTest):
