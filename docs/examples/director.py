@@ -54,6 +54,7 @@ pauses by staff:
   director checks before each deal, and waits until they resume. Resuming does not end hand-for-hand.
   If their pause arrives just before a deal, that one hand is played. If it arrives just before the director resumes,
   the director restores the pause with their reason, and no hand is dealt.
+  After `stop-play`, it still takes fees, seats players and pays. The deals and the clock wait for `resume-play`.
 
 other actions by staff:
   Never close the tournament's tables, seat an outsider, or give a player a second seat. The director stops with the

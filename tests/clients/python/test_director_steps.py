@@ -38,7 +38,7 @@ def crash(*_: object) -> None:
     raise Crash
 
 
-class Steps(Room):
+class DirectedRoom(Room):
     def direct(self, count: int, options: str, trouble: Trouble) -> str:
         """Restarts the director until it ends. Makes the checks that hold for every tournament."""
         players, seen, call = {f"p{number}": "" for number in range(count)}, set(), Dealer._call
@@ -116,6 +116,8 @@ class Steps(Room):
         expected = [(3, 40), (3, 40)] if is_tie else [(3, 80), (4, 0)]
         self.assertEqual([(place, prize) for place, _, prize in last_two], expected)
 
+
+class Steps(DirectedRoom):
     def test_players_at_two_tables_tie_with_a_crash_after_each_step(self) -> None:
         self.open()
         self.check_bubble(self.direct(4, BUBBLE, lambda step, _: step.startswith("after") and crash()))

@@ -70,7 +70,7 @@ class HandForHand:
         return last, {table.table_id: last[table.table_id] for table in tables if table.hand.status in OPEN}
 
     def deal(self, hand_numbers: Mapping[str, int]) -> dict[str, int]:
-        """Deals the given hand at each table, after waiting out any break or staff pause.
+        """Deals the given hand at each table, after waiting out any break, staff pause or stop of play.
 
         Returns the entries of `hand_numbers` whose tables had enough players.
         """
@@ -94,6 +94,9 @@ class HandForHand:
             # Let the clock run during a break, which would otherwise never end.
             has_stakes = table.level.HasField("stakes")
             staff_have_paused = self._set_clock(table_id, stopped=has_stakes)
+            if table.play_stopped:
+                time.sleep(1)
+                continue
             if staff_have_paused or not has_stakes:
                 time.sleep(0.2)
                 continue
