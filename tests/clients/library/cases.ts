@@ -114,6 +114,16 @@ const cases: Cases = {
     same(lines.map((line): razz.Receipt => JSON.parse(line)).map((line) => line.opening && line.hand_id), hands);
   },
 
+  async "a stop is not retried, and the same request works after it"({ connect, retries, table }) {
+    const [client, request] = [connect("direct"), { tableId: await table(), handNumber: 1, requestId: "deal" }];
+
+    same((await client.stopPlay({ reason: "a test" })).playStopped, true);
+    const error = await failure(client.deal(request)).finally(() => client.resumePlay());
+
+    same([error.reason, error.outcomeUnknown, retries], ["PLAY_STOPPED" satisfies razz.Reason, false, []]);
+    same((await client.deal(request)).hand?.handNumber, 1);
+  },
+
   async "wrong input fails at once"({ connect, retries }) {
     const client = connect("direct");
     const errors = await Promise.all([

@@ -192,6 +192,20 @@ class Library(unittest.TestCase):
         # Only the function is asked for another token, once.
         self.assertEqual([error.reason for error in self.retries], ["NOT_AUTHENTICATED"])
 
+    def test_a_stop_is_not_retried_and_a_watcher_sees_its_end(self) -> None:
+        client, table = self.client("direct"), self.table()
+        self.addCleanup(self.direct.resume_play)
+
+        self.assertTrue(client.stop_play(reason="a test").play_stopped)
+        error = self.failure(lambda: client.deal(table_id=table, hand_number=1))
+        self.assertEqual((error.reason, error.outcome_unknown, self.retries), ("PLAY_STOPPED", False, []))
+
+        with client.watch_table(table_id=table) as stream:
+            self.assertTrue(next(stream).table.play_stopped)
+            self.assertFalse(client.resume_play().play_stopped)
+            next(message for message in stream if not message.table.play_stopped)
+        client.deal(table_id=table, hand_number=1, request_id=error.request_id)
+
     def test_a_retry_waits_as_long_as_the_dealer_asks(self) -> None:
         client = self.client("direct", token=SETUP["player"])
         while not self.retries:

@@ -77,6 +77,10 @@ class Game:
 
 
 def example(api, call):
+    # The example of an earlier call may have stopped play.
+    if api.call("GetServerInfo", {})["playStopped"]:
+        api.call("ResumePlay", {"requestId": str(uuid4())})
+
     if call in ("PauseTournament", "ResumeTournament"):
         tournament = {"startTime": "2020-01-31T18:00:00.250Z", "levels": LEVELS}
         game = Game(api, {"rules": RULES, "timeToAct": "60s", "currency": uuid4().hex, "tournament": tournament})

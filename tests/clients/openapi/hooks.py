@@ -7,7 +7,7 @@ that would succeed.
 import json
 import os
 from random import Random
-from uuid import UUID
+from uuid import UUID, uuid4
 
 import schemathesis
 from examples import example
@@ -54,6 +54,9 @@ def after_call(context, case, response):
     # A successful command has used up its example.
     if response.status_code == 200 and "requestId" in examples.get(call_of(case), {}):
         del examples[call_of(case)]
+    # The other calls need a room in which play goes on.
+    if call_of(case) == "StopPlay":
+        api.call("ResumePlay", {"requestId": str(uuid4())})
 
 
 @schemathesis.check

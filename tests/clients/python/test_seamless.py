@@ -187,6 +187,25 @@ class Cases(Scene):
         self.call(f"sit t {player} 100 TABLE", 4, "refused: PLAYER_SUSPENDED")
         self.assertEqual((self.call("sync"), self.chips(player)), ("", (1000, 0, 0)))
 
+    def test_a_stop_refunds_buy_ins_and_delays_no_cash_out(self) -> None:
+        self.addCleanup(self.client.resume_play)
+        # The response to this buy-in is lost, and its retry arrives during the stop.
+        stops = [lambda: self.client.stop_play(reason="a test")]
+        with self.proxy.stepping(lambda step: step == "after TakeSeat" and stops and stops.pop()()):
+            self.call("sit p ann 400 TABLE")
+
+        for words in ("sit q ann 100 OTHER", "add r ann 50 TABLE"):
+            self.call(words, 4, "refused: PLAY_STOPPED")
+            self.assertEqual(self.chips(), (600, 0, 400))
+        self.leave()
+        self.settles_at(1000, 0, 0)
+
+        self.client.resume_play()
+        self.proxy.send_late()
+        self.call("sit q ann 100 OTHER", 4, "refused: PLAY_STOPPED")
+        self.call("sit s ann 100 OTHER")
+        self.settles_at(900, 0, 100)
+
     def test_an_outage_refunds_nothing(self) -> None:
         steps = []
         with self.proxy.stepping(lambda step: steps.append(step) or "after Deposit" in steps):
