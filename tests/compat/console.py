@@ -7,7 +7,10 @@ from contextlib import closing
 from service import PATIENCE_S, serve
 
 FORMS = {
-    "": ["create-table", "deposit", "withdraw", "new-game", "revoke-tokens", "restore-tokens"],
+    "": [
+        *("create-table", "deposit", "withdraw", "new-game"),
+        *("revoke-tokens", "restore-tokens", "stop-play", "resume-play"),
+    ],
     "player_id=ann": ["suspend", "reinstate"],
     "player_id=xia&case_id=card-17": ["suspend", "reinstate"],
     "table_id={table}": ["change-table", "close-table", "seat", "collect-rake", "pause", "resume"],

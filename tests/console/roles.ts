@@ -32,6 +32,11 @@ test("each role gets its pages, is offered its forms, and finds no link that it 
         for (const link of all(body, /href="(\/[^"#]*)/g)) links.add(link.replaceAll("&amp;", "&"));
       }
     }
+    // Only a stopped room offers to resume play.
+    await room.api.stopPlay({ reason: "an incident" });
+    for (const link of all(await visitor.page("/"), /href="(\/do\/[^"#]*)/g)) links.add(link.replaceAll("&amp;", "&"));
+    await room.api.resumePlay();
+
     const [menu] = all(await visitor.page("/"), /<nav(.*?)<\/nav>/g);
     assert.equal(all(menu, /href="(.*?)"/g).join(" "), MENUS[name]);
     const offered = new Set(all([...links].join(" "), /\/do\/([\w-]+)/g));

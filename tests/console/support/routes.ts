@@ -29,6 +29,8 @@ export const FORMS: Record<string, string[]> = {
   "restore-tokens": ["operator"],
   pause: MANAGERS,
   resume: MANAGERS,
+  "stop-play": ["platform", "operator"],
+  "resume-play": ["platform", "operator"],
 };
 
 /** The pages about a hand of ann and bob. */
@@ -107,4 +109,6 @@ export async function* commands(room: Room): AsyncGenerator<[who: string, path: 
   const cup = { table_id: await room.tournament("cup") };
   yield ["table-manager", "/do/pause", { ...cup, reason: "dinner" }, "platform"];
   yield ["table-manager", "/do/resume", cup, "platform"];
+  yield ["operator", "/do/stop-play", { reason: "an incident" }, "platform"];
+  yield ["operator", "/do/resume-play", {}, "platform"];
 }
