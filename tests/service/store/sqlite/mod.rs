@@ -136,7 +136,7 @@ async fn newer_schema_is_rejected_and_left_unchanged() {
     run_sql(&mut conn, newer).await.expect("written by a later version");
     conn.close().await.expect("closed");
     let before = std::fs::read(&path).expect("the file");
-    assert_eq!(open_error(&path).await, StoreError::NewerFormat { found: 9000, known: 21 });
+    assert_eq!(open_error(&path).await, StoreError::NewerFormat { found: 9000, known: 22 });
     assert_eq!(SqliteStore::open_reader(&path).await.err(), Some(open_error(&path).await));
     assert!(before == std::fs::read(&path).expect("the file"), "the file was changed");
 }
