@@ -231,7 +231,8 @@ fn dependency_violations(path: &str, text: &str) -> Vec<(usize, String)> {
 /// Returns all violations of the size and location rules in a file.
 fn size_violations(path: &str, text: &str) -> Vec<(usize, String)> {
     let mut violations = Vec::new();
-    let lines = text.lines().count();
+    // Blank lines do not count, so that the limit is no reason to leave them out.
+    let lines = text.lines().filter(|line| !line.is_empty()).count();
     let limit = if path == "src/main.rs" { MAIN_LINES } else { FILE_LINES };
     // A frozen release is generated, and its folder is named after its commit.
     let folder = path.strip_prefix("tests/compat/").and_then(|rest| rest.split_once('/'));
