@@ -15,6 +15,6 @@ pub use ended::EndedHand;
 pub use known::KnownCards;
 pub(crate) use labels::PlayerLabel;
 pub use story::{CardDealt, GameEvent, Missing, PotPart, What, of_hand, of_records};
+pub(crate) use table::Events;
 pub use table::of_table;
-pub(crate) use table::table_record_to_event;
 pub(crate) use times::rfc3339;

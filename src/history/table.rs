@@ -1,8 +1,26 @@
 //! Converts table records into game events.
 
 use super::story::{GameEvent, What};
-use crate::engine::{LeaveCause, TableEvent, TableState};
+use crate::engine::{LeaveCause, TableEvent, TableSettings, TableState};
 use crate::record::TableRecord;
+
+/// Game events, with the details that the released [`GameEvent`] has no room for.
+#[derive(Default)]
+pub(crate) struct Events {
+    pub list: Vec<GameEvent>,
+    /// The old and the new settings of each [`What::SettingsChanged`] in `list`, in the same order.
+    pub settings: Vec<[TableSettings; 2]>,
+}
+
+impl Events {
+    /// Adds the event of a table record, if it has one. `before` is the table's state before the record.
+    pub fn add_table_record(&mut self, before: Option<&TableState>, record: &TableRecord) {
+        self.list.extend(table_record_to_event(before, record));
+        if let TableEvent::SettingsChanged(new) = &record.event {
+            self.settings.push([before.map_or(new, |before| &before.settings).clone(), new.clone()]);
+        }
+    }
+}
 
 /// Converts a table record into a game event. Returns `None` if the record is irrelevant to the people at the table, or
 /// must be hidden from them.
@@ -14,7 +32,7 @@ pub fn of_table(record: &TableRecord) -> Option<GameEvent> {
 
 /// Like [`of_table`], but includes the display name of a player who leaves. The name comes from `before`, the table's
 /// state before the record.
-pub(crate) fn table_record_to_event(before: Option<&TableState>, record: &TableRecord) -> Option<GameEvent> {
+fn table_record_to_event(before: Option<&TableState>, record: &TableRecord) -> Option<GameEvent> {
     let player = |seat| Some((seat, record.state.seats[seat].as_ref()?.player.clone()));
     let (about, what) = match &record.event {
         TableEvent::SettingsChanged(_) => (None, What::SettingsChanged),

@@ -5,6 +5,7 @@
 mod codes;
 mod cut;
 mod settings;
+pub(crate) mod terms;
 
 pub use codes::Coded;
 pub(crate) use codes::coded;

@@ -5,7 +5,7 @@ use super::cursor::TablePlace;
 use super::table::LoadedHand;
 use crate::dealer::error::DealerError;
 use crate::engine::{Hand, TableEvent, TableState};
-use crate::history::{GameEvent, of_hand, table_record_to_event};
+use crate::history::{Events, GameEvent, of_hand};
 use crate::ledger::{HandId, Seq, TableId};
 use crate::record::{HandStart, Micros, Sealed, TableRecord, Tip};
 use crate::replay::{PlayedHand, PlayedTable, Wrong};
@@ -48,10 +48,10 @@ impl State {
         after: Tip,
         until: Seq,
         wanted: impl Fn(Micros) -> bool,
-    ) -> Result<(Tip, Vec<GameEvent>), DealerError> {
+    ) -> Result<(Tip, Events), DealerError> {
         let mut tip = after;
         let mut read = after;
-        let mut events = Vec::new();
+        let mut events = Events::default();
         let mut before = None;
         // A page that has only quiet deck openings does not advance the cursor, so read the next page too.
         while tip == after && read.seq < until {
@@ -68,15 +68,16 @@ impl State {
                 if !wanted(record.origin.at) {
                     return Ok((tip, events));
                 }
-                if before.is_none() && matches!(record.event, TableEvent::SeatLeft { .. }) {
-                    // Load the previous table state, because the new state no longer has the name of the player who
-                    // left.
+                if before.is_none()
+                    && matches!(record.event, TableEvent::SeatLeft { .. } | TableEvent::SettingsChanged(_))
+                {
+                    // Only the previous state has the name of the player who left, or the old settings.
                     before = self.read_table_state_at(table, read.seq).await?;
                 }
                 read = stored.record.tip();
                 if !record.event.is_quiet_deck_opening() {
                     tip = read;
-                    events.extend(table_record_to_event(before.as_ref(), &record));
+                    events.add_table_record(before.as_ref(), &record);
                 }
                 before = Some(record.state);
             }

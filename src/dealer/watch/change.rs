@@ -9,7 +9,7 @@ use crate::dealer::error::DealerError;
 use crate::dealer::state::{BorrowedHand, CachedTable, LoadedHand, State, TablePlace, remaining_delay};
 use crate::dealer::view::{TableAnswer, delay, show};
 use crate::engine::{Hand, Micros, TableState, Viewer};
-use crate::history::{GameEvent, KnownCards, of_hand, table_record_to_event};
+use crate::history::{Events, GameEvent, KnownCards, of_hand};
 use crate::record::{HandRecord, Stream, TableRecord};
 use crate::store::Commit;
 
@@ -38,7 +38,7 @@ pub(crate) struct Change {
     pub(super) to: TablePlace,
     /// The table after the change. If the change was read from the store, this may be a later state.
     pub(super) table: Arc<CachedTable>,
-    pub(super) events: Vec<GameEvent>,
+    pub(super) events: Events,
     /// The hand that the events belong to, if it is not the latest hand of `table`.
     earlier: Option<Arc<LoadedHand>>,
     /// The cached update for viewers who see only public information, and its creation time.
@@ -51,7 +51,7 @@ impl Change {
         to: TablePlace,
         table: Arc<CachedTable>,
         earlier: Option<LoadedHand>,
-        events: Vec<GameEvent>,
+        events: Events,
     ) -> Change {
         Change { from, to, table, events, earlier: earlier.map(Arc::new), shared: Mutex::default() }
     }
@@ -67,11 +67,11 @@ impl Change {
 
     /// Returns an empty change positioned at the end of this one.
     pub(super) fn empty_change_at_end(&self) -> Change {
-        self.remainder_after(self.to, Vec::new())
+        self.remainder_after(self.to, Events::default())
     }
 
     /// Returns the part of this change after the cursor `from`. `events` must be the events of that part.
-    pub(super) fn remainder_after(&self, from: TablePlace, events: Vec<GameEvent>) -> Change {
+    pub(super) fn remainder_after(&self, from: TablePlace, events: Events) -> Change {
         Change { earlier: self.earlier.clone(), ..Change::new(from, self.to, Arc::clone(&self.table), None, events) }
     }
 
@@ -87,7 +87,7 @@ impl Change {
 
     /// Returns how much longer the first event is hidden from spectators.
     pub(super) fn time_until_first_event(&self, state: &State) -> Option<Duration> {
-        let left = remaining_delay(state.now_for_comparison(), self.events.first()?.at, self.delay_ms());
+        let left = remaining_delay(state.now_for_comparison(), self.events.list.first()?.at, self.delay_ms());
         Some(Duration::from_micros(left.unsigned_abs()))
     }
 
@@ -99,7 +99,7 @@ impl Change {
             return Duration::ZERO;
         }
         let now = state.now_for_comparison();
-        let times = self.events.iter().map(|event| event.at);
+        let times = self.events.list.iter().map(|event| event.at);
         let left = times.chain(hand.map(|hand| hand.log.at)).map(|at| remaining_delay(now, at, delay_ms)).max();
         Duration::from_micros(left.unwrap_or(0).unsigned_abs())
     }
@@ -146,7 +146,7 @@ impl Change {
             show::hand_view(state, earlier.as_borrowed(), viewer).await?;
         }
         let known = self.hand().map(|hand| show::known_cards(hand, viewer)).unwrap_or_default();
-        Ok(TableUpdate { table, events: self.events.clone(), known, place: self.to, message: OnceLock::new() })
+        Ok(TableUpdate { table, events: self.events.list.clone(), known, place: self.to, message: OnceLock::new() })
     }
 
     /// Returns the update for viewers who see only public information. The update is cached for `MAX_SHARED_AGE`, so
@@ -164,18 +164,18 @@ impl Change {
 }
 
 /// Decodes the events of a commit. `table` and `hand` are the states before the commit.
-fn decode_events(table: &TableState, mut hand: Hand, commit: &Commit) -> Result<Vec<GameEvent>, DealerError> {
-    let mut events = Vec::new();
+fn decode_events(table: &TableState, mut hand: Hand, commit: &Commit) -> Result<Events, DealerError> {
+    let mut events = Events::default();
     let mut latest = None;
     for (stream, sealed) in commit.records() {
         match stream {
             Stream::Hand(_) => {
                 let record = HandRecord::decode(&sealed.bytes)?;
-                events.extend(of_hand(&mut hand, record.origin.at, &record.events).map_err(DealerError::Broken)?);
+                events.list.extend(of_hand(&mut hand, record.origin.at, &record.events).map_err(DealerError::Broken)?);
             }
             Stream::Table(_) => {
                 let record = TableRecord::decode(&sealed.bytes)?;
-                events.extend(table_record_to_event(latest.as_ref().or(Some(table)), &record));
+                events.add_table_record(latest.as_ref().or(Some(table)), &record);
                 latest = Some(record.state);
             }
             Stream::Wallet(_) => {}

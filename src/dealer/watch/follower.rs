@@ -18,6 +18,7 @@ use crate::dealer::state::{BorrowedHand, CachedTable, LoadedHand, State, TablePl
 use crate::dealer::view::delay::is_spectator;
 use crate::dealer::view::guests;
 use crate::engine::Viewer;
+use crate::history::Events;
 use crate::ledger::{HandId, TableId};
 use crate::world::Stopwatch;
 
@@ -171,7 +172,7 @@ impl Follower {
     /// Queues an empty first change that shows `table`. If `earlier` is set, the change refers to that hand instead of
     /// the table's latest one.
     pub fn queue_initial_state(&mut self, table: Arc<CachedTable>, earlier: Option<LoadedHand>) {
-        self.pending.push_back(Arc::new(Change::new(self.cursor, self.cursor, table, earlier, Vec::new())));
+        self.pending.push_back(Arc::new(Change::new(self.cursor, self.cursor, table, earlier, Events::default())));
     }
 
     /// Waits for the next change. Returns `None` when a heartbeat is due, or when a table's watcher must learn that

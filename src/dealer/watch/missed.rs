@@ -6,7 +6,7 @@ use super::change::Change;
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{CachedTable, State, TablePlace, remaining_delay};
 use crate::dealer::view::delay;
-use crate::history::GameEvent;
+use crate::history::{Events, GameEvent};
 use crate::record::Tip;
 
 /// Reads the next change between the cursor `from` and the later snapshot `goal`. Returns `None` if the cursor has
@@ -81,14 +81,16 @@ pub(super) async fn split_off_released_events(
     if split == from || split == whole.to {
         return Ok(None);
     }
-    let mut taken = [hand_events.iter().peekable(), table_events.iter().peekable()];
+    let mut taken = [hand_events.iter().peekable(), table_events.list.iter().peekable()];
     let mut is_taken = |event: &GameEvent| taken.iter_mut().any(|events| events.next_if_eq(&event).is_some());
-    let rest = whole.remainder_after(split, whole.events.iter().filter(|event| !is_taken(event)).cloned().collect());
+    let list = whole.events.list.iter().filter(|event| !is_taken(event)).cloned().collect();
+    let settings = whole.events.settings.iter().skip(table_events.settings.len()).cloned().collect();
+    let rest = whole.remainder_after(split, Events { list, settings });
     Ok(Some([Change::new(from, split, Arc::clone(table), hand, merge_by_time(hand_events, table_events)), rest]))
 }
 
 /// Merges a hand's events with its table's events by timestamp, preserving the order within each list.
-fn merge_by_time(hand: Vec<GameEvent>, table: Vec<GameEvent>) -> Vec<GameEvent> {
+fn merge_by_time(hand: Vec<GameEvent>, Events { list: table, settings }: Events) -> Events {
     let mut all = Vec::with_capacity(hand.len() + table.len());
     let mut hand = hand.into_iter().peekable();
     let mut table = table.into_iter().peekable();
@@ -98,5 +100,5 @@ fn merge_by_time(hand: Vec<GameEvent>, table: Vec<GameEvent>) -> Vec<GameEvent> 
     }
     all.extend(hand);
     all.extend(table);
-    all
+    Events { list: all, settings }
 }

@@ -10,8 +10,8 @@ use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{BorrowedHand, CachedTable, LoadedHand, TablePlace};
 use crate::dealer::view::{HandAnswer, delay, show};
-use crate::engine::{Micros, Viewer};
-use crate::history::{GameEvent, KnownCards};
+use crate::engine::{Micros, TableSettings, Viewer};
+use crate::history::{Events, GameEvent, KnownCards};
 use crate::ledger::{HandId, TableId};
 use crate::record::Tip;
 use crate::world::Stopwatch;
@@ -33,6 +33,7 @@ pub struct TableWatch {
     /// An empty change at the position where the last delivered change ended, used for heartbeats. Storing the
     /// delivered change itself would keep its cached update in memory.
     last: Change,
+    changed_settings: Vec<[TableSettings; 2]>,
     /// Whether the stream begins with a heartbeat, because its first change is still hidden.
     shows_start: bool,
 }
@@ -96,8 +97,8 @@ impl Dealer {
             let is_open = now.latest_hand().is_some_and(|latest| latest.number() == from.hands && latest.is_open());
             Box::pin(follower.hold_until_hand(&now, from.hands + u64::from(!is_open))).await?;
         }
-        let last = Change::new(follower.cursor, follower.cursor, now, None, Vec::new());
-        Ok(TableWatch { follower, last, shows_start: hidden.is_some() })
+        let last = Change::new(follower.cursor, follower.cursor, now, None, Events::default());
+        Ok(TableWatch { follower, last, changed_settings: Vec::new(), shows_start: hidden.is_some() })
     }
 
     /// Watches a hand until it is settled or voided, starting from its current state or from the last record of an
@@ -135,7 +136,7 @@ impl Dealer {
         let (last, placeholder) = match released {
             Released::All => (None, None),
             Released::Part(part) => {
-                (Some(Change::new(cursor, cursor, Arc::clone(&now), Some(*part), Vec::new())), None)
+                (Some(Change::new(cursor, cursor, Arc::clone(&now), Some(*part), Events::default())), None)
             }
             Released::Nothing => (None, Some(HandAnswer::placeholder(loaded.as_borrowed()))),
         };
@@ -182,6 +183,11 @@ impl Dealer {
 }
 
 impl TableWatch {
+    /// Returns the old and the new settings of each change of the settings in the last update.
+    pub(crate) fn changed_settings(&self) -> &[[TableSettings; 2]] {
+        &self.changed_settings
+    }
+
     /// Whether play is stopped now. No spectator delay applies, because a stop reveals nothing about a hand.
     pub(crate) fn is_play_stopped(&self) -> bool {
         self.follower.state.play.last_read().is_stopped()
@@ -202,6 +208,7 @@ impl TableWatch {
         } else {
             Arc::new(Box::pin(change.build_update(state, viewer, *is_released)).await?)
         };
+        self.changed_settings.clone_from(&change.events.settings);
         self.last = change.empty_change_at_end();
         Ok(update)
     }
@@ -238,7 +245,7 @@ impl HandWatch {
             // A change to the table alone is sent only if it moves the deadline, as a disconnect does (R38).
             let deadline = hand.clock.map(|clock| clock.deadline);
             let is_new = !self.has_delivered || (hand.tip, deadline) != (self.sent, self.deadline);
-            let events = if is_heartbeat { &[] } else { &change.events[..] };
+            let events = if is_heartbeat { &[] } else { &change.events.list[..] };
             let events = events.iter().filter(|event| event.what.is_in_hand()).cloned().collect();
 
             (self.sent, self.deadline) = (hand.tip, deadline);

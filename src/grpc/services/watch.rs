@@ -21,6 +21,7 @@ use tonic::{Request, Status, Streaming};
 use tonic_prost::ProstDecoder;
 
 use crate::dealer::{Dealer, HandUpdate, Presence, TableUpdate};
+use crate::engine::TableSettings;
 use crate::grpc::convert::{self, ValidateAll};
 use crate::grpc::layers::connect::frame_header;
 use crate::grpc::net::BoxFuture;
@@ -135,11 +136,14 @@ async fn watch_table(dealer: Arc<Dealer>, request: Request<pb::WatchTableRequest
         }
 
         // Watchers read a shared update at different times, so its cached encoding must not contain a stop.
-        let frame = if watch.is_play_stopped() {
-            add_prefix(&encode_table_update(&update, true).encode_to_vec())
-        } else {
-            add_prefix(update.message.get_or_init(|| encode_table_update(&update, false).encode_to_vec().into()))
-        };
+        let frame =
+            if watch.is_play_stopped() {
+                add_prefix(&encode_table_update(&update, watch.changed_settings(), true).encode_to_vec())
+            } else {
+                add_prefix(update.message.get_or_init(|| {
+                    encode_table_update(&update, watch.changed_settings(), false).encode_to_vec().into()
+                }))
+            };
         Ok(Some((frame, (watch, presence, slot))))
     })))
 }
@@ -162,11 +166,24 @@ async fn watch_hand(dealer: Arc<Dealer>, request: Request<pb::WatchHandRequest>)
     })))
 }
 
-fn encode_table_update(update: &TableUpdate, play_stopped: bool) -> pb::WatchTableResponse {
+fn encode_table_update(
+    update: &TableUpdate,
+    changed_settings: &[[TableSettings; 2]],
+    play_stopped: bool,
+) -> pb::WatchTableResponse {
+    let mut events: Vec<_> = update.events.iter().map(|event| convert::event_to_proto(event, &update.known)).collect();
+    let changes = events.iter_mut().filter(|event| event.r#type() == pb::GameEventType::SettingsChanged);
+    for (event, [old, new]) in changes.zip(changed_settings) {
+        let terms = pb::terms::describe_changes(&pb::table_settings(old), &pb::table_settings(new));
+        if !terms.is_empty() {
+            event.text = format!("{}: {}", event.text, terms.join("; "));
+        }
+    }
+
     let hand = update.place.hand.filter(|_| update.events.iter().any(|event| event.what.is_in_hand()));
     pb::WatchTableResponse {
         table: Some(convert::table_to_proto(&update.table, play_stopped)),
-        events: update.events.iter().map(|event| convert::event_to_proto(event, &update.known)).collect(),
+        events,
         resume_token: convert::encode_table_cursor(update.table.id, &update.place),
         events_hand_id: hand.map(|id| id.to_string()).unwrap_or_default(),
         events_hand_number: hand.map_or(0, |_| i32::try_from(update.place.hands).unwrap_or(i32::MAX)),
