@@ -27,6 +27,7 @@ pub(super) fn response_for(path: &str) -> Option<Response> {
         "/assets/motion.js" => (SCRIPT, include_str!("assets/motion.js")),
         "/assets/runout.js" => (SCRIPT, include_str!("assets/runout.js")),
         "/assets/taps.js" => (SCRIPT, include_str!("assets/taps.js")),
+        "/assets/terms.js" => (SCRIPT, include_str!("assets/terms.js")),
         "/assets/replay.js" => (SCRIPT, include_str!("assets/replay.js")),
         "/assets/sign-in.js" => (SCRIPT, include_str!("assets/sign-in.js")),
         "/check-a-hand.html" => {

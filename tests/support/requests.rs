@@ -47,7 +47,13 @@ pub fn create(table_id: &str, settings: pb::TableSettings) -> pb::CreateTableReq
 pub fn update(settings: pb::TableSettings, paths: &[&str]) -> pb::UpdateTableRequest {
     let paths = paths.iter().map(|&path| path.to_owned()).collect();
     let update_mask = Some(prost_types::FieldMask { paths });
-    pb::UpdateTableRequest { table_id: TABLE.to_owned(), settings: Some(settings), update_mask, request_id: fresh_id() }
+    pb::UpdateTableRequest {
+        table_id: TABLE.to_owned(),
+        settings: Some(settings),
+        update_mask,
+        request_id: fresh_id(),
+        sit_players_out: false,
+    }
 }
 
 pub fn get_table(table_id: &str) -> pb::GetTableRequest {

@@ -7,6 +7,7 @@ import { paced } from "./runout.js";
 import { SILENCE_MS } from "./stream.js";
 import { ask, listen, page } from "./tabs.js";
 import { guardTaps } from "./taps.js";
+import { showChangedTerms } from "./terms.js";
 /** @import { Change, News } from "./stream.js" */
 
 const MAX_EVENTS = 300;
@@ -51,6 +52,7 @@ function replace(id, html) {
     byId("refusal").textContent = "";
   } else if (id === "felt") withMotion(redraw);
   else redraw();
+  if (id === "terms") showChangedTerms();
   if (!focused) return;
   // Never move the focus to a new action button, because a late key press could place a bet.
   const same = [...region.querySelectorAll("*")].find((element) => element.outerHTML === focused);

@@ -1,11 +1,13 @@
 //! Forms that send commands to the dealer. A form gets its request ID when it is first shown, and keeps it through the
 //! confirmation page and any errors. A double click, a reload or a retry therefore never repeats a command.
 
+mod caps;
 mod form;
 mod game;
 mod hands;
 mod parse;
 mod render;
+mod review;
 mod seats;
 mod settings;
 mod staff;
@@ -15,6 +17,7 @@ mod wallets;
 use form::{Form, Subject};
 
 use super::context::PageContext;
+use super::html::widgets;
 use super::http::{self, PageResult};
 use crate::client::ProblemKind;
 
@@ -68,7 +71,11 @@ pub(super) async fn show_form(page: &PageContext, name: &str) -> PageResult {
     if let Some(redirect) = staff::redirect_to_only_case(page, form).await? {
         return Ok(redirect);
     }
-    let details = load_subject_details(page, form).await?;
+    let mut details = load_subject_details(page, form).await?;
+    if review::applies_to(form) {
+        details.warning = details.settings.as_ref().and_then(caps::warn_of_gap).map(|gap| widgets::plain_text(&gap));
+    }
+
     values.set("request_id", page.id.clone());
     match form.method {
         _ if name == game::START.name => game::fill_defaults(page, &mut values),
@@ -86,12 +93,23 @@ pub(super) async fn submit_form(page: &PageContext, name: &str) -> PageResult {
     let values = &page.params;
     let stage = values.get("stage");
     let mut problem = form.validate_values(values).err();
-    if problem.is_none() && stage == "confirmed" {
+
+    let needs_review = stage == review::STAGE && review::applies_to(form);
+    if problem.is_none() && needs_review {
+        let details = load_subject_details(page, form).await?;
+        match review::render_question(page, form, &details) {
+            Ok(Some(question)) => return Ok(render::question_page(page, form, &details, values, &question)),
+            result => problem = result.err(),
+        }
+    }
+
+    if problem.is_none() && (stage == "confirmed" || needs_review) {
         match (form.run)(page).await {
             Err(why) if matches!(why.kind, ProblemKind::Refused | ProblemKind::NotAllowed) => problem = Some(why),
             result => return result,
         }
     }
+
     let details = load_subject_details(page, form).await?;
     Ok(match problem.as_ref().or(details.problem.as_ref()) {
         None if stage != "edit" => render::confirmation_page(page, form, &details, values),

@@ -3,6 +3,7 @@
 use maud::{Markup, html};
 
 use super::form::{Field, FieldKind, Form, parse_number};
+use super::review;
 use super::subject::SubjectDetails;
 use crate::client::Problem;
 use crate::console::context::PageContext;
@@ -59,6 +60,8 @@ pub fn input_page(
         p.buttons {
             @if form.needs_confirmation && !form.fields.is_empty() {
                 button.primary { "Continue" }
+            } @else if review::applies_to(form) {
+                button.primary name="stage" value=(review::STAGE) { (form.title) }
             } @else {
                 (confirm_button(form))
             }
@@ -76,11 +79,25 @@ pub fn confirmation_page(page: &PageContext, form: &Form, subject: &SubjectDetai
     };
     let given = form.fields.iter().filter(|field| values.has(field.name));
     let balance = subject.balance.clone().map(|balance| ("Balance now", balance));
-    let facts: Vec<_> = given.clone().map(fact).chain(subject.facts.iter().cloned()).chain(balance).collect();
+    let facts: Vec<_> = given.map(fact).chain(subject.facts.iter().cloned()).chain(balance).collect();
+    question_page(page, form, subject, values, &widgets::definition_list(&facts))
+}
+
+/// Renders `question` above the buttons that confirm or change the form's values.
+pub fn question_page(
+    page: &PageContext,
+    form: &Form,
+    subject: &SubjectDetails,
+    values: &Params,
+    question: &Markup,
+) -> Response {
+    let given = form.fields.iter().filter(|field| values.has(field.name));
+    // "Change" would be ambiguous beside "Change the settings".
+    let back = if review::applies_to(form) { "Back to the form" } else { "Change" };
     let content = html! {
-        (widgets::definition_list(&facts))
+        (question)
         @for field in given { (widgets::hidden_input(field.name, values.get(field.name))) }
-        p.buttons { (confirm_button(form)) button name="stage" value="edit" { "Change" } (cancel_link(subject)) }
+        p.buttons { (confirm_button(form)) button name="stage" value="edit" { (back) } (cancel_link(subject)) }
     };
     render_form_page(page, form, subject, values, "Is this right?", &content)
 }

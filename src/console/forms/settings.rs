@@ -1,11 +1,13 @@
 //! Forms that create a table and change its settings.
 
+use std::collections::BTreeSet;
+
 use super::form::FieldKind::{Checkbox, Choice, Currency, Number, Players, Seconds, Text};
 use super::form::{
     Field, Form, Subject, parse_duration, parse_i32, parse_number, redirect_to_result, redirect_to_table,
     validation_error,
 };
-use super::parse;
+use super::{caps, review};
 use crate::client::{Problem, ProblemKind};
 use crate::console::context::PageContext;
 use crate::console::http::{self, PageResult, Params};
@@ -41,7 +43,7 @@ const FIELDS: &[Field] = &[
     Field::advanced("settings.stakes.bring_in", "Bring-in", Number, "Empty: as usual under these rules."),
     Field::advanced("settings.rake.amount", "Rake", Number, "Chips for each step. Empty: no rake."),
     Field::advanced("settings.rake.step", "Rake step", Number, "A rake of 1 with a step of 20 is 5%."),
-    Field::advanced("settings.rake.caps", "Rake cap", Text, "Such as 30, or by players: 2=10 3=20."),
+    Field::advanced("settings.rake.caps", "Rake cap", Text, "Such as 30, or by players: 2=10 3-4=20 5+=30."),
     Field::advanced("settings.min_buy_in", "Smallest buy-in", Number, "Empty: one chip."),
     Field::advanced("settings.max_buy_in", "Largest buy-in", Number, "Empty: no limit."),
     Field::advanced("settings.sit_out_limit", "Limit for sitting out", Seconds, "Such as 10 min. Empty: none."),
@@ -100,43 +102,65 @@ pub async fn create_table(page: &PageContext, settings: pb::TableSettings) -> Pa
     Ok(id)
 }
 
-/// Updates only the settings that differ from the form's initial values. This preserves a colleague's concurrent
-/// change, and any house rules that the form does not show.
-async fn submit_settings_change(page: &PageContext) -> PageResult {
-    let before = Params::parse(page.params.get("before").as_bytes());
-    let changed = FIELDS.iter().filter(|field| page.params.get(field.name) != before.get(field.name));
-    let changed = changed.map(|field| if field.name == PRIVATE { GUESTS } else { field.name });
-    let mut paths: Vec<String> = changed.filter_map(|name| name.split('.').nth(1)).map(str::to_owned).collect();
-    paths.sort();
-    paths.dedup();
-    if !paths.is_empty() {
-        let mut settings = parse_settings(&page.params)?;
-        if let Some(rules) = settings.rules.as_mut().filter(|_| paths.iter().any(|path| path == "rules")) {
-            // Two presets would let an all-in loser muck unseen, which hides chip dumping in a tournament.
-            let request = pb::GetTableRequest { table_id: page.param("table_id"), as_player: String::new() };
-            let current = call!(page, tables.get_table(request))?.table.and_then(|table| table.settings);
-            rules.open_all_in_hands = current.and_then(|current| current.tournament).map(|_| true);
-        }
-        let request = pb::UpdateTableRequest {
-            table_id: page.param("table_id"),
-            settings: Some(settings),
-            update_mask: Some(prost_types::FieldMask { paths }),
-            request_id: page.param("request_id"),
-        };
-        call!(page, tables.update_table(request))?;
-    }
-    Ok(redirect_to_table(page))
+/// Returns the path in an update mask that covers a field.
+pub fn path_of(field: &Field) -> &'static str {
+    let name = if field.name == PRIVATE { GUESTS } else { field.name };
+    name.split('.').nth(1).unwrap_or_default()
 }
 
-fn parse_settings(values: &Params) -> PageResult<pb::TableSettings> {
+/// Lists the settings that differ from the form's initial values. Updating only these preserves a colleague's
+/// concurrent change, and any house rules that the form does not show.
+pub fn list_changed_paths(values: &Params) -> Vec<&'static str> {
+    let before = Params::parse(values.get("before").as_bytes());
+    let changed = FIELDS.iter().filter(|field| values.get(field.name) != before.get(field.name));
+    changed.map(path_of).collect::<BTreeSet<_>>().into_iter().collect()
+}
+
+async fn submit_settings_change(page: &PageContext) -> PageResult {
+    let paths = list_changed_paths(&page.params);
+    if paths.is_empty() {
+        return Ok(redirect_to_table(page));
+    }
+
+    let mut settings = parse_settings(&page.params)?;
+    if paths.contains(&"rules")
+        && let Some(rules) = &mut settings.rules
+    {
+        // Two presets would let an all-in loser muck unseen, which hides chip dumping in a tournament.
+        let request = pb::GetTableRequest { table_id: page.param("table_id"), as_player: String::new() };
+        let current = call!(page, tables.get_table(request))?.table.and_then(|table| table.settings);
+        rules.open_all_in_hands = current.and_then(|current| current.tournament).map(|_| true);
+    }
+
+    // An older dealer would ignore the field, and deal on the new terms.
+    let sit_players_out = page.params.has(review::SIT_OUT);
+    if sit_players_out && ["0.1.", "0.2.", "0.3.", "0.4."].iter().any(|old| page.caller.version.starts_with(old)) {
+        return Err(Problem::new(ProblemKind::Refused, "this dealer is too old to sit the players out"));
+    }
+
+    let request = pb::UpdateTableRequest {
+        table_id: page.param("table_id"),
+        settings: Some(settings),
+        update_mask: Some(prost_types::FieldMask { paths: paths.into_iter().map(str::to_owned).collect() }),
+        request_id: page.param("request_id"),
+        sit_players_out,
+    };
+    call!(page, tables.update_table(request)).map(|_| redirect_to_table(page))
+}
+
+pub fn parse_settings(values: &Params) -> PageResult<pb::TableSettings> {
     let chips = |name| parse_number(values, name).unwrap_or_default();
-    let wrong_caps =
-        || validation_error(&[("settings.rake.caps", "expected one amount, or players and amounts as in 2=10 3=20")]);
+    let wrong_caps = || {
+        validation_error(&[(
+            "settings.rake.caps",
+            "expected one amount, or players and amounts as in 2=10 3-4=20 5+=30",
+        )])
+    };
     let rake = pb::Rake {
         none: false,
         amount: chips("settings.rake.amount"),
         step: chips("settings.rake.step"),
-        caps: parse_rake_caps(values.get("settings.rake.caps")).ok_or_else(wrong_caps)?,
+        caps: caps::parse_caps(values.get("settings.rake.caps")).ok_or_else(wrong_caps)?,
         none_on_third_street: values.has("settings.rake.none_on_third_street"),
     };
     if rake.amount > 0 && rake.step == 0 {
@@ -195,17 +219,6 @@ fn parse_guests(values: &Params) -> PageResult<Option<pb::Guests>> {
     Ok(Some(pb::Guests { player_ids }))
 }
 
-fn parse_rake_caps(text: &str) -> Option<Vec<pb::RakeCap>> {
-    if let Some(max_rake) = parse::whole_number(text) {
-        return Some((2..=8).map(|player_count| pb::RakeCap { player_count, max_rake }).collect());
-    }
-    let cap = |cap: &str| {
-        let (players, chips) = cap.trim_end_matches(',').split_once('=')?;
-        Some(pb::RakeCap { player_count: players.parse().ok()?, max_rake: parse::whole_number(chips)? })
-    };
-    text.split_whitespace().map(cap).collect()
-}
-
 /// Fills the form with a table's settings, or with the defaults for a new table.
 pub fn fill_settings(values: &mut Params, settings: Option<&pb::TableSettings>) {
     let mut before = Params::default();
@@ -231,12 +244,6 @@ fn to_form_values(settings: &pb::TableSettings) -> Vec<(&'static str, String)> {
         .unwrap_or_default()
     };
     let tick = |is_on: bool| if is_on { "on" } else { "" }.to_owned();
-    let one_cap = rake
-        .caps
-        .first()
-        .map(|cap| cap.max_rake.to_string())
-        .filter(|it| parse_rake_caps(it).as_ref() == Some(&rake.caps));
-    let each_cap: Vec<_> = rake.caps.iter().map(|cap| format!("{}={}", cap.player_count, cap.max_rake)).collect();
     vec![
         ("display_name", settings.display_name.clone()),
         ("rules", settings.rules.unwrap_or_default().preset().as_str_name().to_owned()),
@@ -246,7 +253,7 @@ fn to_form_values(settings: &pb::TableSettings) -> Vec<(&'static str, String)> {
         ("stakes.bring_in", chips(stakes.bring_in)),
         ("rake.amount", chips(rake.amount)),
         ("rake.step", chips(rake.step)),
-        ("rake.caps", one_cap.unwrap_or_else(|| each_cap.join(" "))),
+        ("rake.caps", caps::format_caps(&rake)),
         ("rake.none_on_third_street", tick(rake.none_on_third_street)),
         ("self_service", tick(settings.self_service)),
         ("private", tick(settings.guests.is_some())),

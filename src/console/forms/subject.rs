@@ -5,7 +5,7 @@ use maud::{Markup, html};
 use super::form::{FieldKind, Form, Subject, validation_error};
 use crate::client::{Problem, ProblemKind};
 use crate::console::context::PageContext;
-use crate::console::html::{errors, format, links, widgets};
+use crate::console::html::{errors, format, links, terms, widgets};
 use crate::console::http::{PageResult, url};
 use crate::console::suggestions::Suggestions;
 use crate::identity::Role;
@@ -25,6 +25,8 @@ pub struct SubjectDetails {
     /// The target of the "Cancel" link. Defaults to the start page.
     pub cancel_url: Option<String>,
     pub settings: Option<pb::TableSettings>,
+    /// The number of players at the table.
+    pub seated: i64,
     /// An error in the fields that identify the subject.
     pub problem: Option<Problem>,
     /// A warning about input that is allowed but looks like a mistake.
@@ -96,6 +98,7 @@ async fn unknown_name_warning(context: &PageContext) -> Option<Markup> {
 async fn look_up_buy_in(page: &PageContext) -> PageResult<SubjectDetails> {
     let mut details = with_wallet_balance(page, look_up_table(page, page.params.get("table_id")).await?).await;
     let settings = details.settings.clone().unwrap_or_default();
+    details.facts.extend(terms::costs(&settings));
     let limits = [("Smallest buy-in", settings.min_buy_in), ("Largest buy-in", settings.max_buy_in)];
     details.facts.extend(limits.into_iter().filter(|it| it.1 > 1).map(|(name, chips)| (name, widgets::amount(chips))));
     if page.has_role(Role::Player) {
@@ -121,6 +124,7 @@ async fn look_up_table(page: &PageContext, id: &str) -> PageResult<SubjectDetail
         keys: &["table_id"],
         cancel_url: Some(format!("/tables/{id}")),
         settings,
+        seated: i64::try_from(players.len()).unwrap_or_default(),
         ..SubjectDetails::default()
     })
 }

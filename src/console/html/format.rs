@@ -43,6 +43,18 @@ pub fn number(number: i64) -> String {
     format!("{}{}", if number < 0 { "−" } else { "" }, groups.join(","))
 }
 
+/// Adds thousands separators to the amounts in a description of a table's terms. A date keeps its year unchanged.
+pub fn group_digits(text: &str) -> String {
+    const SEPARATORS: [char; 6] = [' ', '/', ',', ';', '(', ')'];
+    let mut grouped = String::new();
+    for chunk in text.split_inclusive(SEPARATORS) {
+        let word = chunk.trim_end_matches(SEPARATORS);
+        grouped += &word.parse().map_or_else(|_| word.to_owned(), number);
+        grouped += &chunk[word.len()..];
+    }
+    grouped
+}
+
 /// Formats a count with a singular or plural noun, such as `1 hand` or `2 hands`.
 pub fn count_with_noun(how_many: i64, noun: &str) -> String {
     format!("{} {noun}{}", number(how_many), if how_many == 1 { "" } else { "s" })
@@ -120,6 +132,10 @@ fn format_event_text(event: &pb::GameEvent) -> String {
     if event.r#type() == GameEventType::HandVoided {
         return event.text.clone();
     }
+    if event.r#type() == GameEventType::SettingsChanged {
+        return group_digits(&event.text);
+    }
+
     let is_separator = |letter: char| !letter.is_alphanumeric();
     let mut line = String::new();
     let mut previous = "";

@@ -11,4 +11,5 @@ pub(super) mod last_actions;
 pub(super) mod links;
 pub(super) mod outcome;
 pub(super) mod rules;
+pub(super) mod terms;
 pub(super) mod widgets;

@@ -6,6 +6,7 @@ use super::play;
 use super::table::{hand_in_progress, has_free_seat, is_open, own_seat};
 use crate::console::context::PageContext;
 use crate::console::html::format::number;
+use crate::console::html::terms;
 use crate::console::html::widgets::hidden_input;
 use crate::pb;
 
@@ -159,6 +160,8 @@ pub async fn sit_down_button(page: &PageContext, table: &pb::TableSummary, balan
     Some(html! {
         form.buttons method="post" action=(play::submit_path(&table.table_id)) {
             (hidden_input("request_id", &play::request_id_prefix(page, &table.table_id))) (offer.button())
+            (hidden_input("terms", &terms::fingerprint(settings)))
+            @if page.is_demo() { small { (terms::rake_summary(settings).unwrap_or_default()) } }
             @if let Some(advice) = &offer.advice { small { (advice) } }
         }
     })

@@ -4,8 +4,8 @@ use maud::{Markup, html};
 
 use super::{buy_in, lobby, room, staff};
 use crate::console::context::PageContext;
-use crate::console::html::format;
 use crate::console::html::widgets::{amount, panel};
+use crate::console::html::{format, terms};
 use crate::console::http::PageResult;
 use crate::console::layout;
 use crate::pb;
@@ -112,6 +112,7 @@ async fn render_table_entry(page: &PageContext, table: &pb::TableSummary, wallet
                 p.muted {
                     (format::stakes_and_level(&settings, table.level.as_ref()))
                     @if !settings.currency.is_empty() { " · " (settings.currency) }
+                    @if let Some(rake) = terms::rake_summary(&settings) { " · " (rake) }
                     " · " (table.player_ids.len()) " of " (settings.seat_count) " seats taken"
                 }
             }

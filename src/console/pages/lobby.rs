@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 
 use crate::console::context::PageContext;
-use crate::console::html::{format, links, widgets};
+use crate::console::html::{format, links, terms, widgets};
 use crate::pb;
 
 /// The names of the newest tables. Any other table is labelled with the last characters of its ID.
@@ -54,6 +54,7 @@ pub fn render_list(page: &PageContext, tables: &[pb::TableSummary], none: &str) 
             html! {
                 (format::stakes_and_level(&settings, table.level.as_ref()))
                 @if !settings.currency.is_empty() { " " span.tag { (settings.currency) } }
+                @if let Some(rake) = terms::rake_summary(&settings) { br; small { (rake) } }
             },
             html! { (table.player_ids.len()) " of " (settings.seat_count) },
             html! { span.names { @for id in &table.player_ids { (links::player(page, id, &settings.currency)) } } },

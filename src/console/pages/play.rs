@@ -7,7 +7,7 @@ use super::table::own_seat;
 use crate::client::{Problem, ProblemKind};
 use crate::console::context::PageContext;
 use crate::console::html::widgets::hidden_input;
-use crate::console::html::{errors, format};
+use crate::console::html::{errors, format, terms};
 use crate::console::http::{self, PageResult};
 use crate::pb;
 
@@ -77,6 +77,10 @@ async fn buy_in_or_rebuy(page: &PageContext, id: &str) -> PageResult<()> {
     let request = pb::GetTableRequest { table_id: id.to_owned(), as_player: page.impersonated_player_id() };
     let table = call!(page, tables.get_table(request))?.table.unwrap_or_default();
     let own = own_seat(page, &table);
+    if own.is_none() {
+        terms::check_unchanged(&page.params, table.settings.as_ref())?;
+    }
+
     let is_rebuy = page.params.get("move") == "rebuy";
     let mut result = move_chips_to_table(page, id, is_rebuy, amount).await;
     if result.as_ref().is_err_and(|problem| problem.reason == "BALANCE_TOO_LOW")

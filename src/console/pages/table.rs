@@ -9,7 +9,7 @@ use crate::console::context::{PageContext, with_timeout};
 use crate::console::html::format::{self, number};
 use crate::console::html::last_actions::LastActions;
 use crate::console::html::widgets;
-use crate::console::html::{felt, links, outcome, rules};
+use crate::console::html::{felt, links, outcome, rules, terms};
 use crate::console::http::{PageResult, url};
 use crate::console::layout;
 use crate::identity::Role;
@@ -26,8 +26,14 @@ pub async fn page(page: &PageContext, id: &str) -> PageResult {
     if result.0.is_empty() {
         result = render_outcome(&table, backfill::fetch_previous_hand(page, &table).await.as_ref());
     }
-    let [title, felt, actions, last, seats] = others.map(|(id, content)| html! { div id=(id) { (content) } });
+    let [title, felt, actions, last, seats, terms] = others.map(|(id, content)| html! { div id=(id) { (content) } });
     let content = html! {
+        @if !page.player().is_empty() {
+            div.warn id="new-terms" data-player=(page.player()) hidden {
+                p id="changed-terms" role="alert" tabindex="0" {}
+                button type="button" id="accept-terms" { "OK" }
+            }
+        }
         (title)
         div.stage {
             div.play {
@@ -47,6 +53,7 @@ pub async fn page(page: &PageContext, id: &str) -> PageResult {
             }
         }
         (seats)
+        details.panel { summary { "All terms of this table" } (terms) }
         script type="module" src="/assets/live.js" {}
     };
     Ok(layout::render_page(page, &format::table_name(id, table.settings.as_ref()), &content))
@@ -72,7 +79,7 @@ pub fn render_regions(
     table: &pb::Table,
     actions: &LastActions,
     funds: &Funds,
-) -> [(&'static str, Markup); 6] {
+) -> [(&'static str, Markup); 7] {
     let settings = &table.settings.clone().unwrap_or_default();
     let offer = funds.current_offer(page, table);
     [
@@ -82,6 +89,7 @@ pub fn render_regions(
         ("actions", action_bar::render(page, table, settings, offer.as_ref())),
         ("last", action_bar::last_hand_link(page, table)),
         ("seats", render_seats(page, table, settings)),
+        ("terms", terms::render_list(settings)),
     ]
 }
 
@@ -152,6 +160,7 @@ fn render_title(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
                     @if let Some(time) = settings.cut_time { " · " (seconds(time)) " to cut" }
                     @if let Some(delay) = settings.spectator_delay { " · spectators see it " (seconds(delay)) " late" }
                 }
+                @if let Some(rake) = terms::rake_summary(settings) { p.muted.rake { (rake) } }
             }
             div.buttons {
                 a.button href=(url("/hands", &[("table", id)])) { "Past hands" }

@@ -39,12 +39,26 @@ pub(crate) fn execute(
     context: &RequestContext,
     request: &TableRequest,
 ) -> impl Future<Output = Result<CommandResult, DealerError>> {
-    execute_with_rights(Rights::Full, dealer, table, context, request)
+    execute_with_checks(Checks::for_rights(Rights::Full), dealer, table, context, request)
 }
 
-/// Like [`execute`], but for a caller with the given rights.
-pub(super) async fn execute_with_rights(
-    rights: Rights,
+/// The checks that a table event must pass after the engine has accepted it.
+#[derive(Clone, Copy)]
+pub(super) struct Checks {
+    pub rights: Rights,
+    /// Checks the table before the event. The commit fails if its seats or settings have changed since.
+    pub precondition: fn(&CachedTable) -> Result<(), DealerError>,
+}
+
+impl Checks {
+    pub fn for_rights(rights: Rights) -> Checks {
+        Checks { rights, precondition: |_| Ok(()) }
+    }
+}
+
+/// Like [`execute`], but with further checks.
+pub(super) async fn execute_with_checks(
+    checks: Checks,
     dealer: &Dealer,
     table: TableId,
     context: &RequestContext,
@@ -55,7 +69,7 @@ pub(super) async fn execute_with_rights(
     let slot = state.cache.slot(table);
     let arrived = timely_actions::arrival_time(state, &slot, request);
     let command =
-        Command { dealer, state, table, slot: &slot, context, request, hash: request.hash(), arrived, rights };
+        Command { dealer, state, table, slot: &slot, context, request, hash: request.hash(), arrived, checks };
     // The dealer's own commands are exempt from the limits. Otherwise players could stop the clock with a flood of
     // calls.
     let admitted = async {
@@ -95,7 +109,7 @@ struct Command<'a> {
     request: &'a TableRequest,
     hash: RequestHash,
     arrived: Option<Micros>,
-    rights: Rights,
+    checks: Checks,
 }
 
 /// The result of one attempt. `Ok(None)` means that the command must be tried again, usually because the cached table
@@ -127,7 +141,7 @@ impl Command<'_> {
             Ok(Some(decided)) => decided,
             no_effect => return Box::pin(self.handle_no_effect(cached, no_effect.err())).await,
         };
-        if let Err(refusal) = self.check_rights(&cached, &effect) {
+        if let Err(refusal) = self.check_effect(&cached, &effect) {
             return Box::pin(self.handle_no_effect(cached, Some(refusal))).await;
         }
         if depends_on_connection_state(&cached, &effect) && Box::pin(self.is_snapshot_stale(&cached)).await? {
@@ -160,9 +174,12 @@ impl Command<'_> {
     }
 
     /// Checks that the caller may cause `effect`. Only table events need this check.
-    fn check_rights(&self, cached: &CachedTable, effect: &Effect) -> Result<(), DealerError> {
+    fn check_effect(&self, cached: &CachedTable, effect: &Effect) -> Result<(), DealerError> {
         match effect {
-            Effect::Table(event) => self.rights.check_event_allowed(cached.table.state(), event),
+            Effect::Table(event) => {
+                self.checks.rights.check_event_allowed(cached.table.state(), event)?;
+                (self.checks.precondition)(cached)
+            }
             Effect::Hand(_) | Effect::Deal(..) => Ok(()),
         }
     }

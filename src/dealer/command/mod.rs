@@ -1,8 +1,8 @@
 //! Executes requests that change state. This is the only write path.
 //!
-//! `hands`, `tables`, `wallets`, `decks`, `staff`, `tournament`, `play_stop` and `scripts` contain the entry points.
-//! `execute` passes each request for a table through `decide`, `prepare` and `commit`. `retry` recognises a request
-//! that was already executed.
+//! `hands`, `tables`, `new_terms`, `wallets`, `decks`, `staff`, `tournament`, `play_stop` and `scripts` contain the
+//! entry points. `execute` passes each request for a table through `decide`, `prepare` and `commit`. `retry` recognises
+//! a request that was already executed.
 
 mod auto_commands;
 mod clock_copy;
@@ -13,6 +13,7 @@ mod decide;
 mod decks;
 mod execute;
 mod hands;
+mod new_terms;
 mod play_stop;
 mod prepare;
 mod proof;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::auto_commands::run_auto_commands;
 use super::context::{RequestContext, request_hash};
-use super::execute::execute_with_rights;
+use super::execute::{Checks, execute_with_checks};
 use super::prepare::build_table_change;
 use super::request::{SettingsUpdate, TableRequest, settings_bytes};
 use super::retry::{self, RequestIdScope};
@@ -119,7 +119,7 @@ impl Dealer {
     ) -> Result<TableChanged, DealerError> {
         let caller = context.player().unwrap_or(Viewer::Public);
         check_command_access(&self.state, table, None, &caller, AccessCheck::GuestList).await?;
-        let done = execute_with_rights(rights, self, table, context, request).await;
+        let done = execute_with_checks(Checks::for_rights(rights), self, table, context, request).await;
         if done.as_ref().map_or_else(guests::leaks_table_details, |done| !done.is_new) {
             check_command_access(&self.state, table, None, &caller, AccessCheck::GuestList).await?;
         }

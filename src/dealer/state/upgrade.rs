@@ -22,7 +22,7 @@ const SCHEMA_OF_GUESTS: i64 = 19;
 /// The first schema whose dealers know the fields that make a payment safe to retry, and page tokens that are bound to
 /// their list.
 const SCHEMA_OF_SAFE_RETRIES: i64 = 21;
-/// The first schema whose dealers obey a stop of all play.
+/// The first schema whose dealers obey a stop of all play, and know `sit_players_out`.
 const SCHEMA_OF_PLAY_STOPS: i64 = 22;
 /// For each record format, starting with format 1, the first schema whose dealers can read it. The entry for format 1
 /// is 0, so that an action never has to query the store.
@@ -56,6 +56,10 @@ impl State {
     }
 
     pub async fn allows_play_stops(&self) -> Result<bool, DealerError> {
+        self.all_dealers_support(SCHEMA_OF_PLAY_STOPS).await
+    }
+
+    pub async fn allows_sitting_players_out(&self) -> Result<bool, DealerError> {
         self.all_dealers_support(SCHEMA_OF_PLAY_STOPS).await
     }
 

@@ -30,7 +30,11 @@ pub fn parse_update(request: &pb::UpdateTableRequest) -> Result<SettingsUpdate, 
     for path in &paths {
         replace_setting(&mut masked, &new, path);
     }
-    let bytes = [masked.encode_to_vec(), paths.join("\n").into_bytes()].concat();
+    let mut bytes = [masked.encode_to_vec(), paths.join("\n").into_bytes()].concat();
+    if request.sit_players_out {
+        bytes.extend(b"\nsit_players_out");
+    }
+
     let apply = move |current: &crate::engine::TableSettings| {
         let mut after = pb::table_settings(current);
         for path in &paths {

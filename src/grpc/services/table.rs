@@ -129,8 +129,15 @@ impl TableService for TableApi {
             convert::parse_update(&request),
         )
             .all()?;
-        let table =
-            self.run_command_with_rights(requester.rights(), table, TableRequest::Update(update), context).await?.table;
+
+        let rights = requester.rights();
+        let table = if request.sit_players_out {
+            let dealer = Arc::clone(&self.0);
+            to_the_end(Box::pin(async move { dealer.sit_out_and_update(rights, table, update, &context).await }))
+                .await?
+        } else {
+            self.run_command_with_rights(rights, table, TableRequest::Update(update), context).await?.table
+        };
         Ok(Response::new(pb::UpdateTableResponse { table: Some(self.table_to_proto(&table)) }))
     }
 

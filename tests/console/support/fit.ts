@@ -20,7 +20,7 @@ function faultsOfLayout(): string[] {
   const overlap = (one: DOMRect, other: DOMRect) => reaches(one, other) && reaches(other, one);
   const blocks = "nav, h1, .level, .plate, .cards, .free, .middle > *, #winners, .moves > :not(input)";
   const onFelt = "#felt :is(.card, .name, .id, .stack, .wager, .acts, .pot, .why)";
-  const needed = `nav a, .level, summary, ${onFelt}, .moves > :not(input)`;
+  const needed = `nav a, .level, #how-to-play summary, ${onFelt}, .moves > :not(input)`;
   check("html", "scrolls", (_, it) => scrollY === 0 && it.scrollWidth <= innerWidth);
   check(needed, "is outside", (it) => it.x >= 0 && it.y >= 0 && it.right <= innerWidth && it.bottom <= innerHeight);
   check(needed, "is covered", ({ x, y, width, height }, it) =>

@@ -49,6 +49,7 @@ async fn deal_with_reconnect_time(server: &AuthServer) -> Client {
     let hour = duration_ms(HOUR_MS);
     let update = pb::UpdateTableRequest {
         table_id: TABLE.to_owned(),
+        sit_players_out: false,
         settings: Some(pb::TableSettings { time_to_act: hour, reconnect_time: hour, ..Default::default() }),
         update_mask: Some(prost_types::FieldMask { paths: vec!["time_to_act".into(), "reconnect_time".into()] }),
         request_id: "clock".to_owned(),

@@ -301,7 +301,7 @@ async fn bots_refuse_to_start_if_table_is_full_or_closed() {
         let update_mask = Some(prost_types::FieldMask { paths: vec!["seat_count".to_owned()] });
         let table_id = six_max.id.clone();
         let request_id = format!("{seat_count} seats");
-        let update = pb::UpdateTableRequest { table_id, settings, update_mask, request_id };
+        let update = pb::UpdateTableRequest { table_id, settings, update_mask, request_id, sit_players_out: false };
         client.tables.update_table(update).await.expect("updated");
     };
     let args = ["bots", &six_max.id, "--connect", &address, "--players", "3"];

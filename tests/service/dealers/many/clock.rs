@@ -27,6 +27,7 @@ async fn update_clock(
     let [time_to_act, time_bank, reconnect_time] = clock.map(duration_ms);
     let update = Request::Update(pb::UpdateTableRequest {
         table_id: table.id.clone(),
+        sit_players_out: false,
         settings: Some(pb::TableSettings { time_to_act, time_bank, reconnect_time, ..pb::TableSettings::default() }),
         update_mask: Some(FieldMask { paths: mask.iter().map(|&path| path.to_owned()).collect() }),
         request_id: mask.join("-"),

@@ -39,6 +39,7 @@ fn run_as_owner(fleet: &Fleet, verb: &str) -> String {
 fn rename_request(table: &SixMaxTable) -> Request {
     Request::Update(pb::UpdateTableRequest {
         table_id: table.id.clone(),
+        sit_players_out: false,
         settings: Some(pb::TableSettings { display_name: DISPLAY_NAME.to_owned(), ..Default::default() }),
         update_mask: Some(prost_types::FieldMask { paths: vec!["display_name".to_owned()] }),
         request_id: "rename".to_owned(),

@@ -111,6 +111,7 @@ fn set_settle_after(table: &BotTable, settle_after_ms: u32, id: &str) -> Request
     let settings = pb::TableSettings { settle_after: duration_ms(settle_after_ms), ..pb::TableSettings::default() };
     Request::Update(pb::UpdateTableRequest {
         table_id: table.six_max.id.clone(),
+        sit_players_out: false,
         settings: Some(settings),
         update_mask: Some(prost_types::FieldMask { paths: vec!["settle_after".to_owned()] }),
         request_id: id.to_owned(),

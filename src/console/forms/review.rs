@@ -1,0 +1,82 @@
+//! Asks before a table's settings are saved, if they change the terms for seated players or leave a gap in the caps.
+
+use maud::{Markup, html};
+
+use super::form::{Field, FieldKind, Form};
+use super::subject::SubjectDetails;
+use super::{caps, settings};
+use crate::console::context::PageContext;
+use crate::console::html::{format, widgets};
+use crate::console::http::{PageResult, Params};
+
+/// The stage that a settings form submits. Unlike `confirmed`, which released pages send, it may lead to a question.
+pub const STAGE: &str = "review";
+pub const SIT_OUT: &str = "sit_players_out";
+
+/// The form's settings that are terms of play.
+const TERMS: [&str; 5] = ["stakes", "rake", "rules", "time_to_act", "time_bank"];
+
+pub fn applies_to(form: &Form) -> bool {
+    [settings::CREATE.name, settings::CHANGE.name].contains(&form.name)
+}
+
+/// Renders what the visitor must confirm, or returns `None` if the form can be saved at once.
+pub fn render_question(page: &PageContext, form: &Form, table: &SubjectDetails) -> PageResult<Option<Markup>> {
+    let paths = settings::list_changed_paths(&page.params);
+    let new = settings::parse_settings(&page.params)?;
+    let affects_caps = paths.contains(&"rake") || paths.contains(&"seat_count");
+    let gap = if affects_caps { caps::warn_of_gap(&new) } else { None };
+
+    // Compare with the table as it is now, because a colleague may have changed it since the form was shown.
+    let mut current = Params::default();
+    settings::fill_settings(&mut current, table.settings.as_ref());
+    let mut changes = Vec::new();
+    for field in form.fields {
+        let path = settings::path_of(field);
+        let [old, new] = [&current, &page.params].map(|values| describe_value(field, values.get(field.name)));
+        if table.seated > 0 && TERMS.contains(&path) && paths.contains(&path) && old != new {
+            changes.push((field.label, html! { "from " (format::text(&old)) " to " b { (format::text(&new)) } }));
+        }
+    }
+    if gap.is_none() && changes.is_empty() {
+        return Ok(None);
+    }
+
+    let is_cash = table.settings.as_ref().is_some_and(|settings| settings.tournament.is_none());
+    Ok(Some(html! {
+        @if let Some(gap) = gap { p.notice.warn { (gap) } }
+        @if !changes.is_empty() {
+            p.notice.warn {
+                "This table has " (format::count_with_noun(table.seated, "player")) ". "
+                "The new terms apply from the next hand, which can begin at once."
+            }
+            (widgets::definition_list(&[&table.facts[..], &changes].concat()))
+            @if is_cash { (render_sit_out_offer()) }
+        }
+    }))
+}
+
+fn render_sit_out_offer() -> Markup {
+    html! {
+        div.field {
+            label {
+                input type="checkbox" name=(SIT_OUT) checked aria-describedby="sit-out-note";
+                " Sit the players out first"
+            }
+            small id="sit-out-note" { "They finish the open hand, and then pay nothing until they tap “Sit in”." }
+        }
+    }
+}
+
+fn describe_value(field: &Field, value: &str) -> String {
+    match field.kind {
+        FieldKind::Checkbox => if value.is_empty() { "no" } else { "yes" }.to_owned(),
+        FieldKind::Choice(choices) => {
+            choices.iter().find(|choice| choice.0 == value).map_or(value, |choice| choice.1).to_owned()
+        }
+        _ if value.is_empty() && settings::path_of(field) == "stakes" => "the usual share of the small bet".to_owned(),
+        _ if value.is_empty() => "none".to_owned(),
+        FieldKind::Number => value.parse().map_or_else(|_| value.to_owned(), format::number),
+        _ => value.to_owned(),
+    }
+}

@@ -1,0 +1,85 @@
+//! Changes a cash table's settings after sitting its players out, so that nobody plays on terms unknown to them.
+
+use super::MAX_ATTEMPTS;
+use super::context::RequestContext;
+use super::execute::{Checks, execute, execute_with_checks};
+use super::request::{SettingsUpdate, TableRequest};
+use super::rights::Rights;
+use crate::dealer::Dealer;
+use crate::dealer::error::{DealerError, InvalidFields};
+use crate::dealer::state::CachedTable;
+use crate::dealer::view::{TableAnswer, show};
+use crate::engine::{Occupant, Rejection, Seat, TableCommand, Viewer};
+use crate::ledger::TableId;
+
+impl Dealer {
+    /// Sits all players out, and updates the settings. The update is tried first, so neither an invalid request nor a
+    /// late retry sits anybody out.
+    pub(crate) async fn sit_out_and_update(
+        &self,
+        rights: Rights,
+        table: TableId,
+        update: SettingsUpdate,
+        context: &RequestContext,
+    ) -> Result<TableAnswer, DealerError> {
+        if !self.state.allows_sitting_players_out().await? {
+            return Err(DealerError::UpgradeNotFinished("sit_players_out"));
+        }
+        let request = TableRequest::Update(update);
+        let checks = Checks { rights, precondition: check_nobody_is_active };
+
+        for _ in 0..MAX_ATTEMPTS {
+            match execute_with_checks(checks, self, table, context, &request).await {
+                Err(DealerError::Rejected { why: Rejection::SeatTaken { .. }, .. }) => {
+                    self.sit_out_one_player(table, &context.caller).await?;
+                }
+                Err(error) => return Err(error),
+                Ok(_) => {
+                    let cached = self.state.snapshot(table).await.map_err(DealerError::after_commit)?;
+                    return show::table_view(&self.state, &cached, &Viewer::Public)
+                        .await
+                        .map_err(DealerError::after_commit);
+                }
+            }
+        }
+        Err(DealerError::Busy)
+    }
+
+    async fn sit_out_one_player(&self, table: TableId, caller: &str) -> Result<(), DealerError> {
+        let cached = self.state.snapshot(table).await?;
+        let Some((_, occupant)) = active_players(&cached).next() else { return Ok(()) };
+        let context = RequestContext::for_staff(&format!("new terms {}", cached.tip.seq.0), caller);
+        let command = TableCommand::SetSittingOut { player: occupant.player.clone(), sitting_out: true };
+
+        match execute(self, table, &context, &TableRequest::Table(command)).await {
+            Ok(_) | Err(DealerError::Rejected { why: Rejection::NotSeated, .. }) => Ok(()),
+            Err(error) => Err(error),
+        }
+    }
+}
+
+/// Returns the players who could be dealt into a later hand without calling `SitIn`.
+fn active_players(cached: &CachedTable) -> impl Iterator<Item = (Seat, &Occupant)> {
+    let seated = cached.table.state().seats.iter().filter_map(|(seat, occupant)| Some((seat, occupant.as_ref()?)));
+    seated.filter(|(_, occupant)| !occupant.sitting_out && !occupant.leaving)
+}
+
+/// Fails with `SeatTaken`, which no update causes otherwise, if a player still has to be sat out.
+fn check_nobody_is_active(cached: &CachedTable) -> Result<(), DealerError> {
+    if cached.table.state().settings.tournament.is_some() {
+        let expected = "no value at a tournament table, where players who sit out still pay antes";
+        let fields = vec![("sit_players_out".to_owned(), expected.to_owned())];
+        return Err(DealerError::Invalid(InvalidFields { fields }));
+    }
+
+    // The dealer acts for a player who sits out after two missed turns. A table manager must not fold anybody's hand.
+    let hand = cached.table.hand();
+    if hand.is_open() && active_players(cached).any(|(seat, _)| hand.has_missed_turns(seat)) {
+        return Err(Rejection::HandOpen { hand: hand.number() }.into());
+    }
+
+    match active_players(cached).next() {
+        Some((seat, _)) => Err(Rejection::SeatTaken { seat }.into()),
+        None => Ok(()),
+    }
+}
