@@ -85,14 +85,14 @@ test("a manager is asked before the stakes change, and the players are told and 
 
   await manager.goto(`/do/change-table?table_id=${tableId}`);
   await submit(manager, { "Small bet": "2000", Ante: "400" }, "Change the settings");
-  await shows(manager, "main", /2 players.*Small bet\s*from 20 to 2,000\s*Ante\s*from 4 to 400/s);
+  await shows(manager, "main", /2 players.*Small bet\s*from 20 to 2,000\s*Ante\s*from 4 to 400.*stays 5/s);
   await inspect(manager, "terms-question");
   assert.equal((await room.api.getTable({ tableId })).table?.settings?.stakes?.smallBet, 20n);
   await follow(manager, "Change the settings");
 
   await watch(bob, tableId);
   for (const tab of [ann, bob]) {
-    await showsAtOnce(tab, "#changed-terms", "Stakes: 2,000/4,000 instead of 20/40. Ante: 400 instead of 4.");
+    await showsAtOnce(tab, "#changed-terms", "Stakes: 2,000/4,000 instead of 20/40.");
   }
   await showsAtOnce(ann, ".moves > .stay", "");
   await inspect(ann, "terms-changed");
@@ -100,6 +100,12 @@ test("a manager is asked before the stakes change, and the players are told and 
   await click(ann, "OK");
   await watch(ann, tableId);
   assert(await ann.locator("#new-terms").isHidden());
+
+  await ann.setViewportSize(SIZES[0]);
+  await update(room, tableId, { rake: RAKE, timeToAct: { seconds: 3600n } });
+  await click(ann, "More");
+  await showsAtOnce(ann, "#changed-terms", "Time to act: 60 min instead of no limit.");
+  await click(ann, "OK");
 
   await room.finish(hand);
   await assert.rejects(room.deal(tableId), { reason: "NOT_ENOUGH_PLAYERS" });

@@ -26,11 +26,25 @@ export function showChangedTerms() {
   const changes = names.map((name) => `${name}: ${terms.get(name) ?? "none"} instead of ${seen.get(name) ?? "none"}.`);
 
   notice.hidden = changes.length === 0;
-  byId("changed-terms").textContent = notice.hidden ? "" : `New hands have new terms. ${changes.join(" ")}`;
+  byId("changed-terms").textContent = notice.hidden ? "" : ["New hands have new terms.", ...changes].join("\n");
+  setExpanded(false);
+}
+
+/** @param {boolean} isExpanded */
+function setExpanded(isExpanded) {
+  notice?.classList.toggle("expanded", isExpanded);
+  byId("accept-terms").textContent = isClipped() ? "More" : "OK";
+}
+
+/** A long notice is clipped so that it covers no card. The player must expand it before they can dismiss it. */
+function isClipped() {
+  const text = byId("changed-terms");
+  return !notice?.classList.contains("expanded") && text.scrollHeight > text.clientHeight + 2;
 }
 
 if (notice) {
-  byId("accept-terms").addEventListener("click", acceptTerms);
+  byId("accept-terms").addEventListener("click", () => (isClipped() ? setExpanded(true) : acceptTerms()));
+  addEventListener("resize", () => setExpanded(notice.classList.contains("expanded")));
   if (String(seen)) showChangedTerms();
   else acceptTerms();
 }

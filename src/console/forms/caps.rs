@@ -65,8 +65,9 @@ pub fn warn_of_gap(settings: &pb::TableSettings) -> Option<String> {
     let gaps = terms::group_caps(rake, seats).into_iter().filter(|(_, cap)| cap.is_none());
     let gaps: Vec<_> = gaps.map(|(players, _)| terms::format_players(&players, seats)).collect();
     let example = gaps.first()?;
+    let highest = rake.caps.iter().map(|cap| cap.max_rake).max()?;
     Some(format!(
-        "Hands with {} players have no rake cap. To cap them, add a range such as {example}=30.",
+        "Hands with {} players have no rake cap. To cap them, add a range such as {example}={highest}.",
         gaps.join(" or ")
     ))
 }

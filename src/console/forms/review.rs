@@ -34,7 +34,14 @@ pub fn render_question(page: &PageContext, form: &Form, table: &SubjectDetails) 
     for field in form.fields {
         let path = settings::path_of(field);
         let [old, new] = [&current, &page.params].map(|values| describe_value(field, values.get(field.name)));
-        if table.seated > 0 && TERMS.contains(&path) && paths.contains(&path) && old != new {
+        if table.seated == 0 || !TERMS.contains(&path) || !paths.contains(&path) {
+            continue;
+        }
+
+        // The ante and the bring-in do not follow the small bet, which is easy to overlook.
+        if old == new && path == "stakes" {
+            changes.push((field.label, html! { "stays " (format::text(&old)) }));
+        } else if old != new {
             changes.push((field.label, html! { "from " (format::text(&old)) " to " b { (format::text(&new)) } }));
         }
     }
@@ -77,6 +84,7 @@ fn describe_value(field: &Field, value: &str) -> String {
         _ if value.is_empty() && settings::path_of(field) == "stakes" => "the usual share of the small bet".to_owned(),
         _ if value.is_empty() => "none".to_owned(),
         FieldKind::Number => value.parse().map_or_else(|_| value.to_owned(), format::number),
+        FieldKind::Seconds if !value.contains(char::is_alphabetic) => format!("{value} s"),
         _ => value.to_owned(),
     }
 }
