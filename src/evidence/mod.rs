@@ -5,6 +5,7 @@
 mod check;
 mod checkpoint;
 mod cross_check;
+mod download;
 mod fields;
 mod file;
 mod inclusion;
@@ -20,7 +21,7 @@ pub mod tree;
 pub use check::verdict_name;
 #[doc(hidden)]
 pub use check::verdict_with_warnings;
-pub(crate) use check::{CheckedHand, Deal, Failure, LogPosition, SealedCards, TrustedInputs};
+pub(crate) use check::{CheckedHand, Deal, Failure, LogPosition, SealedCards, TrustedInputs, UNCUT_CAVEAT};
 pub use checkpoint::Checkpoint;
 pub(crate) use cross_check::{Contradiction, CrossCheck};
 pub use file::Evidence;

@@ -8,8 +8,8 @@ use serde_json::Value;
 use super::fields::{self, Fields, FormatError, FormatResult, format_error_expecting};
 use super::file::FORMAT;
 use super::inclusion::Inclusion;
-use super::json;
 use super::proof_file::{self, Proof, ProofFile, Unreadable};
+use super::{download, json};
 use crate::engine::{Card, PlayerId};
 use crate::fairness::{Node, PATH_NODES};
 use crate::ledger::HandId;
@@ -47,9 +47,11 @@ pub(crate) enum AnyFile {
 /// file.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub(crate) enum ReadError {
-    #[error("neither an evidence file nor a proof file: {0}")]
-    Unknown(FormatError),
-    #[error("not a valid evidence file: {0}")]
+    #[error("neither an evidence file nor a proof file. {advice} Details: {cause}")]
+    Unknown { advice: &'static str, cause: FormatError },
+    #[error("neither an evidence file nor a proof file: it has receipts, so put --receipts before it")]
+    Receipts,
+    #[error("not a valid evidence file: {0}. Download it again, and save it unchanged")]
     Evidence(FormatError),
     #[error(transparent)]
     Proof(#[from] Unreadable),
@@ -58,22 +60,30 @@ pub(crate) enum ReadError {
 impl AnyFile {
     /// Parses a file, using its `format` field to determine the type.
     pub(crate) fn read(bytes: Vec<u8>) -> Result<AnyFile, ReadError> {
-        let unknown = |what: &str| ReadError::Unknown(format_error_expecting(what));
+        let head = bytes[..bytes.len().min(download::HEAD_BYTES)].to_vec();
+        let with_advice = |cause| ReadError::Unknown { advice: download::advise(&head), cause };
+        let unknown = |what: &str| with_advice(format_error_expecting(what));
+
         if bytes.len() > MAX_KIB * 1024 {
             return Err(unknown(&format!("at most {MAX_KIB} KiB")));
         }
         let text = json::decode(bytes).ok_or_else(|| unknown("text in UTF-8, or in UTF-16 with a byte order mark"))?;
         if is_receipts_file(&text) {
-            return Err(ReadError::Unknown(FormatError("it has receipts, so put --receipts before it".to_owned())));
+            return Err(ReadError::Receipts);
         }
+
+        let inner = download::unwrap_response(&text);
+        let is_wrapped = inner.is_some();
+        let text = inner.unwrap_or(text);
         if text.bytes().filter(|byte| b"[{,".contains(byte)).count() > MAX_VALUES {
             return Err(unknown(&format!("at most {MAX_VALUES} commas and opening brackets")));
         }
-        let value = json::parse(&text).map_err(|error| ReadError::Unknown(FormatError(error.to_string())))?;
+        let value = json::parse(&text).map_err(|error| with_advice(FormatError(error.to_string())))?;
+
         match value.get("format").and_then(Value::as_str) {
             Some(FORMAT) => Ok(AnyFile::Evidence(Box::new(read_evidence(value).map_err(ReadError::Evidence)?))),
             // Parse the text again, because proof files have stricter rules.
-            Some(proof_file::FORMAT) => Ok(AnyFile::Proof(ProofFile::read(&text)?)),
+            Some(proof_file::FORMAT) if !is_wrapped => Ok(AnyFile::Proof(ProofFile::read(&text)?)),
             _ => Err(unknown(&format!("an object with \"format\": \"{FORMAT}\" or \"{}\"", proof_file::FORMAT))),
         }
     }

@@ -12,7 +12,7 @@ from verify_proof import Refused, check
 from .cards import cards_in
 from .checks import check_evidence
 from .doubts import doubts_of
-from .file import MAX_BYTES, Evidence, parse_json, read_evidence
+from .file import MAX_BYTES, Evidence, parse_json, read_evidence, unwrap_response
 from .folders import read
 from .joined import Contradiction, Joined
 from .log import Key, check_signed
@@ -75,7 +75,7 @@ class Batch:
                 if isinstance(value, dict) and value.get("format") == "razz.proof.v1":
                     proofs.append((path, verify_proof.parse(raw)))
                 else:
-                    self.evidence(path, read_evidence(value))
+                    self.evidence(path, read_evidence(unwrap_response(value)))
         for path, proof in proofs:
             with self.answering(path):
                 self.proof(path, proof)

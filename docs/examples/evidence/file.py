@@ -15,6 +15,7 @@ MAX_BYTES = 16 * 1024 * 1024
 MAX_VALUES = 500_000
 MAX_RECORD_BYTES = 256 * 1024
 OPTIONAL = ("player_id", "sealed_cards", "sealed_paths", "deck")
+RESPONSE_FIELDS = {"evidence": str, "confidential": bool, "$typeName": str}
 
 
 @dataclass(frozen=True)
@@ -43,6 +44,15 @@ def parse_json(raw: bytes) -> Any:
         return json.loads(text, parse_int=whole, object_pairs_hook=each_once)
     except (ValueError, RecursionError) as error:
         raise Unreadable(f"not a valid evidence or proof file: {error}") from None
+
+
+def unwrap_response(value: Any) -> Any:
+    """Of a response of GetEvidence, or a JSON string, returns the JSON inside. Any other value stays as it is."""
+    is_response = isinstance(value, dict) and all(
+        name in RESPONSE_FIELDS and isinstance(field, RESPONSE_FIELDS[name] | None) for name, field in value.items()
+    )
+    text = value.get("evidence") if is_response else value
+    return parse_json(text.encode()) if isinstance(text, str) else value
 
 
 def string(value: object) -> str:

@@ -25,7 +25,7 @@ def may_be_json(path: Path) -> bool:
     if start.startswith(APPLE_DOUBLE_MAGIC):
         return False
 
-    return path.suffix.lower() == ".json" or start.lstrip(BEFORE_JSON).startswith(b"{")
+    return path.suffix.lower() == ".json" or start.translate(None, BEFORE_JSON).startswith((b"{", b'"{'))
 
 
 def is_hand_list(path: Path) -> bool:

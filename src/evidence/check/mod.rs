@@ -23,6 +23,9 @@ use crate::ledger::HandId;
 use crate::record::{HandRecord, HandStart};
 use crate::replay::{KnownDeck, check_hand_follows_rules, find_time_out};
 
+/// The sentence in the verdict of every hand without a pledge.
+pub(crate) const UNCUT_CAVEAT: &str = "The house could have picked this deal, because no player cut the deck.";
+
 /// Inputs that the user obtained independently of the evidence file.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct TrustedInputs<'a> {

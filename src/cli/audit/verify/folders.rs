@@ -74,8 +74,8 @@ fn is_hand_list(path: &Path) -> bool {
     path.ends_with(hand_list::FILE_NAME) && path.is_file() && !may_be_json(path)
 }
 
-/// Whether a file has a `.json` extension, starts like a JSON object, or cannot be read. The content is checked too, so
-/// that forged evidence is not skipped because of its file name.
+/// Whether a file has a `.json` extension, starts like a JSON object with or without quotes, or cannot be read. The
+/// content is checked too, so that forged evidence is not skipped because of its file name.
 fn may_be_json(path: &Path) -> bool {
     let mut start = Vec::new();
     let is_unreadable = File::open(path).and_then(|file| file.take(1024).read_to_end(&mut start)).is_err();
@@ -84,6 +84,7 @@ fn may_be_json(path: &Path) -> bool {
     }
 
     // Skip whitespace, byte order marks and the zero bytes of UTF-16.
-    let first = start.iter().find(|byte| !b" \t\r\n\xef\xbb\xbf\xfe\xff\0".contains(byte));
-    is_unreadable || first == Some(&b'{') || path.extension().is_some_and(|end| end.eq_ignore_ascii_case("json"))
+    start.retain(|byte| !b" \t\r\n\xef\xbb\xbf\xfe\xff\0".contains(byte));
+    let is_object = start.starts_with(b"{") || start.starts_with(b"\"{");
+    is_unreadable || is_object || path.extension().is_some_and(|end| end.eq_ignore_ascii_case("json"))
 }
