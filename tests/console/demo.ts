@@ -13,6 +13,7 @@ test("demo --web leads from a seat to a verified hand, shows its cheaters, and l
   const demo = new Server(folder, "demo", "--web");
   const tab = await newTab(new Visitor(await demo.consoleUrl()));
   await tab.goto("/");
+  await shows(tab, ".welcome", "the house could still have picked the deal");
   await inspect(tab, "room-demo");
   await tab.getByRole("button", { name: /^Sit down with [\d,]+$/ }).click();
   await shows(tab, ".seat.own", "Guest");

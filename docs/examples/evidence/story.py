@@ -70,4 +70,6 @@ def story_of(checked: Checked) -> Iterator[str]:
     yield from cards(checked)
     yield from folds_and_time_outs(checked.hand)
     yield from outcome(checked)
+    if not checked.hand.opened.cut_time_ms:
+        yield "The house could have picked this deal, because no player cut the deck."
     yield from limits(checked)

@@ -75,6 +75,10 @@ async fn demo_banner(page: &PageContext, tables: &[pb::TableSummary]) -> Markup 
                     "Play a hand against the bots, replay it, and verify its evidence. In Razz the lowest "
                     "five cards win, and aces are low. Two of the bots cheat: " a href="/suspicious" { "see who" } "."
                 }
+                p {
+                    "Evidence shows that a hand followed the rules. Unless you cut the deck, the house could still "
+                    "have picked the deal."
+                }
             }
             @if let Some(table) = own { a.button.primary href={ "/tables/" (table.table_id) } { "Back to your table" } }
             @else if let Some(button) = free { (button) }

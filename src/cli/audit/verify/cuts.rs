@@ -55,6 +55,9 @@ pub(super) fn describe_cut_grade(checked: &CheckedHand, receipts: &Receipts) -> 
              deals to pick from.",
             checked.hand.missing_cuts().format_seat_list().unwrap_or_default()
         ),
+        CutGrade::None(why @ UncutReason::NoReceipt) if checked.hand.positions().is_some() => {
+            format!("Cut: none. {} Without it, the house could have picked this deal.", describe_uncut_reason(why))
+        }
         CutGrade::None(why) => format!("Cut: none. {}", describe_uncut_reason(why)),
     }
 }

@@ -10,7 +10,7 @@ use crate::engine::{
     low_in_words,
 };
 use crate::evidence::receipts::{CutGrade, Receipts};
-use crate::evidence::{CheckedHand, LogPosition, Proof, ProofFile, SealedCards, TrustedInputs};
+use crate::evidence::{CheckedHand, LogPosition, Proof, ProofFile, SealedCards, TrustedInputs, UNCUT_CAVEAT};
 use crate::fairness::OpenedFrom;
 use crate::history::PlayerLabel;
 use crate::ledger::results;
@@ -20,7 +20,8 @@ use crate::text::escape_for_terminal;
 pub(super) fn describe_hand(checked: &CheckedHand, trusted: TrustedInputs<'_>, lists_actions: bool) -> Vec<String> {
     let mut lines: Vec<String> = checked.warnings.iter().map(|warning| format!("WARNING: {warning}")).collect();
     let receipts = trusted.receipts.unwrap_or(Receipts::NONE);
-    if trusted.receipts.is_some() || checked.hand.pledges().next().is_some() {
+    let has_pledge = checked.hand.pledges().next().is_some();
+    if trusted.receipts.is_some() || has_pledge {
         lines.push(cuts::describe_cut_grade(checked, receipts));
     }
     // A receipt with the hash of the hand's first record counts as a known deck root, because that hash covers the
@@ -30,6 +31,10 @@ pub(super) fn describe_hand(checked: &CheckedHand, trusted: TrustedInputs<'_>, l
     let mut limits = unprovable_claims(checked, has_root, receipts.grade_cut(checked));
     lines.push(describe_own_cards(checked));
     lines.extend(describe_payments(&checked.hand));
+    if !has_pledge {
+        lines.push(UNCUT_CAVEAT.to_owned());
+    }
+
     let owner = checked.hand.opening().dealt_in.iter().find(|dealt| Some(dealt.seat) == checked.own_seat);
     lines.extend(owner.map(|dealt| match checked.player.as_ref().filter(|named| **named != dealt.player) {
         None => format!("This is the file of {}.", player_name(dealt)),
