@@ -13,9 +13,9 @@ if (seen) {
   note.append(`This browser kept the deck root ${seen.isLate ? "in mid-hand" : "before the first action"}: `, root);
   note.append(`. ${use}`);
   if (!isSame) {
-    note.prepend("The house now shows another root. ");
+    note.prepend("The house now shows another root (ROOT_MISMATCH). ");
     // Override the console's verdict, which does not take the saved root into account.
-    document.querySelector("#evidence .notice.good")?.remove();
+    document.querySelector("#findings:not(.bad)")?.remove();
     Object.assign(byId("verdict"), { className: "button bad", textContent: "The deck root has changed" });
   }
 } else {

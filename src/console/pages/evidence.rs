@@ -5,15 +5,16 @@ use maud::{Markup, html};
 use super::downloads::{self, EXPORTS};
 use crate::console::context::PageContext;
 use crate::console::html::{errors, format, links};
-use crate::engine::DeckOrigin;
-use crate::evidence::{AnyFile, CheckedHand, TrustedInputs, Verifier};
+use crate::evidence::{AnyFile, CheckedHand, TrustedInputs, UNCUT_CAVEAT, Verifier};
 use crate::pb;
 
 pub enum Verdict {
     Proved {
         claim: &'static str,
-        /// The most important caveat about what the evidence does not prove.
+        /// What the evidence says about the house's choice of the deal.
         caveat: &'static str,
+        /// The name and the text of each warning.
+        warnings: Vec<(&'static str, String)>,
     },
     /// All other checks pass, but the console has no key to verify the signature.
     Unchecked,
@@ -41,18 +42,25 @@ fn verify_file(file: String, hand: &pb::Hand, keys: &[Verifier]) -> Verdict {
     match file.verify_hand(TrustedInputs { keys, ..TrustedInputs::default() }) {
         Err(failure) if failure.is_newer_format() => unreadable(),
         Err(failure) => Verdict::Invalid(format!("{}: {failure}", failure.name())),
-        Ok(checked) if checked.logged.last_hash.0[..] != hand.record_hash => {
+        Ok(checked)
+            if checked.logged.last_hash.0[..] != hand.record_hash || checked.deal.root.0[..] != hand.deck_root =>
+        {
             Verdict::Invalid("the evidence is of other records than those on this page".to_owned())
         }
         Ok(_) if keys.is_empty() => Verdict::Unchecked,
-        Ok(checked) => Verdict::Proved { claim: describe_what_is_proved(&checked), caveat: describe_caveat(&checked) },
+        Ok(checked) => Verdict::Proved {
+            claim: describe_what_is_proved(&checked),
+            caveat: describe_caveat(&checked),
+            warnings: checked.warnings.iter().map(|warning| (warning.name(), warning.to_string())).collect(),
+        },
     }
 }
 
 /// Never claims that the deck was fixed before the play. That needs a deck root that somebody saved at the time.
 fn describe_what_is_proved(checked: &CheckedHand) -> &'static str {
     if has_unproved_cards(checked) {
-        "The house has signed this hand. Every action followed the rules, as far as the cards in the evidence show"
+        "The house has signed this hand. Every action followed the rules, as far as the cards in the evidence show. \
+         The cards are not proved, because the hand was voided without the key of its deck"
     } else if checked.hand.positions().is_some() {
         "The house has signed this hand. Its cards came from one deck, and were dealt in the order that the cut gave. \
          Every action and payment followed the rules, as far as the cards in the evidence show"
@@ -68,25 +76,22 @@ fn has_unproved_cards(checked: &CheckedHand) -> bool {
     checked.hand.revealed().any(|position| checked.proved.card(position).is_none())
 }
 
+/// The console has no receipts, so it grades every cut as `verify` does without them.
 fn describe_caveat(checked: &CheckedHand) -> &'static str {
-    if has_unproved_cards(checked) {
-        "The cards are not proved, because the hand was voided without the key of its deck."
-    } else if checked.hand.opening().bond.origin == DeckOrigin::Scripted {
-        "The deck was not random: the record says that it was scripted."
-    } else if checked.hand.positions().is_some() {
-        "This does not prove that the house did not choose the deal. Only a player who cut can check that, with their \
-         receipts."
+    if checked.hand.positions().is_some() {
+        "The house could have picked this deal. Only a player who cut can rule that out, with their receipts."
     } else if checked.hand.pledges().next().is_some() {
         "This does not prove that the house did not know the deal when it voided the hand."
     } else {
-        "This does not prove that the house did not choose the deck."
+        UNCUT_CAVEAT
     }
 }
 
 impl Verdict {
     const fn class_and_title(&self) -> (&'static str, &'static str) {
         match self {
-            Verdict::Proved { .. } => ("good", "The evidence verifies"),
+            Verdict::Proved { warnings, .. } if warnings.is_empty() => ("good", "The evidence verifies"),
+            Verdict::Proved { .. } => ("warn", "Signed, but with a warning"),
             Verdict::Unchecked => ("warn", "The signature is not checked"),
             Verdict::Invalid(_) => ("bad", "The evidence does not verify"),
             Verdict::Missing(_) => ("warn", "No evidence"),
@@ -105,13 +110,17 @@ impl Verdict {
             Verdict::Unchecked => "All other checks pass. Start the console with --verifier-key to check it",
             Verdict::Invalid(why) | Verdict::Missing(why) => why,
         };
-        let caveat = if let Verdict::Proved { caveat, .. } = self { Some(*caveat) } else { None };
         let file = |name: &str| format!("/hands/{}/{name}", hand.hand_id);
         let is_settled = hand.status() == pb::HandStatus::Settled;
         html! {
-            p.notice.(class) {
-                b { (title) ". " } (format::render_sentence(why))
-                @if let Some(caveat) = caveat { " " (caveat) }
+            div.notice.(class) id="findings" {
+                b { (title) ". " }
+                @if let Verdict::Proved { warnings, .. } = self {
+                    @for (name, text) in warnings { p data-warning=(name) { b { "Warning: " } (text) } }
+                    @if !warnings.is_empty() { "All other checks pass. " }
+                }
+                (format::render_sentence(why))
+                @if let Verdict::Proved { caveat, .. } = self { " " (caveat) }
             }
             @if page.plays_in(hand) {
                 p id="kept-root" data-hand=(hand.hand_id) data-root=(hex::encode(&hand.deck_root)) {}
