@@ -23,7 +23,9 @@ export async function bytesOf(file, limit) {
 async function hasReceipts(file, inDoubt) {
   const bytes = await bytesOf(file, MAX_FILE_BYTES).catch(() => new Uint8Array());
   const text = new TextDecoder(encodingOf(bytes)).decode(bytes);
-  return !/"format"\s*:\s*"razz\.(evidence|proof)\./.test(text) && (inDoubt || text.includes('"hand_number"'));
+  // The backslashes are those of evidence inside a response. A hand history has a `hand_number` too.
+  if (/"format\\?"\s*:\s*\\?"razz\.(evidence|proof)\.|"(evidence|hand)"\s*:/.test(text)) return false;
+  return inDoubt || text.includes('"hand_number"');
 }
 
 /** Reads a receipts file immediately, because the cutting program may append to it later. @param {File} file */

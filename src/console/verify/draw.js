@@ -3,11 +3,13 @@ import { toHex } from "./bytes.js";
 import { timeOutsOf } from "./events.js";
 import { amountText, countText, stakesText, timeText } from "./phrases.js";
 import { timeOf } from "./records.js";
+import { awardedPots, streetsOf } from "./story.js";
 import { WARNINGS } from "./warnings.js";
 import { ownPlayers, whatIsNotProved, whatIsProved } from "./words.js";
 /** @import { ReceiptsFile } from "./chosen.js" */
 /** @import { Deal, Player } from "./play.js" */
 /** @import { Hand } from "./records.js" */
+/** @import { Action } from "./story.js" */
 /** @import { Checked } from "./verify.js" */
 /** @import { Warning } from "./warnings.js" */
 /** @import { Verdict } from "./words.js" */
@@ -73,6 +75,54 @@ function drawSeat(checked, player) {
 /** @param {string} title @param {...Node} content */
 const drawPanel = (title, ...content) => element("section.panel", element("h2", title), ...content);
 
+/** Adds the id to a display name, which two players can share. @param {Checked} checked @param {number} seat */
+function drawName({ play }, seat) {
+  const { playerId, displayName } = /** @type {Player} */ (play.players.find((one) => one.seat === seat));
+  return element("span", element("b", element("bdi", displayName || playerId)), displayName ? ` (${playerId})` : "");
+}
+
+/** @param {Checked} checked @param {Action} action */
+function drawAction(checked, { seat, deed, note, caller }) {
+  const line = element("li", ...(seat ? [drawName(checked, seat), " "] : []), `${deed}. `);
+  line.classList.toggle("own", ownPlayers(checked).some((one) => one.seat === seat));
+  if (note) line.append(element("small.actor", note));
+  if (caller !== undefined) {
+    const who = caller ? ["“", element("b", element("bdi", caller)), "” at "] : [];
+    line.append(element("small.actor", `Sent ${seat ? "for the player " : ""}by `, ...who, "the poker site."));
+  }
+  return line;
+}
+
+/** @param {Checked} checked */
+function drawActions(checked) {
+  const streets = [...streetsOf(checked.hand)].map(([title, actions]) => {
+    const list = element("ol");
+    for (const action of actions) list.append(drawAction(checked, action));
+    return element("div", element("h3", title), actions.length ? list : element("p.muted", "Nobody could bet."));
+  });
+
+  const legend = "The house signed this list, and the players did not. A note says if somebody acted for a player.";
+  return drawPanel("The actions", element("div.streets", ...streets), element("p.muted", legend));
+}
+
+/** @param {Checked} checked @param {ReturnType<typeof awardedPots>[number]} pot */
+function drawPot(checked, { name, amount, rake, paid, contenders, shares }) {
+  const { voided } = checked.hand;
+  /** @type {(cell: string, who: Node | string, ...amounts: string[]) => Node} */
+  const row = (cell, who, ...amounts) =>
+    element("tr", element(cell, who), ...amounts.map((text) => element(`${cell}.n`, text)));
+
+  const rows = paid.map(({ seat, chips }) => {
+    const [who, share] = [drawName(checked, seat), shares.find((one) => one.seat === seat)];
+    if (!contenders.some((one) => one.seat === seat)) who.append(" ", element("small", "folded"));
+    return row("td", who, amountText(chips), share ? amountText(share.chips) : "");
+  });
+
+  const head = row("th", "Player", "Put in", voided ? "Was due" : "Paid out");
+  const table = element("table", head, ...rows, row("td", "Rake", "", amountText(rake)));
+  return drawPanel(`${name}: ${amountText(amount)}${voided ? ", given back when the hand was voided" : ""}`, table);
+}
+
 /** @param {Checked} checked */
 function drawFacts({ file, hand, play }) {
   const { stakes, timeToActMs } = hand.opening.settings;
@@ -101,7 +151,14 @@ export function drawHand(checked, isRootLate = false) {
   const [yes, no] = claims.map((all) => all.map((it) => element("li", it)));
   const proved = drawPanel("What is proved", element("ul.claims.yes", ...yes));
   const notProved = drawPanel("What is not proved", element("ul.claims", ...no));
-  return [drawPanel("The cards", seats, legend), element("div.columns", proved, notProved), drawFacts(checked)];
+
+  return [
+    drawPanel("The cards", seats, legend),
+    drawActions(checked),
+    element("div.columns.awards", ...awardedPots(checked).map((pot) => drawPot(checked, pot))),
+    element("div.columns", proved, notProved),
+    drawFacts(checked),
+  ];
 }
 
 /** @param {ReceiptsFile} file @param {() => void} remove */
@@ -123,7 +180,7 @@ function drawWarning({ name, facts }) {
 
 /** @param {Verdict} verdict @param {...Node} foot */
 function drawBox({ tone, title, lines, warnings = [] }, ...foot) {
-  const sign = element("span.sign", { good: "✓", warn: warnings.length ? "!" : "?", bad: "✕" }[tone]);
+  const sign = element("span.sign", { good: "✓", plain: "i", warn: warnings.length ? "!" : "?", bad: "✕" }[tone]);
   sign.setAttribute("aria-hidden", "true");
   const text = element("div", element("h2", title));
   for (const warning of warnings) text.append(drawWarning(warning));

@@ -1,7 +1,10 @@
 // The errors that verifying a file can throw, and assertions that throw them.
 
 /** The input is malformed, so nothing can be concluded about the hand. */
-export class Unreadable extends Error {}
+export class Unreadable extends Error {
+  /** What the file seems to be, and what to do. @type {string | undefined} */
+  advice;
+}
 
 /** The evidence failed a check. */
 export class Refused extends Error {

@@ -1,7 +1,8 @@
 // Parses an evidence file. See "The file" in docs/audit/evidence-format.md.
 import { fromBase64, fromHex } from "./bytes.js";
-import { expect } from "./faults.js";
-import { expectFields, listOf, objectOf, readJson, stringOf } from "./json.js";
+import { adviceFor, readDownload } from "./download.js";
+import { expect, Unreadable } from "./faults.js";
+import { expectFields, listOf, objectOf, stringOf } from "./json.js";
 import { readInclusion } from "./log.js";
 /** @import { Bytes } from "./bytes.js" */
 
@@ -44,8 +45,20 @@ function readDeckProof(proof) {
 
 /** @param {Bytes} bytes */
 export function readEvidence(bytes) {
-  const file = objectOf(readJson(bytes));
-  expect(file.format !== "razz.proof.v1", "the evidence of a whole hand. This is a proof file, for razz-dealer verify");
+  let isProof = false;
+  try {
+    const file = objectOf(readDownload(bytes));
+    isProof = file.format === "razz.proof.v1";
+    return evidenceOf(file);
+  } catch (error) {
+    const aboutProof = "It is a proof file, for razz-dealer verify. Download the evidence of the whole hand instead.";
+    if (error instanceof Unreadable) error.advice = isProof ? aboutProof : adviceFor(bytes);
+    throw error;
+  }
+}
+
+/** @param {Record<string, unknown>} file */
+function evidenceOf(file) {
   expect(file.format === "razz.evidence.v1", 'the format "razz.evidence.v1"');
   const optional = ["player_id", "sealed_cards", "sealed_paths", "deck"];
   expectFields(file, ["format", "hand_id", "records", "ended", "cards"], optional);

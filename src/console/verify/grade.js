@@ -33,12 +33,14 @@ function flawOf({ file, hand, play, cut }) {
   return `your down cards are not proved${file.sealedCards ? " until razz-dealer verify --card-key opens them" : ""}`;
 }
 
-/** @param {Checked} checked @returns {Verdict} */
-export function verdictOfCut(checked) {
+/** @param {Checked} checked @param {boolean} hasReceiptsFile @returns {Verdict} */
+export function verdictOfCut(checked, hasReceiptsFile) {
   const { grade: word, lack, missing, otherPledges } = checked.cut;
   if (lack) {
     const meaning = lack === "notCut" ? "No cards were dealt" : "The house could have picked this deal";
-    return { word, tone: "warn", title: `Cut: none. ${meaning}`, lines: [LACKS[lack], MANY_HANDS] };
+    // To a player who does not cut, this hand proves as much as one without a cut, which gets no warning either.
+    const tone = hasReceiptsFile ? "warn" : "plain";
+    return { word, tone, title: `Cut: none. ${meaning}`, lines: [LACKS[lack], MANY_HANDS] };
   }
   if (missing.length) {
     const seats = listText(missing.map((seat) => seatText(checked.hand.opening, seat)));

@@ -1,6 +1,7 @@
 //! The players' page, which verifies evidence in the browser and shares no code with the service.
 //!
 //! The same sources are served as separate modules, and also bundled into one file that works offline.
+//! `deploy/release` makes the same file without Rust, from the lists in this module. A test compares the two.
 
 use std::sync::LazyLock;
 
@@ -22,6 +23,7 @@ const MODULES: &[(&str, &str)] = &[
     ("bytes.js", include_str!("bytes.js")),
     ("json.js", include_str!("json.js")),
     ("log.js", include_str!("log.js")),
+    ("download.js", include_str!("download.js")),
     ("file.js", include_str!("file.js")),
     ("protobuf.js", include_str!("protobuf.js")),
     ("schema.js", include_str!("schema.js")),
@@ -43,6 +45,7 @@ const MODULES: &[(&str, &str)] = &[
     ("phrases.js", include_str!("phrases.js")),
     ("warnings.js", include_str!("warnings.js")),
     ("verify.js", include_str!("verify.js")),
+    ("story.js", include_str!("story.js")),
     ("words.js", include_str!("words.js")),
     ("grade.js", include_str!("grade.js")),
     ("chosen.js", include_str!("chosen.js")),

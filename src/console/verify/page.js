@@ -83,7 +83,7 @@ async function resultOf({ evidence, kept }, keys, entered) {
   const answer = [drawVerdict(verdictOf(outcome), [evidence[0].name, ...notes])];
   // Show the cards only if a signature was verified, because the player could otherwise mistake them for proved.
   if (!checked || !signers.length) return { answer };
-  if (checked.hand.opening.cutTimeMs || kept.length) answer.push(drawCut(verdictOfCut(checked)));
+  if (checked.hand.opening.cutTimeMs || kept.length) answer.push(drawCut(verdictOfCut(checked, kept.length > 0)));
   return { answer, hand: drawHand(checked, seen?.isLate) };
 }
 

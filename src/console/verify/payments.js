@@ -36,8 +36,9 @@ export function potsOf(seats) {
   const levels = [...new Set(live.map(({ putIn }) => putIn))].sort((a, b) => a - b);
   return levels.map((level, at) => {
     const [below, top] = [levels[at - 1] ?? 0, at === levels.length - 1 ? Infinity : level];
-    const amount = sum(seats.map(({ putIn }) => Math.max(0, Math.min(putIn, top) - below)));
-    return { amount, contenders: live.filter(({ putIn }) => putIn > below) };
+    const parts = seats.map(({ seat, putIn }) => ({ seat, chips: Math.min(putIn, top) - below }));
+    const paid = parts.filter(({ chips }) => chips > 0);
+    return { amount: sum(paid.map(({ chips }) => chips)), paid, contenders: live.filter(({ putIn }) => putIn > below) };
   });
 }
 

@@ -2,6 +2,7 @@
 import { timeOutsOf } from "./events.js";
 import { OtherKey, Refused, Unreadable } from "./faults.js";
 import { listText, rakeText, seatText, stakesText } from "./phrases.js";
+import { streetsOf } from "./story.js";
 import { WARNINGS } from "./warnings.js";
 /** @import { Hand } from "./records.js" */
 /** @import { HandEvent } from "./schema.js" */
@@ -9,7 +10,7 @@ import { WARNINGS } from "./warnings.js";
 /** @import { Warning } from "./warnings.js" */
 
 /**
- * @typedef {{ word: string, tone: "good" | "warn" | "bad", title: string, lines: string[],
+ * @typedef {{ word: string, tone: "good" | "plain" | "warn" | "bad", title: string, lines: string[],
  *   warnings?: Warning[] }} Verdict
  */
 
@@ -67,7 +68,8 @@ function verdictOfError(error) {
     return { word: error.word, tone: "bad", title: "This evidence does not hold", lines };
   }
   if (error instanceof Unreadable) {
-    const lines = [error.message, "That says nothing about the hand. Choose its evidence as the house gave it to you."];
+    const { advice = "Download the evidence of the hand, and save it unchanged." } = error;
+    const lines = [advice, `Details: ${error.message}`, "That says nothing about the hand."];
     return { word: "UNREADABLE", tone: "warn", title: "This file cannot be read as evidence", lines };
   }
   const lines = [String(error), "That says nothing about the hand. Try another browser, or razz-dealer verify."];
@@ -115,6 +117,18 @@ function aboutTimeOuts({ opening, events }) {
   });
 }
 
+/** @param {Checked} checked */
+function aboutOwnActions(checked) {
+  const seats = ownPlayers(checked).map(({ seat }) => seat);
+  const actions = [...streetsOf(checked.hand).values()].flat();
+  const sent = actions.filter(({ seat, caller }) => seat && seats.includes(seat) && caller !== undefined);
+  if (!sent.length) return [];
+
+  const names = listText(sent.flatMap(({ caller }) => (caller ? `“${caller}”` : [])));
+  const advice = "That is normal if you play through its app. Compare the list below with what you chose.";
+  return [`The poker site sent ${sent.length} of your actions for you${names && `, as ${names}`}. ${advice}`];
+}
+
 /** @param {Hand} hand */
 function aboutStakes({ opening: { settings, dealtIn } }) {
   const terms = `${stakesText(settings.stakes)}, and ${rakeText(settings.rules.rake, dealtIn.length)}`;
@@ -127,7 +141,10 @@ function verdictOfProved(checked) {
   const summary = hand.voided
     ? "The hand does not count: every player kept the chips that they began it with."
     : "The order of dealing, the bets and the winnings follow the rules.";
-  const lines = [summary, ...aboutTimeOuts(hand), aboutStakes(hand), aboutOwnCards(checked)];
+  const uncut = hand.opening.cutTimeMs ? [] : "The house could have picked this deal, because no player cut the deck.";
+  const facts = [aboutTimeOuts(hand), aboutOwnActions(checked), aboutStakes(hand), aboutOwnCards(checked)];
+  const lines = [summary, uncut, ...facts].flat();
+
   if (warnings.length) {
     const title = `Signed by the house, but ${listText(warnings.map(({ name }) => WARNINGS[name].matter))}`;
     return { word: "PROVED", tone: "warn", title, lines, warnings };
@@ -142,7 +159,7 @@ export function verdictOf({ signers, checked, error }) {
   if (signers.length) return verdictOfProved(checked);
   const lines = ["The file agrees with itself, but anybody can write such a file. Paste the house's key above."];
   const title = "Not checked yet: the key is missing";
-  return { word: "UNCHECKED", tone: "warn", title, lines, warnings: checked.warnings };
+  return { word: "UNCHECKED", tone: "warn", title, lines };
 }
 
 /** @param {Checked} checked */
