@@ -86,7 +86,9 @@ jobs:
           mkdir dist
           mv builds/*/dist/razz* dist
           cat builds/*/notes.md >notes.md
-          sort -k 2 builds/*/dist/SHA256SUMS >dist/SHA256SUMS
+          # Every build has the page. The last command fails unless all of them made the same bytes.
+          mv builds/ubuntu-24.04/dist/check-a-hand.html dist
+          sort -u builds/*/dist/SHA256SUMS | sort -k 2 >dist/SHA256SUMS
           cd dist && sha256sum --strict -c SHA256SUMS
       - run: gh release create "$GITHUB_REF_NAME" dist/* --draft --verify-tag --notes-file notes.md
         env:
