@@ -97,7 +97,7 @@ test("a manager is asked before the stakes change, and the players are told and 
   await showsAtOnce(ann, ".moves > .stay", "");
   await inspect(ann, "terms-changed");
   await shows(ann, "#events", `${CHANGED}: stakes from 20/40 to 2,000/4,000; ante from 4 to 400`);
-  await click(ann, "OK");
+  await click(ann, "Got it");
   await watch(ann, tableId);
   assert(await ann.locator("#new-terms").isHidden());
 
@@ -105,7 +105,7 @@ test("a manager is asked before the stakes change, and the players are told and 
   await update(room, tableId, { rake: RAKE, timeToAct: { seconds: 3600n } });
   await click(ann, "More");
   await showsAtOnce(ann, "#changed-terms", "Time to act: 60 min instead of no limit.");
-  await click(ann, "OK");
+  await click(ann, "Got it");
 
   await room.finish(hand);
   await assert.rejects(room.deal(tableId), { reason: "NOT_ENOUGH_PLAYERS" });

@@ -33,7 +33,7 @@ export function showChangedTerms() {
 /** @param {boolean} isExpanded */
 function setExpanded(isExpanded) {
   notice?.classList.toggle("expanded", isExpanded);
-  byId("accept-terms").textContent = isClipped() ? "More" : "OK";
+  byId("accept-terms").textContent = isClipped() ? "More" : "Got it";
 }
 
 /** A long notice is clipped so that it covers no card. The player must expand it before they can dismiss it. */

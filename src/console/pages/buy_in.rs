@@ -161,7 +161,7 @@ pub async fn sit_down_button(page: &PageContext, table: &pb::TableSummary, balan
         form.buttons method="post" action=(play::submit_path(&table.table_id)) {
             (hidden_input("request_id", &play::request_id_prefix(page, &table.table_id))) (offer.button())
             (hidden_input("terms", &terms::fingerprint(settings)))
-            @if page.is_demo() { small { (terms::rake_summary(settings).unwrap_or_default()) } }
+            @if page.is_demo() { span { (terms::rake_summary(settings).unwrap_or_default()) } }
             @if let Some(advice) = &offer.advice { small { (advice) } }
         }
     })

@@ -31,7 +31,7 @@ pub async fn page(page: &PageContext, id: &str) -> PageResult {
         @if !page.player().is_empty() {
             div.warn id="new-terms" data-player=(page.player()) hidden {
                 p id="changed-terms" role="alert" tabindex="0" {}
-                button type="button" id="accept-terms" { "OK" }
+                button type="button" id="accept-terms" { "Got it" }
             }
         }
         (title)
