@@ -11,8 +11,9 @@ const COMPARED_CRATES: [&str; 2] = [" razz_dealer", " sqlx"];
 /// Substrings of the SQL statements whose frequency depends on timing. Both runs must log the same such statements, but
 /// their number and row counts may differ. Timing determines how often the signed log advances and by how many leaves,
 /// and each of its statements mentions a `tlog_` table. Timing also determines how many sessions the pool opens, and
-/// each session sets the check interval once.
-const TIMING_DEPENDENT_SQL: [&str; 2] = [" FROM tlog_", "set_config('client_connection_check_interval'"];
+/// each session sets the check interval once. Whether play is stopped is read again when the last reading is old.
+const TIMING_DEPENDENT_SQL: [&str; 3] =
+    [" FROM tlog_", "kind IN ('stop', 'reopen')", "set_config('client_connection_check_interval'"];
 
 /// Returns up to five lines that occur more often in one log than in the other.
 pub fn differences(one: &Path, other: &Path) -> Vec<String> {

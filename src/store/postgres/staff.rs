@@ -45,8 +45,14 @@ impl StaffStore for PostgresStore {
             let (sql, number, subject, id) = query.build_select_sql(STORED_AT_MICROS, staff::CASE_COLUMNS);
             query_as(sql).bind(number).bind(subject.to_owned()).bind(id.to_owned()).bind(i64::from(limit))
         };
-        // Force index order. Without statistics, as after a restore, the planner would sort all rows for each page.
-        self.pool.read_in_index_order(select).await?.into_iter().map(staff::decode_record).collect()
+
+        let rows = match query {
+            // This poll matches few rows, so it can do without the transaction that forces an order.
+            StaffQuery::PlayStatus => self.pool.read(select).await?,
+            // Without statistics, as after a restore, the planner would sort all rows for each page.
+            _ => self.pool.read_in_index_order(select).await?,
+        };
+        rows.into_iter().map(staff::decode_record).collect()
     }
 
     async fn pending_suspensions(&self, player: Option<&PlayerId>) -> Result<Vec<PendingSuspension>, StoreError> {
