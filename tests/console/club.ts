@@ -153,7 +153,7 @@ test("the search finds hands, tables and players", async () => {
     ["auditor", ` ${handId.toUpperCase()} `, `/hands/${handId}`],
     ["auditor", tableId, `/tables/${tableId}`],
     ["auditor", "FRIDAY", `/tables/${tableId}`],
-    ["auditor", "night", "Sunday night 20/40 0 of 8 Friday night"],
+    ["auditor", "night", "Sunday night 20/40 Rake 10%, no cap 0 of 8 Friday night"],
     ["auditor", crypto.randomUUID(), "Nothing that you may see"],
     ["cashier", "bob", "/player?id=bob"],
     ["cashier", "..", "/player?id=..&currency=eur"],
