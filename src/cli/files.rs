@@ -102,6 +102,7 @@ pub(super) fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
     if old.as_ref().is_some_and(|old| !old.is_file()) || os::is_stream(path) {
         return fs::write(path, bytes);
     }
+
     let (pending, mut file) = match AtomicFile::create_replacement(path, DEFAULT_MODE) {
         // Write in place, since the file may be writable even though its folder is not.
         Err(error) if error.kind() == ErrorKind::PermissionDenied => return fs::write(path, bytes),
@@ -110,6 +111,7 @@ pub(super) fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
     if old.is_some() {
         os::copy_permissions(path, &file, pending.temporary_path())?;
     }
+
     file.write_all(bytes)?;
     file.sync_all()?;
     Ok(pending.temporary.persist(path)?)

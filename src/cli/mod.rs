@@ -219,6 +219,7 @@ fn run_boxed(cli: Cli) -> Pin<Box<dyn Future<Output = anyhow::Result<u8>>>> {
 
 async fn dispatch(command: Command) -> anyhow::Result<u8> {
     os::disable_core_dumps().context("cannot disable core dumps, which would contain keys")?;
+
     let code = match command {
         Command::Serve(config) => serve::run(&config).await?,
         Command::Init(args) => Box::pin(serve::init::run(&args)).await?,
@@ -264,5 +265,6 @@ async fn dispatch(command: Command) -> anyhow::Result<u8> {
         Command::Completions(args) => shell::print_completions(args),
         Command::Man(args) => shell::write_man_pages(&args)?,
     };
+
     Ok(if output::OUTPUT_FAILED.load(Ordering::Relaxed) { UNAVAILABLE } else { code })
 }

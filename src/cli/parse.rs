@@ -23,6 +23,7 @@ pub fn parse() -> Cli {
     let command = help::organize_help(Cli::command());
     let command =
         if arguments.iter().any(|argument| argument == "-h") { help::shorten_option_help(command) } else { command };
+
     let preview = Cli::command().ignore_errors(true).try_get_matches_from(&arguments).ok();
     // `sandbox` and `init` ignore the configuration file. In a start script, `RAZZ_CONFIG` may point to a file that
     // `init` has yet to write.
@@ -35,6 +36,7 @@ pub fn parse() -> Cli {
         }
         None => (command, Vec::new()),
     };
+
     // `clap` stops at the first error. To find further errors, let the offending option accept any value, and parse
     // again.
     let mut lenient = command.clone();
@@ -49,16 +51,19 @@ pub fn parse() -> Cli {
             Ok(_) => break,
             Err(error) => error,
         };
+
         let has_bad_value = matches!(error.kind(), ErrorKind::InvalidValue | ErrorKind::ValueValidation);
         let option = invalid_option_name(&error);
         if has_bad_value && option.as_ref().is_some_and(|name| wrong.contains(name)) {
             break;
         }
+
         errors.push(error);
         wrong.extend(option.clone());
         let Some(name) = option.filter(|_| has_bad_value) else { break };
         lenient = map_options(lenient, &|arg| if arg.get_long() == Some(&name) { accept_any_value(arg) } else { arg });
     }
+
     exit_with_errors(errors, &check_remaining_options(command, &arguments, &wrong), &inputs)
 }
 
@@ -128,6 +133,7 @@ fn check_remaining_options(command: clap::Command, arguments: &[OsString], wrong
             None => arg,
         }
     });
+
     let mut others = Vec::new();
     let mut rest = arguments.iter();
     while let Some(argument) = rest.next() {
@@ -140,6 +146,7 @@ fn check_remaining_options(command: clap::Command, arguments: &[OsString], wrong
             rest.next();
         }
     }
+
     let read = command.try_get_matches_from_mut(others).and_then(|matches| Cli::from_arg_matches(&matches));
     match read {
         Ok(Cli { command: Command::Serve(config), .. }) => {
@@ -186,6 +193,7 @@ fn apply_config_file(
     };
     let text = load_file(path).map_err(|error| file_error(&mut command, error.to_string()))?;
     let (options, mistakes) = read_file(&text).map_err(|problem| file_error(&mut command, problem.to_string()))?;
+
     let serve = command.find_subcommand("serve").into_iter().flat_map(clap::Command::get_arguments);
     let known: Vec<Arg> = serve.cloned().collect();
     let mut found: Vec<(&Arg, FileOption)> = Vec::new();
@@ -202,6 +210,7 @@ fn apply_config_file(
             errors.push(file_error(&mut command, message));
         }
     }
+
     let command = map_options(command, &|arg| {
         // Compare the environment variable as well as the name, because `load` has an unrelated `--database` option
         // that reads no variable.

@@ -51,6 +51,7 @@ pub(in crate::cli) async fn run(args: &BackupArgs) -> anyhow::Result<u8> {
     };
     database::warn_about_url(&url);
     database::check_readable(source).with_context(|| format!("database {url}"))?;
+
     let out = args.out.display();
     let written = Box::pin(write_verified_copy(source, &args.out)).await;
     let (copied, report) = written.with_context(|| format!("database {url} was not copied to {out}"))?;
@@ -66,6 +67,7 @@ pub(in crate::cli) async fn run(args: &BackupArgs) -> anyhow::Result<u8> {
     if let Some(warnings @ 1..) = report.as_ref().map(|report| report.coverage.warnings) {
         say!("warnings: {warnings}, which `razz-dealer reconcile` lists");
     }
+
     let needed: Vec<String> =
         describe_deck_keys(args, &url, &copied).into_iter().chain(describe_log_keys(args, &url, &copied)).collect();
     if !needed.is_empty() {
@@ -74,6 +76,7 @@ pub(in crate::cli) async fn run(args: &BackupArgs) -> anyhow::Result<u8> {
     for line in needed {
         say!("  {line}");
     }
+
     if report.is_some_and(|report| !Reconciled::from(report).findings.is_empty()) {
         warn(&format!("the copy does not reconcile: keep older backups, and run `razz-dealer reconcile` on {out}"));
         return Ok(FINDING);
@@ -88,10 +91,12 @@ async fn write_verified_copy(source: &Path, out: &Path) -> anyhow::Result<(Backu
     if let Some(folder) = out.parent().filter(|folder| !folder.as_os_str().is_empty()) {
         ensure!(folder.try_exists()?, "the folder {} does not exist; create it first", folder.display());
     }
+
     let (pending, file) = AtomicFile::create(out, PRIVATE_MODE)?;
     // Delete the journal on drop. A signal drops this future, and then ends the process before SQLite can delete the
     // journal.
     let _journal = TempPath::try_from_path(sqlite::auxiliary_path(pending.temporary_path(), sqlite::JOURNAL))?;
+
     let copied = match sqlite::back_up(source, pending.temporary_path()).await {
         Err(held @ StoreError::Held) => {
             return Err(held).context("the database is locked (if an older dealer is running, stop it first)");
@@ -102,6 +107,7 @@ async fn write_verified_copy(source: &Path, out: &Path) -> anyhow::Result<(Backu
         Schema::Current => Some(reconcile_copy(pending.temporary_path()).await?),
         Schema::Older => None,
     };
+
     file.sync_all()?;
     pending.publish()?;
     if let Err(error) = files::sync_parent_folder(out) {

@@ -76,12 +76,14 @@ fn render_option(arg: &Arg, matches: &ArgMatches) -> Result<String, clap::Error>
     let help = arg.get_long_help().or_else(|| arg.get_help()).map(ToString::to_string).unwrap_or_default();
     // `clap` strips the final full stop, so add it back.
     let mut text = wrap_as_comment(&format!("{help}."));
+
     let name = arg.get_long().unwrap_or_default();
     let id = arg.get_id().as_str();
     if matches.get_raw(id).into_iter().flatten().any(|value| value.to_str().is_none()) {
         let message = format!("--{name} is not UTF-8, so a TOML file cannot hold it\n");
         return Err(clap::Error::raw(ErrorKind::InvalidUtf8, message));
     }
+
     let owned = |value: &OsStr| value.to_string_lossy().into_owned();
     let (values, defaults): (Vec<String>, Vec<String>) = match arg.get_action() {
         ArgAction::SetTrue => (vec![matches.get_flag(id).to_string()], vec![false.to_string()]),
@@ -90,6 +92,7 @@ fn render_option(arg: &Arg, matches: &ArgMatches) -> Result<String, clap::Error>
             arg.get_default_values().iter().map(|value| owned(value)).collect(),
         ),
     };
+
     let source = match matches.value_source(id) {
         Some(ValueSource::CommandLine) => format!("from --{name}"),
         Some(ValueSource::EnvVariable) => {
@@ -98,16 +101,19 @@ fn render_option(arg: &Arg, matches: &ArgMatches) -> Result<String, clap::Error>
         Some(ValueSource::DefaultValue) if values != defaults => "from the file".to_owned(),
         _ => "default".to_owned(),
     };
+
     if id == "webhook_url" && values.iter().any(|value| !value.is_empty()) {
         let urls: toml_edit::Array = values.iter().filter_map(|url| WebhooksConfig::without_credentials(url)).collect();
         let _ = writeln!(text, "# {name} = {urls} # {source}, without credentials and path");
         return Ok(text);
     }
+
     // Hide the proxy's user name as well as its password, because the name alone can be a token.
     if let ("https_proxy", Some((_, server))) = (id, values.first().and_then(|url| url.rsplit_once('@'))) {
         let _ = writeln!(text, "# {name} = {} # {source}, only its host and port", to_toml_value(arg, server));
         return Ok(text);
     }
+
     if let Some(secret) = values.iter().find(|value| arg.is_hide_env_values_set() && without_password(value) != **value)
     {
         // Comment out the line, because without its password the URL could refer to a different database.
@@ -118,6 +124,7 @@ fn render_option(arg: &Arg, matches: &ArgMatches) -> Result<String, clap::Error>
         );
         return Ok(text);
     }
+
     // Omit an empty value only if the default is also empty.
     let has_default = defaults.iter().any(|default| !default.is_empty());
     let values = values.iter().filter(|value| has_default || !value.is_empty());

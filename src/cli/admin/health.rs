@@ -44,6 +44,7 @@ pub(in crate::cli) async fn run(args: &HealthArgs) -> u8 {
         let target = Target::configure_as_current(args.connect.clone(), tls, ConnectionOptionSet::Health)?;
         check_health(&target.address, None, health).await.with_context(|| args.connect.to_string())
     };
+
     let result = tokio::time::timeout(TIMEOUT, Box::pin(error_hints::with_error_hints(check))).await;
     let timeout_message =
         format!("no response within {} seconds: check --connect and the dealer's log", TIMEOUT.as_secs());

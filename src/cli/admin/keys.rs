@@ -148,11 +148,13 @@ async fn list_keys(store: &dyn Store, keys: Option<&SealingKeys>, as_json: bool)
         Ok(())
     })
     .await?;
+
     let old = store.old_keys().await?;
     let available: Vec<Vec<u8>> = keys.iter().flat_map(|keys| keys.ids()).map(KeyId::to_vec).collect();
     for key in old.keys().chain(&available) {
         counts.entry(key.clone()).or_default();
     }
+
     let mut lines = Vec::new();
     for (key, (decks, in_use)) in counts {
         let id = hex::encode(&key);
@@ -160,6 +162,7 @@ async fn list_keys(store: &dyn Store, keys: Option<&SealingKeys>, as_json: bool)
         let is_retired = old.get(&key) == Some(&true);
         let current = available.first() == Some(&key);
         let is_free = old.get(&key) == Some(&false) && decks == 0 && !current;
+
         if as_json {
             lines.push(json!({
                 "key_id": id, "decks": decks, "in_use": in_use, "at_hand": is_available,
@@ -167,6 +170,7 @@ async fn list_keys(store: &dyn Store, keys: Option<&SealingKeys>, as_json: bool)
             }));
             continue;
         }
+
         let states = [
             (current, "current"),
             (is_available && !current, "available"),
@@ -177,6 +181,7 @@ async fn list_keys(store: &dyn Store, keys: Option<&SealingKeys>, as_json: bool)
         let states: Vec<&str> = states.iter().filter(|(applies, _)| *applies).map(|(_, state)| *state).collect();
         say!("key {id}: decks: {decks}, for open hands: {in_use}; {}", states.join(", "));
     }
+
     if as_json {
         say!("{}", json!({ "keys": lines }));
     }
@@ -190,12 +195,14 @@ async fn rewrap_decks(store: &dyn Store, keys: &SealingKeys) -> anyhow::Result<u
     let mut unchanged = 0_u64;
     // Maps each failure reason to the number of affected decks and the first affected hand.
     let mut failed = BTreeMap::<String, (u64, String)>::new();
+
     for_each_deck(store, async |stored| {
         let StoredDeck { hand, table, number, deck: old, .. } = stored;
         if old.key_id == current.id().0 {
             unchanged += 1;
             return Ok(());
         }
+
         match keys.open(hand.0, *number, &old.sealed) {
             Ok(secret) => {
                 let sealed = fairness::seal(current, world.random::<24>()?, hand.0, *number, &secret);
@@ -214,6 +221,7 @@ async fn rewrap_decks(store: &dyn Store, keys: &SealingKeys) -> anyhow::Result<u
         Ok(())
     })
     .await?;
+
     say!("{encrypted} decks were encrypted with key {}, and {unchanged} already had it", current.id());
     for (reason, (decks, first)) in &failed {
         say!("{decks} decks were not changed, the first is that of {first}: {reason}");
@@ -236,6 +244,7 @@ async fn retire_key(store: &dyn Store, id: KeyId, is_current: bool) -> anyhow::R
                 Ok(())
             })
             .await?;
+
             let advice = if is_current {
                 "It is the current key, so it needs a successor. Create one with `razz-dealer keys new`, put it first \
                  in --key-file of every dealer, and restart them. Then run `razz-dealer keys rewrap` with both keys."

@@ -30,6 +30,7 @@ pub(in crate::cli) async fn run(args: &MigrateArgs) -> anyhow::Result<u8> {
     let url = DatabaseUrl::parse(&args.database)?;
     let UpgradeOutcome { schema: Migrated { from, to }, is_finished, repaired } =
         with_warnings_printed(migrate(&url, args)).await?;
+
     if from == to {
         say!("{url}: the schema already has version {to}");
     } else {
@@ -41,6 +42,7 @@ pub(in crate::cli) async fn run(args: &MigrateArgs) -> anyhow::Result<u8> {
     if repaired.sequences {
         say!("A sequence was behind its table, as after logical replication. It now continues after the last row.");
     }
+
     if !is_finished {
         say!("Old and new dealers can serve together. When the old ones are gone, run `razz-dealer migrate --finish`.");
     } else if args.finish {

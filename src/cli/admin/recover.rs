@@ -132,6 +132,7 @@ pub(in crate::cli) async fn run_with(
         }
         recover_hands(&dealer, args.dry_run, void_before).await.with_context(|| format!("database {url}"))
     };
+
     let outcome = outcome.await;
     store.close().await;
     outcome
@@ -171,9 +172,11 @@ async fn recover_hands(dealer: &Dealer, dry_run: bool, void_before: Option<Micro
             break;
         }
     }
+
     plan.print_summary();
     let problems = plan.damaged + plan.unsettled_without_key + plan.unvoided_without_key + plan.dealt_in_future;
     let mut code = if problems > 0 { FINDING } else { CLEAN };
+
     if dry_run {
         if void_before.is_some() {
             say!("0 voided (dry run), {} would be voided", plan.to_void.len());
@@ -181,6 +184,7 @@ async fn recover_hands(dealer: &Dealer, dry_run: bool, void_before: Option<Micro
         say!("0 settled (dry run)");
         return Ok(code);
     }
+
     if void_before.is_some() {
         code = code.max(void_hands(dealer, &plan.to_void).await?);
     }
@@ -228,17 +232,20 @@ impl Plan {
             Ok(Waits::Player(seat)) => format!("waits for seat {seat}"),
             Ok(Waits::Cuts(seats)) => format!("waits for a cut from {}", seats.format_seat_list().unwrap_or_default()),
         };
+
         self.unfinished += 1;
         if self.void_before.is_none_or(|time| hand.id.began_at() >= time) {
             let is_in_future = hand.id.began_at().0 > now.0.saturating_add(CLOCK_TOLERANCE);
             self.dealt_in_future += usize::from(is_in_future && self.void_before.is_some());
             return Ok(waits);
         }
+
         // A void without the key would work, but the hand's evidence could then never prove its cards.
         if dealer.lacks_deck_key(hand.id).await? {
             self.unvoided_without_key += 1;
             return Ok(format!("{waits}: must be voided, but the key of its deck is missing"));
         }
+
         self.to_void.push(hand);
         Ok(format!("{waits}: must be voided"))
     }
@@ -247,6 +254,7 @@ impl Plan {
         let Plan { unfinished, played_out, damaged, unsettled_without_key, unvoided_without_key, .. } = *self;
         let due = self.to_settle.len() + unsettled_without_key;
         say!("{unfinished} wait for a player, {played_out} are played out and wait for Settle, {due} are due");
+
         if damaged > 0 {
             say!("{damaged} cannot be read: run `razz-dealer reconcile` for details");
         }
@@ -262,6 +270,7 @@ impl Plan {
                  lost, nobody can play these hands, so start a dealer and use `razz-dealer void`"
             );
         }
+
         let newer = unfinished - self.to_void.len() - unvoided_without_key;
         if let Some(time) = self.void_before.filter(|_| newer > 0) {
             say!("{newer} were dealt at or after {}, and stay open", rfc3339(time));
@@ -279,6 +288,7 @@ impl Plan {
 async fn void_hands(dealer: &Dealer, hands: &[OpenHand]) -> Result<u8, DealerError> {
     let mut code = CLEAN;
     let mut voided = 0;
+
     for &OpenHand { table, id, hand, .. } in hands {
         // Only a platform may void a hand, so every verifier expects that actor. The request ID is scoped to the hand.
         let context = RequestContext { hand: Some(id), ..RequestContext::for_staff("recover-void", CALLER) };
@@ -287,6 +297,7 @@ async fn void_hands(dealer: &Dealer, hands: &[OpenHand]) -> Result<u8, DealerErr
             voided += 1;
             continue;
         };
+
         let why = match error {
             _ if error.is_outage() => return Err(error),
             DealerError::Rejected { why: Rejection::HandSettled { .. }, .. } => {
@@ -298,6 +309,7 @@ async fn void_hands(dealer: &Dealer, hands: &[OpenHand]) -> Result<u8, DealerErr
         say!("table {table} hand {hand}: cannot be voided: {}", escape_for_terminal(&why));
         code = code.max(if error.is_transient() { UNAVAILABLE } else { FINDING });
     }
+
     say!("{voided} voided");
     Ok(code)
 }

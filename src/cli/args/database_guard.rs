@@ -28,10 +28,12 @@ fn append_suffix(path: &Path, suffix: &str) -> PathBuf {
 /// deck key exist. For a blank file, the key file next to it is enough.
 pub(in crate::cli) fn check_database_not_lost(url: &DatabaseUrl, has_configured_keys: bool) -> anyhow::Result<()> {
     let DatabaseUrl::Sqlite(path) = url else { return Ok(()) };
+
     let has_key_file = url.key_path().is_some_and(|key| key.exists());
     let marker = append_suffix(path, MARKER_SUFFIX);
     // If the key has been deleted too, assume that the operator wants to start afresh.
     let was_created = marker.exists() && (has_key_file || has_configured_keys);
+
     let (state, delete) = match (path.exists(), was_created) {
         (false, true) => ("missing", marker.display().to_string()),
         (true, true) if sqlite::is_blank(path) => ("empty", format!("{} and {}", path.display(), marker.display())),
@@ -52,6 +54,7 @@ pub(in crate::cli) async fn open(
 ) -> anyhow::Result<(Arc<dyn Store>, Arc<dyn Writable>)> {
     let context = || format!("database {url}");
     database::warn_about_url(url);
+
     let path = match url {
         DatabaseUrl::Sqlite(path) => path,
         DatabaseUrl::Postgres(url) => {
@@ -60,6 +63,7 @@ pub(in crate::cli) async fn open(
             return Ok((store.clone(), store));
         }
     };
+
     if !path.exists() && url.key_path().is_some_and(|key| key.exists()) {
         tracing::warn!(
             database = %path.display(),
@@ -68,6 +72,7 @@ pub(in crate::cli) async fn open(
         );
     }
     let store = Arc::new(SqliteStore::open(path).await.with_context(context)?);
+
     let marker = append_suffix(path, MARKER_SUFFIX);
     if !marker.exists()
         && let Err(error) = std::fs::write(&marker, MARKER_TEXT)

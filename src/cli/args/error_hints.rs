@@ -51,6 +51,7 @@ pub(in crate::cli) async fn with_error_hints<T>(command: impl Future<Output = an
 pub(in crate::cli) async fn add_hint(error: anyhow::Error) -> anyhow::Error {
     let target = TARGET.try_with(|target| target.borrow().clone()).ok().flatten();
     let Some((target, failed)) = target.zip(error.chain().find_map(as_failed_call)) else { return error };
+
     let message = match failed.reason.as_str() {
         "NOT_AUTHENTICATED" => target.format_message(&target.credentials_hint(&failed.message)),
         "NOT_ALLOWED" if failed.message.contains("role") => {

@@ -181,6 +181,7 @@ impl InputFiles {
         while let Some(subcommand) = matches.subcommand() {
             (command, matches) = subcommand;
         }
+
         for id in matches.ids().map(clap::Id::as_str) {
             let name = match id {
                 "file" | "files" => command.to_owned(),
@@ -190,6 +191,7 @@ impl InputFiles {
             let Some(reader) = FILE_KINDS.iter().flat_map(|kind| kind.readers).find(|it| **it == name) else {
                 continue;
             };
+
             for value in matches.try_get_raw(id).ok().flatten().into_iter().flatten() {
                 let sqlite = value.to_str().and_then(|url| url.strip_prefix("sqlite:"));
                 inputs.push((*reader, sqlite.map_or_else(|| value.into(), PathBuf::from)));
@@ -234,11 +236,13 @@ impl InputFiles {
                 // UTF-16.
                 head.truncate(SQLITE_MAGIC.len());
             }
+
             let text = saved::decode_leniently(&head);
             let mut kinds = FILE_KINDS.iter().filter(|kind| (kind.matches)(text.trim()));
             if kinds.clone().any(|kind| kind.readers.contains(reader)) {
                 return None;
             }
+
             let FileKind { name, usage, .. } = kinds.next()?;
             let path = path.to_string_lossy();
             let expected = FILE_KINDS.iter().find(|kind| kind.readers.contains(reader))?.name;

@@ -207,6 +207,7 @@ mod tests {
             ("1w", "2027-03-21T23:30:00Z"),
             ("99999d", "1970-01-01T00:00:00Z"),
         ];
+
         for (typed, expected) in cases {
             let time = typed.parse::<Time>().expect(typed).resolve(&now).expect(typed);
             assert_eq!(time.to_string(), expected, "{typed}");

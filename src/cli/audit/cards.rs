@@ -95,6 +95,7 @@ fn open_cards(open: &Open) -> anyhow::Result<u8> {
     let seat = Seat::new(open.seat).context("--seat must be from 1 to 8")?;
     let sealed = decode_hex_or_base64(&open.sealed).context("--sealed is neither hexadecimal nor base64")?;
     let hand = HandRef(open.hand.into_bytes());
+
     match take_over(&secret, hand, seat, &sealed) {
         Ok(cards) => {
             for Revealed { position, card, salt } in cards {

@@ -60,12 +60,14 @@ pub(super) fn list_files(folder: &Path) -> io::Result<Vec<PathBuf>> {
             paths.extend(list_files(&path).unwrap_or_else(|_| vec![path]));
             continue;
         }
+
         let is_watcher_file =
             name == KEYS_FILE || name == COMPARED_FILE || name.as_encoded_bytes().starts_with(b".razz-dealer-");
         if !is_watcher_file || read_regular_file(&path).iter().any(Result::is_ok) {
             paths.push(path);
         }
     }
+
     paths.sort();
     Ok(paths)
 }

@@ -52,6 +52,7 @@ async fn print_openings(args: &OpeningsArgs, source: &mut HandSource) -> anyhow:
         pb::ListDeckOpeningsRequest { table_id: id(args.table), hand_id: id(args.hand), ..Default::default() };
     let mut count = 0;
     let mut damaged = BTreeSet::new();
+
     loop {
         let page = source.list_deck_openings(request.clone()).await?;
         for opening in &page.openings {
@@ -59,6 +60,7 @@ async fn print_openings(args: &OpeningsArgs, source: &mut HandSource) -> anyhow:
         }
         count += page.openings.len();
         damaged.extend(page.damaged_table_ids);
+
         if page.next_page_token.is_empty() {
             return Ok((count, damaged));
         }

@@ -45,6 +45,7 @@ impl Pots {
             let amounts = amounts.iter().map(|&(seat, chips)| format!("{} {chips}", name(seat)));
             amounts.collect::<Vec<_>>().join(", ")
         };
+
         let parts = pots::parts(&self.put_in, self.live);
         let mut lines = Vec::new();
         for award in &self.awards {
@@ -56,6 +57,7 @@ impl Pots {
                 (_, 0) => "Main pot".to_owned(),
                 (_, side) => format!("Side pot {side}"),
             };
+
             lines.extend([
                 format!("{title}: {}", award.amount),
                 format!("  paid in:    {}", list_amounts(&paid)),

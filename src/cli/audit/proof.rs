@@ -107,15 +107,18 @@ pub async fn run(args: &ProofArgs) -> anyhow::Result<u8> {
         say!("there are no proofs: the hand has no cards, because it waits for cuts or was voided during that wait");
         return Ok(FINDING);
     };
+
     std::fs::create_dir_all(&args.out).with_context(|| format!("folder {}", args.out.display()))?;
     // Check all paths before writing any file, so that a name clash does not leave a partial set of proofs.
     proofs.iter().try_for_each(|(name, _)| ensure_new_file(&args.out.join(name)))?;
+
     let pending_files = proofs.iter().map(|(name, proof)| stage_proof_file(&args.out.join(name), proof));
     for pending in pending_files.collect::<anyhow::Result<Vec<_>>>()? {
         let path = pending.path().display().to_string();
         pending.publish().with_context(|| format!("file {path}"))?;
         say!("{}", escape_for_terminal(&path));
     }
+
     if proofs.is_empty() {
         say!("there are no proofs: the hand is not finished, or it was voided without its key");
         return Ok(FINDING);
@@ -195,6 +198,7 @@ async fn proofs_from_service(args: &ProofArgs, address: &Address) -> anyhow::Res
     let hand = resolve_hand_id(args, &mut client).await?;
     let request = pb::GetCardProofsRequest { hand_id: hand.to_string(), as_player };
     let response = client.fairness.get_card_proofs(request).await?.into_inner();
+
     let header = ProofHeader::new(hand, &response.commitment.unwrap_or_default().deck_root);
     let mut proofs = Proofs::new();
     for card in response.cards.iter().filter(|card| !card.card.is_empty()) {
@@ -213,6 +217,7 @@ async fn proofs_from_service(args: &ProofArgs, address: &Address) -> anyhow::Res
 async fn open_deck_for_proof(args: &ProofArgs, address: &Address) -> anyhow::Result<Proofs> {
     // Check the output path before opening the deck, because an opening is recorded permanently.
     ensure_new_file(&args.out.join("deck.json"))?;
+
     let nonce: [u8; 16] = World::system().random()?;
     let mut client = args.access.connect(address).await?;
     let hand = resolve_hand_id(args, &mut client).await?;
@@ -224,6 +229,7 @@ async fn open_deck_for_proof(args: &ProofArgs, address: &Address) -> anyhow::Res
         request_id: format!("proof-{}", hex::encode(nonce)),
     };
     let response = client.audits.open_deck(request).await?.into_inner();
+
     let commitment = response.commitment.unwrap_or_default();
     let order = response.deck;
     let header = ProofHeader::new(hand, &commitment.deck_root);
@@ -231,6 +237,7 @@ async fn open_deck_for_proof(args: &ProofArgs, address: &Address) -> anyhow::Res
         !commitment.seed.is_empty(),
         "the deck was not shuffled but scripted, so there is no seed to check"
     );
+
     let rest = json!({ "order": order, "seed": hex::encode(commitment.seed) });
     Ok(vec![("deck.json".to_owned(), header.build_proof("deck", rest))])
 }

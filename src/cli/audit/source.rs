@@ -57,6 +57,7 @@ pub(super) async fn open_dealer(
         // A throwaway key is enough: this dealer encrypts no decks, and all public cards are in the records.
         None => SealingKey::new(world.random()?).into(),
     };
+
     let store = match database::open(url, postgres, mode).await {
         Err(error) if matches!(error.downcast_ref(), Some(StoreError::Held)) => {
             return Err(error.context("cannot open the database (if a running service has locked it, use --connect)"));

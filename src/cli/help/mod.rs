@@ -46,6 +46,7 @@ pub(super) fn build_help_template(commands: &clap::Command) -> StyledStr {
     let style = commands.get_styles().get_header().to_owned();
     let literal = commands.get_styles().get_literal().to_owned();
     let width = commands.get_subcommands().map(|command| command.get_name().len()).max().unwrap_or_default();
+
     let entry = |command: &clap::Command| {
         let name = command.get_name();
         let heading = HEADINGS.iter().find(|(first, _)| *first == name);
@@ -53,6 +54,7 @@ pub(super) fn build_help_template(commands: &clap::Command) -> StyledStr {
         let about = command.get_about().map(ToString::to_string).unwrap_or_default();
         format!("{heading}  {literal}{name:width$}{literal:#}  {about}\n")
     };
+
     let list = commands.get_subcommands().map(entry).collect::<Vec<_>>().concat();
     format!(
         "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n{list}\n\

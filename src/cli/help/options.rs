@@ -34,11 +34,13 @@ pub(super) fn group_by_heading(mut command: Command) -> Command {
     if command.get_arguments().count() < MIN_OPTIONS {
         return command;
     }
+
     let is_init = command.get_name() == "init";
     command = command.mut_args(|arg| {
         let order = if arg.get_long() == Some("database") { 0 } else { arg.get_display_order() + 1 };
         arg.display_order(order)
     });
+
     for (heading, common, rare) in GROUPS {
         for (order, name) in common.split_whitespace().chain(rare.split_whitespace()).enumerate() {
             let found = command.get_arguments().find(|arg| arg.get_long() == Some(name));

@@ -184,12 +184,14 @@ async fn run_players(args: &LoadArgs, plan: Plan, clock: World) -> anyhow::Resul
     let mut players = Players::seat(plan, clock).await?;
     let mut rounds = Rounds::new(args.repeat);
     let mut code = CLEAN;
+
     while rounds.wait_for_next_round().await? {
         let report = players.measure().await?;
         let mut json = report.json();
         if ["NOT_AUTHENTICATED", "NOT_ALLOWED"].iter().any(|reason| json["errors"].get(reason).is_some()) {
             warn("the service needs a valid token in --token-file, with the roles platform and cashier");
         }
+
         if args.repeat {
             json["latency_histogram_us"] = serde_json::json!(report.histogram());
         }
@@ -208,6 +210,7 @@ async fn run_watchers(args: &LoadArgs, watchers: u32, clock: World) -> anyhow::R
         length: Duration::from_secs(args.seconds.unwrap_or_default().into()),
     };
     let watchers = Watchers::connect(plan, clock).await?;
+
     let mut rounds = Rounds::new(args.repeat);
     let mut code = CLEAN;
     while rounds.wait_for_next_round().await? {

@@ -56,6 +56,7 @@ pub fn run(args: &RngReportArgs) -> anyhow::Result<u8> {
     if let Some(path) = &args.picture {
         files::check_writable(path).with_context(|| describe_picture(path))?;
     }
+
     let world = World::system();
     let bar = progress_bar(args.shuffles);
     let deal = |hand| match args.seed {
@@ -65,9 +66,11 @@ pub fn run(args: &RngReportArgs) -> anyhow::Result<u8> {
     let report: Result<Report, NoEntropy> = examine(args.shuffles, deal, |hands| bar.inc(hands));
     bar.finish_and_clear();
     let report = report?;
+
     if let Some(path) = &args.picture {
         files::replace(path, svg(&report).as_bytes()).with_context(|| describe_picture(path))?;
     }
+
     let seeds = args.seed.map_or("from the operating system".to_owned(), |seed| format!("from the number {seed}"));
     if args.json {
         say!("{}", report.json(&seeds));

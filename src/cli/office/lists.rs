@@ -57,6 +57,7 @@ async fn find_table(
             return Ok((names.find_id_by_name(name)?, names));
         }
     };
+
     match TableNames::read_newest(service, currency).await {
         // The cashier role is allowed to list transfers but not tables, so fall back to printing table IDs.
         Err(error) if error.downcast_ref::<Failed>().is_some_and(|failed| failed.reason == "NOT_ALLOWED") => {
@@ -84,6 +85,7 @@ pub(in crate::cli) struct TablesArgs {
 pub(in crate::cli) async fn list_tables(args: &TablesArgs) -> anyhow::Result<u8> {
     let filter = &args.filter;
     let service = args.service.connect().await?;
+
     let request = pb::ListTablesRequest {
         player_id: filter.player_id(),
         include_closed: args.include_closed,
@@ -96,6 +98,7 @@ pub(in crate::cli) async fn list_tables(args: &TablesArgs) -> anyhow::Result<u8>
         service.check_currency(filter.currency.name(), &settings.currency).map(|()| (settings, table))
     };
     let (_, pages) = service.list(request, args.list.limit()).await?;
+
     let layout = filter.list_layout("Tables", filter.selected_currency());
     layout.print(args.list.format(), records::TABLES, pages, |page| page.into_iter().map(row).collect()).await
 }
@@ -124,9 +127,11 @@ pub(in crate::cli) async fn list_hands(args: &HandsArgs) -> anyhow::Result<u8> {
     let period = args.period.resolve(args.list.format())?;
     let filter = &args.filter;
     let service = args.service.connect().await?;
+
     // With `--table` but no `--currency`, the table may be in any currency.
     let currency = filter.selected_currency().filter(|name| args.table.is_none() || !name.is_empty());
     let (table_id, names) = find_table(&service, args.table.as_deref(), currency).await?;
+
     let [start_time, end_time] = period.bounds();
     let wanted = pb::HandFilter {
         player_id: filter.player_id(),
@@ -139,6 +144,7 @@ pub(in crate::cli) async fn list_hands(args: &HandsArgs) -> anyhow::Result<u8> {
     let row = |hand: pb::HandSummary| service.check_currency(filter.currency.name(), &hand.currency).map(|()| hand);
     let request = pb::ListHandsRequest { filter: Some(wanted), ..Default::default() };
     let (_, pages) = service.list(request, args.list.hand_limit()).await?;
+
     let layout = filter.list_layout("Hands", currency).with_period(&period).with_table_names(names);
     layout.print(args.list.format(), records::HANDS, pages, |page| page.into_iter().map(row).collect()).await
 }
@@ -197,8 +203,10 @@ pub(in crate::cli) async fn list_transfers(args: &TransfersArgs) -> anyhow::Resu
     let period = args.period.resolve(args.list.format())?;
     let filter = &args.filter;
     let service = args.service.connect().await?;
+
     let currency = filter.selected_currency().filter(|name| args.table.is_none() || !name.is_empty());
     let (table_id, names) = find_table(&service, args.table.as_deref(), currency).await?;
+
     let [start_time, end_time] = period.bounds();
     let request = pb::ListTransfersRequest {
         player_id: filter.player_id(),
@@ -211,6 +219,7 @@ pub(in crate::cli) async fn list_transfers(args: &TransfersArgs) -> anyhow::Resu
     };
     let row = |row: pb::Transfer| service.check_currency(filter.currency.name(), &row.currency).map(|()| row);
     let (_, pages) = service.list(request, args.list.limit()).await?;
+
     let layout = filter.list_layout("Transfers", currency).with_period(&period).with_table_names(names);
     layout.print(args.list.format(), records::TRANSFERS, pages, |page| page.into_iter().map(row).collect()).await
 }

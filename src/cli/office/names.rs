@@ -39,6 +39,7 @@ impl TableNames {
             ..Default::default()
         };
         let (_, mut pages) = service.list(request, limit).await?;
+
         let mut names = TableNames::default();
         while let Some(tables) = pages.next().await? {
             for table in tables {

@@ -124,6 +124,7 @@ impl ListLayout {
                 return Ok(CLEAN);
             }
         }
+
         printer.finish(pages.has_more());
         warn_if_truncated(&pages);
         for id in &pages.damaged {

@@ -139,6 +139,7 @@ impl<L: ListCall> Pages<'_, L> {
         // exist.
         let size = i32::try_from(self.remaining.saturating_add(1)).unwrap_or(PAGE_SIZE).min(PAGE_SIZE);
         let response = self.service.call(self.request.with_page(size, take(&mut self.token))).await;
+
         // `ListTransfers` fails at a damaged row, but its error includes a page token to resume from.
         if let Some(failed) = response.as_ref().err().and_then(|error| error.downcast_ref::<Failed>())
             && let Some(token) = failed.facts.get("nextPageToken")
@@ -147,6 +148,7 @@ impl<L: ListCall> Pages<'_, L> {
             self.damaged.push(format!("a row ({})", failed.message));
             return Ok(L::Response::default());
         }
+
         let mut response = response?;
         (self.rows, self.token) = L::take_page(&mut response);
         self.damaged.extend_from_slice(L::damaged_ids(&response));

@@ -220,6 +220,7 @@ async fn suspend(service: &Service, request: pb::SuspendPlayerRequest) -> anyhow
         "the service is too old to support cases, so it suspended {player} without a case ID (in the shared case). \
          The new suspension replaces any earlier suspension of this player"
     );
+
     let withdrawals = match (record.block_withdrawals, record.case_id.as_str()) {
         (true, _) => "cannot withdraw",
         (false, "") => "can still withdraw; this lifts any earlier block",
@@ -237,8 +238,10 @@ async fn reinstate(service: &Service, request: pb::ReinstatePlayerRequest) -> an
     if !request.case_id.is_empty() {
         check_case_exists(service, &player, &request.case_id).await?;
     }
+
     let is_shared = request.case_id.is_empty();
     let pb::ReinstatePlayerResponse { record, open_cases } = service.call(request).await?;
+
     let state = match open_cases.iter().map(|case| case.block_withdrawals).max() {
         None => "may play and withdraw",
         Some(false) => "is still suspended, and can withdraw",

@@ -63,6 +63,7 @@ fn parse_cut_time(text: &str) -> Result<prost_types::Duration, &'static str> {
 pub(in crate::cli) async fn run(args: BotsArgs) -> anyhow::Result<u8> {
     let world = World::system();
     let mut client = args.access.connect(&args.connect).await?;
+
     let wanted = usize::from(args.players);
     let at_new_table = if args.cut_time.is_some() { wanted.min(Cut::MAX_SEATS.into()) } else { wanted };
     let (table_id, players) = match args.table {
@@ -88,6 +89,7 @@ pub(in crate::cli) async fn run(args: BotsArgs) -> anyhow::Result<u8> {
 
     let plan = Plan { table_id, players, buy_in: args.buy_in, pace: args.pace };
     let bots = TableBots::new(client, plan, u64::from_be_bytes(world.random()?));
+
     let first = stop_signal()?;
     let stop = oneshot::channel();
     tokio::spawn(async move {
@@ -101,6 +103,7 @@ pub(in crate::cli) async fn run(args: BotsArgs) -> anyhow::Result<u8> {
             std::process::exit(EXIT_INTERRUPTED);
         }
     });
+
     let stop = async { stop.1.await.unwrap_or_default() };
     bots.play(stop, |lost| warn(&format!("no connection, trying again: {}", lost.message))).await?;
     Ok(CLEAN)
@@ -120,6 +123,7 @@ async fn create_bot_table(
         cut_time,
         ..pb::TableSettings::default()
     };
+
     let table_id = uuid::Uuid::from_bytes(world.uuid_v7(world.now())?).to_string();
     let create = pb::CreateTableRequest {
         table_id: table_id.clone(),

@@ -109,6 +109,7 @@ pub(in crate::cli) fn run_config_checks(config: &ServeConfig) -> Result<Validate
         errors.0.push(ConfigError { error: error.into(), depends_on_machine });
     }
     errors.check_addresses(config);
+
     let database = errors.record_error(DatabaseUrl::parse(&config.database));
     let owner = match config.owner_database.as_deref() {
         Some(url) => errors.record_error(DatabaseUrl::parse(url)),
@@ -119,12 +120,14 @@ pub(in crate::cli) fn run_config_checks(config: &ServeConfig) -> Result<Validate
             "--owner-database must be a Postgres URL (postgres://...), not an SQLite file"
         )));
     }
+
     for url in [database.as_ref(), config.owner_database.as_ref().and(owner.as_ref())].into_iter().flatten() {
         if let DatabaseUrl::Postgres(servers) = url {
             let checked = check_urls(&database::postgres_settings(servers, &config.postgres));
             errors.record_machine_error(checked.with_context(|| format!("database {url}")));
         }
     }
+
     let keys = errors.record_machine_error(deck_keys::configured_keys(&config.keys));
     if let (Some(DatabaseUrl::Postgres(_)), Some(None)) = (&database, &keys) {
         // Do not create a key automatically, because dealers that share the database would each create their own.
@@ -134,10 +137,12 @@ pub(in crate::cli) fn run_config_checks(config: &ServeConfig) -> Result<Validate
         // A missing file is not an error, because it is created later.
         errors.record_machine_error(keyfile::load(&path));
     }
+
     let log_keys = errors.record_machine_error(log_keys::load_configured_keys(&config.log_keys)).unwrap_or_default();
     let old = config.old_verifier_key.iter().filter(|value| !value.trim().is_empty());
     let old_verifier_keys =
         errors.record_machine_error(verifier_keys::load("--old-verifier-key", old)).unwrap_or_default();
+
     if let Some(url) = &database {
         errors.record_machine_error(database_guard::check_database_not_lost(url, !matches!(keys, Some(None))));
     }
@@ -146,18 +151,22 @@ pub(in crate::cli) fn run_config_checks(config: &ServeConfig) -> Result<Validate
             "--owner-database (RAZZ_OWNER_DATABASE) is only for --migrate: remove it, or add --migrate"
         ));
     }
+
     let proxy = Proxy::new(&config.proxy.https_proxy, &config.proxy.no_proxy);
     let proxy = errors.record_error(proxy.map_err(anyhow::Error::msg));
     // Skip the token keys if the proxy setting is invalid, rather than fetching them without the proxy.
     let route = errors.record_error(check_key_url(config)).and(proxy.as_ref());
     let callers = route.and_then(|proxy| errors.record_machine_error(build_authenticator(config, proxy.as_ref())));
+
     let tls = connections::tls_files(config).map(|files| files.check()).unwrap_or_default();
     for error in config.tls.missing().map(anyhow::Error::msg).into_iter().chain(tls) {
         errors.add_machine_error(error);
     }
+
     let receivers = errors
         .record_machine_error(webhooks::build_receivers(&config.webhooks, None, proxy.flatten().as_ref()))
         .unwrap_or_default();
+
     match (database, owner, keys, callers, errors.0.len()) {
         (Some(database), Some(owner), Some(keys), Some(callers), 0) => {
             Ok(ValidatedConfig { database, owner, keys, log_keys, old_verifier_keys, callers, receivers })

@@ -91,16 +91,19 @@ impl ConsoleArgs {
 pub(in crate::cli) async fn run(args: ConsoleArgs) -> anyhow::Result<u8> {
     let dealer = args.dealer_address()?;
     let verifier_keys = args.verifier_keys.load()?;
+
     let log = args.log.clone();
     let log_json = args.log_json;
     let settings = telemetry::Settings { log, log_json, otlp_endpoint: None, metrics_listen: None };
     let telemetry = Telemetry::start(&settings, &World::system()).await?;
     process::exit_on_panic();
+
     let pool = Pool::new(dealer.clone());
     let access = detect_access_control(&pool, &dealer).await?;
     check_address("--listen", args.listen, &access)?;
     let max_connections = process::cap_to_open_file_limit(args.max_connections, process::CONSOLE_POOL_FILES, 1)?;
     let bound = BoundConsole::new(args.listen, args.tls_files(), max_connections, pool, access).await?;
+
     // Install the signal handlers first, because a script may stop the console as soon as it reads the URL.
     let stop = stop_signal()?;
     say!("The console is at {}", bound.url);
@@ -180,6 +183,7 @@ impl BoundConsole {
                  --tls-certificate and --tls-key, or put a proxy with TLS in front of it"
             );
         }
+
         let scheme = if tls.is_some() { "https" } else { "http" };
         let url = format!("{scheme}://{}/", Address::from(listener.local_addr()?));
         Ok(BoundConsole { url, site: PageServer::new(listener, max_connections).with_tls(tls)?, pool, access })

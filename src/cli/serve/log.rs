@@ -48,6 +48,7 @@ pub(super) async fn prepare_signing_keys(
              `razz-dealer tlog new-key` and `razz-dealer tlog start` once, and give every dealer --tlog-key-file"
         ),
     }
+
     for key in &keys {
         tracing::info!(verifier_key = %key.verifier(), "loaded the log key");
     }
@@ -66,6 +67,7 @@ async fn set_up_default_key(
     if keys.is_empty() {
         keys.push(create_default_key(default, store, world).await?);
     }
+
     if default.may_start_log(&keys) {
         let log = Log::new(Arc::clone(store), keys.clone());
         log.sign_first_checkpoint()
@@ -74,6 +76,7 @@ async fn set_up_default_key(
         default.mark_log_started()?;
         tracing::info!(key_file = %default.secret.display(), "started the signed log with a new key: back it up");
     }
+
     publish_verifier_keys(default, &keys);
     Ok(keys)
 }
@@ -121,6 +124,7 @@ async fn create_default_key(
             quoted = shell_quote_if_needed(&default.secret),
         ),
     }
+
     let key = keyfile::log::generate(&keyfile::log::random_name(world)?, world)?;
     let advice = "cannot create a log key: make the database's folder writable, or pass --tlog-key-file";
     default.create(&key).context(advice)?;

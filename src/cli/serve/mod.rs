@@ -65,11 +65,13 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
 
     let world = World::system();
     let (incoming, address, console) = bind_listeners(config, callers).await?;
+
     if config.migrate && matches!(url, DatabaseUrl::Postgres(_)) {
         let migrated = database::migrate_schema(&owner).await?;
         tracing::info!(from = migrated.from, to = migrated.to, "the schema is up to date");
     }
     let (store, writable) = database_guard::open(&url, &config.postgres).await?;
+
     let keys = match (keys, url.key_path()) {
         (None, Some(path)) => {
             let is_new = !path.exists() && store.decks(None, 1).await.is_ok_and(|decks| decks.is_empty());
@@ -82,6 +84,7 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
         store.close().await;
         anyhow::bail!("key {current} was retired and cannot encrypt new decks: put the new key first in --key-file");
     }
+
     let limits = Limits {
         cache_bytes: config.cache_mib as usize * 1024 * 1024,
         commands: config.max_commands,
@@ -92,6 +95,7 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
     let dealer = Dealer::with_limits(Arc::clone(&store), world, keys, Decks::OsEntropy, limits);
     let dealer = Arc::new(dealer.with_log_keys(log_keys));
     let webhooks = webhooks::start(&config.webhooks, receivers, dealer.log()).await?;
+
     // Install the signal handlers before the address is logged. A script may stop the service as soon as it reads that
     // line.
     let stop = stop_signal()?;
@@ -101,6 +105,7 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
         DatabaseUrl::Postgres(_) => url.to_string(),
     };
     tracing::info!(%address, database, console = console.as_ref().map(|console| console.url.as_str()), "serving");
+
     let (closing, is_closing) = oneshot::channel();
     let jobs = Arc::clone(&dealer).run(async move { _ = is_closing.await });
     let is_stop_requested = Arc::new(AtomicBool::new(false));
@@ -111,12 +116,15 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
         _ = closing.send(());
     };
     let stop = serve_console_until(console, house_keys, stop);
+
     tokio::select! {
         served = grpc::serve_calls(incoming, Arc::clone(&dealer), Some(writable), Box::pin(stop)) => served?,
         () = jobs => {}
     }
+
     tokio::join!(log::flush_on_shutdown(dealer.log()), webhooks.stop());
     store.close().await;
+
     if !is_stop_requested.load(Ordering::Relaxed) {
         tracing::error!("a server task stopped unexpectedly, so the dealer is exiting");
         return Ok(UNAVAILABLE);

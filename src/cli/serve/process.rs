@@ -27,10 +27,12 @@ pub(super) fn exit_on_panic() {
         let location = info.location().map(ToString::to_string);
         let backtrace = Some(Backtrace::capture()).filter(|trace| trace.status() == BacktraceStatus::Captured);
         let backtrace = backtrace.map(|trace| trace.to_string());
+
         if panics::will_be_caught() {
             tracing::error!(panic, location, backtrace, "a single call or task panicked; the dealer keeps running");
             return;
         }
+
         tracing::error!(panic, location, backtrace, "a background task panicked, so the dealer is exiting");
         if !tracing::enabled!(tracing::Level::ERROR) {
             // `eprintln!` would panic if standard error is a closed pipe.

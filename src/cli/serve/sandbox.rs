@@ -97,20 +97,24 @@ pub(in crate::cli) async fn run(args: &SandboxArgs) -> anyhow::Result<u8> {
     if args.config.is_some() {
         output::warn("warning: the sandbox ignores --config");
     }
+
     let config = args.serve_config()?;
     let callers = checks::check_sandbox(&config)?.allow_sandbox();
     let secret = format!("whsec_{}", STANDARD.encode(World::system().random::<32>()?));
     let receivers = webhooks::build_receivers(&args.webhooks, Some(&secret), None)?;
     let uses_secret = args.webhooks.webhooks(false).iter().flatten().any(|(_, _, file)| file.is_none());
+
     telemetry::start_local_log(&args.log)?;
     process::exit_on_panic();
     // Install the signal handlers first, so that a signal cannot leave the database's temporary folder behind.
     let stop = stop_signal()?;
     let mut hangup = SignalListener::new(Signal::Hangup)?;
+
     let (incoming, address, console) = bind_listeners(&config, callers).await?;
     let store = open_temporary_store().await?;
     let (dealer, key) = temporary_dealer(Arc::clone(&store)).await?;
     let _webhooks = webhooks::start(&args.webhooks, receivers, dealer.log()).await?;
+
     let fields = [
         ("address", Some(address.to_string())),
         ("verifier_key", Some(key.to_string())),

@@ -53,11 +53,13 @@ pub(in crate::cli) struct InviteArgs {
 
 pub(in crate::cli) fn run(args: &InviteArgs) -> anyhow::Result<u8> {
     args.validate()?;
+
     let now = Micros(World::system().now());
     let expires = tokens::add_days(now, args.days);
     let until = zone::system_zone().to_datetime(Timestamp::from_microsecond(expires.0)?);
     let until = until.strftime("%Y-%m-%d %H:%M").to_string();
     let page = page::render(&args.create_invitations(now, expires)?, &until)?;
+
     let file = args.out.display();
     match AtomicFile::with_contents(&args.out, PRIVATE_MODE, page.as_bytes()).and_then(AtomicFile::publish) {
         Err(error) if error.kind() == ErrorKind::AlreadyExists => {
@@ -65,6 +67,7 @@ pub(in crate::cli) fn run(args: &InviteArgs) -> anyhow::Result<u8> {
         }
         written => written.with_context(|| format!("--out {file}"))?,
     }
+
     say!("Open {file} in your browser. Keep the file to yourself: each link is a password until {until}.");
     if is_loopback(&args.url) {
         warn("warning: these links work only on this machine. For phones, set --url to its network address");
@@ -79,6 +82,7 @@ impl InviteArgs {
             "--url: with http://, others on the network can read the links and the cards. Use https://, or add \
              --plain-http if you trust everyone on the network"
         );
+
         ensure!(self.players.len() <= MAX_PLAYERS, "there are too many players: invite at most {MAX_PLAYERS}");
         for (index, name) in self.players.iter().enumerate() {
             // Reject commas, because the console's "New game" form treats them as separators between names.
@@ -100,6 +104,7 @@ impl InviteArgs {
     fn create_invitations(&self, now: Micros, expires: Micros) -> anyhow::Result<Vec<Invitation<'_>>> {
         let key = tokens::read_key(&self.key)?;
         let people = self.host.iter().map(|name| (name, true)).chain(self.players.iter().map(|name| (name, false)));
+
         let mut invitations = Vec::new();
         for (name, is_host) in people {
             let roles = if is_host { HOST_ROLES.to_vec() } else { vec![Role::Player] };

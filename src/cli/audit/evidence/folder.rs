@@ -55,12 +55,14 @@ async fn write_evidence_files(args: &EvidenceArgs, source: &mut HandSource, rece
         .all()
         .filter_map(|receipt| Some(((receipt.table, receipt.number), receipt.hand()?, &receipt.player)))
         .chain(dealt_in);
+
     let mut counts = Counts { failed: warn_about_unknown_hands(receipts), ..Counts::default() };
     let mut unavailable = 0;
     for ((table, number), id, player) in hands.collect::<BTreeSet<_>>() {
         let player = player.as_str();
         let path = args.out.join(format!("{id}-{}.json", utf8_percent_encode(player, ESCAPED_CHARS)));
         let warn_missing = |why: &str| warn(&format!("no evidence for hand {number} of table {table} ({id}): {why}"));
+
         if path.is_file() {
             counts.existing += 1;
             continue;
@@ -70,6 +72,7 @@ async fn write_evidence_files(args: &EvidenceArgs, source: &mut HandSource, rece
             counts.postponed += 1;
             continue;
         }
+
         let request = pb::GetEvidenceRequest { hand_id: id.to_string(), as_player: player.to_owned(), open_deck: None };
         let response = timeout(FETCH_TIMEOUT, fetch_evidence(args, source, &request))
             .await
@@ -78,6 +81,7 @@ async fn write_evidence_files(args: &EvidenceArgs, source: &mut HandSource, rece
         let is_unavailable =
             response.as_ref().is_err_and(|error| error.is::<Elapsed>() || exit_code(error) == UNAVAILABLE);
         unavailable = if is_unavailable { unavailable + 1 } else { 0 };
+
         match response {
             Ok(response) => {
                 let mode = if response.confidential { PRIVATE_MODE } else { DEFAULT_MODE };
@@ -95,15 +99,18 @@ async fn write_evidence_files(args: &EvidenceArgs, source: &mut HandSource, rece
             }
         }
     }
+
     let Counts { written, existing, postponed, failed } = counts;
     say!("Evidence: {written} written, {existing} already there, {} missing.", postponed + failed);
     if postponed > 0 {
         warn(&format!("run this command again later to retry {postponed} of the missing hands"));
     }
+
     let files: Vec<String> = args.receipts.iter().map(|path| format!("--receipts {}", shell_quote(path))).collect();
     let arguments = format!("{} {}", shell_quote(&args.out), files.join(" "));
     // Ignore a timeout, because the message is only a hint.
     let _ = timeout(FETCH_TIMEOUT, print_verify_hint(source, &arguments)).await;
+
     Ok(match (failed, postponed) {
         (0, 0) => CLEAN,
         (0, _) => UNAVAILABLE,

@@ -120,6 +120,7 @@ async fn write_evidence(
         open_deck: args.opening.build_open_deck_options(source).await?,
     };
     let response = wait_for_evidence(args, source, &request).await?;
+
     let is_file = matches!(output, Output::File(..));
     if is_file && !response.confidential {
         output = Output::open(&args.out, DEFAULT_MODE)?;
@@ -156,6 +157,7 @@ async fn wait_for_evidence(
     if is_not_logged(&response) {
         Box::pin(reopen_database_for_signing(args, source)).await.context("the hand is not in the signed log yet")?;
     }
+
     if let HandSource::Database { direct, url, .. } = source {
         let has_key = direct.0.log().verifiers().count() > 0;
         let is_sqlite = matches!(url, DatabaseUrl::Sqlite(_));
@@ -164,16 +166,19 @@ async fn wait_for_evidence(
         if is_alone && !has_key && has_error_reason(&response, "LOG_NOT_SIGNED") {
             anyhow::bail!("database {url}: its log is not signed. Run `razz-dealer serve` once to start signing it");
         }
+
         // Sign the log here if possible. With SQLite, only the one process that writes to the file can do so.
         if has_key && (is_writer || !is_sqlite) && is_not_logged(&response) {
             direct.catch_up_log().await?;
             response = source.get_evidence(request.clone()).await;
         }
+
         // Fail at once, because no dealer is running that could sign the log while this command waits.
         if is_alone && is_not_logged(&response) {
             return response.context("the log's signing key is missing: pass it with --tlog-key-file");
         }
     }
+
     for retries in 0..MAX_RETRIES {
         if !is_not_logged(&response) {
             break;

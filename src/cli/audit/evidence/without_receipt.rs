@@ -47,12 +47,14 @@ pub(super) async fn report_hands_without_receipt<'a>(
             }
         }
     }
+
     let hands: BTreeSet<TableHandNumber> = found.iter().map(|hand| hand.0).collect();
     let path = folder.join(hand_list::FILE_NAME);
     // An incomplete search must not replace the result of an earlier one.
     if is_complete || !path.exists() {
         hand_list::write(folder, &hands)?;
     }
+
     if !hands.is_empty() {
         let count = hands.len() as u64;
         say!("No receipt for {count} of your hands{}.", format_hand_list(hands.into_iter(), count));
@@ -76,6 +78,7 @@ async fn search_player_hands<'a>(
         ..Default::default()
     };
     let mut request = pb::ListHandsRequest { filter: Some(filter), page_size: PAGE_SIZE, page_token: String::new() };
+
     let mut damaged = 0;
     for _ in 0..MAX_PAGES {
         let page = timeout(FETCH_TIMEOUT, fetch_page(source, &request)).await.context("the request timed out")??;
@@ -86,12 +89,14 @@ async fn search_player_hands<'a>(
                 None => damaged += 1,
             }
         }
+
         if page.next_page_token.is_empty() {
             ensure!(damaged == 0, "{damaged} of the hands in the house's list cannot be read");
             return Ok(());
         }
         request.page_token = page.next_page_token;
     }
+
     anyhow::bail!("the list of hands is too long: only its newest {MAX_PAGES} pages of {PAGE_SIZE} were searched")
 }
 

@@ -186,9 +186,11 @@ async fn export_from_database(dealer: &Dealer, url: &DatabaseUrl, args: &ExportA
         .begin_export(query, viewer.clone(), HandEnd::default())
         .with_table_lookup(format.needs_table_details())
         .with_actors(format.has_actors());
+
     let mut output = args.open_output()?;
     let mut counts = Counts::default();
     output.append(&format.file_header(export.currencies()))?;
+
     while let Some(hands) = dealer.export_batch(&mut export).await.with_context(|| format!("database {url}"))? {
         for (end, hand) in hands {
             let text = match hand {
@@ -202,6 +204,7 @@ async fn export_from_database(dealer: &Dealer, url: &DatabaseUrl, args: &ExportA
                     None
                 }
             };
+
             let Some(text) = text else { continue };
             if !output.add_hand(end.hand, &text)? {
                 return Ok(counts.exit_code());
@@ -209,6 +212,7 @@ async fn export_from_database(dealer: &Dealer, url: &DatabaseUrl, args: &ExportA
             counts.written += 1;
         }
     }
+
     finish_export(output, counts, args)
 }
 
@@ -219,12 +223,15 @@ async fn export_from_service(args: &ExportArgs) -> anyhow::Result<u8> {
         "{}: exporting to a folder requires --database; with --connect, export to a .phhs file",
         args.out.display()
     );
+
     let mut output = args.open_output()?;
     let mut counts = Counts::default();
     let mut is_empty = true;
+
     let explain = |status| client::explain_connection_loss(status, &args.connect);
     let mut client = args.access.connect(&args.connect).await?;
     let mut parts = client.histories.export_hands(build_request(args)).await.map_err(explain)?.into_inner();
+
     let failure = loop {
         let part = match parts.message().await {
             Ok(Some(part)) => part,
@@ -236,12 +243,14 @@ async fn export_from_service(args: &ExportArgs) -> anyhow::Result<u8> {
             "the service at {} is too old to support currencies: upgrade it, or use --database",
             args.connect
         );
+
         if !output.append(&part.text)? {
             return Ok(CLEAN);
         }
         counts.written += usize::try_from(part.hand_count).unwrap_or_default();
         is_empty = false;
     };
+
     if let Some(status) = failure {
         // If the error lists the IDs of damaged hands, the service has sent all other hands. Any other error fails the
         // export.
@@ -255,6 +264,7 @@ async fn export_from_service(args: &ExportArgs) -> anyhow::Result<u8> {
         // An older service sends nothing if there are no hands, so write the header here.
         output.append(&ExportFormat::from(args.format).file_header(&args.currencies()))?;
     }
+
     finish_export(output, counts, args)
 }
 
@@ -266,6 +276,7 @@ fn build_request(args: &ExportArgs) -> pb::ExportHandsRequest {
             nanos: i32::try_from(at.rem_euclid(1_000_000) * 1000).unwrap_or_default(),
         })
     };
+
     let filter = pb::HandFilter {
         player_id: text(args.player.as_ref().map(|id| id as &dyn ToString)),
         table_id: text(args.table.as_ref().map(|id| id as &dyn ToString)),

@@ -28,8 +28,10 @@ impl Checkpoints {
         if paths.is_empty() {
             return Ok(found);
         }
+
         let keys = keys.load()?;
         ensure!(!keys.is_empty(), "--checkpoint needs --verifier-key, the public key of the log");
+
         let added = paths.iter().try_for_each(|path| {
             if path.is_dir() {
                 found.add_folder(path, &keys)
@@ -41,6 +43,7 @@ impl Checkpoints {
             warn(&format!("warning: {line}"));
         }
         added?;
+
         found.verified.sort_by_key(|saved| (saved.checkpoint.head().size, saved.checkpoint.head().root.0));
         found.verified.dedup_by_key(|saved| saved.checkpoint.head());
         Ok(found)
@@ -49,6 +52,7 @@ impl Checkpoints {
     fn add_folder(&mut self, folder: &Path, keys: &[Verifier]) -> anyhow::Result<()> {
         let before = self.verified.len();
         let name = format!("folder {}", escape_for_terminal(&folder.to_string_lossy()));
+
         for path in files::list_files(folder).with_context(|| name.clone())? {
             if path.parent() == Some(folder) && files::has_checkpoint_name(&path) {
                 self.add_checkpoints_from_file(&path, files::read_regular_file(&path), keys)?;
@@ -64,6 +68,7 @@ impl Checkpoints {
                 self.skipped.extend(skipped);
             }
         }
+
         ensure!(
             self.verified.len() > before,
             "{name} has no checkpoint that is signed with a given verifier key. Specify a folder with such \

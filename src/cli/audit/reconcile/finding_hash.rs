@@ -33,6 +33,7 @@ impl FindingHasher<'_> {
     async fn add_referenced_records(&mut self, finding: &pb::Finding) -> Result<(), StoreError> {
         let before = u64::from(finding.seq.unsigned_abs()).checked_sub(1).map(Seq);
         let wallet = PlayerId::from_wallet_key(&finding.player_id).zip(Currency::new(&finding.currency));
+
         match (parse_table(&finding.table_id), wallet, before) {
             (Ok(table), ..) if !finding.hand_id.is_empty() => self.add_hand(table, finding).await,
             (Ok(table), _, Some(before)) => {
@@ -53,6 +54,7 @@ impl FindingHasher<'_> {
         let hands = self.store.hands_of(table, finding.hand_number.unsigned_abs().saturating_sub(1), 1).await?;
         let Some(hand) = hands.iter().find(|hand| hand.id.to_string() == finding.hand_id) else { return Ok(()) };
         let sealed: Vec<Sealed> = hand.records.iter().map(|row| row.record.clone()).collect();
+
         // Hash all records if the finding has no `seq`, or if the hand is damaged. An audit stops at a damaged record,
         // so only this hash can detect a change to a later one. Otherwise leave out the records after the finding,
         // because an open hand may still get more records.
@@ -63,6 +65,7 @@ impl FindingHasher<'_> {
         for PlayerResult { player, seat, put_in, won, rake } in hand.results.iter().filter(|_| is_whole) {
             self.add_bytes(format!("{player} {seat} {put_in} {won} {rake}"));
         }
+
         // Hash the deck only for findings about the deck, because a key rotation re-encrypts it.
         if finding.r#type() == FindingType::Deck
             && let Some(deck) = self.store.deck(hand.id).await?

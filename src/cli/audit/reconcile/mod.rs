@@ -188,6 +188,7 @@ pub(in crate::cli) async fn run_with(options: Options) -> anyhow::Result<u8> {
         }
         _ => {}
     }
+
     let extent = if options.full { Extent::Full } else { Extent::New };
     let saved = match &options.state {
         Some(path) => {
@@ -198,6 +199,7 @@ pub(in crate::cli) async fn run_with(options: Options) -> anyhow::Result<u8> {
         }
         None => None,
     };
+
     // Read the checkpoints before the audit starts, so that the audited log has every leaf that they cover.
     let saved_checkpoints = Checkpoints::read(&options.checkpoint, &options.verifier_keys)?;
     match &options.connect {
@@ -247,6 +249,7 @@ async fn check_database(
     let url = DatabaseUrl::parse(&args.database)?;
     let checkpoints = external.heads();
     let scope = Scope { only: args.table, checkpoints, keys, salt: World::system().random()?, shares_store: false };
+
     let store = match database::open(&url, &args.postgres, database::Mode::Read).await {
         Err(error) if matches!(error.downcast_ref(), Some(StoreError::Held)) => {
             return Err(error.context(
@@ -256,13 +259,16 @@ async fn check_database(
         }
         opened => opened?,
     };
+
     let mut outcome = CheckOutcome::default();
     let result = Box::pin(check_store(&*store, &url, &scope, saved, &mut outcome)).await;
     store.close().await;
+
     // Print the findings so far, even if the database failed during the check.
     outcome.print_findings(args.json);
     let has_lost_reports = result?;
     let code = outcome.print_summary(args, external, scope.keys.is_some());
+
     outcome.ensure_keys_fit(scope.keys.is_some())?;
     anyhow::ensure!(
         !has_lost_reports || !outcome.findings.is_empty(),
@@ -285,24 +291,29 @@ async fn check_store(
     let database = || format!("database {url}");
     let mut on_progress = |progress: Progress| meter.set_progress(progress.records, progress.records_total());
     let unfinished = |report: Report, source| audit::Unfinished { so_far: report.into(), source };
+
     let Some(StateContext { file, mut state, extent, acknowledge, reason }) = saved else {
         let (report, result) = meter.show_during(audit::check(store, scope, &mut on_progress)).await;
         *outcome = CheckOutcome::from_report(&report);
         return result.map(|_| false).map_err(|source| unfinished(report, source)).with_context(database);
     };
+
     let began_at = rfc3339(Micros(World::system().now() / 1_000_000 * 1_000_000));
     let house = HouseIdentity::read(store).await.with_context(database)?;
     state.check_same_house(&house).with_context(|| file.name.clone())?;
+
     let check = audit::check_since(store, scope, &state.baselines, extent, &mut on_progress);
     let (report, result) = meter.show_during(check).await;
     *outcome = CheckOutcome::from_report(&report);
     let baselines = result.map_err(|source| unfinished(report, source)).with_context(database)?;
+
     let run = CompletedRun { extent, scope, began_at, house, baselines };
     state.findings.update_from_run(&run, outcome);
     state.findings.compute_hashes(store).await.with_context(database)?;
     let accepted = state.findings.acknowledge(&acknowledge, &reason, &run);
     // Update the outcome even if `--acknowledge` failed, so that the findings are printed with their correct IDs.
     state.record_completed_run(run, outcome);
+
     accepted.with_context(|| format!("{} is unchanged", file.name))?;
     file.save(&state)?;
     Ok(state.has_lost_reports(extent, outcome))
@@ -316,6 +327,7 @@ async fn check_via_service(address: &Address, options: &Options, checkpoints: &C
     };
     let check_decks = request.check_decks;
     let mut client = options.access.connect(address).await?;
+
     let progress_bar = ProgressMeter::new();
     let mut outcome = CheckOutcome::default();
     let responses = async {
@@ -335,13 +347,16 @@ async fn check_via_service(address: &Address, options: &Options, checkpoints: &C
     };
     let result =
         progress_bar.show_during(responses).await.map_err(|status| client::explain_connection_loss(status, address));
+
     outcome.print_findings(options.args.json);
     let (summary, records) = result?.context("the service ended the check without a summary")?;
+
     let chips = summary.total_chips.into();
     let has_opened_deck = summary.coverage.is_some_and(|coverage| coverage.opened_deck_count > 0);
     let outcome = CheckOutcome { summary, records, has_opened_deck, chips, ..outcome };
     let code = outcome.print_summary(&options.args, checkpoints, check_decks);
     outcome.ensure_keys_fit(check_decks)?;
+
     // An older service ignores unknown request fields. Detect that, because exit code 0 would otherwise claim success
     // for checks that never ran.
     let compared = summary.coverage.map(|coverage| coverage.checkpoint_count);

@@ -78,6 +78,7 @@ impl EarlierRuns {
             counts.map(|(number, name)| pluralise(number.try_into().unwrap_or(i64::MAX), name));
         let is_incremental = self.extent == Extent::New;
         let at = &self.last_full_check;
+
         applicable_lines([
             (self.is_first, "that the log only grew: there was no state file, so this is the first check".to_owned()),
             (is_incremental, format!("{hands} and {leaves} from before, and stray rows: last full check at {at}")),
@@ -122,6 +123,7 @@ fn finding_json(finding: &pb::Finding, ids: &BTreeMap<String, String>) -> serde_
         "player": id(&finding.player_id),
         "seq": (finding.seq != 0).then_some(finding.seq),
     });
+
     if let Some(id) = ids.get(&finding.text) {
         object["id"] = json!(id);
     }
@@ -189,6 +191,7 @@ impl CheckOutcome {
         let old = self.earlier.as_ref().map(|earlier| earlier.describe_skipped_checks(has_keys)).unwrap_or_default();
         let not_checked = [old, inputs.describe_skipped_checks(&self.summary), checkpoints.skipped.clone()].concat();
         let coverage = self.summary.coverage.unwrap_or_default();
+
         if args.json {
             say!("{}", escape_json(&self.summary_json(&not_checked).to_string()));
         } else {
@@ -198,12 +201,14 @@ impl CheckOutcome {
             if !self.acknowledged.is_empty() {
                 say!("acknowledged findings: {}", self.acknowledged.len());
             }
+
             for line in &self.warnings {
                 say!("warning: {}", escape_for_terminal(line));
             }
             if coverage.warning_count > 0 {
                 say!("warnings: {}, of which {} are listed", coverage.warning_count, self.warnings.len());
             }
+
             for line in self
                 .earlier
                 .as_ref()
@@ -220,12 +225,14 @@ impl CheckOutcome {
             for (currency, chips) in &self.currencies {
                 say!("currency {}: {chips} chips", escape_for_terminal(currency));
             }
+
             // Scripts parse the totals line, and expect it to be the last line of output.
             let records = i64::try_from(self.records).unwrap_or(i64::MAX);
             let counts = [(table_count, "table"), (hand_count, "hand"), (wallet_count, "wallet"), (records, "record")];
             let counts = counts.map(|(number, name)| pluralise(number, name)).join(", ");
             say!("{counts}, {} chips: {}", self.chips, pluralise(finding_count, "finding"));
         }
+
         if self.findings.is_empty() { CLEAN } else { FINDING }
     }
 
@@ -254,9 +261,11 @@ impl CheckOutcome {
             "warning_count": coverage.warning_count,
             "not_checked": not_checked,
         });
+
         for (currency, chips) in &self.currencies {
             summary["currencies"][currency] = json!(i64::try_from(*chips).unwrap_or(i64::MAX));
         }
+
         if let Some(earlier) = &self.earlier {
             let acknowledged = self.acknowledged.iter().map(|Acknowledged { finding, time, reason }| {
                 let mut object = finding_json(finding, &self.ids);

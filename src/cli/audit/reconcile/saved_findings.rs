@@ -155,6 +155,7 @@ impl SavedFindings {
                 None => outcome.findings.push(finding.clone()),
             }
         }
+
         let current_count = outcome.findings.len();
         let texts = found.iter().map(|it| &it.text).collect::<BTreeSet<_>>();
         for saved in self.0.iter().filter(|saved| !texts.contains(&saved.finding.text)) {
@@ -162,6 +163,7 @@ impl SavedFindings {
             let advice = saved.needs.required_options();
             saved.add_to_outcome(outcome, &format!(" (found at {found_at}: once it is mended, run {advice})"));
         }
+
         outcome.summary.finding_count = i64::try_from(outcome.findings.len()).unwrap_or(i64::MAX);
         outcome.findings.len() - current_count
     }

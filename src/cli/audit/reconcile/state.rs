@@ -76,11 +76,13 @@ impl State {
     pub fn record_completed_run(&mut self, run: CompletedRun<'_>, outcome: &mut CheckOutcome) {
         let carried_over = self.findings.apply_to(outcome);
         let CompletedRun { extent, began_at, house, baselines, .. } = run;
+
         self.has_compared_reports |= were_reports_compared(outcome);
         let is_first = self.last_full_check.is_empty();
         if extent == Extent::Full {
             self.last_full_check = began_at;
         }
+
         outcome.earlier = Some(EarlierRuns {
             extent,
             is_first,
@@ -96,6 +98,7 @@ impl State {
             findings: carried_over,
             has_dropped_findings: self.findings.has_dropped_findings(),
         });
+
         if is_first || baselines.is_some() {
             self.house = house;
         }

@@ -78,11 +78,13 @@ impl StateFile {
                 }
                 Err(error) => return Err(error.into()),
             }
+
             AtomicFile::create_replacement(&path, files::DEFAULT_MODE)
                 .context("the file cannot be written (choose a path in a writable folder)")?;
             let lock = acquire_lock(&path.with_added_extension("lock"), &name)
                 .await
                 .context("cannot acquire the lock file")?;
+
             let state = match std::fs::read(&path) {
                 Err(error) if error.kind() == ErrorKind::NotFound => None,
                 bytes => Some(decode(&input::decode_text(bytes?).unwrap_or_default(), extent)?),
@@ -135,10 +137,12 @@ fn encode(
     let tables = baselines.tables.iter().map(|(id, baseline)| Line::Table(id.to_string(), Box::new(*baseline)));
     let wallets = baselines.wallets.iter().map(|(key, baseline)| Line::Wallet(key.as_str().to_owned(), *baseline));
     let staff = baselines.staff.iter().map(|(number, versions)| Line::Staff(*number, versions.clone()));
+
     let mut text = String::new();
     for line in [header].into_iter().chain(findings).chain(tables).chain(wallets).chain(staff) {
         text.extend([&serde_json::to_string(&line)?, "\n"]);
     }
+
     let last = serde_json::to_string(&Line::Sha256(checksum(text.lines())))?;
     Ok(text + &last + "\n")
 }
@@ -151,6 +155,7 @@ fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
         )
     };
     let parse = |line: &str| serde_json::from_str::<Line>(line).ok();
+
     let mut lines = text.trim().lines();
     let Some(Line::Sha256(sum)) = lines.next_back().and_then(parse) else { return Err(damaged()) };
     let header = (sum == checksum(lines.clone())).then(|| lines.next().and_then(parse)).flatten();
@@ -194,6 +199,7 @@ fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
         }
         None => tables.filter_map(|(id, baseline)| Some((*id, OpenedDecks::from_count(baseline)?))).collect(),
     };
+
     if checks == 1 {
         state.findings.upgrade_from_version_1();
     }

@@ -113,6 +113,7 @@ async fn fetch_history(args: &ShowArgs, source: &mut HandSource) -> anyhow::Resu
                     &direct.0.hand_history(id, &Viewer::Player(player)).await.context(context)?,
                 ));
             }
+
             let (history, actors) = direct.0.history_with_actors(id).await.context(context)?;
             Ok(grpc::history_with_actors(&history, &actors))
         }

@@ -97,6 +97,7 @@ fn render(
         text: String::new(),
         hand,
     };
+
     renderer.write_header(settings);
     let mut events = events.iter().peekable();
     while let Some(event) = events.next() {
@@ -107,6 +108,7 @@ fn render(
             renderer.write_boards();
         }
     }
+
     renderer.write_result();
     if let Some(opened) = opened {
         if hand.has_cards() {
@@ -145,6 +147,7 @@ impl HandRenderer<'_> {
                 self.write_line(&format!("Currency: {currency}. Tournament {}", hand.describe_level(settings)));
             }
         }
+
         self.write_blank_line();
         for player in &hand.players {
             let name = PlayerLabel::from(player).terminal_label();
@@ -177,9 +180,11 @@ impl HandRenderer<'_> {
             Type::BetReturned => self.move_chips_to_pot(event.seat, -event.chips),
             _ => {}
         }
+
         if event.action() == pb::ActionType::Fold {
             self.folded.push(event.seat);
         }
+
         let name = self.names.get(&event.seat);
         let text = match (event.text.strip_prefix(&format!("Seat {}", event.seat)), name) {
             (Some(action), Some(name)) => format!("{name}{action}"),
@@ -244,12 +249,14 @@ impl HandRenderer<'_> {
             }
             return;
         };
+
         let placed = |(position, card): (i32, &String)| format!("{position:>2}={card}");
         self.write_line("THE POSITIONS THAT THE CUT GAVE");
         for (player, positions) in dealt {
             let cards: Vec<String> = positions.into_iter().zip(&player.cards).map(placed).collect();
             self.write_line(&format!("  Seat {}: {}", player.seat, format_card_groups(&cards)));
         }
+
         self.write_blank_line();
         self.write_line("THE DECK, BY POSITION");
         for row in (0..).zip(&opened.deck).map(placed).collect::<Vec<_>>().chunks(13) {
@@ -275,10 +282,12 @@ impl HandRenderer<'_> {
             pb::HandStatus::PlayedOut => "RESULT (not settled yet)",
             pb::HandStatus::Playing | pb::HandStatus::Unspecified => "STILL IN PROGRESS",
         };
+
         let is_paid_out = matches!(hand.status(), pb::HandStatus::Settled | pb::HandStatus::PlayedOut);
         if is_paid_out && !hand.pots.is_empty() {
             self.write_pots();
         }
+
         self.write_blank_line();
         self.write_line(end);
         if let Some(turn) = &hand.turn {
@@ -293,6 +302,7 @@ impl HandRenderer<'_> {
         if hand.status() == pb::HandStatus::Voided && !hand.has_cards() {
             self.write_line("  It was waiting for the players' cuts, so no card was dealt.");
         }
+
         if !is_paid_out {
             return;
         }
@@ -305,6 +315,7 @@ impl HandRenderer<'_> {
             }
             self.write_line(&line);
         }
+
         if hand.rake > 0 {
             self.write_line(&format!("  The house took a rake of {} from the pot of {}.", hand.rake, hand.total_pot));
         }

@@ -48,6 +48,7 @@ impl Backlog {
             );
             Ok(checkpoint.verify(keys).map(drop)?)
         };
+
         let before = std::mem::take(&mut self.seen);
         let mut found = Vec::new();
         for path in folder.files()? {
@@ -61,6 +62,7 @@ impl Backlog {
             }
             self.seen.insert(path, stamp);
         }
+
         found.retain(|saved| self.compared.insert(tree_key(saved)));
         if !found.is_empty() {
             // The cached checkpoints are known to be consistent with each other. Compare the largest of them with the

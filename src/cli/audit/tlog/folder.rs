@@ -152,10 +152,12 @@ impl WatcherFolder {
         let size = previous.map_or(0, |previous| previous.checkpoint.head().size);
         let folder = self.alarms_path().join(format!("{size:020}-{}", alarm.name()));
         let finding = folder.join("finding.txt");
+
         if finding.exists() {
             offered.map(|note| write_durably(&folder.join("latest.note"), note)).transpose()?;
             return Ok(folder);
         }
+
         create_folder(&self.alarms_path())
             .and_then(|()| create_folder(&folder))
             .with_context(|| describe_file(&finding))?;

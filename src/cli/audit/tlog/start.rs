@@ -37,12 +37,14 @@ pub(super) async fn run(args: &StartArgs) -> anyhow::Result<u8> {
     }
     let no_key = "there is no key to sign with: create one with `razz-dealer tlog new-key`, and add --tlog-key-file";
     let origin = keys.first().context(no_key)?.verifier().name().to_owned();
+
     let is_new = matches!(&url, DatabaseUrl::Sqlite(path) if !path.exists());
     database_guard::check_database_not_lost(&url, true)?;
     let (store, _) = database_guard::open(&url, &args.postgres).await?;
     if is_new {
         warn(&format!("warning: {url} did not exist, so an empty database was created"));
     }
+
     let log = Log::new(store.clone(), keys.clone());
     let before = log.checkpoint(0).await;
     let mut started = log.sign_first_checkpoint().await;
@@ -54,6 +56,7 @@ pub(super) async fn run(args: &StartArgs) -> anyhow::Result<u8> {
         .await;
     }
     store.close().await;
+
     match started {
         Ok(true) => {
             say!("{url}: the log {origin} is started. Dealers with its key sign all further checkpoints.");
@@ -78,6 +81,7 @@ pub(super) async fn run(args: &StartArgs) -> anyhow::Result<u8> {
         Err(LogError::Store(error)) => return Err(error).context(format!("database {url}")),
         Err(error) => return Err(error).context(format!("database {url}")),
     }
+
     if let Some(default) = DefaultKeyFiles::for_database(&url) {
         default.mark_log_started()?;
         match default.publish_verifier_keys(&keys) {

@@ -58,10 +58,12 @@ pub(super) async fn run(args: &WatchArgs) -> anyhow::Result<u8> {
         return Ok(UNAVAILABLE);
     };
     let mut watcher = Watcher::new(args, keys, service, folder)?;
+
     if args.once {
         // With `--once`, an interrupted check must not exit with code 0.
         return run_until_signal(watcher.run()).await;
     }
+
     let stop = stop_signal()?;
     // No file is written across an `await`, so a signal never interrupts a write.
     tokio::select! {
@@ -114,6 +116,7 @@ impl<'a> Watcher<'a> {
         if folder.alarms_path().exists() {
             warn(&format!("warning: {} contains alarms from earlier runs", folder.alarms_path().display()));
         }
+
         let watcher = Watcher {
             args,
             service,
@@ -144,6 +147,7 @@ impl<'a> Watcher<'a> {
     async fn run(&mut self) -> anyhow::Result<u8> {
         let mut has_responded = false;
         let mut waited_seconds = 0;
+
         loop {
             let mut delay = Duration::from_secs(self.args.interval.into());
             match self.service.fetch_checkpoint(self.newest_size()).await {
@@ -177,6 +181,7 @@ impl<'a> Watcher<'a> {
                     }
                 }
             }
+
             sleep(delay).await;
         }
     }
@@ -196,6 +201,7 @@ impl<'a> Watcher<'a> {
         if let Some(alarm) = self.process_reply(&reply)? {
             return Ok(PollResult::Alarm(alarm, reply.response, self.newest.clone().map(Box::new)));
         }
+
         let Some(saved) = &self.newest else { return Ok(PollResult::Consistent) };
         self.backlog.scan_folder(
             &self.folder,
@@ -208,6 +214,7 @@ impl<'a> Watcher<'a> {
                 trouble => return Ok(trouble),
             }
         }
+
         self.folder.prune_old_checkpoints(self.added)?;
         self.report_success(is_first);
         Ok(PollResult::Consistent)
@@ -219,6 +226,7 @@ impl<'a> Watcher<'a> {
         if self.is_newest(&other.checkpoint) {
             return Ok(PollResult::Consistent);
         }
+
         let mut why = String::new();
         for attempt in 0..MAX_COMPARE_ATTEMPTS {
             // On a retry, also refresh the newest checkpoint, because the log may have grown. Send both requests
@@ -232,6 +240,7 @@ impl<'a> Watcher<'a> {
             {
                 return Ok(PollResult::Alarm(alarm, newest.response, self.newest.clone().map(Box::new)));
             }
+
             why = match reply.map(|reply| {
                 (verify_checkpoint_response(Some(&other.checkpoint), &self.trusted, &reply.response), reply)
             }) {
@@ -247,6 +256,7 @@ impl<'a> Watcher<'a> {
                 }
             };
         }
+
         Ok(PollResult::Unfinished(format!("{} cannot be compared with the log: {why}", describe_file(&other.path))))
     }
 
@@ -260,6 +270,7 @@ impl<'a> Watcher<'a> {
             );
             self.verify_newest_checkpoint(keys)?;
         }
+
         match (
             verify_checkpoint_response(self.newest.as_ref().map(|saved| &saved.checkpoint), keys, &reply.response),
             &reply.response,
@@ -293,12 +304,14 @@ impl<'a> Watcher<'a> {
                 ));
             }
         }
+
         let is_new = |key: &&Verifier| !self.saved_keys.contains(key);
         let new: Vec<_> = self.trusted.iter().filter(has_signed).filter(is_new).cloned().collect();
         if !new.is_empty() {
             self.saved_keys.extend(new);
             self.folder.save_verifier_keys(&self.saved_keys)?;
         }
+
         self.unknown_signer = reported.iter().filter(has_signed).find(|key| !self.saved_keys.contains(key)).cloned();
         Ok(())
     }
@@ -307,6 +320,7 @@ impl<'a> Watcher<'a> {
         let Some(saved) = &self.newest else { return };
         let origin = saved.checkpoint.origin();
         let size = saved.checkpoint.head().size;
+
         if self.added > 0 {
             let how = if is_first { "has" } else { "has only grown, to" };
             say!("The log {origin} {how} {size} entries: {}", saved.path.display());
@@ -314,6 +328,7 @@ impl<'a> Watcher<'a> {
             say!("The log {origin} is unchanged, with {size} entries.");
         }
         (self.added, self.was_consistent) = (0, true);
+
         match &self.unknown_signer {
             Some(key) => self.warn_once(format!(
                 "the log is also signed with {key}. If the house is rotating its key to this one, add it with \
@@ -346,12 +361,14 @@ impl<'a> Watcher<'a> {
         if let Some(saved) = saved {
             warn(&format!("the saved checkpoint is in {}", describe_file(&saved.path)));
         }
+
         // A dealer that cannot produce the consistency proof may still return its checkpoint.
         if let CheckpointResponse::Forked(_) = response
             && let Ok(reply) = self.service.fetch_checkpoint(0).await
         {
             response = reply.response;
         }
+
         let offered = if let CheckpointResponse::Signed { note, .. } = &response { Some(note.as_str()) } else { None };
         match self.folder.save_alarm(alarm, saved, offered) {
             Ok(folder) => warn(&format!("the proof is in {}. Keep it, and ask the house to explain", folder.display())),

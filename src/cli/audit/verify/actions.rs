@@ -14,11 +14,13 @@ pub(super) const UNPROVED: &str =
 pub(super) fn describe_actions(checked: &CheckedHand) -> Vec<String> {
     let mut lines = vec!["The signed actions:".to_owned()];
     let mut hand = Hand::default();
+
     for record in &checked.records {
         // A request causes only the first action of its record. Later ones, such as a muck, follow from the rules.
         // A cut is not an action, so nothing that follows it in its record belongs to the player who cut.
         let is_cut = matches!(record.events.first(), Some(Event::CutMade { .. }));
         let mut requester = (!is_cut).then(|| Attribution::Direct(record.origin.clone()));
+
         // The hand has been verified, so its events apply.
         for event in of_hand(&mut hand, record.origin.at, &record.events).unwrap_or_default() {
             let deed = event.deed(&KnownCards::default());

@@ -43,6 +43,7 @@ pub(super) fn run(paths: &[PathBuf], receipt_files: &[PathBuf], trusted: Trusted
     for path in &found.skipped {
         warn(&format!("{}: skipped, because it is not a JSON file", display_path(path)));
     }
+
     // Verify proof files last, because they are compared with the evidence of their hand.
     let mut proofs = Vec::new();
     for path in &found.files {
@@ -56,6 +57,7 @@ pub(super) fn run(paths: &[PathBuf], receipt_files: &[PathBuf], trusted: Trusted
     for (path, file) in proofs {
         batch.verify_proof(path, file);
     }
+
     let mut listed = BTreeSet::new();
     for path in &found.lists {
         match hand_list::read(path) {
@@ -63,6 +65,7 @@ pub(super) fn run(paths: &[PathBuf], receipt_files: &[PathBuf], trusted: Trusted
             Err(error) => batch.report_unreadable(path, &error),
         }
     }
+
     let is_many = found.files != paths || paths.len() > 1;
     if is_many {
         say!("{}", batch.counts.format_summary(found.skipped.len()));
@@ -78,6 +81,7 @@ pub(super) fn run(paths: &[PathBuf], receipt_files: &[PathBuf], trusted: Trusted
     } else if trusted.receipts.is_some() {
         say!("{NEEDS_FOLDER}");
     }
+
     batch.counts.exit_code()
 }
 
@@ -165,6 +169,7 @@ impl<'a> Batch<'a> {
         if let Err(error) = file.verify() {
             return self.report_failed_check(path, error.name(), &error);
         }
+
         let mut lines = explanation::describe_proof(&file);
         match signed.map(|(deal, signers)| (describe_seats(&file, deal), signers)) {
             Some((Ok(seats), signers)) => {
@@ -173,6 +178,7 @@ impl<'a> Batch<'a> {
             Some((Err(failure), _)) => return self.report_failed_check(path, failure.name(), &failure),
             None => lines.extend(explanation::unchecked_seat_warning(&file)),
         }
+
         if root.is_none() && !self.trusted.keys.is_empty() {
             self.counts.unsigned += 1;
             return say!("UNCHECKED: {}: {NEEDS_ROOT}", display_path(path));
@@ -180,6 +186,7 @@ impl<'a> Batch<'a> {
         if let Err(contradiction) = self.joined.add_proof(path, &file) {
             return self.report_contradiction(path, &contradiction);
         }
+
         self.counts.proved += 1;
         if root.is_some() {
             say!("PROVED: {}", display_path(path));

@@ -27,6 +27,7 @@ pub(in crate::cli) fn read_receipts(paths: &[PathBuf]) -> anyhow::Result<Receipt
             anyhow!("{}", escape_for_terminal(&format!("receipts {}: {}", path.display(), truncate_error(&why))))
         })?;
     }
+
     if receipts.torn_line_count() > 0 {
         warn(&format!(
             "torn lines in the receipts: {}. Each counts as a hand without evidence",
@@ -86,6 +87,7 @@ pub(super) fn summarise_cuts(
     for (cause, at) in hands.iter().filter_map(|(cause, at)| Some(((*cause)?, *at))) {
         causes.entry(cause).or_default().push(at);
     }
+
     let all = hands.len();
     let others = causes.values().map(Vec::len).sum::<usize>();
     let mut lines = vec![format!("Cuts: {} of {all} hands count as full.", all - others)];
@@ -95,6 +97,7 @@ pub(super) fn summarise_cuts(
         lines.push(format!("  {count} {}{}", cause.name(), format_hand_list(hands.into_iter().flatten(), count)));
     }
     lines.extend(describe_uncounted_hands(&hands.iter().filter_map(|(_, at)| *at).collect(), receipts, listed));
+
     lines.push(if others == all {
         "No hand counts as full, so nothing limits how far the house can have moved your results.".to_owned()
     } else {
@@ -127,6 +130,7 @@ fn describe_uncounted_hands(
             format_hand_list(listed.difference(counted).copied(), count)
         ));
     }
+
     let inner = hand_ranges_by_table(counted.iter().copied());
     let mut between = Vec::new();
     let mut outside = Vec::new();
@@ -137,6 +141,7 @@ fn describe_uncounted_hands(
         between.push((table, low, high));
         outside.extend([(table, start, low), (table, high, end)]);
     }
+
     for (ranges, place) in [
         (between, "in between, without receipt or evidence"),
         (outside, "before or after your hands, as when you sit out or have no seat"),

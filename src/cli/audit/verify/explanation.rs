@@ -24,11 +24,13 @@ pub(super) fn describe_hand(checked: &CheckedHand, trusted: TrustedInputs<'_>, l
     if trusted.receipts.is_some() || has_pledge {
         lines.push(cuts::describe_cut_grade(checked, receipts));
     }
+
     // A receipt with the hash of the hand's first record counts as a known deck root, because that hash covers the
     // root.
     let has_root =
         trusted.root.is_some() || receipts.for_hand(checked.id).iter().any(|receipt| receipt.opening().is_some());
     let mut limits = unprovable_claims(checked, has_root, receipts.grade_cut(checked));
+
     lines.push(describe_own_cards(checked));
     lines.extend(describe_payments(&checked.hand));
     if !has_pledge {
@@ -48,6 +50,7 @@ pub(super) fn describe_hand(checked: &CheckedHand, trusted: TrustedInputs<'_>, l
         lines.extend(actions::describe_actions(checked));
         limits.push(actions::UNPROVED.to_owned());
     }
+
     lines.push("Not proved:".to_owned());
     lines.extend(unproved_claims(checked).into_iter().chain(limits).map(|line| format!("  - {line}")));
     lines
@@ -85,6 +88,7 @@ fn describe_own_cards(checked: &CheckedHand) -> String {
     if checked.hand.revealed().next().is_none() {
         return "No card was dealt.".to_owned();
     }
+
     if let Some(seat) = checked.own_seat {
         let positions = || checked.deal.positions_dealt_to(seat);
         let proved = format_cards(positions().filter_map(|position| checked.proved.card(position)));
@@ -97,6 +101,7 @@ fn describe_own_cards(checked: &CheckedHand) -> String {
             _ => format!("Of your cards, {proved} came from the positions due to seat {seat}. {rest}"),
         };
     }
+
     let stranger =
         checked.player.as_ref().map(|id| format!("{} was not in this hand. ", escape_for_terminal(id.as_str())));
     let claim = if are_cards_proved(checked, checked.hand.revealed()) {
@@ -115,6 +120,7 @@ fn describe_payments(hand: &Hand) -> Vec<String> {
     if hand.awards().is_empty() {
         return vec!["Nobody put in a chip, so there was no pot.".to_owned()];
     }
+
     let is_winner = |seat: Seat| hand.awards().iter().flat_map(|award| &award.shares).any(|share| share.0 == seat);
     let winners = results(hand).into_iter().filter(|result| is_winner(result.seat));
     let mut lines: Vec<String> = winners.map(|it| format!("Seat {} won {} by the rules.", it.seat, it.won)).collect();
@@ -125,6 +131,7 @@ fn describe_payments(hand: &Hand) -> Vec<String> {
             describe_rake_rule(hand).unwrap_or_default()
         ));
     }
+
     let name = |seat| hand.opening().dealt_in.iter().find(|it| it.seat == seat).map(player_name).unwrap_or_default();
     lines.extend(Pots::from(hand).describe(name));
     lines
@@ -143,10 +150,12 @@ fn describe_hand_header(checked: &CheckedHand) -> [String; 5] {
     let rules = hand.rules();
     let is_preset = HouseRules { rake: None, ..*rules } == rules.preset.rules()
         || hand.opening().level.is_some() && *rules == rules.preset.tournament_rules();
+
     let began_at = Timestamp::from_second(checked.records[0].origin.at.0.div_euclid(1_000_000));
     let dealt_at = began_at.map(|at| format!(", dealt at {at}")).unwrap_or_default();
     let claim = if checked.warnings.is_empty() { "Every" } else { "Apart from the warnings, every" };
     let LogPosition { origin, index, size, table, .. } = logged;
+
     [
         format!("Hand {id} is number {} of table {table}{dealt_at}.", hand.number()),
         format!("It is entry {index} of the log {}, signed at size {size}.", escape_for_terminal(origin)),
@@ -168,10 +177,12 @@ fn describe_seat(checked: &CheckedHand, dealt: &DealtIn) -> Option<String> {
     let hand = &checked.hand;
     let seat = dealt.seat;
     let player = hand.player(seat)?;
+
     let card = |position| checked.known.card(position).map_or_else(|| "??".to_owned(), |card| card.to_string());
     let down: Vec<String> = player.down().map(card).collect();
     let known = player.down().filter_map(|position| checked.known.card(position));
     let low = || low_in_words(Low::of(known.chain(player.board()).chain(hand.common()).collect()));
+
     let end = match player.showing() {
         _ if player.folded => "; folded".to_owned(),
         // Only a settled hand has a low to show, because a hand can be voided before its last cards are dealt.
@@ -185,6 +196,7 @@ fn describe_seat(checked: &CheckedHand, dealt: &DealtIn) -> Option<String> {
         [false, true] => "; timed out as away",
         [false, false] => "",
     };
+
     let (_, stack) = hand.stacks().into_iter().find(|(at, _)| *at == seat)?;
     let held = if down.is_empty() {
         "no cards".to_owned()
@@ -201,14 +213,17 @@ fn unproved_claims(checked: &CheckedHand) -> Vec<String> {
     if !are_cards_proved(checked, hand.revealed()) {
         gaps.push("That the open cards came from the deck: the hand was voided without its key.".to_owned());
     }
+
     let is_hidden = |player: &Player| player.down().any(|position| checked.known.card(position).is_none());
     if checked.own_seat.and_then(|seat| hand.player(seat)).is_some_and(is_hidden) {
         gaps.push(format!("Your down cards. {}", explain_hidden_cards(&checked.sealed)));
     }
+
     let mucked = hand.players().filter(|(_, player)| player.showing() == Showing::Mucked && is_hidden(player));
     if let Some(seats) = mucked.map(|(seat, _)| seat).collect::<SeatSet>().format_seat_list() {
         gaps.push(format!("That the mucked cards of {seats} lost. Evidence with those cards shows it."));
     }
+
     let is_whole = are_cards_proved(checked, (0..).take(Card::COUNT));
     if !is_whole {
         let is_due = hand.opening().settings.open_decks && hand.outcome() == Some(&Outcome::Settled);
@@ -241,6 +256,7 @@ fn unprovable_claims(checked: &CheckedHand, has_root: bool, grade: CutGrade) -> 
     let restarts =
         checked.records.iter().filter(|record| matches!(record.events[..], [Event::ClockRestarted { .. }])).count();
     let [late, away] = [false, true].map(|away| checked.timed_out_seats(away).format_seat_list());
+
     let lines = [
         matches!(grade, CutGrade::None(_)).then(|| random.to_owned()),
         hand.positions()

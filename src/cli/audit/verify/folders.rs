@@ -28,11 +28,13 @@ impl InputFiles {
     pub(super) fn collect(paths: &[PathBuf], receipts: &[PathBuf]) -> InputFiles {
         let receipts = receipts.iter().filter_map(|path| path.canonicalize().ok()).collect();
         let mut found = InputFiles { receipts, ..InputFiles::default() };
+
         for path in paths {
             if is_hand_list(path) && paths.len() > 1 {
                 found.lists.push(path.clone());
                 continue;
             }
+
             let before = found.files.len() + found.errors.len();
             if path.is_dir() {
                 found.add_folder(path);
@@ -55,6 +57,7 @@ impl InputFiles {
             Err(error) => return self.errors.push((folder.to_owned(), error)),
         };
         paths.sort();
+
         for path in paths {
             match fs::metadata(&path) {
                 // Do not follow symlinks to folders, which could form a cycle.

@@ -130,6 +130,7 @@ pub fn run(args: &VerifyArgs) -> anyhow::Result<u8> {
     let unusable = |cause: &dyn Display| {
         anyhow!("{}", text::escape_for_terminal(&format!("proof {}: {}", args.proof.display(), truncate_error(cause))))
     };
+
     let bytes = input::read_file_with_limit(&args.proof, MAX_PROOF_KIB).map_err(|error| unusable(&error))?;
     let not_text = "not a valid proof file: expected text in UTF-8, or in UTF-16 with a byte order mark";
     let content = decode_text(bytes).ok_or_else(|| unusable(&not_text))?;
@@ -137,10 +138,12 @@ pub fn run(args: &VerifyArgs) -> anyhow::Result<u8> {
         let hint = "\nFor evidence, leave out --proof: razz-dealer verify FILE --verifier-key KEY";
         anyhow!("{}{}", unusable(&error), if content.contains(EVIDENCE_FORMAT) { hint } else { "" })
     })?;
+
     if let Err(error) = file.verify() {
         say!("{}: {error}", error.name());
         return Ok(FINDING);
     }
+
     if args.root.is_some() {
         say!("PROVED");
     } else {

@@ -156,6 +156,7 @@ async fn replay_file(
             return Ok(());
         }
     };
+
     // Flush after each hand if the service is used or the input is a pipe, because the next hand may take a while.
     let is_slow = service.is_some() || !input.metadata().is_ok_and(|metadata| metadata.is_file());
     for (name, found) in HandReader::new(&file, input) {
@@ -168,6 +169,7 @@ async fn replay_file(
             ParsedEntry::OtherGame(_, variant) => HandOutcome::Skipped(variant),
             ParsedEntry::Error(line, problem) => HandOutcome::Error(line, problem),
         };
+
         report.add(&file, name.as_deref(), &outcome);
         if is_slow {
             report.flush();

@@ -39,6 +39,7 @@ impl HandOutcome {
         let hand = hand.map(|name| name.parse::<u64>().map_or_else(|_| json!(name), |number| json!(number)));
         let mut object =
             json!({ "file": file, "hand": hand, "ok": false, "difference": null, "error": null, "seats": [] });
+
         match self {
             HandOutcome::Error(..) => object["error"] = json!(format!("{file}: {}", elide_middle(&self.text()))),
             HandOutcome::Skipped(variant) => (object["ok"], object["skipped"]) = (Value::Null, json!(variant)),
@@ -51,6 +52,7 @@ impl HandOutcome {
                     let stack = amount(stack).filter(|_| !parsed.unknown_stacks.contains(seat));
                     json!({ "seat": parsed.seat_in_file(seat).number(), "stack": stack })
                 });
+
                 object["seats"] = seats.collect();
                 object["ok"] = json!(replayed.difference.is_none());
                 object["difference"] = json!(replayed.difference.as_deref().map(elide_middle));
@@ -118,6 +120,7 @@ impl Report {
             HandOutcome::Played(_, replayed) if replayed.unfinished.is_some() => &mut self.unfinished,
             HandOutcome::Played(..) => &mut self.ok,
         } += 1;
+
         let hand = hand.map(elide_middle);
         if self.is_json {
             self.buffer += &text::escape_json(&outcome.json(file, hand.as_deref()).to_string());
@@ -126,6 +129,7 @@ impl Report {
             self.buffer += &text::escape_for_terminal(&format!("{file}: {hand}{}", elide_middle(&outcome.text())));
         }
         self.buffer.push('\n');
+
         if self.buffer.len() >= BUFFER_BYTES {
             self.flush();
         }
@@ -141,6 +145,7 @@ impl Report {
     /// Prints the totals, and returns the exit code.
     pub fn finish(mut self) -> u8 {
         self.flush();
+
         let others = [
             (self.unfinished, "unfinished"),
             (self.skipped, "skipped"),
@@ -153,6 +158,7 @@ impl Report {
             let others = others.collect::<Vec<_>>().concat();
             say!("{all} {}: {} ok{others}", if all == 1 { "hand" } else { "hands" }, self.ok);
         }
+
         match (self.unreadable, self.different) {
             (0, 0) => CLEAN,
             (0, _) => FINDING,

@@ -34,6 +34,7 @@ pub(super) async fn report_rake(RakeArgs { by, scope }: &RakeArgs) -> anyhow::Re
         Grouping::Table => ("Rake by table", pb::RakeGrouping::Table, reports::RAKE_BY_TABLE),
         Grouping::Player => ("Rake by player", pb::RakeGrouping::Player, reports::RAKE_BY_PLAYER),
     };
+
     let period = scope.period()?;
     let service = scope.service.connect().await?;
     let [start_time, end_time] = period.bounds();
@@ -46,6 +47,7 @@ pub(super) async fn report_rake(RakeArgs { by, scope }: &RakeArgs) -> anyhow::Re
         ..Default::default()
     };
     let (report, pages) = service.list(request, scope.list.limit()).await?;
+
     let mut layout = scope
         .list_layout(subject, &period, report.coverage)
         .with_total("hand_count", "Hands in the period", report.hand_count)
@@ -71,6 +73,7 @@ pub(in crate::cli) struct BooksArgs {
 pub(super) async fn report_books(args: &BooksArgs) -> anyhow::Result<u8> {
     let currency = args.currency.name();
     let books = args.service.connect().await?.call(pb::GetBooksRequest { currency: currency.to_owned() }).await?;
+
     let subject = match (books.difference, books.deposits) {
         (0, 0) => {
             warn("this currency has never had a deposit: `razz-dealer wallets --all-currencies` shows those in use");
@@ -88,6 +91,7 @@ pub(super) async fn report_books(args: &BooksArgs) -> anyhow::Result<u8> {
         .with_total("in_house_wallet", "less wallet of the house", books.in_house_wallet)
         .with_total("difference", "Difference", books.difference)
         .print_totals(args.format.format());
+
     if books.difference == 0 {
         return Ok(CLEAN);
     }

@@ -51,6 +51,7 @@ pub(in crate::cli) struct PairArgs {
 
 pub(super) async fn report_pair(PairArgs { player, other, scope }: &PairArgs) -> anyhow::Result<u8> {
     anyhow::ensure!(player != other, "{player} was given twice: specify two different players");
+
     let period = scope.period()?;
     let service = scope.service.connect().await?;
     let [start_time, end_time] = period.bounds();
@@ -64,6 +65,7 @@ pub(super) async fn report_pair(PairArgs { player, other, scope }: &PairArgs) ->
     };
     let (report, pages) = service.list(request, scope.list.hand_limit()).await?;
     let names = TableNames::read_newest(&service, Some(scope.currency.name())).await?;
+
     let pair = report.pair.unwrap_or_default();
     let layout = scope
         .list_layout(&format!("Hands of {player} and {other}"), &period, report.coverage)
@@ -92,6 +94,7 @@ pub(super) async fn report_results(ResultsArgs { table, scope }: &ResultsArgs) -
     let period = scope.period()?;
     let service = scope.service.connect_with_timeout(SCAN_TIMEOUT).await?;
     let [start_time, end_time] = period.bounds();
+
     let currency = scope.currency.name();
     let id = match table.as_deref().map(|text| Uuid::try_parse(text).map_err(|_| text)).transpose() {
         Ok(id) => id.map(|id| id.to_string()),
@@ -99,10 +102,12 @@ pub(super) async fn report_results(ResultsArgs { table, scope }: &ResultsArgs) -
             TableNames::read_all(&service, (!currency.is_empty()).then_some(currency)).await?.find_id_by_name(name)?,
         ),
     };
+
     let table_id = id.clone().unwrap_or_default();
     let currency = currency.to_owned();
     let request = pb::ListResultsRequest { start_time, end_time, table_id, currency, ..Default::default() };
     let (report, pages) = service.list(request, scope.list.limit()).await?;
+
     let subject = table.as_ref().map_or_else(|| "Results".to_owned(), |table| format!("Results at table {table}"));
     let layout = ScopeArgs::layout_for_currency(&report.currency, &subject, &period, report.coverage)
         .with_json_field("table_id", id)

@@ -18,8 +18,10 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
     let currency = scope.currency.name().to_owned();
     let request = pb::ListQuickLossesRequest { start_time, end_time, currency, ..Default::default() };
     let (report, mut pages) = service.list(request, scope.list.limit()).await?;
+
     let layout = scope.list_layout("Quick losses", &period, report.coverage).with_json_field("note", CAUTION);
     let layout = layout.with_total("hand_count", "Hands in the period", report.hand_count);
+
     let format = scope.list.format();
     if format == Format::Csv {
         warn(CAUTION);
@@ -27,6 +29,7 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
     if format != Format::Text {
         return layout.print(format, reports::QUICK_LOSSES, pages, Ok).await;
     }
+
     let mut lines = Vec::new();
     while let Some(losses) = pages.next().await? {
         lines.extend(losses.iter().flat_map(describe_loss));
@@ -37,6 +40,7 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
         (false, _) => "Each loss counts only hands at similar stakes. `razz-dealer show HAND_ID` shows a hand.",
     };
     lines.extend([conclusion, CAUTION].map(str::to_owned));
+
     layout.print_text(lines);
     warn_if_truncated(&pages);
     Ok(CLEAN)

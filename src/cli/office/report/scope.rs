@@ -59,6 +59,7 @@ impl ScopeArgs {
             warn(&format!("warning: the report is incomplete. Entries of the log that {why}: {count}. {advice}"));
             mark = " (incomplete)";
         }
+
         let coverage =
             json!({"entry_count": entry_count, "pending_count": pending_count, "unreadable_count": unreadable_count});
         ListLayout::new(&format!("{subject}{mark}"), Some(currency))

@@ -17,11 +17,13 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
     let currency = scope.currency.name().to_owned();
     let request = pb::ListSuspiciousPairsRequest { start_time, end_time, currency, ..Default::default() };
     let (report, mut pages) = service.list(request, scope.list.limit()).await?;
+
     let layout = scope
         .list_layout("Suspicious pairs", &period, report.coverage)
         .with_json_field("note", CAUTION)
         .with_total("hand_count", "Hands examined", report.hand_count)
         .with_total("tested_pair_count", "Pairs tested", report.tested_pair_count);
+
     let format = scope.list.format();
     if format == Format::Csv {
         warn(CAUTION);
@@ -33,6 +35,7 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
             })
             .await;
     }
+
     let mut lines = Vec::new();
     while let Some(pairs) = pages.next().await? {
         lines.extend(pairs.iter().flat_map(describe_pair));
@@ -43,6 +46,7 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
         (false, _) => "`razz-dealer show HAND_ID` shows a hand.",
     };
     lines.extend([conclusion, CAUTION].map(str::to_owned));
+
     layout.print_text(lines);
     warn_if_truncated(&pages);
     Ok(CLEAN)

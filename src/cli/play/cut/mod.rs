@@ -51,12 +51,14 @@ pub(in crate::cli) struct CutArgs {
 /// Cuts each deck until a signal stops the command or the table is closed.
 pub(in crate::cli) async fn run(args: &CutArgs) -> anyhow::Result<u8> {
     anyhow::ensure!(args.receipts.as_os_str() != "-", "--receipts must be a file, because each line is synced to disk");
+
     let stop = stop_signal()?;
     let printer = Printer::start();
     let result = tokio::select! {
         result = Box::pin(cut_decks(args, &printer)) => result.map(|()| "The table is closed."),
         () = stop => Ok("Stopped."),
     };
+
     if let Ok(why) = &result {
         let file = shell_quote(&args.receipts);
         let options = args.access.format_connection_options(&args.connect);

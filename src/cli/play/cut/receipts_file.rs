@@ -36,6 +36,7 @@ pub(super) fn append(path: &Path, lines: &str) -> io::Result<()> {
         file.rewind()?;
         file.read_exact(&mut start)?;
     }
+
     // Finish any incomplete last line first. Another program that shares the file may have crashed in the middle of a
     // line, or even of a UTF-16 code unit.
     let newline = encode_to_match_bom(start, "\n");
@@ -45,6 +46,7 @@ pub(super) fn append(path: &Path, lines: &str) -> io::Result<()> {
         file.seek(SeekFrom::Start(at))?;
         file.read_exact(&mut last)?;
     }
+
     let mut bytes = vec![0; usize::from(!size.is_multiple_of(width))];
     if last != newline || !bytes.is_empty() {
         bytes.extend(newline);

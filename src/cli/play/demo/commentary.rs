@@ -61,6 +61,7 @@ pub(super) fn print_action(before: &View, seat: Seat, offer: Offer, after: &View
         Action::Muck => "mucks".to_owned(),
     };
     say!("  {} {text}{all_in}.", player_name(seat));
+
     print_uncalled_bets(before, seat, offer, after);
     if after.street != before.street {
         print_street(after);

@@ -53,6 +53,7 @@ pub async fn run(args: DemoArgs) -> anyhow::Result<u8> {
     if args.web {
         return Box::pin(web::run(args.listen, args.seed)).await;
     }
+
     let (world, decks, players_seed) = if let Some(seed) = args.seed {
         let decks = Decks::Scripted(Arc::new(move |_, hand| Some(players::deck(seed, hand))));
         (World::scripted(SEEDED_START, 1000, seed), decks, seed)
@@ -61,11 +62,14 @@ pub async fn run(args: DemoArgs) -> anyhow::Result<u8> {
         let seed = u64::from_be_bytes(world.random()?);
         (world, Decks::OsEntropy, seed)
     };
+
     let service = Embedded::start(world, decks).await?;
     let mut demo = Demo { client: Client::connect(service.addr()).await?, bots: Bots::new(players_seed), requests: 0 };
+
     demo.seat_players().await?;
     demo.play().await?;
     let balanced = demo.print_balances().await?;
+
     let table = TableId(uuid::Uuid::try_parse(TABLE_ID)?.into_bytes());
     let record = audit::verify_table(service.store(), table).await;
     service.shut_down().await?;
@@ -98,12 +102,14 @@ impl Demo {
         let table =
             self.client.tables.create_table(create).await?.into_inner().table.context("the response has no table")?;
         commentary::print_stakes(&table);
+
         for (seat, (name, chips)) in (1..).zip(PLAYERS) {
             let player_id = name.to_lowercase();
             let request_id = self.next_request_id();
             let deposit =
                 pb::DepositRequest { player_id: player_id.clone(), amount: DEPOSIT, request_id, ..Default::default() };
             self.client.wallets.deposit(deposit).await?;
+
             let table_id = TABLE_ID.to_owned();
             let request_id = self.next_request_id();
             let sit = pb::TakeSeatRequest {
@@ -127,10 +133,12 @@ impl Demo {
         let mut hand = self.client.dealer.deal(deal).await?.into_inner().hand.context("the response has no hand")?;
         let mut view = decode_hand(&hand)?;
         commentary::print_deal(&view);
+
         while let Some(turn) = hand.turn.take() {
             let player_view = self.fetch_player_view(&hand.hand_id, &turn.player_id).await?;
             let (seat, action) = self.bots.choose(&player_view).context("the player has no legal action")?;
             let offer = view.legal.offer(action).context("the player chose an action that is not legal")?;
+
             let act = pb::ActRequest {
                 hand_id: hand.hand_id,
                 player_id: turn.player_id,
@@ -140,10 +148,12 @@ impl Demo {
                 as_player: String::new(),
             };
             hand = self.client.dealer.act(act).await?.into_inner().hand.context("the response has no hand")?;
+
             let next = decode_hand(&hand)?;
             commentary::print_action(&view, seat, offer, &next);
             view = next;
         }
+
         commentary::print_settlement(&view, &hand.result);
         Ok(())
     }
@@ -160,6 +170,7 @@ impl Demo {
         let house = self.client.wallets.collect_rake(collect).await?.into_inner().wallet.unwrap_or_default().balance;
         let get = pb::GetTableRequest { table_id: TABLE_ID.to_owned(), as_player: String::new() };
         let table = self.client.tables.get_table(get).await?.into_inner().table.unwrap_or_default();
+
         say!("\nWhere the chips are");
         let mut sum = house;
         for (seat, (name, _)) in (1..).zip(PLAYERS) {
@@ -169,6 +180,7 @@ impl Demo {
             say!("  {name:<6}{wallet:>6} in the wallet{stack:>6} at the table");
             sum += wallet + stack;
         }
+
         let deposited = DEPOSIT * i64::try_from(PLAYERS.len())?;
         say!("  House {house:>6} of rake");
         say!("  All   {sum:>6}, and {deposited} were deposited");

@@ -46,6 +46,7 @@ pub(super) async fn run(listen: Option<SocketAddr>, seed: Option<u64>) -> anyhow
         time_zone: zone::system_zone(),
         world,
     };
+
     say!("\nOpen in your browser: http://{}/\n", console_listener.local_addr()?);
     say!("Dealer (gRPC): {}", api_listener.local_addr()?);
     for key in &console.verifier_keys {
@@ -55,6 +56,7 @@ pub(super) async fn run(listen: Option<SocketAddr>, seed: Option<u64>) -> anyhow
     say!("The bots at \"{}\" cut the deck. To cut with them, run this and sit down there:", CUT_TABLE.name);
     say!("  razz-dealer cut {} --player {VISITOR} --receipts receipts.jsonl --connect {address}", CUT_TABLE.id);
     say!("Take a seat, or find the two bots who cheated. Ctrl-C ends the demo, and nothing is kept.");
+
     tokio::select! {
         served = Box::pin(grpc::serve_calls(api_listener.into(), Arc::clone(&dealer), None, Box::pin(pending()))) => {
             served?;

@@ -29,11 +29,13 @@ pub fn draw(scene: &Scene<'_>, width: usize, height: usize) -> Vec<Line> {
         lines.push(Line::new(Style::Warning, super::descriptions::describe_play(true)));
     }
     lines.extend(level::describe_level(scene.table).map(|words| Line::new(Style::Plain, &words)));
+
     let hand = scene.table.hand.as_ref();
     lines.extend(hand.map(draw_pots));
     lines.push(Line::default());
     lines.extend(draw_seats(scene.table, width));
     lines.push(Line::default());
+
     match hand {
         Some(hand) => lines.extend(draw_hand_status(scene.table, hand, scene.age, width)),
         None => lines.push(Line::new(Style::Faint, "No hand has been dealt yet.")),
@@ -41,9 +43,11 @@ pub fn draw(scene: &Scene<'_>, width: usize, height: usize) -> Vec<Line> {
     if !scene.trouble.is_empty() {
         lines.extend(wrap(scene.trouble, width).iter().map(|line| Line::new(Style::Warning, line)));
     }
+
     if lines.len() > height {
         lines.retain(|line| line.width() > 0);
     }
+
     // Fill the remaining rows with events, after one blank row.
     let room = height.saturating_sub(lines.len() + 1);
     let events = &scene.events[scene.events.len().saturating_sub(room)..];
@@ -51,6 +55,7 @@ pub fn draw(scene: &Scene<'_>, width: usize, height: usize) -> Vec<Line> {
         lines.push(Line::default());
         lines.extend(events.iter().map(|event| Line::new(Style::Faint, event)));
     }
+
     lines.truncate(height);
     lines
 }
@@ -68,6 +73,7 @@ fn draw_title(table: &pb::Table) -> Line {
         _ if table.closing => ", closing",
         _ => "",
     };
+
     let facts = format!(
         "  {}{currency}{} of {} seats taken{closed}",
         limit.unwrap_or_default(),
@@ -101,6 +107,7 @@ fn draw_hand_status(table: &pb::Table, hand: &pb::Hand, age: Duration, width: us
         let player = hand.players.iter().map(PlayerLabel::from).find(|player| player.id == turn.player_id);
         let name = player.map_or_else(|| turn.player_id.clone(), |player| player_label(table, player));
         let name = isolate_rtl(truncate(&name, name_width(width), display_width));
+
         let button = |legal| (" ", Line::new(Style::Bold, &format!("[{}]", button_label(legal))));
         let clock = draw_clock(turn, age).map(|clock| ("  ", clock));
         let mut lines = vec![Line::new(Style::Bold, &name).add(Style::Plain, ":")];
@@ -113,6 +120,7 @@ fn draw_hand_status(table: &pb::Table, hand: &pb::Hand, age: Duration, width: us
         }
         return lines;
     }
+
     let (style, text) = match hand.status() {
         pb::HandStatus::Voided => (Style::Warning, format!("The hand was voided: {}", hand.void_reason)),
         pb::HandStatus::PlayedOut => (Style::Good, format!("{} It is not settled yet.", hand.result)),

@@ -15,6 +15,7 @@ pub(super) fn describe_level(table: &pb::Table) -> Option<String> {
     if level.paused {
         return Some(describe_pause(level, number));
     }
+
     let next_time = level.next_level_time.and_then(|time| Timestamp::from_second(time.seconds).ok());
     let Some(next_time) = next_time else { return Some(format!("Level {number}, the last one.")) };
     let at = next_time.strftime("%Y-%m-%d %H:%M:%S UTC");
@@ -22,6 +23,7 @@ pub(super) fn describe_level(table: &pb::Table) -> Option<String> {
         Some(next) if next.stakes.is_none() => "A break".to_owned(),
         _ => format!("Level {}", number.saturating_add(1)),
     };
+
     Some(match level.number {
         0 => format!("The tournament starts at {at}."),
         _ if level.is_break => format!("Break. {next} begins at {at}."),
@@ -53,6 +55,7 @@ fn next_started_level(table: &pb::Table, now: Micros) -> Option<pb::CurrentLevel
     let start = level.next_level_time?;
     let start = Timestamp::new(start.seconds, start.nanos).ok().filter(|start| start.as_microsecond() <= now.0)?;
     let next = next_schedule_entry(table, level)?;
+
     let mut begun = pb::CurrentLevel {
         number: level.number + 1,
         stakes: next.stakes,
@@ -88,12 +91,14 @@ mod tests {
             level: Some(pb::CurrentLevel { next_level_time: start_time, ..pb::CurrentLevel::default() }),
             ..pb::Table::default()
         };
+
         let cases = [
             (599, "The tournament starts at 1970-01-01 00:10:00 UTC."),
             (600, "Level 1. A break begins at 1970-01-01 00:11:00 UTC."),
             (719, "Break. Level 2 begins at 1970-01-01 00:12:00 UTC."),
             (9999, "Level 2, the last one."),
         ];
+
         for (second, expected) in cases {
             let mut table = before.clone();
             advance_level(&mut table, Micros(second * 1_000_000));

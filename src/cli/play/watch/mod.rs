@@ -86,9 +86,11 @@ async fn draw_updates(mut updates: Updates, mut screen: Screen) -> anyhow::Resul
     let mut suspended = SignalListener::new(Signal::Suspend)?;
     let world = World::system();
     let mut frames = tokio::time::interval(REDRAW_INTERVAL);
+
     let mut latest = None;
     let mut events = Vec::new();
     let mut trouble = String::new();
+
     loop {
         tokio::select! {
             received_update = updates.recv() => match received_update {
@@ -106,6 +108,7 @@ async fn draw_updates(mut updates: Updates, mut screen: Screen) -> anyhow::Resul
             () = resized.receive() => {}
             () = suspended.receive() => screen.suspend()?,
         }
+
         let (width, height) = Screen::size();
         let lines = match &mut latest {
             Some((table, received)) => {

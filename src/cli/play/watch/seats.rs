@@ -59,6 +59,7 @@ fn collect_rows(table: &pb::Table) -> Vec<Row<'_>> {
         seat: Some(seat),
         player: in_hand(seat.seat, &seat.player_id),
     });
+
     let is_taken = |seat: i32| table.players.iter().any(|other| other.seat == seat);
     let gone = dealt_in.clone().filter(|player| !is_taken(player.seat));
     let gone = gone.map(|player| Row {
@@ -67,6 +68,7 @@ fn collect_rows(table: &pb::Table) -> Vec<Row<'_>> {
         seat: None,
         player: Some(player),
     });
+
     let mut rows: Vec<Row<'_>> = seated.chain(gone).collect();
     rows.sort_by_key(|row| row.number);
     rows
@@ -79,11 +81,13 @@ fn draw_row(row: &Row<'_>, is_turn: bool, width: usize, hand: Option<&pb::Hand>)
         (_, true) => Style::Faint,
         _ => Style::Plain,
     };
+
     let name = fit_to_column(&row.name, name_width(width));
     let chips = row.seat.map(|seat| seat.chips.to_string()).unwrap_or_default();
     let bet = row.player.filter(|player| player.bet > 0).map(|player| player.bet.to_string()).unwrap_or_default();
     let mark = if is_turn { '>' } else { ' ' };
     let cards = row.player.map(|player| draw_cards(&player.cards, folded));
+
     let line = if width < NARROW_WIDTH {
         let line = Line::new(style, &format!("{mark}{} {name} ", row.number));
         let cards = cards.unwrap_or_default().pad(CARDS_WIDTH);
@@ -93,6 +97,7 @@ fn draw_row(row: &Row<'_>, is_turn: bool, width: usize, hand: Option<&pb::Hand>)
         let line = Line::new(style, &format!("{mark} {:<4} {name} {chips:>7} {bet:>5}  ", row.number));
         cards.into_iter().fold(line, |line, cards| line.join(cards).add(Style::Plain, "  "))
     };
+
     let won = row.player.map_or(0, |player| player.won);
     let line = if won > 0 { line.add(Style::Good, &format!("won {won}  ")) } else { line };
     line.add(Style::Faint, &status_notes(row, hand).join(", "))
@@ -146,6 +151,7 @@ fn status_notes(row: &Row<'_>, hand: Option<&pb::Hand>) -> Vec<String> {
     use pb::HandPlayerStatus::{Folded, In, Mucked};
     let mut notes = Vec::new();
     let mut note = |is_true: bool, text: &str| notes.extend(is_true.then(|| text.to_owned()));
+
     let is_playing = hand.is_some_and(|hand| hand.status() == pb::HandStatus::Playing);
     if let Some(player) = row.player {
         note(player.status() == Folded, "folded");
@@ -155,6 +161,7 @@ fn status_notes(row: &Row<'_>, hand: Option<&pb::Hand>) -> Vec<String> {
         let best = player.best_hand.split(" (").next().unwrap_or_default();
         note(!best.is_empty() && player.status() != Folded, best);
     }
+
     match row.seat {
         Some(seat) => {
             note(seat.sitting_out, "sitting out");

@@ -103,6 +103,7 @@ impl Line {
                 _ => write!(rendered, "\x1b[{}m{span}\x1b[0m", style.ansi_code()),
             };
         }
+
         rendered.truncate(rendered.trim_end_matches(' ').len());
         rendered
     }

@@ -77,6 +77,7 @@ impl<'a> Database<'a> {
         if matches!(url, DatabaseUrl::Sqlite(path) if !path.exists() || sqlite::is_blank(path)) {
             return Ok(DatabaseState::NoSchema);
         }
+
         let store = match database::open(url, self.postgres_config, Mode::Read).await {
             Ok(store) => store,
             Err(error) => match error.downcast_ref() {
@@ -88,6 +89,7 @@ impl<'a> Database<'a> {
                 _ => return Err(error),
             },
         };
+
         let state = detect_state(&*store, keys).await;
         store.close().await;
         state.with_context(|| format!("database {url}"))
@@ -107,6 +109,7 @@ impl<'a> Database<'a> {
                 self.open_postgres(url).await.with_context(context)?
             }
         };
+
         let started = async {
             start_log(&store, &checked.log_keys).await?;
             check_deck_key(&*store, checked).await

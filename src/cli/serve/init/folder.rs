@@ -47,6 +47,7 @@ impl Folder {
         if let Some(advice) = os::explain_bad_path(path, true) {
             bail!(advice);
         }
+
         let path = make_absolute(path)?;
         // The `key-file` option would split a path that contains the separator.
         let separator = os::PATH_LIST_SEPARATOR;
@@ -102,6 +103,7 @@ impl Folder {
     pub fn create_keys(&self, log_name: Option<&str>) -> anyhow::Result<()> {
         let random_name = keyfile::log::random_name(&self.world)?;
         let new = keyfile::log::generate(log_name.unwrap_or(&random_name), &self.world).context("--tlog-name")?;
+
         // The verifier key file is written only after a log has started. This database's log has not started, so an
         // existing file belongs to another database.
         ensure!(
@@ -110,10 +112,12 @@ impl Folder {
              use an empty folder",
             self.display_path(VERIFIER_KEY)
         );
+
         keyfile::load_or_create(&self.path(DECK_KEY), &self.world)?;
         let Some(old) = keyfile::log::load(&self.path(LOG_KEY))? else {
             return keyfile::log::create(&self.path(LOG_KEY), &new);
         };
+
         let has_name = log_name.is_none_or(|name| old.iter().all(|key| key.verifier().name() == name));
         ensure!(
             has_name,

@@ -62,8 +62,10 @@ pub(in crate::cli) async fn run(args: &InitArgs) -> anyhow::Result<u8> {
         !os::without_drive(&args.folder.to_string_lossy()).contains(":/"),
         "the argument must be a folder, not a URL: use `razz-dealer init DIR --database URL`"
     );
+
     let mut options = args.options.with_absolute_paths()?;
     let owner = options.remove("owner-database");
+
     let folder = Folder::lock(&args.folder).with_context(|| format!("folder {}", args.folder.display()))?;
     if folder.has_file(CONFIG) {
         options
@@ -73,6 +75,7 @@ pub(in crate::cli) async fn run(args: &InitArgs) -> anyhow::Result<u8> {
     } else {
         set_up_room(args, &folder, options, owner.as_deref()).await?;
     }
+
     if std::env::var_os("RAZZ_OWNER_DATABASE").is_some() {
         say!("\nUnset RAZZ_OWNER_DATABASE now: the dealer must not know the owner's URL.");
     }
@@ -89,6 +92,7 @@ async fn set_up_room(
     let issues_tokens = !options.has("token-keys");
     options.add_folder_defaults(folder)?;
     let config = options.to_config()?;
+
     let database = Database::new(&config, owner)?;
     let usage = database.inspect_state(&keyfile::log::load(&folder.path(LOG_KEY))?.unwrap_or_default()).await?;
     if usage != DatabaseState::Started {
@@ -97,6 +101,7 @@ async fn set_up_room(
             folder.create_token_key()?;
         }
     }
+
     ensure!(
         !issues_tokens || folder.has_file(TOKEN_KEYS),
         "{} is missing: restore it, or create it with `razz-dealer tokens new-key`",
@@ -105,9 +110,11 @@ async fn set_up_room(
     let checked = checks::validate_config(&config)?;
     database.set_up(usage, &checked).await?;
     folder.publish_verifier_key(&checked.log_keys)?;
+
     // The token key may have been moved to another machine since an earlier run.
     let has_token_key = issues_tokens && folder.has_file(TOKEN_KEY);
     let expiry = has_token_key.then(|| folder.create_token(&config.identity, args.token_days)).transpose()?;
+
     // The file is private, because the database URL in it can contain a password.
     folder.create_file_if_missing(CONFIG, PRIVATE_MODE, &options.to_toml())?;
     print_summary(folder, &config, &database.url, expiry.as_deref());
@@ -123,7 +130,9 @@ fn print_summary(folder: &Folder, config: &ServeConfig, database: &DatabaseUrl, 
         let names = variables.join(", ");
         warn(&format!("warning: {CONFIG} does not include {names}: set them for the dealer too, or extend its URL"));
     }
+
     say!("The database {} is ready, and its signed log is started.", escape_for_terminal(&database.to_string()));
+
     say!("\nFiles in {}:", folder.display_path("").trim_end_matches(is_separator));
     let describe = |name: &str, text: &str| say!("  {name:17}{text}");
     describe(CONFIG, "The options of `serve`, with access control on.");
@@ -135,5 +144,6 @@ fn print_summary(folder: &Folder, config: &ServeConfig, database: &DatabaseUrl, 
         describe(TOKEN_KEYS, "Its public key, with which the dealer checks tokens.");
         describe(TOKEN, &format!("A token with the roles platform and cashier. It expires at {expiry}."));
     }
+
     say!("\nBack up these files now, above all {DECK_KEY} and {LOG_KEY}, separately from the database.");
 }

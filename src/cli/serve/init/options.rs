@@ -112,6 +112,7 @@ impl Options {
             let variable = name.to_uppercase().replace('-', "_");
             bail!("--{name} and RAZZ_{variable} are not allowed here: {why}");
         }
+
         let has_existing_database = !self.has("database") && folder.has_file("razz-dealer.db");
         ensure!(
             !has_existing_database,
@@ -120,6 +121,7 @@ impl Options {
         );
         let is_usable = self.has("token-keys") || !self.has("token-roles-claim");
         ensure!(is_usable, "--token-roles-claim requires --token-keys: specify the keys of your identity provider");
+
         for (name, file) in
             [("database", DATABASE), ("key-file", DECK_KEY), ("tlog-key-file", LOG_KEY), ("token-keys", TOKEN_KEYS)]
         {
@@ -155,6 +157,7 @@ impl Options {
     pub fn compare_with_file(&self, folder: &Folder) -> anyhow::Result<()> {
         let (saved, _) = read_file(&load_file(&folder.path(CONFIG))?)?;
         let saved = |name: &str| saved.iter().find(|option| option.name == name).map_or(&[][..], |it| &it.values);
+
         let key_files = [saved("key-file"), saved("tlog-key-file")].concat();
         ensure!(
             !key_files.is_empty() || folder.has_file(VERIFIER_KEY),
@@ -165,15 +168,18 @@ impl Options {
         {
             bail!("the configured key file {lost} is missing: restore it from a backup, or correct the path");
         }
+
         let own_key = folder.path(DECK_KEY).canonicalize().ok();
         if own_key.is_some() && !key_files.iter().any(|path| Path::new(path).canonicalize().ok() == own_key) {
             warn(&format!("warning: {CONFIG} does not use the {DECK_KEY} beside it. After a copy, correct its paths"));
         }
+
         if let (Some([given]), [saved]) = (self.0.get("database").map(Vec::as_slice), saved("database")) {
             let given = DatabaseUrl::parse(given)?.to_string();
             let saved = DatabaseUrl::parse(saved)?.to_string();
             ensure!(given == saved, "the file is for the database {saved}, not {given}: use another folder");
         }
+
         for (name, values) in &self.0 {
             let is_same = if values.is_empty() { saved(name) == ["true"] } else { saved(name) == values };
             if !is_same {
