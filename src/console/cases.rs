@@ -17,6 +17,7 @@ pub async fn list_open_cases(context: &PageContext, player: &str) -> PageResult<
     if player.is_empty() {
         return Ok(Vec::new());
     }
+
     let mut request = pb::ListStaffRecordsRequest { subject: player.to_owned(), ..Default::default() };
     loop {
         let page = call!(context, staff.list_staff_records(request.clone()))?;

@@ -157,6 +157,7 @@ pub(super) async fn identify_token_holder(
     if needs_token && token.is_none() {
         return sign_in();
     }
+
     let mut retries = RetryBudget::default();
     let caller = loop {
         match with_timeout("get_server_info", Box::pin(console.pool.identify_token_holder(token))).await {
@@ -164,6 +165,7 @@ pub(super) async fn identify_token_holder(
             result => break result?,
         }
     };
+
     // Check on every request that the dealer authenticates callers, because it may have been restarted with other
     // options. If it does not, `caller_name` is empty.
     match (caller.caller_name.is_empty(), token) {

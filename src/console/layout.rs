@@ -96,6 +96,7 @@ fn render_navigation(page: &PageContext) -> Markup {
         ("/staff-records", "Staff records", page.may_call("ListStaffRecords")),
         ("/audit", "Audit", page.may_call("Reconcile")),
     ];
+
     html! {
         nav aria-label="Main" {
             @for (path, name, _) in entries.into_iter().filter(|entry| entry.2) {
@@ -122,6 +123,7 @@ pub(super) fn render_error_page(page: Option<&PageContext>, problem: &Problem, m
         ProblemKind::Refused => (StatusCode::BAD_REQUEST, "That does not work"),
         ProblemKind::Failed => (StatusCode::SERVICE_UNAVAILABLE, "The dealer has a problem"),
     };
+
     let content = html! {
         section.panel.narrow {
             h1 { (title) }
@@ -130,6 +132,7 @@ pub(super) fn render_error_page(page: Option<&PageContext>, problem: &Problem, m
             p { a href="/" { "Back to the room" } }
         }
     };
+
     let mut response = render_document(page, title, &content);
     *response.status_mut() = status;
     response

@@ -32,12 +32,14 @@ async fn authenticate_and_route(console: Arc<Console>, request: &Parts, body: Bo
     if path == "/healthz" {
         return Ok(http::file_response("text/plain", "ok\n"));
     }
+
     guard::check_host_and_origin(request, &console.access).map_err(|why| Problem::new(ProblemKind::NotAllowed, why))?;
     let (is_post, params) = match request.method {
         Method::GET | Method::HEAD => (false, Params::parse(request.uri.query().unwrap_or_default().as_bytes())),
         Method::POST => (true, Params::read(body).await?),
         _ => return Err(http::not_found()),
     };
+
     match (is_post, path, assets::response_for(path)) {
         (false, "/verify", Some(plain)) => Ok(live::players_page::page(console, request).await.unwrap_or(plain)),
         (false, _, Some(file)) => Ok(file),
@@ -55,6 +57,7 @@ async fn authenticate_and_route(console: Arc<Console>, request: &Parts, body: Bo
 fn route(page: &Arc<PageContext>, is_post: bool) -> BoxFuture<'_, PageResult> {
     const GET: bool = false;
     const POST: bool = true;
+
     let segments: Vec<&str> = page.path.split('/').filter(|segment| !segment.is_empty()).collect();
     match (is_post, &segments[..]) {
         (GET, []) => room::page(page).boxed(),

@@ -36,6 +36,7 @@ pub(super) fn split_into_steps(events: &[pb::GameEvent]) -> Vec<Step<'_>> {
 /// Returns the state of the hand after the step at `index`. `last` is the state after the final step.
 pub(super) fn hand_after_step(last: &pb::Hand, steps: &[Step<'_>], index: usize) -> pb::Hand {
     let Some(next) = steps.get(index + 1).map(|step| step.event) else { return last.clone() };
+
     let seated = |player: &pb::HandPlayer| pb::HandPlayer {
         seat: player.seat,
         player_id: player.player_id.clone(),
@@ -52,6 +53,7 @@ pub(super) fn hand_after_step(last: &pb::Hand, steps: &[Step<'_>], index: usize)
         cut: (next.r#type() == Type::DeckCut || !last.has_cards()).then(pb::HandCut::default),
         ..pb::Hand::default()
     };
+
     for event in steps[..=index].iter().flat_map(|step| step.events) {
         apply_event(&mut hand, event);
     }
@@ -62,6 +64,7 @@ pub(super) fn hand_after_step(last: &pb::Hand, steps: &[Step<'_>], index: usize)
             player.low_cards.clone_from(&at_end.low_cards);
         }
     }
+
     hand.total_pot = hand.players.iter().map(|player| player.paid_in).sum();
     let pot = |parts: &Vec<i64>| pb::Pot { amount: parts.iter().sum(), ..pb::Pot::default() };
     hand.pots = pot_contributions(&hand).iter().map(pot).collect();
@@ -76,6 +79,7 @@ fn apply_event(hand: &mut pb::Hand, event: &pb::GameEvent) {
             player.bet = 0;
         }
     }
+
     let Some(player) = hand.players.iter_mut().find(|player| player.seat == event.seat) else {
         return hand.common_card.push_str(&event.cards.concat());
     };
@@ -86,6 +90,7 @@ fn apply_event(hand: &mut pb::Hand, event: &pb::GameEvent) {
     };
     player.stack -= paid;
     player.paid_in += paid;
+
     match (kind, event.action()) {
         (Type::CardsDealt, _) => player.cards.extend_from_slice(&event.cards),
         (Type::Acted, ActionType::Fold) => player.set_status(Status::Folded),

@@ -102,6 +102,7 @@ fn parse_game(values: &Params) -> PageResult<Game> {
     let [small_bet, chips, rebuys] =
         [STAKES, "chips", "rebuys"].map(|name| parse_number(values, name).unwrap_or_default());
     let players = parse_players(values.get("players")).map_err(|why| validation_error(&[("players", &why)]))?;
+
     let big_bet = small_bet.saturating_mul(2);
     let (field, why) = if small_bet < MIN_SMALL_BET {
         (STAKES, format!("expected a small bet of at least {MIN_SMALL_BET} and its double, such as 20/40"))
@@ -138,6 +139,7 @@ fn parse_players(typed: &str) -> Result<Vec<String>, String> {
 /// calls can share the form's request ID, because request IDs are scoped to one table or wallet.
 async fn start_game(page: &PageContext) -> PageResult {
     let game = parse_game(&page.params)?;
+
     let settings = pb::TableSettings {
         display_name: page.param(NAME),
         stakes: Some(pb::Stakes { small_bet: game.small_bet, ..Default::default() }),
@@ -151,6 +153,7 @@ async fn start_game(page: &PageContext) -> PageResult {
         ..Default::default()
     };
     let id = create_table(page, settings).await?;
+
     for (index, player) in game.players.iter().enumerate() {
         let request = pb::DepositRequest {
             player_id: player.clone(),
@@ -161,6 +164,7 @@ async fn start_game(page: &PageContext) -> PageResult {
         };
         call!(page, wallets.deposit(request)).map_err(|why| partial_failure_error(why, &game.players[index..]))?;
     }
+
     Ok(redirect_to_result(page, &format!("/tables/{id}"), &[]))
 }
 

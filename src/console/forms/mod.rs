@@ -71,6 +71,7 @@ pub(super) async fn show_form(page: &PageContext, name: &str) -> PageResult {
     if let Some(redirect) = staff::redirect_to_only_case(page, form).await? {
         return Ok(redirect);
     }
+
     let mut details = load_subject_details(page, form).await?;
     if review::applies_to(form) {
         details.warning = details.settings.as_ref().and_then(caps::warn_of_gap).map(|gap| widgets::plain_text(&gap));
@@ -84,6 +85,7 @@ pub(super) async fn show_form(page: &PageContext, name: &str) -> PageResult {
         "TakeSeat" => seats::set_sitting_out_field(page, &mut values, details.settings.as_ref()),
         _ => {}
     }
+
     let form = seats::select_form_variant(page, &values, form);
     Ok(render::input_page(page, form, &details, &values, None))
 }

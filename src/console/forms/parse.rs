@@ -34,6 +34,7 @@ pub fn duration(text: &str) -> Option<Duration> {
     if !text.contains(char::is_alphabetic) {
         return seconds(text);
     }
+
     let text = text.to_lowercase();
     let mut rest = text.as_str();
     let mut sum = std::time::Duration::ZERO;
@@ -44,11 +45,13 @@ pub fn duration(text: &str) -> Option<Duration> {
         let number = number.trim();
         let name = tail.strip_suffix(rest)?;
         let &(_, unit) = UNITS.iter().find(|(names, unit)| names.contains(&name) && *unit < last_unit)?;
+
         // Reject `1.500 min`, where the point could be a thousands separator. The console prints three decimals only
         // for seconds.
         if unit > 1 && number.split_once('.').is_some_and(|(_, decimals)| decimals.len() == 3) {
             return None;
         }
+
         sum = sum.checked_add(std::time::Duration::try_from(seconds(number)?).ok()?.checked_mul(unit)?)?;
         last_unit = unit;
     }

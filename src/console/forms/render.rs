@@ -28,6 +28,7 @@ pub fn input_page(
     let errors: Vec<_> = form.fields.iter().map(|field| field.error_message(problem?)).collect();
     let first_error = errors.iter().position(Option::is_some);
     let placed = errors.iter().flatten().count();
+
     let suggestions = &subject.suggestions;
     let inputs = |is_more: bool| {
         html! {
@@ -42,11 +43,13 @@ pub fn input_page(
             }
         }
     };
+
     let unplaced = problem.filter(|problem| placed < problem.fields.len().max(1));
     // Expand "More" for an existing table, so that none of its settings are hidden.
     let is_open = subject.settings.is_some()
         || unplaced.is_some()
         || form.fields.iter().zip(&errors).any(|(field, error)| field.is_advanced && error.is_some());
+
     let content = html! {
         @if let Some(problem) = unplaced { (widgets::error_notice(problem)) }
         @if !subject.facts.is_empty() { (widgets::definition_list(&subject.facts)) }
@@ -121,6 +124,7 @@ fn render_form_page(
     let path = format!("/do/{}", form.name);
     let is_long = form.fields.len() > 6;
     let empty = url(&path, &subject.keys.iter().map(|name| (*name, values.get(name))).collect::<Vec<_>>());
+
     let content = html! {
         @if page.params.has("request_id") { script type="module" src="/assets/form.js" {} }
         form.panel.narrow.long[is_long] id="form" method="post" action=(path) data-url=(empty) autocomplete="off" {
@@ -146,6 +150,7 @@ fn render_field(field: &Field, value: &str, error: Option<&str>, has_focus: bool
     let invalid = error.map(|_| "true");
     let keyboard = (field.kind == FieldKind::Number).then_some("numeric");
     let has_list = matches!(field.kind, FieldKind::Player | FieldKind::Players) && !suggestions.players.is_empty();
+
     html! {
         div.field {
             @if field.kind == FieldKind::Checkbox {

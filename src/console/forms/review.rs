@@ -30,6 +30,7 @@ pub fn render_question(page: &PageContext, form: &Form, table: &SubjectDetails) 
     // Compare with the table as it is now, because a colleague may have changed it since the form was shown.
     let mut current = Params::default();
     settings::fill_settings(&mut current, table.settings.as_ref());
+
     let mut changes = Vec::new();
     for field in form.fields {
         let path = settings::path_of(field);

@@ -166,6 +166,7 @@ pub fn parse_settings(values: &Params) -> PageResult<pb::TableSettings> {
     if rake.amount > 0 && rake.step == 0 {
         return Err(validation_error(&[("settings.rake.step", "a rake needs a step, such as 20")]));
     }
+
     let preset = pb::RulesPreset::from_str_name(values.get("settings.rules")).unwrap_or_default().into();
     Ok(pb::TableSettings {
         display_name: values.get("settings.display_name").to_owned(),
@@ -197,6 +198,7 @@ pub fn parse_settings(values: &Params) -> PageResult<pb::TableSettings> {
 fn parse_guests(values: &Params) -> PageResult<Option<pb::Guests>> {
     let typed = values.get(GUESTS);
     let before = Params::parse(values.get("before").as_bytes());
+
     if !values.has(PRIVATE) {
         let why = "only a private table has guests: tick “Private”, or leave this empty";
         return if ["", before.get(GUESTS)].contains(&typed) {
@@ -205,6 +207,7 @@ fn parse_guests(values: &Params) -> PageResult<Option<pb::Guests>> {
             Err(validation_error(&[(GUESTS, why)]))
         };
     }
+
     let mut player_ids = Vec::new();
     for word in typed.split_whitespace() {
         let is_old = before.get(GUESTS).split(' ').any(|id| id == word);
@@ -235,6 +238,7 @@ pub fn fill_settings(values: &mut Params, settings: Option<&pb::TableSettings>) 
 fn to_form_values(settings: &pb::TableSettings) -> Vec<(&'static str, String)> {
     let stakes = settings.stakes.unwrap_or_default();
     let rake = settings.rake.clone().unwrap_or_default();
+
     let chips = |chips: i64| if chips == 0 { String::new() } else { chips.to_string() };
     let time = |time: Option<prost_types::Duration>| {
         let time = time.and_then(|time| std::time::Duration::try_from(time).ok());
@@ -244,6 +248,7 @@ fn to_form_values(settings: &pb::TableSettings) -> Vec<(&'static str, String)> {
         .unwrap_or_default()
     };
     let tick = |is_on: bool| if is_on { "on" } else { "" }.to_owned();
+
     vec![
         ("display_name", settings.display_name.clone()),
         ("rules", settings.rules.unwrap_or_default().preset().as_str_name().to_owned()),

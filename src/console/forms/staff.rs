@@ -179,6 +179,7 @@ async fn suspend_player(page: &PageContext) -> PageResult {
     let [player_id, reason, request_id] = staff_request_params(page, "player_id");
     let [block_withdrawals, allow_no_wallet] =
         [BLOCK_WITHDRAWALS, ALLOW_NO_WALLET].map(|field| page.params.has(field.name));
+
     let is_new = !has_case_param(page);
     // Derive a new case's ID from the request ID, so that a double click opens only one case.
     let case_id = if is_new {
@@ -186,6 +187,7 @@ async fn suspend_player(page: &PageContext) -> PageResult {
     } else {
         page.param("case_id")
     };
+
     let mut request =
         pb::SuspendPlayerRequest { player_id, reason, block_withdrawals, request_id, case_id, allow_no_wallet };
     let response = match call!(page, staff.suspend_player(request.clone())) {
@@ -197,6 +199,7 @@ async fn suspend_player(page: &PageContext) -> PageResult {
         }
         response => response?,
     };
+
     let is_shared = response.record.is_some_and(|record| record.case_id.is_empty());
     Ok(redirect_to_player(page, if is_shared { "suspend-shared" } else { "suspend" }))
 }

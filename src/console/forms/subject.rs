@@ -113,12 +113,14 @@ async fn look_up_buy_in(page: &PageContext) -> PageResult<SubjectDetails> {
 async fn look_up_table(page: &PageContext, id: &str) -> PageResult<SubjectDetails> {
     let request = pb::GetTableRequest { table_id: id.to_owned(), as_player: String::new() };
     let pb::Table { settings, players, .. } = call!(page, tables.get_table(request))?.table.unwrap_or_default();
+
     let mut facts = vec![("Table", format::text(&format::table_name(id, settings.as_ref())))];
     facts.extend(
         settings.iter().filter(|it| !it.currency.is_empty()).map(|it| ("Currency", widgets::plain_text(&it.currency))),
     );
     let own = players.iter().find(|player| player.player_id == page.caller.player_id);
     facts.extend(own.map(|own| ("Your stack", widgets::amount(own.chips))));
+
     Ok(SubjectDetails {
         facts,
         keys: &["table_id"],
@@ -136,6 +138,7 @@ async fn with_wallet_balance(page: &PageContext, mut details: SubjectDetails) ->
     if player_id.is_empty() {
         return details;
     }
+
     let currency = details.settings.as_ref().map_or_else(|| page.param("currency"), |table| table.currency.clone());
     let request = pb::GetWalletRequest { player_id, currency };
     match call!(page, wallets.get_wallet(request)).map(|response| response.wallet.unwrap_or_default()) {

@@ -31,6 +31,7 @@ fn render_card(code: &str, is_down: bool, counts: bool) -> Markup {
     let Some((face, suit, sign)) = parse_card(code) else {
         return html! { span.card.back.down role="img" aria-label="hidden card" {} };
     };
+
     let word = match face {
         "A" => "ace",
         "K" => "king",
@@ -38,6 +39,7 @@ fn render_card(code: &str, is_down: bool, counts: bool) -> Markup {
         "J" => "jack",
         _ => face,
     };
+
     html! {
         span.card.(suit).down[is_down].counts[counts] role="img"
             aria-label={ (word) " of " (suit) @if is_down { ", down" } @if counts { ", counts" } } {

@@ -36,12 +36,14 @@ pub fn running_total_chart(gains: impl Iterator<Item = i64>, caption: &str) -> M
         total = total.saturating_add(gain);
         totals.push(total);
     }
+
     let (low, high) = totals.iter().fold((0, 0), |(low, high), total| (low.min(*total), high.max(*total)));
     let points: Vec<_> =
         totals.iter().enumerate().map(|(x, y)| format!("{x},{}", y_coordinate(*y, low, high))).collect();
     let points = points.join(" ");
     let width = totals.len() - 1;
     let zero = y_coordinate(0, low, high);
+
     html! {
         figure.line {
             div aria-hidden="true" { span { (number(high)) } span { (number(low)) } }

@@ -117,6 +117,7 @@ pub fn explain(problem: &Problem) -> String {
         all.dedup();
         return all.join(" ");
     }
+
     // Errors that the console itself raises have no reason.
     if problem.reason.is_empty() {
         return format::as_sentence(&problem.message);
@@ -124,6 +125,7 @@ pub fn explain(problem: &Problem) -> String {
     if problem.metadata_value("committed") == Some("true") {
         return "It was done, but the dealer cannot show the result.".to_owned();
     }
+
     let by_cause = problem.metadata_value("cause").and_then(|cause| find_message(CAUSE_MESSAGES, cause));
     by_cause
         .map(str::to_owned)
@@ -136,6 +138,7 @@ pub fn explain(problem: &Problem) -> String {
 fn explain_with_metadata(problem: &Problem) -> Option<String> {
     let number = |key: &str| problem.metadata_value(key)?.parse::<i64>().ok();
     let chips = |amount| format::count_with_noun(amount, "chip");
+
     Some(match problem.reason.as_str() {
         "BALANCE_TOO_LOW" => format!("That is more than the wallet holds. It has {}.", chips(number("balance")?)),
         "ALREADY_SEATED" => format!("The player already has seat {}.", number("seat")?),

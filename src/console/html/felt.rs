@@ -24,6 +24,7 @@ pub fn render_table(
     let count = table.settings.as_ref().map_or(0, |settings| settings.seat_count);
     let shows_id = table.settings.as_ref().is_some_and(|settings| settings.self_service);
     let is_closing = table.closing || table.status() == pb::TableStatus::Closed;
+
     let seat = |number| {
         let seated = table.players.iter().find(|player| player.seat == number);
         // Keep a showdown on screen until the next hand, even if its players leave. But if the visitor has since taken
@@ -38,6 +39,7 @@ pub fn render_table(
         let seat = SeatView { number, seated, dealt, shows_id, is_live: true, button };
         (seat.occupant_id_name_chips().is_some() || seat.button.is_some()).then_some(seat)
     };
+
     let no_hand = if table.next_hand_number > 1 { "The last hand is not available" } else { "No hand yet" };
     let middle = hand.map_or_else(|| html! { p { (no_hand) } }, |hand| render_table_centre(hand, own));
     render_felt(&(1..=8).filter_map(seat).collect::<Vec<_>>(), hand, actions, own, &middle)
@@ -110,6 +112,7 @@ fn render_felt(
 ) -> Markup {
     let bottom = seats.iter().position(|seat| seat.occupant_id_name_chips().is_some_and(|(id, ..)| id == own));
     let positions = POSITIONS[seats.len()].chars().cycle().skip(seats.len() - bottom.unwrap_or(0));
+
     html! {
         div.felt data-hand=[hand.map(|hand| hand.hand_number)] {
             div.middle { (middle) }
@@ -130,6 +133,7 @@ fn render_table_centre(hand: &pb::Hand, own: &str) -> Markup {
         _ if hand.cut.is_some() => "waiting for cuts",
         _ => Street::of_code(hand.street).map_or("antes", Street::words),
     };
+
     html! {
         p { "Hand " (hand.hand_number) " · " (stage) }
         @if hand.status() == HandStatus::Voided { p { "All chips went back" } } @else {
@@ -150,16 +154,19 @@ fn render_seat(seat: &SeatView<'_>, hand: Option<&pb::Hand>, actions: &LastActio
     let Some((id, name, chips)) = seat.occupant_id_name_chips() else {
         return seat.button.clone().unwrap_or_default();
     };
+
     let turn = hand.and_then(|hand| hand.turn.as_ref()).filter(|turn| turn.seat == seat.number);
     let must_cut = hand.is_some_and(|hand| hand.awaits_cut_of(seat.number));
     let stage = hand.map(pb::Hand::status).unwrap_or_default();
     let is_playing = stage == HandStatus::Playing;
+
     let low = seat.dealt.and_then(cards::low_ranks).unwrap_or_default();
     let status = seat.status_label(is_playing, &low);
     let dealt = seat.dealt.filter(|_| stage != HandStatus::Voided);
     let won = dealt.map_or(0, |dealt| dealt.won);
     let has_folded = seat.dealt.is_some_and(|dealt| dealt.status() == Status::Folded);
     let is_out = seat.dealt.is_none_or(|dealt| matches!(dealt.status(), Status::Folded | Status::Mucked));
+
     html! {
         div.seat.turn[turn.is_some()].out[is_out].own[id == own].winner[won > 0] {
             div.plate {
@@ -207,12 +214,14 @@ pub fn format_clock(seconds: i64) -> String {
 pub fn render_level(table: &pb::Table, now_us: i64) -> Markup {
     let Some(settings) = &table.settings else { return html! {} };
     let Some((level, tournament)) = table.level.as_ref().zip(settings.tournament.as_ref()) else { return html! {} };
+
     let later = usize::try_from(level.number).ok().and_then(|done| tournament.levels.get(done..)).unwrap_or_default();
     let (name, verb) = match level.number {
         0 => ("Play".to_owned(), "starts"),
         _ if level.is_break => ("Break".to_owned(), "ends"),
         position => (format!("Level {}", settings.visible_level_number(position)), "ends"),
     };
+
     html! {
         p.level {
             b {

@@ -44,6 +44,7 @@ impl LastActions {
         // A finished hand still contains the bets of its last round, so ignore them.
         let bet = if is_playing { player.bet } else { 0 };
         let last = self.by_seat.get(&player.seat).filter(|last| last.action() != ActionType::Fold);
+
         match last {
             Some(last) if self.is_round_over && bet == 0 => {
                 html! { span.wager.earlier { (describe_in_past_tense(last)) } }

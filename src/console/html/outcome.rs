@@ -26,6 +26,7 @@ fn describe_pot(hand: &pb::Hand, index: usize, shows_id: bool) -> Markup {
     let amount = number(shares.iter().map(|share| share.amount).sum());
     // Use only hands that were shown, because the API sends a winner their own low even if they did not show it.
     let low = winners.iter().filter(|it| it.status() == Status::Shown).find_map(|it| cards::low_ranks(it));
+
     html! {
         @for (place, winner) in winners.iter().enumerate() {
             @if place > 0 { @if place + 1 == winners.len() { " and " } @else { ", " } }

@@ -35,11 +35,13 @@ pub fn is_legal(turn: &pb::Turn, action: ActionType) -> bool {
 pub fn explain_bring_in(hand: &pb::Hand, own: &str) -> Option<Markup> {
     let turn = hand.turn.as_ref().filter(|turn| is_legal(turn, ActionType::BringIn))?;
     let opener = hand.players.iter().find(|player| player.seat == turn.seat)?;
+
     let rank = |player: &pb::HandPlayer| RANKS.find(player.cards.get(DOOR_CARD_INDEX)?.get(..1)?);
     let highest = hand.players.iter().map(rank).max()?;
     let holders: Vec<_> = hand.players.iter().filter(|player| rank(player) == highest).collect();
     let has_folded = |player: &pb::HandPlayer| player.status() == pb::HandPlayerStatus::Folded;
     let card = cards::format_card(opener.cards.get(DOOR_CARD_INDEX)?);
+
     Some(html! {
         p.why {
             b {

@@ -20,6 +20,7 @@ pub fn render(page: &PageContext, table: &pb::Table, settings: &pb::TableSetting
     {
         return play::render_action_form(page, table, &turn_buttons(hand, turn));
     }
+
     let dealt = hand.and_then(|hand| hand.players.iter().find(|player| player.player_id == page.player()));
     if let Some((hand, dealt)) = hand.zip(dealt)
         && hand.turn.is_some()
@@ -28,10 +29,12 @@ pub fn render(page: &PageContext, table: &pb::Table, settings: &pb::TableSetting
     {
         return pre_action_buttons(hand, dealt);
     }
+
     let may_sit_in = is_open(table) && own.is_some_and(|own| own.sitting_out && (own.chips > 0 || offer.is_none()));
     let offer = offer.filter(|offer| !may_sit_in || offer.advice.is_none());
     let advice = offer.and_then(|offer| offer.advice.as_deref());
     let is_due = is_open(table) && hand.is_none() && has_two_players(table) && halt_reason(table).is_none();
+
     let content = html! {
         span.prompt.urgent[may_sit_in || advice.is_some()] {
             @if let Some(advice) = advice { (advice) } @else { (status_text(page, table, settings)) }
@@ -77,6 +80,7 @@ fn turn_buttons(hand: &pb::Hand, turn: &pb::Turn) -> Markup {
         (_, true) => ": show, or muck to hide your cards",
         _ => "",
     };
+
     html! {
         b.prompt.explains[!why.is_empty()] { "Your turn" (why) }
         (hidden_input("hand_id", &hand.hand_id)) (hidden_input("seq", &hand.seq.to_string()))

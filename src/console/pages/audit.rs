@@ -19,6 +19,7 @@ const MAX_FINDINGS: usize = 200;
 
 pub async fn page(page: &PageContext) -> PageResult {
     page.require_permission("Reconcile")?;
+
     let check = html! {
         p { "Replays every hand, and checks the records, the chips and the log against each other. Play goes on." }
         form.buttons id="run" method="post" action="/audit/reconcile" {
@@ -29,6 +30,7 @@ pub async fn page(page: &PageContext) -> PageResult {
         div id="outcome" role="status" {}
         script type="module" src="/assets/audit.js" {}
     };
+
     let content = html! {
         h1 { "Audit" }
         (widgets::panel("Reconcile", Ok(check)))
@@ -42,6 +44,7 @@ async fn render_deck_openings(context: &PageContext) -> PageResult<Markup> {
         pb::ListDeckOpeningsRequest { page_size: 25, page_token: context.param("opened-decks"), ..Default::default() };
     let page = call!(context, audits.list_deck_openings(request))?;
     let names = TableNames::load(context).await;
+
     let row = |opening: &pb::DeckOpening| {
         // The ID is empty if the hand is missing, so there is nothing to link to.
         let id = &opening.hand_id;
@@ -59,6 +62,7 @@ async fn render_deck_openings(context: &PageContext) -> PageResult<Markup> {
             html! { (format::text(&opening.reason)) @if opening.quiet { " " span.tag { "quiet" } } },
         ]
     };
+
     let is_complete = page.next_page_token.is_empty() && !context.params.has("opened-decks");
     let none = if is_complete { "No deck was opened." } else { "No deck was opened in this part of the log." };
     Ok(html! {
@@ -73,6 +77,7 @@ async fn render_deck_openings(context: &PageContext) -> PageResult<Markup> {
 pub async fn stream_reconciliation(page: &Arc<PageContext>) -> PageResult {
     const LINES: &str = "application/x-ndjson";
     let last = |outcome: Markup| format!("{}\n", json!({ "outcome": outcome.0 }));
+
     let request = pb::ReconcileRequest { check_decks: page.params.has("decks"), ..Default::default() };
     let stream = match call!(page, audits.reconcile(request)) {
         Err(problem) if problem.kind == ProblemKind::Failed => {
@@ -80,18 +85,21 @@ pub async fn stream_reconciliation(page: &Arc<PageContext>) -> PageResult {
         }
         stream => stream?,
     };
+
     let lines = unfold(Some((Arc::clone(page), stream, Vec::new(), Vec::new())), move |state| async move {
         let (page, mut stream, mut findings, mut warnings) = state?;
         let message = match stream.message().await {
             Ok(message) => message?,
             Err(status) => return Some((last(widgets::error_notice(&Problem::from(status))), None)),
         };
+
         findings.extend(message.findings);
         findings.truncate(MAX_FINDINGS);
         warnings.extend(message.warnings);
         if let Some(summary) = message.summary {
             return Some((last(render_outcome(&summary, &findings, &warnings, &message.not_checked)), None));
         }
+
         let progress = json!({ "checked": message.records_checked, "total": message.records_total });
         Some((format!("{progress}\n"), Some((page, stream, findings, warnings))))
     });
@@ -107,6 +115,7 @@ fn render_outcome(
     let is_clean = summary.finding_count == 0;
     let coverage = summary.coverage.unwrap_or_default();
     let scripted = coverage.scripted_hand_count.unwrap_or(0);
+
     html! {
         p.notice.good[is_clean].bad[!is_clean] {
             b { @if is_clean { "No findings" } @else { (count_with_noun(summary.finding_count, "finding")) } ". " }

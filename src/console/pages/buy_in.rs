@@ -155,6 +155,7 @@ pub async fn sit_down_button(page: &PageContext, table: &pb::TableSummary, balan
     if !has_room || is_seated || !is_open || page.caller.play_stopped {
         return None;
     }
+
     let recent_cash_out = fetch_recent_cash_out(page, &table.table_id, settings).await;
     let offer = Funds { balance, recent_cash_out, read_at: None }.build_offer(OfferKind::Seat, settings);
     Some(html! {

@@ -135,6 +135,7 @@ async fn load_table_names(context: &PageContext) -> PageResult<BTreeMap<String, 
         page_size: PAGE_SIZE,
         ..Default::default()
     };
+
     let mut names = BTreeMap::new();
     for _ in 0..TABLE_NAME_PAGES {
         let page = call!(context, tables.list_tables(request.clone()))?;

@@ -57,6 +57,7 @@ async fn export_hand(page: &PageContext, hand: &pb::Hand, format: ExportFormat) 
         as_player: viewer_id(page, hand),
         ..Default::default()
     };
+
     let mut parts = call!(page, histories.export_hands(request))?;
     let mut text = String::new();
     let mut hands = 0;
@@ -64,5 +65,6 @@ async fn export_hand(page: &PageContext, hand: &pb::Hand, format: ExportFormat) 
         text.push_str(&part.text);
         hands += part.hand_count;
     }
+
     if hands > 0 { Ok(text) } else { Err(Problem::new(ProblemKind::NotFound, "this hand has no such export for you")) }
 }

@@ -37,6 +37,7 @@ pub async fn page(page: &PageContext, id: &str) -> PageResult {
     let table = format::table_name(&hand.table_id, Some(&settings));
     let is_over = hand.end_time.is_some();
     let verdict = evidence::verify_hand(page, &hand).await;
+
     let content = html! {
         div.heading {
             div {
@@ -113,6 +114,7 @@ fn render_replayer(page: &PageContext, hand: &pb::Hand, steps: &[Step<'_>], show
     let is_street = |step: &Step<'_>| step.event.r#type() == Type::StreetDealt;
     let streets: Vec<_> = (0..steps.len()).filter(|index| is_street(&steps[*index])).map(|at| at.to_string()).collect();
     let first = current / LISTED_STEPS * LISTED_STEPS;
+
     html! {
         div.stage {
             div {
@@ -162,6 +164,7 @@ fn render_results(page: &PageContext, hand: &pb::Hand) -> Markup {
             format::gain_or_loss(player.won - player.paid_in),
         ]
     };
+
     widgets::data_table(["Player", "Cards", "Low", "#Result"], hand.players.iter().map(row), "")
 }
 
@@ -175,11 +178,13 @@ fn render_pots(hand: &pb::Hand) -> Markup {
             };
             [who, amount(*put_in), won.map(|won| amount(won.amount)).unwrap_or_default()]
         };
+
         let players = hand.players.iter().zip(put_in).filter(|(_, chips)| **chips > 0).map(row);
         let rake = [html! { "Rake" }, html! {}, amount(pot.rake)];
         let total = [html! { "Total" }, amount(pot.amount), amount(pot.amount)].map(|cell| html! { b { (cell) } });
         widgets::data_table(["Player", "#Put in", "#Paid out"], players.chain([rake, total]), "")
     };
+
     html! {
         @for (index, (pot, put_in)) in hand.pots.iter().zip(pot_contributions(hand)).enumerate() {
             (panel(&format::pot_name(index, hand.pots.len()), Ok(account(pot, &put_in))))

@@ -43,6 +43,7 @@ pub async fn render_list(
     let player = if filter.player_id.is_empty() { &context.caller.player_id } else { &filter.player_id }.clone();
     let request = pb::ListHandsRequest { filter: Some(filter), page_size, page_token: context.param("hands") };
     let page = call!(context, histories.list_hands(request))?;
+
     let row = |hand: &pb::HandSummary| {
         let own = hand.players.iter().find(|dealt| dealt.player_id == player);
         let last = own.map_or_else(|| widgets::amount(hand.rake), |own| format::gain_or_loss(own.won - own.paid_in));
@@ -63,6 +64,7 @@ pub async fn render_list(
             if_settled(last),
         ]
     };
+
     let last = if player.is_empty() { "#Rake" } else { "#Result" };
     let [table, from, to] = ["table", "from", "to"].map(|name| (name, context.params.get(name)));
     let headings = ["Hand", "Began", "Table", "Stakes", "Winner", "#Pot", last];

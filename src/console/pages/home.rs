@@ -25,6 +25,7 @@ pub async fn page(page: &PageContext) -> PageResult {
     let request = pb::ListWalletsRequest { all_currencies: true, page_size: 1000, ..Default::default() };
     let wallets = call!(page, wallets.list_wallets(request))?.wallets;
     let tables = load_table_groups(page).await?;
+
     let groups = [("Your tables", &tables.seated), ("You are invited", &tables.invited), ("Free seats", &tables.open)];
     let content = html! {
         div id="home" {
@@ -53,6 +54,7 @@ pub async fn page(page: &PageContext) -> PageResult {
 async fn load_table_groups(context: &PageContext) -> PageResult<TableGroups> {
     let mut request = pb::ListTablesRequest { all_currencies: true, page_size: 1000, ..Default::default() };
     let mut tables = TableGroups::default();
+
     loop {
         let page = call!(context, tables.list_tables(request.clone()))?;
         tables.has_others |= !page.damaged_table_ids.is_empty();
@@ -67,6 +69,7 @@ async fn load_table_groups(context: &PageContext) -> PageResult<TableGroups> {
                 tables.has_others = true;
             }
         }
+
         if page.next_page_token.is_empty() {
             return Ok(tables);
         }
@@ -105,6 +108,7 @@ async fn render_table_entry(page: &PageContext, table: &pb::TableSummary, wallet
     let path = format!("/tables/{}", table.table_id);
     let balance = wallets.iter().find(|wallet| wallet.currency == settings.currency).map_or(0, |wallet| wallet.balance);
     let sit_down = buy_in::sit_down_button(page, table, Some(balance)).await;
+
     html! {
         div.offer {
             div {

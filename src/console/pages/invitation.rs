@@ -29,11 +29,13 @@ async fn sign_in(console: &Console, request: &Parts, params: &Params) -> PageRes
     if !guard::is_token(token) {
         return Ok(panel_response(&broken_link_notice()));
     }
+
     let invited = context::identify_token_holder(console, Some(token)).await?;
     let other = current.filter(|it| (&it.caller_name, &it.player_id) != (&invited.caller_name, &invited.player_id));
     if let Some(other) = other.filter(|_| !params.has("switch")) {
         return Ok(panel_response(&switch_user_prompt(&other.caller_name, &invited.caller_name)));
     }
+
     // Keep the cookie until the token expires, because a phone may close its browser at any time.
     let seconds = invited.expire_time.map(|end| end.seconds.saturating_sub(console.world.now() / 1_000_000));
     Ok((StatusCode::NO_CONTENT, [(SET_COOKIE, guard::build_cookie(request, token, seconds))]).into_response())

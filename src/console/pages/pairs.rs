@@ -37,6 +37,7 @@ async fn render_shared_hands(page: &PageContext) -> PageResult<Markup> {
     let report = call!(page, reports.get_pair_report(request))?;
     let names = TableNames::load(page).await;
     let pair = report.pair.unwrap_or_default();
+
     let row = |hand: &pb::SharedHand| {
         let link = links::hand(&hand.hand_id, hand.hand_number);
         [
@@ -46,6 +47,7 @@ async fn render_shared_hands(page: &PageContext) -> PageResult<Markup> {
             format::gain_or_loss(-hand.net_flow),
         ]
     };
+
     let result = format!("#{} against {}", pair.player_id, pair.other_player_id);
     Ok(html! {
         (render_summary(page, &pair))
@@ -77,6 +79,7 @@ pub async fn suspicious_pairs_page(page: &PageContext) -> PageResult {
         // Redirect to a URL with an explicit start date, so that a bookmark keeps that date.
         return Ok(http::redirect(&page.url_with("from", &days::recent_days(page, DEFAULT_DAYS)[0].to_string())));
     }
+
     let content = html! {
         h1 { "Suspicious pairs" }
         p.muted {
@@ -93,6 +96,7 @@ pub async fn suspicious_pairs_page(page: &PageContext) -> PageResult {
 async fn render_suspicious_pairs(page: &PageContext) -> PageResult<Markup> {
     let request = suspicious_pairs_request(page)?;
     let report = call!(page, reports.list_suspicious_pairs(request))?;
+
     let [from, to, currency] = ["from", "to", "currency"].map(|name| (name, page.params.get(name)));
     Ok(html! {
         (widgets::coverage_warning(report.coverage))

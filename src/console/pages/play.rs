@@ -37,6 +37,7 @@ pub async fn handle_button_press(page: &PageContext, id: &str) -> PageResult {
     let player_id = page.player().to_owned();
     let request_id = page.param("request_id");
     let number = |name| page.params.get(name).parse::<i32>().unwrap_or_default();
+
     let result = match page.params.get("move") {
         "deal" => {
             let request =
@@ -61,6 +62,7 @@ pub async fn handle_button_press(page: &PageContext, id: &str) -> PageResult {
             call!(page, dealer.act(request)).map(drop)
         }
     };
+
     if !page.params.has("script") {
         return result.map(|()| http::redirect(&format!("/tables/{id}")));
     }
@@ -95,6 +97,7 @@ async fn buy_in_or_rebuy(page: &PageContext, id: &str) -> PageResult<()> {
         result = result.map_err(|problem| if problem.reason == "BUY_IN_OUT_OF_RANGE" { too_few } else { problem });
     }
     result?;
+
     if is_rebuy && own.is_some_and(|own| own.sitting_out && !own.leaving) {
         let player_id = page.player().to_owned();
         let request_id = page.param("request_id") + "-in";
@@ -109,6 +112,7 @@ async fn move_chips_to_table(page: &PageContext, id: &str, is_rebuy: bool, amoun
     // Add a suffix, because the "Sit in" button can use the same request ID. A missing ID gets no suffix, so that the
     // dealer rejects it.
     let request_id = page.param("request_id") + if page.params.has("request_id") { "-buy" } else { "" };
+
     let result = if is_rebuy {
         call!(page, tables.add_chips(pb::AddChipsRequest { table_id, player_id, amount, request_id })).map(drop)
     } else {
@@ -123,6 +127,7 @@ async fn move_chips_to_table(page: &PageContext, id: &str, is_rebuy: bool, amoun
         };
         call!(page, tables.take_seat(request)).map(drop)
     };
+
     match result {
         // An earlier tap has already succeeded, with a different seat or amount.
         Err(problem) if matches!(problem.reason.as_str(), "ALREADY_SEATED" | "REQUEST_ID_REUSED") => Ok(()),

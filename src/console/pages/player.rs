@@ -21,6 +21,7 @@ pub async fn page(page: &PageContext) -> PageResult {
     if id.is_empty() {
         return Ok(http::redirect("/players"));
     }
+
     let currency = page.params.get("currency");
     let is_house = id == HOUSE;
     let all = pb::ListWalletsRequest {
@@ -33,6 +34,7 @@ pub async fn page(page: &PageContext) -> PageResult {
     let names = TableNames::load(page).await;
     let filter = pb::HandFilter { player_id: id.into(), currency: currency.into(), ..Default::default() };
     let wallet = [("player_id", id), ("currency", currency)];
+
     let content = html! {
         div.heading {
             h1 { (format::text(id)) @if !currency.is_empty() { " " span.tag { (format::text(currency)) } } }
@@ -75,6 +77,7 @@ fn wallet_query(page: &PageContext) -> [(&str, &str); 2] {
 async fn render_sessions(context: &PageContext, names: &TableNames) -> PageResult<Markup> {
     let request = sessions_request(context);
     let page = call!(context, reports.list_sessions(request))?;
+
     let row = |session: &pb::PlayerSession| {
         [
             names.link(context, &session.table_id),
@@ -88,6 +91,7 @@ async fn render_sessions(context: &PageContext, names: &TableNames) -> PageResul
             format::gain_or_loss(session.result),
         ]
     };
+
     let sum = |of: fn(&pb::PlayerSession) -> i64| page.sessions.iter().map(of).fold(0, i64::saturating_add);
     let figures = [
         ("Result", format::gain_or_loss(sum(|session| session.result))),
@@ -96,6 +100,7 @@ async fn render_sessions(context: &PageContext, names: &TableNames) -> PageResul
     ];
     let results = page.sessions.iter().rev().map(|session| session.result);
     let headings = ["Table", "Sat down", "Left", "#Hands", "#Buy-in", "#Rake", "#Result"];
+
     Ok(html! {
         (widgets::coverage_warning(page.coverage))
         @if sum(|session| session.hand_count) > 0 {
@@ -112,6 +117,7 @@ async fn render_sessions(context: &PageContext, names: &TableNames) -> PageResul
 async fn render_transfers(context: &PageContext, names: &TableNames) -> PageResult<Markup> {
     let request = transfers_request(context);
     let page = call!(context, wallets.list_transfers(request))?;
+
     let row = |transfer: &pb::Transfer| {
         let kind = match transfer.r#type() {
             TransferType::Deposit => "Deposit",
@@ -129,6 +135,7 @@ async fn render_transfers(context: &PageContext, names: &TableNames) -> PageResu
             amount(transfer.balance),
         ]
     };
+
     let mut query = wallet_query(context).to_vec();
     query.extend(page.transfers.iter().any(|transfer| transfer.actor.is_some()).then_some(("actors", "1")));
     let headings = ["Time", "Kind", "Table or reference", "#Amount", "#Balance"];

@@ -12,6 +12,7 @@ use crate::pb;
 pub async fn render_list(page: &PageContext) -> PageResult<Markup> {
     let request = quick_losses_request(page)?;
     let report = call!(page, reports.list_quick_losses(request))?;
+
     Ok(html! {
         p.muted {
             "Players who lost their buy-ins quickly and steadily, to at most three others. Honest novices can be "

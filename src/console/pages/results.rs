@@ -54,11 +54,13 @@ pub fn list_results_request(page: &PageContext) -> PageResult<pb::ListResultsReq
 
 async fn render_list(page: &PageContext) -> PageResult<Markup> {
     let report = call!(page, reports.list_results(list_results_request(page)?))?;
+
     let row = |row: &pb::PlayerResult| {
         let [hands, bought, cashed, rake] = [row.hand_count, row.bought_in, row.cashed_out, row.rake].map(amount);
         let player = links::player(page, &row.player_id, &report.currency);
         [player, format::text(&row.display_name), hands, bought, cashed, rake, format::gain_or_loss(row.result)]
     };
+
     let headings = ["Player", "Name", "#Hands", "#Bought in", "#Cashed out", "#Rake", "#Result"];
     Ok(html! {
         (widgets::coverage_warning(report.coverage))

@@ -20,6 +20,7 @@ pub async fn page(page: &PageContext) -> PageResult {
     if page.has_role(Role::Player) {
         return home::page(page).await;
     }
+
     let content = html! {
         div.heading {
             h1 { "The room" }
@@ -67,6 +68,7 @@ async fn demo_banner(page: &PageContext, tables: &[pb::TableSummary]) -> Markup 
             free = buy_in::sit_down_button(page, table, balance).await;
         }
     }
+
     html! {
         section.welcome {
             div {
@@ -124,6 +126,7 @@ async fn render_books(page: &PageContext) -> PageResult<Markup> {
         ("Rake at tables", books.uncollected_rake),
         ("In the house's wallet", books.in_house_wallet),
     ];
+
     Ok(html! {
         @if books.difference != 0 {
             p.notice.bad { "The books differ by " (amount(books.difference)) ". Run an audit." }

@@ -21,10 +21,12 @@ pub async fn page(page: &PageContext) -> PageResult {
     if let Some(path) = find_path_by_id(page, text).await? {
         return Ok(http::redirect(&path));
     }
+
     let request = pb::ListWalletsRequest { player_id: text.to_owned(), all_currencies: true, ..Default::default() };
     let wallets = ignore_not_found(call!(page, wallets.list_wallets(request)))?.unwrap_or_default().wallets;
     let currency = wallets.iter().map(|wallet| wallet.currency.as_str()).min();
     let tables = ignore_not_found(find_tables_by_name(page, &text.to_lowercase()).await)?.unwrap_or_default();
+
     let content = match (currency, &tables[..]) {
         (Some(currency), []) => {
             return Ok(http::redirect(&http::url("/player", &[("id", text), ("currency", currency)])));

@@ -32,6 +32,7 @@ fn render_page(request: &Parts, params: &Params, error: Option<&str>) -> Respons
     // After a link from another site, the browser omits the cookie. Over plain HTTP, `Sec-Fetch-Site` is missing too.
     // The visitor may still be signed in, so the script checks with a second request, which does carry the cookie.
     let may_be_signed_in = guard::token_from_cookie(request).is_none() && ["", "cross-site"].contains(&site);
+
     let content = html! {
         script type="module" src="/assets/sign-in.js" {}
         div id="sign-in" hidden data-next=(next) data-check=[may_be_signed_in.then_some("1")] { (form) }
@@ -46,6 +47,7 @@ fn render_page(request: &Parts, params: &Params, error: Option<&str>) -> Respons
         p.notice.warn { "An invitation needs JavaScript. Without it, paste the part of the link after the # here." }
         (form)
     };
+
     layout::render_document(None, "Sign in", &html! { noscript { (without_script) } (content) })
 }
 
@@ -62,6 +64,7 @@ pub async fn submit(console: &Console, request: &Parts, params: &Params) -> Resp
     if params.has("link") {
         return invitation::accept_invitation(console, request, params).await;
     }
+
     let token = params.get("token").trim_start_matches("Bearer ");
     if !guard::is_token(token) {
         return render_page(
@@ -73,6 +76,7 @@ pub async fn submit(console: &Console, request: &Parts, params: &Params) -> Resp
     if let Err(problem) = context::identify_token_holder(console, Some(token)).await {
         return render_page(request, params, Some(&problem.message));
     }
+
     let next = http::redirect(guard::safe_redirect_path(params.get("next")));
     ([(SET_COOKIE, guard::build_cookie(request, token, None))], next).into_response()
 }

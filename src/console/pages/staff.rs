@@ -15,6 +15,7 @@ pub async fn page(context: &PageContext) -> PageResult {
     let request = list_request(context);
     let page = call!(context, staff.list_staff_records(request))?;
     let names = TableNames::load(context).await;
+
     let rows = page.records.iter().map(|record| render_row(context, &names, record));
     let subject = context.params.get("subject");
     let list = html! {
@@ -25,6 +26,7 @@ pub async fn page(context: &PageContext) -> PageResult {
         }
         p.muted { "These records are not in the signed log. Only an audit with a state file covers them." }
     };
+
     let name = [("name", subject)];
     let body = html! {
         div.heading {
@@ -105,6 +107,7 @@ pub async fn render_suspension_status(page: &PageContext, player: &str) -> PageR
     let id = ("player_id", player);
     let end = if open.len() > 1 { "End this case" } else { "Reinstate" };
     let add = if open.is_empty() { "Suspend" } else { "Open another case" };
+
     Ok(html! {
         @for case in &open {
             @let key = if case.case_id.is_empty() { ("shared_case", "on") } else { ("case_id", case.case_id.as_str()) };

@@ -22,11 +22,13 @@ pub async fn page(page: &PageContext, id: &str) -> PageResult {
     let mut funds = Funds::default();
     funds.refresh_amounts(page, &table).await;
     let events = backfill::fetch_events(page, &table).await.unwrap_or_default();
+
     let [(_, mut result), others @ ..] = render_regions(page, &table, &LastActions::from_events(&events), &funds);
     if result.0.is_empty() {
         result = render_outcome(&table, backfill::fetch_previous_hand(page, &table).await.as_ref());
     }
     let [title, felt, actions, last, seats, terms] = others.map(|(id, content)| html! { div id=(id) { (content) } });
+
     let content = html! {
         @if !page.player().is_empty() {
             div.warn id="new-terms" data-player=(page.player()) hidden {
@@ -144,6 +146,7 @@ fn render_title(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
     let is_stopped = table.play_stopped && is_open(table);
     let seconds = |time: prost_types::Duration| time.to_string().replace('s', " s");
     let form = |method, form, label| links::form_button(page, method, form, label, &[("table_id", id)]);
+
     html! {
         div.heading {
             div.about {
@@ -199,6 +202,7 @@ fn render_title(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
 fn render_seats(page: &PageContext, table: &pb::Table, settings: &pb::TableSettings) -> Markup {
     let id = table.table_id.as_str();
     let is_staff = !page.has_role(Role::Player);
+
     let row = |player: &pb::TablePlayer| {
         let values = [("table_id", id), ("player_id", &player.player_id)];
         let is_own = player.player_id == page.player();
@@ -215,6 +219,7 @@ fn render_seats(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
                 }
             }
         };
+
         let who = html! {
             (links::player(page, &player.player_id, &settings.currency))
             " " small { (format::text(&player.display_name)) }
@@ -222,6 +227,7 @@ fn render_seats(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
         };
         [html! { (player.seat) }, who, buttons]
     };
+
     let content = html! {
         (widgets::data_table(["Seat", "Player", "#Actions"], table.players.iter().map(row), "Nobody sits here."))
         p.buttons {

@@ -21,6 +21,7 @@ pub async fn page(context: &PageContext, id: &str) -> PageResult {
     };
     let page = call!(context, audits.list_table_changes(request))?;
     let names = TableNames::load(context).await;
+
     let row = |change: &pb::TableChange| {
         [
             format::time(context, change.time),
@@ -33,6 +34,7 @@ pub async fn page(context: &PageContext, id: &str) -> PageResult {
             html! { @if change.chips != 0 { (widgets::amount(change.chips)) } },
         ]
     };
+
     let headings = ["Time", "Change", "Player", "By", "Details", "#Chips"];
     let list = html! {
         (widgets::damage_notices("table", &page.damaged_records))

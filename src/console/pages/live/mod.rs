@@ -30,6 +30,7 @@ pub async fn stream_table(page: &Arc<PageContext>, id: &str) -> PageResult {
         Err(problem) if problem.kind == ProblemKind::Refused => open_watch_stream(page, id, "").await?,
         stream => stream?,
     };
+
     let updates = unfold(Some((Arc::clone(page), stream, SentState::default())), |state| async {
         let (page, mut stream, mut sent) = state?;
         match stream.try_next().await {
@@ -94,31 +95,37 @@ async fn build_update(page: &PageContext, mut message: pb::WatchTableResponse, s
     let table = message.table.unwrap_or_default();
     let mut changed = Map::new();
     sent.funds.refresh_amounts(page, &table).await;
+
     // While a stream catches up, a message's events can belong to an earlier hand than the one in its table state.
     let events_hand_id = message.events_hand_id;
     let is_behind =
         !events_hand_id.is_empty() && table.hand.as_ref().is_some_and(|hand| hand.hand_id != events_hand_id);
     let current = if is_behind { &[][..] } else { &message.events };
     Box::pin(sent.track_actions(page, &table, current)).await;
+
     let draw = |table| render_felt(page, &table, &sent.actions, &sent.funds).0;
     let runout: Vec<String> =
         runout::snapshots_per_street(&table, current, page.player()).into_iter().map(draw).collect();
+
     let mut regions = render_regions(page, &table, &sent.actions, &sent.funds);
     let [(_, outcome), ..] = &mut regions;
     let is_previous = is_behind && message.events_hand_number + 2 == table.next_hand_number;
     if outcome.0.is_empty() && is_previous && message.events.iter().any(ends_hand) {
         *outcome = render_outcome(&table, Box::pin(backfill::fetch_hand(page, events_hand_id)).await.as_ref());
     }
+
     for (id, content) in regions {
         if !content.0.is_empty() && sent.regions.get(id) != Some(&content.0) {
             changed.insert(id.to_owned(), content.0.as_str().into());
             sent.regions.insert(id, content.0);
         }
     }
+
     if table.settings.as_ref().is_some_and(|settings| settings.self_service) {
         format::append_player_ids(&mut message.events);
     }
     let events = html! { @for event in &message.events { (render_event(page, &table, event)) } };
+
     let hand = table.hand.map(|hand| hand.hand_number);
     let resume = message.resume_token;
     json!({ "regions": changed, "events": events.0, "resume": resume, "hand": hand, "runout": runout })
@@ -139,6 +146,7 @@ fn render_event(page: &PageContext, table: &pb::Table, event: &pb::GameEvent) ->
     // The page's script uses these attributes to hide the cards of a player who folds.
     let [dealt, folds] =
         [kind == Type::CardsDealt, event.action() == pb::ActionType::Fold].map(|it| it.then_some(event.seat));
+
     html! {
         p.street[is_heading].muted[matches!(kind, Type::AntePaid | Type::CardsDealt)]
             data-start[kind == Type::HandStarted] data-dealt=[dealt] data-folds=[folds] {

@@ -15,6 +15,7 @@ pub fn snapshots_per_street(table: &pb::Table, events: &[pb::GameEvent], own: &s
     };
     let streets = events.iter().rev().take_while(|it| !is_bet(it)).filter(|it| it.r#type() == Type::StreetDealt);
     let Some(first) = streets.last().filter(|_| has_showdown) else { return Vec::new() };
+
     // Hide the opponents' down cards, because seeing who has shown would give the result away. Leave them visible if
     // the rules turn all hands face up before the runout (R41).
     let last_shown = events.iter().rposition(|it| it.r#type() == Type::HandShown);
@@ -24,6 +25,7 @@ pub fn snapshots_per_street(table: &pb::Table, events: &[pb::GameEvent], own: &s
     for player in players.filter(|player| !are_open && player.player_id != own) {
         player.cards.iter_mut().take(2).for_each(|card| "??".clone_into(card));
     }
+
     ((first.street - 1).max(THIRD)..SEVENTH).map(|street| rewind_to_street(table.clone(), street)).collect()
 }
 

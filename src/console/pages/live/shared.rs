@@ -45,6 +45,7 @@ struct SharedStream {
 /// with the original page ID, so that the request IDs in the page's forms do not change.
 pub fn open_stream(context: &Arc<PageContext>) -> PageResult {
     context.require_permission("WatchTable")?;
+
     let mut watchers = StreamMap::new();
     let mut seats = BTreeMap::new();
     for (_, value) in context.params.pairs().into_iter().filter(|(name, _)| *name == "watch") {
@@ -56,12 +57,14 @@ pub fn open_stream(context: &Arc<PageContext>) -> PageResult {
         watchers.insert((table.to_owned(), page.to_owned()), watcher::watch_table(own, table, Some(resume)));
         seats.insert(table.to_owned(), Value::Null);
     }
+
     let heartbeats = poll_periodically(context, HEARTBEAT_INTERVAL, |context| async move {
         call!(context, server.get_server_info(pb::GetServerInfoRequest::default())).is_ok()
     });
     let table_lists = poll_periodically(context, Duration::ZERO, list_player_tables);
     let shared =
         SharedStream { context: Arc::clone(context), watchers, seats, is_listed: false, table_lists, heartbeats };
+
     // Send the status first, so that each page can check which sign-in the stream belongs to.
     let first = tokio_stream::once(shared.status_event());
     let rest = unfold(shared, |mut shared| async { Some((shared.next_event().await?, shared)) });
@@ -117,6 +120,7 @@ impl SharedStream {
                     for_page.extend(update.map(|update| encode_sse_event(&json!({ "page": page, "update": update }))));
                 }
             }
+
             if self.is_listed != before.0 || self.seats != before.1 {
                 return Some(self.status_event() + &for_page);
             }
@@ -135,6 +139,7 @@ impl SharedStream {
             self.watchers.remove(key);
         }
         self.seats.retain(|id, _| self.watchers.keys().any(|(table, _)| table == id));
+
         for table in tables {
             if self.seats.contains_key(table) {
                 continue;
@@ -150,6 +155,7 @@ impl SharedStream {
                 context.map(|context| ((table.clone(), String::new()), watcher::watch_table(context, table, None))),
             );
         }
+
         self.is_listed = true;
     }
 

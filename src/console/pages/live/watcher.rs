@@ -60,12 +60,14 @@ pub fn watch_table(page: PageContext, table: &str, resume: Option<&str>) -> BoxS
         failures: 0,
         history_retries: HISTORY_RETRIES,
     };
+
     let item = unfold(Some(watcher), |watcher| async {
         let mut watcher = watcher?;
         let problem = match watcher.next_update().await {
             Ok(item) => return Some((item, Some(watcher))),
             Err(problem) => problem,
         };
+
         let (update, will_retry) = match problem.kind {
             ProblemKind::NotAuthenticated => return Some((LiveUpdate::SignedOut, None)),
             ProblemKind::Failed => (json!({ "trouble": format::text(&errors::explain(&problem)).0 }), true),
@@ -89,6 +91,7 @@ impl TableWatcher {
                 Ok(None) => continue,
                 Err(problem) => problem,
             };
+
             self.failures = self.failures.saturating_add(1);
             match problem.kind {
                 ProblemKind::Refused | ProblemKind::NotFound if !self.resume.is_empty() => self.resume.clear(),
@@ -106,6 +109,7 @@ impl TableWatcher {
             Some(stream) => stream,
             None => open_watch_stream(&self.context, &self.table, &self.resume).await?,
         };
+
         let until_level = self.next_level.map(|time| self.context.millis_until(time));
         let item =
             match timeout(if is_resumed { RETRY_DELAY } else { next_message_timeout(until_level) }, stream.try_next())
@@ -125,6 +129,7 @@ impl TableWatcher {
                 // but a new stream starts with the current state.
                 Err(_) => None,
             };
+
         self.stream = item.is_some().then_some(stream);
         Ok(item)
     }
@@ -135,6 +140,7 @@ impl TableWatcher {
         if !self.has_page {
             return Some(LiveUpdate::Table { seat, update: None });
         }
+
         let is_first = self.resume.is_empty();
         if is_first && message.events.is_empty() {
             match backfill::fetch_events(&self.context, &table).await {
@@ -145,12 +151,14 @@ impl TableWatcher {
                 events => message.events = events.unwrap_or_default(),
             }
         }
+
         // `rewind` is the resume token from which a reloaded page receives this hand's events again.
         let starts_hand = message.events.iter().any(|event| event.r#type() == Type::HandStarted);
         let rewind =
             if starts_hand { Some(self.resume.clone()) } else { is_first.then(|| message.resume_token.clone()) };
         self.resume.clone_from(&message.resume_token);
         self.next_level = table.level.as_ref().and_then(|level| level.next_level_time);
+
         let mut update = build_update(&self.context, message, &mut self.sent).await;
         update["isFirst"] = is_first.into();
         update["rewind"] = rewind.into();
