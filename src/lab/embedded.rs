@@ -81,9 +81,11 @@ impl Embedded {
     ) -> anyhow::Result<Embedded> {
         let key = SealingKey::new(world.random()?);
         let dealer = Arc::new(Dealer::with_limits(Arc::clone(&store), world, key, decks, limits));
+
         let listener = TcpListener::bind((std::net::Ipv4Addr::LOCALHOST, 0)).await?;
         let addr = listener.local_addr()?;
         let (stop, stopped) = oneshot::channel();
+
         let server = tokio::spawn(async move {
             let stopped = async move {
                 // An error means that the sender was dropped, which also stops the service.

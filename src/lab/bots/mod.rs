@@ -102,6 +102,7 @@ impl TableBots {
         let mut latest = track_latest_table_state(follow(self.client.inner(), &self.plan.table_id, viewer), lost);
         let mut cutters = None;
         tokio::pin!(stop);
+
         loop {
             let table = latest.borrow_and_update().clone()?;
             if table.status() == pb::TableStatus::Closed {
@@ -110,6 +111,7 @@ impl TableBots {
             if cutters.is_none() && has_cut_time(&table) {
                 cutters = self.spawn_deck_cutters();
             }
+
             if let Some(step) = next_step(&table, self.players) {
                 tokio::select! {
                     () = &mut stop => return self.leave_table().await,
@@ -124,6 +126,7 @@ impl TableBots {
                     result => result?,
                 }
             }
+
             // Wait for the next update. Either this step changed the table, or another caller changed it first.
             tokio::select! {
                 () = &mut stop => return self.leave_table().await,
@@ -179,6 +182,7 @@ impl TableBots {
         let request_id = self.client.next_request_id();
         let buy_in = self.plan.buy_in.unwrap_or_else(|| default_buy_in(table));
         let currency = table.settings.as_ref().map_or("", |settings| &settings.currency);
+
         let request = match step {
             Step::Sit(player) => {
                 let player_id = player.to_owned();
@@ -208,6 +212,7 @@ impl TableBots {
                 Request::Deal(pb::DealRequest { table_id, hand_number, request_id, during_pause: false })
             }
         };
+
         ignore_lost_race(self.client.send(&request).await)
     }
 

@@ -64,6 +64,7 @@ impl RetryingClient {
                 Err(failed) => failed,
                 done => return done,
             };
+
             match (failed.reason.as_str(), failed.number("balance"), failed.number("min")) {
                 ("BALANCE_TOO_LOW", Some(balance), _) if balance < amount => {
                     let player_id = player.to_owned();

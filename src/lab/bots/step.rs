@@ -43,11 +43,13 @@ pub fn next_step(table: &pb::Table, players: &[&'static str]) -> Option<Step> {
             return Some(Step::SitIn(player));
         }
     }
+
     let settings = table.settings.as_ref()?;
     let is_full = table.players.len() >= usize::try_from(settings.seat_count).unwrap_or_default();
     if let Some(player) = players.iter().find(|player| !is_full && seat(player).is_none()) {
         return Some(Step::Sit(player));
     }
+
     let ready = table.players.iter().filter(|seat| seat.chips > 0 && !seat.sitting_out).count();
     (is_between_hands && ready > 1 && settings.deal_after.is_none()).then_some(Step::Deal(table.next_hand_number))
 }

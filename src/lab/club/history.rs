@@ -105,12 +105,14 @@ impl HistoryGenerator {
             self.advance_clock(10);
             self.client.seat_bot(table, name, if index == 0 { SHORT_BUY_IN } else { BUY_IN_BETS }).await?;
         }
+
         for _ in 0..hands {
             self.advance_clock(6);
             let now = self.client.get_table(table, &Viewer::Public).await?;
             self.client.prepare_bots(&now).await?;
             self.play_hand(table, now.next_hand).await?;
         }
+
         for name in names {
             self.advance_clock(10);
             self.client

@@ -40,6 +40,7 @@ impl LiveClub {
         let client = LocalClient { dealer, world };
         client.fund_wallet(player_id(VISITOR), VISITOR_CHIPS).await?;
         client.create_table(CUP_TABLE.id, CUP_TABLE.tournament_settings(client.dealer.time())).await?;
+
         for club_table in CASH_TABLES {
             let cut_time_ms = if club_table.id == CUT_TABLE.id { CUT_TIME_MS } else { 0 };
             client
@@ -49,6 +50,7 @@ impl LiveClub {
                 )
                 .await?;
         }
+
         for club_table in CASH_TABLES.into_iter().chain([CUP_TABLE]) {
             for name in club_table.regulars {
                 client.seat_bot(club_table.id, name, BUY_IN_BETS).await?;

@@ -81,6 +81,7 @@ impl LocalClient {
             else {
                 continue;
             };
+
             let player = bot.player.clone();
             let stack = table.chips[seat];
             let chips = clamped_buy_in(settings, BUY_IN_BETS).less(stack);
@@ -89,6 +90,7 @@ impl LocalClient {
                 self.fund_wallet(player.wallet_key(&settings.currency), chips).await?;
                 self.change_table(table.id, TableCommand::AddChips { player: player.clone(), chips }).await?;
             }
+
             if bot.sitting_out {
                 self.change_table(table.id, TableCommand::SetSittingOut { player, sitting_out: false }).await?;
             }

@@ -51,16 +51,19 @@ impl Connections {
         let start = self.clock.now();
         let mut last = None;
         let mut pause = FIRST_PAUSE;
+
         loop {
             let index = self.choose_connection(last);
             let failed = match request.send(&mut self.clients[index], CALL_TIMEOUT).await {
                 Err(failed) if failed.again => failed,
                 result => return Ok(result),
             };
+
             metrics.count_retry(&failed.reason);
             if self.clock.now() - start > RETRY_TIMEOUT {
                 return Err(failed).context("the service has not responded for a minute");
             }
+
             tokio::time::sleep(pause).await;
             last = Some(index);
             pause = LONGEST_PAUSE.min(pause * 2);

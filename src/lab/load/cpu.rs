@@ -21,6 +21,7 @@ impl CpuTime {
         let mut cpu = CpuTime::default();
         let own_id = std::process::id().to_string();
         let own_name = read_task_name(Path::new("/proc/self"))?;
+
         for process in fs::read_dir("/proc").ok()?.flatten() {
             let path = process.path();
             let id = process.file_name();
@@ -28,12 +29,14 @@ impl CpuTime {
             if !id.as_encoded_bytes().iter().all(u8::is_ascii_digit) {
                 continue;
             }
+
             let is_own = id.to_str() == Some(&own_id);
             // Skip a process that has exited since the directory was listed.
             let Some(command) = read_task_name(&path) else { continue };
             if !is_own && command != "postgres" && !(command == own_name && is_dealer_process(&path)) {
                 continue;
             }
+
             for thread in fs::read_dir(path.join("task")).into_iter().flatten().flatten() {
                 let thread = thread.path();
                 let (Some(time), Some(thread_name)) = (read_cpu_nanos(&thread), read_task_name(&thread)) else {

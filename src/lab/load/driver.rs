@@ -99,6 +99,7 @@ impl Driver {
         random[..6].copy_from_slice(&run.id[..6]);
         random[6..].copy_from_slice(&number.to_be_bytes());
         let table_id = uuid::Builder::from_unix_timestamp_millis(run.start, &random).into_uuid().to_string();
+
         let bots = Bots::cautious(Dice::new(seed, u64::from(number)).below(u64::MAX));
         let mut driver = Driver {
             number,
@@ -128,6 +129,7 @@ impl Driver {
             StopCondition::Seated => Some(run.setups.acquire().await?),
             StopCondition::Time(_) | StopCondition::Hands(_) => None,
         };
+
         let hands_before = self.finished_hands;
         while self.refusals < MAX_REFUSALS {
             let reached = match goal {
@@ -138,6 +140,7 @@ impl Driver {
             if reached {
                 break;
             }
+
             let request = self.next_request();
             let is_paced = match request {
                 Request::Act(_) => true,
@@ -151,6 +154,7 @@ impl Driver {
             {
                 break;
             }
+
             let sent = run.clock.now();
             match self.connections.send(&request, &run.metrics).await? {
                 Ok(done) => self.handle_response(&request, done, sent)?,
@@ -161,6 +165,7 @@ impl Driver {
                 }
             }
         }
+
         if let Some(pace) = &mut self.pace {
             pace.suspend();
         }
@@ -223,6 +228,7 @@ impl Driver {
         if let Some(request) = self.queue.pop_front() {
             return request;
         }
+
         let table_id = self.table_id.clone();
         let request_id = self.next_request_id();
         match &self.hand {
@@ -274,6 +280,7 @@ impl Driver {
         let request_id = self.next_request_id();
         let create = pb::CreateTableRequest { table_id, settings: Some(settings), request_id };
         self.queue.push_back(Request::CreateTable(create));
+
         for seat in 1..=PLAYERS {
             self.queue_deposit(seat);
             let table_id = self.table_id.clone();

@@ -54,6 +54,7 @@ impl EchoService {
             as_player: String::new(),
         });
         let commits = store.is_some();
+
         let listener = TcpListener::bind((std::net::Ipv4Addr::LOCALHOST, 0)).await?;
         let addr = listener.local_addr()?;
         let (stop, stopped) = oneshot::channel();
@@ -62,6 +63,7 @@ impl EchoService {
             let _ = stopped.await;
         };
         let server = tokio::spawn(grpc::echo::serve(listener, hand, store, clock.clone(), stopped));
+
         let metrics = Arc::new(Metrics::new()?);
         Ok(EchoService { addr, clock, commits, request, response_bytes, metrics, micros: 0, stop, server })
     }
@@ -70,6 +72,7 @@ impl EchoService {
     pub async fn measure(&mut self, callers: u32, micros: i64) -> anyhow::Result<()> {
         let start = self.clock.now();
         let end = start + micros;
+
         let mut tasks = JoinSet::new();
         for mut connections in Connections::for_callers(callers, &[self.addr.into()], 0, &self.clock) {
             let metrics = Arc::clone(&self.metrics);
@@ -86,6 +89,7 @@ impl EchoService {
                 }
             });
         }
+
         while let Some(ended) = tasks.join_next().await {
             ended??;
         }

@@ -140,6 +140,7 @@ impl Players {
         let seconds = if let Length::Seconds(seconds) = plan.length { Some(seconds) } else { None };
         let clock = &run.clock;
         let drivers = plan.tables;
+
         let mut echoes = Vec::new();
         if plan.echo || plan.scratch.is_some() {
             let responses = sample_responses(&mut tables).await?;
@@ -150,14 +151,17 @@ impl Players {
                 echoes.push(EchoService::start(responses, Some(Arc::clone(scratch)), clock.clone()).await?);
             }
         }
+
         let warm_up = i64::from(plan.warm_up.unwrap_or_else(|| u32::from(seconds.is_some())));
         if warm_up > 0 {
             tables = run_drivers(tables, StopCondition::Time(clock.now() + warm_up * SECOND)).await?;
         }
+
         let micros = seconds.map(|seconds| i64::from(seconds) * SECOND);
         for echo in &mut echoes {
             echo.measure(drivers, micros.unwrap_or(SECOND) / 4).await?;
         }
+
         run.metrics.start_measurement();
         let start = clock.now();
         let cpu = CpuTime::now();
@@ -169,11 +173,13 @@ impl Players {
         let measured = clock.now() - start;
         let cpu = CpuTime::now().zip(cpu).map(|(after, before)| after.since(before));
         let metrics = run.metrics.snapshot();
+
         let mut results = Vec::new();
         for mut echo in echoes {
             echo.measure(drivers, micros.unwrap_or(SECOND) / 4).await?;
             results.push(echo.stop().await?);
         }
+
         Ok(Report { tables: plan.tables, start, micros: measured, metrics, cpu, echoes: results })
     }
 }

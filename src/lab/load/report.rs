@@ -181,6 +181,7 @@ impl Report {
         if let Some((service, database)) = self.cpu_per_command() {
             lines.push(format!("CPU per command: {service:.0} us service, {database:.0} us database"));
         }
+
         for echo in &self.echoes {
             let calls = per_second(echo.calls.len(), echo.micros);
             let ratio = self.ratio_to_echo(echo);
@@ -189,6 +190,7 @@ impl Report {
             lines.push(format!("{name} {}", latency_text(&echo.calls)));
             lines.push(format!("         {calls:.0} calls/s, responses of {bytes} bytes; acts/calls {ratio:.3}"));
         }
+
         lines.push(format!("retries: {}", reasons_text(&self.metrics.retries)));
         lines.push(format!("errors:  {}", reasons_text(&self.metrics.errors)));
         lines.join("\n")
@@ -212,6 +214,7 @@ impl Report {
                 "ratio": self.ratio_to_echo(echo),
             }))
         };
+
         let cpu = self.cpu_per_command();
         serde_json::json!({
             "tables": self.tables,

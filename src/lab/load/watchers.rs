@@ -115,6 +115,7 @@ impl Watchers {
             errors: ReasonCounts::new(),
         };
         let report = Arc::new(Mutex::new(report));
+
         let (mut clients, mut streams): (Vec<Client>, _) = (Vec::new(), Vec::new());
         for (number, table) in (0..plan.watchers).zip(tables.iter().cycle()) {
             if number.is_multiple_of(WATCHERS_PER_CONNECTION * plan.addresses.len()) {
@@ -122,6 +123,7 @@ impl Watchers {
             }
             streams.push(follow_times(&clients[number % clients.len()], table));
         }
+
         let mut tasks = JoinSet::new();
         for (number, mut stream) in streams.into_iter().enumerate() {
             stream.recv().await.transpose()?;
@@ -159,6 +161,7 @@ async fn record_updates(
         if update.is_err() {
             report.active.remove(&number);
         }
+
         match update.map(|update| update.first()) {
             Ok(Some(time)) => {
                 report.active.insert(number);

@@ -79,12 +79,14 @@ async fn replay_through_service(
     if view.legal != game.hand.legal() {
         return Ok(describe_mismatch("the legal actions", &view.legal, &game.hand.legal()));
     }
+
     let mut stacks = view.seats.iter().map(|seat| (seat.seat.number(), seat.stack.units())).collect();
     if game.hand.is_played_out() {
         view = table.settle().await?;
         // Read the stacks from the table instead of the hand, so that the comparison also checks the payout.
         stacks = table.fetch_stacks().await?;
     }
+
     let expected: Vec<_> = game.hand.stacks().iter().map(|(seat, stack)| (seat.number(), stack.units())).collect();
     let rake = view.awards.iter().map(|award| award.rake).sum();
     Ok(describe_mismatch("the order of showing", &table.read_showdown_order().await?, &game.showdown)

@@ -83,6 +83,7 @@ impl Service {
         let client = &mut self.client;
         let store = self.embedded.store();
         let mut table = Table { client, store, id: id.to_string(), hand: pb::Hand::default(), requests: 0 };
+
         let settings = pb::TableSettings {
             stakes: Some(pb::Stakes { small_bet: hand.small_bet, ante: Some(hand.ante), bring_in: hand.bring_in }),
             rules: Some(pb::house_rules(&hand.rules.unwrap_or(self.default_rules.rules()))),
@@ -95,9 +96,11 @@ impl Service {
         let request_id = table.next_request_id();
         let create = pb::CreateTableRequest { table_id, settings: Some(settings), request_id };
         table.client.tables.create_table(create).await?;
+
         for (number, player) in (1..).zip(&hand.players) {
             table.seat_player(&format!("table-{}-p{number}", self.tables), player.seat, player.stack).await?;
         }
+
         let table_id = table.id.clone();
         let request_id = table.next_request_id();
         let deal = pb::DealRequest { table_id, hand_number: 1, request_id, during_pause: false };
@@ -125,6 +128,7 @@ impl Table<'_> {
         let deposit =
             pb::DepositRequest { player_id: player_id.clone(), amount: chips, request_id, ..Default::default() };
         self.client.wallets.deposit(deposit).await?;
+
         let table_id = self.id.clone();
         let seat = i32::from(seat.number());
         let request_id = self.next_request_id();
@@ -148,6 +152,7 @@ impl Table<'_> {
         {
             return Err(CallError::Refused(format!("the amount for {action} is {}, not {to}", offer.to)));
         }
+
         let player = hand.seats.iter().find(|view| view.seat == seat);
         let act = pb::ActRequest {
             hand_id: self.hand.hand_id.clone(),

@@ -115,6 +115,7 @@ impl Plan {
     fn create_session(&self, pair: Option<usize>, profiles: &[PlayerProfile], random: &mut ChaCha8Rng) -> Session {
         let size = TABLE_SIZES[random.random_range(0..TABLE_SIZES.len())].min(self.players - self.pairs.len());
         let small_bet = SMALL_BETS[random.random_range(0..SMALL_BETS.len())];
+
         let mut seated = pair.map_or_else(Vec::new, |pair| vec![2 * pair, 2 * pair + 1]);
         while seated.len() < size {
             let number = random.random_range(0..self.players);
@@ -125,6 +126,7 @@ impl Plan {
             }
         }
         seated.shuffle(random);
+
         let guest = |number: usize| {
             let cheats = pair.filter(|&pair| pair == number / 2).and_then(|pair| self.pairs[pair].cheat_strategies());
             SeatedPlayer::new(

@@ -71,11 +71,13 @@ impl Newcomer {
     pub fn simulate_hands(&self, seed: u64) -> Vec<(Hand, Vec<Event>)> {
         let mut random = ChaCha8Rng::seed_from_u64(seed);
         let mut hands = Vec::new();
+
         for (table, &small_bet) in self.tables.iter().enumerate() {
             let guests = (0..self.seats).map(|seat| self.create_player(table, seat, &mut random)).collect();
             let mut session = Session::new(guests, small_bet, self.cheating, ChaCha8Rng::from_rng(&mut random));
             let bets = |count: i64| Chips::new(small_bet * count).expect("a small amount");
             let mut buy_ins = 0..self.buy_ins;
+
             for collector in (1..=self.accomplices).cycle().take(MAX_HANDS) {
                 if session.players[0].stack < bets(SHORT_STACK) {
                     if buy_ins.next().is_none() {
@@ -83,6 +85,7 @@ impl Newcomer {
                     }
                     session.players[0].stack += bets(self.buy_in_bets);
                 }
+
                 for (seat, guest) in session.players.iter_mut().enumerate() {
                     let part = [0, collector].iter().position(|cheater| *cheater == seat);
                     guest.cheat = self.manner.cheat_strategies().zip(part).map(|(cheats, part)| cheats[part]);

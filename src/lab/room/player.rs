@@ -123,6 +123,7 @@ impl Style {
         if random.random::<f64>() < if for_value { 0.45 + 0.55 * self.aggression } else { bluff } {
             return turn.bet_or_raise();
         }
+
         let owed = price.less(turn.wager);
         // An early call needs extra equity, because it also commits the player to later bets.
         let later = [0.3, 0.22, 0.18, 0.12, 0.08][turn.street as usize];
@@ -167,12 +168,14 @@ impl Cheat {
         if turn.boards[partner].is_none() {
             return honest;
         }
+
         let alone = turn.opponent_boards().count() == 1;
         let late = turn.street > Street::Third;
         // On third street, follow the partner only if the partner signals a good start: three different ranks, none
         // above ten.
         let follows = late || alone || (cards.ranks() & 0x3ff).count_ones() == 3;
         let is_ahead = turn.street >= Street::Sixth && Low::of(turn.cards) < Low::of(cards);
+
         match self {
             Cheat::BuildAndFold if turn.street == Street::Seventh && alone => turn.check_or_fold(),
             Cheat::BuildAndFold if alone && random.random_bool(0.5) => turn.bet_or_raise(),

@@ -67,6 +67,7 @@ impl Session {
         for guest in self.players.iter_mut().filter(|guest| guest.stack < small_bet.times(SHORT_STACK)) {
             guest.stack += small_bet.times(self.random.random_range(20..80));
         }
+
         self.hands += 1;
         let dealt_in = |(seat, guest): (Seat, &SeatedPlayer)| DealtIn {
             seat,
@@ -95,6 +96,7 @@ impl Session {
         if self.random.random_bool(TIME_OUT_PROBABILITY) {
             return Some(Command::TimeOut);
         }
+
         let guest = |seat: Seat| &self.players[usize::from(seat.number() - 1)];
         let turn = Turn::from_hand(hand, player_cards(hand, deck, seat))?;
         let live = hand.live();
@@ -103,6 +105,7 @@ impl Session {
         if live.len() == 2 {
             style = style.adapt_to(guest(opponents().next()?).style);
         }
+
         let mut action = guest(seat)
             .chase_rank
             .map_or_else(|| style.choose_action(&turn, &mut self.random), |rank| turn.call_unless_draw_missed(rank));
@@ -112,6 +115,7 @@ impl Session {
         {
             action = turn.check_or_call();
         }
+
         if let Some(cheat) = guest(seat).cheat.filter(|_| cheats)
             && let Some(partner) = opponents().find(|&other| guest(other).cheat.is_some())
         {
@@ -129,6 +133,7 @@ impl Iterator for Session {
         order.shuffle(&mut self.random);
         let deck = order.try_into().ok().and_then(Deck::new).expect("a shuffled deck has each card once");
         let cheats = self.random.random::<f64>() < self.cheating;
+
         let mut hand = Hand::default();
         let mut events = Vec::with_capacity(80);
         let mut next = Some(Command::Deal(Arc::new(self.open_hand())));
@@ -139,6 +144,7 @@ impl Iterator for Session {
             }
             next = self.next_command(&hand, &deck, cheats);
         }
+
         for (guest, (_, stack)) in self.players.iter_mut().zip(hand.stacks()) {
             guest.stack = stack;
         }

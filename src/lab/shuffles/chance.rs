@@ -87,6 +87,7 @@ fn upper_continued_fraction(shape: f64, from: f64) -> f64 {
     let mut c = f64::MAX;
     let mut d = 1.0 / denominator;
     let mut value = d;
+
     for number in 1..MAX_TERMS {
         let numerator = -f64::from(number) * (f64::from(number) - shape);
         denominator += 2.0;

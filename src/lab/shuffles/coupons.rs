@@ -23,6 +23,7 @@ fn count_collection_lengths(counts: &mut [u64], block: &[Cards]) {
     let mut found = 0;
     let mut hands = 0;
     let mut seen = 0u64;
+
     for cards in block {
         if found == wanted {
             break;
@@ -34,6 +35,7 @@ fn count_collection_lengths(counts: &mut [u64], block: &[Cards]) {
             (found, hands, seen) = (found + 1, 0, 0);
         }
     }
+
     // Count collections that did not finish within the block as having the maximum length.
     counts[MAX_LENGTH] += (wanted - found) as u64;
 }
@@ -45,6 +47,7 @@ fn length_probabilities() -> Vec<f64> {
     let mut seen = [0.0; Card::COUNT];
     seen[0] = 1.0;
     let all = to_float(Card::COUNT as u64);
+
     let mut probabilities = Vec::with_capacity(MAX_LENGTH + 1);
     probabilities.push(0.0);
     while probabilities.len() < MAX_LENGTH {
@@ -55,6 +58,7 @@ fn length_probabilities() -> Vec<f64> {
         }
         seen[0] = 0.0;
     }
+
     probabilities.push(seen.iter().sum());
     probabilities
 }

@@ -52,6 +52,7 @@ pub fn examine<E: Send>(
             if start >= shuffles {
                 return Ok(counts);
             }
+
             block.clear();
             for hand in start..shuffles.min(start + BLOCK) {
                 // On an error, move `next_block` to the end so that no thread starts another block.
@@ -61,6 +62,7 @@ pub fn examine<E: Send>(
             progress(block.len() as u64);
         }
     };
+
     let mut total = Counts::new();
     thread::scope(|scope| {
         let cores = thread::available_parallelism().map_or(1, NonZero::get);
@@ -70,6 +72,7 @@ pub fn examine<E: Send>(
         }
         Ok(())
     })?;
+
     let outcomes = FAMILIES.iter().zip(&total.0).flat_map(|(family, counts)| (family.outcomes)(counts)).collect();
     Ok(Report::new(shuffles, outcomes, total.0.swap_remove(0)))
 }

@@ -21,6 +21,7 @@ fn count_gap_lengths(counts: &mut [u64], block: &[Cards]) {
     let wanted = guaranteed_event_count(block.len(), MEAN, DEVIATION);
     let mut found = 0;
     let mut gap = 0;
+
     for cards in block {
         if found == wanted {
             break;
@@ -33,6 +34,7 @@ fn count_gap_lengths(counts: &mut [u64], block: &[Cards]) {
             gap += 1;
         }
     }
+
     // Count gaps that did not end within the block as having the maximum length.
     counts[MAX_LENGTH] += (wanted - found) as u64;
 }

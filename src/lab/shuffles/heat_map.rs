@@ -34,6 +34,7 @@ fn draw_heat_map(to: &mut String, report: &Report) -> std::fmt::Result {
     )?;
     writeln!(to, "<title>Position by card, {} shuffles</title>", report.shuffles)?;
     writeln!(to, "<rect width=\"{width}\" height=\"{height}\" fill=\"#ffffff\"/>")?;
+
     let text = |to: &mut String, x: usize, y: usize, more: &str, words: &str| {
         writeln!(to, "<text x=\"{x}\" y=\"{y}\"{more}>{words}</text>")
     };
@@ -45,18 +46,21 @@ fn draw_heat_map(to: &mut String, report: &Report) -> std::fmt::Result {
     let expected = to_float(report.shuffles) / 52.0;
     let words = format!("{}{verdict}. The expected count is {expected:.1}.", result.unwrap_or_default());
     text(to, LEFT, 48, " font-size=\"12\"", &words)?;
+
     text(to, LEFT + MAP / 2, 68, " text-anchor=\"middle\"", "position in the deck")?;
     for (at, card) in Card::all().enumerate() {
         let middle = SIDE / 2 + at * SIDE;
         text(to, LEFT + middle, TOP - 5, " text-anchor=\"middle\"", &(at + 1).to_string())?;
         text(to, LEFT - 5, TOP + middle + 4, " text-anchor=\"end\"", &card.to_string())?;
     }
+
     let deviation = (expected * 51.0 / 52.0).sqrt();
     for (at, &count) in report.positions.iter().enumerate() {
         let (x, y) = (LEFT + at / Card::COUNT * SIDE, TOP + at % Card::COUNT * SIDE);
         let colour = cell_colour((to_float(count) - expected) / deviation);
         writeln!(to, "<rect x=\"{x}\" y=\"{y}\" width=\"{SIDE}\" height=\"{SIDE}\" fill=\"{colour}\"/>")?;
     }
+
     draw_legend(to)?;
     writeln!(to, "</svg>")
 }
@@ -75,6 +79,7 @@ fn draw_legend(to: &mut String) -> std::fmt::Result {
             writeln!(to, "<text x=\"{x}\" y=\"{y}\" text-anchor=\"middle\">{words}</text>")?;
         }
     }
+
     let (x, y) = (LEFT, y + SIDE + 30);
     let words = "standard deviations from the expected count: blue is less often, red is more often";
     writeln!(to, "<text x=\"{x}\" y=\"{y}\">{words}</text>")?;

@@ -78,6 +78,7 @@ impl Report {
             };
             lines.push(format!("{name:<42}{statistic:>12}{degrees:>9}{:>12}", format_p_value(*p)));
         }
+
         let KolmogorovSmirnov { count, distance, p } = self.kolmogorov_smirnov;
         lines.push(format!(
             "\nKolmogorov-Smirnov over {count} p-values: distance {distance:.4}, p {}",
@@ -93,6 +94,7 @@ impl Report {
         let tests = self.outcomes.len();
         let verdict = if self.passes() { "PASSED: the shuffle looks fair" } else { "FAILED: the shuffle is not fair" };
         let mut lines = vec![format!("{verdict}. {shuffles} shuffles, seeds {seeds}.")];
+
         for finding in self.findings() {
             lines.push(format!("FINDING: {}: p {}", finding.name, format_p_value(finding.p)));
         }
@@ -100,6 +102,7 @@ impl Report {
         if p <= KOLMOGOROV_SMIRNOV_LIMIT {
             lines.push(format!("FINDING: the p-values are not uniformly distributed: p {}", format_p_value(p)));
         }
+
         lines.push(format!(
             "A fair shuffle fails any of the {tests} tests with a probability of {LIMIT:e}, and the Kolmogorov-Smirnov \
              test\nwith a probability of {KOLMOGOROV_SMIRNOV_LIMIT:e}.\n"
@@ -123,6 +126,7 @@ impl Report {
                 "p": outcome.p,
             })
         };
+
         let KolmogorovSmirnov { count, distance, p } = self.kolmogorov_smirnov;
         let findings: Vec<&str> = self.findings().map(|finding| finding.name.as_str()).collect();
         json!({

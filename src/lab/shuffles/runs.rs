@@ -47,6 +47,7 @@ fn count_run_lengths(counts: &mut [u64], rises: &[bool], rising: bool) {
     let mut found = 0;
     let mut length = 1;
     let mut steps = rises.iter();
+
     while let (Some(&rises), true) = (steps.next(), found < wanted) {
         if rises == rising {
             length += 1;
@@ -58,6 +59,7 @@ fn count_run_lengths(counts: &mut [u64], rises: &[bool], rising: bool) {
             steps.next();
         }
     }
+
     // Count runs that did not end within the block as having the maximum length.
     counts[MAX_LENGTH - 1] += (wanted - found) as u64;
 }
@@ -71,11 +73,13 @@ fn compute_test_results(counts: &[u64]) -> Vec<Outcome> {
         .map(|(one, next)| 1.0 / one - 1.0 / next)
         .collect();
     expected.push(1.0 / 720.0);
+
     let turns = to_float(counts[TURNS]);
     let blocks = to_float(counts[TURNS + 1]);
     let hands = to_float(counts[TURNS + 2]);
     let mean = 2.0 * (hands - 2.0 * blocks) / 3.0;
     let deviation = ((16.0 * hands - 29.0 * blocks) / 90.0).sqrt();
+
     vec![
         Outcome::normal("number of runs", (turns - mean) / deviation),
         Outcome::chi_square("lengths of rising runs", chi_square(&counts[..FALLING], &expected), 5),
