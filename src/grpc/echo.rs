@@ -95,6 +95,7 @@ pub async fn serve(
         Some(store) => {
             let house = PlayerId::new(HOUSE).ok_or_else(unimplemented_method)?;
             let (epoch, _) = store.wallet(&house).await?;
+
             // The counter becomes the start of each hand ID: a timestamp in milliseconds, followed by 16 more bits.
             // Start at the current time. Each generated ID then looks slightly newer than the previous one.
             let now = store.now().map_or_else(|| world.now(), |now| now.0);
@@ -103,6 +104,7 @@ pub async fn serve(
         }
         None => None,
     };
+
     let echo = DealerServiceServer::new(Echo { response: pb::ActResponse { hand: Some(hand) }, store: records });
     let routes = Routes::new(echo.max_decoding_message_size(MAX_REQUEST_BYTES)).prepare();
     Incoming::from(listener).serve(Transport::new(BudgetLayer::default().layer(routes)), stop).await;

@@ -169,15 +169,18 @@ pub(crate) async fn serve_calls(
         _ = futures_util::future::join(revocations.load_revocations(), dealer.load_clocks_and_play_status()) => {}
         () = &mut stop => return Ok(()),
     }
+
     let (reporter, health) = tonic_health::server::health_reporter();
     let routes = services::build_routes(&dealer, Arc::clone(&revocations), health)?;
     let stop = services::health::report_health(stop, reporter.clone(), dealer, writable);
+
     let origins = Arc::clone(&incoming.web_origins);
     let callers = Arc::clone(&incoming.callers);
     callers.publish_expiry_metrics();
     let limits = incoming.settings.allowances.map(|allowances| Arc::new(CallerLimits::new(allowances)));
     let web = !origins.is_empty();
     let json = incoming.accepts_json;
+
     let service = ServiceBuilder::new()
         .layer_fn(|inner| Probes { inner, health: reporter.clone() })
         // If only gRPC is enabled, origins are not checked: a page cannot send gRPC directly, and a proxy that
@@ -194,6 +197,7 @@ pub(crate) async fn serve_calls(
         .layer(MapResponseLayer::new(status::add_error_reason))
         .layer_fn(Decode)
         .service(routes.prepare());
+
     tokio::select! {
         () = incoming.serve(Transport::new(CatchPanic(service)), stop) => Ok(()),
         () = callers.watch_keys() => Ok(()),

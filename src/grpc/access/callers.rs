@@ -157,11 +157,13 @@ impl Callers {
             AuthMode::Disabled(caller) => return Ok((Arc::clone(caller), None)),
             AuthMode::Required(auth) => auth,
         };
+
         let credential = match (headers.contains_key(AUTHORIZATION), certificate) {
             (true, _) => Credential::Token(bearer_token(headers).ok_or(NotAuthenticated::BadHeader)?),
             (false, Some(certificate)) => Credential::Certificate(certificate),
             (false, None) => return Err(NotAuthenticated::NoCredentials),
         };
+
         // Subscribe before verifying, so that a change in between is not missed.
         let changes = auth.changes.subscribe();
         let now = auth.world.now();
@@ -170,6 +172,7 @@ impl Callers {
         if revoked.is_ok() {
             auth.record_use(&accepted, Micros(now));
         }
+
         let caller = Arc::clone(&accepted.verified.caller);
         // This is the only check of a token's expiry, because verification does not make one.
         let expires_in = match caller.expires.map(|Micros(expires)| u64::try_from(expires.saturating_sub(now))) {
@@ -178,6 +181,7 @@ impl Callers {
             Some(_) => return Err(NotAuthenticated::Token(Unverified::Expired.into())),
         };
         revoked?;
+
         Ok((caller, Some(CallPermit { expires_in, auth: Arc::clone(auth), accepted, changes })))
     }
 
@@ -267,6 +271,7 @@ impl Authenticator {
     /// Returns the caller for this token or certificate from the cache. On a cache miss, verifies the credential first.
     fn verify_with_cache(&self, credential: Credential<'_>) -> Result<Arc<ValidCredential>, NotAuthenticated> {
         const IS_FORGED: NotAuthenticated = NotAuthenticated::Token(TokenError::Unverified(Unverified::WrongSignature));
+
         let bytes = match credential {
             Credential::Token(token) => token.as_bytes(),
             Credential::Certificate(certificate) => certificate,
@@ -281,7 +286,9 @@ impl Authenticator {
             }
             Arc::clone(&state.keys)
         };
+
         let result = self.verify(credential, &keys).map(Arc::new);
+
         let mut state = self.state.lock();
         // Cache the result only if the keys did not change during verification.
         if Arc::ptr_eq(&state.keys, &keys) {
@@ -340,6 +347,7 @@ impl KeyCache {
         if read == self.last_read {
             return false;
         }
+
         let keys = match &read {
             Ok(text) => TokenKeys::parse_usable_keys(text).map_err(|error| format!("{error:#}")),
             Err(error) => Err(error.clone()),
@@ -356,6 +364,7 @@ impl KeyCache {
                 tracing::error!(path = %source, error, "the new token keys are unusable; keeping the old ones");
             }
         }
+
         self.last_read = read;
         true
     }

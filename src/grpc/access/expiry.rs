@@ -38,6 +38,7 @@ impl CredentialExpiry {
             sleep(GRACE_PERIOD).await;
             status::command_interrupted(&why)
         };
+
         let status: BoxFuture<Status> = match left {
             Some(left) => {
                 let timed = timeout(left, withdrawn);

@@ -81,6 +81,7 @@ impl<S> AccessService<S> {
             }
             return Ok(None);
         }
+
         let identity =
             self.callers.identify_caller(request.headers(), peer.and_then(|peer| peer.certificate.as_deref()));
         let (caller, permit) = identity.map_err(|why| {
@@ -91,6 +92,7 @@ impl<S> AccessService<S> {
             }
             AccessError::NotAuthenticated(why)
         })?;
+
         match allowed {
             AllowedCallers::Nobody => return Err(AccessError::NoSuchMethod),
             AllowedCallers::Roles(needed) if !needed.iter().any(|role| caller.is(*role)) => {
@@ -98,6 +100,7 @@ impl<S> AccessService<S> {
             }
             _ => {}
         }
+
         admit_to_connection(request, &caller, kind).map_err(AccessError::ConnectionLimit)?;
         request.extensions_mut().insert(caller);
         Ok(permit.map(|permit| CredentialExpiry::new(permit, kind)))
@@ -193,24 +196,30 @@ mod tests {
         let path = folder.path().join("keys.json");
         let key = SigningKey::new(&Zeroizing::new([1; 32])).expect("a key");
         std::fs::write(&path, serde_json::json!({ "keys": [key.public()] }).to_string()).expect("written");
+
         let rules = TokenRules { audience: "razz-dealer".to_owned(), issuer: None };
         let world = World::system();
         let now = Micros(world.now());
         let caller = Caller::new("lobby", vec![Role::Platform], Some(Micros(now.0 + 60_000_000))).expect("a caller");
         let token = key.issue(&caller, &rules, now).expect("a token");
+
         let callers = Arc::new(Callers::with_tokens(&path, rules, world).expect("keys"));
         let service =
             AccessLayer(callers).layer(service_fn(|_| ready(Ok::<_, Infallible>(Response::new(Body::empty())))));
+
         let wasted = async |token: &str| {
             let peer = Peer::default();
             let mut request = Request::new(Body::empty());
             *request.uri_mut() = "/razz.dealer.v1.TableService/GetTable".parse().expect("a path");
             request.headers_mut().insert(AUTHORIZATION, format!("Bearer {token}").parse().expect("a header"));
             request.extensions_mut().insert(peer.clone());
+
             let _ = service.clone().oneshot(request).await;
             peer.budget.take_wasted_bytes()
         };
+
         assert_eq!(wasted(&token).await, 0);
+
         let (signed, signature) = token.rsplit_once('.').expect("three parts");
         let other = if signature.starts_with('A') { 'B' } else { 'A' };
         let forged = format!("{other}{}", &signature[1..]);

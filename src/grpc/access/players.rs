@@ -61,6 +61,7 @@ pub(in crate::grpc) fn authorise<T: PlayerFields>(request: Request<T>) -> Result
     let caller = extensions
         .remove::<Arc<Caller>>()
         .ok_or_else(|| status::access::not_authenticated(None, "the caller was not identified".to_owned()))?;
+
     if let Some(own) = &caller.player {
         if let Some(named) = message.player()
             && !named.is_empty()
@@ -75,10 +76,12 @@ pub(in crate::grpc) fn authorise<T: PlayerFields>(request: Request<T>) -> Result
     } else if !caller.is(Role::Platform) && message.as_player().is_some_and(|named| !named.is_empty()) {
         return Err(status::access::not_allowed("PLATFORM_ONLY", "only a platform may set as_player".to_owned()));
     }
+
     if let Some(needed) = message.needed_role().filter(|role| !caller.is(*role)) {
         let message = format!("this request needs the role {}", needed.name());
         return Err(status::access::role_missing(&[needed], message));
     }
+
     let requester = Requester { caller, metadata };
     if let Some(what) = message.platform_only_action().filter(|_| requester.rights() == Rights::TableManager) {
         return Err(DealerError::PlatformOnly(what).into());

@@ -75,6 +75,7 @@ impl CredentialsInUse {
         let mut roles: Vec<_> = caller.roles.iter().map(|role| role.name()).collect();
         roles.sort_unstable();
         let key = ((caller.name.clone(), roles), lifetime.expires);
+
         if !self.0.contains_key(&key) {
             // Assume that this credential replaces the holder's earlier ones. Any that is used again is tracked again.
             self.0.retain(|(holder, expires), usage| {
@@ -85,12 +86,14 @@ impl CredentialsInUse {
                 self.0.retain(|key, _| Some(key) != latest.as_ref());
             }
         }
+
         let expires_soon = lifetime.expires_soon;
         let usage = self.0.entry(key).or_insert(Usage { expires_soon, last_use: now, next_warning: expires_soon });
         usage.last_use = now;
         if now < usage.next_warning {
             return None;
         }
+
         usage.next_warning = now + WARNING_INTERVAL;
         Some((lifetime.expires - now).div_euclid(HOUR))
     }
@@ -100,11 +103,13 @@ impl CredentialsInUse {
         let now = to_seconds(now);
         let mut by_role = BTreeMap::new();
         let mut entries = self.0.iter().peekable();
+
         while let Some(((holder, expires), usage)) = entries.next() {
             let has_newer = entries.peek().is_some_and(|((next, _), _)| next == holder);
             if now - usage.last_use > if has_newer { IN_USE_BESIDE_NEWER } else { IN_USE } {
                 continue;
             }
+
             for &role in &holder.1 {
                 let summary =
                     by_role.entry(role).or_insert(RoleCredentials { role, first_expiry: u64::MAX, expiring: 0 });
@@ -149,6 +154,7 @@ mod tests {
         let old = issue("lobby", Role::Platform, 0, 30 * DAY);
         let new = issue("lobby", Role::Platform, 25 * DAY, 55 * DAY);
         let mut in_use = CredentialsInUse::default();
+
         // Each row has a time, the token of a call at that time, its warning, and then the metrics.
         for (now, token, warning, metrics) in [
             (DAY, Some(&old), None, Some((30, 0))),

@@ -48,6 +48,7 @@ impl RevocationPoller {
         if !self.callers.requires_auth() {
             return Ok(());
         }
+
         let mut cursor = self.cursor.lock().await;
         let mut records = self.dealer.revocations(cursor.as_ref().map_or(0, |last| last.number)).await?;
         // Reload everything if the last applied record has changed or is gone. Restoring a backup or failing over can
@@ -61,6 +62,7 @@ impl RevocationPoller {
         } else if records.last() == cursor.as_ref() {
             return Ok(());
         }
+
         *cursor = records.last().cloned();
         self.callers.update_revocations(|revocations| {
             for StaffRecord { at, request, .. } in records {

@@ -60,6 +60,7 @@ impl AuditInputs {
         let uncounted = coverage.report_leaf_count.map_or(0, |counted| coverage.leaf_count - counted);
         let advice = "before you pay by them, run a full check of all tables, or `razz-dealer report rebuild`";
         let staff = "changes to the staff records of suspensions, revocations and pauses: that needs a state file";
+
         applicable_lines([
             (true, seeds),
             (coverage.report_leaf_count.is_none(), format!("{REPORTS}: {advice}")),
@@ -83,6 +84,7 @@ impl AuditInputs {
                 (true, "the log, checkpoints and decks: the service is too old for that".to_owned()),
             ]);
         };
+
         let uncovered = coverage.leaf_count - coverage.covered_leaf_count;
         let left_out = i64::try_from(checkpoints).unwrap_or(i64::MAX) - coverage.checkpoint_count;
         let unopened = summary.hand_count - coverage.opened_deck_count;
@@ -93,6 +95,7 @@ impl AuditInputs {
         };
         let why_unopened = if has_keys { "sealed with a key that was not given" } else { no_keys };
         let rewrite = "a rewrite of the records together with the log";
+
         applicable_lines([
             others,
             (!coverage.log_hashed, "the hashes of the log".to_owned()),

@@ -42,6 +42,7 @@ pub(super) fn parse_time_settings(given: &pb::TableSettings) -> Result<TimeSetti
         ),
     )
         .all()?;
+
     let clock = Clock { time_to_act_ms, time_bank_ms, reconnect_ms };
     let needs_clock = |field, millis| {
         let fits = clock.is_on() || millis == 0;
@@ -53,6 +54,7 @@ pub(super) fn parse_time_settings(given: &pb::TableSettings) -> Result<TimeSetti
         needs_clock("settings.cut_time", cut),
     )
         .all()?;
+
     Ok(TimeSettings { clock, deal_after: given.deal_after.map(|_| deal_after), spectator_delay, cut })
 }
 

@@ -21,6 +21,7 @@ pub fn event_to_proto(event: &GameEvent, known: &KnownCards) -> pb::GameEvent {
         cards: event.cards(known).into_iter().map(card).collect(),
         ..pb::GameEvent::default()
     };
+
     match &event.what {
         What::StreetDealt(street) => message.street = street.code(),
         What::AntePaid { chips: paid, all_in } => (message.chips, message.all_in) = (chips_to_i64(*paid), *all_in),

@@ -46,6 +46,7 @@ pub fn build_feed_response(
             is_auditor,
         ),
     };
+
     pb::WatchLogResponse { entries: entries.into_iter().map(entry).collect(), resume_token: encode_log_cursor(cursor) }
 }
 
@@ -85,6 +86,7 @@ pub(super) fn table_change_to_proto(
     let TableRecord { origin, event, state } = record;
     let (change_type, seat, moved) = classify_event(event);
     let occupant = seat.and_then(|seat| state.seats[seat].as_ref());
+
     let mut change = pb::TableChange {
         table_id: table.to_string(),
         seq: saturating_i32(seq.0),
@@ -98,6 +100,7 @@ pub(super) fn table_change_to_proto(
         actor,
         ..pb::TableChange::default()
     };
+
     match event {
         TableEvent::TableCreated | TableEvent::SettingsChanged(_) => {
             change.settings = Some(pb::table_settings(&state.settings));
@@ -166,6 +169,7 @@ fn unreadable_entry(subject: Option<Subject>, fault: Fault) -> pb::UnreadableEnt
     };
     let text = subject.as_ref().map_or_else(|| fault.to_string(), |subject| format!("{subject}: {fault}"));
     let entry = pb::UnreadableEntry { reason: reason.into(), text, ..pb::UnreadableEntry::default() };
+
     match subject {
         Some(Subject::Hand { table, number, hand }) => pb::UnreadableEntry {
             table_id: table.to_string(),

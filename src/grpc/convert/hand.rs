@@ -24,9 +24,11 @@ pub fn hand_to_proto(answer: &HandAnswer) -> pb::Hand {
         let table_id = answer.table.to_string();
         return pb::Hand { hand_id, table_id, hand_number: saturating_i32(view.number), ..pb::Hand::default() };
     }
+
     let (status, void_reason) = hand_status(&view.status);
     let has_cards = view.seats.iter().any(|seat| seat.down_count > 0);
     let turn = view.seats.iter().find(|seat| Some(seat.seat) == view.legal.seat);
+
     pb::Hand {
         hand_id: answer.id.to_string(),
         table_id: answer.table.to_string(),
@@ -101,6 +103,7 @@ fn build_turn_message(player: &str, wager: Chips, legal: &Legal, clock: Option<T
 fn hand_player(answer: &HandAnswer, seat: &SeatView) -> pb::HandPlayer {
     let shares = answer.view.awards.iter().flat_map(|award| &award.shares);
     let sealed = answer.sealed.as_ref().filter(|(at, _)| *at == seat.seat);
+
     pb::HandPlayer {
         seat: seat_number(seat.seat),
         player_id: seat.player.as_str().to_owned(),

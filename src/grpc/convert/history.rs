@@ -42,6 +42,7 @@ pub fn hand_summary(listed: &ListedHand) -> pb::HandSummary {
         pb::HandStatus::Voided => (0, format!("The hand was voided: {}", hand.void_reason)),
         _ => (hand.total_pot, hand.result),
     };
+
     let name_at = |seat| hand.players.iter().find(|player| player.seat == seat).map(|found| found.display_name.clone());
     let player = |result: &PlayerResult| pb::HandSummaryPlayer {
         seat: seat_number(result.seat),
@@ -51,6 +52,7 @@ pub fn hand_summary(listed: &ListedHand) -> pb::HandSummary {
         won: chips_to_i64(result.won),
         rake: chips_to_i64(result.rake),
     };
+
     pb::HandSummary {
         hand_id: hand.hand_id,
         table_id: hand.table_id,

@@ -117,10 +117,12 @@ pub fn rake_response(
             uncollected_rake: row.uncollected,
         }
     };
+
     query.seek_to_page_start(&report);
     let last = query.page_rows(&mut report.rows).last().filter(|row| row.sum.hands == 0);
     let after = last.and_then(|row| parse_table_id(&row.name).ok());
     let next = query.next_page(report.rows.len(), counted).map(|page| ReportPage { after, ..page });
+
     pb::GetRakeReportResponse {
         rows: query.page_rows(&mut report.rows).iter().map(row).collect(),
         total_rake: saturating_i64(report.total.rake),
@@ -143,6 +145,7 @@ pub fn results_response(query: &ReportQuery, named: &ResultsWithNames, counted: 
     };
     let rows = &named.results.rows;
     let total = named.results.total;
+
     pb::ListResultsResponse {
         results: rows[query.page_index_range(rows.len())].iter().map(row).collect(),
         next_page_token: encode_page_token(query.next_page(rows.len(), counted)),
@@ -173,6 +176,7 @@ pub fn sessions_response(
         rake: saturating_i64(session.played.rake),
         result: saturating_i64(session.result),
     };
+
     pb::ListSessionsResponse {
         sessions: query.page_rows(&mut sessions).iter().map(session).collect(),
         next_page_token: encode_page_token(query.next_page(sessions.len(), counted)),
@@ -193,6 +197,7 @@ pub fn pair_response(
         end_time: Some(timestamp(hand.stamp.at)),
         net_flow: saturating_i64(hand.net_flow),
     };
+
     pb::GetPairReportResponse {
         pair: Some(build_player_pair(
             players.map(PlayerId::as_str),
@@ -270,6 +275,7 @@ pub fn quick_losses_response(
         steadiness: loss.steadiness,
         hand_ids: loss.examples.iter().map(ToString::to_string).collect(),
     };
+
     pb::ListQuickLossesResponse {
         losses: query.page_rows(&mut found.losses).iter().map(row).collect(),
         next_page_token: encode_page_token(query.next_page(found.losses.len(), counted)),

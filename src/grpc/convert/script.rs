@@ -22,6 +22,7 @@ pub fn parse_script(request: &pb::ScriptHandRequest) -> Result<Script, BadReques
     if !(2..=Seat::COUNT).contains(&request.seats.len()) {
         return Err(invalid_field("seats", format!("all 2 to 8 seats that are dealt in, not {}", request.seats.len())));
     }
+
     let mut parser = ScriptParser::default();
     for (index, seat) in request.seats.iter().enumerate() {
         parser.parse_seat(&format!("seats[{index}]"), seat);
@@ -29,6 +30,7 @@ pub fn parse_script(request: &pb::ScriptHandRequest) -> Result<Script, BadReques
     let common = Some(&request.common_card).filter(|text| !text.is_empty());
     let common = common.and_then(|text| parser.parse_card("common_card".to_owned(), text));
     let hands = parser.finish()?;
+
     let round = |round| hands.values().filter_map(move |cards: &Vec<_>| cards.get::<usize>(round).copied());
     let mut top: Vec<Option<Card>> = (0..MAX_CARDS).flat_map(round).collect();
     if let Some(card) = common {
@@ -39,6 +41,7 @@ pub fn parse_script(request: &pb::ScriptHandRequest) -> Result<Script, BadReques
         }
         top.push(common);
     }
+
     let deck = Deck::starting_with(&top).ok_or_else(|| {
         let advice = "if the deck runs short on seventh street, list six cards for each seat, and set common_card";
         invalid_field("seats", format!("at most 52 cards, not {}: {advice}", top.len()))
@@ -77,6 +80,7 @@ impl ScriptParser {
         if text == "??" {
             return None;
         }
+
         let Ok(card) = text.parse() else {
             let quoted: String = text.chars().take(MAX_QUOTED).collect();
             let more = if quoted == text { "" } else { "..." };
@@ -84,6 +88,7 @@ impl ScriptParser {
             self.errors.push((field, format!("{expected}, not {quoted:?}{more}")));
             return None;
         };
+
         if let Some(first) = self.fields.get(&card) {
             self.errors.push((field, format!("each card once, but {card} is also in {first}")));
             return None;

@@ -27,6 +27,7 @@ pub fn parse_settings(given: Option<&pb::TableSettings>) -> Result<TableSettings
     // If the preset is invalid, continue with a preset that has default stakes, so that the other fields are still
     // validated.
     let fallback = preset.clone().unwrap_or(Preset::FullTilt);
+
     let read = (
         (parse_table_name(&given.display_name), given.guests.as_ref().map(parse_guests).transpose()).all(),
         parse_seat_count(given.seat_count, given.cut_time.is_some_and(|time| time != prost_types::Duration::default())),
@@ -48,12 +49,14 @@ pub fn parse_settings(given: Option<&pb::TableSettings>) -> Result<TableSettings
         parse_rules(given.rules.as_ref().unwrap_or(&pb::HouseRules::default()), fallback, given.tournament.is_some()),
         parse_currency("settings.currency", &given.currency),
     );
+
     let (names, seat_count, (min, max), limits, settle_after_ms, times, game, rake, _, rules, currency) = read.all()?;
     let (display_name, guests) = names;
     let (return_window_ms, sit_out_limit_ms) = limits;
     let (stakes, tournament) = game;
     let TimeSettings { clock, deal_after: deal_after_ms, spectator_delay: spectator_delay_ms, cut: cut_time_ms } =
         times;
+
     let min_buy_in = min.max(Chips::ONE);
     let max_buy_in = Some(max).filter(|max| !max.is_zero());
     if max_buy_in.is_some_and(|max| max < min_buy_in) {
@@ -62,6 +65,7 @@ pub fn parse_settings(given: Option<&pb::TableSettings>) -> Result<TableSettings
             format!("at least min_buy_in, {min_buy_in}, or no value for no limit"),
         ));
     }
+
     let rules = HouseRules { rake, ..rules };
     let open_decks = given.open_decks;
     Ok(TableSettings {
@@ -107,6 +111,7 @@ fn parse_guests(given: &pb::Guests) -> Result<Arc<[PlayerId]>, BadRequest> {
         if id == HOUSE {
             return Err(invalid_field(&field, "a player; \"house\" is the wallet of the house"));
         }
+
         if !guests.contains(&guest) {
             guests.push(guest);
         }
@@ -152,6 +157,7 @@ pub(super) fn parse_stakes(path: &str, given: Option<&pb::Stakes>, preset: Prese
     let given = given.ok_or_else(|| invalid_field(path, "stakes with at least small_bet"))?;
     let [small_bet_path, ante_path, bring_in_path] =
         &["small_bet", "ante", "bring_in"].map(|field| format!("{path}.{field}"));
+
     // Some presets have no default for the ante or the bring-in, so the request must specify the amount.
     let required = |field: &str, is_missing: bool, chips| {
         if is_missing {
@@ -160,6 +166,7 @@ pub(super) fn parse_stakes(path: &str, given: Option<&pb::Stakes>, preset: Prese
             chips
         }
     };
+
     let (small_bet, ante, bring_in) = (
         parse_chips(small_bet_path, given.small_bet, 2),
         required(
@@ -174,6 +181,7 @@ pub(super) fn parse_stakes(path: &str, given: Option<&pb::Stakes>, preset: Prese
         ),
     )
         .all()?;
+
     Stakes::with_shares(Some(preset), ante, bring_in, small_bet).map_err(|error| {
         let (field, min) = match error {
             StakesError::SmallBet(_) => {
@@ -202,12 +210,14 @@ fn parse_rake(given: Option<&pb::Rake>) -> Result<Option<Rake>, BadRequest> {
     if (given.amount, given.step) == (0, 0) {
         return Err(invalid_field("settings.rake", expected));
     }
+
     let (amount, step, caps) = (
         parse_chips("settings.rake.amount", given.amount, 1),
         parse_chips("settings.rake.step", given.step, 1),
         parse_rake_caps(&given.caps),
     )
         .all()?;
+
     let rake = Rake::new(amount, step, caps, given.none_on_third_street);
     rake.map(Some).map_err(|_| invalid_field("settings.rake.amount", format!("from 1 to the step, {step}")))
 }
@@ -252,6 +262,7 @@ fn parse_rules(given: &pb::HouseRules, preset: Preset, is_tournament: bool) -> R
         parse_max_raises(given.max_raises, defaults.max_raises),
     )
         .all()?;
+
     Ok(HouseRules {
         preset,
         suit_order,

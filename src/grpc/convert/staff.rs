@@ -80,6 +80,7 @@ pub fn staff_record_to_proto(StaffRecord { number, at, request, effective_kind }
         StaffKind::Stop => Kind::PlayStopped,
         StaffKind::Reopen => Kind::PlayResumed,
     };
+
     pb::StaffRecord {
         number,
         kind: kind.into(),

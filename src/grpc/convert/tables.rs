@@ -52,6 +52,7 @@ pub fn table_to_proto(answer: &TableAnswer, play_stopped: bool) -> pb::Table {
         cut_pledge: answer.pledges[seat].as_ref().map(|pledge| pledge.bytes().to_vec()).unwrap_or_default(),
     };
     let players = state.seats.iter().filter_map(|(seat, occupant)| Some(player(seat, occupant.as_ref()?)));
+
     pb::Table {
         table_id: answer.id.to_string(),
         status: table_status(state).into(),

@@ -47,6 +47,7 @@ fn check_tournament_settings(given: &pb::TableSettings) -> Result<(), BadRequest
         ("sit_out_limit", is_set(given.sit_out_limit), must_be_unset),
         ("self_service", given.self_service, super::expected::TOURNAMENT_SELF_SERVICE),
     ];
+
     let failed = checks.into_iter().filter(|(_, is_wrong, _)| *is_wrong);
     let fields: Vec<_> =
         failed.map(|(field, _, expected)| (format!("settings.{field}"), expected.to_owned())).collect();

@@ -19,12 +19,14 @@ pub fn parse_update(request: &pb::UpdateTableRequest) -> Result<SettingsUpdate, 
     if paths.is_empty() {
         return Err(invalid_field("update_mask", "at least one setting, such as \"rake\" or \"rules.max_raises\""));
     }
+
     let mut new = request.settings.clone().unwrap_or_default();
     if let Some(tournament) = &mut new.tournament {
         // Ignore these read-only fields, so that they cannot make a retry look like a different request.
         (tournament.pause_time, tournament.paused_for) = (None, None);
     }
     check_paths(&paths)?;
+
     // The request hash covers only the fields in the mask.
     let mut masked = pb::TableSettings::default();
     for path in &paths {
@@ -40,6 +42,7 @@ pub fn parse_update(request: &pb::UpdateTableRequest) -> Result<SettingsUpdate, 
         for path in &paths {
             replace_setting(&mut after, &new, path);
         }
+
         if after.currency != current.currency.as_str() {
             return Err(invalid_field("settings.currency", "the table's current currency, which cannot be changed"));
         }
@@ -47,6 +50,7 @@ pub fn parse_update(request: &pb::UpdateTableRequest) -> Result<SettingsUpdate, 
             let expected = "the same kind of table: a cash table never becomes a tournament table, nor the reverse";
             return Err(invalid_field("settings.tournament", expected));
         }
+
         if current.tournament.is_some() {
             if paths.iter().any(|path| path.split('.').next() == Some("stakes")) {
                 return Err(stakes_not_allowed_error());
@@ -57,6 +61,7 @@ pub fn parse_update(request: &pb::UpdateTableRequest) -> Result<SettingsUpdate, 
                 preserve_heads_up_cap(after.rules.as_mut(), &current.hand.rules);
             }
         }
+
         let after = parse_settings(Some(&after))?;
         if current.changes_locked_start_time(&after) {
             let expected = "the current start time, which is fixed once a pause or an outage has stopped the clock";
@@ -246,6 +251,7 @@ mod tests {
         let mut pending: Vec<_> =
             SETTINGS_DESCRIPTOR.as_ref().expect("a descriptor").fields().map(|field| vec![field]).collect();
         let mut excluded = Vec::new();
+
         while let Some(fields) = pending.pop() {
             let path = fields.iter().map(FieldDescriptor::name).collect::<Vec<_>>().join(".");
             let last = &fields[fields.len() - 1];
@@ -254,6 +260,7 @@ mod tests {
             {
                 pending.extend(nested.fields().map(|field| [&fields[..], &[field]].concat()));
             }
+
             let new: pb::TableSettings = set_only(&fields).transcode_to().expect("settings");
             let mut current = pb::TableSettings::default();
             if replace_setting(&mut current, &new, &path) {
@@ -265,6 +272,7 @@ mod tests {
                 excluded.push(path);
             }
         }
+
         assert_eq!(excluded.len(), NOT_SETTINGS.len(), "{excluded:?}");
     }
 

@@ -78,6 +78,7 @@ pub fn parse_transfer_page(request: &pb::ListTransfersRequest) -> Result<Transfe
     if !request.request_id.is_empty() {
         return parse_payment_lookup(request);
     }
+
     let query = parse_transfer_query(request);
     let currency = parse_currencies("", &request.currency, request.all_currencies);
     if request.all_currencies
@@ -89,6 +90,7 @@ pub fn parse_transfer_page(request: &pb::ListTransfersRequest) -> Result<Transfe
             after,
         });
     }
+
     let (query, currency, after) = (query, currency, decode_transfer_token(&request.page_token)).all()?;
     Ok(TransferPageQuery::InCurrency {
         query,
@@ -104,6 +106,7 @@ fn parse_payment_lookup(request: &pb::ListTransfersRequest) -> Result<TransferPa
     let bound = |field, time: Option<_>, kind: fn(Micros) -> Bound<Micros>| {
         time.map_or(Ok(Bound::Unbounded), |time| parse_timestamp(field, &time).map(kind))
     };
+
     let (player, currency, id, from, until, ..) = (
         parse_player_id("player_id", &request.player_id),
         parse_currency("currency", &request.currency),
@@ -115,6 +118,7 @@ fn parse_payment_lookup(request: &pb::ListTransfersRequest) -> Result<TransferPa
         unset("page_token", !request.page_token.is_empty(), "the list has at most one transfer"),
     )
         .all()?;
+
     Ok(TransferPageQuery::Payment { wallet: player.wallet_key(&currency), id, period: (from, until) })
 }
 

@@ -81,6 +81,7 @@ async fn decode_request(request: Request<Body>) -> Result<Request<Body>, Status>
         room: MAX_REQUEST_BYTES,
         budget: head.extensions.get::<Peer>().map(|peer| Arc::clone(&peer.budget)).unwrap_or_default(),
     };
+
     let body = if let Some(Format::Unary(_) | Format::Events) = format {
         Body::new(Full::new(decoder.decode_message(&read_to_end(body).await?, decoder.is_gzip)?))
     } else {
@@ -126,6 +127,7 @@ async fn read_frame(body: &mut Body, buffer: &mut BytesMut) -> Result<Option<(bo
                 return Ok(Some((flags == 1, buffer.split_to(length))));
             }
         }
+
         match body.frame().await {
             Some(frame) => buffer.extend_from_slice(&frame?.into_data().unwrap_or_default()),
             None if buffer.is_empty() => return Ok(None),

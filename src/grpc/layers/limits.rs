@@ -143,6 +143,7 @@ impl Usage {
         if in_progress.load(Ordering::Relaxed) >= limit {
             return Err(LimitExceeded { what, limit, retry_after: RETRY_AFTER });
         }
+
         if allowance.rate > 0 {
             let spent_until = self.spent_until.load(Ordering::Relaxed).max(now) + 1_000_000 / u64::from(allowance.rate);
             let too_early = (spent_until - now).saturating_sub(to_micros(BURST));
@@ -152,6 +153,7 @@ impl Usage {
             }
             self.spent_until.store(spent_until, Ordering::Relaxed);
         }
+
         in_progress.fetch_add(1, Ordering::Relaxed);
         Ok(CallGuard { usage: Arc::clone(self), is_stream })
     }
@@ -179,12 +181,14 @@ impl CallerLimits {
         let Allowances { player, platform, lists } = &self.allowances;
         // A player never needs more than one list call at a time.
         let (allowance, lists) = if owner.is_player() { (player, 1) } else { (platform, *lists) };
+
         let now = to_micros(self.clock.elapsed());
         let mut usages = self.usages.lock();
         if usages.by_caller.len() >= usages.next_sweep {
             usages.by_caller.retain(|_, usage| !usage.is_idle(now));
             usages.next_sweep = 2 * usages.by_caller.len() + 1_000;
         }
+
         let usage = usages.by_caller.entry(owner).or_insert_with(|| Arc::new(Usage::new(lists)));
         usage.try_begin_call(allowance, now, is_stream)
     }
@@ -224,18 +228,22 @@ mod tests {
         let home = |last: u16| Some(IpAddr::from([0x2001, 0xdb8, 0, 7, 0, 0, 0, last]));
         let other = Some(IpAddr::from(Ipv4Addr::LOCALHOST));
         let rows = [(Some(&ann), None, 2), (Some(&bob), None, 2), (Some(&platform), None, 3), (None, other, 3)];
+
         for (caller, address, most) in rows {
             let mut open: Vec<_> = (0..most).map(|_| callers.try_begin_call(caller, address, false).ok()).collect();
             assert!(open.iter().all(Option::is_some), "{caller:?}");
             let exceeded = callers.try_begin_call(caller, address, false).err().expect("one too many");
             assert_eq!((exceeded.what, exceeded.limit), ("concurrent calls", most));
+
             let stream = callers.try_begin_call(caller, address, true);
             assert!(stream.is_ok(), "streams are counted separately");
             assert!(callers.try_begin_call(caller, address, true).is_err());
+
             drop((open.pop(), stream));
             assert!(callers.try_begin_call(caller, address, false).is_ok(), "a call that has ended makes room");
             assert!(callers.try_begin_call(caller, address, true).is_ok());
         }
+
         // IPv6 addresses in the same /64 count as one caller, because one household has many of them.
         let all: Vec<_> = (0..4).map(|last| callers.try_begin_call(None, home(last), false).ok()).collect();
         assert_eq!(all.iter().flatten().count(), 3);

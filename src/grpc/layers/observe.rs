@@ -137,6 +137,7 @@ impl<B: Body> Body for ObservedBody<B> {
             None => this.inner.poll_frame(context),
         };
         let frame = ready!(polled);
+
         match &frame {
             Some(Ok(frame)) => {
                 if let Some(status) = frame.trailers_ref().and_then(grpc_status) {

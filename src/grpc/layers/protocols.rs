@@ -59,6 +59,7 @@ impl Protocols {
         let is_grpc =
             media_type.get(..connect::GRPC.len()).is_some_and(|text| text.eq_ignore_ascii_case(connect::GRPC));
         let is_post = request.method() == Method::POST;
+
         if self.web && is_grpc_web(media_type) {
             return if is_post { Route::GrpcWeb } else { Route::Rejected(StatusCode::METHOD_NOT_ALLOWED, NOT_A_POST) };
         } else if is_grpc && request.version() == Version::HTTP_2 {
@@ -70,6 +71,7 @@ impl Protocols {
         } else if !is_post {
             return Route::Rejected(StatusCode::METHOD_NOT_ALLOWED, NOT_A_POST);
         }
+
         let method = methods::lookup_method(request.uri().path());
         match (Format::from_media_type(media_type.trim()), method.kind.is_stream()) {
             (Some(Format::Unary(_)), _) if method.kind == Kind::Reflection => unsupported(IS_BIDIRECTIONAL),

@@ -131,6 +131,7 @@ impl Transport {
                 response.map(|body| readers.track(body))
             })
         });
+
         let reach_max_age = async {
             let Some(age) = max_age else { return pending().await };
             sleep(age).await;
@@ -164,6 +165,7 @@ impl Transport {
             {
                 break 'served ended;
             }
+
             serving.as_mut().graceful_shutdown();
             let Ok(ended) = timeout(DRAIN_TIMEOUT, serving).await else { return };
             ended

@@ -65,10 +65,12 @@ pub(in crate::grpc) async fn serve(
         () = acceptor.run(&listener) => {}
         () = shared.reload_tls() => {}
     }
+
     // Accept the connections that the OS has queued, because those clients may already have sent calls.
     while let Some(Ok((socket, address))) = listener.accept().now_or_never() {
         acceptor.accept(socket, address.ip());
     }
+
     // Close the listener, so that the OS refuses new connections and clients can try another dealer immediately.
     drop(listener);
     drop(stopping);
@@ -106,6 +108,7 @@ impl ListenerState {
         // acknowledges the others. An error can be ignored: it means that the connection is lost, so the next read
         // fails.
         let _ = socket.set_nodelay(true);
+
         let mut end = pin!(end);
         let (socket, certificate): (Socket, _) = match &self.tls {
             None => (Box::new(socket), None),
@@ -117,6 +120,7 @@ impl ListenerState {
                 () = &mut end => return,
             },
         };
+
         let budget = Arc::new(Budget::new(Arc::clone(&self.total_unread)));
         let connection = Connection::new(socket, Arc::clone(&budget), Arc::clone(&self.closed));
         let peer = Peer { budget, certificate, address: Some(address), ticket: Some(ticket), ..Peer::default() };
@@ -159,6 +163,7 @@ impl Acceptor {
         let mut log_timer = interval(LOG_INTERVAL);
         let mut every_second = interval(Duration::from_secs(1));
         every_second.set_missed_tick_behavior(MissedTickBehavior::Delay);
+
         loop {
             let accepted = tokio::select! {
                 accepted = listener.accept() => accepted,
@@ -172,6 +177,7 @@ impl Acceptor {
                     continue;
                 }
             };
+
             match accepted {
                 Ok((socket, address)) => {
                     self.wait_for_spare_slot(address.ip()).await;
@@ -210,6 +216,7 @@ impl Acceptor {
         let shared = Arc::clone(&self.shared);
         let mut stopped = self.stopped.clone();
         let age = self.next_max_age();
+
         self.connections.spawn(async move {
             let end = async {
                 tokio::select! {
@@ -248,11 +255,13 @@ impl Acceptor {
             count_closed(fault, count);
             tracing::warn!(count, limit, "connections over {which}");
         }
+
         let closed = &self.shared.closed;
         if let Some((error, count)) = closed.no_tls.take_failures() {
             count_closed(Fault::Tls, count);
             tracing::warn!(error = error.to_string(), count, "connections were closed: the TLS handshake failed");
         }
+
         let faults = [
             (Fault::Protocol, &closed.no_preface, "speak HTTP/2"),
             (Fault::NotReading, &closed.not_reading, "read their responses"),
@@ -264,10 +273,12 @@ impl Acceptor {
                 tracing::warn!(count, "connections were closed: their clients did not {what}");
             }
         }
+
         let count = closed.reset_calls.swap(0, Ordering::Relaxed);
         if count > 0 {
             tracing::warn!(count, "calls were cancelled: their clients did not read their responses");
         }
+
         if let Some((error, count)) = self.failed.take_failures() {
             tracing::error!(%error, count, "connections could not be accepted");
         }

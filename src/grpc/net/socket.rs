@@ -222,11 +222,13 @@ impl AsyncRead for Connection {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         self.check_client_not_stalled(cx)?;
         ready!(self.limit.poll_pause(cx));
+
         let before = buffer.filled().len();
         let read = Pin::new(&mut self.stream).poll_read(cx, buffer);
         if read.is_ready() {
             self.is_silent.store(false, Ordering::Relaxed);
         }
+
         let bytes = buffer.filled().len() - before;
         if self.missing_preface > 0 {
             self.match_preface(&buffer.filled()[before..]);
@@ -267,6 +269,7 @@ impl AsyncWrite for Connection {
             ready!(Pin::new(&mut self.stream).poll_shutdown(cx))?;
             (self.is_shut_down, self.seconds) = (true, 0);
         }
+
         // Poll the timer before reading. A client that keeps sending would exhaust Tokio's cooperative task budget, and
         // the timer would then never fire.
         while self.every_second.poll_tick(cx).is_ready() {
@@ -275,6 +278,7 @@ impl AsyncWrite for Connection {
                 return Poll::Ready(Ok(()));
             }
         }
+
         let mut ignored = [0; 16 * 1024];
         loop {
             let mut buffer = ReadBuf::new(&mut ignored);

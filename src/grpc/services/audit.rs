@@ -43,6 +43,7 @@ impl AuditService for AuditApi {
             convert::decode_opening_token(&request),
         )
             .all()?;
+
         let request = &request;
         build_size_limited_page(size, |size| async move {
             Ok(convert::deck_openings_response(request, self.0.deck_openings(filter, before, size).await?))
@@ -76,6 +77,7 @@ impl AuditService for AuditApi {
             convert::decode_change_token(&request.page_token),
         )
             .all()?;
+
         let is_auditor = requester.caller.is(Role::Auditor);
         build_size_limited_page(size, |size| async move {
             Ok(convert::table_changes_response(table, &self.0.table_changes(table, from, size).await?, is_auditor))

@@ -74,6 +74,7 @@ impl FairnessService for FairnessApi {
                 .transpose(),
         )
             .all()?;
+
         let (table, hand) = self.0.locate(id).await?;
         let context = RequestContext { hand: Some(id), ..context };
         // A rejection reveals how far the hand has progressed, so pass the caller as the viewer to make

@@ -50,10 +50,12 @@ pub(in crate::grpc) async fn report_health(
     if dealer.is_sandbox() {
         reporter.set_service_status(pb::sandbox_service_server::SERVICE_NAME, ServingStatus::Serving).await;
     }
+
     tokio::select! {
         () = stop => {}
         () = monitor_database(&reporter, &dealer, writable.as_deref()) => {}
     }
+
     reporter.set_service_status(PROCESS, ServingStatus::NotServing).await;
     set_readiness(&reporter, ServingStatus::NotServing).await;
 }
@@ -69,6 +71,7 @@ async fn set_readiness(reporter: &HealthReporter, status: ServingStatus) {
 async fn monitor_database(reporter: &HealthReporter, dealer: &Dealer, writable: Option<&dyn Writable>) {
     let mut failures = 0_u32;
     let mut logged = None;
+
     loop {
         sleep(INTERVAL).await;
         let Err((problem, error)) = check_database(dealer, writable).await else {
@@ -79,6 +82,7 @@ async fn monitor_database(reporter: &HealthReporter, dealer: &Dealer, writable: 
             failures = 0;
             continue;
         };
+
         failures = failures.saturating_add(1);
         if failures >= FAILURE_THRESHOLD && logged.replace(problem) != Some(problem) {
             set_readiness(reporter, ServingStatus::NotServing).await;

@@ -27,6 +27,7 @@ impl HistoryService for HistoryApi {
             convert::parse_page_size(request.page_size),
         )
             .all()?;
+
         let query = &query;
         let sees_actors = requester.can_see_actors();
         build_size_limited_page(size, |size| async move {
@@ -52,10 +53,12 @@ impl HistoryService for HistoryApi {
         let (requester, request) = access::authorise(request)?;
         let (hand, viewer) =
             (convert::parse_hand_id(&request.hand_id), convert::parse_viewer(&request.as_player)).all()?;
+
         if requester.can_see_actors() && request.as_player.is_empty() {
             let (history, actors) = self.0.history_with_actors(hand).await?;
             return Ok(Response::new(convert::history_with_actors(&history, &actors)));
         }
+
         let history = self.0.hand_history(hand, &viewer).await;
         if let Some(player) = &requester.caller.player {
             let is_own = match &history {

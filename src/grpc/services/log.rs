@@ -54,10 +54,12 @@ async fn get_evidence(
         request.open_deck.map(|options| parse_deck_request(&requester, &options)).transpose(),
     )
         .all()?;
+
     let evidence = match deck {
         None => dealer.evidence(hand, &viewer).await,
         Some(deck) => Box::pin(dealer.evidence_with_deck(hand, &viewer, deck)).await,
     };
+
     match evidence {
         // Treat an unknown hand like another player's hand, so that the error does not reveal whether it exists.
         Err(DealerError::HandUnknown(_) | DealerError::NotInHand) if requester.caller.player.is_some() => {

@@ -61,6 +61,7 @@ pub(super) fn build_routes(
             builder
         }
     };
+
     let shared = || Arc::clone(dealer);
     let staff = staff::StaffApi { dealer: shared(), revocations };
     let mut routes = Routes::new(health.max_decoding_message_size(LIMIT));
@@ -68,6 +69,7 @@ pub(super) fn build_routes(
         routes = routes
             .add_service(SandboxServiceServer::new(sandbox::SandboxApi(shared())).max_decoding_message_size(LIMIT));
     }
+
     Ok(routes
         .add_service(reflection().build_v1()?.max_decoding_message_size(LIMIT))
         .add_service(reflection().build_v1alpha()?.max_decoding_message_size(LIMIT))

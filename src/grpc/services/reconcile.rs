@@ -43,6 +43,7 @@ pub(in crate::grpc) fn start_reconciliation(
     let keys = request.check_decks.then(|| dealer.sealing_keys().clone());
     let salt = World::system().random().map_err(|_| DealerError::NoEntropy)?;
     let scope = Scope { only, checkpoints, keys, salt, shares_store: true };
+
     let permit = dealer.begin_reconciliation()?;
     let (sender, receiver) = mpsc::channel(QUEUE_CAPACITY);
     tokio::spawn(async move {
@@ -62,12 +63,14 @@ async fn stream_audit(dealer: &Dealer, scope: &Scope, sender: &mpsc::Sender<Reco
         let _ = sender.try_send(Ok(convert::progress_response(&progress)));
     };
     let (report, result) = audit::check(dealer.store(), scope, &mut on_progress).await;
+
     let progress = convert::progress_response(&report.records.progress);
     let totals = convert::currency_totals(&report);
     let mut totals = totals
         .chunks(TOTALS_PER_MESSAGE)
         .map(|chunk| pb::ReconcileResponse { currency_totals: chunk.to_vec(), ..progress.clone() });
     let mut warnings = report.warnings.chunks(WARNINGS_PER_MESSAGE).map(<[String]>::to_vec);
+
     let summary = convert::audit_summary(&report);
     let inputs = AuditInputs {
         is_one_table: scope.only.is_some(),
@@ -91,11 +94,13 @@ async fn stream_audit(dealer: &Dealer, scope: &Scope, sender: &mpsc::Sender<Reco
             ..totals.next_back().unwrap_or_else(|| progress.clone())
         }),
     };
+
     let findings = convert::audit_findings(&report);
     let findings = findings
         .chunks(FINDINGS_PER_MESSAGE)
         .map(|chunk| pb::ReconcileResponse { findings: chunk.to_vec(), ..progress.clone() });
     let warnings = warnings.map(|warnings| pb::ReconcileResponse { warnings, ..progress.clone() });
+
     for message in findings.chain(warnings).chain(totals).collect::<Vec<_>>() {
         if sender.send(Ok(message)).await.is_err() {
             return;

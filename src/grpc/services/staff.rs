@@ -34,6 +34,7 @@ impl StaffApi {
             staff::parse_case_id(case_id),
         )
             .all()?;
+
         let dealer = Arc::clone(&self.dealer);
         let request = context.staff_request(kind, player.as_str(), &reason, case_id);
         let (record, open) =
@@ -185,6 +186,7 @@ impl StaffService for StaffApi {
             staff::decode_page_token(&request.page_token),
         )
             .all()?;
+
         let subject = &*subject;
         build_size_limited_page(size, |size| async move {
             let records = self.dealer.staff_records(subject, before, size).await?;

@@ -77,6 +77,7 @@ impl TableService for TableApi {
             convert::parse_settings(request.settings.as_ref()),
         )
             .all()?;
+
         let dealer = Arc::clone(&self.0);
         let hashed = convert::settings_for_request_hash(&request, &settings);
         let table =
@@ -104,6 +105,7 @@ impl TableService for TableApi {
             convert::parse_page_size(request.page_size),
         )
             .all()?;
+
         let filter = &filter;
         let now = self.0.time();
         build_size_limited_page(size, |size| async move {
@@ -148,8 +150,10 @@ impl TableService for TableApi {
         let (requester, request) = access::authorise(request)?;
         let (context, table) =
             (requester.build_request_context(&request.request_id), convert::parse_table_id(&request.table_id)).all()?;
+
         let command = if request.after_hand { TableCommand::CloseAfterHand } else { TableCommand::Close };
         let closed = self.run_command(table, command, context).await;
+
         if let Err(DealerError::Rejected { why: Rejection::HandOpen { hand: number }, hand, .. }) = closed
             && self
                 .0
@@ -159,6 +163,7 @@ impl TableService for TableApi {
         {
             return Err(rejection::cannot_close_mid_hand(number, hand));
         }
+
         let closed = closed?;
         Ok(Response::new(pb::CloseTableResponse { table: Some(self.table_to_proto(&closed.table)) }))
     }
@@ -172,6 +177,7 @@ impl TableService for TableApi {
             convert::parse_display_name(&request.display_name),
         )
             .all()?;
+
         let command = match name {
             name if request.sitting_out => {
                 TableCommand::TakeSeatSittingOut { seat, player: player.clone(), chips, name }
@@ -180,6 +186,7 @@ impl TableService for TableApi {
             None => TableCommand::TakeSeat { seat, player: player.clone(), chips },
         };
         let taken = self.run_command(table, command, context).await?;
+
         let seat = match taken.event {
             Some(TableEvent::SeatTaken { seat, .. }) => i32::from(seat.number()),
             _ => 0,
@@ -210,6 +217,7 @@ impl TableService for TableApi {
         let (requester, request) = access::authorise(request)?;
         let (context, table, player) =
             parse_seat_request(&request.request_id, &requester, &request.table_id, &request.player_id)?;
+
         let command = if request.play_on {
             TableCommand::LeaveAfterPlay { player: player.clone() }
         } else {
@@ -217,6 +225,7 @@ impl TableService for TableApi {
         };
         let left =
             self.run_command_with_rights(requester.rights(), table, TableRequest::Table(command), context).await?;
+
         let amount = match left.event {
             Some(TableEvent::SeatLeft { chips, .. }) => chips.units(),
             _ => 0,

@@ -52,6 +52,7 @@ impl WalletApi {
                 return Ok((Vec::from_iter(found.filter(|found| period.contains(&found.stored.stored_at))), None));
             }
         };
+
         // When filtering by table, use the table's currency. If the request specifies a different currency, no
         // transfers match.
         if let TransfersOf::Table(table) | TransfersOf::Wallet { table: Some(table), .. } = query.of {
@@ -65,6 +66,7 @@ impl WalletApi {
         if let TransfersOf::Wallet { player, .. } = &mut query.of {
             *player = player.wallet_key(&currency);
         }
+
         let page = self.0.transfers(&query, after, size).await?;
         Ok((page.transfers, page.next.map(convert::encode_transfer_token)))
     }
@@ -122,6 +124,7 @@ impl WalletService for WalletApi {
         let (list, size) =
             (convert::parse_transfer_page(&request), convert::parse_page_size(request.page_size)).all()?;
         let (mut stored, mut next) = self.read_transfer_page(list, size).await?;
+
         // A client must never miss a transfer without noticing. So end the page before a damaged transfer, and fail the
         // request for the next page.
         let mut transfers = convert_in_chunks(&stored, convert::transfer_to_proto).await;
@@ -131,6 +134,7 @@ impl WalletService for WalletApi {
             (stored, next) = self.read_transfer_page(convert::parse_transfer_page(&request)?, at.max(1)).await?;
             transfers = convert_in_chunks(&stored, convert::transfer_to_proto).await;
         }
+
         let next_page_token = tokens.issue(next.unwrap_or_default());
         let mut transfers: Vec<pb::Transfer> = match (transfers.into_iter().collect(), stored.first()) {
             (Err(DealerError::Corrupt(why)), Some(first)) => {
@@ -138,6 +142,7 @@ impl WalletService for WalletApi {
             }
             (transfers, _) => transfers?,
         };
+
         if requester.can_see_actors() {
             let actors = self.0.attribute_transfers(&stored).await?;
             for (transfer, actor) in transfers.iter_mut().zip(&actors) {
@@ -154,9 +159,11 @@ impl WalletService for WalletApi {
         let (requester, request) = access::authorise(request)?;
         let (context, table) =
             (requester.build_request_context(&request.request_id), convert::parse_table_id(&request.table_id)).all()?;
+
         let dealer = Arc::clone(&self.0);
         let collected =
             to_the_end(async move { dealer.change_table(table, TableCommand::CollectRake, &context).await }).await?;
+
         let amount = match collected.event {
             Some(TableEvent::RakeCollected { chips }) => chips.units(),
             _ => 0,

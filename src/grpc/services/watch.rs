@@ -129,6 +129,7 @@ async fn watch_table(dealer: Arc<Dealer>, request: Request<pb::WatchTableRequest
         Presence::new(dealer, table, player, move || peer.is_closed_by_dealer())
             .with_token_expiry(requester.caller.expires)
     });
+
     Ok(Box::pin(try_unfold((watch, presence, slot), |(mut watch, mut presence, slot)| async move {
         let update = watch.next().await?;
         if let Some(presence) = &mut presence {

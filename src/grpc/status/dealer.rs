@@ -22,6 +22,7 @@ impl From<DealerError> for Status {
             // Log server errors once, here. Rejected requests are not server errors.
             tracing::error!(reason = parts.reason.as_str_name(), "{error}");
         }
+
         let message = match &error {
             // Hide the details from the caller. The operator finds them in the log.
             DealerError::Broken(_) => INTERNAL_ERROR_MESSAGE.to_owned(),

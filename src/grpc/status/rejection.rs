@@ -16,6 +16,7 @@ pub(super) fn rejection_parts(why: &Rejection, hand: Option<HandId>) -> StatusPa
         None => parts,
     };
     let refused = StatusParts::failed_precondition;
+
     match why {
         Rejection::TableClosed => refused(ErrorReason::TableClosed),
         Rejection::SeatTaken { .. } => refused(ErrorReason::SeatTaken),

@@ -82,12 +82,15 @@ where
         let kind = methods::lookup_method(request.uri().path()).kind;
         let counted = self.count_call(&request, &peer, kind);
         let slot = request.extensions_mut().remove::<Arc<StreamSlot>>();
+
         // Use the service on which `poll_ready` was called, and leave the clone in its place.
         let clone = self.inner.clone();
         let mut inner = mem::replace(&mut self.inner, clone);
+
         let Peer { budget, closing, ticket, .. } = peer;
         let time = deadline::parse_timeout(request.headers());
         let call = CancelGuard::new(&budget);
+
         let respond = async move {
             let counted = match counted {
                 Ok(counted) => counted,
@@ -95,6 +98,7 @@ where
                     return Ok(status::rate_limited(what, limit, retry_after).into_http());
                 }
             };
+
             let permit = budget.begin_call(kind).await;
             let final_status = move |()| {
                 // A health stream has already reported the shutdown in a message, so it ends with `OK`.
@@ -105,6 +109,7 @@ where
                 }
             };
             let end = kind.is_endless().then(|| Box::pin(closing.wait().map(final_status)) as BoxFuture<Status>);
+
             let response = async {
                 // A reflection call may keep its request stream open, so `REQUEST_TIMEOUT` does not apply. The size
                 // limit applies to the total of its messages.
@@ -122,10 +127,12 @@ where
                 }
                 Ok((run_call(kind, inner.call(Request::from_parts(head, body))).await?, Reservation::default()))
             };
+
             let (response, reserved) = match response.await {
                 Ok(response) => response,
                 Err(status) => return Ok(status::add_error_reason(status.into_http())),
             };
+
             // A list has reserved its memory by now. If it kept its permits, a slow reader would delay other lists.
             let permit = if kind.is_stream() { permit } else { None };
             let charge = |body| ResponseBody {
@@ -140,6 +147,7 @@ where
             };
             Ok(response.map(|body| Body::new(charge(body))))
         };
+
         // Box the future, because each enclosing future would otherwise hold and move a copy of it.
         let respond = Box::pin(respond);
         Box::pin(async move {
@@ -194,17 +202,20 @@ where
         let Ok(ready) = service.ready().await;
         let call = ready.call(request.clone().map(Body::new)).inspect(move |_| drop(permit));
         let (head, body) = run_call(kind, call).await?.into_parts();
+
         let body = body.collect().await?;
         let Some(trailers) = body.trailers().cloned() else {
             // An error has its status in the headers, and no body.
             return Ok((Response::from_parts(head, Body::empty()), Reservation::default()));
         };
+
         let message = body.to_bytes();
         let size = message.len();
         if budget.try_reserve(&mut reserved, size) {
             let frames = [Frame::data(message), Frame::trailers(trailers)].map(Ok::<_, Status>);
             return Ok((Response::from_parts(head, Body::new(StreamBody::new(stream::iter(frames)))), reserved));
         }
+
         drop((message, reserved));
         reserved = budget.reserve(size).await;
     }
@@ -256,13 +267,16 @@ mod tests {
             pending::<Result<Response<Body>, Infallible>>()
         });
         let service = BudgetLayer(Some(callers)).layer(slow);
+
         // Use a separate connection for each call, because each connection also limits its list calls.
         let call = || tokio::spawn(service.clone().oneshot(empty_request(LIST, &Peer::default())));
         let calls: Vec<_> = (0..4).map(|_| call()).collect();
         for _ in 0..3 {
             timeout(REQUEST_TIMEOUT, lists.recv()).await.expect("the list begins");
         }
+
         assert!(timeout(WAIT, lists.recv()).await.is_err(), "one list too many");
+
         // `ListTables` is a lobby call, so a cancelled call keeps its permit until the database is done.
         calls.iter().for_each(tokio::task::JoinHandle::abort);
         let _next = call();

@@ -119,11 +119,13 @@ pub(super) async fn handle_connect_request(
     let responder = ErrorResponder::from_request(&mut request);
     let kind = methods::lookup_method(request.uri().path()).kind;
     let occupies_connection = kind.is_endless() && request.version() < Version::HTTP_2;
+
     let layout = json::find_method(request.uri().path()).and_then(|method| Layout::of(&method.output()));
     let translator = Translator { layout, budget: Arc::clone(&responder.budget) };
     // An export does not resume automatically, because that would hide the error that reports skipped hands.
     let is_resumable = format == Format::Events && kind == Kind::Watch;
     let has_event_id = is_resumable && request.headers().get(LAST_EVENT_ID).is_some_and(|id| !id.is_empty());
+
     let outcome = async {
         if let Err(why) = translate_request(&mut request, format, is_resumable) {
             return Err(observe::record_rejection(&request, || status::unreadable_request(Code::InvalidArgument, why)));
@@ -135,6 +137,7 @@ pub(super) async fn handle_connect_request(
             Format::Events => translator.into_events(messages, is_resumable).await,
         }
     };
+
     let mut response = match outcome.await {
         Ok(body) => format.build_response(body),
         Err(error) => {
@@ -146,6 +149,7 @@ pub(super) async fn handle_connect_request(
             responder.respond(response).await
         }
     };
+
     if occupies_connection {
         // Free the slot as soon as the stream ends or is rejected.
         response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
@@ -185,18 +189,21 @@ fn translate_headers(headers: &mut HeaderMap, format: Format) -> Result<(), &'st
     if headers.get("connect-protocol-version").is_some_and(|version| version != "1") {
         return Err("Connect-Protocol-Version: expected 1");
     }
+
     if let Some(timeout) = headers.get("connect-timeout-ms") {
         let millis = timeout.to_str().ok().and_then(|text| text.parse::<u64>().ok());
         // gRPC allows at most eight digits, which in milliseconds is more than a day.
         let timeout = millis.and_then(|millis| format!("{}m", millis.min(99_999_999)).parse().ok());
         headers.insert("grpc-timeout", timeout.ok_or("Connect-Timeout-Ms: expected a whole number of milliseconds")?);
     }
+
     let encoding = headers.remove(format.encoding_headers().0);
     if headers.get(CONTENT_ENCODING).is_some_and(|encoding| encoding != "identity") {
         return Err(
             "a Connect stream compresses each message: expected Connect-Content-Encoding, not Content-Encoding",
         );
     }
+
     headers.insert(ENCODING, encoding.unwrap_or(HeaderValue::from_static("identity")));
     headers.insert(CONTENT_TYPE, HeaderValue::from_static(GRPC));
     Ok(())

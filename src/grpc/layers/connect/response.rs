@@ -121,12 +121,14 @@ impl Iterator for Pieces {
     fn next(&mut self) -> Option<Result<Bytes, Status>> {
         let prefix = std::mem::take(&mut self.prefix);
         let Some((mut writer, suffix)) = self.json.take() else { return (!prefix.is_empty()).then_some(Ok(prefix)) };
+
         let mut piece = Vec::with_capacity(PIECE_BYTES + PIECE_BYTES / 4);
         piece.extend_from_slice(&prefix);
         if let Err(error) = writer.write_piece(&mut piece, PIECE_BYTES) {
             tracing::error!(%error, "a response cannot be written as JSON");
             return Some(Err(status::internal_error()));
         }
+
         if writer.is_finished() {
             piece.extend_from_slice(suffix);
             // The transport may queue many short pieces, and counts only their lengths.
@@ -188,6 +190,7 @@ impl Translator {
             first => first.ok(),
         };
         let layout = self.layout.ok_or_else(status::no_such_method)?;
+
         // Some proxies forward the headers only with the first bytes of the body.
         let silence = (first.is_none() && !is_watch).then_some(None);
         let items = stream::iter(silence).chain(messages.into_stream(first, !is_watch)).map(move |item| match item {

@@ -79,17 +79,20 @@ where
         let Some((sent, wanted)) = Mode::negotiate_modes(request.headers()) else {
             return Box::pin(self.0.call(request));
         };
+
         request.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(BINARY));
         request.headers_mut().remove(ACCEPT);
         if sent == Mode::Text {
             request = request.map(|text| Body::new(DecodingBody { text, rest: Vec::new(), has_ended: false }));
         }
+
         let response = self.0.call(request);
         Box::pin(async move {
             let mut response = response.await?;
             if wanted == Mode::Binary || response.headers().get(CONTENT_TYPE).is_none_or(|kind| kind != BINARY) {
                 return Ok(response);
             }
+
             response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(TEXT));
             response.headers_mut().remove(CONTENT_LENGTH);
             Ok(response.map(|binary| Body::new(EncodingBody { binary, rest: Bytes::new(), in_flight: None })))
@@ -170,11 +173,13 @@ impl HttpBody for EncodingBody {
             let _closed = ready!(Pin::new(in_flight).poll(cx));
             self.in_flight = None;
         }
+
         while self.rest.is_empty() {
             let Some(frame) = ready!(Pin::new(&mut self.binary).poll_frame(cx)) else { return Poll::Ready(None) };
             // gRPC-Web sends trailers as data, so there are no other kinds of frame.
             self.rest = frame?.into_data().unwrap_or_default();
         }
+
         // Use `take` for the last chunk. After `split_to`, the empty `rest` would keep the frame alive, so the frame
         // would count against the budget while the stream is idle.
         let binary = if self.rest.len() > CHUNK_BYTES {
@@ -182,6 +187,7 @@ impl HttpBody for EncodingBody {
         } else {
             std::mem::take(&mut self.rest)
         };
+
         let (sender, in_flight) = oneshot::channel();
         self.in_flight = Some(in_flight);
         let chunk = Chunk { text: STANDARD.encode(&binary), _binary: binary, _in_flight: sender };
@@ -216,16 +222,20 @@ mod tests {
             let response = counted.track_unread(vec![7; CHUNK_BYTES + 1].into(), ());
             std::future::ready(Ok::<_, Infallible>(Response::new(Full::new(response))))
         });
+
         let request = Request::post("/").header(CONTENT_TYPE, TEXT).body(Body::empty()).expect("a request");
         let response = TextModeService(GrpcWebLayer::new().layer(service)).oneshot(request).await;
         let mut text = response.expect("a response").into_body();
         let mut next = || text.frame().now_or_never().map(|frame| frame?.ok()?.into_data().ok());
+
         let first = next().flatten().expect("a chunk");
         assert_eq!(first, "BwcH".repeat(CHUNK_BYTES / 3));
         assert_eq!(next(), None, "the next chunk waits for the transport");
+
         drop(first);
         let last = next().flatten().expect("a chunk");
         assert!(last == "Bw==" && has_unread());
+
         drop(last);
         assert!(!has_unread());
         assert_eq!(next(), Some(None));

@@ -76,6 +76,7 @@ fn only_heavier_users_are_evicted_at_the_connection_limit() {
         ("a1s a1 a1", "a1h", Ok(Some((4, player)))),
         ("ab1 ab2 ab3 ab4 ab5 ab6", "P7", Ok(Some((6, total)))),
     ];
+
     for (before, newcomer, expected) in rows {
         let mut admission = Admission::new(LIMITS);
         before.split(' ').for_each(|word| _ = connect_client(&mut admission, word));

@@ -75,6 +75,7 @@ impl TlsFiles {
         let validity = parse_validity(&certificates[0]).with_context(|| self.certificate.display().to_string())?;
         let key = PrivateKeyDer::from_pem_slice(&contents.key)
             .with_context(|| format!("{}: the file has no valid private key in PEM format", self.key.display()))?;
+
         let provider = Arc::new(ring::default_provider());
         let builder =
             ServerConfig::builder_with_provider(Arc::clone(&provider)).with_safe_default_protocol_versions()?;
@@ -90,10 +91,12 @@ impl TlsFiles {
             }
             _ => builder.with_no_client_auth(),
         };
+
         let mut config = builder.with_single_cert(certificates, key).with_context(|| {
             format!("{} does not contain the private key for {}", self.key.display(), self.certificate.display())
         })?;
         config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
+
         // Disable session resumption, which would skip checking the client's certificate. Connections are long-lived,
         // so full handshakes cost little.
         config.session_storage = Arc::new(NoServerSessionStorage {});

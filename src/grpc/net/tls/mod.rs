@@ -69,12 +69,14 @@ impl Tls {
         let mut used = Some(digest);
         let mut seen = Some(digest);
         let mut reminded = Stopwatch::start();
+
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;
             if reminded.elapsed() > EXPIRY_WARNING_INTERVAL {
                 reminded = Stopwatch::start();
                 report_expiry(validity);
             }
+
             let files = self.files.clone();
             let read = tokio::task::spawn_blocking(move || files.read_contents()).await;
             let contents = read.context("the files could not be read").flatten();
@@ -84,6 +86,7 @@ impl Tls {
                 continue;
             }
             used = digest;
+
             match contents.and_then(|contents| self.files.build_config(&contents)) {
                 Ok((config, renewed)) => {
                     validity = renewed;

@@ -44,15 +44,18 @@ pub(in crate::grpc) fn start_export(
         .all()?;
     let cursor =
         convert::decode_export_token(filter.as_ref(), &request.resume_token).ok_or_else(invalid_export_token)?;
+
     let head = if request.resume_token.is_empty() { format.file_header(&query.currencies) } else { String::new() };
     let export = dealer
         .begin_export(query, viewer, cursor.after)
         .with_table_lookup(format.needs_table_details())
         .with_actors(sees_actors && format.has_actors());
+
     let (sender, receiver) = mpsc::channel(QUEUE_CAPACITY);
     let dealer = Arc::clone(dealer);
     let output = PartSender { filter, sender };
     let splitter = PartSplitter::new(&head, cursor);
+
     tokio::spawn(async move {
         let result = tokio::select! {
             result = catch_panics(stream_exported_hands(&dealer, export, format, splitter, &output)) => result,
@@ -93,6 +96,7 @@ async fn stream_exported_hands(
 ) -> Result<(), Status> {
     let mut listed = Vec::from_iter(parts.skipped().map(|skipped| skipped.first));
     let mut cause = None;
+
     while let Some(hands) = dealer.export_batch(&mut export).await? {
         for (end, hand) in hands {
             let full = match hand {
@@ -114,6 +118,7 @@ async fn stream_exported_hands(
         }
         output.send(parts.flush()).await?;
     }
+
     let skipped = parts.skipped();
     output.send(parts.finish()).await?;
     skipped.map_or(Ok(()), |skipped| Err(skipped_hands_status(skipped, &listed, cause)))

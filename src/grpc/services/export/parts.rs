@@ -53,6 +53,7 @@ impl PartSplitter {
             Some(cut) => text.get(cut.sent..).filter(|_| cut.length == length)?,
             None => &text,
         };
+
         let mut full = Vec::new();
         if !self.text.is_empty() && self.text.len() + rest.len() > PART_BYTES {
             full.push(self.take_part());
@@ -64,6 +65,7 @@ impl PartSplitter {
             self.cursor.partial = Some(PartialHand { sent: length - rest.len(), length });
             full.push(self.take_part());
         }
+
         self.text.push_str(rest);
         self.hand_count += i32::from(is_written);
         (self.cursor.after, self.cursor.partial) = (end, None);
@@ -125,16 +127,19 @@ mod tests {
             "c".repeat(PART_BYTES),
             "d".to_owned(),
         ];
+
         let parts = split_export(&hands, ExportCursor::default()).expect("parts");
         assert!(join_text(&parts) == hands.concat() && parts.iter().all(|part| part.text.len() <= MAX_UNSPLIT_BYTES));
         assert!(parts.iter().any(|part| part.text == hands[2]), "a hand that fits stays whole");
         assert_eq!(parts.iter().map(|part| part.hand_count).sum::<i32>(), 5);
+
         for (at, part) in parts.iter().enumerate() {
             assert!(
                 join_text(&split_export(&hands, part.cursor).expect("parts")) == join_text(&parts[at + 1..]),
                 "part {at}"
             );
         }
+
         let other = ["a".to_owned(), "x".repeat(2 * MAX_UNSPLIT_BYTES)];
         assert!(split_export(&other, parts[1].cursor).is_none(), "the rest of another text is refused");
     }

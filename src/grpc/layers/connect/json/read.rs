@@ -32,6 +32,7 @@ pub fn to_proto(descriptor: &MessageDescriptor, text: &[u8], resume_token: Optio
     let unreadable = |why: &dyn fmt::Display| {
         status::unreadable_request(Code::InvalidArgument, format!("expected a JSON object in UTF-8: {why}"))
     };
+
     let text = text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text);
     // Parsing to `RawValue` checks the syntax without recursion, so deep nesting cannot overflow the stack. Later steps
     // recurse only as deep as the message type is nested.
@@ -41,6 +42,7 @@ pub fn to_proto(descriptor: &MessageDescriptor, text: &[u8], resume_token: Optio
         [b'"', ..] => unreadable(&"the body is a JSON string, not an object; do not encode the request twice"),
         _ => unreadable(&"the body is valid JSON, but not an object"),
     })?;
+
     let mut message = read_object(descriptor, members, "")?;
     if let Some((field, token)) = descriptor.get_field_by_name(RESUME_TOKEN).zip(resume_token) {
         message.set_field(&field, Value::String(token));
@@ -88,11 +90,13 @@ fn read_object(
             let expected = format!("a known field, but this is an unknown field. The fields here are: {known}");
             return Err(invalid_field(&format!("{prefix}{name}"), &expected));
         };
+
         let path = [prefix, field.name()].concat();
         if seen.contains(&field.number()) {
             return Err(invalid_field(&path, "only one value; this is a duplicate field"));
         }
         seen.push(field.number());
+
         // `null` is the same as a missing field.
         if value.get() != "null" {
             message.set_field(&field, read_field(&field, value, &path)?);
@@ -108,6 +112,7 @@ fn read_field(field: &FieldDescriptor, value: &RawValue, path: &str) -> Result<V
         invalid_field(path, &format!("{array}{}", describe_type(&kind)))
     };
     let items = if field.is_list() { serde_json::from_str(value.get()).map_err(|_| wrong())? } else { vec![value] };
+
     match kind.as_message() {
         Some(mask) if mask.full_name() == "google.protobuf.FieldMask" => read_mask(mask, value).ok_or_else(wrong),
         // The other well-known types are strings in JSON.

@@ -113,6 +113,7 @@ impl Field {
             }
             _ => FieldKind::Unsupported,
         };
+
         let key = format!("\"{}\":", field.json_name());
         Field { number: field.number(), key, is_list: field.is_list(), is_optional: field.supports_presence(), kind }
     }
@@ -241,6 +242,7 @@ impl JsonWriter {
         self.steps.push(Step::CloseObject);
         self.steps.extend(layout.fields.iter().rev().map(|field| Step::Member(field, 0..0)));
         let top = self.steps.len() - 1;
+
         while !rest.is_empty() {
             let start = rest.start;
             let (number, _) = read_entry(&self.message, &mut rest)?;
@@ -262,6 +264,7 @@ impl JsonWriter {
         if field.is_optional && entries.is_empty() {
             return Ok(());
         }
+
         self.write_comma(out);
         out.extend_from_slice(field.key.as_bytes());
         if field.is_list {
@@ -270,6 +273,7 @@ impl JsonWriter {
             self.steps.extend([Step::CloseArray, Step::Items(field, entries)]);
             return Ok(());
         }
+
         let value = if entries.is_empty() { Encoded::default() } else { read_entry(&self.message, &mut entries)?.1 };
         self.write_value(field, value, out)
     }
@@ -337,6 +341,7 @@ impl JsonWriter {
             text.chars().for_each(|character| write_escaped(character, out));
             part = text.as_bytes();
         }
+
         let next = rest.start + part.len();
         if next < rest.end {
             self.steps.push(Step::Text(next..rest.end));

@@ -58,10 +58,12 @@ fn every_response_type_is_written_as_prost_reflect_writes_it() {
     let outputs: Vec<_> =
         DESCRIPTORS.services().flat_map(|it| it.methods().map(|it| it.output()).collect::<Vec<_>>()).collect();
     assert!(outputs.len() > 50);
+
     for descriptor in outputs.iter().cycle().take(20 * outputs.len()) {
         let message = random_message(&mut rng, descriptor);
         let mut writer = JsonWriter::new(Layout::of(descriptor).expect("a layout"), message.encode_to_vec().into());
         let size = pick(&mut rng, &[1, 100, 10_000]);
+
         let mut text = String::new();
         while !writer.is_finished() {
             let mut piece = Vec::new();
@@ -70,6 +72,7 @@ fn every_response_type_is_written_as_prost_reflect_writes_it() {
             text += str::from_utf8(&piece).expect("whole characters");
         }
         assert!(!text.contains(['\n', '\r', '\u{85}', '\u{2028}']));
+
         let mut expected = Vec::new();
         message
             .serialize_with_options(&mut serde_json::Serializer::new(&mut expected), &WITH_ZERO_VALUES)
