@@ -153,6 +153,7 @@ impl<'a> Search<'a> {
         let time_narrows = matches!(self.page, Page::Newest(_)) || query.from.is_some() || query.until.is_some();
         let walks_time = query.player.is_some() || query.table.is_none() && time_narrows;
         let walks_tables = query.table.is_some() || query.currency().is_some();
+
         while !self.is_done() {
             self.scan_by_end_number(step).await?;
             if walks_time && !self.is_done() {
@@ -163,6 +164,7 @@ impl<'a> Search<'a> {
             }
             step = (step * 2).min(MAX_ROWS_PER_STEP);
         }
+
         Ok(match self.page {
             Page::Newest(found) => found.into_iter().rev().map(|hand| HandEnd { number: 0, hand }).collect(),
             Page::Ended { found, .. } => found
@@ -190,11 +192,13 @@ impl<'a> Search<'a> {
             }
         };
         ends.dedup();
+
         // A hand with few players has few rows, so the scan may have returned more than `step` hands. Leave the extra
         // hands for the next step.
         let next = ends.get(step as usize).map(|end| end.number).filter(|next| next > numbers.start()).or(next);
         let hands = ends.iter().filter(|end| next.is_none_or(|next| end.number < next)).map(|end| end.hand);
         self.add_matching_hands(hands.collect(), self.query.player.as_ref()).await?;
+
         match (&mut self.page, next) {
             (Page::Ended { numbers, .. }, Some(next)) => *numbers = next..=*numbers.end(),
             _ => self.ids.end = self.ids.start,
@@ -219,9 +223,11 @@ impl<'a> Search<'a> {
         for (_, before) in &mut self.tables {
             *before = self.ids.end.min(*before);
         }
+
         let each = step.div_ceil(row_count(&self.tables).max(1));
         let mut hands = self.store.hands_at_tables(&self.tables, self.ids.start, each).await?;
         self.add_matching_hands(hands.iter().map(|(_, hand)| *hand).collect(), self.query.player.as_ref()).await?;
+
         hands.sort_unstable();
         let full = hands.chunk_by(|one, next| one.0 == next.0).filter(|of_table| row_count(of_table) == each);
         self.tables = full.map(|of_table| of_table[0]).filter(|(_, oldest)| *oldest > self.ids.start).collect();
@@ -248,6 +254,7 @@ impl<'a> Search<'a> {
                     .collect()
             }
         };
+
         (self.has_all_tables, self.last_table) = (row_count(&keys) < limit, keys.last().copied());
         keys.dedup();
         self.tables.extend(keys.into_iter().map(|(_, id)| (id, self.ids.end)));
@@ -264,6 +271,7 @@ impl<'a> Search<'a> {
         if hands.is_empty() {
             return Ok(());
         }
+
         hands.sort_unstable();
         for attributes in self.store.hand_attributes(&hands, player).await? {
             if self.query.table.is_none_or(|table| attributes.table == Some(table))
@@ -293,6 +301,7 @@ impl<'a> Search<'a> {
             Page::Ended { numbers, found } => {
                 let number = attributes.ended.and_then(|number| u64::try_from(number).ok());
                 let Some(number) = number.filter(|number| numbers.contains(number)) else { return };
+
                 found.entry(number).or_default().insert(attributes.hand);
                 if found.len() > limit {
                     found.pop_last();

@@ -200,6 +200,7 @@ impl<'a> StaffQuery<'a> {
             StaffQuery::Cases(player) => (newest_of_cases.as_str(), 0, player, ""),
             StaffQuery::Request(request) => ("subject = $2 AND request_id = $3", 0, &*request.subject, &*request.id),
         };
+
         let sql = format!("SELECT {time}, {COLUMNS}, {cases} FROM staff_records WHERE {clause} LIMIT $4");
         (AssertSqlSafe(sql), number, subject, id)
     }

@@ -52,11 +52,13 @@ impl ProgressQueue {
         let stopped = || Err(StoreError::Unreachable("the store is closed".to_owned()));
         let (responder, mut outcome) = oneshot::channel();
         self.waiting.lock().push((request, responder));
+
         let permit = tokio::select! {
             biased;
             outcome = &mut outcome => return outcome.unwrap_or_else(|_| stopped()),
             permit = Arc::clone(&self.running).acquire_owned() => permit,
         };
+
         let batch = std::mem::take(&mut *self.waiting.lock());
         if batch.is_empty() {
             // Another caller has taken this request into its batch.
@@ -73,6 +75,7 @@ impl ProgressQueue {
                 }
             }));
         }
+
         outcome.await.unwrap_or_else(|_| stopped())
     }
 }

@@ -103,10 +103,12 @@ fn classify_server_error(database: &PgDatabaseError) -> Failure {
     if ["25P03", "53300"].contains(&database.code()) {
         return Failure::NotExecuted(StoreError::Unreachable(database.message().to_owned()));
     }
+
     // The outcome is unknown: the server may have committed before it shut down, or before a pooler gave up on it.
     if matches!(database.severity(), PgSeverity::Fatal | PgSeverity::Panic) || database.code().starts_with("08") {
         return Failure::Lost(database.message().to_owned());
     }
+
     let message = || database.message().to_owned();
     match (database.code(), database.constraint().unwrap_or_default()) {
         ("23514", "balance_too_low") => Failure::Rejected(StoreError::BalanceTooLow),

@@ -95,18 +95,22 @@ impl PostgresStore {
     pub async fn open(settings: PostgresSettings) -> Result<PostgresStore, StoreError> {
         let servers = Arc::new(Servers::new(settings)?);
         servers.find_primary().await?;
+
         let pool = Arc::new(Pool::new(Arc::clone(&servers)));
         let writers = Writers::start(&servers);
         let clock = Clock::default();
         let notifier = Arc::default();
         let (shares, progress_queue) = (PoolShares::new(&pool), ProgressQueue::new());
         let mut store = PostgresStore { pool, shares, writers, progress_queue, clock, notifier, tasks: Vec::new() };
+
         let monitor = |index| tokio::spawn(Arc::clone(&servers).monitor_server(index)).abort_handle();
         let monitored = if servers.settings.needs_primary { servers.settings.urls.len() } else { 1 };
         store.tasks.extend((0..monitored).map(monitor));
+
         store.pool.open_first_connection().await.map_err(Failure::into_read_error)?;
         migrate::check_database_at_startup(&store.pool).await?;
         store.sync_clock().await?;
+
         // A pooler does not forward notifications, so only listen on a direct connection.
         if !servers.settings.pooler {
             store.tasks.push(tokio::spawn(Arc::clone(&store.notifier).run(servers)).abort_handle());

@@ -169,11 +169,13 @@ impl Notifier {
         let opened = opened.map_err(|_| servers.connect_timeout_error("the database does not accept connections"))?;
         let mut listener = opened.map_err(Failure::NotExecuted)?;
         let own_pid = servers.with_timeout(server, limit, listen(&mut listener)).await?;
+
         self.outgoing.lock().send_hello = true;
         loop {
             for message in self.take_messages() {
                 servers.with_timeout(server, limit, notify_or_ping(&mut listener, Some(&message))).await?;
             }
+
             let due = async {
                 let is_idle = tokio::time::timeout(IDLE_CHECK_INTERVAL, self.to_send.notified()).await.is_err();
                 tokio::time::sleep(BATCH_DELAY).await;

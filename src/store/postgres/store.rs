@@ -274,6 +274,7 @@ impl AuditReads for PostgresStore {
                 let page = self.shares.lists.read(|| audit::orphans_query(sql, after)).await?;
                 let Some((last, _)) = page.last() else { break };
                 after = *last;
+
                 for (hand, _) in page.iter().filter(|(_, belongs)| !belongs) {
                     found += 1;
                     strays.push(Stray { what: format!("{what} of hand {hand}"), missing });
@@ -283,6 +284,7 @@ impl AuditReads for PostgresStore {
                 }
             }
         }
+
         for (what, missing, sql) in audit::RECORD_ORPHAN_CHECKS {
             let names: Vec<(String,)> =
                 self.shares.lists.run_slow_read(sqlx::query_as(sql).bind(i64::from(limit))).await?;

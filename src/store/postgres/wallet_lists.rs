@@ -29,11 +29,13 @@ fn wallets_query(
         }
         WalletFilter::All => ("true", ""),
     };
+
     // `OFFSET 0` makes the planner find the player's few wallets first, instead of scanning all wallets in key order.
     let fence = if matches!(filter, WalletFilter::Owner(_)) { "OFFSET 0" } else { "" };
     // `ANY` keeps the currency in the sort order, which stops the planner from scanning the wallets of all currencies.
     let is_named = matches!(filter, WalletFilter::Currency(currency) if !currency.is_default());
     let order = if is_named { "split_part(player, ' ', 2), player" } else { "player" };
+
     let sql = format!(
         "SELECT player, seq, hash, balance FROM (SELECT * FROM wallets WHERE {condition} {fence}) AS found \
          WHERE player > $2 ORDER BY {order} LIMIT $3"
@@ -57,6 +59,7 @@ fn player_transfers_query(
     let until = timestamp(3);
     let cursor = format!("coalesce(({stored}), {})", timestamp(4));
     let order = format!("ORDER BY stored_at {direction}, player {direction}, seq {direction} LIMIT $7");
+
     let sql = format!(
         "SELECT page.*, (least(greatest(extract(epoch FROM stored_at), -1), 1e12) * 1000000)::bigint AS at \
          FROM (SELECT player AS key FROM wallets WHERE {OWNER_CONDITION}) AS owned CROSS JOIN LATERAL ( \
@@ -68,6 +71,7 @@ fn player_transfers_query(
              {order} \
          ) AS page {order}"
     );
+
     sqlx::query_as(AssertSqlSafe(sql))
         .bind(query.owner.to_string())
         .bind(query.from.map(clamp_time))

@@ -64,15 +64,18 @@ async fn hands_of(
     let query = query_as(sql).bind(table).bind(to_integer(after)).bind(limit);
     let hands: Vec<(HandId, u64)> = query.fetch_all(&mut *snapshot).await.map_err(to_store_error)?;
     let last = to_integer(hands.last().map_or(0, |(_, number)| *number));
+
     let sql = "SELECT number, seq, hash, bytes, stored_at FROM hands JOIN hand_records USING (hand) \
                WHERE table_id = ? AND number > ? AND number <= ? ORDER BY number, seq";
     let query = query_as(sql).bind(table).bind(to_integer(after)).bind(last);
     let records: Vec<RecordRow> = query.fetch_all(&mut *snapshot).await.map_err(to_store_error)?;
+
     let sql = "SELECT number, player, seat, put_in, won, rake FROM hands JOIN hand_players USING (hand) \
                WHERE table_id = ? AND number > ? AND number <= ? ORDER BY number, seat";
     let query = query_as(sql).bind(table).bind(to_integer(after)).bind(last);
     let results: Vec<ResultRow> = query.fetch_all(&mut *snapshot).await.map_err(to_store_error)?;
     snapshot.rollback().await.map_err(to_store_error)?;
+
     let mut records = records.into_iter().peekable();
     let mut results = results.into_iter().peekable();
     let audited = |(id, number)| {

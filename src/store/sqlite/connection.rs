@@ -125,6 +125,7 @@ impl Connection {
         file::check_not_read_only(&path)?;
         let lock = WriterLock::acquire(&path).await?;
         reject_aliased_file(&path).await?;
+
         let options = base_options(&path)
             .foreign_keys(true)
             // Run a WAL checkpoint every 64 MiB instead of the default 4 MiB. A batch changes hundreds of pages, and
@@ -134,6 +135,7 @@ impl Connection {
             // Use a large cache, because each batch size needs its own statement, and preparing a statement takes
             // longer than running it.
             .statement_cache_capacity(512);
+
         let mut connection = Connection::new(options, Some(lock));
         if let Err(error) = file::migrate(connection.get_or_reconnect().await?).await {
             connection.disconnect().await;
@@ -154,9 +156,11 @@ impl Connection {
             } else {
                 None
             };
+
             let options = reader_options(&copy.as_ref().map_or_else(|| path.clone(), PrivateCopy::path));
             let mut connection = Connection { must_not_modify: copy.is_none(), ..Connection::new(options, None) };
             let schema = file::detect_schema(connection.get_or_reconnect().await?).await;
+
             let is_outdated = connection.is_outdated();
             if schema.is_err() || is_outdated {
                 connection.disconnect().await;
@@ -174,10 +178,12 @@ impl Connection {
             if schema == Schema::Current {
                 return Ok((connection, copy));
             }
+
             connection.close().await;
             if has_writer(path) {
                 return Err(StoreError::Held);
             }
+
             if copy.is_none() {
                 copy = PrivateCopy::create(path).await?;
             }
@@ -332,6 +338,7 @@ impl Connection {
         let arguments =
             query.take_arguments().map_err(sqlx::Error::Encode).map_err(to_store_error)?.unwrap_or_default();
         let sql = query.sql();
+
         loop {
             let rows =
                 sqlx::query_as_with(sql.clone(), arguments.clone()).fetch_all(self.get_or_reconnect().await?).await;

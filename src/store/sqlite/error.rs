@@ -30,6 +30,7 @@ pub(super) fn to_store_error(error: sqlx::Error) -> StoreError {
     if let Some(cause) = write_failure_cause(&error) {
         return StoreError::Unreachable(cause.to_owned());
     }
+
     let message = error.as_database_error().map(sqlx::error::DatabaseError::message).unwrap_or_default();
     match (primary_code(&error), &error) {
         (Some(code::CONSTRAINT), _) => {

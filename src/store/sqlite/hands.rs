@@ -30,6 +30,7 @@ pub(super) async fn write_hand_commits(
             Commit::Table(_) | Commit::Transfer(_) => {}
         }
     }
+
     let begun = insert_hands(conn, &deals).await?;
     deals.retain(|deal| begun.contains(&deal.hand));
     ends.extend(deals.iter().filter_map(|deal| deal.end.as_ref()));
@@ -43,10 +44,12 @@ pub(super) async fn write_hand_commits(
 
     ends.retain(|end| is_stored(&end.record));
     end_hands(conn, &ends).await?;
+
     let is_fully_stored = |deal: &&Deal| is_stored(&deal.record) && deal.end.iter().all(|end| is_stored(&end.record));
     if !deals.iter().all(is_fully_stored) {
         return Err(StoreError::Conflict);
     }
+
     let is_written = |commit: &Commit| match commit {
         Commit::Act(act) => is_stored(&act.record),
         Commit::End(end) => is_stored(&end.record),
@@ -61,6 +64,7 @@ async fn insert_hands(conn: &mut SqliteConnection, deals: &[&Deal]) -> Result<BT
     if deals.is_empty() {
         return Ok(BTreeSet::new());
     }
+
     let mut sql = QueryBuilder::new(
         "INSERT INTO hands (hand, table_id, number, key_id, sealed, wake_after) \
          SELECT column1, column2, column3, column4, column5, column7 FROM (",
@@ -79,6 +83,7 @@ async fn insert_hands(conn: &mut SqliteConnection, deals: &[&Deal]) -> Result<BT
          WHERE tables.id = column2 AND tables.hands = column3 - 1 AND tables.hash = column6 AND NOT tables.hand_open \
          ON CONFLICT DO NOTHING RETURNING hand",
     );
+
     let hands = sql.build_query_scalar().fetch_all(conn).await.map_err(to_store_error)?;
     Ok(hands.into_iter().collect())
 }
@@ -92,6 +97,7 @@ async fn insert_records(
     if records.is_empty() {
         return Ok(BTreeSet::new());
     }
+
     let mut sql = QueryBuilder::new(match at {
         None => "INSERT INTO hand_records (hand, seq, hash, bytes) ",
         Some(_) => "INSERT INTO hand_records (hand, seq, hash, bytes, stored_at) ",
@@ -103,6 +109,7 @@ async fn insert_records(
         }
     });
     sql.push(" ON CONFLICT DO NOTHING RETURNING hash");
+
     let hashes: Vec<Hash> = sql.build_query_scalar().fetch_all(conn).await.map_err(to_store_error)?;
     Ok(hashes.into_iter().map(|hash| hash.0).collect())
 }
@@ -113,10 +120,12 @@ async fn end_hands(conn: &mut SqliteConnection, ends: &[&End]) -> Result<(), Sto
     if ends.is_empty() {
         return Ok(());
     }
+
     let next = sqlx::query_scalar("SELECT coalesce(max(ended), 0) + 1 FROM hand_players").fetch_one(&mut *conn);
     let next: i64 = next.await.map_err(to_store_error)?;
     let numbered = (next..).zip(ends);
     let results = numbered.flat_map(|(ended, end)| end.results.iter().map(move |result| (ended, end.hand, result)));
+
     let mut sql = QueryBuilder::new("INSERT INTO hand_players (hand, seat, player, put_in, won, rake, ended) ");
     sql.push_values(results, |mut row, (ended, hand, result)| {
         row.push_bind(hand)
@@ -129,6 +138,7 @@ async fn end_hands(conn: &mut SqliteConnection, ends: &[&End]) -> Result<(), Sto
     });
     sql.push(" ON CONFLICT DO NOTHING");
     sql.build().execute(&mut *conn).await.map_err(to_store_error)?;
+
     let hands: Vec<String> = ends.iter().map(|end| end.hand.to_string()).collect();
     let query = sqlx::query(include_str!("end_hands.sql")).bind(serde_json::json!(hands).to_string());
     let ended = query.execute(conn).await.map_err(to_store_error)?.rows_affected();

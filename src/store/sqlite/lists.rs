@@ -33,8 +33,10 @@ pub(super) fn lobby_query(
     let visible = "AND (tables.guests IS NULL OR instr(' ' || tables.guests || ' ', ' ' || ?9 || ' ') \
                    OR ?9 IN (player1, player2, player3, player4, player5, player6, player7, player8))";
     let visible = if filter.viewer.is_some() { visible } else { "" };
+
     let order = "ORDER BY tables.created_at DESC, tables.id DESC LIMIT ?7";
     let sql = format!("{LOBBY} {open} {bought_in} {in_currency} {visible} {order}");
+
     let (created_at, id) = before.unwrap_or((MAX_TIME, TableId([u8::MAX; 16])));
     query_as(AssertSqlSafe(sql))
         .bind(created_at)
@@ -58,6 +60,7 @@ pub(super) fn transfers_query(query: &TransferQuery, after: Option<Seq>, limit: 
         TransfersOf::Wallet { player, table } => (Some(player.clone()), *table),
         TransfersOf::Table(table) => (None, Some(*table)),
     };
+
     let (follows, order, start) = if query.oldest_first { (">", "ASC", 0) } else { ("<", "DESC", u64::MAX) };
     let time_filter = if query.from.is_some() || query.until.is_some() {
         // Use the time index to find the first and last sequence numbers in the period. Without these bounds, all
@@ -70,6 +73,7 @@ pub(super) fn transfers_query(query: &TransferQuery, after: Option<Seq>, limit: 
     } else {
         String::new()
     };
+
     let sql = format!(
         "SELECT * FROM wallet_records WHERE {owner_filter} {time_filter} AND {position} {follows} ?3 \
          ORDER BY {position} {order} LIMIT ?6"

@@ -131,10 +131,12 @@ impl SqliteStore {
         lists.get_mut().get_or_reconnect().await?;
         // Connect now, because a temporary database is deleted as soon as it has been opened.
         slow_reads.get_mut().get_or_reconnect().await?;
+
         let is_writer = connection.is_writer();
         let connection = Arc::new(Mutex::new(connection));
         let (queue, received) = mpsc::channel(QUEUE_CAPACITY);
         tokio::spawn(writer::run_writer(Arc::clone(&connection), received));
+
         Ok(SqliteStore {
             connection,
             lists,
@@ -165,6 +167,7 @@ impl SqliteStore {
         if slow_reads.wal_has_grown() {
             self.connection.lock().await.truncate_wal().await;
         }
+
         // Interrupt the query if this future is dropped. Otherwise the driver's thread would keep running it, and delay
         // the next read.
         let caller = Arc::new(());
@@ -173,6 +176,7 @@ impl SqliteStore {
         handle
             .map_err(error::to_store_error)?
             .set_progress_handler(STEPS_PER_CANCEL_CHECK, move || is_wanted.strong_count() > 0);
+
         slow_reads.fetch_rows(query).await
     }
 }

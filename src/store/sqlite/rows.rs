@@ -131,6 +131,7 @@ impl FromRow<'_, SqliteRow> for Row<(Micros, TableId), ListedTable> {
 impl FromRow<'_, SqliteRow> for StoredTable {
     fn from_row(row: &SqliteRow) -> DecodeResult<StoredTable> {
         let (previous, record) = decode_last_record(row)?;
+
         let mut players = PerSeat::<Option<PlayerId>>::default();
         let mut chips = TableChips::default();
         for seat in Seat::all() {
@@ -138,6 +139,7 @@ impl FromRow<'_, SqliteRow> for StoredTable {
             chips.seats[seat] = row.try_get(&*format!("chips{seat}"))?;
         }
         chips.rake = row.try_get("rake")?;
+
         Ok(StoredTable {
             id: row.try_get("id")?,
             epoch: EPOCH,

@@ -47,6 +47,7 @@ impl SqliteStore {
                     return Err(StoreError::Conflict);
                 }
             }
+
             let StaffRequest { kind, subject, reason, caller, id, hash, case_id } = request;
             let insert = query_as(staff::build_insert_sql(TIME_COLUMN))
                 .bind(kind.name())
@@ -55,12 +56,14 @@ impl SqliteStore {
                 .bind(caller);
             let mut rows =
                 insert.bind(id).bind(hash).bind(case_id).fetch_all(&mut *transaction).await.map_err(to_store_error)?;
+
             match transaction.commit().await {
                 Ok(()) => staff::decode_record(rows.pop().ok_or(StoreError::OutcomeUnknown)?),
                 Err(error) if write_failure_cause(&error).is_some() => Err(to_store_error(error)),
                 Err(_) => Err(StoreError::OutcomeUnknown),
             }
         };
+
         let added = added.await;
         if added.as_ref().is_err_and(StoreError::is_outage) {
             connection.disconnect().await;

@@ -15,12 +15,14 @@ pub(super) async fn write_table_change(
     at: Option<Micros>,
 ) -> Result<(), StoreError> {
     check_preconditions(conn, change).await?;
+
     let sql = "INSERT INTO table_records (table_id, seq, actor, request_id, hash, bytes, stored_at) \
                VALUES (?, ?, ?, ?, ?, ?, coalesce(?, CAST(unixepoch('subsec') * 1000000 AS INTEGER)))";
     let query = sqlx::query(sql).bind(change.table).bind(change.record.seq);
     let query = query.bind(&change.request.actor).bind(&change.request.id);
     let query = query.bind(change.record.hash).bind(&change.record.bytes[..]).bind(at);
     query.execute(&mut *conn).await.map_err(to_store_error)?;
+
     // The database moves chips only for a seated player, so write a cash-out before updating the table, and a buy-in
     // afterwards.
     let (outgoing, incoming) = match &change.transfer {
@@ -30,6 +32,7 @@ pub(super) async fn write_table_change(
     if let Some(transfer) = outgoing {
         self::write_transfer(conn, transfer, at).await?;
     }
+
     let query = sqlx::query(include_str!("change_table.sql")).bind(change.table).bind(change.record.seq);
     let query = query.bind(change.record.hash).bind(change.small_bet);
     let query = query.bind(change.seat_count).bind(change.closed).bind(change.deal_after_ms).bind(change.leaving);
@@ -39,6 +42,7 @@ pub(super) async fn write_table_change(
         query = query.bind(player.as_ref().map(|player| player.as_str().to_owned()));
     }
     query.bind(at).execute(&mut *conn).await.map_err(to_store_error)?;
+
     if let Some(transfer) = incoming {
         self::write_transfer(conn, transfer, at).await?;
     }
@@ -71,6 +75,7 @@ pub(super) async fn write_transfer(
     let player = wallet.as_str();
     let kind = &new.transfer.kind;
     let (table, table_seq): (Option<TableId>, Option<Seq>) = kind.table().unzip();
+
     if table.is_none() {
         let sql = "SELECT EXISTS ( \
                        SELECT 1 FROM wallet_records \
@@ -81,11 +86,13 @@ pub(super) async fn write_transfer(
             return Err(StoreError::DuplicateRequest);
         }
     }
+
     let query = query_scalar("SELECT hash FROM wallets WHERE player = ?").bind(player);
     let hash: Option<Hash> = query.fetch_optional(&mut *conn).await.map_err(to_store_error)?;
     if hash.unwrap_or_default() != new.previous {
         return Err(StoreError::Conflict);
     }
+
     let sql = "INSERT INTO wallet_records \
                    (player, seq, actor, request_id, amount, table_id, table_seq, seat, hash, bytes, stored_at) \
                VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, coalesce(?, CAST(unixepoch('subsec') * 1000000 AS INTEGER)))";

@@ -31,6 +31,7 @@ impl WalletLists for SqliteStore {
             }
             WalletFilter::All => ("true", ""),
         };
+
         let sql = format!("SELECT * FROM wallets WHERE {condition} AND player > ?2 ORDER BY player LIMIT ?3");
         let query = query_as(AssertSqlSafe(sql)).bind(value).bind(after.map_or("", PlayerId::as_str));
         self.read_list_page(query.bind(limit)).await
@@ -54,6 +55,7 @@ impl WalletLists for SqliteStore {
                  {order} LIMIT ?7 \
              ) {order} LIMIT ?7"
         );
+
         // Default to the full range, so that a transfer with a damaged time is listed too.
         let first = query.from.map_or(i64::MIN, |from| from.0);
         let last = query.until.map_or(i64::MAX, |until| until.0.saturating_sub(1));
@@ -62,6 +64,7 @@ impl WalletLists for SqliteStore {
             Some(at) => (first, last.min(at)),
             None => (first, last),
         };
+
         let rows = query_as(AssertSqlSafe(sql))
             .bind(query.owner.as_str())
             .bind(first)

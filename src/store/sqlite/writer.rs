@@ -23,12 +23,14 @@ pub(super) async fn run_writer(connection: Arc<Mutex<Connection>>, mut queue: mp
             let Some(next) = queue.recv().await else { return };
             waiting.push_back(next);
         }
+
         // Yield, so that the previous batch's callers can add their next commands to this batch.
         tokio::task::yield_now().await;
         let mut connection = connection.lock().await;
         drain_queue(&mut waiting, &mut queue);
         let mut batch = take_next_batch(&mut waiting);
         batch.sort_by_key(|member| !is_hand_commit(&member.commit));
+
         let measured = Batch::begin(batch.iter_mut().map(|member| &mut member.step));
         let commits: Vec<&Commit> = batch.iter().map(|member| &member.commit).collect();
         let outcomes = match write_batch(&mut connection, &commits).await {
@@ -39,6 +41,7 @@ pub(super) async fn run_writer(connection: Arc<Mutex<Connection>>, mut queue: mp
             }
         };
         drop(measured);
+
         batch.into_iter().zip(outcomes).for_each(|(member, outcome)| member.respond(outcome));
         if connection.wal_has_grown() {
             connection.truncate_wal().await;
@@ -56,6 +59,7 @@ const fn is_hand_commit(commit: &Commit) -> bool {
 async fn write_batch(connection: &mut Connection, commits: &[&Commit]) -> Result<Vec<CommitResult>, StoreError> {
     let at = connection.simulated_time();
     let mut transaction = begin_write(connection.get_or_reconnect().await?).await.map_err(to_store_error)?;
+
     let (hand_commits, others) = commits.split_at(commits.partition_point(|commit| is_hand_commit(commit)));
     let mut outcomes = Vec::with_capacity(commits.len());
     if !hand_commits.is_empty() {
@@ -64,6 +68,7 @@ async fn write_batch(connection: &mut Connection, commits: &[&Commit]) -> Result
     for other in others {
         outcomes.extend(write_in_savepoint(&mut transaction, &[other], at).await?);
     }
+
     if let Err(error) = transaction.commit().await {
         if write_failure_cause(&error).is_some() {
             return Err(to_store_error(error));
@@ -91,6 +96,7 @@ async fn write_in_savepoint(
         }
         _ => hands::write_hand_commits(&mut savepoint, commits, at).await,
     };
+
     let refusal = match written {
         Ok(outcomes) => {
             savepoint.commit().await.map_err(to_store_error)?;
@@ -103,6 +109,7 @@ async fn write_in_savepoint(
     if commits.len() == 1 {
         return Ok(vec![Err(refusal)]);
     }
+
     let mut outcomes = Vec::with_capacity(commits.len());
     for commit in commits {
         outcomes.extend(Box::pin(write_in_savepoint(conn, &[commit], at)).await?);

@@ -48,6 +48,7 @@ impl WriterConnection {
                 open = None;
             }
         }
+
         match open {
             Some(open) => Ok(open),
             None => self.servers.connect(Workload::Writes).await,

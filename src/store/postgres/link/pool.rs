@@ -160,6 +160,7 @@ impl Pool {
         let share = self.acquire_share_permits().await?;
         let pool = Arc::clone(self);
         let borrowed = self.borrow_connection(false).await?;
+
         let (_caller, caller_gone) = oneshot::channel::<()>();
         let read = async move {
             let abandoned = async {
@@ -171,11 +172,13 @@ impl Pool {
                 rows = pool.read_on_connection(borrowed, query, mode) => return rows,
                 () = abandoned, if !share.is_empty() => {}
             }
+
             // Cancelling the read closed the connection. Hold the permits until the server has noticed and ended the
             // session.
             sleep(CLIENT_CHECK_INTERVAL).await;
             Err(unreachable_failure("the caller cancelled the read"))
         };
+
         tokio::spawn(in_current_call(read)).await.unwrap_or_else(|error| Err(Failure::Lost(error.to_string())))
     }
 
@@ -193,6 +196,7 @@ impl Pool {
     ) -> Result<Vec<T>, StoreError> {
         let _share = self.acquire_share_permits().await.map_err(Failure::into_read_error)?;
         let mut borrowed = self.borrow_pinged_connection().await.map_err(Failure::into_read_error)?;
+
         let settings = &self.servers.settings;
         let session = &mut borrowed.session;
         let result = capture_warning(async {
@@ -203,10 +207,12 @@ impl Pool {
                     return Ok(Vec::new());
                 }
             }
+
             let rows = query.persistent(!settings.pooler).fetch_all(&mut *transaction).await?;
             transaction.commit().await?;
             Ok(rows)
         });
+
         let result = self.servers.with_timeout(session.server, settings.statement_timeout, result).await;
         let result = self.servers.confirm_commit_after_warning(session, result).await;
         self.return_connection(borrowed, &result);
@@ -223,6 +229,7 @@ impl Pool {
         let settings = &self.servers.settings;
         let session = &mut borrowed.session;
         let is_share = !self.limits.is_empty();
+
         let result = self.servers.with_timeout(session.server, mode.timeout(settings), async {
             if is_share && !settings.pooler && !std::mem::replace(&mut session.checks_client, true) {
                 sqlx::raw_sql(AssertSqlSafe(disconnect_check_sql(settings))).execute(&mut session.conn).await?;
@@ -230,12 +237,14 @@ impl Pool {
             let Some(begin) = mode.begin_sql(settings, is_share) else {
                 return query.fetch_all(&mut session.conn).await;
             };
+
             let mut transaction = session.conn.begin_with(AssertSqlSafe(begin)).await?;
             let result = query.persistent(!settings.pooler).fetch_all(&mut *transaction).await?;
             transaction.rollback().await?;
             Ok(result)
         });
         let result = result.await;
+
         self.return_connection(borrowed, &result);
         result
     }

@@ -171,6 +171,7 @@ mod tests {
             &[([1, 15], None)],
             &[([1, -1], Some(0)), ([1, 0], Some(0))],
         ];
+
         for case in cases {
             let mut cluster = ClusterState::new(2);
             let mut in_use = None;

@@ -48,6 +48,7 @@ impl<'a> Probe<'a> {
         let mut conn = self.take_or_connect().await?;
         let (start, timeline, is_synchronous) =
             self.with_timeout(status_queries::query_server_state(&mut conn)).await?;
+
         // Skip the test commit if earlier commits are stuck. Otherwise each probe, and each restart of the dealer,
         // would leave one more session waiting on the server.
         let is_stalled = activity.oldest_wait > self.settings.statement_timeout
@@ -56,17 +57,20 @@ impl<'a> Probe<'a> {
             self.conn = Some(conn);
             return Err(if timeline.is_some() { UnusableServer::Unconfirmed } else { UnusableServer::Standby });
         };
+
         let system = match self.system {
             Some((system, cached_start)) if cached_start == start => system,
             _ => self.with_timeout(status_queries::system_identifier(&mut conn)).await?,
         };
         self.system = Some((system, start));
+
         let confirmed =
             tokio::time::timeout(self.settings.statement_timeout, status_queries::confirm_commits(&mut conn)).await;
         self.unconfirmed = (!matches!(confirmed, Ok(Ok(_)))).then(Stopwatch::start);
         confirmed
             .map_err(|_| UnusableServer::Unconfirmed)?
             .map_err(|error| UnusableServer::Failed(connect_error(&error)))?;
+
         self.conn = Some(conn);
         Ok(ConfirmedServer { start, system, timeline, is_synchronous })
     }

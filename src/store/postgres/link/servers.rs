@@ -117,10 +117,12 @@ impl Servers {
         if !self.settings.needs_primary {
             return self.monitor_single_server(probe).await;
         }
+
         loop {
             let result = probe.verify_server().await;
             self.cluster.lock().servers[index] = Some(result);
             self.update_primary();
+
             let interval = if in_use.borrow_and_update().is_none() { RETRY_INTERVAL } else { PROBE_INTERVAL };
             let mut pause = pin!(tokio::time::sleep(interval));
             let mut probe_requested = pin!(self.probe_now.notified());
@@ -194,6 +196,7 @@ impl Servers {
                 permit = self.budgets[server.index].acquire() => permit,
                 () = self.wait_while_in_use(server) => continue,
             };
+
             let opened = self.endpoint(server).connect(workload).await;
             *self.last_connect_error.lock() =
                 opened.as_ref().err().map(|error| UnusableServer::Failed(error.clone()).reason());
@@ -208,6 +211,7 @@ impl Servers {
                 }
                 Err(_) => {}
             }
+
             // The server may have restarted, or a failover may be under way, so probe again now.
             self.probe_now.notify_waiters();
             tokio::time::sleep(RETRY_INTERVAL).await;
@@ -312,10 +316,12 @@ impl Servers {
             let next = cluster.choose_primary(*in_use);
             std::mem::replace(in_use, next) != next
         });
+
         let in_use = *self.in_use.borrow();
         if changed && in_use.is_none() {
             tracing::error!("the database has no primary that confirms commits: requests wait or fail");
         }
+
         for index in 0..self.endpoints.len() {
             let status = cluster.status(index, in_use);
             if status != cluster.logged[index] {

@@ -127,6 +127,7 @@ async fn run_next_migration(conn: &mut PgConnection, finish: bool) -> Result<Upg
     let begin = warn_if_slow("waiting for another `migrate` of this database", conn.begin_with(BEGIN_STEP));
     let mut transaction = begin.await.map_err(migration_error)?;
     let schema = run_migrations(&mut transaction).await?;
+
     let known = migrations::newest_version(&MIGRATIONS);
     let (oldest,) = oldest_dealer_query().fetch_one(&mut *transaction).await.map_err(migration_error)?;
     let finishes = oldest < known && schema.to >= known && (finish || schema.from == 0);
@@ -136,8 +137,10 @@ async fn run_next_migration(conn: &mut PgConnection, finish: bool) -> Result<Upg
         );
         sqlx::raw_sql(AssertSqlSafe(sql)).execute(&mut *transaction).await.map_err(migration_error)?;
     }
+
     let repaired =
         if schema.to == known { repair::repair_database(&mut transaction).await? } else { Repairs::default() };
+
     sqlx::raw_sql("DEALLOCATE ALL").execute(&mut *transaction).await.map_err(migration_error)?;
     transaction.commit().await.map_err(migration_error)?;
     Ok(UpgradeOutcome { schema, is_finished: finishes || oldest >= known, repaired })
@@ -243,10 +246,12 @@ pub(super) async fn check_database_at_startup(pool: &Arc<Pool>) -> Result<(), St
         migrations::reject_pre_release_schema(&pool.read(checksums_query).await?)?;
     }
     check_schema_version(pool).await?;
+
     let sql = include_str!("server.sql");
     let rows: Vec<(i64, bool, bool, bool, bool)> = pool.read(|| sqlx::query_as(sql)).await?;
     let &[(version, is_durable, can_write, is_owner, is_cashier)] = rows.as_slice() else { return Ok(()) };
     suitability::check_server_version(version)?;
+
     if !is_durable {
         tracing::warn!("fsync or synchronous_commit is off: a power failure can lose acknowledged commands");
     }
@@ -254,6 +259,7 @@ pub(super) async fn check_database_at_startup(pool: &Arc<Pool>) -> Result<(), St
         tracing::warn!("the database is read-only, or this dealer's role cannot add records: only reads will work");
         return Ok(());
     }
+
     if pool
         .read(oldest_dealer_query)
         .await?
@@ -264,6 +270,7 @@ pub(super) async fn check_database_at_startup(pool: &Arc<Pool>) -> Result<(), St
             "the upgrade is not finished: when all dealers are upgraded, run `razz-dealer migrate --finish`"
         );
     }
+
     if pool.read(self::version_query).await? == [(migrations::newest_version(&MIGRATIONS),)] {
         if let Some(why) = repair::incomplete_schema_message(&pool.read(repair::missing_guards_query).await?) {
             tracing::error!("{why}");
@@ -271,6 +278,7 @@ pub(super) async fn check_database_at_startup(pool: &Arc<Pool>) -> Result<(), St
             tracing::warn!(needed, "database privileges are missing: run `razz-dealer migrate` as the schema's owner");
         }
     }
+
     if pool.servers.settings.connections < 4 {
         tracing::warn!("--database-connections is below 4, so a slow report can delay other calls");
     }

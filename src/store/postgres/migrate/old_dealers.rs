@@ -19,6 +19,7 @@ pub(crate) async fn wait_for_old_dealers(settings: &PostgresSettings, seconds: u
     let servers = Servers::new(PostgresSettings { pooler: true, ..settings.clone() })?;
     servers.find_primary().await?;
     let mut conn = servers.connect(Workload::Writes).await.map_err(Failure::into_read_error)?.conn;
+
     let mut remaining = seconds;
     let mut reported = Vec::new();
     loop {
@@ -26,6 +27,7 @@ pub(crate) async fn wait_for_old_dealers(settings: &PostgresSettings, seconds: u
         let rows = sqlx::raw_sql(include_str!("old_dealers.sql")).fetch_all(&mut conn).await.map_err(store_error)?;
         let sessions: Vec<String> =
             rows.iter().map(|row| row.try_get(0)).collect::<Result<_, _>>().map_err(store_error)?;
+
         if sessions.is_empty() {
             if remaining == 0 {
                 return conn.close().await.map_err(store_error);
@@ -38,6 +40,7 @@ pub(crate) async fn wait_for_old_dealers(settings: &PostgresSettings, seconds: u
                 reported = sessions;
             }
         }
+
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
 }

@@ -42,14 +42,17 @@ pub(super) async fn repair_database(conn: &mut PgConnection) -> Result<Repairs, 
     {
         return Err(StoreError::Unusable(why));
     }
+
     let missing = missing_rights_query().fetch_all(&mut *conn).await.map_err(migration_error)?;
     for (statement,) in &missing {
         sqlx::raw_sql(AssertSqlSafe(statement.as_str())).execute(&mut *conn).await.map_err(migration_error)?;
     }
+
     // Check again, because a `GRANT` by a role other than the owner has no effect and causes only a warning.
     if let Some((statement,)) = missing_rights_query().fetch_all(&mut *conn).await.map_err(migration_error)?.first() {
         return Err(StoreError::Unusable(format!("`{statement}` is needed: run `migrate` as the owner of the schema")));
     }
+
     let sql = "SELECT razz_mend_sequence('hand_ends'), razz_mend_sequence('tlog_queue_id_seq')";
     let (ends, queue): (bool, bool) = sqlx::query_as(sql).fetch_one(conn).await.map_err(migration_error)?;
     Ok(Repairs { rights: !missing.is_empty(), sequences: ends || queue })

@@ -49,6 +49,7 @@ impl DatabaseFacts {
     /// Rejects a database in which a new installation cannot work. Otherwise returns the warnings about it.
     pub fn check(&self) -> Result<Vec<String>, StoreError> {
         check_server_version(self.server_version)?;
+
         let mut warnings = Vec::new();
         let encoding = self.encoding.as_str();
         if !COMPLETE_ENCODINGS.contains(&encoding) {
@@ -58,6 +59,7 @@ impl DatabaseFacts {
             }
             warnings.push(format!("{problem} every name or reason in a staff record. To avoid that, {USE_UTF8}"));
         }
+
         if self.has_schema {
             return Ok(warnings);
         }
@@ -69,6 +71,7 @@ impl DatabaseFacts {
                 list_names(&taken)
             )));
         }
+
         if !self.tables.is_empty() {
             warnings.push(format!(
                 "the database has tables of another application ({}). The dealer gets no rights to them, but its \

@@ -100,6 +100,7 @@ impl HandContentRow {
             let stored_at = Micros(i64::from_be_bytes(time).saturating_add(POSTGRES_EPOCH));
             records.push(StoredRecord { record: decode_record((seq, hash, bytes))?, stored_at, request: None });
         }
+
         let mut results = Vec::new();
         let amounts = zip_arrays(self.put_in, self.won).zip(self.rake.unwrap_or_default());
         for ((seat, name), ((put_in, won), rake)) in zip_arrays(self.seats, self.players).zip(amounts) {
@@ -113,6 +114,7 @@ impl HandContentRow {
                 rake: decode_chips(rake)?,
             });
         }
+
         records.sort_unstable_by_key(|stored| stored.record.seq);
         results.sort_unstable_by_key(|result| result.seat);
         Ok(AuditedHand { id: HandId(hand.into_bytes()), number: from_i32(number)?, records, results })

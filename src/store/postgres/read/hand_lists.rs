@@ -43,6 +43,7 @@ pub(crate) async fn search_hands(
     let (first, end) = query.ids(after);
     let newest = now.unwrap_or_default().min(end.began_at());
     let middle = HandId::first_at(Micros(newest.0 - RECENT_MICROS)).min(end).max(first);
+
     let mut found = Vec::new();
     for ids in [middle..end, first..middle.min(end)] {
         let missing = limit.saturating_sub(u32::try_from(found.len()).unwrap_or(u32::MAX));
@@ -50,6 +51,7 @@ pub(crate) async fn search_hands(
             found.extend(hand_search::find_newest_hands(pool, query, ids, missing).await?);
         }
     }
+
     // If the page is full, older hands cannot change it, so skip checking their partitions.
     let oldest = found.last().copied().filter(|_| found.len() >= limit as usize);
     check_partitions_exist(pool, (oldest.unwrap_or(first), end)).await?;
@@ -140,11 +142,13 @@ impl HandIndexes for Arc<Pool> {
         // rows, and `LIMIT` would then not bound the number of rows scanned.
         let first = first_id_of_month(ids.start, 0).unwrap_or(ids.start);
         let end = first_id_of_month(ids.end, 1).unwrap_or(ids.end);
+
         let sql = "SELECT ended, hand FROM hand_players WHERE ended BETWEEN $1 AND $2 AND hand >= $3 AND hand < $4 \
                    ORDER BY ended LIMIT $5";
         let query = || query_as(sql).bind(to_bigint(*numbers.start())).bind(to_bigint(*numbers.end()));
         let rows: Vec<(i64, Uuid)> =
             self.read_in_index_order(|| query().bind(uuid(first.0)).bind(uuid(end.0)).bind(i64::from(limit))).await?;
+
         Ok(rows
             .into_iter()
             .map(|(number, id)| HandEnd { number: number.unsigned_abs(), hand: to_hand_id(id) })
@@ -192,6 +196,7 @@ impl HandIndexes for Arc<Pool> {
                 .bind(ids.last().copied())
         };
         let rows: Vec<(_, Option<Uuid>, _, _)> = self.read(|| query().bind(player.map(ToString::to_string))).await?;
+
         let rows = rows.into_iter();
         Ok(rows
             .map(|(id, at, currency, ended)| HandAttributes {

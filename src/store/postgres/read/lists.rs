@@ -122,6 +122,7 @@ impl TransferRow {
                 }
             }
         };
+
         Ok(Transfer::for_wallet(&decode_wallet_key(&self.player)?, decode_chips(self.amount.abs())?, kind))
     }
 }

@@ -101,6 +101,7 @@ impl ReportStore for PostgresStore {
         let next: Vec<(Option<i64>,)> =
             self.shares.reports.read_in_index_order(|| query().bind(first).bind(selection.end_key())).await?;
         let next = next.first().and_then(|row| row.0);
+
         let query = || {
             query_as(selection.slice_sql("bytea"))
                 .bind(currency.to_string())
@@ -148,11 +149,13 @@ fn build_batch_insert_query(from: &Cursor, to: Head, batch: &Batch) -> TypedQuer
         .bind(to_bigint(to.size))
         .bind(to.root.0.to_vec())
         .bind(to_bigint(*unreadable));
+
     let query = bind_stamps(query, &collect_column(hands, |(_, row)| row.stamp))
         .bind(collect_column(hands, |(currency, _)| currency.to_string()))
         .bind(collect_column(hands, |(_, row)| row.hand.0.to_vec()))
         .bind(collect_column(hands, |(_, row)| to_bigint(row.number)))
         .bind(collect_column(hands, |(_, row)| row.facts.clone()));
+
     bind_stamps(query, &collect_column(seats, |(.., row)| row.stamp))
         .bind(collect_column(seats, |(currency, ..)| currency.to_string()))
         .bind(collect_column(seats, |(_, player, _)| player.to_string()))

@@ -59,6 +59,7 @@ pub(super) async fn write_deals(
     let mut rows: Vec<(Epoch, &Deal)> =
         commits.iter().filter_map(|(epoch, one)| Some((*epoch, one.as_deal()?))).collect();
     rows.sort_unstable_by_key(|(_, deal)| deal.table);
+
     let query = sqlx::query_as(include_str!("sql/deals.sql"))
         .bind(collect_column(&rows, |(epoch, _)| epoch.0))
         .bind(collect_column(&rows, |(_, deal)| uuid(deal.table.0)))
@@ -86,6 +87,7 @@ pub(super) async fn write_hand_ends(
         rows.iter().flat_map(|(_, end)| end.results.iter().map(|result| (end.hand, result))).collect();
     let gains: Vec<PerSeat<i64>> = rows.iter().map(|(_, end)| gains_per_seat(&end.results)).collect();
     let rake = |end: &End| end.results.iter().map(|result| result.rake.units()).sum::<i64>();
+
     let mut query = sqlx::query_as(include_str!("sql/ends.sql"))
         .bind(collect_column(&rows, |(epoch, _)| epoch.0))
         .bind(collect_column(&rows, |(_, end)| uuid(end.table.0)))
@@ -104,6 +106,7 @@ pub(super) async fn write_hand_ends(
         .bind(collect_column(&results, |(_, result)| result.put_in.units()))
         .bind(collect_column(&results, |(_, result)| result.won.units()))
         .bind(collect_column(&results, |(_, result)| result.rake.units()));
+
     fetch_hand_ids(conn, query.persistent(prepared)).await
 }
 
@@ -150,6 +153,7 @@ pub(super) async fn find_skip_reasons(
     if skipped.is_empty() {
         return Ok(BTreeMap::new());
     }
+
     let query = sqlx::query_as(include_str!("sql/why_missed.sql"))
         .bind(collect_column(&skipped, |one| one.epoch.0))
         .bind(collect_column(&skipped, |one| uuid(one.table.0)))
@@ -159,6 +163,7 @@ pub(super) async fn find_skip_reasons(
         .bind(collect_column(&skipped, |one| one.seq))
         .bind(collect_column(&skipped, |one| one.deal.map(|(.., key)| key)));
     let rows: Vec<(Uuid, Option<bool>, bool)> = query.persistent(prepared).fetch_all(conn).await?;
+
     let why = |(hand, was_locked, key_is_retired): (Uuid, Option<bool>, bool)| {
         let why = match (key_is_retired, was_locked) {
             (true, _) => Some(StoreError::KeyRetired),

@@ -38,6 +38,7 @@ async fn try_commit(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<Commit
     let servers = &pool.servers;
     let settings = &pool.servers.settings;
     let mut borrowed = pool.borrow_pinged_connection().await?;
+
     let prepared = !settings.pooler;
     let session = &mut borrowed.session;
     let done = capture_warning(async {
@@ -48,6 +49,7 @@ async fn try_commit(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<Commit
             transaction.rollback().await?;
             return Ok(Err(StoreError::Suspended));
         }
+
         let done = match commit {
             Commit::Table(change) => write_table_change(&mut transaction, epoch, change, prepared).await?,
             Commit::Transfer(new_transfer) => write_transfer(&mut transaction, epoch, new_transfer, prepared).await?,
@@ -59,6 +61,7 @@ async fn try_commit(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<Commit
                 !statements::write_hand_ends(&mut transaction, &[(epoch, commit)], prepared).await?.is_empty()
             }
         };
+
         if done {
             transaction.commit().await?;
         } else {
@@ -66,6 +69,7 @@ async fn try_commit(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<Commit
         }
         Ok(done.then_some(()).ok_or(StoreError::Conflict))
     });
+
     let done = servers.with_timeout(session.server, settings.statement_timeout, done).await;
     let done = servers.confirm_commit_after_warning(session, done).await;
     pool.return_connection(borrowed, &done);
@@ -99,6 +103,7 @@ async fn write_table_change(
     let is_new = change.record.seq.0 == 1;
     let seat_count = i16::from(change.seat_count);
     let guests = change.guests.as_deref().map(encode_guests);
+
     let (lock, update) = if is_new {
         (include_str!("sql/new_table.sql"), None)
     } else {
@@ -116,12 +121,14 @@ async fn write_table_change(
     if query.persistent(prepared).fetch_all(&mut *conn).await?.is_empty() {
         return Ok(false);
     }
+
     let outgoing = change.transfer.as_ref().filter(|new_transfer| new_transfer.transfer.kind.is_gain());
     if let Some(new_transfer) = outgoing
         && !write_transfer(conn, epoch, new_transfer, prepared).await?
     {
         return Ok(false);
     }
+
     if let Some(update) = update {
         let players = change.players.iter().map(|(_, player)| player.as_ref().map(PlayerId::as_str));
         let query = sqlx::query(update).bind(uuid(change.table.0)).bind(to_i32(change.record.seq.0));
@@ -131,6 +138,7 @@ async fn write_table_change(
             query.bind(change.deal_after_ms.map(|pause| i32::try_from(pause).unwrap_or(i32::MAX))).bind(change.leaving);
         query.bind(change.frees_seats).bind(&guests).persistent(prepared).execute(&mut *conn).await?;
     }
+
     let query = sqlx::query(include_str!("sql/table_record.sql"))
         .bind(uuid(change.table.0))
         .bind(to_i32(change.record.seq.0))
@@ -139,6 +147,7 @@ async fn write_table_change(
         .bind(&change.record.hash.0[..])
         .bind(&change.record.bytes[..]);
     query.persistent(prepared).execute(&mut *conn).await?;
+
     match &change.transfer {
         Some(new_transfer) if outgoing.is_none() => write_transfer(conn, epoch, new_transfer, prepared).await,
         _ => Ok(true),
@@ -156,6 +165,7 @@ async fn write_transfer(
     let kind = new_transfer.transfer.kind;
     let (table, seq) = kind.table().unzip();
     let seat = table.map(|_| kind.seat().map_or(0, |seat| i16::from(seat.number())));
+
     let query = sqlx::query(include_str!("sql/transfer.sql"))
         .bind(epoch.0)
         .bind(&new_transfer.previous.0[..])

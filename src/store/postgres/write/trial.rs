@@ -34,6 +34,7 @@ pub(super) async fn run_trial_write(pool: &Pool) -> Result<(), StoreError> {
     let session = &mut borrowed.session;
     // Do not count this as a commit: it ends in a rollback, which never waits for a standby.
     session.permit.is_committing = false;
+
     let written = pool.servers.with_timeout(session.server, settings.statement_timeout, async {
         let mut transaction = session.conn.begin_with(AssertSqlSafe(begin_sql(settings))).await?;
         let query = sqlx::query(include_str!("sql/trial.sql")).bind(TRIAL_WRITE_BYTES / ROW_BYTES).bind(ROW_BYTES);
@@ -41,6 +42,7 @@ pub(super) async fn run_trial_write(pool: &Pool) -> Result<(), StoreError> {
         transaction.rollback().await
     });
     let written = written.await;
+
     if written.is_ok() {
         // Drop the idle sessions. They may have started while the role was read-only, and would stay read-only.
         pool.drop_idle_connections();

@@ -59,6 +59,7 @@ pub(super) async fn run_writer(
             // Yield, so that other ready tasks can add commands to this batch.
             tokio::task::yield_now().await;
         }
+
         if let Ok(mut queue) = queue.try_lock() {
             drain_queue(&mut waiting, &mut queue);
         }
@@ -66,9 +67,11 @@ pub(super) async fn run_writer(
         if batch.is_empty() {
             continue;
         }
+
         let measured = Batch::begin(batch.iter_mut().map(|member| &mut member.step));
         let outcomes = write_batch(kind, &mut connection, &batch).await;
         drop(measured);
+
         let all_locked = outcomes.iter().all(Option::is_none);
         // Requeue at the front in reverse order, so that retried commands keep their order.
         for (member, outcome) in batch.into_iter().zip(outcomes).rev() {
@@ -81,6 +84,7 @@ pub(super) async fn run_writer(
             tokio::time::sleep(RETRY_INTERVAL).await;
         }
     }
+
     connection.close().await;
 }
 
@@ -128,6 +132,7 @@ async fn try_write_commits(
     let session = connection.session().await?;
     let server = session.server;
     let conn = &mut session.conn;
+
     let done = capture_warning(Box::pin(async {
         if !settings.pooler {
             return run_batch_statement(kind, conn, commits, true).await;
@@ -139,6 +144,7 @@ async fn try_write_commits(
     }));
     let done = servers.with_timeout(server, settings.statement_timeout, done).await;
     let done = servers.confirm_commit_after_warning(session, done).await?;
+
     let skipped: Vec<(Epoch, &Commit)> =
         commits.iter().filter(|(_, commit)| !commit.is_among(&done)).copied().collect();
     let why = if skipped.is_empty() {
@@ -160,6 +166,7 @@ async fn try_write_commits(
     if why.is_err() {
         connection.discard();
     }
+
     let reason = |commit: &Commit| match (&why, commit.hand()) {
         (Ok(why), Some(hand)) => why.get(&hand).cloned().unwrap_or(Some(StoreError::Conflict)),
         _ => None,

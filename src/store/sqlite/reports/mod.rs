@@ -163,6 +163,7 @@ fn build_inserts(batch: &Batch) -> Inserts {
         let rake = saturating_i64(sum.rake);
         json!([key.currency.as_str(), scope, key.is_day, key.start.0, key.name, rake, sum.hands])
     });
+
     [(ADD_HANDS, json_array(hands)), (ADD_SEATS, json_array(seats)), (ADD_SUMS, json_array(sums))]
 }
 
@@ -185,6 +186,7 @@ async fn insert_batch(
     if update.execute(&mut *transaction).await?.rows_affected() == 0 {
         return transaction.rollback().await.map(|()| false);
     }
+
     for (sql, rows) in inserts {
         query(sql).bind(rows).execute(&mut *transaction).await?;
     }

@@ -76,6 +76,7 @@ impl Login {
         certificate: Option<&CertificateDer<'_>>,
     ) -> Result<(), sqlx::Error> {
         write_message(server, &[], &read_body(driver).await?).await?;
+
         let mut has_method = false;
         let mut scram = None;
         let mut is_proved = false;
@@ -88,6 +89,7 @@ impl Login {
                 (b'N', _) => continue,
                 _ => return Err(unexpected_message()),
             };
+
             match code {
                 OK if !has_method => self.check_method_allowed("none")?,
                 CLEARTEXT => self.check_method_allowed("password")?,
@@ -97,6 +99,7 @@ impl Login {
                 _ => return Err(login_error("the server requires an unsupported login method, such as GSSAPI")),
             }
             has_method = true;
+
             if self.can_driver_authenticate() {
                 write_message(driver, &[kind], &body).await?;
                 match code {
@@ -106,6 +109,7 @@ impl Login {
                 }
                 continue;
             }
+
             match (code, scram.take()) {
                 (OK, None) if is_proved || !self.requires_binding => {
                     return Ok(write_message(driver, &[kind], &body).await?);
@@ -149,6 +153,7 @@ impl Login {
             _ if offers(SCRAM_SHA_256) => (SCRAM_SHA_256, ChannelBinding::unsupported()),
             _ => return Err(login_error("the server requires an unsupported login method, such as OAuth")),
         };
+
         let scram = ScramSha256::new(&saslprep::scram_key(&self.password), binding);
         let length = u32::try_from(scram.message().len()).map_err(io::Error::other)?;
         write_message(server, b"p", &[mechanism.as_bytes(), &[0], &length.to_be_bytes(), scram.message()].concat())

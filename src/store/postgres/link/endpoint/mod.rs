@@ -101,11 +101,13 @@ impl Endpoint {
                 None => connect(options).await,
             }
         };
+
         let mode = credentials.mode;
         let error = match attempt(if matches!(mode, PgSslMode::Allow) { PgSslMode::Disable } else { mode }).await {
             Ok(opened) => return Ok(opened),
             Err(error) => error,
         };
+
         match mode {
             PgSslMode::Allow if is_hba_rejection(&error) => attempt(PgSslMode::Prefer).await,
             PgSslMode::Prefer if is_hba_rejection(&error) => attempt(PgSslMode::Disable).await.map_err(|_| error),

@@ -52,6 +52,7 @@ impl TlsSettings {
             return Err("sslrootcert=system needs sslmode=verify-full: anybody can get a public certificate".to_owned());
         }
         let mode = if is_socket { PgSslMode::Disable } else { mode.parse().map_err(|_| "sslmode is not valid")? };
+
         let roots = match (mode, root_file) {
             _ if is_system => TrustedRoots::System,
             (PgSslMode::Allow | PgSslMode::Prefer, Some(path)) if !path.exists() => TrustedRoots::Any,
@@ -66,6 +67,7 @@ impl TlsSettings {
             (_, None) => TrustedRoots::Any,
         };
         let crl_file = parameters.path_or_default("sslcrl", "root.crl").filter(|_| !matches!(roots, TrustedRoots::Any));
+
         let certificate = parameters.path_or_default("sslcert", "postgresql.crt");
         let key = parameters.path_or_default("sslkey", "postgresql.key");
         let has_identity = certificate.is_some() || key.is_some();
@@ -74,12 +76,14 @@ impl TlsSettings {
             (Some(_), None) => return Err("a client certificate needs its key in sslkey".to_owned()),
             (certificate, key) => certificate.zip(key),
         };
+
         let mut versions = Vec::new();
         versions.extend((!parameters.has_value("ssl_max_protocol_version", "TLSv1.2")).then_some(&TLS13));
         versions.extend((!parameters.has_value("ssl_min_protocol_version", "TLSv1.3")).then_some(&TLS12));
         if versions.is_empty() {
             return Err("ssl_min_protocol_version is above ssl_max_protocol_version".to_owned());
         }
+
         let has_sni = !parameters.has_value("sslsni", "0");
         let is_usual = !has_identity && crl_file.is_none() && versions.len() == 2 && has_sni;
         let is_supported_by_driver = is_off || (is_usual && matches!(roots, TrustedRoots::Any | TrustedRoots::Public));
@@ -98,6 +102,7 @@ impl TlsSettings {
             self.crl_file.as_ref().map(|path| read_pem_objects::<CertificateRevocationListDer>("sslcrl", path));
         let checks_name = matches!(self.mode, PgSslMode::VerifyFull);
         let verifier = Verifier::with_libpq_rules(roots, revoked.transpose()?.unwrap_or_default(), checks_name)?;
+
         let config = ClientConfig::builder_with_provider(Arc::clone(&provider)).with_protocol_versions(&self.versions);
         let config = config.map_err(|error| error.to_string())?;
         let config = config.dangerous().with_custom_certificate_verifier(Arc::new(verifier));
@@ -121,11 +126,13 @@ fn load_client_identity(
 ) -> Result<Arc<SingleCertAndKey>, String> {
     let (chain, key): (Vec<CertificateDer<'static>>, _) =
         (read_pem_objects("sslcert", certificate)?, read_parameter_file("sslkey", key)?);
+
     // Decode a copy of the file as text for the PEM parser. Keep the original bytes, because a DER key is binary.
     let pem = input::normalise_encoding(key.clone()).unwrap_or_default();
     let key = PrivateKeyDer::from_pem_slice(&pem).ok().or_else(|| PrivateKeyDer::try_from(key).ok());
     let key = key.and_then(|key| provider.key_provider.load_private_key(key).ok());
     let key = key.ok_or("sslkey has no usable key. If it is encrypted, decrypt it with `openssl pkey`")?;
+
     let certified = CertifiedKey::new(chain, key);
     if certified.keys_match() == Err(Error::InconsistentKeys(InconsistentKeys::KeyMismatch)) {
         return Err("the key in sslkey does not belong to the certificate in sslcert".to_owned());

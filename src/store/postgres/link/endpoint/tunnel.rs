@@ -52,6 +52,7 @@ impl Tunnel {
         if tls.is_supported_by_driver && login.is_supported_by_driver() && !has_options && !has_two_names {
             return None;
         }
+
         let mut keepalive = TcpKeepalive::new();
         if let Some(idle) = parameters.get_duration("keepalives_idle") {
             keepalive = keepalive.with_time(idle);
@@ -63,6 +64,7 @@ impl Tunnel {
             keepalive = keepalive.with_retries(count);
         }
         let keepalive = (parameters.get_integer("keepalives") != Some(0)).then_some(keepalive);
+
         let user_timeout =
             parameters.get_positive_integer("tcp_user_timeout").map(|millis| Duration::from_millis(millis.into()));
         Some(Tunnel { address: address.clone(), tls, login, keepalive, user_timeout })
@@ -98,6 +100,7 @@ impl Tunnel {
         if self.address.is_socket() {
             return Ok((Box::new(os::connect_unix_socket(&format!("{host}/.s.PGSQL.{port}")).await?), None));
         }
+
         let mut tcp = TcpStream::connect((host.as_str(), *port)).await?;
         let out_of_range =
             |error| format!("keepalives_idle, _interval, _count or tcp_user_timeout is out of range: {error}");
@@ -105,6 +108,7 @@ impl Tunnel {
         if matches!(mode, PgSslMode::Disable) {
             return Ok((Box::new(tcp), None));
         }
+
         tcp.write_all(&SSL_REQUEST).await?;
         // Read exactly one byte, so that anything the server sends after it goes through the TLS handshake.
         match (tcp.read_u8().await?, mode) {
@@ -113,10 +117,12 @@ impl Tunnel {
             (b'N', _) => return Err(sqlx::Error::Tls("the server does not support TLS".into())),
             _ => return Err(sqlx::Error::Protocol("the server rejected the TLS request".to_owned())),
         }
+
         let tls = self.tls.clone();
         let config = tokio::task::spawn_blocking(move || tls.build_config()).await.map_err(io::Error::other)?;
         let config = config.map_err(|why| sqlx::Error::Configuration(why.into()))?;
         let name = ServerName::try_from(name.clone()).map_err(|error| sqlx::Error::Tls(error.into()))?;
+
         let stream = TlsConnector::from(Arc::new(config)).connect(name, tcp).await?;
         let certificate = stream.get_ref().1.peer_certificates().and_then(<[_]>::first).cloned();
         Ok((Box::new(stream), certificate))
