@@ -48,6 +48,7 @@ impl Facts {
     pub fn from_hand(hand: &Hand, events: &[Event]) -> Facts {
         let results = ledger::results(hand);
         let moved = chip_flows_by_seat(hand);
+
         let seats = || (0..).zip(results.iter().map(|result| result.seat));
         let mut flows = Vec::new();
         for (from, loser) in seats() {
@@ -55,6 +56,7 @@ impl Facts {
                 flows.extend([from, to, moved[loser][winner].units().unsigned_abs()]);
             }
         }
+
         Facts {
             players: results.iter().map(|result| result.player.as_str()).collect::<Vec<_>>().join(" "),
             rake: results.iter().map(|result| result.rake.units()).collect(),

@@ -47,6 +47,7 @@ impl Snapshot<'_> {
         let always = Period::new(None, None);
         let mut sessions = self.sessions(currency, players[0], &always).await?;
         sessions.extend(self.sessions(currency, players[1], &always).await?);
+
         let mut report = PairReport::default();
         for stretches in overlapping_ranges(sessions).chunks(RANGES_PER_READ) {
             for (row, facts) in self.hands_in_ranges(stretches, period).await? {
@@ -55,12 +56,14 @@ impl Snapshot<'_> {
                 let [lost, won] = [(one, other), (other, one)].map(|way| {
                     facts.chip_flows().find(|flow| (flow.from, flow.to) == way).map_or(0, |flow| i128::from(flow.chips))
                 });
+
                 report.lost += lost;
                 report.won += won;
                 let net_flow = lost - won;
                 report.hands.push(SharedHand { stamp: row.stamp, hand: row.hand, number: row.number, net_flow });
             }
         }
+
         report.hands.sort_by_key(|hand| Reverse((hand.stamp.at, hand.stamp.index)));
         Ok(report)
     }

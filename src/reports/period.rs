@@ -69,10 +69,12 @@ mod tests {
             3 * DAY + 5,
             i64::MAX,
         ];
+
         for (start, end) in times.iter().flat_map(|start| times.map(|end| (*start, end))) {
             let period = Period::new(Some(Micros(start)), Some(Micros(end)));
             let [Period(head), Period(tail)] = period.partial_quarter_hours();
             let bounds = period.rollup_bounds();
+
             assert_eq!((head.start..tail.end, head.end, tail.start), (period.0, bounds[0], bounds[3]));
             assert!([head, tail].iter().all(|edge| (0..QUARTER_HOUR).contains(&(edge.end.0 - edge.start.0))));
             for (part, unit) in bounds.windows(2).zip([QUARTER_HOUR, DAY, QUARTER_HOUR]) {

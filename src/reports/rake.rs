@@ -71,6 +71,7 @@ impl Snapshot<'_> {
             Grouping::Player => (Scope::Player, bounds),
         };
         let mut sums = self.store.read_period_sums(currency, scope, bounds).await?;
+
         // The stored sums may include hands that are newer than this snapshot, so subtract those hands.
         for first in (self.coverage.entries..sums.size).step_by(HANDS_PER_READ as usize) {
             let indexes = first..sums.size.min(first + u64::from(HANDS_PER_READ));
@@ -79,6 +80,7 @@ impl Snapshot<'_> {
                 add_hand_to_sums(&mut sums, scope, row, &decode_facts(row)?, -1);
             }
         }
+
         for edge in period.partial_quarter_hours() {
             let mut scan = self.scan_hands(currency, &edge);
             while let Some(hands) = scan.next_hands().await? {
@@ -87,6 +89,7 @@ impl Snapshot<'_> {
                 }
             }
         }
+
         Ok(sums)
     }
 }
@@ -113,10 +116,12 @@ fn build_rake_report(sums: Sums, by: &Grouping, held: &BTreeMap<String, i64>) ->
         }
     }
     groups.retain(|_, sum| sum.hands > 0);
+
     let shown = if matches!(by, Grouping::Table) { held } else { &BTreeMap::new() };
     for table in shown.keys() {
         groups.entry(table.clone()).or_default();
     }
+
     let row = |(name, sum)| RakeRow { uncollected: shown.get(&name).copied().unwrap_or(0), name, sum };
     let mut rows: Vec<RakeRow> = groups.into_iter().map(row).collect();
     if !matches!(by, Grouping::Day(_)) {

@@ -50,6 +50,7 @@ impl ResultsBuilder {
                 });
             }
         }
+
         // Skip changes of zero chips. Leaving with no chips is not a transfer, so it must not create a row.
         for (player, change, chips) in slice.seat_changes()?.into_iter().filter(|(.., chips)| *chips != 0) {
             self.update_player(player, |player_totals| match change {

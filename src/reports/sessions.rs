@@ -94,6 +94,7 @@ fn sessions_from_seat_changes(changes: impl Iterator<Item = SeatRow>) -> Vec<Ses
                 open.remove(&stamp.table);
             }
         }
+
         if change == SeatChange::Taken {
             open.insert(stamp.table, sessions.len());
             sessions.push(Session {

@@ -83,6 +83,7 @@ impl Reports {
         loop {
             sleep(UPDATE_INTERVAL).await;
             let _updating = self.updating.lock().await;
+
             match catch_panics(self.update_reports()).await {
                 Some(Ok(_)) => has_warned = false,
                 // Outages, forks and panics are reported elsewhere. `Unusable` is logged here, because a missing
@@ -138,6 +139,7 @@ impl Reports {
         let store = self.store()?;
         let (target, at) = self.log.head_with_time();
         let record_progress = |counted| self.freshness.lock().record_progress(counted, (target.size, at));
+
         let mut cursor = store.report_cursor().await?;
         if cursor.version > VERSION {
             return Err(StoreError::NewerFormat { found: cursor.version, known: VERSION }.into());
@@ -146,6 +148,7 @@ impl Reports {
             record_progress(cursor.head.size);
             return Ok(UpdateOutcome::Done);
         }
+
         let Some(mut feed) = self.resume_feed(&cursor).await? else {
             tracing::warn!(
                 "rebuilding the reports, because they were built from a different log or by an older version"
@@ -154,6 +157,7 @@ impl Reports {
             return Ok(UpdateOutcome::Overtaken);
         };
         record_progress(cursor.head.size);
+
         while cursor.head.size < target.size {
             let mut batch = Batch::default();
             let end = target.size.min(cursor.head.size + BATCH_ENTRIES);
@@ -162,6 +166,7 @@ impl Reports {
                     count::add_log_entry(&mut batch, entry.index(), &entry.content);
                 }
             }
+
             if !store.add_batch(&cursor, feed.cursor(), &batch).await? {
                 return Ok(UpdateOutcome::Overtaken);
             }

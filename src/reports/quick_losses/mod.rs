@@ -106,10 +106,12 @@ impl QuickLossFinder {
             Hand(HandId, &'a [u8]),
             Seat((&'a str, SeatChange, i64)),
         }
+
         let hands = slice.hand_locations()?.into_iter().zip(slice.facts()?);
         let mut rows: Vec<_> = hands.map(|((place, hand), bytes)| (place, Row::Hand(hand, bytes))).collect();
         rows.extend(slice.seat_change_locations()?.into_iter().zip(slice.seat_changes()?.into_iter().map(Row::Seat)));
         rows.sort_by_key(|(place, _)| *place);
+
         let mut facts = Facts::default();
         for (([at, _], table), row) in rows {
             match row {

@@ -62,6 +62,7 @@ impl LossTracker {
             self.ranges.reserve_exact(1);
             self.ranges.insert(index, StakesRange::new(hand.small_bet, self.ranges.get(index)));
         }
+
         let seat = self.seats.get(&table);
         for range in self.ranges.iter_mut().filter(|range| range.contains(hand.small_bet)) {
             // A table's stakes are known only from its hands. So when a player sits down or buys in, count that at the

@@ -102,6 +102,7 @@ impl LossWindows {
             examples.truncate(MAX_EXAMPLES - 1);
             examples.insert(examples.partition_point(|larger| larger.0 >= hand.chips), (hand.chips, hand.id));
         }
+
         let bets = ratio(hand.chips.into(), hand.small_bet.into());
         for index in 0..self.0.len() {
             let window = &mut self.0[index];
@@ -110,12 +111,14 @@ impl LossWindows {
             window.chips += i128::from(hand.chips);
             window.bets += bets;
             window.squares += bets * bets;
+
             if window.chips > largest.as_ref().map_or(0, |largest| largest.chips)
                 && let Some(loss) = hand.at.and_then(|at| detect_quick_loss(&self.0[index..], at))
             {
                 *largest = Some(Box::new(loss));
             }
         }
+
         self.0.retain(|window| window.hands < WINDOW_HANDS);
     }
 }

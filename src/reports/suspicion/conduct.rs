@@ -23,6 +23,7 @@ pub fn encode_actions(hand: &Hand, events: &[Event]) -> Vec<u8> {
     for (index, (seat, _)) in (0..).zip(hand.players()) {
         indexes[seat] = index;
     }
+
     let mut conduct = Vec::with_capacity(64);
     let mut was_dealing = false;
     for event in events {
@@ -31,6 +32,7 @@ pub fn encode_actions(hand: &Hand, events: &[Event]) -> Vec<u8> {
             conduct.push(STREET << PLAYER_BITS);
         }
         was_dealing = is_dealing;
+
         let (seat, code) = match *event {
             Event::CardDealt { seat, card: Some(card), .. } => (seat, card.rank().index()),
             Event::Folded { seat } => (seat, FOLD),

@@ -95,6 +95,7 @@ impl Detector {
     /// Tests all pairs and returns the verdict. The same hands always give the same verdict.
     pub fn into_verdict(mut self) -> Verdict {
         self.spots.sort_unstable_by_key(|spot| (spot.pair(), spot.hand));
+
         // Low-stakes hands could dilute a pair's signals, or make the suspicious play look like a player's normal
         // style. So repeat the tests for each order of magnitude of the stakes, excluding the hands at lower stakes.
         let mut magnitudes = BTreeSet::new();
@@ -104,11 +105,13 @@ impl Detector {
         let tests = to_float(
             tested.iter().sum::<usize>() * FraudSignal::ALL.map(FraudSignal::sides_to_test).iter().sum::<usize>(),
         );
+
         let mut found = SuspicionsByPair::new();
         for (index, min_magnitude) in magnitudes.into_iter().enumerate() {
             self.spots.retain(|spot| spot.magnitude >= min_magnitude);
             self.test_pairs_for_fraud((index > 0).then_some(min_magnitude), tests, &mut found);
         }
+
         let mut pairs: Vec<_> =
             found.into_iter().map(|(pair, suspicions)| self.build_suspicious_pair(pair, suspicions)).collect();
         pairs.sort_by(|one, other| one.suspicions[0].chance.total_cmp(&other.suspicions[0].chance));
@@ -130,6 +133,7 @@ impl Detector {
     fn test_pairs_for_fraud(&self, min_magnitude: Option<u8>, tests: f64, found: &mut SuspicionsByPair) {
         let all: Vec<&[HeadsUpSpot]> = self.spots_by_pair().collect();
         let tested: Vec<&[HeadsUpSpot]> = all.iter().copied().filter(|spots| spots.len() >= MIN_SPOTS).collect();
+
         for signal in FraudSignal::ALL {
             let model = Model::fit(signal, &all, self.ids.len());
             for (spots, side) in
@@ -139,6 +143,7 @@ impl Detector {
                 if signal.kind() == Kind::ChipDumping && !self.has_net_loss(spots, side) {
                     continue;
                 }
+
                 let Some(comparison) = model.compare_with_prediction(spots, side) else { continue };
                 // Apply the Bonferroni correction, which is valid even though the tests depend on each other.
                 let chance = comparison.chance * tests;
@@ -183,6 +188,7 @@ impl Detector {
             stakes.unwrap_or_default(),
             100.0 * usual,
         );
+
         let mut shown: Vec<&HeadsUpSpot> =
             spots.iter().filter(|spot| signal.is_signal_present(spot, side) == Some(true)).collect();
         let rough_chips = |spot: &HeadsUpSpot| u128::from(spot.sides[side].lost) * power_of_ten(spot.magnitude);
@@ -191,6 +197,7 @@ impl Detector {
             Kind::SoftPlay => shown.sort_by_key(|spot| (spot.street, Reverse(spot.hand))),
         }
         let examples = shown.iter().take(MAX_EXAMPLES).map(|spot| spot.hand).collect();
+
         Suspicion { kind: signal.kind(), text, value, usual, hands: trials as u64, chance, examples }
     }
 

@@ -93,6 +93,7 @@ fn collect_heads_up_actions(conduct: &[u8], mut live: usize, two: [usize; 2], si
     let mut first = None;
     let mut ranks = [0_u8; 2];
     let mut low_cards = [0_u8; 2];
+
     for (index, code) in conduct::decode_actions(conduct) {
         match (code, two.iter().position(|&one| one == index)) {
             (STREET, _) => (street, began_alone) = (street.next()?, live == 2),
@@ -107,6 +108,7 @@ fn collect_heads_up_actions(conduct: &[u8], mut live: usize, two: [usize; 2], si
                     [sides[0].low_cards, sides[1].low_cards] = low_cards;
                     first = began_alone.then_some(street);
                 }
+
                 let side = &mut sides[own];
                 let is_behind = low_cards[own] < low_cards[1 - own];
                 side.chases = side.chases.saturating_add(u8::from(is_behind && matches!(code, CALL | RAISE)));
@@ -117,5 +119,6 @@ fn collect_heads_up_actions(conduct: &[u8], mut live: usize, two: [usize; 2], si
             _ => {}
         }
     }
+
     first.or_else(|| sides.iter().any(|side| side.raised).then_some(Street::Third))
 }

@@ -98,12 +98,14 @@ impl<'a> Model<'a> {
                 all.extend(trials_for_player(signal, spots, side));
             }
         }
+
         // Initialise each situation with its odds in the whole room, so that a factor of 1 means an average player.
         let mut seen = [[0.5; 2]; SITUATIONS];
         for trial in &all {
             seen[trial.keys[SITUATION] as usize][usize::from(trial.hit)] += trial.weight;
         }
         model.factors[SITUATION] = seen.map(|[misses, hits]| hits / misses).to_vec();
+
         for role in [PLAYER, OPPONENT, SITUATION].repeat(NEWTON_ROUNDS) {
             let mut fits = vec![NewtonSums::default(); model.factors[role].len()];
             for &trial in &all {
@@ -114,6 +116,7 @@ impl<'a> Model<'a> {
                 *factor = fit.newton_step(*factor, prior);
             }
         }
+
         model
     }
 
@@ -128,12 +131,14 @@ impl<'a> Model<'a> {
         let own = || trials_for_player(self.signal, spots, side);
         let mut fit = NewtonSums::default();
         own().for_each(|trial| fit.add_trial(Trial { weight: 1.0, ..trial }, self.odds(trial)));
+
         // Skip clearly ordinary pairs to save time. If a pair accounts for many of a player's spots, it has biased the
         // model in its own favour. Such a pair is skipped only if it has no more hits than expected.
         let is_large = pair.iter().any(|&player| 10 * spots.len() > self.counts[player as usize]);
         if fit.excess <= if is_large { 0.0 } else { 1.0 + 2.5 * fit.information.sqrt() } {
             return None;
         }
+
         let (player, player_variance) = self.refit_without(pair, PLAYER, pair[side]);
         let (opponent, opponent_variance) = self.refit_without(pair, OPPONENT, pair[1 - side]);
         let odds: Vec<f64> = own().map(|trial| self.odds(trial) * player * opponent).collect();
