@@ -127,6 +127,7 @@ impl Call {
         if is_silent && tracer.is_none() && !metrics::has_metrics() {
             return None;
         }
+
         let stopwatch = Stopwatch::start();
         let span = tracer.filter(|_| method.is_traced).map(|tracer| {
             let caller = caller.filter(|_| environment::propagates_trace_context());
@@ -134,6 +135,7 @@ impl Call {
             let span = SpanBuilder::from_name(method.name).with_kind(SpanKind::Server);
             Box::new(tracer.build_with_context(span, &parent))
         });
+
         let context = span.as_ref().map(|span| spans::context_with_span(span.span_context().clone()));
         let details = Mutex::new(CallDetails { is_silent, ..CallDetails::default() });
         let shared = Arc::new(CallState { context, details });
@@ -173,15 +175,18 @@ impl Call {
         let is_error = names::SERVER_ERRORS.contains(&status);
         let details = std::mem::take(&mut *self.shared.details.lock());
         let outcome = details.reason.unwrap_or(status);
+
         metrics::count_call(self.method, status, is_error, took);
         if let Some(reason) = details.reason.filter(|_| !is_error) {
             metrics::count_refusal(reason, self.method);
         }
+
         if let Some(request_id) = &details.request_id {
             let table = details.table.map(|table| tracing::field::display(Uuid::from_bytes(table)));
             let micros = u64::try_from(took.as_micros()).unwrap_or(u64::MAX);
             self.enter(|| tracing::debug!(rpc = self.method, table, request_id, outcome, micros, "command"));
         }
+
         if let Some(mut span) = self.span.take().filter(|span| span.is_recording()) {
             span.set_attributes(span_attributes(self.system, self.method, status, outcome, &details));
             if is_error {
@@ -207,6 +212,7 @@ fn span_attributes(
         (attribute::ACTION, details.action),
     ];
     let named = named.into_iter().filter_map(|(name, value)| Some(KeyValue::new(name, value?)));
+
     let table = details.table.map(|table| KeyValue::new(attribute::TABLE, Uuid::from_bytes(table).to_string()));
     let hand = details.hand.and_then(|hand| i64::try_from(hand).ok());
     let status = KeyValue::new(attribute::STATUS, system.status_code(status));

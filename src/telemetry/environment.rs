@@ -256,6 +256,7 @@ impl Environment {
         for name in SDK_NUMBERS.split(' ') {
             self.number(&format!("OTEL_{name}"), 0);
         }
+
         let choices = [
             ("OTEL_PROPAGATORS", ["tracecontext", "baggage", "none"]),
             ("OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE", ["cumulative", "delta", "lowmemory"]),
@@ -272,6 +273,7 @@ impl Environment {
     pub fn sampler(&mut self) -> Sampler {
         let usual = Sampler::ParentBased(Box::new(Sampler::TraceIdRatioBased(DEFAULT_SAMPLE_RATIO)));
         let Some(given) = Variable::read("OTEL_TRACES_SAMPLER") else { return usual };
+
         let keyword = given.lowercase_value();
         let root = keyword.strip_prefix("parentbased_");
         let sampler = match root.unwrap_or(&keyword) {

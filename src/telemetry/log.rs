@@ -53,6 +53,7 @@ pub(super) fn start_logging(
     collector: Option<&SdkLoggerProvider>,
 ) -> Result<(), TelemetryError> {
     let filter = self::parse_filter(filter)?;
+
     let lines = tracing_subscriber::fmt::layer().with_writer(stderr);
     let lines = if json { lines.json().boxed() } else { lines.with_ansi(os::enable_ansi(&stderr())).boxed() };
     let lines = lines.with_filter(collector.map(|_| {
@@ -61,8 +62,10 @@ pub(super) fn start_logging(
             if is_exporter_warning(line) { Interest::sometimes() } else { Interest::always() }
         })
     }));
+
     let own = filter_fn(|line| !TRANSPORT_CRATES.iter().any(|sender| line.target().starts_with(sender)));
     let sent = collector.map(|collector| OpenTelemetryTracingBridge::new(collector).with_filter(own));
+
     let started = tracing_subscriber::registry().with(filter).with(lines).with(sent).try_init();
     started.map_err(|_| TelemetryError::SetUpBefore)
 }

@@ -149,11 +149,13 @@ pub(super) fn init_metrics(meter: &Meter) {
     };
     let counter = |name, unit, about| meter.u64_counter(name).with_description(about).with_unit(unit).build();
     let sizes = meter.u64_histogram(metric::BATCH_SIZE).with_description("Commands that share a transaction.");
+
     let gauges = Arc::<Mutex<Gauges>>::default();
     register_gauges(meter, &gauges);
     credentials::register_gauges(meter);
     signed_log::register_gauges(meter);
     webhooks::register_metrics(meter);
+
     let metrics = Metrics {
         calls: seconds(metric::CALL_DURATION, "Duration of calls."),
         refusals: counter(metric::REFUSALS, "{refusal}", "Calls that were refused."),
@@ -179,6 +181,7 @@ pub(super) fn init_metrics(meter: &Meter) {
         ),
         gauges,
     };
+
     for reason in ALERT_REASONS {
         for method in ALERT_METHODS {
             metrics.refusals.add(0, &refusal_attributes(reason, method));
@@ -196,6 +199,7 @@ pub(super) fn init_metrics(meter: &Meter) {
     for expiry in [Expiry::TimedOut, Expiry::Restarted] {
         metrics.expired_clocks.add(0, &[KeyValue::new(attribute::OUTCOME, expiry.name())]);
     }
+
     // If this function is called twice, the first set of metrics is kept.
     let _ = METRICS.set(metrics);
 }
@@ -213,11 +217,13 @@ fn register_gauges(meter: &Meter, gauges: &Arc<Mutex<Gauges>>) {
         // The handle can be dropped, because the meter keeps the gauge alive.
         let _ = gauge.with_callback(observe).build();
     };
+
     gauge(metric::HANDS_OPEN, "{hand}", "Open hands in the whole database.", |gauges| Some(gauges.in_play?.0));
     let about = "Players' chips at tables with an open hand, in the whole database. Default currency only.";
     gauge(metric::CHIPS_IN_PLAY, "{chip}", about, |gauges| Some(gauges.in_play?.1));
     gauge(metric::CACHE_SIZE, "By", "Memory used by cached tables.", |gauges| Some(gauges.cache_bytes));
     gauge(metric::CACHE_TABLES, "{table}", "Cached tables.", |gauges| Some(gauges.cache_tables));
+
     let about = "1 while the database responds and accepts writes, otherwise 0.";
     gauge(metric::READY, "{dealer}", about, |_| Some(IS_READY.load(Ordering::Relaxed).into()));
     let about = "1 while staff have stopped play at all tables, otherwise 0.";

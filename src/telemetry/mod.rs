@@ -137,10 +137,12 @@ impl Telemetry {
         let resource = otlp::build_service_resource(world, &mut env);
         let otlp::Exporters { traces, metrics: reader, logs } =
             otlp::create_exporters(settings.otlp_endpoint.as_deref(), &resource, &mut env)?;
+
         log::start_logging(settings.log_json, &settings.log, logs.as_ref())?;
         for warning in env.warnings {
             tracing::warn!("{warning}");
         }
+
         let sends_metrics = reader.is_some();
         let mut metrics = SdkMeterProvider::builder().with_resource(resource);
         if let Some(address) = settings.metrics_listen {
@@ -152,6 +154,7 @@ impl Telemetry {
             metrics = metrics.with_reader(reader);
         }
         let metrics = metrics.build();
+
         if sends_metrics || settings.metrics_listen.is_some() {
             metrics::init_metrics(&metrics.meter_with_scope(otlp::scope()));
         }

@@ -49,6 +49,7 @@ async fn serve_metrics(listener: TcpListener, registry: Registry) {
             tokio::time::sleep(Duration::from_secs(1)).await;
             continue;
         };
+
         let registry = registry.clone();
         tokio::spawn(async move {
             let service = service_fn(|request| {
@@ -68,12 +69,14 @@ fn build_metrics_response(request: &Request<Incoming>, registry: &Registry) -> R
         *response.status_mut() = status;
         response
     };
+
     if request.uri().path() != "/metrics" {
         return refuse(StatusCode::NOT_FOUND, "metrics are at /metrics\n");
     }
     if request.method() != Method::GET {
         return refuse(StatusCode::METHOD_NOT_ALLOWED, "metrics can only be read: GET /metrics\n");
     }
+
     match TextEncoder::new().encode_to_string(&registry.gather()) {
         Ok(text) => {
             let mut response = Response::new(Full::from(text));

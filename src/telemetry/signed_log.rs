@@ -38,6 +38,7 @@ pub(super) fn register_gauges(meter: &Meter) {
         // The handle can be dropped, because the meter keeps the gauge alive.
         let _ = meter.u64_observable_gauge(name).with_description(about).with_unit(unit).with_callback(observe).build();
     };
+
     gauge(metric::LOG_SIZE, "{leaf}", "Hashed leaves of the log.", |log| log.size);
     gauge(metric::LOG_SIGNED_SIZE, "{leaf}", "Leaves that the latest checkpoint covers.", |log| log.signed_size);
     let about = "Time since this dealer last saw the log fully hashed and, if it has a key, signed.";

@@ -21,10 +21,12 @@ impl Caller {
         let trace = parse_hex(parts.next()?, 32)?;
         let span = parse_hex(parts.next()?, 16)?;
         let flags = parse_hex(parts.next()?, 2)?;
+
         let allows_suffix = version > 0 && rest.starts_with('-');
         if version == 0xff || parts.next().is_some() || !(rest.is_empty() || allows_suffix) {
             return None;
         }
+
         let trace = TraceId::from(trace);
         let span = SpanId::from(u64::try_from(span).ok()?);
         // Keep only `SAMPLED`, the one flag that all versions define.
@@ -59,11 +61,13 @@ fn parse_trace_state<'a>(headers: impl Iterator<Item = &'a [u8]>) -> Option<Trac
         if member.is_empty() {
             continue;
         }
+
         let (key, value) = member.split_once('=')?;
         let is_printable = value.bytes().all(|byte| byte == b' ' || byte.is_ascii_graphic());
         if key.is_empty() || value.is_empty() || !is_printable || members.len() == MAX_STATE_MEMBERS {
             return None;
         }
+
         // The leftmost member of a vendor is its newest.
         if members.iter().all(|(earlier, _)| *earlier != key) {
             members.push((key, value));
@@ -100,6 +104,7 @@ mod tests {
             (&["a==1"], ""),
             (&["a=é"], ""),
         ];
+
         for (headers, expected) in cases {
             let caller = Caller::read(&format!("00-{TRACE}-{SPAN}-01")).expect("valid");
             let context = caller.with_state(headers.iter().map(|header| header.as_bytes())).context();
@@ -124,6 +129,7 @@ mod tests {
             let formatted = Caller::read(&text).unwrap_or_else(|| panic!("{text} should be valid")).to_string();
             assert_eq!(formatted, format!("00-{TRACE}-{SPAN}-{flags}"));
         }
+
         let zeros = |digits: usize| "0".repeat(digits);
         let bad = [
             String::new(),

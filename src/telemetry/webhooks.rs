@@ -45,8 +45,10 @@ pub(super) fn register_metrics(meter: &Meter) {
         };
         let _ = meter.u64_observable_gauge(name).with_description(about).with_unit(unit).with_callback(observe).build();
     };
+
     gauge(metric::WEBHOOK_BACKLOG, "{entry}", "Entries that the receiver has not accepted.", |webhook| webhook.backlog);
     gauge(metric::WEBHOOK_LAG, "s", "Time since the receiver was up to date.", |webhook| Some(webhook.lag.as_secs()));
+
     let observe = |observer: &dyn AsyncInstrument<u64>| {
         for (label, webhook) in read_stats() {
             for (outcome, count) in [("accepted", webhook.accepted), ("failed", webhook.failed)] {
