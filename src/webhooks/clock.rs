@@ -36,6 +36,7 @@ pub(super) fn compute_time_correction(
         (false, 0) => (Duration::ZERO, Duration::ZERO),
         (false, failures) => (retry_delay(failures - 1, None, 0), MAX_RETRY_AFTER),
     };
+
     let attempt = |row: &StoredWebhook| (row.cursor, row.post_end, row.failures, row.has_holder);
     let wait = match earlier.filter(|earlier| attempt(&earlier.row) == attempt(row)) {
         Some(PreviousRead { row: old, ago, error }) => {
@@ -46,6 +47,7 @@ pub(super) fn compute_time_correction(
         }
         None => (row.wait > longest + TOLERANCE || row.ahead_by > TOLERANCE).then_some(usual.min(row.wait)),
     };
+
     TimeCorrection { wait, behind_for: corrected_lag(row, earlier, usual) }
 }
 

@@ -53,6 +53,7 @@ impl Webhooks {
             statuses.push(sender.status());
             tasks.spawn(sender.run(stop.subscribe()));
         }
+
         let hashed = log.subscribe();
         telemetry::set_webhook_source(move || {
             let size = hashed.borrow().head.size;

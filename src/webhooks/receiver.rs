@@ -53,6 +53,7 @@ impl Receiver {
             SecretSource::File(path) => (Secrets::load(path)?, Some(path.to_owned())),
             SecretSource::Text(text) => (Secrets::parse(text)?, None),
         };
+
         Ok(Receiver {
             name: name.to_owned(),
             timeout,
@@ -98,11 +99,13 @@ impl Receiver {
         if let Some(credentials) = credentials(&self.url) {
             request = request.header(AUTHORIZATION, format!("Basic {}", STANDARD.encode(credentials)));
         }
+
         let response = self.client.post(request, post.body.clone()).await;
         let response = response.map_err(|error| PostFailure { error, retry_after: None })?;
         if response.status.is_success() {
             return Ok(());
         }
+
         let delay =
             response.headers.get(RETRY_AFTER).and_then(|header| parse_retry_after(header.to_str().ok()?, now_seconds));
         Err(PostFailure { error: HttpsError::Status(response.status), retry_after: delay })

@@ -97,6 +97,7 @@ impl Sender {
                 () = async { _ = stop.changed().await; sleep(SHUTDOWN_GRACE).await } => break,
             };
             self.report_problem(result.as_ref().err());
+
             let due = async {
                 match result.unwrap_or(NextStep::After(POLL_INTERVAL)) {
                     NextStep::Now => {}
@@ -109,6 +110,7 @@ impl Sender {
                 _ = stop.changed() => {}
             }
         }
+
         if let Ok(store) = self.store() {
             // If the release fails, the lease simply expires.
             let _ = timeout(SHUTDOWN_GRACE, store.release_lease(&self.holder)).await;
@@ -120,6 +122,7 @@ impl Sender {
         if !stored.wait.is_zero() {
             return Ok(NextStep::After(stored.wait));
         }
+
         // Move the outbox out of `self`, so that it is dropped on error. Reusing it after a partly read page could skip
         // entries.
         let mut outbox = match self.outbox.take().and_then(|outbox| outbox.skip_to(stored.cursor)) {
@@ -132,11 +135,13 @@ impl Sender {
             self.clear_unreachable_post_end(&stored).await?;
             return Ok(NextStep::WithNewEntries);
         };
+
         self.receiver.reload_secrets().await;
         if !self.claim_delivery(&post).await? {
             return Ok(NextStep::After(POLL_INTERVAL));
         }
         self.status.lock().mark_delivery_claimed();
+
         self.send_post(&post, stored.failures).await?;
         Ok(NextStep::Now)
     }
@@ -158,14 +163,17 @@ impl Sender {
         let found = self.load_or_register_webhook().await?;
         let read = Stopwatch::start();
         let took = began.elapsed();
+
         let earlier =
             self.reading.map(|(row, read, error)| PreviousRead { row, ago: read.elapsed(), error: error + took });
         let to = compute_time_correction(&found, earlier, self.receiver.timeout * 2);
         let wait = to.wait.unwrap_or(found.wait);
         let behind_for = to.behind_for.or(found.behind_for);
         let stored = StoredWebhook { wait, behind_for, ..found };
+
         self.reading = Some((stored, read, took));
         self.status.lock().update_cached_row(stored, self.log.status().size);
+
         if to != TimeCorrection::default() {
             tracing::info!(webhook = self.receiver.name, "the database's clock has jumped: correcting stored times");
             self.store()?.apply_time_correction(&self.holder.webhook, &found, to).await?;
@@ -223,10 +231,12 @@ impl Sender {
         let webhook = self.receiver.name.as_str();
         let index = post.from.size;
         let bytes = post.body.len();
+
         self.status.lock().failed += 1;
         let is_split = self.limit.shrink_if_post_too_large(post, &error);
         let [jitter] = self.world.random::<1>().unwrap_or_default();
         let pause = backoff::retry_delay(if is_split { 0 } else { failures }, retry_after, jitter);
+
         if is_split {
             tracing::warn!(
                 webhook,
@@ -243,6 +253,7 @@ impl Sender {
         } else {
             tracing::warn!(webhook, index, bytes, "webhook delivery failed, retrying in {pause:.1?}: {error}");
         }
+
         Ok(self.store()?.back_off(&self.holder, pause).await?)
     }
 
