@@ -142,6 +142,7 @@ impl FromStr for Address {
         if let Ok(addr) = host.parse::<SocketAddr>() {
             return Ok(Address::new(Address::from(addr).host, has_tls));
         }
+
         let is_name = |host: &str| {
             !host.is_empty() && host.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_.".contains(letter))
         };

@@ -82,9 +82,11 @@ async fn probe_address(address: &Address, tls: &Tls, error: &anyhow::Error) -> O
         Ok(true) => return Some(Diagnosis::Postgres),
         Ok(false) => {}
     }
+
     if let Some(TlsError::InvalidCertificate(why)) = error.chain().find_map(find_tls_error) {
         return Some(Diagnosis::ServerCertificate(why.clone()));
     }
+
     let name = address.endpoint.uri().host()?.trim_matches(['[', ']']);
     let name = ServerName::try_from(name.to_owned()).ok()?;
     let is_web = match insecure_connector(tls)?.connect(name, TcpStream::connect(host).await.ok()?).await {
@@ -97,6 +99,7 @@ async fn probe_address(address: &Address, tls: &Tls, error: &anyhow::Error) -> O
         }
         Err(_) => is_web_server(TcpStream::connect(host).await.ok()?, host).await,
     };
+
     Some(match is_web.map_err(|error| received_alert(&error)) {
         Ok(true) => Diagnosis::WebServer,
         Err(Some(_)) if !address.has_tls() => Diagnosis::NeedsTls,

@@ -88,6 +88,7 @@ fn spawn_follower<T: TableUpdate>(
         resume_token: String::new(),
     };
     let mut client = client.clone();
+
     tokio::spawn(async move {
         let mut backoff = INITIAL_BACKOFF;
         let mut is_interrupted = false;
@@ -98,9 +99,11 @@ fn spawn_follower<T: TableUpdate>(
                 () = sender.closed() => return,
                 failed = forward_updates(&mut client, &mut request, &sender) => failed,
             };
+
             if request.resume_token != previous_token {
                 (backoff, is_interrupted) = (INITIAL_BACKOFF, false);
             }
+
             let is_final = !failed.again;
             // Report an interruption once, not again for each failed retry.
             if is_final || !is_interrupted {
@@ -110,6 +113,7 @@ fn spawn_follower<T: TableUpdate>(
             if is_final {
                 return;
             }
+
             is_interrupted = true;
             tokio::time::sleep(backoff).await;
             backoff = MAX_BACKOFF.min(backoff * 2);
@@ -137,6 +141,7 @@ async fn forward_updates<T: TableUpdate>(
         Ok(stream) => stream,
         Err(status) => return status.into(),
     };
+
     loop {
         match stream.message().await {
             Ok(Some(update)) => {

@@ -93,6 +93,7 @@ impl Pool {
             (Arc::clone(channel), Arc::clone(&self.checks).acquire_owned().await.ok())
         };
         let lease = Lease::new(channel, token)?;
+
         // Spawn the call so that it completes even if this future is dropped, because the dealer closes a connection on
         // which many calls are cancelled in a burst.
         let call = tokio::spawn(async move {
@@ -100,6 +101,7 @@ impl Pool {
             timeout(CHECK_TIMEOUT, Box::pin(lease.fetch_server_info())).await
         });
         let Ok(Ok(response)) = call.await else { return Err(Status::unavailable("the dealer did not answer in time")) };
+
         match &response {
             Ok(_) => _ = self.known_tokens.lock().put(digest, ()),
             Err(status) if matches!(status.code(), Code::Unauthenticated | Code::PermissionDenied) => {

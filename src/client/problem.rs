@@ -91,12 +91,14 @@ impl From<Status> for Problem {
             }
             _ => ProblemKind::Failed,
         };
+
         let wrong = status.get_details_bad_request().map(|bad| bad.field_violations).unwrap_or_default();
         let (reason, sent) =
             status.get_details_error_info().map(|info| (info.reason, info.metadata)).unwrap_or_default();
         // Metadata that the dealer sent overrides values parsed from its message.
         let mut metadata = older_dealers::parse_metadata(&reason, status.message());
         metadata.extend(sent);
+
         Problem {
             reason,
             metadata,

@@ -104,6 +104,7 @@ impl Request {
                 return Ok(wallet.map(|wallet| Done { seq: wallet.seq, hand: None }));
             }
         };
+
         let seq = hand.as_ref().map(|hand| hand.seq).or(table.map(|table| table.seq));
         Ok(seq.map(|seq| Done { seq, hand }))
     }

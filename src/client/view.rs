@@ -16,6 +16,7 @@ pub fn view_of(hand: &pb::Hand) -> Option<View> {
     // A hand that is waiting for its cut has no cards and no street. Use third street in that case.
     let has_no_cards = !seats.is_empty() && seats.iter().all(|seat| seat.down_count == 0);
     let street = Street::of_code(hand.street).or(has_no_cards.then_some(Street::Third))?;
+
     Some(View {
         number: u64::try_from(hand.hand_number).ok()?,
         stakes: read_stakes(hand.stakes.as_ref()?)?,
@@ -67,6 +68,7 @@ fn decode_seat_view(player: &pb::HandPlayer) -> Option<SeatView> {
         pb::HandPlayerStatus::In if stack.is_zero() => (Standing::AllIn, Showing::Waiting),
         pb::HandPlayerStatus::In => (Standing::In, Showing::Waiting),
     };
+
     let mut board = Vec::new();
     let mut down = Vec::new();
     let mut down_count = 0;
@@ -77,6 +79,7 @@ fn decode_seat_view(player: &pb::HandPlayer) -> Option<SeatView> {
             list.push(card.parse::<Card>().ok()?);
         }
     }
+
     Some(SeatView {
         seat: decode_seat(player.seat)?,
         player: PlayerId::new(&player.player_id)?,

@@ -36,11 +36,13 @@ pub(crate) async fn run_cutter(
     let table_id = cutter.table.to_string();
     let player_id = cutter.player.as_str().to_owned();
     let watch = || follow(&client, &table_id, &player_id);
+
     let mut updates = watch();
     let mut has_resume_token = false;
     let mut is_connected = true;
     // Calls run concurrently with the stream, so that a hanging call cannot cause a missed hand.
     let mut calls: JoinSet<Option<Notice>> = JoinSet::new();
+
     loop {
         let received = tokio::select! {
             received = timeout(SILENCE_TIMEOUT, updates.recv()) => received.ok().flatten(),
@@ -64,21 +66,25 @@ pub(crate) async fn run_cutter(
                 Err(format!("the service has sent nothing for {SILENCE_TIMEOUT:?}"))
             }
         };
+
         if std::mem::replace(&mut is_connected, message.is_ok()) != message.is_ok() {
             on_notice(message.as_ref().err().cloned().map_or(Notice::Connected, Notice::Disconnected));
         }
         let Ok(message) = message else { continue };
+
         let effects = cutter.handle_message(&message, Cut(world.random()?));
         has_resume_token = true;
         if !effects.lines.is_empty() {
             save(&effects.lines)?;
         }
+
         if let Some(call) = effects.call {
             let ids = [table_id.clone(), player_id.clone(), hex::encode(world.random::<16>()?)];
             calls.abort_all();
             calls.spawn(send_with_retries(client.clone(), call, ids));
         }
         effects.notices.into_iter().for_each(&mut on_notice);
+
         match effects.end {
             Some(StopReason::TableClosed) => return Ok(()),
             Some(StopReason::TooManyNotShown) => {

@@ -111,16 +111,19 @@ impl Cutter {
     pub fn handle_message(&mut self, message: &pb::WatchTableResponse, fresh: Cut) -> Effects {
         let mut effects = Effects::default();
         let Some(table) = &message.table else { return effects };
+
         let hand = table.hand.as_ref().and_then(|hand| ShownHand::from_message(hand, &self.player));
         let shown_number = table.hand.as_ref().map_or(0, |hand| hand.hand_number);
         let latest = shown::decode_hand_number(shown_number.max(table.next_hand_number.saturating_sub(1)));
         let new_numbers = std::mem::replace(&mut self.latest_hand, latest) + 1..=latest;
         let is_first = !std::mem::replace(&mut self.has_watched, true);
         let sat_out_seat = self.session.seat.filter(|_| self.session.is_sitting_out);
+
         self.record_skipped_hands(new_numbers.clone(), hand.as_ref(), &mut effects);
         if effects.end.is_some() {
             return effects;
         }
+
         let own = table.players.iter().find(|seated| seated.player_id == self.player.as_str());
         let seat = own.and_then(|own| shown::decode_seat(own.seat));
         // A single message can cover the player both leaving and sitting down again.
@@ -129,6 +132,7 @@ impl Cutter {
             self.session = SeatSession { seat, ..SeatSession::default() };
         }
         self.session.is_sitting_out = own.is_some_and(|own| own.sitting_out) && shown::is_cash_table(table);
+
         if let Some(hand) = &hand {
             effects.call = self.cut_if_awaited(hand, fresh, &mut effects);
             self.record_shown_hand(hand, &mut effects);
@@ -139,12 +143,14 @@ impl Cutter {
         if table.status() == pb::TableStatus::Closed {
             return Effects { end: Some(StopReason::TableClosed), ..effects };
         }
+
         let obstacle =
             if has_cut_time(table) { seat.is_none().then_some(Notice::NoSeat) } else { Some(Notice::NoCutTime) };
         if obstacle != self.obstacle {
             effects.notices.extend(obstacle.clone());
             self.obstacle = obstacle;
         }
+
         // Do not pledge while our `Cut` call is pending, because it carries the next pledge. This also ensures that
         // `fresh` is used at most once.
         let awaited = hand.and_then(|hand| hand.awaited);
@@ -157,6 +163,7 @@ impl Cutter {
                 &mut effects,
             );
         }
+
         effects
     }
 
@@ -174,15 +181,18 @@ impl Cutter {
             effects.notices.extend(not_dealt_in);
             return;
         }
+
         let is_known = |number: &u64| {
             hand.is_some_and(|shown_hand| shown_hand.number == *number) || self.saved.numbers.contains(number)
         };
         let mut missing = new_numbers.filter(|number| !is_known(number));
         let numbers: Vec<u64> = missing.by_ref().take(MAX_NOT_SHOWN).collect();
         effects.end = missing.next().map(|_| StopReason::TooManyNotShown);
+
         let runs = numbers.chunk_by(|a, b| a + 1 == *b);
         effects.notices.extend(runs.map(|run| Notice::NotShown(run[0], run[run.len() - 1])));
         effects.notices.extend(not_dealt_in);
+
         for number in numbers {
             self.save_receipt(number, seat, ReceiptKind::NotShown, effects);
         }
@@ -237,12 +247,14 @@ impl Cutter {
             let last = missing.next_back().unwrap_or(first);
             let (low, high) = self.not_counted.unwrap_or((first, last));
             self.not_counted = Some((low.min(first), high.max(last)));
+
             let was_shown = first == last && hand.is_some_and(|hand| hand.number == first);
             if let Some(seat) = sat_out_seat.filter(|_| !was_shown) {
                 effects.notices.push(Notice::NotCounted(first, last));
                 repeated = repeated.or(Some((first, seat)));
             }
         }
+
         if let Some((number, seat)) = repeated
             && let Some((first, last)) = self.not_counted.take()
         {
@@ -259,6 +271,7 @@ impl Cutter {
         if self.saved.cut_numbers.contains(&next) {
             return;
         }
+
         if !held.is_empty() && self.session.warned_hand.replace(next) != Some(next) {
             effects.notices.push(Notice::OtherPledge(next));
         }

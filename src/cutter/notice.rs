@@ -40,6 +40,7 @@ impl Notice {
     /// Returns the text of the notice. A warning may contain text from the house, which the caller must escape.
     pub(crate) fn describe(&self) -> String {
         const FOREIGN_SOURCE: &str = "from an earlier run, another device or the house";
+
         match self {
             Notice::NoCutTime => "This table has no cut_time, so nobody can cut. Waiting until it has one.".to_owned(),
             Notice::NoSeat => {
