@@ -206,6 +206,7 @@ impl HttpsClient {
         request.headers_mut().insert(USER_AGENT, HeaderValue::from_static(USER_AGENT_VALUE));
         let (head, body) =
             self.dispatch_request(request).await.map_err(|error| HttpsError::from_transport(&error))?.into_parts();
+
         let ends_by_closing = ![CONTENT_LENGTH, TRANSFER_ENCODING].iter().any(|name| head.headers.contains_key(name));
         let mut body = Limited::new(body, self.max_bytes);
         let mut bytes = Vec::new();
@@ -219,6 +220,7 @@ impl HttpsClient {
                 Err(error) => return Err(HttpsError::from_transport(&*error)),
             }
         }
+
         Ok(Response::from_parts(head, bytes.into()))
     }
 }

@@ -160,10 +160,12 @@ fn parse_line(path: &Path, line: &str) -> Result<SealingKey, KeyFileError> {
     if line.starts_with(log::PREFIX) {
         return Err(damaged("the file contains a log key, which belongs in --tlog-key-file"));
     }
+
     let mut words = line.split_whitespace();
     if words.next() != Some(NAME) {
         return Err(damaged("the file is not a key file of razz-dealer"));
     }
+
     let version = words.next().ok_or_else(|| damaged("a line ends too early"))?;
     // The error below quotes the version, so first make sure that this word is not a misplaced key.
     let digits = version.strip_prefix('v').filter(|digits| (1..=4).contains(&digits.len()));
@@ -173,6 +175,7 @@ fn parse_line(path: &Path, line: &str) -> Result<SealingKey, KeyFileError> {
     if version != VERSION {
         return Err(KeyFileError::UnknownVersion { path: path.to_owned(), found: version.to_owned() });
     }
+
     let (Some(id), Some(key), None) = (words.next(), words.next(), words.next()) else {
         return Err(damaged("a line does not have exactly one key ID and one key"));
     };

@@ -32,10 +32,12 @@ impl Proxy {
         if url.is_empty() {
             return Ok(None);
         }
+
         let url = Url::parse(&[if url.contains("://") { "" } else { "http://" }, url].concat()).or(Err(BAD_URL))?;
         if !["http", "https"].contains(&url.scheme()) || &url[Position::BeforePath..] != "/" {
             return Err(BAD_URL);
         }
+
         let for_all = || Matcher::builder().https(url.as_str());
         let server = for_all().build().intercept(&Uri::from_static("https://any.invalid")).ok_or(BAD_URL)?;
         // The matcher applies `*` only to host names, so extend `*` to cover all IP addresses too.

@@ -68,6 +68,7 @@ impl SigningKey {
     /// If signing fails.
     pub fn issue(&self, caller: &Caller, rules: &TokenRules, now: Micros) -> jsonwebtoken::errors::Result<String> {
         install_ring_provider();
+
         let seconds = |Micros(at): Micros| at.div_euclid(1_000_000);
         let mut claims = json!({
             "sub": caller.name,
@@ -81,6 +82,7 @@ impl SigningKey {
         if let Some(issuer) = &rules.issuer {
             claims["iss"] = issuer.as_str().into();
         }
+
         let header = Header { kid: Some(self.id()), ..Header::new(Algorithm::EdDSA) };
         encode(&header, &claims, &EncodingKey::from_ed_der(&self.private))
     }

@@ -139,6 +139,7 @@ fn read_key(jwk: &Value) -> Result<(Algorithm, DecodingKey), SkipReason> {
     if !allows("use", "sig") || !jwk["key_ops"].as_array().is_none_or(signs) {
         return Err(SkipReason::OtherUse);
     }
+
     match (jwk["kty"].as_str(), jwk["crv"].as_str()) {
         (Some("OKP"), Some("Ed25519")) if allows("alg", "EdDSA") => {
             Ok((Algorithm::EdDSA, DecodingKey::from_ed_der(&decode_coordinate(&jwk["x"])?)))

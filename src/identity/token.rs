@@ -103,6 +103,7 @@ impl TokenRules {
             Err(Unverified::Incomplete) => return Err(incomplete()),
             claims => claims?,
         };
+
         // Fall back to `client_id` only if `aud` is missing. A token with an `aud` is valid only for that audience.
         if claims.others.get("aud").is_none_or(Value::is_null) {
             let client = claims.others.get("client_id").and_then(Value::as_str).ok_or_else(incomplete)?;
@@ -110,6 +111,7 @@ impl TokenRules {
                 return Err(TokenError::WrongClient);
             }
         }
+
         let granted = rules.granted_roles(&claims.others, &self.audience).ok_or_else(incomplete)?;
         Ok(VerifiedCaller { caller: Arc::new(claims.to_caller(granted, now)?), issued: claims.issued_at() })
     }
@@ -117,6 +119,7 @@ impl TokenRules {
     /// Verifies the signature, the issuer and the audience (if the token has one), and returns the claims.
     fn verify_claims(&self, keys: &TokenKeys, token: &str) -> Result<Claims, Unverified> {
         let header = decode_header(token).map_err(|_| Unverified::Unreadable)?;
+
         let mut validation = Validation::new(header.alg);
         // The times are checked later, against the supplied time instead of the system clock.
         (validation.validate_exp, validation.validate_nbf) = (false, false);
@@ -126,6 +129,7 @@ impl TokenRules {
             validation.set_issuer(&[issuer]);
             validation.required_spec_claims.insert("iss".to_owned());
         }
+
         let mut attempts = keys.candidate_keys(header.alg, header.kid.as_deref()).map(|key| {
             let decoded = decode::<Claims>(token, &key.key, &validation);
             decoded.map(|token| token.claims).map_err(|error| self.classify_error(error.kind()))

@@ -26,6 +26,7 @@ const MACOS_CA_BUNDLE: &str = "/etc/ssl/cert.pem";
 pub(crate) fn ca_certificates() -> Result<Vec<CertificateDer<'static>>, String> {
     let variables = ["SSL_CERT_FILE", "SSL_CERT_DIR"];
     let path_in = |name| std::env::var_os(name).filter(|path| !path.is_empty()).map(PathBuf::from);
+
     let mut all = native_ca_certificates();
     match variables.map(path_in) {
         [Some(file), _] if all.is_empty() => {
@@ -42,6 +43,7 @@ pub(crate) fn ca_certificates() -> Result<Vec<CertificateDer<'static>>, String> 
         _ => {}
     }
     all.extend(read_pem_file(path_in("CURL_CA_BUNDLE").as_deref()));
+
     all.sort_unstable_by(|one, other| one[..].cmp(other));
     all.dedup();
     if all.is_empty() { Err(verifier::NO_ROOTS.to_owned()) } else { Ok(all) }

@@ -98,6 +98,7 @@ impl Verifier {
         let sent = std::iter::once(certificate).chain(intermediates).map(|one| Certificate::from_der(one).ok());
         let sent: Vec<Certificate> = sent.collect::<Option<_>>()?;
         let own = sent.first()?.tbs_certificate();
+
         let is_free = |one: &Certificate| matches!(one.tbs_certificate().get_extension::<NameConstraints>(), Ok(None));
         let mut roots = RootCertStore::empty();
         roots.add_parsable_certificates(self.roots.iter().cloned());
@@ -107,6 +108,7 @@ impl Verifier {
             let is_issuer = |one: &Certificate| one.tbs_certificate().issuer().to_der().map_or(true, is_root);
             root.name_constraints.is_some() && sent.iter().any(is_issuer)
         };
+
         let has_names = own.get_extension::<SubjectAltName>().ok()?.is_some();
         if has_names || !sent.iter().all(is_free) || roots.roots.iter().any(limited) {
             return None;
@@ -141,6 +143,7 @@ impl ServerCertVerifier for Verifier {
                 Err(error) => return Err(error),
             }
         }
+
         let is_host = |common: String| common.eq_ignore_ascii_case(&name.to_str());
         match (verify_server_name(&parsed, name), self.rules) {
             (Ok(()), _) | (_, Emulation::Libpq { checks_name: false }) => {}
