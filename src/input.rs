@@ -58,6 +58,7 @@ pub(crate) fn normalise_encoding(bytes: Vec<u8>) -> io::Result<Vec<u8>> {
         [0xfe, 0xff, ..] | [0, 1..=0x7f, ..] => from_utf16(&bytes, u16::from_be_bytes)?,
         _ => bytes,
     };
+
     let mut text = Vec::with_capacity(bytes.len());
     // Strip byte order marks from every line: a concatenated file, such as a certificate chain, has one per part.
     for mut line in bytes.split_inclusive(|byte| *byte == b'\n') {

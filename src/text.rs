@@ -157,6 +157,7 @@ mod tests {
             (escape_csv("a\t=1"), r"a\u{9}=1"),
             (escape_json("{\n\"a\u{85}\": 1}").into(), "{\n\"a\\u0085\": 1}"),
         ];
+
         for (written, expected) in cases {
             assert_eq!(written, expected);
         }

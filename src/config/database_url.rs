@@ -134,6 +134,7 @@ pub fn without_password(text: &str) -> String {
     if let (Ok(url @ DatabaseUrl::Postgres(_)), Ok(parts)) = (DatabaseUrl::parse(text), UrlParts::parse(text)) {
         return if parts.has_secret() { url.to_string() } else { text.to_owned() };
     }
+
     let is_safe = match Url::parse(text) {
         Ok(url) => {
             // Treat any HTTP query as secret, because a collector's URL can carry an API key there.
@@ -145,6 +146,7 @@ pub fn without_password(text: &str) -> String {
         }
         Err(_) => !text.contains('@'),
     };
+
     if is_safe && !has_connection_keywords(text) {
         return text.to_owned();
     }

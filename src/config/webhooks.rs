@@ -73,6 +73,7 @@ impl WebhooksConfig {
             if url.scheme() == "http" && !is_local(url) && !self.webhook_allow_http {
                 return Err(format!("webhook {name}: use https, or add --webhook-allow-http if you trust the network"));
             }
+
             let mut files = self.webhook_secret_file.iter().flatten().filter(|file| file.name == *name);
             let file = files.next().map(|file| file.value.as_path());
             if files.next().is_some() || (needs_files && file.is_none()) {
@@ -80,8 +81,10 @@ impl WebhooksConfig {
                     "webhook {name} needs one file with its secrets: --webhook-secret-file {name}=FILE"
                 ));
             }
+
             webhooks.push((name.as_str(), url, file));
         }
+
         let is_unused = |file: &&WebhookValue<PathBuf>| webhooks.iter().all(|(name, _, _)| *name != file.name);
         match self.webhook_secret_file.iter().flatten().find(is_unused) {
             Some(WebhookValue { name, .. }) => {
@@ -170,6 +173,7 @@ mod tests {
                 webhook_allow_http,
                 webhook_timeout_ms: 1_000,
             };
+
             assert_eq!(config.webhooks(true).is_ok(), is_accepted, "{url}");
         }
     }

@@ -111,11 +111,13 @@ impl<'a> UrlParts<'a> {
         let hosts = self.per_server_values("host", &hosts);
         let ports = self.per_server_values("port", &ports);
         let addresses = self.per_server_values("hostaddr", &[]);
+
         let count = if hosts == [""] { addresses.len().max(1) } else { hosts.len() };
         let has_ports = ports.iter().any(|port| !port.is_empty());
         if (has_ports && ![1, count].contains(&ports.len())) || ![0, count].contains(&addresses.len()) {
             return Err("the lists in host, hostaddr and port differ in length");
         }
+
         let server = |index: usize| {
             let port = ports.get(index).or(ports.first());
             let [host, port, address] =
@@ -130,6 +132,7 @@ impl<'a> UrlParts<'a> {
         if !port.is_empty() && port.parse::<u16>().is_err() {
             return Err("a port is not a number up to 65535");
         }
+
         let (role, password) = self.role_and_password();
         let address = percent_encode(address);
         let mut query = vec![("hostaddr", address.as_str())];
@@ -143,9 +146,11 @@ impl<'a> UrlParts<'a> {
             format!("{}{at}{}{colon}{port}", self.login, encode_host(host)?)
         };
         query.retain(|(_, value)| !value.is_empty());
+
         let others: Vec<_> =
             self.parameters().filter(|(name, _)| !SERVER_PARAMETERS.contains(&name.as_str())).collect();
         query.extend(others.iter().map(|(name, value)| (name.as_str(), *value)));
+
         let pair = |(name, value): &(&str, &str)| {
             format!("{name}={}", value.replace('@', "%40").replace('#', "%23").replace('&', "%26"))
         };
@@ -195,6 +200,7 @@ fn validate_query_string(query: &str) -> Result<(), &'static str> {
             // The public error type needs a static string. Leaking is harmless, because the command then exits.
             return Err(format!("the URL has an unknown parameter, {name}").leak());
         }
+
         let is_secret = is_secret(&name);
         if !is_secret && has_connection_keywords(&percent_decode(value)) {
             return Err("the & between parameters is missing");

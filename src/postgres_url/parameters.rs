@@ -35,6 +35,7 @@ impl Parameters {
             let value = if name == "options" { value.replace('+', " ") } else { value.to_owned() };
             given.insert(name.to_owned(), percent_decode_str(&value).collect::<Vec<u8>>());
         }
+
         let mut read = Parameters { warnings: rules::ignored_variable_warnings().collect(), ..Parameters::default() };
         for &(name, variable, rule) in PARAMETERS {
             let (source, value) = match given.remove(name) {
@@ -46,10 +47,12 @@ impl Parameters {
                 read.password = value.filter(|value| !value.is_empty());
                 continue;
             }
+
             let value = value.map(|value| String::from_utf8_lossy(&value).into_owned());
             // An empty value selects the default. `OneOf` parameters are the exception, because an empty `sslmode` must
             // not disable TLS checks.
             let Some(mut value) = value.filter(|value| !value.is_empty() || matches!(rule, OneOf(_))) else { continue };
+
             match rule {
                 Number if value.trim().parse::<i32>().is_err() => return Err(format!("{source} must be a number")),
                 OneOf(values) => match values.iter().find(|known| known.eq_ignore_ascii_case(&value)) {
@@ -64,6 +67,7 @@ impl Parameters {
             }
             read.values.insert(name, value);
         }
+
         if !given.is_empty() {
             read.warnings.push("an unknown parameter is ignored".to_owned());
         }
