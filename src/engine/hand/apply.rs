@@ -71,6 +71,7 @@ impl Hand {
     fn apply_play_event(&mut self, event: &Event) -> Result<(), Impossible> {
         let not_due = Impossible::NotDue { event: event.name(), due: self.due };
         let wrong = Impossible::Wrong { event: event.name(), due: self.due };
+
         match event {
             Event::HandOpened(opening) if self.due == Due::Opening => self.apply_opening(opening)?,
             Event::CutMade { seat, cut, next_pledge } if self.awaited_pledge(*seat).is_ok() => {
@@ -144,11 +145,13 @@ impl Hand {
             }
             self.players[dealt.seat] = Some(Player::from_dealt_in(dealt));
         }
+
         for (seat, used) in &opening.time_used {
             if let Some(player) = self.player_mut(*seat) {
                 player.time_used = *used;
             }
         }
+
         if !(2..=Seat::COUNT).contains(&count) {
             return Err(Impossible::Opening(count));
         }
@@ -156,6 +159,7 @@ impl Hand {
         if self.pledges().next().is_some() && count > Cut::MAX_SEATS.into() {
             return Err(Impossible::Table { event: "a cut with eight players" });
         }
+
         self.stage = Stage::Cut;
         Ok(())
     }
@@ -207,10 +211,12 @@ impl Hand {
         if self.is_next_card_face_up(seat) != card.is_some() {
             return Err(wrong);
         }
+
         self.consume_deck_position(position, wrong)?;
         if let Some(card) = card {
             self.mark_card_seen(card)?;
         }
+
         let street = self.street;
         let player = self.player_mut(seat).ok_or(wrong)?;
         let fits = match card {
@@ -241,6 +247,7 @@ impl Hand {
         if !player.down.iter().eq(cards.iter().map(|&(position, _)| position)) {
             return Err(wrong);
         }
+
         for &(_, card) in cards {
             self.mark_card_seen(card)?;
         }
@@ -250,6 +257,7 @@ impl Hand {
             return Err(wrong);
         }
         self.shown.push(seat);
+
         // The cards are known at this point, so check that the player had the option to muck if and only if R30 allows
         // it.
         let forced = self.shown_low(seat).is_some_and(|low| self.must_show(seat, low));

@@ -112,6 +112,7 @@ impl Hand {
         if !self.round.opened {
             return self.legal_bring_in_actions(legal, all_in_total);
         }
+
         let price = self.call_amount(seat);
         if player.wager < price {
             legal.add_offer_without_chips(Action::Fold);
@@ -122,6 +123,7 @@ impl Hand {
             }
             legal.add_offer_without_chips(Action::Check);
         }
+
         if self.raise_restriction(seat).is_none() {
             let bet = self.street_bet();
             let to = (self.round.full_level + bet).min(all_in_total);
@@ -170,6 +172,7 @@ impl Hand {
             player.increase_wager_to(to);
         }
         self.mark_acted(seat);
+
         match action {
             Action::BringIn => {
                 let bring_in = self.stakes().bring_in();
@@ -190,15 +193,18 @@ impl Hand {
             self.round.full_level = to;
             self.round.levels += 1;
         }
+
         self.round.highest = to;
         self.round.last_increase = to;
         self.round.opened = true;
         self.round.short_post = None;
+
         self.raise_count += 1;
         let mark = Some((self.street, self.raise_count));
         if let Some(player) = self.player_mut(seat) {
             player.aggression = mark;
         }
+
         if reopens_betting {
             for (other, player) in self.players.iter_mut() {
                 if let Some(player) = player.as_mut().filter(|_| other != seat) {

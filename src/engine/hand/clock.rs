@@ -43,10 +43,12 @@ impl Hand {
         else {
             return None;
         };
+
         let due = self.due();
         let clock = self.opening().settings.clock;
         let name = event.name();
         let left = self.bank_left_ms(*seat);
+
         // A time-out normally counts as a missed turn, with two exceptions. Without a clock, only players who are
         // leaving time out. At showdown (from rules revision 2), failing to show a losing hand is no sign of absence.
         let is_missed = clock.is_on() && (due != Due::Choice(*seat) || self.opening().rules_revision < 2);
@@ -54,6 +56,7 @@ impl Hand {
         // when the player returns.
         let is_missed =
             is_missed && !(self.opening().level.is_some() && matches!(event, Event::TimedOut { away: true, .. }));
+
         let Some(player) = self.player_mut(*seat).filter(|_| due.waits_for() == Some(*seat)) else {
             return Some(Err(Impossible::NotDue { event: name, due }));
         };

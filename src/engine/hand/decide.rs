@@ -67,6 +67,7 @@ fn run_command(hand: &Hand, deck: Option<&Deck>, command: &Command) -> Result<Ve
         Command::Settle => play.settle()?,
         Command::Void { reason } => play.void(reason)?,
     }
+
     play.run_dealer_steps()?;
     Ok(play.events)
 }
@@ -191,6 +192,7 @@ impl HandDraft<'_> {
         let broken = |event| Impossible::Wrong { event, due: hand.due() };
         let position = || hand.next_card_position().ok_or(broken("CardDealt"));
         let card = || self.deck.and_then(|deck| deck.card(hand.next_card_position()?)).ok_or(broken("CardDealt"));
+
         Ok(Some(match hand.due() {
             Due::Ante(seat) => Event::AntePosted { seat, amount: hand.ante_of(seat).ok_or(broken("AntePosted"))? },
             Due::Return(seat, amount) => Event::ExcessReturned { seat, amount },

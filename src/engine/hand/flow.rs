@@ -70,6 +70,7 @@ impl Hand {
             // R41: turn the hands face up before dealing the remaining cards.
             return Stage::Tabling;
         }
+
         self.begin_next_street()
     }
 

@@ -265,6 +265,7 @@ impl Preset {
             odd_chip: OddChip::LowestSeat,
             rake: None,
         };
+
         match self {
             Preset::Pokerstars => pokerstars,
             Preset::FullTilt => HouseRules {

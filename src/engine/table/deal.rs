@@ -42,6 +42,7 @@ impl Table {
             (Some(tournament), Some(level)) => tournament.stakes_of(level)?,
             _ => return None,
         };
+
         let dealt_in = |(seat, occupant): (Seat, &Occupant)| DealtIn {
             seat,
             player: occupant.player.clone(),
@@ -51,6 +52,7 @@ impl Table {
             cut_pledge: self.state.pledge_for(seat, self.next_number(), Some(&self.hand)),
         };
         let dealt_in: Vec<DealtIn> = self.ready_players().map(dealt_in).collect();
+
         Some(Opening {
             number: self.next_number(),
             rules_revision,
@@ -88,10 +90,12 @@ impl Table {
         if number > next {
             return Err(Rejection::HandNumberWrong { hand: number, next });
         }
+
         let ready = self.ready_players().count();
         if ready < 2 {
             return Err(Rejection::TooFewStacks { ready: u32::from(ready == 1) });
         }
+
         let out = Seat::all().find(|seat| self.elimination_cause(*seat).is_some());
         out.map_or(Ok(()), |seat| Err(Rejection::EliminationPending { seat }))
     }
@@ -173,6 +177,7 @@ impl Table {
             }
             next.cut_time_ms = self.cut_time_ms(&next.dealt_in);
         }
+
         if next.dealt_in.iter().zip(&opening.dealt_in).any(|(a, b)| a.seat == b.seat && a.cut_pledge != b.cut_pledge) {
             return Err(Impossible::Table { event: "a cut_pledge of HandOpened" });
         }
@@ -180,6 +185,7 @@ impl Table {
         if self.hand.is_open() || is_blocked || next != *opening {
             return Err(impossible);
         }
+
         self.hands = opening.number;
         Ok(())
     }

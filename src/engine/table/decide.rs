@@ -59,6 +59,7 @@ impl Table {
         if self.state.closed && command.needs_open_table() || self.state.closing && command.needs_next_hand() {
             return Err(Rejection::TableClosed);
         }
+
         let seat_of = |player: &PlayerId| self.seat_of(player).ok_or(Rejection::NotSeated);
         Ok(Some(match command {
             TableCommand::ChangeSettings(settings) => self.decide_settings_change(settings)?,
@@ -179,8 +180,10 @@ impl Table {
         if let Some(seat) = self.seat_of(player) {
             return Err(Rejection::AlreadySeated { seat });
         }
+
         let seat = seat.or_else(|| Seat::all().take(seat_count.into()).find(is_free));
         let seat = seat.ok_or(Rejection::TableFull { seat_count })?;
+
         let (min, max) = self.state.buy_in_range(player, now);
         check_buy_in(chips, min, max)?;
         Ok(TableEvent::SeatTaken { seat, player: player.clone(), chips, name: name.cloned(), sitting_out })
@@ -205,6 +208,7 @@ impl Table {
         if !self.is_dealt_in(seat) {
             return Ok(self.seat_left_event(seat, player, self.elimination_cause(seat).unwrap_or(LeaveCause::Asked)));
         }
+
         // A player whom the platform has removed cannot choose to finish the hand.
         let is_removed =
             caller == CallerKind::Player && self.state.seats[seat].as_ref().is_some_and(Occupant::is_barred);

@@ -170,6 +170,7 @@ impl Table {
     /// Fails if the event could not have happened. The table may then be partly updated and must be discarded.
     pub fn apply(&mut self, event: &TableEvent, at: Micros) -> Result<(), Impossible> {
         let impossible = |event| Impossible::Table { event };
+
         match event {
             // `Table::new` handles creation, so this event is never valid for an existing table.
             TableEvent::TableCreated => return Err(impossible("TableCreated")),
@@ -183,6 +184,7 @@ impl Table {
                 if self.state.seats[*seat].is_some() || self.seat_of(player).is_some() {
                     return Err(impossible("SeatTaken"));
                 }
+
                 let new = Occupant::new(player.clone(), self.next_number());
                 self.state.seats[*seat] = Some(Occupant { name: name.clone(), sitting_out: *sitting_out, ..new });
                 self.state.prune_departures(player, at);
@@ -198,6 +200,7 @@ impl Table {
                 if !can_leave || self.chips.seats[*seat] != *chips || !self.is_valid_leave_cause(*seat, *cause) {
                     return Err(impossible("SeatLeft"));
                 }
+
                 self.state.seats[*seat] = None;
                 self.state.record_departure(player, *chips, at);
                 self.chips.seats[*seat] = Chips::ZERO;
@@ -234,6 +237,7 @@ impl Table {
             TableEvent::ClosesAfterHand => self.state.closing = true,
             TableEvent::TableClosed => (self.state.closed, self.state.closing) = (true, false),
         }
+
         let TableState { settings, seats, .. } = &mut self.state;
         for occupant in seats.iter_mut().filter_map(|(_, occupant)| occupant.as_mut()) {
             occupant.track_idleness(settings.sit_out_limit_ms > 0, at);

@@ -102,6 +102,7 @@ impl From<Settings> for TableSettings {
     fn from(hand: Settings) -> TableSettings {
         let display_name = Arc::from("");
         let min_buy_in = Chips::ONE;
+
         TableSettings {
             display_name,
             seat_count: Seat::LAST.number(),

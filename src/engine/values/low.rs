@@ -52,6 +52,7 @@ const fn unpaired_lookup_table() -> [u32; 1 << 13] {
             }
             rank += 1;
         }
+
         table[ranks] = value;
         ranks += 1;
     }
@@ -77,6 +78,7 @@ impl Low {
                 *count += u8::from(cards.ranks_of(suit) & (1 << rank) != 0);
             }
         }
+
         // Take one card of each rank. Then fill up the hand with second copies, lowest rank first, followed by third
         // and fourth copies. This gives the best possible class, and the lowest ranks within it.
         let mut used = held.map(|count| count.min(1));
@@ -89,12 +91,14 @@ impl Low {
                 }
             }
         }
+
         let mut value = 0;
         for copies in [4, 3, 2, 1] {
             for rank in (0..13u8).rev().filter(|&rank| used[usize::from(rank)] == copies) {
                 value = value << 4 | u32::from(rank + 1);
             }
         }
+
         let groups = |copies: u8| used.iter().map(|&count| u8::from(count == copies)).sum::<u8>();
         let class = match (groups(4), groups(3), groups(2)) {
             (1, _, _) => LowClass::Quads,
@@ -165,6 +169,7 @@ pub fn low_in_words(low: Low) -> String {
     let with_rest = |groups: String, rest: &[Rank]| {
         if rest.is_empty() { groups } else { format!("{groups}, {}", join_rank_names(rest)) }
     };
+
     match (low.class(), ranks.as_slice()) {
         (LowClass::Unpaired, all) => {
             let letters = all.iter().flat_map(|rank| ['-', rank.letter()]).skip(1).collect::<String>();

@@ -119,6 +119,7 @@ impl View {
         let stack = |seat: Seat, player: &Player| {
             stacks.iter().find(|stack| stack.0 == seat).map_or(player.stack, |stack| stack.1)
         };
+
         let seat_view = |dealt: &DealtIn, player: &Player| {
             let seat = dealt.seat;
             let board = player.board().collect::<Vec<_>>();
@@ -139,9 +140,11 @@ impl View {
                 down,
             }
         };
+
         let dealt_in = hand.opening().dealt_in.iter();
         let mut seats = Vec::with_capacity(dealt_in.len());
         seats.extend(dealt_in.filter_map(|dealt| Some(seat_view(dealt, hand.player(dealt.seat)?))));
+
         let is_secret =
             |seat: &SeatView| !seat.down.is_empty() && hand.sight(&Viewer::Public, seat.seat) == Sight::Nothing;
         View {

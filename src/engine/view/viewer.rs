@@ -46,15 +46,18 @@ impl Hand {
         if player.showing() == Showing::Shown {
             return Sight::Open;
         }
+
         let status = hand_status(self);
         let is_opened = status == Status::Settled && self.opening().settings.open_decks;
         if is_opened || *viewer == Viewer::Auditor {
             return Sight::Clear;
         }
+
         let afterwards = matches!(status, Status::PlayedOut | Status::Settled);
         let mucked = afterwards && player.showing() == Showing::Mucked;
         let own = if let Viewer::Player(id) = viewer { self.seat_of(id) } else { None };
         let Some(own) = own else { return Sight::Nothing };
+
         let sees_mucked = mucked && self.rules().mucked_hands == MuckedHands::PlayersOfTheHand;
         match (self.card_key(own), self.card_key(seat)) {
             (Some(key), _) if own == seat => Sight::Sealed(key),
