@@ -218,6 +218,7 @@ pub fn currency_transfer(currency: &Currency, table: TableId, seq: Seq, event: &
         | TableEvent::ClosesAfterHand
         | TableEvent::TableClosed => return None,
     };
+
     (!chips.is_zero()).then(|| Transfer { player, chips, kind, currency: currency.clone(), reference: None })
 }
 
@@ -252,6 +253,7 @@ pub fn results(hand: &Hand) -> Vec<PlayerResult> {
         let won = shares.filter(|share| share.0 == seat).map(|share| share.1).sum();
         PlayerResult { player: player.clone(), seat, put_in, won, rake: rake[seat] }
     };
+
     let dealt_in = hand.opening().dealt_in.iter();
     dealt_in
         .map(|dealt| {

@@ -103,6 +103,7 @@ pub fn hand_over(
         plain.extend_from_slice(&[*position, card.index()]);
         plain.extend_from_slice(salt);
     }
+
     let recipient =
         <X25519HkdfSha256 as Kem>::PublicKey::from_bytes(key.bytes()).map_err(|_| HandoverError::LowOrderKey)?;
     let mut rng = ChaCha20Rng::from_seed(**entropy);
@@ -114,6 +115,7 @@ pub fn hand_over(
         b"",
         &mut rng,
     );
+
     // Encryption can fail only if the player's key is a low-order point.
     let (enc, ciphertext) = sealed.map_err(|_| HandoverError::LowOrderKey)?;
     Ok([&enc.to_bytes()[..], &ciphertext].concat())

@@ -186,6 +186,7 @@ pub fn seal(key: &SealingKey, nonce: [u8; NONCE_BYTES], id: [u8; 16], number: u6
         }
     };
     plain[0] = kind;
+
     let aad = associated_data(key.id, id, number);
     let sealed = key.cipher().encrypt(&nonce.into(), Payload { msg: &*plain, aad: &aad });
     let Ok(sealed) = sealed else { unreachable!("encryption fails only for messages of many gigabytes") };

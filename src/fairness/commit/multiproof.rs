@@ -50,6 +50,7 @@ pub(super) fn known_leaf_mask(positions: &[u8]) -> Result<u64, ProofError> {
     if let Some(&position) = positions.iter().find(|&&position| usize::from(position) >= Card::COUNT) {
         return Err(ProofError::PositionBeyond { position });
     }
+
     let mut known = PADDING_LEAVES;
     for &position in positions {
         if known >> position & 1 == 1 {
@@ -57,6 +58,7 @@ pub(super) fn known_leaf_mask(positions: &[u8]) -> Result<u64, ProofError> {
         }
         known |= 1 << position;
     }
+
     match positions.windows(2).find(|pair| pair[0] > pair[1]) {
         Some(pair) => Err(ProofError::UnorderedPositions { before: pair[0], position: pair[1] }),
         None => Ok(known),

@@ -39,6 +39,7 @@ impl OpenedDeck {
         let Ok(cards) = <&[Card; Card::COUNT]>::try_from(self.order.as_slice()) else {
             return Err(ProofError::OrderLength { found: self.order.len() });
         };
+
         let salts = match &self.from {
             OpenedFrom::Seed(seed) => {
                 let drawn = order(seed);
@@ -50,6 +51,7 @@ impl OpenedDeck {
             }
             OpenedFrom::Script { salts } => salts.clone(),
         };
+
         let Root(computed) = Tree::new(of, cards, &salts.salts()).root();
         root.check_matches_computed(computed)?;
         check_no_duplicate_cards((0..).zip(cards.iter().copied()))
