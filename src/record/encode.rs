@@ -164,8 +164,10 @@ fn encode_table_state(state: &TableState) -> pb::TableState {
             pledged_for_hand: occupant.cut_pledge.as_ref().map_or(0, |(_, hand)| *hand),
         })
     };
+
     let departure =
         |left: &Departure| pb::Departure { player_id: id(&left.player), chips: left.chips.units(), at_us: left.at.0 };
+
     pb::TableState {
         settings: Some(encode_table_settings(&state.settings)),
         occupants: state.seats.iter().filter_map(occupant).collect(),
@@ -210,6 +212,7 @@ fn encode_tournament(tournament: &Tournament) -> pb::Tournament {
 
 fn encode_transfer(transfer: &Transfer) -> pb::Transfer {
     use pb::transfer::Kind;
+
     let at_table =
         |table: TableId, seq: Seq, seat: i32| pb::AtTable { table_id: table.0.to_vec(), table_seq: seq.0, seat };
     let kind = match transfer.kind {
@@ -219,6 +222,7 @@ fn encode_transfer(transfer: &Transfer) -> pb::Transfer {
         TransferKind::CashOut { table, seq, seat } => Kind::CashOut(at_table(table, seq, number(seat))),
         TransferKind::Rake { table, seq } => Kind::Rake(at_table(table, seq, 0)),
     };
+
     pb::Transfer {
         player_id: id(&transfer.player),
         chips: transfer.chips.units(),
@@ -288,11 +292,13 @@ fn encode_opening(opening: &Opening) -> pb::HandOpened {
         display_name: encode_name(dealt.name.as_ref()),
         cut_pledge: encode_pledge(dealt.cut_pledge.as_ref()),
     };
+
     let time_used = |&(seat, used): &(Seat, TimeUsed)| pb::TimeUsed {
         seat: number(seat),
         bank_ms: used.bank_ms,
         missed_turns: u32::from(used.missed_turns),
     };
+
     pb::HandOpened {
         number: opening.number,
         rules_revision: opening.rules_revision,

@@ -74,6 +74,7 @@ impl Record for TableRecord {
         let TableRecord { event, state, .. } = self;
         let anybody = |test: fn(&Occupant) -> bool| state.seats.iter().any(|(_, seat)| seat.as_ref().is_some_and(test));
         let is_unseated = matches!(event, TableEvent::SeatLeft { cause, .. } if *cause != LeaveCause::Asked);
+
         Format::required_by_features(&[
             (2, "the removal of a player", anybody(|it| it.removed)),
             // An older dealer would tell the table's watchers that the deck was opened, although this event must be

@@ -25,12 +25,14 @@ impl AllowedActors<'_> {
             Actor::Dealer => self.dealer,
             Actor::Player(id) => self.player.is_some_and(|player| player.as_str() == id),
         };
+
         if !is_allowed {
             let player = self.player.map(|player| Actor::Player(player.as_str()));
             let all = [player, self.platform.then_some(Actor::Platform), self.dealer.then_some(Actor::Dealer)];
             let all: Vec<String> = all.iter().flatten().map(ToString::to_string).collect();
             return Err(format!("it says that {actor} asked for {what}, but only {} can", all.join(" or ")));
         }
+
         if actor != Actor::Platform && !origin.caller.is_empty() {
             return Err(format!("it says that {actor} asked for {what}, but it names a platform's caller"));
         }
@@ -66,6 +68,7 @@ pub(crate) fn check_table_actor(table: &TableState, record: &TableRecord) -> Res
     // A player cannot leave a tournament (R45), or undo their own removal (R38).
     let is_cash = table.settings.tournament.is_none();
     let is_barred = |seat: &Seat| occupant(seat).is_some_and(Occupant::is_barred);
+
     let allowed = match &record.event {
         TableEvent::SettingsChanged(new) if new.stops() != table.settings.stops() => DEALER,
         TableEvent::TableCreated
@@ -94,6 +97,7 @@ pub(crate) fn check_table_actor(table: &TableState, record: &TableRecord) -> Res
         TableEvent::SatOut { seat, sitting_out } => with_player_if(seat, *sitting_out || !is_barred(seat)),
         TableEvent::CardKeySet { seat, .. } | TableEvent::CutPledged { seat, .. } => with_player_if(seat, true),
     };
+
     allowed.check_actor_is_allowed(&record.origin, record.event.name())
 }
 

@@ -55,12 +55,15 @@ fn check_record_follows_rules(
         (ViolationKind::Rules, format!("{}: {why}", describe_event(event)))
     };
     let command = infer_command(events).ok_or_else(|| (ViolationKind::Rules, NO_COMMAND.to_owned()))?;
+
     let (bank, events) = split_off_time_bank_event(events);
     if let Some(bank) = bank {
         hand.apply(bank).map_err(|why| broken(bank, &why))?;
     }
+
     let mut after = hand.clone();
     let replayed = events.iter().try_for_each(|event| after.apply(event).map_err(|why| broken(event, &why)));
+
     // If a player is offered a muck, assume that their unknown cards are the worst possible, which gives the dealer the
     // benefit of the doubt. Play pauses at such an offer, so a record has at most one offer.
     let worst = if let Due::Choice(seat) = after.due() { Some(known.worst_deck_for(&after, seat)) } else { None };
@@ -69,6 +72,7 @@ fn check_record_follows_rules(
         // `Broken` normally means a bug in the engine, but here it means that the record is invalid.
         Refused::Broken(why) => broken(&events[0], &why),
     })?;
+
     // Accept the record's `away` flag, because only the table's records show who is away.
     if let (Some(Event::TimedOut { away, .. }), Event::TimedOut { away: claimed, .. }) = (due.first_mut(), &events[0]) {
         *away = *claimed;
@@ -78,6 +82,7 @@ fn check_record_follows_rules(
     if due.len() == events.len() + 1 && matches!(due.last(), Some(Event::HandSettled { .. })) {
         due.pop();
     }
+
     match (0..due.len().max(events.len())).find(|&at| due.get(at) != events.get(at)) {
         Some(at) => {
             events[..at].iter().try_for_each(|event| hand.apply(event).map_err(|why| broken(event, &why)))?;
@@ -93,6 +98,7 @@ fn check_record_follows_rules(
 pub(crate) fn check_is_single_command(hand: &Hand, events: &[Event]) -> Result<(), String> {
     let is_at_rest = matches!(hand.due(), Due::Opening | Due::Cuts | Due::Bet(_) | Due::Choice(_) | Due::Settlement);
     let command = infer_command(events).filter(|_| is_at_rest).ok_or(NO_COMMAND)?;
+
     let mut events = split_off_time_bank_event(events).1;
     let mut settings = &hand.opening().settings;
     match &command {
@@ -109,6 +115,7 @@ pub(crate) fn check_is_single_command(hand: &Hand, events: &[Event]) -> Result<(
         }
         _ => {}
     }
+
     let is_last_cut = |event: &Event| matches!(event, Event::CutMade { .. }) && hand.missing_cuts().len() == 1;
     let needs_command = |pair: &&[Event]| match &pair[1] {
         Event::HandShown { .. } => matches!(pair[0], Event::ShowOffered { .. }),
@@ -170,6 +177,7 @@ fn infer_first_command(events: &[Event]) -> Option<Command> {
         | Event::ShowOffered { .. }
         | Event::PotAwarded(_) => return None,
     };
+
     Some(Command::Act { seat: *seat, action, to: None })
 }
 
@@ -178,6 +186,7 @@ fn describe_difference(hand: &Hand, due: Option<&Event>, found: Option<&Event>) 
     let is_deal =
         |event: Option<&Event>| matches!(event, Some(Event::CardDealt { .. } | Event::CommonCardDealt { .. }));
     let is_payment = |event: Option<&Event>| matches!(event, Some(Event::PotAwarded(_) | Event::HandSettled { .. }));
+
     let kind = match (due, found) {
         (Some(Event::HandShown { seat, .. }), Some(Event::ShowOffered { seat: asked })) if seat == asked => {
             return (
@@ -192,6 +201,7 @@ fn describe_difference(hand: &Hand, due: Option<&Event>, found: Option<&Event>) 
         _ if is_payment(due) && due.map(Event::name) == found.map(Event::name) => ViolationKind::Payment,
         _ => ViolationKind::Rules,
     };
+
     let [found, due] = [found, due].map(|event| event.map_or_else(|| "nothing follows".to_owned(), describe_event));
     (kind, format!("{found}, but by the rules {due}"))
 }
@@ -210,6 +220,7 @@ fn describe_event(event: &Event) -> String {
         let each = amounts.iter().take(Seat::COUNT + 1).map(|(seat, chips)| format!("{chips} for seat {seat}"));
         each.collect::<Vec<_>>().join(", ")
     };
+
     match event {
         Event::HandOpened(_) => "the hand opens".to_owned(),
         Event::CutMade { seat, .. } => format!("seat {seat} cuts"),

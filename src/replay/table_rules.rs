@@ -17,6 +17,7 @@ pub(crate) fn check_table_change(table: &Table, record: &TableRecord) -> Result<
     let at = record.origin.at;
     // The latest hand may be missing, because an audit skips a damaged hand and continues.
     let has_hand = hand.number() + 1 == table.next_number();
+
     let is_closed = match record.event {
         TableEvent::SettingsChanged(_)
         | TableEvent::SeatTaken { .. }
@@ -28,6 +29,7 @@ pub(crate) fn check_table_change(table: &Table, record: &TableRecord) -> Result<
     if is_closed {
         return Err(format!("it has {}, but the table is closed", record.event.name()));
     }
+
     let seat_count = record.state.settings.seat_count;
     let last_seat = record.state.seats.iter().rfind(|(_, occupant)| occupant.is_some()).map(|(seat, _)| seat);
     match (&record.event, last_seat) {
@@ -133,6 +135,7 @@ pub(crate) fn check_deal(
     if table.settings.is_paused() {
         return Err("the dealer dealt it unasked, but the tournament is paused (R43)".to_owned());
     }
+
     let pause =
         Span::from_total_millis([pause_ms.ok_or("the dealer dealt it unasked, but the table has no deal_after")?]);
     match ended_at.map(|ended_at| Span::between(ended_at, deal.at)) {

@@ -123,12 +123,14 @@ impl TimingAnomaly {
         let took = Span::between(moved_at, record.origin.at);
         let clock = settings.clock;
         let to_act = settings.clock.time_to_act_ms;
+
         if let Some((seat, false)) = find_time_out(record) {
             let allowed = clock.is_on().then(|| Span::from_total_millis([to_act, extra_ms, hand.bank_left_ms(seat)]));
             if allowed.is_none_or(|allowed| took.is_short_of(allowed)) {
                 return Some(TimingAnomaly::TimeOut { seat, took, allowed });
             }
         }
+
         let due = Span::from_total_millis([settings.settle_after_ms]);
         match *record.events.first()? {
             Event::TimeBankUsed { seat, millis } if took.is_short_of(Span::from_total_millis([to_act, millis])) => {

@@ -30,6 +30,7 @@ impl PlayedWallet {
         let wrong = |what: &dyn std::fmt::Display| Wrong::new(sealed.seq, what);
         check_chain(sealed, &Stream::Wallet(self.player.clone()), self.tip)?;
         let record = WalletRecord::decode(&sealed.bytes).map_err(|why| wrong(&why))?;
+
         let Transfer { player, currency, .. } = &record.transfer;
         if *player != self.player.owner() {
             return Err(wrong(&format!("it is a transfer of {player}")));
@@ -37,11 +38,13 @@ impl PlayedWallet {
         if *currency != self.player.currency() {
             return Err(wrong(&format!("it is a transfer in another currency, {:?}", currency.as_str())));
         }
+
         let expected = record.transfer.balance_after(self.balance);
         let expected = expected.ok_or_else(|| wrong(&format!("the wallet held only {}", self.balance)))?;
         if record.balance != expected {
             return Err(wrong(&format!("balance is {}, replay gives {expected}", record.balance)));
         }
+
         self.balance = expected;
         self.tip = sealed.tip();
         Ok(record)

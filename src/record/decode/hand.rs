@@ -113,16 +113,19 @@ fn decode_opening(opened: &pb::HandOpened) -> Decoded<Opening> {
             cut_pledge: decode_pledge("cut_pledge", &dealt.cut_pledge)?,
         })
     };
+
     let time_used = |used: &pb::TimeUsed| {
         let missed_turns = u8::try_from(used.missed_turns).map_err(|_| bad_field("missed_turns", "at most 255"))?;
         Ok((decode_seat("seat", used.seat)?, TimeUsed { bank_ms: used.bank_ms, missed_turns }))
     };
+
     if !(1..=RULES_REVISION).contains(&opened.rules_revision) {
         return Err(bad_field("hand_opened.rules_revision", "a revision that this format has"));
     }
     if (opened.cut_time_ms == 0) != opened.dealt_in.iter().all(|dealt| dealt.cut_pledge.is_empty()) {
         return Err(bad_field("hand_opened.cut_time_ms", "set if a seat has a cut_pledge, and only then"));
     }
+
     Ok(Opening {
         number: opened.number,
         rules_revision: opened.rules_revision,

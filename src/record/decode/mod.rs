@@ -69,6 +69,7 @@ impl HandRecord {
                 if message.start.is_some() != opens {
                     return Err(bad_field("start", "set if the record opens a hand, and only then"));
                 }
+
                 let proof = hand::decode_proof(&message, events.iter().flat_map(Event::iter_revealed).count())?;
                 let start = message.start.as_ref().map(decode_hand_start).transpose()?;
                 Ok(HandRecord { origin: decode_origin(message.origin)?, start, events, proof })
@@ -129,6 +130,7 @@ fn decode<M: Message + Default, T: Record>(
         newer if newer > FORMAT => return Err(RecordError::NewerFormat(newer)),
         _ => {}
     }
+
     // Accept only the canonical encoding, so that no extra data can be hidden in the bytes.
     let canonical = message.encode_to_vec() == bytes;
     let record = read(message)?;

@@ -20,6 +20,7 @@ pub(super) fn decode_table_settings(table: &pb::TableSettings) -> Decoded<TableS
     if table.cut_time_ms > 0 && table.seat_count > Cut::MAX_SEATS.into() {
         return Err(bad_field("state.settings.seat_count", "from 2 to 7 at a table with cut_time_ms"));
     }
+
     Ok(TableSettings {
         display_name: table.display_name.as_str().into(),
         seat_count: seat_count.ok_or_else(|| bad_field("state.settings.seat_count", "from 2 to 8"))?,

@@ -14,6 +14,7 @@ pub(super) fn decode_event(kind: &Kind, state: &TableState) -> Decoded<TableEven
     let occupant = |field: &'static str, seat: Seat| {
         state.seats[seat].as_ref().ok_or_else(|| bad_field(field, "a seat that is occupied in the state"))
     };
+
     Ok(match kind {
         Kind::TableCreated(pb::TableCreated {}) => TableEvent::TableCreated,
         Kind::SettingsChanged(pb::SettingsChanged {}) => TableEvent::SettingsChanged(state.settings.clone()),
@@ -105,10 +106,12 @@ pub(super) fn decode_state(state: &pb::TableState) -> Decoded<TableState> {
             return Err(bad_field("state.occupants", "in the order of their seats"));
         }
         next = seat.number() + 1;
+
         let cut_pledge = decode_pledge("state.occupants.cut_pledge", &occupant.cut_pledge)?;
         if cut_pledge.is_some() != (occupant.pledged_for_hand > 0) {
             return Err(bad_field("state.occupants.pledged_for_hand", "set if there is a cut_pledge, and only then"));
         }
+
         seats[seat] = Some(Occupant {
             player: decode_player("state.occupants.player_id", &occupant.player_id)?,
             sitting_out: occupant.sitting_out,
@@ -126,6 +129,7 @@ pub(super) fn decode_state(state: &pb::TableState) -> Decoded<TableState> {
             cut_pledge: cut_pledge.map(|pledge| (pledge, occupant.pledged_for_hand)),
         });
     }
+
     let departure = |left: &pb::Departure| {
         Ok(Departure {
             player: decode_player("state.departures.player_id", &left.player_id)?,

@@ -25,6 +25,7 @@ pub(super) fn decode_transfer(transfer: &pb::Transfer) -> Decoded<Transfer> {
 fn decode_transfer_kind(kind: &Kind) -> Decoded<TransferKind> {
     let table = |at: &pb::AtTable| Ok((decode_table_id("transfer.table_id", &at.table_id)?, Seq(at.table_seq)));
     let seat = |at: &pb::AtTable| decode_seat("transfer.seat", at.seat);
+
     Ok(match kind {
         Kind::Deposit(pb::Deposit {}) => TransferKind::Deposit,
         Kind::Withdrawal(pb::Withdrawal {}) => TransferKind::Withdrawal,
