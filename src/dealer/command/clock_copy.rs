@@ -65,6 +65,7 @@ pub(super) async fn update_clock(
             return Ok(new);
         }
     }
+
     Err(DealerError::Busy)
 }
 
@@ -90,14 +91,17 @@ pub(super) async fn copy_clock_to_table(
     let table = cached.table.state();
     let key = table.clock_key().filter(|_| state.store.parts().clocks.is_some());
     let Some((key, schedule)) = key.zip(table.settings.tournament.as_deref()) else { return Ok(false) };
+
     let stops = update_clock(state, &key, &|clock, now| with_required_heartbeats(schedule, clock, now)).await?.stops;
     if stops.version <= schedule.stops().version {
         return Ok(false);
     }
+
     let context = RequestContext::for_dealer(&format!("tournament clock {}", cached.tip.seq.0));
     let origin = context.build_origin(request_hash("CopyClock", &[&stops.version.to_be_bytes()]), state.now());
     let event = TableEvent::SettingsChanged(table.settings.with_clock_stops(stops));
     let prepared = prepare_table_commit(state, cached, &context, origin, event, None).await?;
+
     match commit(dealer, slot, cached, prepared).await {
         Ok(_) | Err(StoreError::Conflict | StoreError::DuplicateRequest) => Ok(true),
         Err(error) => Err(error.into()),

@@ -28,6 +28,7 @@ pub(super) async fn commit(
         must_follow: matches!(commit, Commit::Table(_)) && dealer.state.store.is_shared(),
         is_committed: false,
     };
+
     let work = in_flight.run(commit, Arc::clone(&after));
     let result = if ends_hand(before, &after) {
         // Commit in a separate task, so that the hand is counted and logged even if the caller stops waiting. The task
@@ -36,6 +37,7 @@ pub(super) async fn commit(
     } else {
         work.await
     };
+
     if is_action && result == Err(StoreError::Busy) {
         // Record an outage, because the player acted in time and must not be timed out (R40).
         dealer.state.outages.record_outage(dealer.state.now());
@@ -61,12 +63,15 @@ impl InFlightCommit {
         let is_deal = matches!(commit, Commit::Deal(_));
         // Decode the change only if the table is watched, which it usually is not.
         let change = hub.is_watched(after.id).then(|| Change::from_commit(before, &after, &commit)).flatten();
+
         state.store.commit(before.epoch, commit).await?;
+
         if ends_hand(before, &after) {
             report_finished_hand(&after);
         }
         state.store.announce(after.id);
         record_slow_turn_start(state, before, &after);
+
         let is_only_change = slot.publish_committed_table(Arc::clone(&after));
         if is_deal {
             state.cache.update_entry(&after);
@@ -74,6 +79,7 @@ impl InFlightCommit {
         if let Some(scripts) = state.scripts.as_ref().filter(|_| is_deal || after.table.state().closed) {
             scripts.prune(&after);
         }
+
         if *must_follow {
             state.timers.follow(&after);
         } else {
@@ -84,6 +90,7 @@ impl InFlightCommit {
         } else {
             state.timers.schedule_table_recheck(after.id);
         }
+
         hub.publish(after.id, change);
         *is_committed = true;
         Ok(())
@@ -123,10 +130,12 @@ pub(super) fn report_finished_hand(table: &CachedTable) {
         Some(Outcome::Voided(_)) => (Ending::Voided, 0),
         None => return,
     };
+
     // Count rake only in the default currency. Different currencies cannot be added up, and a metric label for each
     // currency would create a new time series with every tournament.
     let counted_rake = if hand.opening().currency.is_default() { rake.unsigned_abs() } else { 0 };
     telemetry::count_hand(ending, counted_rake);
+
     tracing::info!(
         table = %table.id,
         hand = hand.number(),

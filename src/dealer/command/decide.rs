@@ -41,6 +41,7 @@ pub(super) async fn decide_request(
         let fields = vec![("actor".to_owned(), "the dealer, because only the dealer runs the clock".to_owned())];
         return Err(DealerError::Invalid(InvalidFields { fields }));
     }
+
     let decided = decide_effect(state, cached, context, request, arrived).await?;
     Ok(decided.filter(|(_, at)| !is_from_dealer || is_still_due(cached, request, *at)))
 }
@@ -83,6 +84,7 @@ async fn decide_effect(
                 // play.
                 check_seq_is_current(state, latest, Seq(*expected), latest.log.acted)?;
             }
+
             let seat = latest.seat_of(player).ok_or(DealerError::NotInHand)?;
             let command = Command::Act { seat, action: *action, to: None };
             Some(decide_action_or_timeout(state, cached, latest, &command, arrived, false).await?)
@@ -97,6 +99,7 @@ async fn decide_effect(
             {
                 return Err(DealerError::Busy);
             }
+
             Some(decide_action_or_timeout(state, cached, latest, &Command::TimeOut, None, is_expired).await?)
         }
         TableRequest::RestartClock { hand, seq } => {
@@ -240,6 +243,7 @@ async fn decide_action_or_timeout(
 ) -> Result<(Effect, Micros), DealerError> {
     let deck = state.deck_of(hand).await?;
     let mut events = cached.table.play(&deck.deck, hand.number(), command)?;
+
     let at = state.now();
     if cached.has_clock() {
         // Do not charge the player for the time that the action spent waiting for other commands.

@@ -70,6 +70,7 @@ pub(super) async fn execute_with_checks(
     let arrived = timely_actions::arrival_time(state, &slot, request);
     let command =
         Command { dealer, state, table, slot: &slot, context, request, hash: request.hash(), arrived, checks };
+
     // The dealer's own commands are exempt from the limits. Otherwise players could stop the clock with a flood of
     // calls.
     let admitted = async {
@@ -85,6 +86,7 @@ pub(super) async fn execute_with_checks(
     let _admitted = admitted
         .await
         .inspect_err(|error| timely_actions::record_overload_delay(state, table, request, arrived, error))?;
+
     let mut was_locked = false;
     for _ in 0..MAX_ATTEMPTS {
         match command.try_execute_once(&mut was_locked).await {
@@ -126,8 +128,10 @@ impl Command<'_> {
             Some(cached) => cached,
             None => Box::pin(self.state.load_into_slot(self.table, self.slot)).await?,
         };
+
         let span = telemetry::Step::decide();
         telemetry::describe_call(|call| self.request.add_to_call_details(self.table, call));
+
         if let Some(hand) = self.retried_or_mismatched_hand(&cached) {
             return Box::pin(self.handle_retry_or_wrong_hand(&cached, hand)).await;
         }
@@ -136,6 +140,7 @@ impl Command<'_> {
         {
             return Ok(None);
         }
+
         let (mut effect, at) = match decide_request(self.state, &cached, self.context, self.request, self.arrived).await
         {
             Ok(Some(decided)) => decided,
@@ -147,6 +152,7 @@ impl Command<'_> {
         if depends_on_connection_state(&cached, &effect) && Box::pin(self.is_snapshot_stale(&cached)).await? {
             return Ok(None);
         }
+
         let settles = timely_actions::defer_settlement(self.state, &cached, self.request, &mut effect, *was_locked);
         let event = if let Effect::Table(event) = &effect { Some(event.clone()) } else { None };
         match self.commit_effect(&cached, effect, at, span).await {
@@ -217,6 +223,7 @@ impl Command<'_> {
                 }
             },
         };
+
         drop(span);
         Ok(commit(dealer, self.slot, cached, prepared).await?)
     }
@@ -247,6 +254,7 @@ impl Command<'_> {
         if let Some(done) = self.find_original_table_result(&cached).await? {
             return Ok(Some(done));
         }
+
         match refusal {
             Some(DealerError::Rejected { why, .. }) => {
                 let latest = cached.latest_hand().filter(|_| self.request.hand().is_some());

@@ -29,6 +29,7 @@ impl Dealer {
     ) -> Result<HandAnswer, DealerError> {
         let check = |access: AccessCheck| check_command_access(&self.state, table, context.hand, viewer, access);
         check(AccessCheck::GuestListAndDelay).await?;
+
         let done = match self.execute_and_settle(table, context, request).await {
             Err(DealerError::Rejected {
                 why: Rejection::HandOver { hand } | Rejection::AlreadyDealt { hand }, ..
@@ -40,6 +41,7 @@ impl Dealer {
             }
             done => done?,
         };
+
         match done.table.latest_hand() {
             Some(latest) if request.hand() == Some(latest.number()) => {
                 guests::check_hand_access(&done.table, latest, viewer).map_err(DealerError::after_commit)?;
@@ -74,8 +76,10 @@ impl Dealer {
             }
             _ => execute(self, table, context, request).await?,
         };
+
         let is_action = |&hand: &u64| matches!(request, TableRequest::Act { .. }) && request.hand() == Some(hand);
         let Some(hand) = deferred_settlement(&done.table).filter(is_action) else { return Ok(done) };
+
         let context = RequestContext::for_settlement();
         let settle = TableRequest::Settle { hand };
         match Box::pin(execute(self, table, &context, &settle)).await {
@@ -103,12 +107,14 @@ impl Dealer {
         let ended = loaded.as_borrowed();
         context.check_hand_id_matches(ended.log.id)?;
         delay::check_hand_visible(&self.state, ended, viewer).await?;
+
         if let Some(original) =
             retry::find_original_request(&self.state, RequestIdScope::Hand(ended), context, request.hash()).await?
         {
             original.confirm_durable(&self.state, epoch).await?;
             return show::hand_view(&self.state, ended, viewer).await.map_err(DealerError::after_commit);
         }
+
         let why = match (request, ended.outcome()) {
             (TableRequest::Deal { .. } | TableRequest::DealInPause { .. }, _) => Rejection::AlreadyDealt { hand },
             (TableRequest::Cut { player, .. }, _) => {

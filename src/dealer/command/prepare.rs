@@ -28,12 +28,14 @@ pub(super) async fn prepare_deal(
     let id = deck.hand;
     next.latest = Some(CachedHand::new(id, deck.deck));
     next.stored = Some(LatestHand { id, is_open: true });
+
     let start = HandStart { table: cached.id, table_tip: cached.tip, previous_hand: cached.last_hand };
     // If the antes put all players all-in, the hand ends before anyone can act. Its settlement still gets a separate
     // record.
     let is_settlement = |event: &Event| matches!(event, Event::HandSettled { .. });
     let (settlement, events): (Vec<Event>, Vec<Event>) = events.into_iter().partition(is_settlement);
     let record = append_hand_record(state, next, events, Some(start), &origin, None).await?;
+
     let end = if settlement.is_empty() {
         None
     } else {
@@ -41,6 +43,7 @@ pub(super) async fn prepare_deal(
         let record = append_hand_record(state, next, settlement, None, &origin, Some(&deck.secret)).await?;
         Some(end_hand(next, id, record))
     };
+
     let deal = Deal {
         table: cached.id,
         table_hash: cached.tip.hash,
@@ -64,6 +67,7 @@ pub(super) async fn prepare_hand_commit(
     let mut after = Arc::new(cached.clone());
     let next = Arc::make_mut(&mut after);
     let record = append_hand_record(state, next, events, None, &origin, None).await?;
+
     let archived = || DealerError::HandArchived { table: cached.id, hand: cached.table.hand().number() };
     let hand = next.latest.as_ref().ok_or_else(archived)?.log.id;
     let commit = if next.table.hand().is_open() {
@@ -87,9 +91,11 @@ async fn append_hand_record(
     for event in &events {
         next.table.apply_to_hand(event).map_err(DealerError::Broken)?;
     }
+
     let archived = || DealerError::HandArchived { table: next.id, hand: next.table.hand().number() };
     let proof = build_proof(state, next.latest_hand().ok_or_else(archived)?, was_over, &events, new_deck).await?;
     let record = HandRecord { origin: origin.clone(), start, events, proof };
+
     let latest = next.latest.as_mut().ok_or(DealerError::Busy)?;
     let sealed = state.chain(&Stream::Hand(latest.log.id), latest.log.tip, &record).await?;
     latest.log.add(sealed.tip(), origin, &record.events);
@@ -110,16 +116,19 @@ pub(super) async fn prepare_table_commit(
     let next = Arc::make_mut(&mut after);
     next.table.apply(&event, origin.at).map_err(DealerError::Broken)?;
     next.changed_at = origin.at;
+
     let record = TableRecord { origin, event, state: next.table.state().clone() };
     let sealed = state.chain(&Stream::Table(cached.id), cached.tip, &record).await?;
     let transfer = match transfer {
         Some((transfer, wallet)) => Some(prepare_transfer(state, transfer, wallet, context, record.origin).await?),
         None => None,
     };
+
     next.tip = sealed.tip();
     if !record.event.is_quiet_deck_opening() {
         next.public_tip = next.tip;
     }
+
     let change = build_table_change(next, cached, sealed, context, transfer);
     Ok((Commit::Table(Box::new(change)), after))
 }
@@ -136,6 +145,7 @@ pub(super) fn build_table_change(
     for (seat, occupant) in next.table.occupants() {
         players[seat] = Some(occupant.player.clone());
     }
+
     TableChange {
         table: next.id,
         previous: before.tip.hash,
@@ -179,10 +189,12 @@ pub(super) async fn prepare_transfer(
     let stream = Stream::Wallet(wallet.player.clone());
     let damaged = || DealerError::Corrupt(format!("the {stream} holds {}", wallet.balance));
     let balance = transfer.balance_after(before.ok_or_else(damaged)?);
+
     // Call `chain`, which checks the record format, before checking the balance. During an upgrade, a wallet in a new
     // currency cannot be funded, so an error about its balance would mislead.
     let record = WalletRecord { origin, transfer, balance: balance.unwrap_or(Chips::ZERO) };
     let sealed = state.chain(&stream, wallet.tip, &record).await?;
+
     let WalletRecord { transfer, .. } = record;
     match balance {
         Some(_) => Ok(NewTransfer { previous: wallet.tip.hash, record: sealed, transfer, request: context.key() }),

@@ -20,8 +20,10 @@ pub(super) async fn build_proof(
 ) -> Result<Proof, DealerError> {
     let revealed: Vec<u8> = events.iter().flat_map(Event::iter_revealed).map(|(position, _)| position).collect();
     let salts = if revealed.is_empty() { Vec::new() } else { state.deck_of(hand).await?.salts(&revealed) };
+
     let is_over = hand.is_played_out() || !hand.is_open();
     let nodes = if is_over && !was_over { Box::pin(multiproof_nodes(state, hand)).await? } else { Vec::new() };
+
     let opens =
         hand.opening().settings.open_decks && events.iter().any(|event| matches!(event, Event::HandSettled { .. }));
     let deck = match new_deck {

@@ -70,6 +70,7 @@ pub(super) async fn find_original_request(
             (record.tip(), WalletRecord::decode(&record.bytes)?.origin, None)
         }
     };
+
     if origin.request_hash == hash {
         Ok(Some(OriginalRequest { record, event }))
     } else {

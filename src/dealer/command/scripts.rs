@@ -14,11 +14,13 @@ impl Dealer {
         let Some(scripts) = &state.scripts else {
             return Err(DealerError::ScriptMismatch("only a sandbox can deal scripted hands".to_owned()));
         };
+
         let _permit = state.permits.try_acquire_command()?;
         let slot = state.cache.slot(table);
         // A concurrent deal holds the same lock, so it either uses this script or makes this call fail.
         let _guard = lock_with_timeout(&slot.writer).await?;
         let cached = state.snapshot_from_slot(table, &slot).await?;
+
         match cached.table.ready_to_deal(hand) {
             Err(why @ Rejection::AlreadyDealt { .. }) => {
                 return Err(DealerError::Rejected { why, hand: state.store.hand_id(table, hand).await?, turn: None });
@@ -27,6 +29,7 @@ impl Dealer {
             // Any other reason not to deal is temporary, so accept the script.
             _ => scripts.set(&cached, hand, script)?,
         }
+
         if cached.scheduled_hand_task().is_some_and(|scheduled| scheduled.task == Task::Deal) {
             // Wake the timer, because an automatic deal may be waiting for a script that matches the seats.
             state.timers.set(table, state.now(), None);

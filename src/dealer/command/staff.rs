@@ -89,6 +89,7 @@ async fn check_player_and_case_exist(
     {
         return Err(DealerError::PlayerUnknown(player.clone()));
     }
+
     let exists = request.case_id.is_empty() || cases.iter().any(|case| case.request.case_id == request.case_id);
     if request.kind == StaffKind::Reinstate && !exists {
         let expected = "the ID of a case in which this player was suspended (see their staff records)";
@@ -110,10 +111,12 @@ pub(super) async fn add_staff_record_once(
     if !state.allows_staff_records().await? {
         return Err(DealerError::UpgradeNotFinished("a suspension, revocation or pause"));
     }
+
     match add.await {
         Err(StoreError::DuplicateRequest) => {}
         added => return Ok(added?),
     }
+
     // Read an arbitrary wallet to get the store's epoch.
     let (epoch, _) = state.store.wallet(&PlayerId::new(HOUSE).ok_or(DealerError::Busy)?).await?;
     // The record existed a moment ago, so only a failover can have removed it. Return `Busy`, so that the caller
@@ -123,5 +126,6 @@ pub(super) async fn add_staff_record_once(
     if first.request.hash != request.hash {
         return Err(DealerError::RequestIdReused);
     }
+
     retry::confirm_durable(state, epoch).await.map(|()| first)
 }

@@ -41,6 +41,7 @@ impl Dealer {
             }
             result?;
         }
+
         Ok(staff.clear_pending_suspension(&pending.id).await?)
     }
 

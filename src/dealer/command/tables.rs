@@ -62,6 +62,7 @@ impl Dealer {
         telemetry::describe_call(|call| call.table = Some(id.0));
         let slot = self.state.cache.slot(id);
         let _guard = lock_with_timeout(&slot.writer).await?;
+
         let now = self.state.now();
         let mut new = CachedTable::new(id, Table::new(settings, now));
         let state = new.table.state().clone();
@@ -69,6 +70,7 @@ impl Dealer {
         let sealed = self.state.chain(&Stream::Table(id), Tip::default(), &record).await?;
         let change = build_table_change(&new, &new, sealed, context, None);
         (new.tip, new.public_tip) = (change.record.tip(), change.record.tip());
+
         match self.state.store.commit(new.epoch, Commit::Table(Box::new(change))).await {
             Ok(()) => Ok(Arc::new(new)),
             Err(StoreError::Conflict | StoreError::DuplicateRequest) => {
@@ -119,21 +121,25 @@ impl Dealer {
     ) -> Result<TableChanged, DealerError> {
         let caller = context.player().unwrap_or(Viewer::Public);
         check_command_access(&self.state, table, None, &caller, AccessCheck::GuestList).await?;
+
         let done = execute_with_checks(Checks::for_rights(rights), self, table, context, request).await;
         if done.as_ref().map_or_else(guests::leaks_table_details, |done| !done.is_new) {
             check_command_access(&self.state, table, None, &caller, AccessCheck::GuestList).await?;
         }
         let mut done = done?;
+
         if request.changes_settings() {
             done.table =
                 Box::pin(self.attach_to_tournament_clock(done.table)).await.map_err(DealerError::after_commit)?;
         }
+
         // If no hand is open, the caller expects the table to be closed when the call returns.
         if matches!(request, TableRequest::Table(TableCommand::CloseAfterHand | TableCommand::Close))
             && done.table.table.state().closing
         {
             done.table = Box::pin(run_auto_commands(self, done.table)).await;
         }
+
         // A suspended player can be moved to another tournament table, and must then sit out there too.
         if let Some(TableEvent::SeatTaken { player, .. }) = &done.event
             && done.table.table.state().settings.tournament.is_some()
@@ -141,11 +147,13 @@ impl Dealer {
         {
             done.table = Box::pin(self.state.snapshot(table)).await.map_err(DealerError::after_commit)?;
         }
+
         // An action never conflicts with a change to its table, so the commit did not notice if the hand has continued
         // at another dealer.
         if done.is_new && done.table.table.hand().is_open() {
             done.table = Box::pin(self.state.snapshot(table)).await.map_err(DealerError::after_commit)?;
         }
+
         // Apply the spectator delay to the response if necessary, because a player can retry a request after leaving
         // the table.
         let viewer = if delay::delays_unary_calls(&done.table, &caller) { caller } else { Viewer::Public };

@@ -103,6 +103,7 @@ pub(super) fn defer_settlement(
         return false;
     }
     let Some(clock) = state.turn_clock(table) else { return false };
+
     let defers = was_locked || clock.left < ROW_LOCK_TIMEOUT;
     if defers {
         events.pop();

@@ -51,6 +51,7 @@ impl Dealer {
         let version = update_clock(&self.state, key, &|clock, _| clock).await?.stops.version;
         let stale =
             find_tournament_tables(&self.state, key, usize::MAX, &|table| table.stops().version < version).await?;
+
         let mut result = Ok(());
         for tables in stale.chunks(MAX_CONCURRENT_COPIES) {
             let copies: Vec<_> = tables.iter().map(|id| catch_panic(Box::pin(sync_table_clock(self, *id)))).collect();
@@ -63,6 +64,7 @@ impl Dealer {
             }
         }
         result?;
+
         Ok(self.state.clock_store()?.mark_clock_copied(key, version).await?)
     }
 

@@ -62,6 +62,7 @@ impl Dealer {
         let hash = payment_hash(transfer);
         let _permit = state.permits.try_acquire_command()?;
         let _guard = self.wallet_locks.lock(player).await?;
+
         for _ in 0..MAX_ATTEMPTS {
             let (epoch, wallet) = state.store.wallet(player).await?;
             let rejection = match prepare_payment(state, transfer, expected_seq, &wallet, context).await {
@@ -92,6 +93,7 @@ impl Dealer {
                 ) => Err(refusal),
                 Err(error) => return Err(error),
             };
+
             // The request may be a retry of one that already moved the chips. This search must come after the read of
             // the wallet, so that it finds the payment if that is what changed the wallet.
             let Some(original) =
@@ -103,12 +105,14 @@ impl Dealer {
                 }
                 return rejection;
             };
+
             let record = Some(original.record);
             original.confirm_durable(state, epoch).await?;
             let (_, current) =
                 state.store.wallet(player).await.map_err(|error| DealerError::from(error).after_commit())?;
             return Ok(Payment { wallet: current.into(), record });
         }
+
         Err(DealerError::Busy)
     }
 }

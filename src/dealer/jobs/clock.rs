@@ -58,6 +58,7 @@ impl Dealer {
     async fn fire_timers(self: &Arc<Dealer>) {
         let permits = Arc::new(Semaphore::new(MAX_CONCURRENT_TIMERS));
         let timers = &self.state.timers;
+
         // The semaphore is never closed.
         while let Ok(permit) = Arc::clone(&permits).acquire_owned().await {
             // Tick once per table, so that a long queue of timers is not mistaken for a stalled process.
@@ -70,6 +71,7 @@ impl Dealer {
                 });
                 continue;
             }
+
             let wait = timers
                 .earliest_due_time()
                 .map_or(i64::MAX, |first| first.0.saturating_sub(now.0))
@@ -128,6 +130,7 @@ impl Dealer {
         if !timer.cursor.is_none_or(is_ours) {
             return Ok(());
         }
+
         if tasks.is_empty() && play.is_stopped() {
             state.timers.wait_for_play(&cached);
         } else if tasks.is_empty() {
@@ -143,6 +146,7 @@ impl Dealer {
             if failure.as_ref().is_some_and(is_locked) && matches!(scheduled.task, Task::AutoCommand(_)) {
                 continue;
             }
+
             let now = state.now();
             if let Some(until) = cached.pending_due_time(scheduled, now) {
                 // Set a timer for this task, which also retries any task that failed above. If the table has changed in
@@ -151,6 +155,7 @@ impl Dealer {
                 state.timers.set_if_none(table, at, failure.is_none().then_some(cursor));
                 continue;
             }
+
             match perform_task(self, &cached, scheduled.task, timer.queued).await {
                 Ok(TaskOutcome::Done | TaskOutcome::Obsolete) => return Ok(()),
                 Ok(TaskOutcome::NotDue) => {
@@ -163,6 +168,7 @@ impl Dealer {
                 Err(error) => failure = Some(error),
             }
         }
+
         failure.map_or(Ok(()), Err)
     }
 }

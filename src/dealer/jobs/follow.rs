@@ -57,10 +57,12 @@ impl Dealer {
         if !state.store.is_shared() {
             return Ok(());
         }
+
         let mut timed = state.timers.cursors();
         timed.retain(|(table, _)| {
             state.cache.peek(*table).is_none_or(|cached| cached.table.state().settings.tournament.is_some())
         });
+
         for (table, _) in self.tables_changed_since(&timed).await? {
             // Load errors are ignored here, because the clock job logs them.
             if let Some(scheduled) = catch_panic(state.snapshot(table))
@@ -85,6 +87,7 @@ impl Dealer {
             hand: at.hand,
             hand_seq: at.hand_tip.seq,
         };
+
         let mut all = Vec::new();
         for batch in tables.chunks(BATCH) {
             let positions: Vec<SeenTable> = batch.iter().map(seen).collect();

@@ -36,6 +36,7 @@ async fn check_deck_keys(dealer: &Dealer) -> Result<(), StoreError> {
             "open hands need a key that this dealer does not have: add the key, or void the hands"
         );
     }
+
     let ended = keys_of_ended_hands(dealer.store()).await?;
     let which = if ended.keys().any(|key| dealer.has_key(key)) { "only some" } else { "none" };
     for (key, at_least) in ended.into_iter().filter(|(key, _)| !dealer.has_key(key)) {

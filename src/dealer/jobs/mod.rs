@@ -34,6 +34,7 @@ impl Dealer {
     pub(crate) async fn run(self: Arc<Dealer>, closing: impl Future<Output = ()> + Send + 'static) {
         let clock = panic_on_exit("clock", Arc::clone(&self).run_clock());
         let log = Arc::clone(&self.log);
+
         // The jobs are boxed because tokio's task code is compiled once for each future type.
         let jobs: [Pin<Box<dyn Future<Output = ()> + Send>>; _] = [
             Box::pin(async move {
@@ -51,6 +52,7 @@ impl Dealer {
             Box::pin(update_gauges(Arc::clone(&self))),
             Box::pin(keys::log_missing_keys(self)),
         ];
+
         JoinSet::from_iter(jobs).join_all().await;
     }
 
@@ -88,6 +90,7 @@ async fn update_gauges(dealer: Arc<Dealer>) {
         let Status { size, signed_size, lag, is_forked, keys } = dealer.log().status();
         Some(LogGauges { size, signed_size, lag, is_forked, keys: keys as u64, report_lag: dealer.reports.lag() })
     });
+
     while has_metrics() {
         // Database errors are ignored here, because they are logged elsewhere.
         let in_play = dealer.store().in_play().await.ok();

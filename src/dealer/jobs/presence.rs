@@ -116,10 +116,12 @@ impl Presence {
     pub fn update(&mut self, table: &TableAnswer) {
         let mut occupants = table.state.seats.iter().filter_map(|(_, occupant)| occupant.as_ref());
         let Some(own) = occupants.find(|occupant| occupant.player == self.key.1) else { return };
+
         let streams = &self.dealer.player_streams;
         if !mem::replace(&mut self.is_counted, true) {
             streams.by_player.lock().entry(self.key.clone()).or_default().count += 1;
         }
+
         if !own.disconnected {
             self.connected_at = Some(table.tip.seq);
         } else if streams.set_reporting(&self.key, true) {
@@ -142,6 +144,7 @@ impl Drop for Presence {
     fn drop(&mut self) {
         // If there is no runtime, the process is shutting down.
         let (true, Ok(runtime)) = (self.is_counted, Handle::try_current()) else { return };
+
         let dealer = Arc::clone(&self.dealer);
         let key = self.key.clone();
         let is_closed_by_dealer = Arc::clone(&self.is_closed_by_dealer);
@@ -178,6 +181,7 @@ impl Dealer {
         let (table, player) = key;
         let cached = self.state.snapshot(*table).await?;
         let Some((seat, own)) = cached.table.occupants().find(|(_, it)| it.player == *player) else { return Ok(()) };
+
         let connected = self.player_streams.by_player.lock().contains_key(key);
         let is_needed = if connected {
             own.disconnected && !self.is_reported_by_platform(*table, seat, since).await?
@@ -187,6 +191,7 @@ impl Dealer {
             let next_hand = cached.table.settings();
             !own.disconnected && (gives_time(this_hand) || gives_time(next_hand))
         };
+
         if is_needed {
             let context = RequestContext::for_dealer(&format!("connection {seat} {}", cached.tip.seq.0));
             let request = TableRequest::Table(TableCommand::SetConnected { player: player.clone(), connected });

@@ -70,6 +70,7 @@ async fn search_periodically(dealer: &Dealer) {
             }
             Err(error) => tracing::warn!(%error, "cannot search for overdue hands to settle"),
         }
+
         if let Err(error) = dealer.take_over_tables().await {
             tracing::warn!(%error, "cannot search for tables that are waiting for a deal");
         }
@@ -162,11 +163,13 @@ impl Dealer {
         let mut after = None;
         let mut done = Round::default();
         let round = idle.0.values().map(|idle| idle.round).max().unwrap_or(0) + 1;
+
         loop {
             let page = self.state.store.overdue_hands(after, PAGE).await.map_err(DealerError::from);
             let page = page.inspect_err(|error| self.state.record_if_outage(error))?;
             let Some(last) = page.last() else { break };
             after = Some(last.table);
+
             for open in &page {
                 if idle.can_skip_hand(open, now, round)
                     || self.has_timer(open)
@@ -174,6 +177,7 @@ impl Dealer {
                 {
                     continue;
                 }
+
                 match catch_panic(self.settle_or_take_over_hand(open.table, open.number)).await {
                     Ok(IdleCheck::Settled) => done.settled += 1,
                     Ok(IdleCheck::AlreadyEnded) => {}
@@ -186,6 +190,7 @@ impl Dealer {
                 }
             }
         }
+
         idle.0.retain(|_, idle| idle.round == round);
         Ok(done)
     }
@@ -231,6 +236,7 @@ impl Dealer {
             let page = page.inspect_err(|error| state.record_if_outage(error))?;
             let Some(last) = page.last() else { return self.correct_tournament_timers().await };
             after = Some(*last);
+
             for table in self.without_waiting_tables(page).await? {
                 if !state.timers.is_scheduled(table, soon) {
                     state.timers.set(table, state.now(), None);

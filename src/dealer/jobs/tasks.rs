@@ -27,6 +27,7 @@ pub(super) async fn perform_task(
     let state = &dealer.state;
     let restarts_clock = task == Task::TimeOut && state.turn_fairness(table, state.now(), queued) != TurnFairness::Fair;
     let Some((context, request)) = build_request(table, task, restarts_clock) else { return Ok(TaskOutcome::Obsolete) };
+
     match execute(dealer, table.id, &context, &request).await {
         Ok(done) if done.is_new => {
             if task == Task::TimeOut {
@@ -60,6 +61,7 @@ fn build_request(cached: &CachedTable, task: Task, restarts_clock: bool) -> Opti
             let latest = cached.latest_hand()?;
             let hand = latest.number();
             let seq = latest.log.tip.seq;
+
             let context = RequestContext::for_dealer(&format!("clock {}", seq.0));
             let request = if restarts_clock {
                 TableRequest::RestartClock { hand, seq }

@@ -66,10 +66,12 @@ impl Dealer {
         let mut actors = HandActors::default();
         let mut start = None;
         let mut index = 0;
+
         for sealed in records {
             let record = HandRecord::decode(&sealed.bytes)?;
             let at = record.origin.at;
             start = start.or(record.start);
+
             let mut requester = Some(match (find_time_out(&record), start) {
                 (Some((seat, true)), Some(start)) => {
                     reader.attribute_absent_action(start, seat, at, hand.has_missed_turns(seat)).await?
@@ -79,6 +81,7 @@ impl Dealer {
             if let Some(Event::CutMade { seat, .. }) = record.events.first() {
                 actors.cuts.extend(requester.take().map(|actor| (*seat, actor)));
             }
+
             for event in of_hand(&mut hand, at, &record.events).map_err(|why| DealerError::Corrupt(why.to_string()))? {
                 if let What::HandStarted(..) | What::Acted { .. } | What::HandSettled(_) | What::HandVoided(_) =
                     event.what
@@ -90,6 +93,7 @@ impl Dealer {
                 index += 1;
             }
         }
+
         Ok(actors)
     }
 
@@ -139,6 +143,7 @@ impl TableReader<'_> {
         if !is_dealer(&record.origin) {
             return Ok(Attribution::Direct(record.origin.clone()));
         }
+
         let before = seq.0.saturating_sub(1);
         match record.event {
             TableEvent::SeatLeft { seat, cause: LeaveCause::Asked, .. } => {
@@ -180,6 +185,7 @@ impl TableReader<'_> {
     ) -> Result<Attribution, StoreError> {
         let first = start.table_tip.seq.0;
         let mut last_away = None;
+
         for seq in (first..).take(SEARCH_LIMIT) {
             match self.read_record(start.table, seq).await? {
                 Some(record) if seq == first || record.origin.at <= at => {
@@ -199,6 +205,7 @@ impl TableReader<'_> {
                 },
             }
         }
+
         Ok(Attribution::CauseUnknown)
     }
 

@@ -24,6 +24,7 @@ impl Dealer {
     pub async fn deck_keys(&self) -> Result<Vec<DeckKey>, DealerError> {
         let old = self.state.store.old_keys().await?;
         let in_use = self.state.store.keys_in_use().await?;
+
         let mut ids: Vec<Vec<u8>> = self.state.keys.ids().map(KeyId::to_vec).collect();
         let loaded = ids.len();
         for id in in_use.into_iter().map(|(id, _)| id).chain(old.keys().cloned()) {
@@ -32,6 +33,7 @@ impl Dealer {
             }
         }
         ids[loaded..].sort();
+
         let key = |(at, id): (usize, Vec<u8>)| DeckKey {
             is_loaded: at < loaded,
             is_retired: old.get(&id) == Some(&true),

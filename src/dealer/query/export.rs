@@ -161,6 +161,7 @@ impl Dealer {
         if export.is_finished {
             return Ok(None);
         }
+
         let _permit = self.state.permits.acquire_list().await?;
         let until = if let Some(until) = export.until {
             until
@@ -168,6 +169,7 @@ impl Dealer {
             self.check_export_cursor(export.cursor).await?;
             *export.until.insert(self.state.store.last_end().await?)
         };
+
         if export.found.is_empty() && export.search_limit > 0 {
             let found = self.state.store.ends(&export.query, export.last_examined, until, export.search_limit).await?;
             export.search_limit = if found.len() < export.search_limit as usize {
@@ -177,9 +179,11 @@ impl Dealer {
             };
             export.found = found.into();
         }
+
         let page: Vec<HandEnd> = export.found.drain(..export.found.len().min(PAGE)).collect();
         export.is_finished = page.is_empty();
         let ids: Vec<HandId> = page.iter().map(|end| end.hand).collect();
+
         let mut hands = Vec::with_capacity(page.len());
         for (end, records) in page.into_iter().zip(self.read_hand_records(&ids).await?) {
             export.last_examined = end.number;
@@ -198,6 +202,7 @@ impl Dealer {
             }
             export.cursor = end;
         }
+
         Ok(Some(hands))
     }
 
@@ -219,6 +224,7 @@ impl Dealer {
         if history.hand.ended_at.is_none() {
             return Err(DealerError::Corrupt(format!("hand {id}: its last record is missing")));
         }
+
         let actors = if export.has_actors {
             Box::pin(self.attribute_hand_records(&records)).await?
         } else {
@@ -227,6 +233,7 @@ impl Dealer {
         let Some(first) = records.first().filter(|_| (export.needs_table)(&history)) else {
             return Ok(ExportedHand { actors, ..history.into() });
         };
+
         let tables = &mut export.tables;
         let table = history.hand.table;
         let tip = HandRecord::decode(&first.bytes)?.start.map(|start| start.table_tip);
@@ -237,6 +244,7 @@ impl Dealer {
         if tables.len() >= MAX_CACHED_TABLES {
             tables.clear();
         }
+
         let table_name = Arc::clone(&at_deal.name);
         let seat_count = at_deal.seat_count;
         let sitting_out = at_deal.sitting_out;

@@ -55,11 +55,13 @@ impl LogWatch {
         {
             return Ok((Vec::new(), Vec::new(), self));
         }
+
         to_the_end(async move {
             let permit = self.dealer.state.permits.acquire_list().await?;
             let entries = self.feed.read_next_page().await?;
             let actors = if with_actors { self.dealer.attribute_log_entries(&entries).await? } else { Vec::new() };
             drop(permit);
+
             entries.iter().for_each(log_if_unreadable);
             Ok((entries, actors, self))
         })

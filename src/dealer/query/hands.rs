@@ -66,6 +66,7 @@ impl Dealer {
             // Also load the table, because an open hand's clock depends on it.
             cached = Some(self.state.snapshot(open.table).await?);
         }
+
         let latest = cached.as_ref().and_then(|cached| cached.latest_hand()).filter(|latest| latest.log.id == hand);
         let found = latest.or(stored).ok_or(DealerError::HandUnknown(hand))?;
         if let Some(table) = &cached {
@@ -77,6 +78,7 @@ impl Dealer {
             let released = self.state.replay_hand(hand, &part, Duration::ZERO)?;
             return show::delayed_hand_view(&self.state, &table, released.as_borrowed(), viewer).await;
         }
+
         match found.latest_of.filter(|table| delay::delays_unary_calls(table, viewer)) {
             Some(table) => show::delayed_hand_view(&self.state, table, found, viewer).await,
             None => show::hand_view(&self.state, found, viewer).await,
@@ -95,6 +97,7 @@ impl Dealer {
     pub async fn open_hands(&self, after: Option<TableId>) -> Result<(Vec<OpenHand>, Option<TableId>), DealerError> {
         let page = self.state.store.open_hands(after, PAGE).await?;
         let next = page.last().map(|open| open.table);
+
         let mut hands = Vec::with_capacity(page.len());
         for open in page {
             let table = open.table;
@@ -111,6 +114,7 @@ impl Dealer {
                 Err(error) => hands.push(OpenHand { table, id, hand, waits: Err(error), needs_key: false }),
             }
         }
+
         Ok((hands, next))
     }
 }

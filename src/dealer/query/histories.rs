@@ -103,6 +103,7 @@ impl Dealer {
             self.state.store.hands(query, after, limit).await?
         };
         let next = ids.last().copied().filter(|_| ids.len() >= limit as usize);
+
         let mut hands = Vec::with_capacity(ids.len());
         let mut damaged = Vec::new();
         let mut voids = BTreeMap::new();
@@ -111,6 +112,7 @@ impl Dealer {
                 let _permit = self.state.permits.acquire_list().await?;
                 self.read_hand_records(ids).await?
             };
+
             // Replaying is slow, so let other calls run first.
             yield_now().await;
             for (&id, records) in ids.iter().zip(read) {
@@ -125,6 +127,7 @@ impl Dealer {
                 }
             }
         }
+
         // For open hands, the store checks only whether the player is seated at the table. Drop the hands in which they
         // were not dealt in.
         hands.retain(|listed| {
@@ -145,6 +148,7 @@ impl Dealer {
             Err(StoreError::Corrupt(_)) => None,
             records => Some(records?.into_iter().collect()),
         };
+
         let mut each = Vec::with_capacity(ids.len());
         for &id in ids {
             let records = match &mut all {

@@ -87,6 +87,7 @@ impl Dealer {
             let _permit = self.state.permits.acquire_list().await?;
             (self.resolve_search_range(filter, before).await?, self.state.allows_quiet_deck_openings().await?)
         };
+
         let mut openings = Vec::new();
         let mut end = cursors.end.min(before.unwrap_or(u64::MAX));
         let mut damaged = BTreeSet::new();
@@ -94,6 +95,7 @@ impl Dealer {
             if end <= cursors.start {
                 break;
             }
+
             yield_now().await;
             let _permit = self.state.permits.acquire_list().await?;
             let batch = cursors.start.max(end.saturating_sub(BATCH.into()))..end;
@@ -102,6 +104,7 @@ impl Dealer {
                 Some(table) => self.scan_table_records(table, batch).await?,
                 None => self.scan_log_records(batch).await?,
             };
+
             for (cursor, table, record) in records.into_iter().rev() {
                 let is_wanted = |opening: &DeckOpening| number.is_none_or(|number| number == opening.number);
                 let Some((seq, record)) =
@@ -111,12 +114,14 @@ impl Dealer {
                     continue;
                 };
                 let Some(opening) = extract_opening(table, seq, record).filter(is_wanted) else { continue };
+
                 if openings.len() >= limit as usize {
                     return Ok(OpeningPage { openings, next: Some(cursor + 1), allows_quiet, damaged });
                 }
                 openings.push(DeckOpening { hand: self.state.store.hand_id(table, opening.number).await?, ..opening });
             }
         }
+
         Ok(OpeningPage { openings, next: (end > cursors.start).then_some(end), allows_quiet, damaged })
     }
 
@@ -143,6 +148,7 @@ impl Dealer {
                 return Ok(SearchRange { table: None, number: None, cursors: 0..leaves });
             }
         };
+
         let last = store.position(table, None).await?.ok_or(DealerError::TableUnknown(table))?.table.seq;
         let last = if filter.table.is_some_and(|requested| requested != table) { after } else { last };
         Ok(SearchRange { table: Some(table), number, cursors: after.next().0..last.next().0 })

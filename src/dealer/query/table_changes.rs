@@ -36,6 +36,7 @@ impl Dealer {
     ) -> Result<ChangePage, DealerError> {
         let _permit = self.state.permits.acquire_list().await?;
         let last = self.state.store.position(table, None).await?.ok_or(DealerError::TableUnknown(table))?.table.seq;
+
         let mut reader = TableReader::new(&*self.state.store);
         let mut page = ChangePage::default();
         for number in (1..=from.unwrap_or(last).0.min(last.0)).rev().take(limit as usize) {
@@ -45,10 +46,12 @@ impl Dealer {
                 page.damaged.push(seq);
                 continue;
             };
+
             let actor = reader.attribute_table_change(table, seq, &record).await?;
             let previous = reader.read_record(table, number - 1).await?;
             page.changes.push(ListedChange { seq, record, previous, actor });
         }
+
         Ok(page)
     }
 }

@@ -51,10 +51,12 @@ impl<'a> TableReader<'a> {
         if rows.len() <= count as usize {
             self.ends.extend(rows.last().map(|last| (table, last.record.seq.0)));
         }
+
         if self.cache.len() >= MAX_CACHED {
             self.cache.clear();
         }
         self.cache.extend((first..first.saturating_add(count.into())).map(|seq| ((table, seq), None)));
+
         let mut tip = Tip::default();
         for sealed in rows.into_iter().map(|row| row.record) {
             if sealed.follows(&Stream::Table(table), tip) {

@@ -63,12 +63,14 @@ impl Dealer {
         // The store has already filtered out other players' private tables, based on a database column. Check again
         // here, because only the record is authoritative.
         let is_visible = |table: &TableState| filter.viewer.as_ref().is_none_or(|player| table.is_visible_to(player));
+
         while left > 0 && skipped < MAX_SKIPPED {
             let batch = left.saturating_add(skipped).min(BATCH);
             let rows = {
                 let _permit = self.state.permits.acquire_read().await?;
                 self.state.store.lobby(filter, lobby.next, batch).await?
             };
+
             // Decoding is slow, so let other calls run first.
             yield_now().await;
             let is_last = rows.len() < batch as usize;
@@ -76,6 +78,7 @@ impl Dealer {
                 if left == 0 {
                     return Ok((lobby, damaged));
                 }
+
                 lobby.next = Some((at, key));
                 let read = row.map_err(DealerError::from).and_then(|listed: ListedTable| {
                     let record = PlayedTable::read(key, &listed.record, listed.previous);
@@ -83,6 +86,7 @@ impl Dealer {
                     self.state.clocks.apply_pending_outage(&mut record.state, now);
                     Ok(record)
                 });
+
                 match read {
                     Ok(record) if matches_stakes(filter, &record.state, now) && is_visible(&record.state) => {
                         lobby.tables.push((key, record.state));
@@ -98,10 +102,12 @@ impl Dealer {
                 }
                 left -= 1;
             }
+
             if is_last {
                 return Ok((Lobby { next: None, ..lobby }, damaged));
             }
         }
+
         Ok((lobby, damaged))
     }
 }

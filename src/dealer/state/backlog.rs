@@ -83,6 +83,7 @@ impl SpectatorBacklog {
             *self = SpectatorBacklog { epoch: table.epoch, ..SpectatorBacklog::default() };
         }
         self.refresh_max_delay(state, table, now).await?;
+
         let before_latest = table.table.next_number().saturating_sub(2);
         let mut new = Vec::new();
         // Correct timestamps from a clock that was ahead, using the fact that a hand ends before the next one begins.
@@ -92,6 +93,7 @@ impl SpectatorBacklog {
                 Err(DealerError::HandArchived { .. }) => break,
                 hand => hand?,
             };
+
             let mut summary = HandSummary::from_hand(hand.as_borrowed());
             if now.is_in_future(summary.last.1) {
                 summary.last.1 = summary.last.1.min(next_began);
@@ -99,9 +101,11 @@ impl SpectatorBacklog {
             if remaining_delay(now, summary.last.1, self.max_delay_ms) == 0 {
                 break;
             }
+
             next_began = hand.as_borrowed().log.began_at.min(summary.last.1);
             new.push(summary);
         }
+
         self.hidden.extend(new.into_iter().rev());
         self.known_up_to = self.known_up_to.max(before_latest);
         while self.hidden.front().is_some_and(|first| self.is_released(first, now)) {
@@ -118,6 +122,7 @@ impl SpectatorBacklog {
     /// `MAX_DELAY_MS`.
     async fn refresh_max_delay(&mut self, state: &State, table: &CachedTable, now: Now) -> Result<(), DealerError> {
         self.max_delay_ms = self.max_delay_ms.max(current_max_delay_ms(table));
+
         let mut last = table.tip.seq.0.saturating_sub(1);
         while last > self.read_up_to.0 {
             let after = last.saturating_sub(PAGE_SIZE).max(self.read_up_to.0);
@@ -131,6 +136,7 @@ impl SpectatorBacklog {
             }
             last = if is_old { 0 } else { after };
         }
+
         self.read_up_to = self.read_up_to.max(table.tip.seq);
         Ok(())
     }
@@ -158,17 +164,20 @@ impl State {
         let Some(latest) = table.latest_hand().filter(|_| !self.is_known_public_from_cache(table)) else {
             return Ok(None);
         };
+
         let slot = self.cache.slot(table.id);
         let mut backlog = lock_with_timeout(&slot.backlog).await?;
         let now = self.now_for_comparison();
         let latest = HandSummary::from_hand(latest);
         backlog.update_hidden_hands(self, table, now).await?;
+
         // The snapshot may be older than the backlog, so ignore any later hands.
         let earlier = backlog.hidden.partition_point(|hand| hand.number < latest.number);
         if earlier == 0 && backlog.is_released(&latest, now) {
             backlog.released = backlog.released.max((latest.number, latest.last.0));
             return Ok(None);
         }
+
         let mut hidden = HiddenHistory { hand: latest.number, chips: table.table.chips().seats };
         // Go from the newest hand to the oldest, and match players by ID, because they may have changed seats.
         for hand in backlog.hidden.range(..earlier).chain([&latest]).rev() {

@@ -35,6 +35,7 @@ impl State {
         if progress.position != (Position { hand: progress.position.hand, ..cached.position() }) {
             return None;
         }
+
         let table = &cached.table;
         let latest = cached.latest.as_ref()?;
         let mut hand = table.hand().clone();
@@ -45,12 +46,14 @@ impl State {
         if log.tip != progress.position.hand || !hand.is_open() {
             return None;
         }
+
         let moved_at = self.last_record_time(&log, progress.added.idle);
         let caught_up = CachedTable {
             table: Table::restore(table.state().clone(), *table.chips(), table.next_number() - 1, hand),
             latest: Some(CachedHand { log, moved_at, deck: latest.deck.clone() }),
             ..*cached
         };
+
         if let Some(observer) = self.catch_up_observer.get() {
             observer(TableCopy(caught_up.clone()));
         }

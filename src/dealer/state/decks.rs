@@ -95,9 +95,11 @@ impl State {
                 _ => deck_unreadable_error(number, "it is not in the database"),
             });
         };
+
         let secret = self.keys.open(id.0, number, &stored.sealed);
         let secret = secret.map_err(|why| deck_unreadable_error(number, &why.to_string()))?;
         let deck = CommittedDeck::new(HandRef(id.0), secret.dealt());
+
         if deck.root().0 != hand.opening().bond.root {
             return Err(deck_unreadable_error(number, "it does not match the commitment in the record"));
         }

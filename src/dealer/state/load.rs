@@ -34,6 +34,7 @@ impl State {
         {
             return Ok(latest);
         }
+
         let arrived = slot.freshness_check_count();
         let mut last = lock_with_timeout(&slot.checking).await?;
         if last.number > arrived {
@@ -44,6 +45,7 @@ impl State {
                 return Ok(latest);
             }
         }
+
         let number = slot.begin_freshness_check();
         let checked = self.refresh_snapshot(table, slot).await;
         last.number = number;
@@ -71,6 +73,7 @@ impl State {
         if progress.as_ref().is_some_and(|progress| progress.position == cached.position()) {
             return Ok(cached);
         }
+
         let caught_up = progress.and_then(|progress| self.apply_new_records(&cached, &progress));
         // Discard the stale snapshot first. If the new one is not published, readers that share this comparison must
         // not fall back to the old one.
@@ -78,6 +81,7 @@ impl State {
         if let Some(caught_up) = caught_up {
             return Ok(self.cache_table(caught_up, slot, generation));
         }
+
         let loaded = self.load_into_slot(table, slot).await?;
         // If another dealer has only continued the same hand, reuse the deck that is already loaded.
         if let (Some(old), Some(new)) = (&cached.latest, &loaded.latest)
@@ -118,6 +122,7 @@ impl State {
             if let Some((_, why)) = suspected.filter(|(before, _)| *before == read) {
                 return Err(DealerError::Corrupt(why));
             }
+
             let hand = match stored.latest {
                 Some(latest) => self.store.hand(latest.id).await?,
                 None => StoredHand::default(),
@@ -143,10 +148,12 @@ impl State {
         let damaged = |why: &str| DealerError::Corrupt(format!("table {table}: {why}"));
         let record = PlayedTable::read(table, &stored.record, stored.previous);
         let record = record.map_err(|why| DealerError::from_table_error(table, &why))?;
+
         let players = record.state.seats.iter().map(|(_, occupant)| occupant.as_ref().map(|it| &it.player));
         if !players.eq(stored.players.iter().map(|(_, player)| player.as_ref())) {
             return Err(damaged("its stored players do not match its last record"));
         }
+
         let (hand, latest) = match stored.latest {
             Some(latest) if !hand.records.is_empty() => {
                 let LoadedHand { hand, cached, .. } = self.replay_hand(latest.id, &hand.records, hand.idle)?;
@@ -159,6 +166,7 @@ impl State {
             // The table has no hand yet, or the records of its latest hand are missing.
             _ => (Hand::default(), None),
         };
+
         let tip = stored.record.tip();
         let public_tip =
             if record.event.is_quiet_deck_opening() { Box::pin(self.find_public_tip(table, tip)).await? } else { tip };

@@ -69,13 +69,16 @@ impl State {
     ) -> Result<PerSeat<Chips>, DealerError> {
         let incomplete = Seat::all().filter(|seat| state.seats[*seat].is_some()).collect();
         let mut stacks = Stacks { chips: PerSeat::default(), incomplete };
+
         for number in (0..=hands).rev() {
             if stacks.incomplete.is_empty() {
                 break;
             }
+
             let _permit = self.permits.acquire_read().await?;
             let played = if number == 0 { None } else { Some(self.replay_hand_by_number(table, number).await?) };
             let dealt_after = played.as_ref().map_or(Seq(0), |played| played.start.table_tip.seq);
+
             while last > dealt_after {
                 let after = dealt_after.max(Seq(last.0.saturating_sub(PAGE_SIZE.into())));
                 let page = self.store.table_records(table, after, PAGE_SIZE).await?;
@@ -88,10 +91,12 @@ impl State {
                 }
                 last = after;
             }
+
             if let Some(played) = &played {
                 stacks.add_hand(if number == latest.number() { latest } else { &played.hand });
             }
         }
+
         Ok(stacks.chips)
     }
 

@@ -53,12 +53,14 @@ impl State {
         let mut read = after;
         let mut events = Events::default();
         let mut before = None;
+
         // A page that has only quiet deck openings does not advance the cursor, so read the next page too.
         while tip == after && read.seq < until {
             let page = self.store.table_records(table, read.seq, PAGE_SIZE).await?;
             if page.is_empty() {
                 break;
             }
+
             for stored in page {
                 if stored.record.seq > until {
                     return Ok((tip, events));
@@ -68,12 +70,14 @@ impl State {
                 if !wanted(record.origin.at) {
                     return Ok((tip, events));
                 }
+
                 if before.is_none()
                     && matches!(record.event, TableEvent::SeatLeft { .. } | TableEvent::SettingsChanged(_))
                 {
                     // Only the previous state has the name of the player who left, or the old settings.
                     before = self.read_table_state_at(table, read.seq).await?;
                 }
+
                 read = stored.record.tip();
                 if !record.event.is_quiet_deck_opening() {
                     tip = read;
@@ -82,6 +86,7 @@ impl State {
                 before = Some(record.state);
             }
         }
+
         Ok((tip, events))
     }
 
@@ -96,6 +101,7 @@ impl State {
         let is_quiet = |sealed: &Sealed| {
             TableRecord::decode(&sealed.bytes).is_ok_and(|record| record.event.is_quiet_deck_opening())
         };
+
         // Start with a short page, because quiet deck openings are rare.
         let mut last = tip.seq;
         let mut limit = 4;
@@ -129,15 +135,18 @@ impl State {
     pub async fn load_hand_tail(&self, id: HandId, after: Tip, end: &TablePlace) -> Result<HandTail, DealerError> {
         let unreadable = |why: Wrong| DealerError::from_hand_error(id, &why);
         let damaged = |why| DealerError::Corrupt(format!("hand {id}: {why}"));
+
         let stored = self.store.hand(id).await?;
         let last = if end.hand == Some(id) { end.hand_tip.seq } else { Seq(u64::MAX) };
         let mut records = stored.records.iter().take_while(|record| record.seq <= last);
+
         let first = records.next().ok_or(DealerError::PlaceUnknown)?;
         let (mut played, record) = PlayedHand::begin(id, first).map_err(unreadable)?;
         let mut events = Vec::new();
         if after.seq == Seq(0) {
             events.extend(of_hand(&mut Hand::default(), record.origin.at, &record.events).map_err(damaged)?);
         }
+
         let mut is_known = after.seq == Seq(0) || played.log.tip == after;
         for sealed in records {
             let mut before = played.hand.clone();
@@ -147,6 +156,7 @@ impl State {
             }
             is_known |= played.log.tip == after;
         }
+
         if !is_known {
             return Err(DealerError::PlaceUnknown);
         }

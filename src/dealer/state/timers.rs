@@ -214,11 +214,13 @@ impl Timers {
         if queue.followed.get(&table) != Some(&seen) {
             return;
         }
+
         if cursor.hand == seen.hand && current.table.hand().is_open() {
             queue.followed.insert(table, cursor);
         } else {
             queue.followed.remove(&table);
         }
+
         let Some(scheduled) = current.next_task_for_follower(play) else { return };
         match queue.by_table.get(&table).copied().filter(|timer| timer.cursor.is_none()) {
             Some(check) => queue.set(table, scheduled.at.min(check.at), None, check.failures),

@@ -49,15 +49,18 @@ pub(super) struct FairnessInputs {
 pub(super) fn assess_fairness(inputs: &FairnessInputs) -> TurnFairness {
     let FairnessInputs { turn_began, deadline, was_restarted, last_outage, last_delay, database_started, queued, now } =
         *inputs;
+
     // If the database server's clock was set back, its start time can be in the future. Ignore it in that case.
     let reachable_since = if database_started <= now { last_outage.max(database_started) } else { last_outage };
     if !(reachable_since..=now).contains(&turn_began) {
         return TurnFairness::Interrupted;
     }
+
     // A delay restarts the clock only once per turn, because players can cause delays themselves.
     if !was_restarted && (turn_began..=deadline).contains(&last_delay) {
         return TurnFairness::Interrupted;
     }
+
     let allowed = if was_restarted { MAX_LAG } else { MAX_STALL };
     let in_queue = queued.until.0.saturating_sub(queued.from.max(deadline).0).max(0);
     if now.0.saturating_sub(deadline.0) <= allowed.saturating_add(in_queue) {
@@ -118,6 +121,7 @@ mod tests {
             ("a database start in the future",     20_000, false,    0,      20_001,  (0, 0),           Fair),
             ("the turn begins in the future",      9_999,  false,    0,      0,       (0, 0),           Interrupted),
         ];
+
         for (what, now, was_restarted, outage, database, (from, until), expected) in cases {
             let inputs = FairnessInputs {
                 turn_began: from_millis(10_000),

@@ -29,12 +29,14 @@ pub(crate) async fn check_command_access(
     if *viewer == Viewer::Public {
         return Ok(());
     }
+
     let known = state.cache.slot(table).latest();
     let may_wait = check == AccessCheck::GuestListAndDelay
         && known.as_ref().is_none_or(|known| delay::delays_unary_calls(known, viewer));
     if known.is_some_and(|known| !may_wait && !guests::is_excluded(&known, viewer)) {
         return Ok(());
     }
+
     // Box this rare path, so that it does not enlarge the future of every command.
     Box::pin(async {
         let table = state.snapshot(table).await?;

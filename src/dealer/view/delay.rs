@@ -144,14 +144,17 @@ pub(crate) async fn cursor_before_hidden(
 /// Returns the table state that spectators may see, or `None` if nothing is hidden from them. Reads at most two hands.
 pub(super) async fn spectator_state(state: &State, table: &CachedTable) -> Result<Option<SpectatorState>, DealerError> {
     let Some(HiddenHistory { hand: number, mut chips }) = state.hidden_history(table).await? else { return Ok(None) };
+
     let missing = || DealerError::HandArchived { table: table.id, hand: number };
     let (id, last) = match table.latest_hand().filter(|latest| latest.number() == number) {
         Some(latest) => (latest.log.id, latest.log.tip.seq),
         None => (state.store.hand_id(table.id, number).await?.ok_or_else(missing)?, Seq(u64::MAX)),
     };
+
     let records = state.store.hand(id).await?.records;
     let first = HandRecord::decode(&records.first().ok_or_else(missing)?.bytes)?;
     let began_with = first.start.map_or(table.tip, |start| start.table_tip);
+
     let records = filter_released_records(state, id, records, last)?;
     if records.is_empty() {
         let last = match state.load_hand_by_number(table.id, number - 1).await {
@@ -160,6 +163,7 @@ pub(super) async fn spectator_state(state: &State, table: &CachedTable) -> Resul
         };
         return Ok(Some(SpectatorState { chips, last, hands: number - 1, began_with }));
     }
+
     let begun = state.replay_hand(id, &records, Duration::ZERO)?;
     copy_stacks_from_hand(&mut chips, table, begun.as_borrowed());
     Ok(Some(SpectatorState { chips, last: Some(begun), hands: number, began_with }))

@@ -35,11 +35,13 @@ impl HandEvidence {
         let _permit = state.permits.acquire_list().await?;
         let records = state.read_hand_records(id).await?.records;
         check_viewer_dealt_in(state, id, &records, viewer).await?;
+
         let loaded = state.replay_hand(id, &records, Duration::ZERO)?;
         let hand = loaded.as_borrowed();
         let table = hand.table;
         let number = hand.number();
         let subject = Subject::Hand { table, number, hand: id };
+
         if hand.is_open() {
             // An open hand should not be in the log. If it is, reload the hand before reporting a mismatch, because it
             // may have just ended.
@@ -53,9 +55,11 @@ impl HandEvidence {
                 turn: None,
             });
         }
+
         // The replay computed this hash from the record bytes, so the proof covers exactly the records in the file.
         let ended = log.prove_inclusion(&Leaf { subject, hash: hand.log.tip.hash }).await?.to_string();
         let HiddenCards { cards, sealed_cards, sealed_paths } = collect_hidden_cards(state, hand, viewer).await?;
+
         let player = if let Viewer::Player(player) = viewer { Some(player.clone()) } else { None };
         let records = records.into_iter().map(|record| record.bytes).collect();
         let evidence = Evidence { hand: id, player, records, ended, cards, sealed_cards, sealed_paths, deck: None };
@@ -129,12 +133,14 @@ async fn collect_hidden_cards(
     if clear.is_empty() && sealed.is_empty() {
         return Ok(HiddenCards::default());
     }
+
     let deck = match state.deck_of(hand).await {
         // A public view needs the deck only at a table that opens its decks. The evidence can do without it there,
         // because the settlement record contains the deck if the settling dealer had the key.
         Err(DealerError::DeckUnreadable { .. }) if *viewer == Viewer::Public => return Ok(HiddenCards::default()),
         deck => deck?,
     };
+
     clear.sort_unstable();
     let commitment = deck.commit(HandRef(hand.log.id.0));
     let proof = |position| commitment.card_proof(position).ok();

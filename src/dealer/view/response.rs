@@ -120,6 +120,7 @@ impl HandAnswer {
         let table = hand.table;
         let tip = Tip::default();
         let began_at = Micros::default();
+
         HandAnswer {
             id,
             table,

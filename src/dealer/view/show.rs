@@ -29,6 +29,7 @@ pub(crate) async fn hand_view(
             deck => Some(deck?),
         },
     };
+
     let sealed = match &deck {
         Some(deck) => sealed_cards(state, hand, viewer, deck)?,
         None => None,
@@ -77,6 +78,7 @@ pub(crate) fn sealed_cards(
     let Some((seat, player, key)) = own.filter(|(_, player, _)| player.down().next().is_some()) else {
         return Ok(None);
     };
+
     let entropy = Zeroizing::new(state.world.random::<32>()?);
     let cards = deck.reveal(&player.down().collect::<Vec<_>>());
     let text = hand_over(&key, &entropy, HandRef(hand.log.id.0), seat, &cards);
@@ -97,6 +99,7 @@ pub(crate) async fn load_hand_with_deck(
         earlier = state.load_hand_by_number(table.id, number).await?;
         earlier.as_borrowed()
     };
+
     let (secret, committed) = state.load_deck(hand).await?;
     let deck = committed.deck.clone();
     Ok(OpenedHand {
@@ -117,7 +120,9 @@ pub(crate) async fn table_view(
     if !delay::delays_unary_calls(table, viewer) {
         return table_view_with_hand(state, table, table.latest_hand(), viewer).await;
     }
+
     let mut response = Box::pin(delayed_table_view(state, table, viewer)).await?;
+
     // Show chips that were added during a hand only after the hand ends. Otherwise they would vanish from the view
     // whenever a new action is still delayed.
     let is_shown = |latest: &BorrowedHand<'_>| response.hand.as_ref().is_some_and(|shown| shown.tip == latest.log.tip);

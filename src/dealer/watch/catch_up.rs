@@ -74,6 +74,7 @@ impl Dealer {
     async fn publish_missed_changes(&self, table: TableId) {
         let Some(channel) = self.hub.channel(table) else { return };
         let _guard = channel.catching_up.lock().await;
+
         let read = async {
             let mut sent = channel.cursor();
             let goal = self.state.snapshot(table).await?;
@@ -89,6 +90,7 @@ impl Dealer {
             *channel.caught_up.lock() = goal.tip.seq;
             Ok::<(), DealerError>(())
         };
+
         match catch_panic(read).await {
             Ok(()) => {}
             Err(error) if error.is_outage() => {

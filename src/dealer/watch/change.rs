@@ -129,6 +129,7 @@ impl Change {
         let viewer = if self.is_public_for(viewer) { &Viewer::Public } else { viewer };
         // Ignore `is_released` for a public update, because it is shared with other spectators.
         let is_released = is_released && *viewer != Viewer::Public;
+
         let table = if delay::is_spectator(&self.table, viewer) && !is_released {
             // `self.table` can be newer than the events. Its delayed view may then have to read earlier hands, which
             // needs a permit.
@@ -141,10 +142,12 @@ impl Change {
         } else {
             show::table_view_with_hand(state, &self.table, self.table.latest_hand(), viewer).await?
         };
+
         if let Some(earlier) = &self.earlier {
             // Called only to load the hand's deck, in case the viewer may see some of its cards.
             show::hand_view(state, earlier.as_borrowed(), viewer).await?;
         }
+
         let known = self.hand().map(|hand| show::known_cards(hand, viewer)).unwrap_or_default();
         Ok(TableUpdate { table, events: self.events.list.clone(), known, place: self.to, message: OnceLock::new() })
     }

@@ -28,6 +28,7 @@ pub(super) async fn table_at_departure(
         return Ok(None);
     }
     let Some((tip, record)) = find_departure(state, now, player, from.table).await? else { return Ok(None) };
+
     // Start one hand before the cursor, so that the loop also verifies that the cursor's hand was dealt before the
     // player left.
     let hands = from.hands.saturating_sub(from.hand.is_some().into());
@@ -42,11 +43,13 @@ pub(super) async fn table_at_departure(
             _ => break,
         }
     }
+
     let latest = match end.hand {
         Some(id) => Some(load_hand_at_departure(state, id, player, record.origin.at).await?),
         None => None,
     };
     end.hand_tip = latest.as_ref().map(|hand| hand.as_borrowed().log.tip).unwrap_or_default();
+
     if end == present {
         return Ok(Some(Arc::clone(now)));
     }
@@ -54,6 +57,7 @@ pub(super) async fn table_at_departure(
     if end.hands < from.hands || (end.hand.is_none() && end.hands > 0) {
         return Ok(None);
     }
+
     Ok(Some(Arc::new(state.rebuild_past_table(now, (tip, record), end.hands, latest).await?)))
 }
 
@@ -71,6 +75,7 @@ async fn find_departure(
         if page.is_empty() {
             break;
         }
+
         for stored in page {
             let Ok(record) = PlayedTable::read(now.id, &stored.record, tip) else { return Ok(None) };
             tip = stored.record.tip();
@@ -96,6 +101,7 @@ async fn load_hand_at_departure(
     if whole.as_borrowed().seat_of(player).is_some() {
         return Ok(whole);
     }
+
     let is_earlier = |sealed: &&Sealed| {
         sealed.seq == Seq(1) || HandRecord::decode(&sealed.bytes).is_ok_and(|record| record.origin.at <= left_at)
     };

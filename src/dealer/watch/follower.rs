@@ -109,6 +109,7 @@ impl Follower {
         let receiver = hub.subscribe(table, TablePlace::at_public_end_of(&before));
         // Take a second snapshot. It covers everything before the subscription, and the channel delivers the rest.
         let now = state.snapshot(table).await?;
+
         let subject = match hand {
             None => StreamSubject::Table,
             Some(hand) if guests::is_exempt_from_guest_list(hand, viewer) => StreamSubject::OwnHand,
@@ -221,16 +222,19 @@ impl Follower {
         if let Some(closed) = newest.filter(|newest| self.subject.check_viewer_access(newest, &self.viewer).is_err()) {
             return Step::CheckAccess(Arc::clone(closed));
         }
+
         let has_left = matches!(self.subject, StreamSubject::LeftTable);
         if has_left && newest.is_none() {
             return Step::End;
         }
+
         // If the viewer has left, they were still seated during all remaining changes, so no delay applies.
         let is_seated = has_left || newest.is_some_and(|newest| !is_spectator(newest, &self.viewer));
         let held = self.remaining_hold_time();
         let time_left = |first: &Arc<Change>| {
             if is_seated { Duration::ZERO } else { first.time_until_released(&self.state).max(held) }
         };
+
         match self.pending.front().map(time_left) {
             Some(Duration::ZERO) => Step::Deliver { is_seated },
             _ if self.goal.is_some() && self.pending.len() < MAX_PENDING => Step::ReadMissed,

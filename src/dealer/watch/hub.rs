@@ -93,6 +93,7 @@ impl Hub {
             let caught_up = Mutex::new(now.table.seq);
             Arc::new(Channel { sender, cursor, caught_up, catching_up: tokio::sync::Mutex::default() })
         };
+
         let mut channels = self.channels.lock();
         // Occasionally drop channels without watchers, because their tables may never be looked up again.
         if channels.len().is_power_of_two() {
@@ -100,6 +101,7 @@ impl Hub {
         }
         let receiver = channels.entry(table).or_insert_with(new).sender.subscribe();
         drop(channels);
+
         // Catch up, because the channel may be behind the watcher's snapshot.
         self.schedule_catch_up(table);
         receiver

@@ -28,17 +28,20 @@ pub(super) async fn read_next_change(
     if from.covers(&end) || !end.covers(&from) {
         return Err(DealerError::PlaceUnknown);
     }
+
     // First, return the rest of the cursor's hand, with all table records up to the start of the next hand.
     let next = state.find_next_hand(table, &from, &end).await?;
     let until = next.map_or(end.table.seq, |(_, start)| start.table_tip.seq);
     let (tip, table_events) = state.read_table_events(table, from.table, until, |_| true).await?;
     let tail = if from.hand.is_some() { Some(state.load_hand_tail_at_cursor(table, &from, &end).await?) } else { None };
     let to = TablePlace { table: tip, hand_tip: tail.as_ref().map_or(from.hand_tip, |tail| tail.tip), ..from };
+
     if to != from {
         let (hand_events, earlier) = tail.map_or((Vec::new(), None), |tail| (tail.events, Some(tail.hand)));
         let earlier = earlier.filter(|_| from.hand != end.hand);
         return Ok(Some(Change::new(from, to, Arc::clone(goal), earlier, merge_by_time(hand_events, table_events))));
     }
+
     // Otherwise, return the next hand, with the table events that happened during it.
     let Some((hand, _)) = next else { return Err(DealerError::PlaceUnknown) };
     let tail = state.load_hand_tail(hand, Tip::default(), &end).await?;
@@ -46,6 +49,7 @@ pub(super) async fn read_next_change(
     let after = state.find_next_hand(table, &to, &end).await?;
     let until = after.map_or(end.table.seq, |(_, start)| start.table_tip.seq);
     let (tip, table_events) = state.read_table_events(table, from.table, until, |_| true).await?;
+
     let earlier = (Some(hand) != end.hand).then_some(tail.hand);
     let to = TablePlace { table: tip, ..to };
     let events = merge_by_time(tail.events, table_events);
@@ -65,10 +69,12 @@ pub(super) async fn split_off_released_events(
     let table = &whole.table;
     let delay_ms = whole.delay_ms();
     let is_released = |at| remaining_delay(state.now_for_comparison(), at, delay_ms) == 0;
+
     let (tip, table_events) = state.read_table_events(table.id, from.table, whole.to.table.seq, is_released).await?;
     let mut split = TablePlace { table: tip, ..from };
     let mut hand = None;
     let mut hand_events = Vec::new();
+
     if let Some(id) = whole.to.hand {
         let after = if from.hand == Some(id) { from.hand_tip } else { Tip::default() };
         let released =
@@ -78,9 +84,11 @@ pub(super) async fn split_off_released_events(
         let tail = state.load_hand_tail(id, after, &split).await?;
         (hand, hand_events) = (Some(tail.hand), tail.events);
     }
+
     if split == from || split == whole.to {
         return Ok(None);
     }
+
     let mut taken = [hand_events.iter().peekable(), table_events.list.iter().peekable()];
     let mut is_taken = |event: &GameEvent| taken.iter_mut().any(|events| events.next_if_eq(&event).is_some());
     let list = whole.events.list.iter().filter(|event| !is_taken(event)).cloned().collect();

@@ -79,6 +79,7 @@ impl Dealer {
         let (mut follower, now) = Follower::start(&self.state, &self.hub, table, None, viewer).await?;
         follower.seek(from.unwrap_or(follower.cursor), &now);
         let now = follower.check_access(now).await?;
+
         let hidden =
             if from.is_none() && delay::is_spectator(&now, viewer) && !self.state.is_known_public_from_cache(&now) {
                 let _permit = self.state.permits.acquire_read().await?;
@@ -91,12 +92,14 @@ impl Dealer {
         } else if follower.cursor == TablePlace::at_public_end_of(&now) {
             follower.queue_initial_state(Arc::clone(&now), None);
         }
+
         if let Some(from) = from {
             // The cursor is untrusted, so wait until the delay has passed for all earlier hands. If the cursor points
             // into a hand, the rest of that hand is delayed as usual.
             let is_open = now.latest_hand().is_some_and(|latest| latest.number() == from.hands && latest.is_open());
             Box::pin(follower.hold_until_hand(&now, from.hands + u64::from(!is_open))).await?;
         }
+
         let last = Change::new(follower.cursor, follower.cursor, now, None, Events::default());
         Ok(TableWatch { follower, last, changed_settings: Vec::new(), shows_start: hidden.is_some() })
     }
@@ -119,6 +122,7 @@ impl Dealer {
         let table = loaded.as_borrowed().table;
         let number = loaded.as_borrowed().number();
         let tip = loaded.as_borrowed().log.tip;
+
         let (mut follower, now) =
             Follower::start(&self.state, &self.hub, table, Some(loaded.as_borrowed()), viewer).await?;
         let now = follower.check_access(now).await?;
@@ -170,10 +174,12 @@ impl Dealer {
         if !delay::is_spectator(table, viewer) || self.state.is_known_public_from_cache(table) {
             return Ok(Released::All);
         }
+
         let _permit = self.state.permits.acquire_read().await?;
         let Some(mut part) = delay::load_released_records(&self.state, table, hand).await? else {
             return Ok(Released::All);
         };
+
         part.retain(|record| from.is_none_or(|from| record.seq <= from.seq));
         if part.is_empty() {
             return Ok(Released::Nothing);
