@@ -40,6 +40,7 @@ impl Evidence {
         let hand = self.hand.to_string();
         let root = root.to_string();
         let proof = |kind: &str| json!({ "format": proof_file::FORMAT, "kind": kind, "hand_id": hand, "root": root });
+
         let card = |card_proof: &CardProof| {
             let mut card = proof("card");
             card["position"] = json!(card_proof.revealed.position);
@@ -48,6 +49,7 @@ impl Evidence {
             card["path"] = card_proof.path.iter().map(hex::encode).collect();
             card
         };
+
         let mut file = json!({
             "format": FORMAT,
             "hand_id": self.hand.to_string(),
@@ -55,6 +57,7 @@ impl Evidence {
             "ended": self.ended,
             "cards": self.cards.iter().map(card).collect::<Value>(),
         });
+
         if let Some(player) = &self.player {
             file["player_id"] = json!(player.as_str());
         }
@@ -63,6 +66,7 @@ impl Evidence {
             let path = |path: &[Node; PATH_NODES]| path.iter().map(hex::encode).collect::<Value>();
             file["sealed_paths"] = self.sealed_paths.iter().map(path).collect();
         }
+
         if let Some(opened) = &self.deck {
             let mut deck = proof("deck");
             deck["order"] = opened.order.iter().map(ToString::to_string).collect();
@@ -72,6 +76,7 @@ impl Evidence {
             }
             file["deck"] = deck;
         }
+
         escape_non_ascii(&format!("{file:#}\n"))
     }
 }

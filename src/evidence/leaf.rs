@@ -101,6 +101,7 @@ impl Leaf {
         let (id, rest) = rest.split_at_checked(length.into()).ok_or(malformed)?;
         let (&number, rest) = rest.split_first_chunk().ok_or(malformed)?;
         let (&hash, rest) = rest.split_first_chunk().ok_or(malformed)?;
+
         let number = u64::from_be_bytes(number);
         let uuid = |bytes: &[u8]| <[u8; 16]>::try_from(bytes).map_err(|_| malformed);
         let subject = match (letter, rest) {

@@ -98,6 +98,7 @@ fn is_receipts_file(text: &str) -> bool {
 fn read_evidence(value: Value) -> FormatResult<EvidenceFile> {
     let mut fields = Fields::from_value(value, "an object")?;
     fields.expect_value("format", FORMAT)?;
+
     let file = EvidenceFile {
         hand: HandId(fields.take_uuid("hand_id")?),
         records: read_records(&fields.take_list("records")?)?,
@@ -112,6 +113,7 @@ fn read_evidence(value: Value) -> FormatResult<EvidenceFile> {
         sealed_paths: fields.take_optional("sealed_paths", read_sealed_paths)?.unwrap_or_default(),
         deck: fields.take_optional("deck", read_deck_proof)?,
     };
+
     fields.check_no_unknown_fields().map(|()| file)
 }
 

@@ -33,6 +33,7 @@ pub(crate) fn decode_leniently(bytes: &[u8]) -> Zeroizing<String> {
         }
         previous = letter;
     };
+
     if let Some(unit) = detect_utf16_byte_order(bytes) {
         let letters = char::decode_utf16(bytes.as_chunks().0.iter().copied().map(unit));
         letters.map(|letter| letter.unwrap_or(char::REPLACEMENT_CHARACTER)).for_each(add);
@@ -72,6 +73,7 @@ fn strip_quoting(text: &str) -> &str {
 pub(crate) fn find_verifier_keys(text: &str) -> Result<Vec<Verifier>, Malformed> {
     let mut keys = Vec::new();
     let mut has_other_words = false;
+
     'lines: for line in text.lines() {
         for word in line.split_whitespace() {
             // Try the word before stripping punctuation from it, because a key's name may contain any punctuation.
@@ -79,6 +81,7 @@ pub(crate) fn find_verifier_keys(text: &str) -> Result<Vec<Verifier>, Malformed>
                 keys.push(key);
                 continue;
             }
+
             for part in word.split([',', ';']).map(|part| strip_quoting(part.trim_end_matches('.'))) {
                 if part.starts_with('#') {
                     continue 'lines;
@@ -90,6 +93,7 @@ pub(crate) fn find_verifier_keys(text: &str) -> Result<Vec<Verifier>, Malformed>
             }
         }
     }
+
     match keys.len() {
         0 if text.trim().is_empty() => Err(Malformed("a verifier key, but it is empty")),
         0 => Err(Malformed("a verifier key: NAME+ID+KEY, with an Ed25519 key")),
@@ -125,17 +129,20 @@ pub(crate) fn find_checkpoints(text: &str) -> Vec<Result<RecoveredCheckpoint, Ma
     if let Some(intact) = parse_intact_note(text) {
         return vec![Ok(intact)];
     }
+
     let lines: Vec<&str> = text.lines().map(strip_quoting).collect();
     let mut words = Vec::new();
     for (line, text) in lines.iter().enumerate() {
         words.extend(text.split_whitespace().map(|text| Word { text, line }));
     }
+
     let mut found = Vec::new();
     let mut rest = &words[..];
     while let Some(start) = rest.windows(3).rposition(is_checkpoint_start) {
         found.push(rebuild_note(&rest[start..], &lines));
         rest = &rest[..start];
     }
+
     if found.is_empty() || rest.iter().any(is_signature) {
         found.push(Err(Malformed("a checkpoint: the name of a log, a size, a root and a signature")));
     }

@@ -94,6 +94,7 @@ impl Head {
         if old.size == 0 {
             return old == Head::default() && (self.size > 0 || *self == old);
         }
+
         let mut steps = ranges.iter().zip(proof.iter().copied()).peekable();
         // Start from the hash of the old tree's last full subtree. If that subtree is the whole old tree, the proof
         // omits the hash, so use `old.root`.
@@ -217,6 +218,7 @@ fn descend_towards_leaf(
         (subtree, sibling) = if index < middle { (left, right) } else { (right, left) };
         siblings.push(sibling);
     }
+
     siblings.reverse();
     (subtree, siblings)
 }

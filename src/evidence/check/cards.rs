@@ -78,16 +78,19 @@ pub(super) fn verify_card_proofs(
         let is_same = (proof.hand, proof.root) == (records.hand_ref(), records.root());
         if is_same { Ok(()) } else { Err(Failure::OtherHand(part.to_owned())) }
     };
+
     let sees_all = file.player.is_none() || file.deck.is_some() || records.opening.settings.open_decks;
     let own = find_viewing_player(file, records).map(|dealt| dealt.seat);
     let mucked =
         records.seats_from_events(|event| if let Event::HandMucked { seat } = event { Some(*seat) } else { None });
+
     let mut proved = Vec::new();
     for proof in &file.cards {
         for (position, card) in proof.cards() {
             let part = format!("the proof of position {position}");
             check_hand(proof, &part)?;
             proof.verify().map_err(Failure::proof_error_mapper(&part))?;
+
             let is_hidden = !sees_all && !records.cards.is_open(position);
             match deal.recipient_seat(position)? {
                 Some(seat) if is_hidden && own != Some(seat) && !mucked.contains(seat) => {
@@ -97,6 +100,7 @@ pub(super) fn verify_card_proofs(
             }
         }
     }
+
     if let Some(proof @ ProofFile { proof: Proof::Deck(deck), .. }) = &file.deck {
         check_hand(proof, "the deck")?;
         proved.extend(records.verify_deck(deck, "the deck")?);
@@ -118,6 +122,7 @@ pub(super) fn open_sealed_cards(
     else {
         return Ok(SealedCards::OtherKey);
     };
+
     let cards = take_over(secret, records.hand_ref(), seat, sealed).map_err(Failure::Sealed)?;
     let dealt_positions = records.events().filter_map(|event| match event {
         Event::CardDealt { seat: to, position, card: None } if *to == seat => Some(*position),
@@ -126,6 +131,7 @@ pub(super) fn open_sealed_cards(
     if !dealt_positions.eq(cards.iter().map(|revealed| revealed.position)) {
         return Err(Failure::WrongSealedCards(seat));
     }
+
     if file.sealed_paths.len() != cards.len() {
         return Ok(SealedCards::Unproved(cards.iter().map(|revealed| revealed.card).collect()));
     }

@@ -50,6 +50,7 @@ pub(super) fn check_inclusion(file: &EvidenceFile, keys: &[Verifier]) -> Result<
     let checkpoint = file.ended.checkpoint();
     let signers = file.verify_signatures(keys)?;
     let origin = checkpoint.origin().to_owned();
+
     let (table, number) =
         file.records.first().and_then(|first| read_table_and_hand_number(first)).ok_or(Failure::NotInLog)?;
     let stream = Stream::Hand(file.hand);
@@ -57,8 +58,10 @@ pub(super) fn check_inclusion(file: &EvidenceFile, keys: &[Verifier]) -> Result<
         let seq = tip.seq.next();
         Tip { seq, hash: chain(tip.hash, &stream, seq, bytes) }
     });
+
     let leaf = Leaf { subject: Subject::Hand { table, number, hand: file.hand }, hash: last.hash };
     let heads = file.ended.derive_tree_heads(&leaf.encode()).ok_or(Failure::NotInLog)?;
+
     Ok(LogPosition {
         origin,
         signers,

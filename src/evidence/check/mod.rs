@@ -74,21 +74,26 @@ impl EvidenceFile {
         let logged = log::check_inclusion(self, trusted.keys)?;
         let records = Records::decode(self.hand, &self.records)?;
         let mut proved = records.verify_proofs()?;
+
         let receipts = trusted.receipts.unwrap_or(Receipts::NONE).for_hand(self.hand);
         cut::check_cuts(self, &records, receipts)?;
         let deal = Deal::from_records(&records);
         if let Some(given) = trusted.root.filter(|&given| given != deal.root) {
             return Err(Failure::OtherRoot { signed: deal.root, given });
         }
+
         proved.extend(cards::verify_card_proofs(self, &records, &deal)?);
         let sealed = cards::open_sealed_cards(self, &records, trusted.card_secret, &mut proved)?;
+
         let known = KnownDeck::from_cards(records.revealed_cards().chain(proved.iter().copied()))?;
         let hand = check_hand_follows_rules(&records.all, &known)?;
         let warnings = check_record_origins(&records.all)?;
+
         // Trust the seat in the receipts over the seat in the file. Otherwise the house could show a player the cards
         // of another seat, and later give the player the evidence for that seat.
         let file_seat = cards::find_own_seat(self, &records);
         let receipt = receipts.iter().find(|receipt| Some(receipt.seat) == file_seat).or(receipts.first());
+
         Ok(CheckedHand {
             id: self.hand,
             logged,

@@ -24,6 +24,7 @@ impl Records {
             HandRecord::decode(bytes).map_err(|why| Failure::BadRecord(Wrong::unread(Seq(seq), &why)))
         };
         let all = (1..).zip(stored).map(decode).collect::<Result<Vec<HandRecord>, Failure>>()?;
+
         let (Some(Event::HandOpened(opening)), Some(start), Some(mut cards)) = all
             .first()
             .map_or((None, None, None), |first| (first.events.first(), first.start, HandCards::begin(hand, first)))
@@ -31,6 +32,7 @@ impl Records {
             return Err(Failure::BadRecord(Wrong::new(Seq(1), &"it does not open the hand")));
         };
         check_opening(opening).map_err(|what| Failure::BadRecord(Wrong::new(Seq(1), &what)))?;
+
         all[1..].iter().for_each(|record| cards.take(record));
         match all.last().and_then(|last| last.events.last()) {
             Some(Event::HandSettled { .. } | Event::HandVoided { .. }) => {

@@ -23,16 +23,20 @@ pub(super) fn check_record_origins(records: &[HandRecord]) -> Result<Vec<Warning
     let mut moved_at = None;
     let mut warnings = Vec::new();
     let mut timeline = LatestTimestamp::default();
+
     for (seq, record) in (1..).map(Seq).zip(records) {
         check_hand_actor(&hand, record).map_err(|why| Failure::WrongActor(Wrong::new(seq, &why)))?;
+
         let times = moved_at.replace(record.origin.at).map(|at| [records[0].origin.at, at]);
         let mistimed = times.and_then(|times| TimingAnomaly::detect_in_record(&hand, times, record, 0));
         let step_back = timeline.observe_timestamp(record.origin.at);
         warnings.extend(mistimed.or(step_back).map(|mistimed| Warning::Mistimed(seq, mistimed)));
+
         for event in &record.events {
             hand.apply(event).map_err(|why| Failure::BadRecord(Wrong::new(seq, &why)))?;
         }
     }
+
     if hand.opening().bond.origin == DeckOrigin::Scripted {
         warnings.insert(0, Warning::ScriptedDeck);
     }

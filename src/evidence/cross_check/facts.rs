@@ -54,6 +54,7 @@ pub(super) fn extract_facts(checked: &CheckedHand, log: LogId) -> Vec<(FactKey, 
     let opening = hand.opening();
     let number = hand.number();
     let at = (table, start.table_tip.seq.0);
+
     let mut facts = vec![
         (FactKey::Hand(*id), FactValue::LastRecord(logged.last_hash)),
         (FactKey::HandNumber(table, number), FactValue::LastRecord(logged.last_hash)),
@@ -61,6 +62,7 @@ pub(super) fn extract_facts(checked: &CheckedHand, log: LogId) -> Vec<(FactKey, 
     facts.extend(
         (number > 1).then(|| (FactKey::HandNumber(table, number - 1), FactValue::LastRecord(start.previous_hand))),
     );
+
     // Compare the stakes separately, because in a tournament they change without a table record.
     let settings = Settings { stakes: *Hand::default().stakes(), ..opening.settings };
     facts.extend([
@@ -71,6 +73,7 @@ pub(super) fn extract_facts(checked: &CheckedHand, log: LogId) -> Vec<(FactKey, 
         ),
         (FactKey::Stakes(at, opening.level), FactValue::Stakes(opening.settings.stakes)),
     ]);
+
     for (dealt, (seat, stack)) in opening.dealt_in.iter().zip(hand.stacks()) {
         let player = Box::new((dealt.player.clone(), dealt.card_key.clone(), dealt.name.clone()));
         let bank_ms = opening.time_used.iter().find(|(of, _)| *of == seat).map_or(0, |(_, used)| used.bank_ms);
@@ -80,6 +83,7 @@ pub(super) fn extract_facts(checked: &CheckedHand, log: LogId) -> Vec<(FactKey, 
             (FactKey::Stack(at, seat, number), FactValue::Stack(stack, hand.time_used(seat).bank_ms)),
         ]);
     }
+
     facts.extend(logged.heads.iter().rev().map(|head| (FactKey::Root(log, head.size), FactValue::Root(head.root))));
     facts.push((FactKey::Leaf(log, *id), FactValue::Index(logged.index)));
     facts

@@ -53,6 +53,7 @@ impl<F: Copy> CrossCheck<F> {
             |other: F, of: String| Contradiction { others: vec![other], failure: Failure::TwoVersions(of) };
         let next_log = self.logs.len();
         let log = *self.logs.entry(checked.logged.origin.clone()).or_insert(next_log);
+
         let mut new_facts = Vec::new();
         for (topic, value) in facts::extract_facts(checked, log) {
             match self.facts.get(&topic) {
@@ -61,6 +62,7 @@ impl<F: Copy> CrossCheck<F> {
                 None => new_facts.push((topic, (value, file))),
             }
         }
+
         let table = checked.start.table;
         let number = checked.hand.number();
         let places = [(None, checked.start.table_tip.seq.0), (Some(log), checked.logged.index)];
@@ -72,6 +74,7 @@ impl<F: Copy> CrossCheck<F> {
                 return Err(two_versions(*other, format!("the order of the hands of table {table}")));
             }
         }
+
         self.add_cards(file, checked.id, checked.deal.root, checked.known.cards(), &checked.records)?;
         self.facts.extend(new_facts);
         self.order.extend(places.map(|(log, place)| ((table, log, number), (place, file))));
@@ -97,16 +100,19 @@ impl<F: Copy> CrossCheck<F> {
             files: Vec::new(),
             records: Vec::new(),
         });
+
         let contradiction = |failure: Failure| Contradiction { others: deck.files.clone(), failure };
         let known = KnownDeck::from_cards(deck.known.cards().chain(cards)).map_err(|why| contradiction(why.into()))?;
         if known == deck.known {
             return Ok(());
         }
+
         if !deck.records.is_empty() {
             check_hand_follows_rules(&deck.records, &known).map_err(|why| contradiction(why.into()))?;
         } else if records.iter().any(|record| matches!(record.events.last(), Some(Event::ShowOffered { .. }))) {
             deck.records = records.to_vec();
         }
+
         deck.known = known;
         deck.files.push(file);
         Ok(())

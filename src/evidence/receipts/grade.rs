@@ -66,6 +66,7 @@ impl Receipts {
         let hand = &checked.hand;
         let own = self.own_seats(checked);
         let sent = || self.for_hand(checked.id).iter().filter_map(|receipt| Some((receipt.seat, receipt.pledge()?)));
+
         let missing = hand.missing_cuts();
         let faults = [
             (own.is_empty(), UncutReason::NoReceipt),
@@ -74,6 +75,7 @@ impl Receipts {
             (hand.positions().is_none(), UncutReason::Voided),
             (own.iter().any(|seat| missing.contains(seat)), UncutReason::NotRecorded),
         ];
+
         match faults.into_iter().find(|(applies, _)| *applies) {
             Some((_, why)) => CutGrade::None(why),
             None if missing.is_empty() => CutGrade::Full,

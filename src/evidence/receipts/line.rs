@@ -61,6 +61,7 @@ impl Receipt {
         let player = player.ok_or_else(|| format_error_expecting("\"player_id\" to be a player's id"))?;
         let seat = fields.take_value("seat")?.as_u64().and_then(|number| Seat::new(number.try_into().ok()?));
         let seat = seat.ok_or_else(|| format_error_expecting("\"seat\" to be a whole number from 1 to 8"))?;
+
         let hand = fields.take_optional("hand_id", Fields::take_uuid)?.map(HandId);
         let mut hash = |name| fields.take_optional(name, Fields::take_hex::<32>);
         let kind = match (hand, hash("opening")?, hash("pledge")?, hash("other_opening")?) {
@@ -74,6 +75,7 @@ impl Receipt {
                 ));
             }
         };
+
         let mut bound = |name| fields.take_optional(name, read_hand_number);
         let kind = match (kind, bound("not_counted_from")?, bound("not_counted_to")?) {
             (kind, None, None) => kind,
@@ -84,6 +86,7 @@ impl Receipt {
                 ));
             }
         };
+
         Ok(Receipt { table, number, player, seat, kind })
     }
 }

@@ -61,10 +61,12 @@ impl Tally {
             }
             _ => Some(DowngradeReason::WithoutEvidence),
         };
+
         let mut openings: BTreeMap<(TableHandNumber, HandId), BTreeSet<[u8; 32]>> = BTreeMap::new();
         for (id, receipt) in receipts.all().filter_map(|receipt| Some((receipt.hand()?, receipt))) {
             openings.entry(((receipt.table, receipt.number), id)).or_default().extend(receipt.opening().map(|it| it.0));
         }
+
         let mut hands = vec![(Some(DowngradeReason::WithoutEvidence), None); receipts.torn_lines];
         for ((at, id), openings) in openings {
             hands.extend(std::iter::repeat_n((cause(id, Some(at)), Some(at)), openings.len().max(1)));
