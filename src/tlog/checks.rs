@@ -30,11 +30,13 @@ pub(super) async fn load_and_verify_tree(
     if stored.leaves < head.size {
         return Err(lost_head_error(head, HASHED));
     }
+
     let mut tiles = Tiles::new(store, head.size, recent);
     let tree = tiles.frontier().await?;
     if tree.head() != head {
         return Err(lost_head_error(head, HASHED));
     }
+
     let seen = (known.size <= head.size).then_some((known, SEEN));
     let signed = if let SigningState::Own { head, .. } = signing { Some((*head, SIGNED)) } else { None };
     for (old, source) in seen.into_iter().chain(signed) {
@@ -42,6 +44,7 @@ pub(super) async fn load_and_verify_tree(
             return Err(lost_head_error(old, source));
         }
     }
+
     if let Some(index) = suspect.filter(|index| *index < head.size) {
         let leaf = read_leaves(store, index..index + 1).await?.concat();
         if !head.includes(index, &leaf, &tiles.inclusion_proof(index).await?) {

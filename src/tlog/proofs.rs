@@ -45,11 +45,13 @@ impl Log {
     pub async fn prove_inclusion(&self, leaf: &Leaf) -> Result<Inclusion, LogError> {
         let store = self.log_store()?;
         let bytes = leaf.encode();
+
         // Read the queue before the log, so that a leaf that moves from the queue to the log in between is not reported
         // as missing.
         let stored = store.read_log_state().await?;
         let has_queued = stored.has_queued;
         let (note, checkpoint) = parse_checkpoint(stored)?;
+
         let found = store.find_leaves(&leaf.subject).await?;
         let size = checkpoint.head().size;
         let index = match found.as_slice() {
@@ -61,6 +63,7 @@ impl Log {
         if index >= size {
             return Err(self.fork_error().unwrap_or(LogError::NotLoggedYet));
         }
+
         let proved = async {
             let path = Tiles::new(store, size, &self.recent_tiles).inclusion_proof(index).await?;
             let inclusion = Inclusion::new(index, path, &note).map_err(unreadable_checkpoint)?;

@@ -150,10 +150,12 @@ fn report_problem_if_changed(result: &Result<StepResult, LogError>, reported: &m
         Err(error @ LogError::Store(_)) => Some((LogProblem::Store, error.to_string())),
         Err(error) => Some((LogProblem::Fork, error.to_string())),
     };
+
     let kind = problem.as_ref().map(|(kind, _)| *kind);
     if std::mem::replace(reported, kind) == kind {
         return;
     }
+
     match problem {
         Some((LogProblem::Fork, why)) => {
             tracing::error!("this dealer has stopped adding entries to the signed log, but play continues: {why}");

@@ -30,6 +30,7 @@ impl SigningState {
         let Some(checkpoint) = checkpoint.filter(|checkpoint| checkpoint.origin() == origin) else {
             return Ok(SigningState::NotStarted);
         };
+
         let mut signed = 0;
         for key in keys {
             match checkpoint.verify([key.verifier()]) {
@@ -40,6 +41,7 @@ impl SigningState {
                 }
             }
         }
+
         Ok(match signed {
             0 => SigningState::OtherKey(origin.to_owned()),
             _ => SigningState::Own { head: checkpoint.head(), has_all_keys: signed == keys.len() },

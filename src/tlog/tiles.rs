@@ -69,12 +69,14 @@ impl<'a> Tiles<'a> {
             Entry::Occupied(tile) => return Ok(tile.into_mut()),
             Entry::Vacant(slot) => slot,
         };
+
         let first = number * TILE_WIDTH;
         let indexes = first..first.saturating_add(TILE_WIDTH).min(self.size >> (level * TILE_HEIGHT));
         if level == 0 {
             let leaves = read_leaves(self.store, indexes).await?;
             return Ok(slot.insert(self.recent.update(level, |earlier| Tile::from_leaves(leaves, earlier))));
         }
+
         let subtrees = self.store.subtrees(level, indexes.clone()).await?;
         if let Some(index) = first_gap(indexes, subtrees.iter().map(|subtree| subtree.index)) {
             return Err(LogError::Forked(format!("hash {index} of level {level} is missing")));

@@ -45,6 +45,7 @@ impl Log {
         let store = self.log_store()?;
         let mut known = self.known.lock().await;
         let mut stored = store.read_log_state().await?;
+
         let mut queue = Ok(Progress::Done);
         if stored.has_queued {
             let appended = store.append_queued_leaves(BATCH).await;
@@ -55,6 +56,7 @@ impl Log {
                 _ => Progress::Done,
             });
         }
+
         let signing = self.signing_state(stored.checkpoint.as_deref())?;
         let progress = match self.hash_and_sign(store, &stored, &signing, policy, &mut known).await {
             // A failover between two reads can look like a fork, so ignore the error if the epoch has changed.
@@ -95,10 +97,12 @@ impl Log {
             self.publish_head(stored.head, stored.checkpoint.as_deref());
             return Ok(Progress::Done);
         }
+
         let mut tree = load_and_verify_tree(store, &self.recent_tiles, stored, *known, signing, suspect).await?;
         if starts {
             check_all_leaves(store, stored.head).await?;
         }
+
         let mut subtrees = Vec::new();
         if known.size > tree.size() {
             // The stored head is behind what this process has seen. That is not a fork as long as the leaves are
@@ -108,6 +112,7 @@ impl Log {
                 return Err(lost_head_error(*known, SEEN));
             }
         }
+
         *known = tree.head();
         self.suspect.lock().take_if(|index| Some(*index) == suspect);
         self.publish_head(stored.head, stored.checkpoint.as_deref());
@@ -119,16 +124,19 @@ impl Log {
         if head == stored.head && !signs {
             return Ok(Progress::Done);
         }
+
         // A signature or resume token must never cover a leaf that a failover could lose. Wait until the standby has
         // everything that was read, and check that no failover happened between the reads.
         self.store.confirm(stored.epoch).await?;
         *known = head;
+
         let checkpoint = if signs { Checkpoint::sign(head, &self.keys) } else { None };
         let advance = HeadUpdate { head, checkpoint, subtrees };
         let has_advanced = store.update_head(stored, &advance).await?;
         if has_advanced {
             self.publish_head(head, advance.checkpoint.as_deref().or(stored.checkpoint.as_deref()));
         }
+
         Ok(match has_advanced {
             _ if head.size < stored.leaves => Progress::Backlog,
             true => Progress::Done,

@@ -107,12 +107,14 @@ pub fn verify_checkpoint_response(
         (CheckpointResponse::Unsigned, Some(saved)) => return Err(Alarm::Erased(saved.head().size)),
         (CheckpointResponse::Forked(why), _) => return Err(Alarm::Unproved(why.clone())),
     };
+
     let offered: Checkpoint = note.parse()?;
     let key_name = keys.iter().map(Verifier::name).max_by_key(|name| *name == offered.origin());
     if let Some(expected) = saved.map(Checkpoint::origin).or(key_name).filter(|origin| *origin != offered.origin()) {
         return Err(Alarm::OtherOrigin { expected: expected.to_owned(), found: offered.origin().to_owned() });
     }
     offered.verify(keys)?;
+
     let Some(old) = saved.map(Checkpoint::head) else { return Ok(Verdict::Grown(offered)) };
     let new = offered.head();
     if new == old {
@@ -121,6 +123,7 @@ pub fn verify_checkpoint_response(
     if new.size < old.size {
         return Err(Alarm::Shrunk { kept: old.size, size: new.size });
     }
+
     let proof: Option<Vec<_>> = proof.iter().map(|hash| hash.as_slice().try_into().ok().map(TreeHash)).collect();
     if proof.is_some_and(|proof| new.extends(old, &proof)) {
         Ok(Verdict::Grown(offered))

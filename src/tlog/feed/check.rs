@@ -82,6 +82,7 @@ pub(super) fn decode_hand(
     if stored.is_empty() {
         return Err(Fault::Missing.into());
     }
+
     let mut stored = stored.iter();
     let mut records = Vec::new();
     let mut tip = Tip::default();
@@ -91,6 +92,7 @@ pub(super) fn decode_hand(
         tip = Tip { seq, hash: chain(tip.hash, &Stream::Hand(id), seq, bytes) };
         records.push((tip, bytes));
     }
+
     let (&(tip, bytes), rest) = records.split_first().ok_or(Fault::Invalid)?;
     let first = HandRecord::decode(bytes)?;
     let mut played = PlayedHand::from_first_record(id, tip, &first)?;
@@ -101,6 +103,7 @@ pub(super) fn decode_hand(
         events.extend(record.events);
         origin = record.origin;
     }
+
     if (played.start.table, played.hand.number()) != (table, number) || played.hand.is_open() {
         return Err(Fault::Invalid.into());
     }

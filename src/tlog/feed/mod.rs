@@ -138,20 +138,24 @@ impl Feed {
         if let Some(why) = fork {
             return Err(LogError::Forked(why));
         }
+
         let first = self.tree.size();
         if !self.proved.is_empty() || head.size <= first {
             return Ok(());
         }
+
         let end = head.size.min((first + 1).next_multiple_of(TILE));
         let leaves = self.log.leaves(first..end).await?;
         let mut tree = self.tree.clone();
         for leaf in &leaves {
             tree.push(leaf);
         }
+
         let proof = Tiles::new(self.log.log_store()?, head.size, &self.log.recent_tiles).consistency_proof(end).await?;
         if !head.extends(tree.head(), &proof) {
             return Err(LogError::Forked(format!("its head does not cover the leaves {first} to {}", end - 1)));
         }
+
         self.proved = leaves.into();
         Ok(())
     }

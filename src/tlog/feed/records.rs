@@ -25,6 +25,7 @@ pub(crate) async fn read_leaf_contents(store: &dyn Store, leaves: &[Vec<u8>]) ->
     let leaves: Vec<_> = leaves.iter().map(|leaf| Leaf::decode(leaf)).collect();
     let subjects: Vec<Subject> = leaves.iter().flatten().map(|leaf| leaf.subject.clone()).collect();
     let rows = read_rows(store, &subjects).await?;
+
     let mut contents = Vec::with_capacity(leaves.len());
     for leaf in leaves {
         contents.push(match leaf {
@@ -51,6 +52,7 @@ async fn read_rows(store: &dyn Store, subjects: &[Subject]) -> Result<Option<Row
             _ => others.push(subject.clone()),
         }
     }
+
     let read = async {
         let mut rows = Rows::default();
         if !hands.is_empty() {
@@ -62,6 +64,7 @@ async fn read_rows(store: &dyn Store, subjects: &[Subject]) -> Result<Option<Row
         }
         Ok(rows)
     };
+
     match read.await {
         Err(StoreError::Corrupt(_)) => Ok(None),
         rows => rows.map(Some),
@@ -77,6 +80,7 @@ async fn read_single_leaf_content(
 ) -> Result<Result<Content, DecodeFailure>, StoreError> {
     let alone = if page.is_none() { read_rows(store, slice::from_ref(&leaf.subject)).await? } else { None };
     let Some(rows) = page.or(alone.as_ref()) else { return Ok(Err(Fault::Changed.into())) };
+
     let stream = match &leaf.subject {
         &Subject::Hand { table, number, hand } => {
             return Ok(check::decode_hand(
@@ -93,6 +97,7 @@ async fn read_single_leaf_content(
     let Some(LinkedRecord { previous, record, stored_at }) = rows.others.get(&leaf.subject) else {
         return Ok(Err(Fault::Missing.into()));
     };
+
     let follows = |previous: Hash| chain(previous, &stream, record.seq, &record.bytes) == leaf.hash;
     // If the previous record was deleted or rehashed, use the hash that the log recorded for it instead.
     let matches = follows(*previous) || previous_logged_hashes(store, &leaf.subject).await?.into_iter().any(follows);
