@@ -55,12 +55,14 @@ impl Cases {
                     "staff record {number} reinstates {subject:?} in the case {case_id:?}, which was never opened"
                 ));
             }
+
             player.latest.insert(case_id.clone(), *kind);
             let is_open = |kind: &StaffKind| player.latest.values().any(|latest| latest == kind);
             expected =
                 [StaffKind::Freeze, StaffKind::Suspend].into_iter().find(is_open).unwrap_or(StaffKind::Reinstate);
             player.changes.push(Change { number: *number, at: *at, kind: expected });
         }
+
         if *effective_kind == expected {
             return Ok(());
         }

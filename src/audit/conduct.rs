@@ -136,8 +136,10 @@ impl ActivitySinceDeal {
     pub fn check_hand_record(&mut self, at: &Place, hand: &Hand, record: &HandRecord) -> Result<(), String> {
         check_is_single_command(hand, &record.events)?;
         check_hand_actor(hand, record)?;
+
         let Some(moved_at) = self.last_record_at else { return Ok(()) };
         let mistimed = |extra_ms| TimingAnomaly::detect_in_record(hand, [self.began_at, moved_at], record, extra_ms);
+
         if let Some((seat, is_away)) = find_time_out(record) {
             let early =
                 |extra_ms| mistimed(extra_ms).filter(|anomaly| matches!(anomaly, TimingAnomaly::TimeOut { .. }));
@@ -151,6 +153,7 @@ impl ActivitySinceDeal {
                 kind,
             }));
         }
+
         match mistimed(0) {
             Some(
                 anomaly @ (TimingAnomaly::TimeBank { .. }
@@ -226,6 +229,7 @@ impl Audit<'_> {
         let at = Place::table(table);
         let number = |stored: &StoredRecord| stored.record.seq.0;
         let mut newer = Rows::new(seq.0, PAGE, number, |after, limit| store.table_records(table, Seq(after), limit));
+
         while !activity.suspect_timeouts.is_empty()
             && let Some(stored) = self.next_row(&at, &mut newer, |_| true).await?
         {

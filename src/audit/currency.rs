@@ -15,6 +15,7 @@ impl Audit<'_> {
             Some(reads) => reads.chip_totals_by_currency().await,
             None => self.store.total().await.map(|total| BTreeMap::from([(String::new(), total)])),
         };
+
         for (currency, total) in self.report_if_corrupt(&Place::default(), totals)?.unwrap_or_default() {
             let chips = total.in_wallets + total.at_tables;
             self.report.add_chips(&currency, chips);

@@ -66,11 +66,13 @@ impl<'a> Audit<'a> {
         let Some(reads) = self.deck_reader().filter(|_| !hands.is_empty()) else { return Ok(0) };
         let decks = reads.decks_of(&hands.iter().map(|hand| hand.stored.id).collect::<Vec<_>>()).await;
         let Some(decks) = self.report_if_corrupt(&Place::table(table), decks)? else { return Ok(0) };
+
         let keys = self.scope.keys.as_ref();
         let mut opened_in_baseline = 0;
         for PendingDeck { stored, bond, is_in_baseline } in hands {
             let at = Place::hand(table, stored.number, stored.id);
             let deck = decks.iter().find(|(id, _)| *id == stored.id).ok_or_else(|| "it is missing".to_owned());
+
             // Check for reused seeds here only in a single-table audit. An audit of all tables has a separate job for
             // that.
             if let Ok((_, deck)) = deck
@@ -86,6 +88,7 @@ impl<'a> Audit<'a> {
                 (Ok(None), Ok((_, deck))) => self.note_deck_without_key(table, &stored, deck),
                 _ => {}
             }
+
             let is_opened = keys.is_some() && !matches!(opened, Ok(None));
             self.report.coverage.opened_decks += u64::from(is_opened);
             opened_in_baseline += u64::from(is_opened && is_in_baseline);
@@ -110,6 +113,7 @@ impl<'a> Audit<'a> {
         let records = stored.records.iter().filter_map(|row| HandRecord::decode(&row.record.bytes).ok());
         let records: Vec<HandRecord> = records.collect();
         let cards = (0..).zip(deck.deck.order().iter().copied());
+
         match KnownDeck::from_cards(cards.chain(records.iter().flat_map(HandRecord::revealed))) {
             Err(_) => {
                 self.add_finding(Finding::Replay {
@@ -144,6 +148,7 @@ fn decrypt_deck(
     sealed: &SealedDeck,
 ) -> Result<Option<SaltedDeck>, String> {
     check_envelope(sealed)?;
+
     let Some(keys) = keys else { return Ok(None) };
     let secret = match keys.open(hand.id.0, hand.number, &sealed.sealed) {
         Ok(secret) => secret,
@@ -151,10 +156,12 @@ fn decrypt_deck(
         Err(error) => return Err(error.to_string()),
     };
     let deck = secret.dealt();
+
     let Some(bond) = bond else { return Ok(Some(deck)) };
     if bond.root != deck.commit(HandRef(hand.id.0)).root().0 {
         return Err("it was replaced by a deck that does not have the root in the first record".to_owned());
     }
+
     match (secret, bond.origin) {
         (DeckSecret::Script { .. }, DeckOrigin::OsEntropy) => {
             Err("it is a script, but the first record calls it random".to_owned())

@@ -73,10 +73,12 @@ impl Audit<'_> {
         transfer: Option<&StoredTransfer>,
     ) {
         let Some(check) = SuspensionCheck::for_table_record(record) else { return };
+
         let verb = if matches!(record.event, TableEvent::SatOut { .. }) { "sat in" } else { "bought in" };
         let may_be_move =
             matches!(record.event, TableEvent::SeatTaken { .. }) && record.state.settings.tournament.is_some();
         let tournament_buy_in = transfer.filter(|_| may_be_move).map(|transfer| transfer.stored.record.seq);
+
         let at = Place { player: Some(check.wallet.clone()), ..at.clone() };
         self.defer_if_suspended(PlayerRecord {
             at,
@@ -108,6 +110,7 @@ impl Audit<'_> {
     /// Like `note_table_record`, for the players of a hand. A tournament keeps dealing to a suspended player.
     pub(super) fn note_deal(&mut self, at: &Place, opening: &Opening, dealt_at: Micros) {
         let Some(staff) = self.staff.filter(|_| opening.level.is_none()) else { return };
+
         for player in opening.dealt_in.iter().map(|dealt| &dealt.player) {
             // The dealer removes a player just after the suspension, so one more deal can come first.
             let is_inside = |suspension: &Suspension| suspension.contains(dealt_at, CLOCK_GAP);
@@ -150,18 +153,21 @@ impl Audit<'_> {
     /// Reports the records that lie inside a suspension. Call this after all tables and wallets have been replayed.
     pub(super) async fn check_exclusions(&mut self) -> Result<(), StoreError> {
         let Some(staff) = self.staff.filter(|_| !self.deferred.suspended.is_empty()) else { return Ok(()) };
+
         // A player may have been reinstated, and may have played again, since the staff records were read.
         let mut cases = staff.cases.clone();
         for record in self.read_staff_records(staff.last_number()).await? {
             // The next audit reports an invalid record.
             _ = cases.apply(&record);
         }
+
         for entry in std::mem::take(&mut self.deferred.suspended) {
             let Some(suspension) = entry.find_suspension(&cases) else { continue };
             let is_move = self.is_tournament_move(&entry).await;
             if self.report_if_corrupt(&entry.at, is_move)? != Some(false) {
                 continue;
             }
+
             let what = format!(
                 "{} {} at {}, during the suspension that staff record {} began at {}",
                 entry.check.player,
@@ -170,6 +176,7 @@ impl Audit<'_> {
                 suspension.number,
                 rfc3339(suspension.start)
             );
+
             // No time is conclusive for a deal, because the removal of a player can stall for any length of time.
             let is_conclusive = entry.verb != DEALT_IN && self.are_times_conclusive(&entry, suspension);
             if is_conclusive || self.is_still_playing(&entry, suspension).await? {
@@ -180,6 +187,7 @@ impl Audit<'_> {
                 self.report.uncapped_warnings.push(format!("{}: {what}.{later} {INNOCENT_CAUSE}", entry.at));
             }
         }
+
         Ok(())
     }
 
@@ -229,6 +237,7 @@ impl Audit<'_> {
         let (Some(staff), Some(table), None) = (self.store.parts().staff, entry.at.table, suspension.end) else {
             return Ok(false);
         };
+
         let checked = async {
             // Dealers are running, so the order matters. They remove the player before they clear the pending work, and
             // the second read of the cases detects a reinstatement in between.
@@ -236,6 +245,7 @@ impl Audit<'_> {
             let is_pending = !staff.pending_suspensions(Some(player)).await?.is_empty();
             let record = self.store.table(table).await?.and_then(|row| TableRecord::decode(&row.record.bytes).ok());
             let is_unchanged = staff.staff_records(StaffQuery::Cases(player.as_str()), 1).await? == cases;
+
             let is_suspended = cases.iter().any(|newest| newest.effective_kind.is_suspension());
             let is_active = record.is_some_and(|TableRecord { state, .. }| {
                 let mut seated = state.seats.iter().filter_map(|(_, occupant)| occupant.as_ref());
@@ -245,6 +255,7 @@ impl Audit<'_> {
             });
             Ok(is_suspended && is_unchanged && !is_pending && is_active)
         };
+
         match checked.await {
             // Damage is reported elsewhere. The auditor's login may also lack the right to read the pending work.
             Err(StoreError::Corrupt(_) | StoreError::Unusable(_)) => Ok(false),

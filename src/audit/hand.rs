@@ -24,11 +24,13 @@ impl Audit<'_> {
         let (mut played, mut cards): (Option<PlayedHand>, Option<HandCards>) = (None, None);
         let mut cut = None;
         let mut events = Vec::new();
+
         for row in &stored.records {
             self.count_record();
             let before = played.as_ref().map_or(Tip::default(), |played| played.log.tip);
             let was_over = played.as_ref().is_some_and(|played| played.hand.is_played_out());
             let at = at.record(row.record.seq);
+
             let applied = match &mut played {
                 Some(played) => played.inspect_and_apply_record(&row.record, |hand, record| {
                     activity.check_hand_record(&at, hand, record)
@@ -47,13 +49,16 @@ impl Audit<'_> {
                     return None;
                 }
             };
+
             let hand = &played.as_ref()?.hand;
             let cuts =
                 cut.get_or_insert_with(|| CutCheck::new(row.record.hash, hand.opening())).check_events(&record.events);
             activity.observe_hand_record(hand, &record);
+
             let times = [record.origin.at, row.stored_at];
             self.check_order(&at, &mut activity.order, times, |order, time| order.check_hand_time(&record, time));
             self.compare_origin(&at, &record.origin, row);
+
             match &mut cards {
                 Some(cards) => cards.take(&record),
                 None => cards = HandCards::begin(stored.id, &record),
@@ -63,14 +68,17 @@ impl Audit<'_> {
             }
             events.extend(record.events);
         }
+
         let Some(played) = played else {
             self.add_finding(Finding::Record { at: at.clone(), what: "it has no records".to_owned() });
             return None;
         };
+
         self.compare_stored_value(at, "the number", &stored.number, &played.hand.number());
         self.check_hand_id_timestamp(at, stored, &played);
         self.note_deal(at, played.hand.opening(), played.log.began_at);
         self.report.coverage.scripted_hands += u64::from(played.hand.opening().bond.origin == DeckOrigin::Scripted);
+
         // Skip the results if the replayed hand is still open, because the hand may have ended between reading its
         // records and reading its results.
         if !played.hand.is_open() {
@@ -83,6 +91,7 @@ impl Audit<'_> {
                 self.compare_stored_value(at, "the result", &found, &expected);
             }
         }
+
         Some((played, events))
     }
 }
@@ -94,18 +103,22 @@ fn check_card_proof(hand: &Hand, was_over: bool, record: &HandRecord, cards: Opt
     if !record.proof.nodes.is_empty() && !ends {
         return Err("it has a proof of the cards, but it does not end the play".to_owned());
     }
+
     let settles = record.events.iter().any(|event| matches!(event, Event::HandSettled { .. }));
     if record.proof.deck.is_some() && !(settles && hand.opening().settings.open_decks) {
         return Err("it opens the deck, but the settings do not allow it".to_owned());
     }
+
     let is_scripted = hand.opening().bond.origin == DeckOrigin::Scripted;
     if record.proof.deck.as_ref().is_some_and(|deck| matches!(deck, OpenDeck::Script { .. }) != is_scripted) {
         return Err("the deck was not made as the first record says".to_owned());
     }
+
     let cards = cards.ok_or("it does not open a hand")?;
     if !record.proof.nodes.is_empty() || record.proof.deck.is_some() {
         cards.verify(record).map_err(|why| format!("the proof of the cards does not hold: {why}"))?;
     }
+
     // A voided hand needs no proof, because the dealer can void a hand without having the key to its deck.
     let is_voided = matches!(hand.outcome(), Some(Outcome::Voided(_)));
     if ends && !is_voided && record.proof.nodes.is_empty() {

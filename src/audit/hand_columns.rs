@@ -51,19 +51,23 @@ impl Audit<'_> {
         wake_times: &ExpectedWakeTimes,
     ) -> Result<(), StoreError> {
         let Some(reads) = self.reads else { return Ok(()) };
+
         let baseline_hand = i64::try_from(baseline_hand).unwrap_or(i64::MAX);
         let mut after =
             if baseline_hand > 0 { (baseline_hand - 1, HandId([u8::MAX; 16])) } else { (i64::MIN, HandId::default()) };
         let mut end_before = 0;
+
         loop {
             let page = reads.hand_columns(table, after, PAGE).await;
             let page = self.report_if_corrupt(&Place::table(table), page)?.unwrap_or_default();
             let new_ends = page.iter().filter(|hand| hand.number > baseline_hand).filter_map(|hand| hand.min_ended);
             self.with_next_baselines(|reached| reached.first_end = new_ends.chain(reached.first_end).min());
+
             for columns in &page {
                 let id = HandId(columns.hand.into_bytes());
                 let number = u64::try_from(columns.number).unwrap_or(0);
                 let at = Place::hand(table, number, id);
+
                 if let Err(what) =
                     check_hand_number(columns.number, after.0).and_then(|()| check_end_number(columns, end_before))
                 {
@@ -79,6 +83,7 @@ impl Audit<'_> {
                 }
                 (after, end_before) = ((columns.number, id), columns.min_ended.unwrap_or(end_before));
             }
+
             if page.len() < PAGE as usize {
                 return Ok(());
             }
@@ -88,6 +93,7 @@ impl Audit<'_> {
     /// Reports hands that share an `ended` number. An export that stops after one such hand would miss the other.
     pub(super) async fn check_unique_end_numbers(&mut self) -> Result<(), StoreError> {
         let Some(reads) = self.reads else { return Ok(()) };
+
         let mut next = self
             .starting_baselines()
             .map_or(Some(1), |_| self.with_next_baselines(|reached| reached.first_end).flatten());
@@ -100,6 +106,7 @@ impl Audit<'_> {
                     self.add_finding(Finding::Record { at: Place::default(), what });
                 }
             }
+
             // Start the next page at the last number again, because a page may end between two hands that share it.
             next = page.last().zip(first.checked_add(1)).map(|((last, _), least)| least.max(*last));
         }

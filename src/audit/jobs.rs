@@ -35,6 +35,7 @@ impl Audit<'_> {
     pub(super) async fn audit_one_table(&mut self, id: TableId) -> Result<Hash, StoreError> {
         let at = Place::table(id);
         let row = self.store.table(id).await;
+
         let mut hash = Hash::default();
         match self.report_if_corrupt(&at, row)? {
             Some(None) => {
@@ -54,8 +55,10 @@ impl Audit<'_> {
                 hash = self.check_table(id, row.as_ref()).await?;
             }
         }
+
         self.excuse_clock_steps();
         self.check_exclusions().await?;
+
         // Computing the tree's root reads the leaves of all tables, so do it only if there are checkpoints to compare.
         let tree = (!self.scope.checkpoints.is_empty()).then_some(Job::Tree);
         self.run_jobs(tree.into_iter().chain([Job::Queue]).collect()).await?;
@@ -68,22 +71,27 @@ impl Audit<'_> {
         self.unreported.streams =
             count_streams(self.store).await.saturating_sub(self.starting_baselines().map_or(0, Baselines::hand_count));
         self.report_progress();
+
         // Report missing monthly partitions first, because a missing partition causes other findings that look like
         // fraud.
         let months = months::check_partitions_exist(self.store, months::ALL_HANDS).await;
         self.report_if_corrupt(&Place::default(), months)?;
+
         self.check_all_tables().await?;
         self.report_lost_decks();
         self.check_all_wallets().await?;
         self.report_missing_rows();
+
         let mut jobs = if self.reads_all_hands() { vec![Job::Envelopes, Job::Orphans] } else { Vec::new() };
         jobs.extend([Job::UniqueEnds, Job::Total, Job::Tree, Job::Queue]);
         jobs.extend(self.scope.keys.is_some().then_some(Job::Seeds));
         self.run_jobs(jobs).await?;
+
         self.check_staff_record_versions();
         self.excuse_clock_steps();
         self.check_exclusions().await?;
         self.report_unmatched_leaves().await?;
+
         if self.reads_all_hands() {
             self.check_reports().await?;
         }
@@ -119,12 +127,14 @@ impl Audit<'_> {
             (true, true) => 2,
             (true, false) => 4,
         };
+
         let waiting = Mutex::new(jobs.into_iter().enumerate());
         let done = Mutex::new(Vec::new());
         let next = || waiting.lock().next();
         let audit = &*self;
         let waiting_jobs = &waiting;
         let done_jobs = &done;
+
         let worker = |number: u8| async move {
             while number <= workers
                 && let Some((position, job)) = next()
@@ -139,6 +149,7 @@ impl Audit<'_> {
             }
         };
         tokio::join!(worker(1), worker(2), worker(3), worker(4));
+
         let mut done = done.into_inner();
         let mut first_error = Ok(());
         done.sort_unstable_by_key(|(position, ..)| *position);
@@ -191,6 +202,7 @@ async fn count_streams(store: &dyn Store) -> u64 {
         let hands = page.iter().filter_map(|table| table.row.as_ref().ok()).map(|table| table.hands);
         streams = hands.fold(streams + page.len() as u64, u64::saturating_add);
     }
+
     let mut after = None;
     while let Ok(page) = store.wallets(after.as_deref(), PAGE).await
         && let Some(last) = page.last()

@@ -163,10 +163,12 @@ async fn run_audit(
             on_progress(*progress);
         }
     };
+
     let mut audit = Audit::new(store, scope, &add_progress);
     audit.incremental = since;
     let comparison = Mutex::new(audit.begin_report_comparison().await);
     audit.comparison = Some(&comparison);
+
     let state = match audit.read_log_state().await {
         Ok(state) => state,
         Err(error) => return (audit.finish(), Err(error)),
@@ -174,15 +176,18 @@ async fn run_audit(
     if let (Some(store), Some(reads), Some(state)) = (store.log(), audit.reads, &state) {
         (audit.log, audit.report.coverage.leaves) = (Some(LogSnapshot { store, reads, state }), state.leaves);
     }
+
     let staff = match audit.replay_staff_records().await {
         Ok(staff) => staff,
         Err(error) => return (audit.finish(), Err(error)),
     };
     audit.staff = staff.as_ref();
+
     let result = match scope.only {
         Some(table) => audit.audit_one_table(table).await,
         None => audit.audit_database().await.map(|()| Hash::default()),
     };
+
     let mut report = audit.finish();
     let (progress, on_progress) = listener.into_inner();
     on_progress(progress);

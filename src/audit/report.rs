@@ -126,16 +126,19 @@ impl Report {
     pub(super) fn merge(&mut self, part: Report) {
         let Report { records, currencies, log, warnings, late_records, uncapped_warnings, has_intact_deck, coverage } =
             part;
+
         self.records.chips += records.chips;
         for (currency, chips) in currencies {
             self.add_chips(&currency, chips);
         }
+
         self.records.findings.extend(records.findings);
         self.log.extend(log);
         self.add_warnings(warnings);
         self.add_late_record_warnings(late_records);
         self.uncapped_warnings.extend(uncapped_warnings);
         self.has_intact_deck |= has_intact_deck;
+
         let sum = &mut self.coverage;
         sum.is_hashed |= coverage.is_hashed;
         sum.checkpoints += coverage.checkpoints;

@@ -113,12 +113,14 @@ impl<T> Pager<'_, T> {
         if self.is_exhausted {
             return None;
         }
+
         let mut limit = self.limit;
         let mut rows = (self.read)(self.last, limit).await;
         if matches!(rows, Err(StoreError::Corrupt(_))) {
             limit = 1;
             rows = (self.read)(self.last, limit).await;
         }
+
         match &rows {
             Ok(rows) => {
                 self.is_exhausted = rows.len() < limit as usize;

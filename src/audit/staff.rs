@@ -42,6 +42,7 @@ impl Audit<'_> {
             }
             records => records?,
         };
+
         let mut history = StaffHistory::default();
         let mut timeline = LatestTimestamp::default();
         for record in records {
@@ -49,6 +50,7 @@ impl Audit<'_> {
             let validity = history.cases.apply(&record);
             let step_back = timeline.observe_timestamp(*at);
             history.steps.extend(ClockStep::from_anomaly(*at, step_back).map(|step| (*number, step)));
+
             // An audit of one table needs the cases, but reports only on that table.
             if self.scope.only.is_none() {
                 if let Err(what) = validity {
@@ -56,9 +58,11 @@ impl Audit<'_> {
                 }
                 self.check_staff_time(&record, step_back);
             }
+
             let summary = format!("`{}` of {subject:?} by {caller:?} at {}", kind.name(), rfc3339(*at));
             history.versions.insert(number.unsigned_abs(), StaffRecordVersion { summary, hash: record.digest() });
         }
+
         Ok(Some(history))
     }
 
@@ -81,6 +85,7 @@ impl Audit<'_> {
     /// Checks for missing or changed staff records.
     pub(super) fn check_staff_record_versions(&mut self) {
         let Some(StaffHistory { versions: stored, .. }) = self.staff else { return };
+
         let mut seen = self.incremental.map(|since| since.earlier.staff.clone()).unwrap_or_default();
         let mut previous = 0;
         for number in seen.keys().chain(stored.keys()).copied().collect::<BTreeSet<u64>>() {
@@ -96,11 +101,13 @@ impl Audit<'_> {
                     let hash = hex::encode(&version.hash[..16]);
                     format!("staff record {number} is missing or changed: an earlier check saw {summary} (hash {hash})")
                 });
+
             for what in gap.into_iter().chain(lost) {
                 self.add_finding(Finding::Record { at: Place::default(), what });
             }
             previous = number;
         }
+
         self.with_next_baselines(|reached| reached.staff = seen);
     }
 

@@ -27,10 +27,12 @@ impl Audit<'_> {
         let tip = baseline.logged.link.tip();
         let balance = Chips::new(baseline.balance).unwrap_or_default();
         let wallet = PlayedWallet { player: player.clone(), balance, tip };
+
         match row {
             Some(row) if row.tip == tip && tip.seq > Seq(0) => self.compare_wallet(&at, row, &wallet),
             _ => self.replay_wallet(at, wallet, &mut baseline, row).await?,
         }
+
         self.unreported.wallets += 1;
         self.with_next_baselines(|reached| reached.wallets.insert(player, baseline));
         Ok(())
@@ -61,6 +63,7 @@ impl Audit<'_> {
         let last = row.map_or(u64::MAX, |row| row.tip.seq.0);
         let mut timelines = [LatestTimestamp(baseline.time.map(Micros)); 2];
         let mut leaves = self.leaf_sequence(LeafSeries::Wallet(player.clone()), done);
+
         while let Some(next) = self.next_row(&at, &mut transfers, |next| seq(next) <= last).await? {
             self.replay_transfer(&at, &mut wallet, &mut timelines, &next);
             let Sealed { seq, hash, .. } = next.stored.record;
@@ -70,6 +73,7 @@ impl Audit<'_> {
                 &Leaf { subject: Subject::Wallet { player: player.clone(), seq }, hash },
             )
             .await?;
+
             if leaves.is_logged(seq.0) {
                 let [signed, _] = timelines;
                 let time = signed.0.map(|time| time.0);
@@ -77,8 +81,10 @@ impl Audit<'_> {
             }
         }
         self.finish_sequence(leaves, None).await?;
+
         let Some(row) = row else { return Ok(()) };
         self.compare_wallet(&at, row, &wallet);
+
         // Records that the wallet's row does not cover are valid only if they were stored after the row was read, so
         // read the row again.
         let highest = self.highest_row_number(&at, &mut transfers).await?;
@@ -106,6 +112,7 @@ impl Audit<'_> {
         {
             return Ok(());
         }
+
         let before = Seq(seq.0.saturating_sub(1));
         let all = TransferQuery::all(TransfersOf::Table(table));
         let record = self.store.table_records(table, before, 1).await;
@@ -115,6 +122,7 @@ impl Audit<'_> {
                 == Some(&moved.transfer)
                 && check_transfer_request_matches(&record, Some(moved)).is_ok()
         });
+
         let claims = self.store.transfers(&all, Some(before), 2).await;
         let claims = self.report_if_corrupt(&at, claims)?.unwrap_or_default();
         if !is_expected || claims.iter().filter(|row| row.transfer.kind.table() == Some((table, seq))).count() != 1 {
@@ -141,9 +149,11 @@ impl Audit<'_> {
                 let times = [record.origin.at, next.stored.stored_at];
                 self.check_order(&at, timelines, times, LatestTimestamp::observe_timestamp);
                 self.note_withdrawal(&at, &record, next.stored.stored_at);
+
                 // Take the reference from the record, because the row has no column for it.
                 let copy = Transfer { reference: record.transfer.reference.clone(), ..next.transfer.clone() };
                 self.compare_stored_value(&at, "the transfer in its row", &copy, &record.transfer);
+
                 // Check the actor only for deposits and withdrawals. A transfer at a table has the same actor as its
                 // table record.
                 if record.transfer.kind.table().is_none()

@@ -16,9 +16,11 @@ impl Audit<'_> {
     /// is read afterwards must include that record.
     pub(in crate::audit) async fn check_queued_leaves(&mut self) -> Result<(), StoreError> {
         let Some(log) = self.log.filter(|log| log.state.has_queued) else { return Ok(()) };
+
         let mut after = i64::MIN;
         loop {
             let page = log.reads.queued_leaves(after, LEAVES_PER_PAGE).await?;
+
             let mut lengths = BTreeMap::new();
             for (id, bytes) in &page {
                 after = *id;
@@ -29,10 +31,12 @@ impl Audit<'_> {
                     );
                     continue;
                 };
+
                 let (series, number) = LeafSeries::from_subject(&subject);
                 if !self.is_in_scope(&series) {
                     continue;
                 }
+
                 let length = match lengths.get(&series) {
                     Some(length) => *length,
                     None => self.expected_leaf_count(&series).await?.unwrap_or(0),
@@ -45,6 +49,7 @@ impl Audit<'_> {
                     );
                 }
             }
+
             if page.len() < LEAVES_PER_PAGE as usize {
                 return Ok(());
             }
@@ -55,12 +60,14 @@ impl Audit<'_> {
     /// leaves, and this function reads nothing.
     pub(in crate::audit) async fn report_unmatched_leaves(&mut self) -> Result<(), StoreError> {
         let Some(log) = self.log.filter(|_| self.report.coverage.is_hashed) else { return Ok(()) };
+
         // Skip the scan in a single-table audit, because that audit compares the table's leaves even if the table's row
         // is missing.
         let mut next = if self.scope.only.is_some() { log.state.leaves } else { self.first_leaf_index() };
         while self.compared != self.hashed && next < log.state.leaves {
             let page = log.reads.first_leaves_in_range(next..log.state.leaves, LEAVES_PER_PAGE).await?;
             next = page.last().map_or(log.state.leaves, |last| last.index + 1);
+
             for leaf in page.iter().filter_map(|stored| Leaf::decode(&stored.bytes).ok()) {
                 let (series, number) = LeafSeries::from_subject(&leaf.subject);
                 let done = self.starting_baselines().map_or(0, |start| start.last_logged_entry(&series).link.number);
@@ -76,6 +83,7 @@ impl Audit<'_> {
                 }
             }
         }
+
         if self.compared != self.hashed {
             let what = "some of its leaves belong to no table or wallet, or its index `tlog_keys` is wrong";
             self.add_log_finding(Place::default(), what.to_owned());

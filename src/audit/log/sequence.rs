@@ -52,6 +52,7 @@ impl LeafSequence {
 
     fn load_page(&mut self, rows: Vec<KnownLeaf>) {
         let is_full = rows.len() >= PAGE as usize;
+
         // Skip unreadable leaves, because the tree check reports them.
         let entry = |stored: KnownLeaf| {
             let leaf = Leaf::decode(&stored.bytes).ok()?;
@@ -60,6 +61,7 @@ impl LeafSequence {
         };
         let mut entries: Vec<NumberedLeaf> = rows.into_iter().filter_map(entry).collect();
         entries.sort_unstable_by_key(|entry| (entry.number, entry.stored.index.unwrap_or(u64::MAX)));
+
         self.next_page = entries.last().filter(|_| is_full).map(|last| last.number);
         // Start the next page at the last number again, because a page may end between two leaves that share it.
         match entries.partition_point(|entry| Some(entry.number) < self.next_page) {
@@ -78,6 +80,7 @@ impl Audit<'_> {
         if self.starting_baselines().is_some() {
             self.with_next_baselines(|reached| reached.replayed.insert(series.clone()));
         }
+
         let next_page = logged.leaf.map_or(Some(0), |_| logged.link.number.checked_add(1));
         let pending_link = Some(logged.link).filter(|link| link.number > done);
         LeafSequence {
@@ -105,18 +108,21 @@ impl Audit<'_> {
             sequence.pending_link.take_if(|due| *due == link);
             return Ok(None);
         }
+
         let mut leaves = self.take_leaves_with_number(sequence, number).await?;
         if leaves.is_empty() && !sequence.with_queue {
             (sequence.with_queue, sequence.next_page) = (true, Some(number));
             sequence.page.clear();
             leaves = self.take_leaves_with_number(sequence, number).await?;
         }
+
         let Some(first) = leaves.first() else {
             if self.log.is_some() {
                 self.add_log_finding(finding_location(&record.subject), "it is not in the log".to_owned());
             }
             return Ok(None);
         };
+
         for entry in leaves.iter().filter(|entry| entry.leaf != *record) {
             let what = match (&entry.leaf.subject, &record.subject) {
                 (Subject::Hand { hand, .. }, stored) if entry.leaf.subject != *stored => {
@@ -128,6 +134,7 @@ impl Audit<'_> {
             };
             self.add_log_finding(finding_location(&record.subject), what);
         }
+
         for duplicate in &leaves[1..] {
             let what = format!(
                 "it is logged twice: in {}, and in {}",
@@ -136,6 +143,7 @@ impl Audit<'_> {
             );
             self.add_log_finding(finding_location(&record.subject), what);
         }
+
         match (sequence.previous, first.stored.index) {
             (_, None) => self.report.coverage.queued += 1,
             (Some(previous), Some(index)) if index < previous => {
@@ -145,6 +153,7 @@ impl Audit<'_> {
             }
             _ => {}
         }
+
         sequence.previous = first.stored.index;
         if first.stored.index.is_some_and(|index| index < self.first_leaf_of_next_audit()) {
             sequence.logged = LoggedEntry { link, leaf: first.stored.index };
@@ -164,10 +173,12 @@ impl Audit<'_> {
             let at = sequence.series.table().map(Place::table).unwrap_or_default();
             self.add_log_finding(at, format!("{step} {number} is missing, or has changed since an earlier check"));
         }
+
         while let Some(entry) = self.next_leaf(&mut sequence, u64::MAX).await? {
             if !self.predates_audit(&entry) {
                 continue;
             }
+
             let how =
                 if open == Some(entry.number) { "it is open, but its end is" } else { "it is missing, but it is" };
             self.add_log_finding(

@@ -40,6 +40,7 @@ impl Audit<'_> {
     pub(in crate::audit) async fn check_tree(&mut self) -> Result<(), StoreError> {
         let Some(log) = self.log else { return Ok(()) };
         self.check_surplus_hashes(log).await?;
+
         let mut tree = self.starting_baselines().map_or_else(Frontier::default, |start| start.log.clone());
         let first = tree.size();
         let size = log.state.head.size.min(log.state.leaves);
@@ -49,9 +50,11 @@ impl Audit<'_> {
             self.report.log.push(LogFinding { witness: Witness::Checkpoint, at: Place::default(), what });
             return Ok(());
         }
+
         let mut claims = self.collect_heads(log);
         let older = verify_older_heads(log, &mut claims, tree.head()).await?;
         let mut undecided = claims[older..].iter_mut().peekable();
+
         let boundary = self.first_leaf_of_next_audit();
         let mut at_boundary = None;
         let mut decide = |tree: &Frontier| {
@@ -62,6 +65,7 @@ impl Audit<'_> {
                 claim.is_valid = claim.head == tree.head();
             }
         };
+
         let mut next = first;
         decide(&tree);
         while next < log.state.leaves {
@@ -70,6 +74,7 @@ impl Audit<'_> {
                 self.report_gap(next..log.state.leaves);
                 break;
             }
+
             let mut filled = Vec::new();
             for leaf in page {
                 self.report_gap(next..leaf.index);
@@ -80,10 +85,12 @@ impl Audit<'_> {
             }
             self.compare_hashes(log, &filled).await?;
         }
+
         self.report.coverage.is_hashed = true;
         self.report_invalid_stored_heads(&claims, tree.size());
         claims.retain(|claim| claim.source == HeadSource::External);
         self.report_invalid_external_heads(log, &claims, tree.size()).await?;
+
         // Advance the log's resume point only if the tree has no findings. Each job has a separate report, so the
         // findings of other jobs do not count here.
         if self.report.log.is_empty() && self.report.records.findings.is_empty() {
@@ -150,6 +157,7 @@ impl Audit<'_> {
             let stored = log.store.subtrees(level, log.state.head.size >> (level * TILE_HEIGHT)..u64::MAX).await;
             beyond.extend(self.report_if_corrupt(&Place::default(), stored)?.unwrap_or_default());
         }
+
         if !beyond.is_empty() {
             let size = log.store.read_log_state().await?.head.size;
             for leaves in beyond.iter().map(leaf_range).filter(|leaves| leaves.end > size) {
@@ -191,8 +199,10 @@ impl Audit<'_> {
         let matching = || claims.iter().filter(|claim| claim.is_valid).map(|claim| claim.head.size);
         let covered = matching().max().unwrap_or(0);
         (self.report.coverage.checkpoints, self.report.coverage.covered_leaves) = (claims.len() as u64, covered);
+
         for run in claims.chunk_by(|one, next| one.is_valid == next.is_valid) {
             let Some(first) = run.first().filter(|first| !first.is_valid) else { continue };
+
             let mut parts = vec![describe_head_mismatch("the checkpoint", first.head, size)];
             let intact = matching().filter(|size| *size < first.head.size).max().unwrap_or(0);
             if covered >= first.head.size {
@@ -206,6 +216,7 @@ impl Audit<'_> {
             if run.len() > 1 {
                 parts.push(format!("Later checkpoints that fail too: {}", run.len() - 1));
             }
+
             self.report.log.push(LogFinding {
                 witness: Witness::Checkpoint,
                 at: Place::default(),
@@ -227,6 +238,7 @@ async fn verify_older_heads(
     let is_old = |claim: &ClaimedHead| claim.source == HeadSource::External && claim.head.size < start.size;
     let largest = claims.iter().rfind(|claim| is_old(claim)).map(|claim| claim.head.size);
     claims.retain(|claim| !is_old(claim) || Some(claim.head.size) == largest);
+
     let recent = RecentTiles::default();
     let mut tiles = Tiles::new(log.store, start.size, &recent);
     let older = claims.partition_point(|claim| claim.head.size < start.size);

@@ -49,6 +49,7 @@ impl Comparison {
         if before.version != VERSION {
             return Ok(None);
         }
+
         let [mut stored, counted] = [salt; 2].map(DailyTotals::new);
         let mut sizes = BTreeMap::new();
         let mut next = Some(SumId::FIRST);
@@ -63,6 +64,7 @@ impl Comparison {
             let is_full = page.len() == PAGE as usize;
             next = page.pop().filter(|_| is_full).map(|last| last.id);
         }
+
         let head = store.report_cursor().await?.head;
         let (common, damaged) = Default::default();
         Ok(Some(Comparison { head, generation: before.generation, stored, counted, sizes, common, damaged }))
@@ -74,6 +76,7 @@ impl Comparison {
         if index >= self.head.size {
             return;
         }
+
         // The first size is the smallest, because `finish` discards an attempt in which the sizes ever decreased.
         let is_common = self.sizes.values().next().is_some_and(|size| index < *size);
         let mut batch = if is_common { std::mem::take(&mut self.common) } else { Batch::default() };
@@ -81,12 +84,14 @@ impl Comparison {
         if std::mem::take(&mut batch.unreadable) > 0 {
             self.damaged.insert(index);
         }
+
         for (currency, row) in batch.hands.drain(..) {
             self.counted.add_hand(&StoredHand::from_report_row(&currency, &row));
         }
         for (currency, player, row) in batch.seats.drain(..) {
             self.counted.add_seat(&StoredSeat::from_report_row(&currency, &player, &row));
         }
+
         if is_common && batch.sums.len() < PAGE as usize {
             self.common = batch;
         } else {
@@ -114,6 +119,7 @@ impl Comparison {
         let common = std::mem::take(&mut self.common);
         // Index 0 makes the common entries count towards every sum, because every sum includes the log's first entry.
         self.add_expected_sums(0, common);
+
         let highest =
             [("report_hands", self.read_hands(reads).await?), ("report_seats", self.read_seats(reads).await?)];
         let after = store.report_cursor().await?;
@@ -122,6 +128,7 @@ impl Comparison {
         if after.generation != self.generation || !has_only_grown {
             return Ok(None);
         }
+
         // A row is committed together with the cursor that counts it, and the cursor was read after all rows. A row at
         // or beyond the cursor stops the reports when a dealer tries to add the real one.
         let planted = highest.into_iter().filter(|(_, index)| *index >= after.head.size.cast_signed());
@@ -135,6 +142,7 @@ impl Comparison {
     async fn read_hands(&mut self, reads: &dyn ReportAudit) -> Result<i64, StoreError> {
         let mut highest = i64::MIN;
         let mut first = Some(i64::MIN);
+
         while let Some(index) = first {
             let page = reads.stored_hands(index, PAGE).await?;
             let size = self.head.size.cast_signed();
@@ -147,6 +155,7 @@ impl Comparison {
                     self.add_expected_sums(row.stamp.index, batch);
                 }
             }
+
             highest = page.last().map_or(highest, |last| last.index);
             first = highest.checked_add(1).filter(|_| page.len() == PAGE as usize);
         }

@@ -111,6 +111,7 @@ impl GroupKey {
             ReportPart::Hands => ("`report_hands`", "rows"),
             ReportPart::Seats => ("`report_seats`", "rows"),
         };
+
         let difference = if stored.rake != counted.rake {
             format!("has {} chips of rake, but the hands give {}", stored.rake, counted.rake)
         } else if stored.count != counted.count {
@@ -118,6 +119,7 @@ impl GroupKey {
         } else {
             "has rows that differ from the records".to_owned()
         };
+
         let midnight = rfc3339(Micros(self.day.saturating_mul(DAY)));
         let date = midnight.split('T').next().unwrap_or_default();
         let currency = if self.currency.is_empty() { String::new() } else { format!(" in {:?}", self.currency) };

@@ -68,6 +68,7 @@ impl Audit<'_> {
             self.report.coverage.report_leaves = Some(size);
             return Ok(());
         }
+
         let skip = |why: &str| format!("the reports were not compared with the records: {why}");
         let outcome = match self.compare_reports(store, reads).await {
             Ok((size, differences)) => {
@@ -80,6 +81,7 @@ impl Audit<'_> {
             Err(SkipReason::Other(why)) => Err(skip(why)),
         };
         let differences = outcome.inspect_err(|why| self.warn(&Place::default(), why)).unwrap_or_default();
+
         let unlisted = differences.len().saturating_sub(MAX_LISTED);
         let rest =
             (unlisted > 0).then(|| format!("further differences in the reports, which are not listed: {unlisted}"));
@@ -129,6 +131,7 @@ impl Audit<'_> {
     async fn add_log_to_comparison(&self, comparison: &mut Comparison) -> Result<(), SkipReason> {
         let head = comparison.head;
         let mut tree = Frontier::default();
+
         while tree.size() < head.size {
             let Some(log) = self.reads else { break };
             let leaves = log.first_leaves_in_range(tree.size()..head.size, PAGE).await?;
@@ -136,6 +139,7 @@ impl Audit<'_> {
             if leaves.is_empty() {
                 break;
             }
+
             for page in leaves.chunks(feed::PAGE) {
                 let contents = match feed::read_leaf_contents(self.store, page).await {
                     Ok(contents) if contents.len() == page.len() => contents,
@@ -149,6 +153,7 @@ impl Audit<'_> {
                 }
             }
         }
+
         if tree.head() == head {
             Ok(())
         } else {

@@ -69,16 +69,19 @@ impl Audit<'_> {
         let at = Place::table(replay.id);
         let seq = baseline.record.number;
         let number = baseline.hand.number;
+
         let records = self.store.table_records(id, Seq(seq.saturating_sub(2)), if seq > 1 { 2 } else { 1 }).await;
         let mut records = self.report_if_corrupt(&at, records)?.unwrap_or_default();
         let last = records.pop();
         let previous = records.pop().map(|stored| stored.record.tip());
         let has_record = last.as_ref().is_some_and(|last| last.record.tip() == baseline.record.tip());
         let state = last.and_then(|last| state_at_baseline(id, baseline, &last.record, previous.unwrap_or_default()));
+
         // Load the last hand instead of using a placeholder. Otherwise the replay would accept whatever time banks and
         // missed turns the next hand claims.
         let (has_hand, hand) =
             if number == 0 { (true, Some(Hand::default())) } else { self.read_baseline_hand(id, baseline).await? };
+
         let at = match (state, hand) {
             (Some(state), Some(hand)) => {
                 replay.restore_from_baseline(baseline, state, hand);
@@ -92,6 +95,7 @@ impl Audit<'_> {
             // seen the same damage, and the auditor may have acknowledged it.
             _ => return Ok(()),
         };
+
         self.add_finding(Finding::Record {
             at,
             what: "the last check ended here, but it is missing or changed".to_owned(),

@@ -19,11 +19,13 @@ impl Audit<'_> {
         let (Some(reads), at) = (self.reads, Place::table(table)) else { return Ok(()) };
         let columns = reads.table_columns(table).await;
         let Some(Some(columns)) = self.report_if_corrupt(&at, columns)? else { return Ok(()) };
+
         self.compare_currency(&at, "the currency in its row", &columns.currency, currency);
         // Compare only if the columns still describe record `seq`. A newer record may have overwritten them.
         if u64::try_from(columns.seq) == Ok(seq.0) {
             self.compare_with_state(&at, &columns, state);
         }
+
         if let Some(stored_at) = columns.first_stored_at {
             // Allow for a delay: SQLite stores the row after the first record, and a dealer can freeze between the two
             // writes.
@@ -32,6 +34,7 @@ impl Audit<'_> {
         if let Some(bank_seq) = columns.bank_seq {
             self.compare_stored_value(&at, "`bank_seq` in its row", &bank_seq, &columns.transfer_seq.unwrap_or(0));
         }
+
         if let Some(first) = columns.first_seq.filter(|first| *first < 1) {
             let what = format!("there is a record {first}, but the first one should be 1");
             self.add_finding(Finding::Record { at: at.clone(), what });
@@ -55,9 +58,11 @@ impl Audit<'_> {
         self.compare_stored_value(at, "`closed` in its row", &columns.closed, &state.closed);
         self.compare_stored_value(at, "`leaving` in its row", &columns.leaving, &state.has_leavers());
         self.compare_stored_value(at, "`frees_seats` in its row", &columns.frees_seats, &state.frees_seats());
+
         let quoted = |guests: Option<String>| format_list(guests.map(|guests| format!("{guests:?}")));
         let [found, expected] = [columns.guests.clone(), settings.guests.as_deref().map(encode_guests)].map(quoted);
         self.compare_stored_value(at, "`guests` in its row", &found, &expected);
+
         // Postgres sets `deal_after` only with the second record. Until then, the table has no players.
         if columns.seq > 1 || columns.deal_after.is_some() {
             let (found, expected) =

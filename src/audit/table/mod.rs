@@ -109,6 +109,7 @@ impl Audit<'_> {
             }
             self.resume_from_baseline(&mut replay, baseline).await?;
         }
+
         let seq = replay.baseline.record.number;
         let number = replay.baseline.hand.number;
         let store = self.store;
@@ -120,6 +121,7 @@ impl Audit<'_> {
             hands: Rows::new(number, page, |hand| hand.number, |after, limit| store.hands_of(id, after, limit)),
             transfers: Rows::new(seq, PAGE, table_seq, |after, limit| store.transfers(&all, Some(Seq(after)), limit)),
         };
+
         if !store.is_shared() {
             return self.replay_table(replay, &mut readers).await;
         }
@@ -141,17 +143,20 @@ impl Audit<'_> {
         let (last_seq, last_number) = row.map_or((u64::MAX, u64::MAX), |row| (row.record.seq.0, row.hands));
         let mut record_leaves = self.leaf_sequence(LeafSeries::Table(id), start.record.number);
         let mut hand_leaves = self.leaf_sequence(LeafSeries::Hands(id), start.hand.number);
+
         while let Some(record) = self.next_row(&at, &mut readers.records, |next| record_seq(next) <= last_seq).await? {
             let is_earlier = |hand: &AuditedHand| hand.number <= last_number && begins_before(hand, &record);
             while let Some(hand) = self.next_row(&at, &mut readers.hands, is_earlier).await? {
                 self.check_hand(&mut replay, &mut hand_leaves, hand).await?;
             }
+
             let mut moved = Vec::new();
             let belongs = |next: &StoredTransfer| table_seq(next) <= record_seq(&record);
             while let Some(next) = self.next_row(&at, &mut readers.transfers, belongs).await? {
                 moved.push(next);
             }
             let applied = self.replay_record(&mut replay, &record, &moved);
+
             let subject = Subject::Table { table: id, seq: record.record.seq };
             let index = self.compare_with_leaf(&mut record_leaves, &Leaf { subject, hash: record.record.hash }).await?;
             if let Some(applied) = applied {
@@ -161,23 +166,29 @@ impl Audit<'_> {
             }
             replay.advance_baseline(record_leaves.is_logged(record_seq(&record)));
         }
+
         while let Some(hand) = self.next_row(&at, &mut readers.hands, |hand| hand.number <= last_number).await? {
             self.check_hand(&mut replay, &mut hand_leaves, hand).await?;
         }
+
         if let Some(played) = replay.table.as_ref().filter(|_| replay.open.is_some()) {
             self.observe_newer_records(&mut replay.since_deal, id, played.tip.seq).await?;
         }
         self.check_suspect_timeouts(&mut replay.since_deal);
+
         replay.baseline.opened_decks += self.check_decks(id, std::mem::take(&mut replay.pending_decks)).await?;
         self.compare_deck_count(id);
+
         (replay.baseline.logged_record, replay.baseline.logged_hand) = (record_leaves.logged, hand_leaves.logged);
         self.finish_sequence(record_leaves, None).await?;
         self.finish_sequence(hand_leaves, replay.open).await?;
+
         if let Some(row) = row {
             self.check_records_newer_than_row(&mut replay, row, readers).await?;
             self.compare_with_row(&replay, row).await?;
         }
         self.check_hand_columns(id, start.hand.number, &replay.wake_times).await?;
+
         Ok(self.finish_table(replay))
     }
 
@@ -200,15 +211,18 @@ impl Audit<'_> {
         let id = stored.id;
         let number = stored.number;
         self.unreported.hands += 1;
+
         let state = replay.table.as_ref().map(|played| played.table.state());
         let (played, events) =
             self.replay_hand(&Place::hand(table, number, id), &stored, state, &mut replay.since_deal).unzip();
         if played.is_none() {
             replay.since_deal.set_damaged();
         }
+
         self.apply_hand(replay, &stored, played.as_ref());
         replay.wake_times.add_hand(number, played.as_ref());
         let bond = played.as_ref().map(|played| played.hand.opening().bond);
+
         // A hand must have a leaf only if it had ended by the time the table's row was read, so let the row decide
         // whether the hand counts as open.
         if replay.row.map_or(stored.results.is_empty(), |row| row.latest == Some(LatestHand { id, is_open: true })) {
@@ -225,12 +239,14 @@ impl Audit<'_> {
             }
         }
         replay.advance_baseline(leaves.is_logged(number));
+
         if self.deck_reader().is_some() {
             replay.pending_decks.push(PendingDeck { stored, bond, is_in_baseline: replay.is_at_baseline });
         }
         if replay.pending_decks.len() >= HANDS_PER_PAGE as usize {
             replay.baseline.opened_decks += self.check_decks(table, std::mem::take(&mut replay.pending_decks)).await?;
         }
+
         self.yield_periodically().await;
         Ok(())
     }
@@ -251,24 +267,30 @@ impl Audit<'_> {
             None => PlayedTable::begin(replay.id, sealed),
             Some(mut table) => table.take(sealed).map(|record| (table, record)),
         };
+
         let applied = match next {
             Ok((table, record)) => {
                 let at = at.record(sealed.seq);
                 self.compare_origin(&at, &record.origin, stored);
+
                 let named = &record.state.settings.currency;
                 let currency = replay.currency.get_or_insert_with(|| named.clone());
                 self.compare_currency(&at, "its currency", named.as_str(), currency);
+
                 // Comparing the transfers as text also compares their currencies. A stored transfer gets its currency
                 // from its wallet's key.
                 let expected = currency_transfer(currency, replay.id, sealed.seq, &record.event);
                 self.compare_stored_value(&at, "its transfer", &format_list(&moved), &format_list(&expected));
+
                 let times = [record.origin.at, stored.stored_at];
                 self.check_order(&at, &mut replay.since_deal.order, times, |order, time| {
                     order.check_table_time(table.table.hand(), &record, time)
                 });
+
                 let before = replay.table.replace(table).map(|before| before.table);
                 let own = transfers.iter().find(|stored| Some(&stored.transfer) == expected.as_ref());
                 self.note_table_record(&at, &record, stored.stored_at, own);
+
                 let conduct = replay.since_deal.check_table_record(before.as_ref(), &record);
                 if let Err(what) = conduct.and_then(|()| check_transfer_request_matches(&record, own)) {
                     self.add_finding(Finding::Replay { at, what });
@@ -282,6 +304,7 @@ impl Audit<'_> {
                 None
             }
         };
+
         if let Some(played) = &replay.table {
             replay.since_deal.observe_table(played.table.state());
         }
@@ -297,12 +320,14 @@ impl Audit<'_> {
             let what = format!("it has number {}, but the hand before has {before}", stored.number);
             self.add_finding(Finding::Record { at: at.clone(), what });
         }
+
         let hash = stored.records.last().map_or(Hash::default(), |last| last.record.hash);
         let previous = replay.latest.replace((stored.id, hash)).map_or(Hash::default(), |latest| latest.1);
         if is_next && played.is_some_and(|played| played.start.previous_hand != previous) {
             let what = "it does not continue the chain of the hand before".to_owned();
             self.add_finding(Finding::Record { at: at.record(Seq(1)), what });
         }
+
         let is_open = played.is_some_and(|played| played.hand.is_open());
         let was_open = replay.row.is_none_or(|row| row.latest == Some(LatestHand { id: stored.id, is_open: true }));
         if was_open {
@@ -313,6 +338,7 @@ impl Audit<'_> {
         } else {
             replay.last_hand = hash;
         }
+
         let Some(table) = &mut replay.table else { return };
         let applied = match played {
             Some(played) if is_next && (was_open || !is_open) => table.take_hand(played).map_err(Some),

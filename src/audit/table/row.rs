@@ -24,8 +24,10 @@ impl Audit<'_> {
         if record.max(transfer) <= row.record.seq.0 && hand <= row.hands && !replay.has_ended {
             return Ok(());
         }
+
         let current = self.store.table(replay.id).await;
         let Some(Some(current)) = self.report_if_corrupt(&at, current)? else { return Ok(()) };
+
         let seq = current.record.seq.0;
         for (kind, highest, last) in
             [("record", record, seq), ("transfer", transfer, seq), ("hand", hand, current.hands)]
@@ -35,6 +37,7 @@ impl Audit<'_> {
                 self.add_finding(Finding::Record { at: at.clone(), what });
             }
         }
+
         if replay.has_ended && current.latest == row.latest {
             replay.newer_results.clear();
             self.add_finding(Finding::Record { at, what: "the latest hand is open, but it has an end".to_owned() });
@@ -53,12 +56,14 @@ impl Audit<'_> {
             self.add_finding(Finding::Record { at, what: "it has no record that can be read".to_owned() });
             return Ok(());
         };
+
         self.compare_tip(&at, row.record.tip(), *tip);
         self.compare_stored_value(&at, "the number of hands", &row.hands, &replay.hands);
         let hand = |hand: Option<HandId>| hand.map_or("nothing".to_owned(), |hand| hand.to_string());
         let latest = row.latest.map(|latest| latest.id);
         self.compare_stored_value(&at, "the latest hand", &hand(latest), &hand(replay.latest.map(|latest| latest.0)));
         self.compare_stored_value(&at, "the hash of the last hand that is over", &row.last_hand, &replay.last_hand);
+
         let state = table.state();
         let chips = table.chips();
         let since =
@@ -76,9 +81,11 @@ impl Audit<'_> {
             let expected = chips.seats[seat].units() - since(seat).sum::<i64>();
             self.compare_balance(&at, &format!("the balance of seat {seat}"), row.chips.seats[seat].units(), expected);
         }
+
         let rake = chips.rake.units() - replay.newer_results.iter().map(|result| result.rake.units()).sum::<i64>();
         self.compare_balance(&at, "the rake", row.chips.rake.units(), rake);
         self.compare_balance(&at, "the bank", row.bank, chips.total().units());
+
         let Some(currency) = &replay.currency else { return Ok(()) };
         self.compare_columns(replay.id, currency, tip.seq, state).await
     }
