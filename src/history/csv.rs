@@ -34,12 +34,15 @@ fn write_rows(ended: &EndedHand, last_column: &str) -> String {
     let start = rfc3339(ended.began_at);
     let end = rfc3339(ended.ended_at);
     let status = if ended.is_voided() { "voided" } else { "settled" };
+
     let stakes = hand.stakes();
     let (small, big) = (stakes.small_bet(), stakes.big_bet());
     let ante = stakes.ante();
     let bring_in = stakes.bring_in();
+
     let results = ledger::results(hand);
     let pot: Chips = results.iter().map(|result| result.put_in).sum();
+
     let mut text = String::new();
     for result in &results {
         let ledger::PlayerResult { player, seat, put_in, won, rake } = result;

@@ -60,6 +60,7 @@ fn table_record_to_event(before: Option<&TableState>, record: &TableRecord) -> O
         | TableEvent::RakeCollected { .. }
         | TableEvent::DeckOpened { quiet: true, .. } => return None,
     };
+
     let occupant = about
         .as_ref()
         .and_then(|(seat, _)| record.state.seats[*seat].as_ref().or_else(|| before?.seats[*seat].as_ref()));

@@ -112,6 +112,7 @@ impl<'a> Reader<'a> {
     fn read_action(&mut self, line: usize, action: &'a str) -> Result<(), Problem> {
         let words: Vec<&str> = split_words(action).collect();
         let not_an_action = |expected| Problem::Action { text: normalise_action(action), expected };
+
         match words.as_slice() {
             [] => Ok(()),
             ["d", "dh", name, cards] => {
@@ -214,10 +215,12 @@ impl<'a> Reader<'a> {
                 "at most seven cards for a player (R24)",
             ));
         }
+
         if self.street == SEVENTH_STREET_CARDS - 1 && self.cards_left() < players.len() {
             let reason = format!("the deck has only {} cards left for {} players", self.cards_left(), players.len());
             return Err(invalid_deal_error(text, reason, "one common card, d db CARD (R27)"));
         }
+
         self.street += 1;
         self.actions.later_streets.push(players);
         Ok(())
@@ -278,6 +281,7 @@ impl<'a> Reader<'a> {
     fn read_show(&mut self, line: usize, action: &str, name: &str, shown: Option<&str>) -> Result<(), Problem> {
         let player = self.player_index(action, name)?;
         self.check_street_is_dealt(action)?;
+
         let hand = &self.actions.hands[player];
         let held = hand.len();
         let cards = match shown {
@@ -294,10 +298,12 @@ impl<'a> Reader<'a> {
                     let reason = format!("{name} shows {} cards", written.len());
                     return Err(invalid_deal_error(action, reason, format!("at most the {most} that were dealt")));
                 }
+
                 let mut known: Vec<Card> = written.iter().filter_map(|card| card.known_card()).collect();
                 let is_partial = known.len() < written.len();
                 let common = self.actions.common_card.and_then(|dealt| dealt.card.known_card());
                 known.retain(|&card| Some(card) != common);
+
                 let fits = self.fill_in_unknown_cards(line, player, &known)?;
                 if is_partial {
                     // A partial show does not affect the result, so it is not added to `shows`.
@@ -312,6 +318,7 @@ impl<'a> Reader<'a> {
                 Some(known)
             }
         };
+
         self.record_show_or_muck(action, player, if cards.is_some() { ShowKind::Full } else { ShowKind::Muck })?;
         self.actions.shows.push(Show { line, player, cards, held });
         Ok(())
@@ -323,6 +330,7 @@ impl<'a> Reader<'a> {
         let mut hand = self.actions.hands[player].clone();
         let is_new = |card: &Card| hand.iter().all(|dealt| dealt.card.known_card() != Some(*card));
         let new: Vec<Card> = shown.iter().copied().filter(is_new).collect();
+
         for &card in &new {
             // Match partly known cards such as `K?` first, so that each gets the first shown card that fits.
             let unknown = hand.iter_mut().filter(|dealt| dealt.card.known_card().is_none() && dealt.card.matches(card));
@@ -331,6 +339,7 @@ impl<'a> Reader<'a> {
             };
             dealt.card = CardPattern::Known(card);
         }
+
         for card in new {
             self.check_card_is_new(CardPattern::Known(card), line)?;
         }
@@ -345,6 +354,7 @@ impl<'a> Reader<'a> {
         if let Some(dealt) = up_cards.find(is_unknown) {
             return Err(dealt.unknown_card_error("up cards decide who acts first"));
         }
+
         let players: Vec<usize> = self.players_still_in().collect();
         let is_dealt = self.street == SEVENTH_STREET_CARDS && self.check_street_is_dealt("").is_ok();
         self.actions.street = self.street();
@@ -352,6 +362,7 @@ impl<'a> Reader<'a> {
         if players.len() < 2 || !is_dealt {
             return Ok(self.actions);
         }
+
         let reason = "the hand goes to showdown";
         if let Some(dealt) = self.actions.common_card.iter().find(is_unknown) {
             return Err(dealt.unknown_card_error(reason));

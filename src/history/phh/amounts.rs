@@ -33,6 +33,7 @@ impl Decimal {
         if whole.is_empty() && fraction.is_empty() {
             return None;
         }
+
         let mut digits = 0_i128;
         let mut zeros = 0_u32;
         // Trailing zeros go into the exponent, so `20.0` needs no decimal place.
@@ -44,6 +45,7 @@ impl Decimal {
                 (digits, zeros) = (shifted.checked_add(digit.into())?, 0);
             }
         }
+
         let shift = i32::try_from(zeros).ok()? - i32::try_from(fraction.len()).ok()?;
         let exponent = exponent.parse::<i32>().ok()?.checked_add(shift)?;
         Some(Decimal { digits, exponent: if digits == 0 { 0 } else { exponent } })

@@ -59,6 +59,7 @@ impl<R: Read> Decoder<R> {
         if has_more && self.bytes.len() < 2 {
             return Ok(true);
         }
+
         let encoding = *self.encoding.get_or_insert_with(|| Encoding::detect(&self.bytes));
         let end = if has_more { encoding.decodable_len(&self.bytes) } else { self.bytes.len() };
         // Remove byte order marks everywhere, because concatenated files have them in the middle too.
@@ -70,6 +71,7 @@ impl<R: Read> Decoder<R> {
                 text.extend(letters.filter(|&letter| letter != BYTE_ORDER_MARK));
             }
         }
+
         self.bytes.drain(..end);
         Ok(has_more)
     }

@@ -194,6 +194,7 @@ impl<'a> Fields<'a> {
         if variant.value.as_str() != Some("FR") {
             return Err((variant.line, Problem::Variant(format_on_one_line(variant.value))));
         }
+
         let trims_antes = self.find_field("ante_trimming_status")?.map(Self::read_bool).transpose()?.unwrap_or(false);
         let stacks = self.read_starting_stacks()?;
         // In PHH, the order of the players is their position, and `seats` only numbers them. The engine's rules start
@@ -201,6 +202,7 @@ impl<'a> Fields<'a> {
         let file_seats = self.read_seats(stacks.len())?;
         let mut seats = file_seats.clone();
         seats.sort_unstable();
+
         let ante = self.read_ante(&stacks)?;
         let bring_in = self.read_amount(self.require_field("bring_in", EXPECTED_AMOUNT)?)?;
         let small_bet = self.read_amount(self.require_field("small_bet", EXPECTED_AMOUNT)?)?;
@@ -208,11 +210,13 @@ impl<'a> Fields<'a> {
         if self.read_amount(big_bet)? != small_bet * 2 {
             return Err(big_bet.value_error(&format!("{}, twice small_bet (R5)", self.unit.format(small_bet * 2))));
         }
+
         // Replace each unknown stack with one that is too large to run out. The ante and each action raise the cost of
         // staying in the hand by at most one big bet. Also allow for one more action, which the engine may offer after
         // the last recorded one.
         let actions = self.table.get("actions").and_then(Item::as_array).map_or(0, toml_edit::Array::len);
         let enough = (small_bet * 2).saturating_mul(i64::try_from(actions + 3).unwrap_or(i64::MAX));
+
         let seated = seats.into_iter().zip(stacks);
         let unknown_stacks = seated.clone().filter(|(_, stack)| stack.is_none()).map(|(seat, _)| seat).collect();
         let players = seated.map(|(seat, stack)| Player { seat, stack: stack.unwrap_or(enough) }).collect();

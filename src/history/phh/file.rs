@@ -142,6 +142,7 @@ impl<R: Read> HandReader<R> {
                 self.queue_error(nested::find_hand_in_field(lines, &[], root, name));
                 continue;
             }
+
             let line = lines.line_at_offset(root.key(name).and_then(Key::span).map_or(0, |span| span.start));
             let Some(table) = item.as_table() else {
                 // Report only the first stray field, because further ones usually have the same cause.
@@ -149,11 +150,13 @@ impl<R: Read> HandReader<R> {
                 self.queue_error(inline.or_else(|| Some((line, Problem::NotAHand(name.to_owned())))));
                 break;
             };
+
             let nested = nested::find_hand_in_table(lines, &[name], table);
             if nested.is_some() && !is_hand(table) {
                 self.queue_error(nested);
                 continue;
             }
+
             let found = match self.names.insert(name, line) {
                 Some(first) => ParsedEntry::Error(line, Problem::DuplicateHand { first }),
                 None => ParsedEntry::from_table(lines, table, line),

@@ -76,6 +76,7 @@ impl HeaderScanner<'_> {
         let mut start = 0;
         let mut parts = 1;
         let mut brackets = 0_usize;
+
         for token in self.tokens.by_ref().filter(|token| token.kind() != Whitespace) {
             self.count += 1;
             self.keys += usize::from(matches!(token.kind(), Equals | Dot));
@@ -91,6 +92,7 @@ impl HeaderScanner<'_> {
                 RightSquareBracket | RightCurlyBracket => brackets = brackets.saturating_sub(1),
                 _ => {}
             }
+
             if self.line.is_empty() {
                 start = token.span().start();
             }
@@ -140,6 +142,7 @@ impl HeaderScanner<'_> {
                 return Err(ExceededLimit::Depth);
             }
         }
+
         if self.arrays == 0 {
             self.possible_header = None;
         }

@@ -193,6 +193,7 @@ fn read_hand(fields: &Fields<'_>) -> LineResult<ParsedHand> {
     let actions = actions::parse_actions(&setup.players, fields.unit, &fields.read_actions()?)?;
     let (deck, fillers) = deck::build_deck(setup.players.len(), &actions)?;
     let stacks = fields.read_finishing_stacks(&setup)?;
+
     Ok(ParsedHand {
         unit: fields.unit,
         unknown_stacks: setup.unknown_stacks,

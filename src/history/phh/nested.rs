@@ -27,10 +27,12 @@ pub fn find_hand_in_field(
         Item::Value(value) => ("inline table", inline_tables(value)),
         Item::None => return None,
     };
+
     tables.into_iter().find_map(|table| {
         if !table.contains_key("variant") && !table.contains_key("actions") {
             return find_hand_in_table(lines, &path, table);
         }
+
         let found = format!("in the {kind} {}", path.join("."));
         let expected = "a separate header for each hand, such as [1]".to_owned();
         let line = lines.line_at_offset(key.span().map_or(0, |span| span.start));

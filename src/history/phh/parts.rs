@@ -106,6 +106,7 @@ impl<R: Read> Parts<R> {
                 self.is_done = true;
                 return Ok(true);
             }
+
             // Keep the incomplete last line, because it may turn out to be a header. A long line is dropped anyway.
             let rest = self.remaining_text();
             let dropped = rest.rfind('\n').filter(|end| rest.len() - end <= EXCERPT_BYTES).unwrap_or(rest.len());
@@ -128,6 +129,7 @@ impl<R: Read> Parts<R> {
             }
             Err(limit) => limit,
         };
+
         let text = self.remaining_text()[..self.remaining_text().floor_char_boundary(EXCERPT_BYTES)].to_owned();
         let (found, mut expected) = limit.describe();
         if is_first {
@@ -136,6 +138,7 @@ impl<R: Read> Parts<R> {
             self.stop();
             expected += " (the rest of the file was not read)";
         }
+
         let problem = Problem::Field { field: "the hand", found: found.to_owned(), expected };
         Ok(Part { text, line, is_first, problem: Some(problem) })
     }

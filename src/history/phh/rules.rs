@@ -35,11 +35,13 @@ pub fn write_house_rules(hand: &Hand) -> String {
     let rules = hand.rules();
     let usual = hand.rules().preset.rules();
     let mut lines = vec![format!("_rules = '{}'", rules.preset.name())];
+
     let mut add = |name: &str, value: String, usual: String| {
         if value != usual {
             lines.push(format!("{name} = {value}"));
         }
     };
+
     /// Adds each rule that differs from the preset, using `$write` to format its value.
     macro_rules! fields {
         ($($name:literal $field:ident $write:expr;)+) => {
@@ -58,6 +60,7 @@ pub fn write_house_rules(hand: &Hand) -> String {
         "_mucked_hands" mucked_hands |value| quoted_name(MUCKED_HANDS, value);
         "_odd_chip" odd_chip |value| quoted_name(ODD_CHIP, value);
     }
+
     lines.join("\n") + "\n" + &rules.rake.map(|rake| write_rake(&rake, hand)).unwrap_or_default()
 }
 
@@ -84,6 +87,7 @@ pub fn read_house_rules(fields: &Fields<'_>) -> LineResult<Option<HouseRules>> {
     let Some(field) = fields.find_field("_rules")? else { return Ok(None) };
     let expected = || format!("one of {}", Preset::ALL.map(Preset::name).join(", "));
     let preset = field.value.as_str().and_then(Preset::named).ok_or_else(|| field.value_error(&expected()))?;
+
     let mut rules = preset.rules();
     read_enum(fields, "_suit_order", SUIT_ORDER, &mut rules.suit_order)?;
     read_bool(fields, "_bring_in_may_fold", &mut rules.bring_in_may_fold)?;
@@ -128,6 +132,7 @@ pub fn read_rake(fields: &Fields<'_>) -> LineResult<Option<RecordedRake>> {
         }
         return Ok(None);
     };
+
     Ok(Some(RecordedRake {
         amount: fields.read_amount(amount)?,
         step: fields.read_amount(fields.require_field("_rake_step", EXPECTED_AMOUNT)?)?,

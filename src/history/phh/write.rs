@@ -23,18 +23,22 @@ pub(crate) fn write_with_level(ended: &EndedHand, level: Option<u32>) -> Option<
     if ended.is_voided() {
         return None;
     }
+
     let EndedHand { id, table, hand, .. } = ended;
     let stakes = hand.stakes();
     let players = ended.players();
     let antes = players.clone().map(|_| stakes.ante().units());
+
     let began = to_utc(ended.began_at);
     let year = began.year();
     let month = began.month();
     let day = began.day();
     let time = began.strftime("%H:%M:%S");
+
     let (actions, show_order) = ActionWriter::format_actions_and_show_order(ended);
     let ids = format_array(players.clone().map(|(_, player)| player.as_str()));
     let names = format_display_names(ended);
+
     let mut text = format!(
         "variant = 'FR'\n\
          ante_trimming_status = true\n\
@@ -63,6 +67,7 @@ pub(crate) fn write_with_level(ended: &EndedHand, level: Option<u32>) -> Option<
         names = names.as_ref().unwrap_or(&ids),
         stacks = format_array(hand.stacks().into_iter().map(|(_, stack)| stack.units())),
     );
+
     let opening = hand.opening();
     // Writing to a string cannot fail.
     if let Some(level) = level {
@@ -75,6 +80,7 @@ pub(crate) fn write_with_level(ended: &EndedHand, level: Option<u32>) -> Option<
     if names.is_some() {
         let _ = writeln!(text, "_player_ids = {ids}");
     }
+
     text += &rules::write_house_rules(hand);
     if !show_order.is_empty() {
         let _ = writeln!(text, "_show_order = '{show_order}'");
@@ -129,6 +135,7 @@ impl ActionWriter {
         for event in &ended.story {
             actions.add_event(ended, event);
         }
+
         // Other software expects all `sm` actions at the end, even for hands that were shown before the last cards
         // (R41).
         let mut show_order = Vec::new();
@@ -145,6 +152,7 @@ impl ActionWriter {
             });
             show_order.push(player);
         }
+
         (actions.text, show_order.join(" "))
     }
 
@@ -157,6 +165,7 @@ impl ActionWriter {
             }
             return;
         };
+
         let player = player_name(&ended.hand, seat);
         match &event.what {
             What::CardsDealt(_) => {

@@ -14,6 +14,7 @@ pub(super) fn write_header(ended: &EndedHand, seat_count: u8, level: Option<u32>
     let bets = format!("{}/{}", format_amount(ended, stakes.small_bet()), format_amount(ended, stakes.big_bet()));
     let currency = &opening.currency;
     let table = names::table_name(ended);
+
     let (game, table) = match level {
         Some(level) => {
             let number = tournament_number(currency);
@@ -27,6 +28,7 @@ pub(super) fn write_header(ended: &EndedHand, seat_count: u8, level: Option<u32>
         None if currency.is_default() => (format!(" Razz Limit ({bets} USD)"), table),
         None => (format!(" Razz Limit ({bets})"), table),
     };
+
     format!(
         "PokerStars Hand #{number}: {game} - {time} ET\nTable '{table}' {seat_count}-max{currency}\n",
         number = hand_number(ended.id),

@@ -32,6 +32,7 @@ pub(crate) fn write_with_table_details(
     if ended.is_voided() {
         return None;
     }
+
     let mut text = header::write_header(ended, seat_count, level);
     let names = names::player_names(ended);
     for (seat, _) in ended.players() {
@@ -41,6 +42,7 @@ pub(crate) fn write_with_table_details(
         // Writing to a string cannot fail.
         let _ = writeln!(text, "Seat {seat}: {player} ({} in chips){state}", format_amount(ended, brought));
     }
+
     let mut play = HandWriter::new(ended, &names, sitting_out, text);
     for event in &ended.story {
         play.write_event(event);
@@ -149,6 +151,7 @@ impl<'a> HandWriter<'a> {
             let common = common.map(|card| format!(" [{card}]")).unwrap_or_default();
             self.write_line(&format!("*** {} ***{common}", street_heading(street)));
         }
+
         let Some((seat, _)) = &event.about else { return };
         let player = &self.names[*seat];
         match &event.what {
@@ -223,6 +226,7 @@ impl<'a> HandWriter<'a> {
         if cards.is_empty() {
             return;
         }
+
         let old = format_cards(&self.seen[seat]);
         let old = if old.is_empty() { old } else { format!("[{old}] ") };
         self.write_line(&format!("Dealt to {player} {old}[{}]", format_cards(&cards)));
@@ -233,6 +237,7 @@ impl<'a> HandWriter<'a> {
         let raised_by = format_amount(self.ended, to.less(self.highest));
         let chips_in = format_amount(self.ended, chips);
         let total = format_amount(self.ended, to);
+
         let words = match action {
             Action::Fold => {
                 self.outcomes[seat].folded_on = self.street;
@@ -247,6 +252,7 @@ impl<'a> HandWriter<'a> {
             // The `HandShown` event that follows produces the line.
             Action::Show => return,
         };
+
         self.highest = self.highest.max(to);
         self.outcomes[seat].has_bet |= !chips.is_zero();
         self.write_line(&format!("{player}: {words}{}", all_in_suffix(all_in)));
@@ -257,6 +263,7 @@ impl<'a> HandWriter<'a> {
         if self.shown.is_empty() {
             return;
         }
+
         self.write_line("*** SHOW DOWN ***");
         for (seat, is_shown) in std::mem::take(&mut self.shown) {
             let hand = &self.ended.hand;
@@ -264,6 +271,7 @@ impl<'a> HandWriter<'a> {
             if self.outcomes[seat].timed_out_at_showdown {
                 self.write_line(&timeout_line(player));
             }
+
             let line = match hand.shown_low(seat).filter(|_| is_shown) {
                 Some(low) => {
                     let cards = visible_player_cards(self.ended, seat).unwrap_or_default();

@@ -47,6 +47,7 @@ fn describe_outcome(ended: &EndedHand, seat: Seat, outcome: &PlayerOutcome) -> S
         let did_not_bet = if street == Street::Third && !outcome.has_bet { " (didn't bet)" } else { "" };
         return format!("folded on the {street_name}{did_not_bet}");
     }
+
     let showing = ended.hand.player(seat).map(Player::showing);
     let cards = visible_player_cards(ended, seat).map(|cards| format_cards(&cards));
     let won = format_amount(ended, outcome.won);

@@ -28,6 +28,7 @@ pub(super) fn diff_moves_and_showdown(
 ) -> Option<String> {
     let hand = &parsed.recorded;
     let has_showdown = !is_unfinished && game.hand.live().len() > 1;
+
     diff_decision_count(hand, game.turns.len())
         .or_else(|| diff_show_order(hand, if is_unfinished { &[] } else { &game.showdown }))
         .or_else(|| {
@@ -75,6 +76,7 @@ fn diff_shown_cards(parsed: &ParsedHand, game: &Game, show: &Show, cards: &[Card
     if !game.hand.live().contains(seat) {
         return Some(format!("seat {in_file} does not show, the file says it shows (line {})", show.line));
     }
+
     let held = cards_in_dealing_order(game, seat);
     // Compare only the cards dealt so far, because the player may have shown early.
     let held = held.get(..show.held).unwrap_or(&held);
@@ -84,6 +86,7 @@ fn diff_shown_cards(parsed: &ParsedHand, game: &Game, show: &Show, cards: &[Card
     if held.len() == cards.len() && unordered(held) == unordered(cards) && !held.iter().any(is_filler) {
         return None;
     }
+
     let held: String =
         held.iter().map(|card| if is_filler(card) { "??".to_owned() } else { card.to_string() }).collect();
     let shown: String = cards.iter().map(Card::to_string).collect();

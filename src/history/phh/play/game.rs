@@ -50,6 +50,7 @@ impl Game {
         };
         let refused = |error: Refused| (recorded.line, Problem::Refused(error.to_string()));
         game.run_command(&Command::Deal(Arc::clone(opening))).map_err(refused)?;
+
         let mut moves = recorded.moves.iter();
         while let Due::Bet(seat) = game.hand.due() {
             let Some(next) = moves.next() else {
@@ -60,6 +61,7 @@ impl Game {
                 game.is_unfinished = true;
                 return Ok(game);
             };
+
             if game.compare_legal_actions(parsed, seat) {
                 return Ok(game);
             }
@@ -68,6 +70,7 @@ impl Game {
         if let Some(next) = moves.next() {
             return Err(illegal_move_error(next, "the hand is over".to_owned()));
         }
+
         game.has_played_all_moves = true;
         while let Due::Choice(seat) = game.hand.due()
             && !parsed.lacks_cards
@@ -115,6 +118,7 @@ impl Game {
         if parsed.recorded.players[next.player].seat != seat {
             return Err(self.describe_next_turn(parsed));
         }
+
         let legal = self.hand.legal();
         let unit = parsed.unit;
         let action = action_for_move(next.kind, &legal);
@@ -127,6 +131,7 @@ impl Game {
             }
             self.reduced_wager = Some((seat, next.street, full - to));
         }
+
         let in_unit =
             |error: Refused| error.to_string().replace(&legal.to_string(), &unit.format_legal_actions(&legal));
         self.apply_action(seat, legal, action).map_err(in_unit)

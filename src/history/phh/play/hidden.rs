@@ -46,10 +46,12 @@ pub(super) fn choose_hidden_cards(parsed: &ParsedHand, game: &Game, checks_order
         showdown.lows[seat] = Some(low);
         chosen.push((seat, ranks));
     }
+
     let losers = parsed.hidden.iter().map(|(seat, _)| *seat).filter(|&seat| showdown.lows[seat].is_none());
     let losers: Vec<Choices> = losers.map(|seat| (seat, showdown.list_losing_rank_sets(seat))).collect();
     let free = showdown.fillers.iter().fold(RankCounts::default(), |ranks, card| ranks.with_rank(card.rank()));
     let free = chosen.iter().try_fold(free, |free, (_, ranks)| free.checked_sub(*ranks));
+
     match free.and_then(|free| assign_ranks(&losers.iter().collect::<Vec<_>>(), free, &mut { MAX_STEPS })) {
         Some(found) => chosen.extend(found),
         None => match parsed.hidden.iter().find(|(seat, _)| !showdown.muckers.contains(*seat)) {
@@ -106,6 +108,7 @@ impl<'a> Showdown<'a> {
             lows: PerSeat::default(),
             fillers: Card::all().filter(|&card| parsed.fillers.contains(card)).collect(),
         };
+
         for seat in live.iter().filter(|seat| !mucks(seat)) {
             let is_known = showdown.unknown_positions(seat).is_empty();
             showdown.lows[seat] = is_known.then(|| Low::of(showdown.known_cards(seat)));

@@ -53,8 +53,10 @@ pub(crate) fn replay(parsed: &ParsedHand, fallback: FallbackRules) -> LineResult
     let checks_order = recorded.rules.is_some() || matches!(fallback, FallbackRules::Chosen(_));
     let opening = opening::build_opening(parsed, fallback.preset())
         .map_err(|reason| (recorded.line, Problem::Refused(reason)))?;
+
     let mut game = Game::play_hand(parsed, &opening, recorded.deck.clone())?;
     let mut is_unfinished = game.is_unfinished || payout::ends_before_showdown(parsed, &game);
+
     // Down cards have no effect before the showdown, so the first replay has the right pots and showdown order even
     // with arbitrary unknown cards.
     if !parsed.hidden.is_empty() && !is_unfinished && game.has_played_all_moves {
@@ -64,11 +66,13 @@ pub(crate) fn replay(parsed: &ParsedHand, fallback: FallbackRules) -> LineResult
             Err(error) => return Err(error),
         }
     }
+
     let payout = Payout::compute(parsed, &game, is_unfinished);
     let difference = game.difference.clone().or_else(|| {
         let play = compare::diff_moves_and_showdown(parsed, &game, is_unfinished, checks_order);
         play.or_else(|| payout.describe_first_difference(parsed))
     });
+
     Ok(Replayed {
         difference,
         stacks: payout.stacks(),

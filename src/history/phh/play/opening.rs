@@ -15,6 +15,7 @@ pub(super) fn build_opening(parsed: &ParsedHand, preset: Preset) -> Result<Arc<O
     let unit = parsed.unit;
     let rake = hand.rake.map(|recorded| build_rake(recorded, unit)).transpose()?;
     let rules = HouseRules { rake, ..hand.rules.unwrap_or(preset.rules()) };
+
     let stakes = Stakes::new(
         units_to_chips(hand.ante, unit)?,
         units_to_chips(hand.bring_in, unit)?,
@@ -29,6 +30,7 @@ pub(super) fn build_opening(parsed: &ParsedHand, preset: Preset) -> Result<Arc<O
             _ => format!("bring_in is {bring_in}; expected more than 0, and {below}"),
         }
     })?;
+
     // Check the total of all stacks, because the engine's arithmetic relies on this limit.
     units_to_chips(hand.players.iter().fold(0, |sum, player| player.stack.saturating_add(sum)), unit)?;
     let mut dealt_in = Vec::with_capacity(hand.players.len());
@@ -44,6 +46,7 @@ pub(super) fn build_opening(parsed: &ParsedHand, preset: Preset) -> Result<Arc<O
         });
     }
     dealt_in.sort_by_key(|dealt| dealt.seat);
+
     Ok(Arc::new(Opening {
         number: 1,
         rules_revision: RULES_REVISION,

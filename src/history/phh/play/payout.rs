@@ -77,6 +77,7 @@ impl Payout {
         let winnings = parsed.winnings.as_ref().filter(|_| parsed.recorded.rake.is_none())?;
         let pot: i64 = self.accounts.iter().map(|account| account.won).sum();
         let rake = pot - winnings.iter().sum::<i64>();
+
         let paid = || self.accounts.iter().zip(winnings.iter().copied());
         let same_winners = paid().all(|(account, won)| won <= account.won && (won > 0) == (account.won > 0));
         // Players who split the same pots must pay the same rake, apart from one odd chip per pot.
@@ -88,6 +89,7 @@ impl Payout {
         if !(1..=pot / RAKE_DIVISOR).contains(&rake) || !same_winners || !splits_evenly {
             return None;
         }
+
         let accounts = paid().map(|(account, won)| PlayerChips { won, ..*account }).collect();
         let raked = Payout { accounts, rake, is_unfinished: false, implied_rake: Some(rake) };
         raked.stacks_agree(parsed).then_some(raked)
