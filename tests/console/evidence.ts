@@ -165,8 +165,9 @@ async function savedFiles(room: Room, handId: string): Promise<[string | Buffer,
     const url = `http://${room.address}/razz.dealer.v1.${method}`;
     return (await fetch(url, { method: "POST", headers, body: JSON.stringify(request) })).text();
   };
-  const [body, ann] = [await post("LogService/GetEvidence", { handId }), await room.visitor("ann")];
+  // The library waits until the hand is in the signed log. A plain POST before that would get NOT_LOGGED_YET.
   const message = await room.api.getEvidence({ handId });
+  const [body, ann] = [await post("LogService/GetEvidence", { handId }), await room.visitor("ann")];
   const exports = ["phhs", "txt", "jsonl", "csv"].map((type) => ann.get(`/hands/${handId}/hand.${type}`));
 
   return [
