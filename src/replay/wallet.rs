@@ -29,7 +29,7 @@ impl PlayedWallet {
     pub fn take(&mut self, sealed: &Sealed) -> Result<WalletRecord, Wrong> {
         let wrong = |what: &dyn std::fmt::Display| Wrong::new(sealed.seq, what);
         check_chain(sealed, &Stream::Wallet(self.player.clone()), self.tip)?;
-        let record = WalletRecord::decode(&sealed.bytes).map_err(|why| wrong(&why))?;
+        let record = WalletRecord::decode(&sealed.bytes).map_err(|why| Wrong::unread(sealed.seq, &why))?;
 
         let Transfer { player, currency, .. } = &record.transfer;
         if *player != self.player.owner() {

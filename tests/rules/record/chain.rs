@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use razz_dealer::ledger::HandId;
-use razz_dealer::record::{HandRecord, Hash, Sealed, Seq, Stream, TableRecord, Tip, WalletRecord, chain};
+use razz_dealer::record::{FORMAT, HandRecord, Hash, Sealed, Seq, Stream, TableRecord, Tip, WalletRecord, chain};
 use razz_dealer::replay::{PlayedHand, PlayedTable, PlayedWallet, Wrong};
 
 use super::random_play::{TABLE, TableHistory, player, seal_stream};
@@ -82,6 +82,19 @@ fn replay_stream(history: &TableHistory, stream: &Stream, records: &[Sealed]) ->
         Stream::Wallet(player) => {
             let mut wallet = PlayedWallet::empty(player.clone());
             records.iter().try_for_each(|record| wallet.take(record).map(|_| ()))
+        }
+    }
+}
+
+#[test]
+fn replay_tells_a_newer_format_from_damage() {
+    let history = TableHistory::generate(6);
+    for stream in [Stream::Hand(HandId([1; 16])), Stream::Table(TABLE), Stream::Wallet(player("ann"))] {
+        for (format, newer) in [(FORMAT, None), (FORMAT + 1, Some(FORMAT + 1))] {
+            let only_the_format = vec![8, u8::try_from(format).expect("one byte")];
+            let result = replay_stream(&history, &stream, &seal_stream(&stream, [only_the_format]));
+
+            assert_eq!(result.map_err(|error| error.newer), Err(newer), "{stream}");
         }
     }
 }
