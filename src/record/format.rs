@@ -1,5 +1,7 @@
 //! Defines which record format each feature needs. Each record is written in the oldest format that can hold it, so
 //! that an older dealer can read every record whose features it supports.
+//!
+//! `tests/rules/record/releases.rs` fails if the protos gain a field or an enum value that is missing here.
 
 use super::{HandRecord, TableRecord, WalletRecord};
 use crate::engine::{Event, LeaveCause, Occupant, TableEvent};

@@ -1,4 +1,4 @@
-//! Checks that any field or event added in format 4 or 5 raises a record to that format, so that no older dealer
+//! Checks that any field or event added in a later format raises a record to that format, so that no older dealer
 //! misreads it. Without these additions, the golden records keep their bytes.
 
 use std::sync::Arc;
@@ -122,17 +122,35 @@ pub fn format_4_records() -> Vec<Record> {
     ]
 }
 
+/// Returns a record for each addition since format 1, with the format that it needs. Each record uses as few other
+/// additions as it can, because they would hide that its own does not raise the format.
+pub fn additions() -> impl Iterator<Item = (u8, Record)> {
+    let quiet_opening = TableEvent::DeckOpened { hand: 1, auditor: "eve".into(), reason: "case 7".into(), quiet: true };
+    let mut removal = golden::departure();
+    let occupant = removal.state.seats[seat(1)].as_mut().expect("a player");
+    (occupant.leaving, occupant.removed) = (true, true);
+    removal.event = TableEvent::Removed { seat: seat(1) };
+
+    let by_format = [
+        (2, vec![Record::Table(Box::new(removal))]),
+        (3, vec![table_event_record(quiet_opening)]),
+        (4, format_4_records()),
+        (5, super::cut::format_5_records()),
+        (5, with_clocks().to_vec()),
+        (5, with_guests().to_vec()),
+    ];
+    by_format.into_iter().flat_map(|(number, records)| records.into_iter().map(move |record| (number, record)))
+}
+
 /// Returns a record's format number. Every kind of record begins with it, as a one-byte value in field 1.
-fn format_number(bytes: &[u8]) -> u8 {
+pub fn format_number(bytes: &[u8]) -> u8 {
     assert_eq!(bytes[0], 8);
     bytes[1]
 }
 
 #[test]
 fn record_with_new_fields_requires_the_newer_format() {
-    let newest =
-        super::cut::format_5_records().into_iter().chain(with_clocks()).chain(with_guests()).map(|record| (5, record));
-    for (number, record) in format_4_records().into_iter().map(|record| (4, record)).chain(newest) {
+    for (number, record) in additions() {
         let mut bytes = record.encode();
         assert_eq!((format_number(&bytes), record.decode_same_kind(&bytes).as_ref()), (number, Ok(&record)));
         for older in 1..number {

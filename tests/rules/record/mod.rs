@@ -7,6 +7,7 @@ mod decode_errors;
 mod formats;
 pub mod golden;
 mod random_play;
+mod releases;
 
 use std::collections::BTreeSet;
 
