@@ -237,15 +237,16 @@ fn size_violations(path: &str, text: &str) -> Vec<(usize, String)> {
     // A frozen release is generated, and its folder is named after its commit.
     let folder = path.strip_prefix("tests/compat/").and_then(|rest| rest.split_once('/'));
     let is_frozen = folder.is_some_and(|(name, _)| name.len() == 7 && name.chars().all(|c| c.is_ascii_hexdigit()));
+    let is_tool_output = is_frozen || path.starts_with("docs/schema/");
     let kind = Path::new(path).extension().and_then(|kind| kind.to_str()).unwrap_or("script");
-    if ["rs", "proto", "sql", "hand", "script"].contains(&kind) && lines > limit && !is_frozen {
+    if ["rs", "proto", "sql", "hand", "script"].contains(&kind) && lines > limit && !is_tool_output {
         violations.push((lines, format!("{lines} lines, at most {limit} are allowed")));
     }
     for (number, line) in (1..).zip(text.lines()) {
         let length = line.chars().count();
         // A string in JSON cannot be wrapped.
         let is_data = path.starts_with("tests/fuzz/inputs/") || path == "docs/api/openapi.json";
-        let is_free = is_frozen || is_data || ["lock", "md"].contains(&kind);
+        let is_free = is_tool_output || is_data || ["lock", "md"].contains(&kind);
         if !is_free && length > LINE_CHARS {
             violations.push((number, format!("{length} characters, at most {LINE_CHARS} are allowed")));
         }
