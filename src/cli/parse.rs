@@ -60,7 +60,10 @@ pub fn parse() -> Cli {
 
         errors.push(error);
         wrong.extend(option.clone());
-        let Some(name) = option.filter(|_| has_bad_value) else { break };
+        if !has_bad_value {
+            break;
+        }
+        let Some(name) = option else { break };
         lenient = map_options(lenient, &|arg| if arg.get_long() == Some(&name) { accept_any_value(arg) } else { arg });
     }
 
@@ -138,26 +141,25 @@ fn check_remaining_options(command: clap::Command, arguments: &[OsString], wrong
     let mut rest = arguments.iter();
     while let Some(argument) = rest.next() {
         let text = argument.to_string_lossy();
-        let (name, value) = text.split_once('=').map_or((&*text, None), |(name, value)| (name, Some(value)));
+        let (name, has_value) = match text.split_once('=') {
+            Some((name, _)) => (name, true),
+            None => (&*text, false),
+        };
         if !wrong.iter().any(|wrong| name.strip_prefix("--") == Some(wrong)) {
             others.push(argument);
-        } else if value.is_none() {
+        } else if !has_value {
             // Also skip the option's value, which is the next argument.
             rest.next();
         }
     }
 
-    let read = command.try_get_matches_from_mut(others).and_then(|matches| Cli::from_arg_matches(&matches));
-    match read {
-        Ok(Cli { command: Command::Serve(config), .. }) => {
-            let mistakes =
-                checks::run_config_checks(&config).err().into_iter().flatten().map(|problem| in_words(&problem.error));
-            // Drop errors that mention an option removed above, because the checks would wrongly report that option as
-            // missing.
-            mistakes.filter(|text| !wrong.iter().any(|name| mentions_option(text, name))).collect()
-        }
-        _ => Vec::new(),
-    }
+    let parsed = command.try_get_matches_from_mut(others).and_then(|matches| Cli::from_arg_matches(&matches));
+    let Ok(Cli { command: Command::Serve(config), .. }) = parsed else { return Vec::new() };
+    let Err(problems) = checks::run_config_checks(&config) else { return Vec::new() };
+
+    // Drop errors that mention an option removed above, because the checks would wrongly report that option as missing.
+    let messages = problems.into_iter().map(|problem| in_words(&problem.error));
+    messages.filter(|text| !wrong.iter().any(|name| mentions_option(text, name))).collect()
 }
 
 fn mentions_option(text: &str, name: &str) -> bool {

@@ -145,12 +145,12 @@ async fn reconcile_copy(path: &Path) -> anyhow::Result<Report> {
 /// Returns one output line for each key that encrypts decks in the copy.
 fn describe_deck_keys(args: &BackupArgs, url: &DatabaseUrl, copied: &BackupSummary) -> Vec<String> {
     let files = read_keys(args.keys.key_file.iter().cloned(), url.key_path(), |path| Ok(keyfile::load(path)?));
-    let line = |(id, decks): &(Vec<u8>, u64)| {
+    let lines = copied.deck_keys.iter().map(|(id, decks)| {
         let found = files.iter().find(|(_, keys)| keys.ids().any(|key| *id == key.0));
         let file = found.map_or("NO FILE FOUND (see --key-file)", |(name, _)| name.as_str());
         format!("{file}: the key {} (decks: {decks})", hex::encode(id))
-    };
-    copied.deck_keys.iter().map(line).collect()
+    });
+    lines.collect()
 }
 
 /// Returns one output line for each file that holds a key that signed the copy's log.
@@ -176,11 +176,18 @@ fn read_keys<K>(
     let mut paths: Vec<PathBuf> = configured.collect();
     let default = default.filter(|path| path.exists() && !paths.contains(path));
     paths.extend(default);
-    let read = |path: PathBuf| {
-        let missing = || format!("key file {} does not exist: specify the file that `serve` uses", path.display());
-        let keys = load(&path).and_then(|keys| keys.with_context(missing));
-        let keys = keys.inspect_err(|error| warn(&format!("warning: {}", in_words(error)))).ok()?;
-        Some((path.display().to_string(), keys))
-    };
-    paths.into_iter().filter_map(read).collect()
+
+    let mut files = Vec::new();
+    for path in paths {
+        let loaded = load(&path).and_then(|keys| {
+            keys.with_context(|| {
+                format!("key file {} does not exist: specify the file that `serve` uses", path.display())
+            })
+        });
+        match loaded {
+            Ok(keys) => files.push((path.display().to_string(), keys)),
+            Err(error) => warn(&format!("warning: {}", in_words(&error))),
+        }
+    }
+    files
 }

@@ -109,12 +109,16 @@ fn render_option(arg: &Arg, matches: &ArgMatches) -> Result<String, clap::Error>
     }
 
     // Hide the proxy's user name as well as its password, because the name alone can be a token.
-    if let ("https_proxy", Some((_, server))) = (id, values.first().and_then(|url| url.rsplit_once('@'))) {
+    if id == "https_proxy"
+        && let Some(url) = values.first()
+        && let Some((_, server)) = url.rsplit_once('@')
+    {
         let _ = writeln!(text, "# {name} = {} # {source}, only its host and port", to_toml_value(arg, server));
         return Ok(text);
     }
 
-    if let Some(secret) = values.iter().find(|value| arg.is_hide_env_values_set() && without_password(value) != **value)
+    if arg.is_hide_env_values_set()
+        && let Some(secret) = values.iter().find(|value| without_password(value) != **value)
     {
         // Comment out the line, because without its password the URL could refer to a different database.
         let _ = writeln!(

@@ -40,7 +40,7 @@ pub(in crate::cli) async fn run(args: &HealthArgs) -> u8 {
     let check = async {
         let health = if args.live { Health::Live } else { Health::Ready };
         let has_tls = args.tls || args.connect.has_tls();
-        let tls = has_tls.then(|| args.certificate.read_tls_files()).transpose()?;
+        let tls = if has_tls { Some(args.certificate.read_tls_files()?) } else { None };
         let target = Target::configure_as_current(args.connect.clone(), tls, ConnectionOptionSet::Health)?;
         check_health(&target.address, None, health).await.with_context(|| args.connect.to_string())
     };

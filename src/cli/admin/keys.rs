@@ -155,7 +155,7 @@ async fn list_keys(store: &dyn Store, keys: Option<&SealingKeys>, as_json: bool)
         counts.entry(key.clone()).or_default();
     }
 
-    let mut lines = Vec::new();
+    let mut json_keys = Vec::new();
     for (key, (decks, in_use)) in counts {
         let id = hex::encode(&key);
         let is_available = available.contains(&key);
@@ -164,7 +164,7 @@ async fn list_keys(store: &dyn Store, keys: Option<&SealingKeys>, as_json: bool)
         let is_free = old.get(&key) == Some(&false) && decks == 0 && !current;
 
         if as_json {
-            lines.push(json!({
+            json_keys.push(json!({
                 "key_id": id, "decks": decks, "in_use": in_use, "at_hand": is_available,
                 "current": current, "retired": is_retired,
             }));
@@ -183,7 +183,7 @@ async fn list_keys(store: &dyn Store, keys: Option<&SealingKeys>, as_json: bool)
     }
 
     if as_json {
-        say!("{}", json!({ "keys": lines }));
+        say!("{}", json!({ "keys": json_keys }));
     }
     Ok(CLEAN)
 }
@@ -214,8 +214,9 @@ async fn rewrap_decks(store: &dyn Store, keys: &SealingKeys) -> anyhow::Result<u
                 }
             }
             Err(error) => {
-                let first = || (0, format!("table {table} hand {number}"));
-                failed.entry(format!("key {}: {error}", hex::encode(&old.key_id))).or_insert_with(first).0 += 1;
+                let reason = format!("key {}: {error}", hex::encode(&old.key_id));
+                let (decks, _) = failed.entry(reason).or_insert_with(|| (0, format!("table {table} hand {number}")));
+                *decks += 1;
             }
         }
         Ok(())

@@ -272,7 +272,9 @@ impl Plan {
         }
 
         let newer = unfinished - self.to_void.len() - unvoided_without_key;
-        if let Some(time) = self.void_before.filter(|_| newer > 0) {
+        if newer > 0
+            && let Some(time) = self.void_before
+        {
             say!("{newer} were dealt at or after {}, and stay open", rfc3339(time));
         }
         if self.dealt_in_future > 0 {

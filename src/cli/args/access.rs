@@ -56,9 +56,9 @@ impl AccessArgs {
             ("certificate-key", &self.certificate.certificate_key),
             ("token-file", &self.token.token_file),
         ];
-        let option =
-            |(name, path): (&str, &Option<PathBuf>)| Some(format!(" --{name} {}", shell_quote(path.as_ref()?)));
-        format!("--connect {address}{}", files.into_iter().filter_map(option).collect::<String>())
+        let options =
+            files.into_iter().filter_map(|(name, path)| Some(format!(" --{name} {}", shell_quote(path.as_ref()?))));
+        format!("--connect {address}{}", options.collect::<String>())
     }
 
     /// Returns `address` with the token file attached, and with the TLS settings if the service uses TLS.
@@ -80,9 +80,12 @@ impl AccessArgs {
     }
 
     pub(in crate::cli) fn build_target(&self, address: &Address) -> anyhow::Result<Target> {
-        let files =
-            || anyhow::Ok(Tls { ca: self.ca.as_deref().map(read).transpose()?, ..self.certificate.read_tls_files()? });
-        let tls = (address.has_tls() || self.ca.is_some()).then(files).transpose()?;
+        let tls = if address.has_tls() || self.ca.is_some() {
+            let ca = self.ca.as_deref().map(read).transpose()?;
+            Some(Tls { ca, ..self.certificate.read_tls_files()? })
+        } else {
+            None
+        };
         Target::configure_as_current(
             address.clone().with_token(self.token.token_file.clone()),
             tls,

@@ -60,8 +60,7 @@ pub(in crate::cli) fn available_keys(url: &DatabaseUrl, config: &KeysConfig) -> 
 /// Loads the keys from a file, and fails if the file does not exist.
 fn load_key_file(path: &Path) -> anyhow::Result<SealingKeys> {
     let advice = "check the path. A key from `razz-dealer keys new` cannot decrypt existing decks";
-    let missing = || format!("key file {} does not exist: {advice}", path.display());
-    keyfile::load(path)?.with_context(missing)
+    keyfile::load(path)?.with_context(|| format!("key file {} does not exist: {advice}", path.display()))
 }
 
 /// Loads the key file next to an SQLite database, and creates the file if it is missing. There is no race, because only

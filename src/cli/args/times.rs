@@ -77,17 +77,22 @@ impl FromStr for Time {
 /// Returns the error message for an invalid time. If `text` has a date that does not exist, the message says so.
 /// Otherwise the message is `expected`.
 fn invalid_time_message(text: &str, expected: &str) -> String {
-    let missing_day = || {
-        let date = text.trim().split([' ', 'T', 't']).next()?;
-        let [year, month, day] = date.split('-').collect::<Vec<_>>()[..] else { return None };
-        let year = year.parse().ok().filter(|year| (1000..=9999).contains(year))?;
-        let (month, day): (i8, i8) = (month.parse().ok()?, day.parse().ok()?);
-        match jiff::civil::Date::new(year, month, 1).map(jiff::civil::Date::days_in_month) {
-            Ok(days) => (!(1..=days).contains(&day)).then(|| format!("that month has {days} days")),
-            Err(_) => Some("expected YEAR-MONTH-DAY, with a month from 1 to 12".to_owned()),
-        }
-    };
-    missing_day().map_or_else(|| expected.to_owned(), |why| format!("this day does not exist: {why}"))
+    match explain_missing_day(text) {
+        Some(why) => format!("this day does not exist: {why}"),
+        None => expected.to_owned(),
+    }
+}
+
+/// If `text` begins with a date that does not exist, returns the reason.
+fn explain_missing_day(text: &str) -> Option<String> {
+    let date = text.trim().split([' ', 'T', 't']).next()?;
+    let [year, month, day] = date.split('-').collect::<Vec<_>>()[..] else { return None };
+    let year = year.parse().ok().filter(|year| (1000..=9999).contains(year))?;
+    let (month, day): (i8, i8) = (month.parse().ok()?, day.parse().ok()?);
+    match jiff::civil::Date::new(year, month, 1).map(jiff::civil::Date::days_in_month) {
+        Ok(days) => (!(1..=days).contains(&day)).then(|| format!("that month has {days} days")),
+        Err(_) => Some("expected YEAR-MONTH-DAY, with a month from 1 to 12".to_owned()),
+    }
 }
 
 /// Parses a span such as `7d` or `2 hours ago`. The unit `m` is rejected, because it could mean minutes or months.

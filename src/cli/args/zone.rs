@@ -24,13 +24,25 @@ pub(in crate::cli) fn system_zone() -> TimeZone {
     if setting.is_empty() || (setting == LOCAL && !std::path::Path::new(LOCAL).exists()) {
         return TimeZone::UTC;
     }
-    let linked = || zone_from_path(std::fs::canonicalize(setting).ok()?.to_str()?);
+
+    if let Some(zone) = zone_from_path(setting) {
+        return zone;
+    }
+    if let Ok(target) = std::fs::canonicalize(setting)
+        && let Some(zone) = target.to_str().and_then(zone_from_path)
+    {
+        return zone;
+    }
     // Where `/etc/localtime` is a copy rather than a link, some systems store the name in `/etc/timezone`.
-    let from_etc_timezone = || parse(&input::read_text("/etc/timezone").ok().filter(|_| setting == LOCAL)?).ok();
-    zone_from_path(setting).or_else(linked).or_else(from_etc_timezone).unwrap_or_else(|| {
-        warn(&format!("warning: {setting} does not name a time zone, so UTC is used: choose one with --time-zone"));
-        TimeZone::UTC
-    })
+    if let Ok(name) = input::read_text("/etc/timezone")
+        && setting == LOCAL
+        && let Ok(zone) = parse(&name)
+    {
+        return zone;
+    }
+
+    warn(&format!("warning: {setting} does not name a time zone, so UTC is used: choose one with --time-zone"));
+    TimeZone::UTC
 }
 
 /// Returns the zone named by the longest suffix of `path` that is a valid zone name.

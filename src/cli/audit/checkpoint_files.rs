@@ -74,12 +74,13 @@ pub(super) fn list_files(folder: &Path) -> io::Result<Vec<PathBuf>> {
 
 /// Reads a file, and returns a result for each checkpoint in it. The list is never empty. Signatures are not verified.
 pub(super) fn read_checkpoints(path: &Path) -> Vec<anyhow::Result<SavedCheckpoint>> {
-    let to_saved =
-        |RecoveredCheckpoint { checkpoint, note }| SavedCheckpoint { checkpoint, note, path: path.to_owned() };
     match input::read_raw_file(path) {
         Ok(bytes) => saved::find_checkpoints(&saved::decode_leniently(&bytes))
             .into_iter()
-            .map(|found| Ok(to_saved(found?)))
+            .map(|found| {
+                let RecoveredCheckpoint { checkpoint, note } = found?;
+                Ok(SavedCheckpoint { checkpoint, note, path: path.to_owned() })
+            })
             .collect(),
         Err(error) => vec![Err(error.into())],
     }

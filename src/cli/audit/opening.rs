@@ -40,7 +40,11 @@ impl OpeningArgs {
         &self,
         source: &mut HandSource,
     ) -> anyhow::Result<Option<pb::OpenDeckOptions>> {
-        let Some(reason) = self.reason.clone().filter(|_| self.open) else { return Ok(None) };
+        if !self.open {
+            return Ok(None);
+        }
+        let Some(reason) = self.reason.clone() else { return Ok(None) };
+
         let opened_by = match &self.auditor {
             Some(auditor) => auditor.clone(),
             None => source.caller_name().await?.unwrap_or_else(os::login_name),

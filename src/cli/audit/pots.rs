@@ -31,12 +31,14 @@ impl Pots {
         // The engine's arithmetic relies on the total being in range too.
         Chips::new(put_in.iter().map(|(_, chips): (_, &Chips)| chips.units()).sum())?;
         let live = hand.pots.iter().flat_map(|pot| &pot.seats).map(|&number| seat(number)).collect::<Option<_>>()?;
-        let share = |winner: &pb::PotWinner| Some((seat(winner.seat)?, Chips::new(winner.amount)?));
-        let award = |(index, pot): (u8, &pb::Pot)| {
-            let shares = pot.winners.iter().map(share).collect::<Option<_>>()?;
-            Some(Award { pot: index, amount: Chips::new(pot.amount)?, rake: Chips::new(pot.rake)?, shares })
-        };
-        Some(Pots { put_in, live, awards: (0..u8::MAX).zip(&hand.pots).map(award).collect::<Option<_>>()? })
+
+        let mut awards = Vec::new();
+        for (index, pot) in (0..u8::MAX).zip(&hand.pots) {
+            let shares = pot.winners.iter().map(|winner| Some((seat(winner.seat)?, Chips::new(winner.amount)?)));
+            let shares = shares.collect::<Option<_>>()?;
+            awards.push(Award { pot: index, amount: Chips::new(pot.amount)?, rake: Chips::new(pot.rake)?, shares });
+        }
+        Some(Pots { put_in, live, awards })
     }
 
     /// Returns a few lines for each pot: its size, who paid in, who could win it, the rake and the winners.

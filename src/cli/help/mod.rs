@@ -47,15 +47,15 @@ pub(super) fn build_help_template(commands: &clap::Command) -> StyledStr {
     let literal = commands.get_styles().get_literal().to_owned();
     let width = commands.get_subcommands().map(|command| command.get_name().len()).max().unwrap_or_default();
 
-    let entry = |command: &clap::Command| {
+    let entries = commands.get_subcommands().map(|command| {
         let name = command.get_name();
         let heading = HEADINGS.iter().find(|(first, _)| *first == name);
         let heading = heading.map(|(_, heading)| format!("\n{style}{heading}:{style:#}\n")).unwrap_or_default();
         let about = command.get_about().map(ToString::to_string).unwrap_or_default();
         format!("{heading}  {literal}{name:width$}{literal:#}  {about}\n")
-    };
+    });
 
-    let list = commands.get_subcommands().map(entry).collect::<Vec<_>>().concat();
+    let list = entries.collect::<Vec<_>>().concat();
     format!(
         "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n{list}\n\
          {style}Options:{style:#}\n{{options}}{{after-help}}"

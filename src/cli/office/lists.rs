@@ -93,14 +93,14 @@ pub(in crate::cli) async fn list_tables(args: &TablesArgs) -> anyhow::Result<u8>
         all_currencies: filter.all_currencies,
         ..Default::default()
     };
-    let row = |mut table: pb::TableSummary| {
+    let checked_row = |mut table: pb::TableSummary| {
         let settings = table.settings.take().unwrap_or_default();
         service.check_currency(filter.currency.name(), &settings.currency).map(|()| (settings, table))
     };
     let (_, pages) = service.list(request, args.list.limit()).await?;
 
     let layout = filter.list_layout("Tables", filter.selected_currency());
-    layout.print(args.list.format(), records::TABLES, pages, |page| page.into_iter().map(row).collect()).await
+    layout.print(args.list.format(), records::TABLES, pages, |page| page.into_iter().map(checked_row).collect()).await
 }
 
 /// Options of `hands`.
@@ -141,12 +141,13 @@ pub(in crate::cli) async fn list_hands(args: &HandsArgs) -> anyhow::Result<u8> {
         currency: filter.currency.name().to_owned(),
         all_currencies: filter.all_currencies,
     };
-    let row = |hand: pb::HandSummary| service.check_currency(filter.currency.name(), &hand.currency).map(|()| hand);
+    let checked_row =
+        |hand: pb::HandSummary| service.check_currency(filter.currency.name(), &hand.currency).map(|()| hand);
     let request = pb::ListHandsRequest { filter: Some(wanted), ..Default::default() };
     let (_, pages) = service.list(request, args.list.hand_limit()).await?;
 
     let layout = filter.list_layout("Hands", currency).with_period(&period).with_table_names(names);
-    layout.print(args.list.format(), records::HANDS, pages, |page| page.into_iter().map(row).collect()).await
+    layout.print(args.list.format(), records::HANDS, pages, |page| page.into_iter().map(checked_row).collect()).await
 }
 
 /// Options of `wallets`.

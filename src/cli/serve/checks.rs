@@ -115,13 +115,17 @@ pub(in crate::cli) fn run_config_checks(config: &ServeConfig) -> Result<Validate
         Some(url) => errors.record_error(DatabaseUrl::parse(url)),
         None => database.clone(),
     };
-    if let (true, Some(DatabaseUrl::Postgres(_)), Some(DatabaseUrl::Sqlite(_))) = (config.migrate, &database, &owner) {
+    if config.migrate
+        && matches!(database, Some(DatabaseUrl::Postgres(_)))
+        && matches!(owner, Some(DatabaseUrl::Sqlite(_)))
+    {
         errors.record_error::<(), _>(Err(anyhow!(
             "--owner-database must be a Postgres URL (postgres://...), not an SQLite file"
         )));
     }
 
-    for url in [database.as_ref(), config.owner_database.as_ref().and(owner.as_ref())].into_iter().flatten() {
+    let explicit_owner = if config.owner_database.is_some() { owner.as_ref() } else { None };
+    for url in database.iter().chain(explicit_owner) {
         if let DatabaseUrl::Postgres(servers) = url {
             let checked = check_urls(&database::postgres_settings(servers, &config.postgres));
             errors.record_machine_error(checked.with_context(|| format!("database {url}")));
@@ -129,11 +133,12 @@ pub(in crate::cli) fn run_config_checks(config: &ServeConfig) -> Result<Validate
     }
 
     let keys = errors.record_machine_error(deck_keys::configured_keys(&config.keys));
-    if let (Some(DatabaseUrl::Postgres(_)), Some(None)) = (&database, &keys) {
+    let uses_default_key = matches!(keys, Some(None));
+    if uses_default_key && matches!(database, Some(DatabaseUrl::Postgres(_))) {
         // Do not create a key automatically, because dealers that share the database would each create their own.
         errors.add_machine_error(anyhow!(deck_keys::NEEDS_KEY_FILE));
     }
-    if let (Some(path), Some(None)) = (database.as_ref().and_then(DatabaseUrl::key_path), &keys) {
+    if uses_default_key && let Some(path) = database.as_ref().and_then(DatabaseUrl::key_path) {
         // A missing file is not an error, because it is created later.
         errors.record_machine_error(keyfile::load(&path));
     }
@@ -144,7 +149,7 @@ pub(in crate::cli) fn run_config_checks(config: &ServeConfig) -> Result<Validate
         errors.record_machine_error(verifier_keys::load("--old-verifier-key", old)).unwrap_or_default();
 
     if let Some(url) = &database {
-        errors.record_machine_error(database_guard::check_database_not_lost(url, !matches!(keys, Some(None))));
+        errors.record_machine_error(database_guard::check_database_not_lost(url, !uses_default_key));
     }
     if config.owner_database.is_some() && !config.migrate {
         errors.add_machine_error(anyhow!(
@@ -154,12 +159,15 @@ pub(in crate::cli) fn run_config_checks(config: &ServeConfig) -> Result<Validate
 
     let proxy = Proxy::new(&config.proxy.https_proxy, &config.proxy.no_proxy);
     let proxy = errors.record_error(proxy.map_err(anyhow::Error::msg));
+    let is_key_url_valid = errors.record_error(check_key_url(config)).is_some();
     // Skip the token keys if the proxy setting is invalid, rather than fetching them without the proxy.
-    let route = errors.record_error(check_key_url(config)).and(proxy.as_ref());
-    let callers = route.and_then(|proxy| errors.record_machine_error(build_authenticator(config, proxy.as_ref())));
+    let callers = match &proxy {
+        Some(proxy) if is_key_url_valid => errors.record_machine_error(build_authenticator(config, proxy.as_ref())),
+        _ => None,
+    };
 
-    let tls = connections::tls_files(config).map(|files| files.check()).unwrap_or_default();
-    for error in config.tls.missing().map(anyhow::Error::msg).into_iter().chain(tls) {
+    let tls_errors = connections::tls_files(config).map(|files| files.check()).unwrap_or_default();
+    for error in config.tls.missing().map(anyhow::Error::msg).into_iter().chain(tls_errors) {
         errors.add_machine_error(error);
     }
 
@@ -167,8 +175,8 @@ pub(in crate::cli) fn run_config_checks(config: &ServeConfig) -> Result<Validate
         .record_machine_error(webhooks::build_receivers(&config.webhooks, None, proxy.flatten().as_ref()))
         .unwrap_or_default();
 
-    match (database, owner, keys, callers, errors.0.len()) {
-        (Some(database), Some(owner), Some(keys), Some(callers), 0) => {
+    match (database, owner, keys, callers) {
+        (Some(database), Some(owner), Some(keys), Some(callers)) if errors.0.is_empty() => {
             Ok(ValidatedConfig { database, owner, keys, log_keys, old_verifier_keys, callers, receivers })
         }
         _ => Err(errors.0),
@@ -183,7 +191,10 @@ pub(super) fn check_sandbox(config: &ServeConfig) -> anyhow::Result<Callers> {
     let mut errors = ConfigErrors::default();
     errors.check_addresses(config);
     let callers = errors.record_error(check_key_url(config).and_then(|()| build_authenticator(config, None)));
-    callers.filter(|_| errors.0.is_empty()).ok_or_else(|| combine_errors(errors.0))
+    match callers {
+        Some(callers) if errors.0.is_empty() => Ok(callers),
+        _ => Err(combine_errors(errors.0)),
+    }
 }
 
 fn check_key_url(config: &ServeConfig) -> anyhow::Result<()> {

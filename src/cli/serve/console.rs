@@ -74,11 +74,11 @@ pub(in crate::cli) struct ConsoleArgs {
 
 impl ConsoleArgs {
     fn dealer_address(&self) -> anyhow::Result<Address> {
-        let ca = self
-            .ca
-            .as_deref()
-            .map(|path| input::read_and_decode_file(path).with_context(|| format!("--ca {}", path.display())));
-        let tls = (self.connect.has_tls() || self.ca.is_some()).then_some(Tls { ca: ca.transpose()?, identity: None });
+        let ca = match &self.ca {
+            Some(path) => Some(input::read_and_decode_file(path).with_context(|| format!("--ca {}", path.display()))?),
+            None => None,
+        };
+        let tls = (self.connect.has_tls() || self.ca.is_some()).then_some(Tls { ca, identity: None });
         Ok(Target::configure_as_current(self.connect.clone(), tls, ConnectionOptionSet::Console)?.address)
     }
 

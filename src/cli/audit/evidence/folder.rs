@@ -95,7 +95,11 @@ async fn write_evidence_files(args: &EvidenceArgs, source: &mut HandSource, rece
             Err(error) => {
                 let is_retryable = is_unavailable || error_reason(&error) == "HAND_IN_PROGRESS";
                 warn_missing(&in_words(&error_hints::add_hint(error).await));
-                *(if is_retryable { &mut counts.postponed } else { &mut counts.failed }) += 1;
+                if is_retryable {
+                    counts.postponed += 1;
+                } else {
+                    counts.failed += 1;
+                }
             }
         }
     }

@@ -85,7 +85,8 @@ async fn search_player_hands<'a>(
         damaged += page.damaged_hand_ids.len();
         for hand in &page.hands {
             match parse_hand_ids(hand) {
-                Some((at, id)) => found.extend((!receipts.has_hand_number(at)).then_some((at, id, player))),
+                Some((at, _)) if receipts.has_hand_number(at) => {}
+                Some((at, id)) => found.push((at, id, player)),
                 None => damaged += 1,
             }
         }

@@ -58,12 +58,15 @@ impl FindingHasher<'_> {
         // Hash all records if the finding has no `seq`, or if the hand is damaged. An audit stops at a damaged record,
         // so only this hash can detect a change to a later one. Otherwise leave out the records after the finding,
         // because an open hand may still get more records.
-        let is_whole = finding.seq == 0 || PlayedHand::replay(hand.id, &sealed).is_err();
-        for row in hand.records.iter().filter(|row| is_whole || row.record.seq.0 <= finding.seq.unsigned_abs().into()) {
+        let covers_all = finding.seq == 0 || PlayedHand::replay(hand.id, &sealed).is_err();
+        for row in hand.records.iter().filter(|row| covers_all || row.record.seq.0 <= finding.seq.unsigned_abs().into())
+        {
             self.add_record(row);
         }
-        for PlayerResult { player, seat, put_in, won, rake } in hand.results.iter().filter(|_| is_whole) {
-            self.add_bytes(format!("{player} {seat} {put_in} {won} {rake}"));
+        if covers_all {
+            for PlayerResult { player, seat, put_in, won, rake } in &hand.results {
+                self.add_bytes(format!("{player} {seat} {put_in} {won} {rake}"));
+            }
         }
 
         // Hash the deck only for findings about the deck, because a key rotation re-encrypts it.

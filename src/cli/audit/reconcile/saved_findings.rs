@@ -253,13 +253,16 @@ pub(super) fn is_about_lost_decks(finding: &pb::Finding) -> bool {
 pub(super) fn parse_id(text: &str) -> Result<String, String> {
     let id = text.trim().to_ascii_lowercase();
     let is_valid = id.len() == ID_DIGITS && id.bytes().all(|digit| digit.is_ascii_hexdigit());
-    is_valid
-        .then_some(id)
-        .ok_or_else(|| format!("expected the {ID_DIGITS} hex digits that --state prints after a finding"))
+    if !is_valid {
+        return Err(format!("expected the {ID_DIGITS} hex digits that --state prints after a finding"));
+    }
+    Ok(id)
 }
 
 pub(super) fn parse_reason(text: &str) -> Result<String, String> {
     let reason = text.trim();
-    let is_valid = (1..=MAX_REASON_CHARS).contains(&reason.chars().count());
-    is_valid.then(|| reason.to_owned()).ok_or_else(|| format!("expected 1 to {MAX_REASON_CHARS} characters"))
+    if !(1..=MAX_REASON_CHARS).contains(&reason.chars().count()) {
+        return Err(format!("expected 1 to {MAX_REASON_CHARS} characters"));
+    }
+    Ok(reason.to_owned())
 }

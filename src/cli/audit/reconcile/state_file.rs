@@ -158,9 +158,11 @@ fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
 
     let mut lines = text.trim().lines();
     let Some(Line::Sha256(sum)) = lines.next_back().and_then(parse) else { return Err(damaged()) };
-    let header = (sum == checksum(lines.clone())).then(|| lines.next().and_then(parse)).flatten();
+    if sum != checksum(lines.clone()) {
+        return Err(damaged());
+    }
     let Some(Line::RazzAuditState { checks, house, last_full_check, has_compared_reports, leaves, subtrees, decks }) =
-        header
+        lines.next().and_then(parse)
     else {
         return Err(damaged());
     };

@@ -208,7 +208,10 @@ impl HandRenderer<'_> {
     fn write_boards(&mut self) {
         for player in &self.hand.players {
             let seat = player.seat;
-            let Some(cards) = self.cards.get(&seat).filter(|_| !self.folded.contains(&seat)) else { continue };
+            if self.folded.contains(&seat) {
+                continue;
+            }
+            let Some(cards) = self.cards.get(&seat) else { continue };
             let cards = format_card_groups(cards);
             let stack = self.stacks.get(&seat).copied().unwrap_or_default();
             let behind = if stack == 0 { "all-in".to_owned() } else { format!("{stack} behind") };

@@ -154,7 +154,9 @@ impl WatcherFolder {
         let finding = folder.join("finding.txt");
 
         if finding.exists() {
-            offered.map(|note| write_durably(&folder.join("latest.note"), note)).transpose()?;
+            if let Some(note) = offered {
+                write_durably(&folder.join("latest.note"), note)?;
+            }
             return Ok(folder);
         }
 

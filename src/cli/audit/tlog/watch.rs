@@ -140,8 +140,10 @@ impl<'a> Watcher<'a> {
     fn verify_newest_checkpoint(&self, keys: &[Verifier]) -> anyhow::Result<()> {
         let Some(SavedCheckpoint { checkpoint, path, .. }) = &self.newest else { return Ok(()) };
         let advice = "pass its key with --verifier-key, or use a separate folder for each log";
-        let context = || format!("{} cannot be verified ({advice})", describe_file(path));
-        checkpoint.verify(keys.iter().chain(&self.saved_keys)).map(drop).with_context(context)
+        checkpoint
+            .verify(keys.iter().chain(&self.saved_keys))
+            .with_context(|| format!("{} cannot be verified ({advice})", describe_file(path)))?;
+        Ok(())
     }
 
     async fn run(&mut self) -> anyhow::Result<u8> {
@@ -305,8 +307,8 @@ impl<'a> Watcher<'a> {
             }
         }
 
-        let is_new = |key: &&Verifier| !self.saved_keys.contains(key);
-        let new: Vec<_> = self.trusted.iter().filter(has_signed).filter(is_new).cloned().collect();
+        let signers = self.trusted.iter().filter(has_signed);
+        let new: Vec<_> = signers.filter(|key| !self.saved_keys.contains(key)).cloned().collect();
         if !new.is_empty() {
             self.saved_keys.extend(new);
             self.folder.save_verifier_keys(&self.saved_keys)?;

@@ -202,11 +202,14 @@ impl<'a> Batch<'a> {
 /// proof of the whole deck.
 fn describe_seats(file: &ProofFile, deal: &Deal) -> Result<Vec<String>, Failure> {
     let cards = if matches!(file.proof, Proof::Deck(_)) { Vec::new() } else { file.cards() };
-    let line = |(position, card)| match deal.recipient_seat(position)? {
-        Some(seat) => Ok(format!("By the evidence of the hand, {card} was due to seat {seat}.")),
-        None => Ok(format!("By the evidence of the hand, {card} was the common card.")),
-    };
-    cards.into_iter().map(line).collect()
+    let mut lines = Vec::new();
+    for (position, card) in cards {
+        lines.push(match deal.recipient_seat(position)? {
+            Some(seat) => format!("By the evidence of the hand, {card} was due to seat {seat}."),
+            None => format!("By the evidence of the hand, {card} was the common card."),
+        });
+    }
+    Ok(lines)
 }
 
 #[derive(Default)]

@@ -42,13 +42,13 @@ pub(super) fn describe_cut_grade(checked: &CheckedHand, receipts: &Receipts) -> 
     let own = receipts.own_seats(checked).format_seat_list().unwrap_or_default();
     match receipts.grade_cut(checked) {
         CutGrade::Full => {
-            let limit = " But the house can spoil deals that it dislikes, so judge all your hands.";
-            let but =
-                |cause: DowngradeReason| format!(" But the summary counts it against the house: {}.", cause.name());
+            let caveat = match receipts.downgrade_reason(checked) {
+                Some(cause) => format!(" But the summary counts it against the house: {}.", cause.name()),
+                None => " But the house can spoil deals that it dislikes, so judge all your hands.".to_owned(),
+            };
             format!(
                 "Cut: full. You cut in {own}, and all pledged cuts are there. Nobody could pick the cards of this \
-                 deal, even if the house had all other seats.{}",
-                receipts.downgrade_reason(checked).map_or_else(|| limit.to_owned(), but)
+                 deal, even if the house had all other seats.{caveat}"
             )
         }
         CutGrade::Partial { deals } => format!(
@@ -132,11 +132,10 @@ fn describe_uncounted_hands(
     }
 
     let inner = hand_ranges_by_table(counted.iter().copied());
+    let outer = hand_ranges_by_table(counted.iter().copied().chain(receipts.not_playing_range_bounds()));
     let mut between = Vec::new();
     let mut outside = Vec::new();
-    for (table, (start, end)) in
-        hand_ranges_by_table(counted.iter().copied().chain(receipts.not_playing_range_bounds()))
-    {
+    for (table, (start, end)) in outer {
         let (low, high) = inner.get(&table).copied().unwrap_or((end, end));
         between.push((table, low, high));
         outside.extend([(table, start, low), (table, high, end)]);
@@ -174,11 +173,14 @@ fn hand_ranges_by_table(hands: impl Iterator<Item = TableHandNumber>) -> BTreeMa
 pub(in crate::cli) fn format_hand_list(sorted: impl Iterator<Item = TableHandNumber>, count: u64) -> String {
     let known: Vec<TableHandNumber> = sorted.take(MAX_LISTED_HANDS).collect();
     let more = count - known.len() as u64;
-    let of_table = |hands: &[TableHandNumber]| {
+    let mut parts = Vec::new();
+    for hands in known.chunk_by(|a, b| a.0 == b.0) {
         let numbers: Vec<String> = hands.iter().map(|(_, number)| number.to_string()).collect();
-        format!("hand{} {} of table {}", if hands.len() > 1 { "s" } else { "" }, numbers.join(", "), hands[0].0)
-    };
-    let mut parts: Vec<String> = known.chunk_by(|a, b| a.0 == b.0).map(of_table).collect();
-    parts.extend((more > 0).then(|| format!("and {more} more")));
+        let plural = if hands.len() > 1 { "s" } else { "" };
+        parts.push(format!("hand{plural} {} of table {}", numbers.join(", "), hands[0].0));
+    }
+    if more > 0 {
+        parts.push(format!("and {more} more"));
+    }
     if known.is_empty() { String::new() } else { format!(": {}", parts.join("; ")) }
 }

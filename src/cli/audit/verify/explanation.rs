@@ -58,8 +58,9 @@ pub(super) fn describe_hand(checked: &CheckedHand, trusted: TrustedInputs<'_>, l
 
 /// Lists the keys that signed the checkpoint, so that the reader can notice a key that is known to be stolen.
 pub(super) fn describe_signers(signers: &[String]) -> String {
-    let line = |key: &String| format!("The checkpoint is signed with the key {}.", escape_for_terminal(key));
-    signers.iter().map(line).collect::<Vec<_>>().join("\n")
+    let lines =
+        signers.iter().map(|key| format!("The checkpoint is signed with the key {}.", escape_for_terminal(key)));
+    lines.collect::<Vec<_>>().join("\n")
 }
 
 fn player_name(dealt: &DealtIn) -> String {
@@ -180,21 +181,25 @@ fn describe_seat(checked: &CheckedHand, dealt: &DealtIn) -> Option<String> {
 
     let card = |position| checked.known.card(position).map_or_else(|| "??".to_owned(), |card| card.to_string());
     let down: Vec<String> = player.down().map(card).collect();
-    let known = player.down().filter_map(|position| checked.known.card(position));
-    let low = || low_in_words(Low::of(known.chain(player.board()).chain(hand.common()).collect()));
 
     let end = match player.showing() {
         _ if player.folded => "; folded".to_owned(),
         // Only a settled hand has a low to show, because a hand can be voided before its last cards are dealt.
-        Showing::Shown if hand.outcome() == Some(&Outcome::Settled) => format!("; showed {}", low()),
+        Showing::Shown if hand.outcome() == Some(&Outcome::Settled) => {
+            let known = player.down().filter_map(|position| checked.known.card(position));
+            let low = Low::of(known.chain(player.board()).chain(hand.common()).collect());
+            format!("; showed {}", low_in_words(low))
+        }
         Showing::Shown => "; showed".to_owned(),
         Showing::Mucked => "; mucked".to_owned(),
         Showing::Waiting | Showing::Offered => String::new(),
     };
-    let timed_out = match [false, true].map(|away| checked.timed_out_seats(away).contains(seat)) {
-        [true, _] => "; timed out",
-        [false, true] => "; timed out as away",
-        [false, false] => "",
+    let timed_out = if checked.timed_out_seats(false).contains(seat) {
+        "; timed out"
+    } else if checked.timed_out_seats(true).contains(seat) {
+        "; timed out as away"
+    } else {
+        ""
     };
 
     let (_, stack) = hand.stacks().into_iter().find(|(at, _)| *at == seat)?;
@@ -255,26 +260,37 @@ fn unprovable_claims(checked: &CheckedHand, has_root: bool, grade: CutGrade) -> 
     let voided = matches!(hand.outcome(), Some(Outcome::Voided(_)));
     let restarts =
         checked.records.iter().filter(|record| matches!(record.events[..], [Event::ClockRestarted { .. }])).count();
-    let [late, away] = [false, true].map(|away| checked.timed_out_seats(away).format_seat_list());
 
-    let lines = [
-        matches!(grade, CutGrade::None(_)).then(|| random.to_owned()),
-        hand.positions()
-            .and(hand.missing_cuts().format_seat_list())
-            .map(|seats| format!("That no cut of {seats} came in time.")),
-        Some("That the house kept the hidden cards secret.".to_owned()),
-        (!has_root).then(|| root.to_owned()),
-        voided.then(|| "That the house had a good reason to void the hand.".to_owned()),
-        (restarts > 0)
-            .then(|| format!("That an outage caused each restart of a player's clock. Restarts: {restarts}.")),
-        late.map(|seats| format!("That time was really up for {seats}. The house writes the times.")),
-        away.map(|seats| {
-            format!("That the player was away when the dealer acted for {seats}. `reconcile` checks that.")
-        }),
-        Some("That these are the actions, stacks and rules that the players saw. Compare them.".to_owned()),
-        Some("That the house shows everybody the same log. A log watcher checks that.".to_owned()),
-    ];
-    lines.into_iter().flatten().collect()
+    let mut claims = Vec::new();
+    if matches!(grade, CutGrade::None(_)) {
+        claims.push(random.to_owned());
+    }
+    if hand.positions().is_some()
+        && let Some(seats) = hand.missing_cuts().format_seat_list()
+    {
+        claims.push(format!("That no cut of {seats} came in time."));
+    }
+    claims.push("That the house kept the hidden cards secret.".to_owned());
+    if !has_root {
+        claims.push(root.to_owned());
+    }
+
+    if voided {
+        claims.push("That the house had a good reason to void the hand.".to_owned());
+    }
+    if restarts > 0 {
+        claims.push(format!("That an outage caused each restart of a player's clock. Restarts: {restarts}."));
+    }
+    if let Some(seats) = checked.timed_out_seats(false).format_seat_list() {
+        claims.push(format!("That time was really up for {seats}. The house writes the times."));
+    }
+    if let Some(seats) = checked.timed_out_seats(true).format_seat_list() {
+        claims.push(format!("That the player was away when the dealer acted for {seats}. `reconcile` checks that."));
+    }
+
+    claims.push("That these are the actions, stacks and rules that the players saw. Compare them.".to_owned());
+    claims.push("That the house shows everybody the same log. A log watcher checks that.".to_owned());
+    claims
 }
 
 /// The caveat that is printed after `PROVED` if there is no deck root to compare with.

@@ -30,10 +30,11 @@ pub(super) fn read(path: &Path) -> anyhow::Result<Vec<TableHandNumber>> {
     let text = decode_text(input::read_file_with_limit(path, MAX_FILE_KIB)?);
     let text = text.context("the file is neither UTF-8 text nor UTF-16 text with a byte order mark")?;
     let lines = (1_u64..).zip(text.split('\n').map(|line| line.trim_matches([' ', '\t', '\r', '\u{feff}'])));
-    let wrong = |index| format!("line {index}: expected \"hand NUMBER of table TABLE_ID\"");
     lines
         .filter(|(_, line)| !line.is_empty())
-        .map(|(index, line)| parse_line(line).with_context(|| wrong(index)))
+        .map(|(index, line)| {
+            parse_line(line).with_context(|| format!("line {index}: expected \"hand NUMBER of table TABLE_ID\""))
+        })
         .collect()
 }
 
@@ -41,5 +42,8 @@ fn parse_line(line: &str) -> Option<TableHandNumber> {
     let (number, table) = line.strip_prefix("hand ")?.split_once(" of table ")?;
     let id = Uuid::try_parse(table).ok().filter(|id| id.to_string() == table)?;
     let is_number = number.len() <= 10 && number.bytes().all(|byte| byte.is_ascii_digit());
-    Some((TableId(id.into_bytes()), number.parse().ok().filter(|_| is_number)?))
+    if !is_number {
+        return None;
+    }
+    Some((TableId(id.into_bytes()), number.parse().ok()?))
 }

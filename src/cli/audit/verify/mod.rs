@@ -162,7 +162,7 @@ pub(in crate::cli) fn run_with(options: Options) -> anyhow::Result<u8> {
     }
     let keys = options.keys.load()?;
     let card_secret = options.card_key.as_deref().map(read_secret).transpose()?;
-    let receipts = (!options.receipts.is_empty()).then(|| read_receipts(&options.receipts)).transpose()?;
+    let receipts = if options.receipts.is_empty() { None } else { Some(read_receipts(&options.receipts)?) };
     let trusted = TrustedInputs {
         keys: &keys,
         root: options.root,

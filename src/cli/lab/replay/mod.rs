@@ -111,8 +111,7 @@ impl Args for RulesSource {
 }
 
 fn parse_preset(name: &str) -> Result<Preset, String> {
-    let expected = || format!("expected one of {}", Preset::ALL.map(Preset::name).join(", "));
-    Preset::named(name).ok_or_else(expected)
+    Preset::named(name).ok_or_else(|| format!("expected one of {}", Preset::ALL.map(Preset::name).join(", ")))
 }
 
 /// Plays every hand of the files in the engine, prints the results, and returns the exit code. The showdown order is

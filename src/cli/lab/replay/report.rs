@@ -49,7 +49,7 @@ impl HandOutcome {
                 let mut stacks = replayed.stacks.clone();
                 stacks.sort_by_key(|&(seat, _)| parsed.seat_in_file(seat));
                 let seats = stacks.into_iter().map(|(seat, stack)| {
-                    let stack = amount(stack).filter(|_| !parsed.unknown_stacks.contains(seat));
+                    let stack = if parsed.unknown_stacks.contains(seat) { None } else { amount(stack) };
                     json!({ "seat": parsed.seat_in_file(seat).number(), "stack": stack })
                 });
 

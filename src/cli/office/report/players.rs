@@ -96,11 +96,16 @@ pub(super) async fn report_results(ResultsArgs { table, scope }: &ResultsArgs) -
     let [start_time, end_time] = period.bounds();
 
     let currency = scope.currency.name();
-    let id = match table.as_deref().map(|text| Uuid::try_parse(text).map_err(|_| text)).transpose() {
-        Ok(id) => id.map(|id| id.to_string()),
-        Err(name) => Some(
-            TableNames::read_all(&service, (!currency.is_empty()).then_some(currency)).await?.find_id_by_name(name)?,
-        ),
+    let id = match table.as_deref() {
+        Some(text) => {
+            if let Ok(id) = Uuid::try_parse(text) {
+                Some(id.to_string())
+            } else {
+                let names = TableNames::read_all(&service, (!currency.is_empty()).then_some(currency)).await?;
+                Some(names.find_id_by_name(text)?)
+            }
+        }
+        None => None,
     };
 
     let table_id = id.clone().unwrap_or_default();

@@ -30,8 +30,11 @@ pub(super) fn describe_table(table: &pb::Table) -> Vec<String> {
 
 /// Lists the seated players, as in `Seats: 1 ann, 4 Big C (u17)`.
 fn describe_seats(table: &pb::Table) -> String {
-    let seat = |player: &pb::TablePlayer| format!("{} {}", player.seat, PlayerLabel::from(player).terminal_label());
-    let seats: Vec<String> = table.players.iter().map(seat).collect();
+    let seats: Vec<String> = table
+        .players
+        .iter()
+        .map(|player| format!("{} {}", player.seat, PlayerLabel::from(player).terminal_label()))
+        .collect();
     if seats.is_empty() { "Nobody sits at the table.".to_owned() } else { format!("Seats: {}", seats.join(", ")) }
 }
 

@@ -108,10 +108,11 @@ fn draw_hand_status(table: &pb::Table, hand: &pb::Hand, age: Duration, width: us
         let name = player.map_or_else(|| turn.player_id.clone(), |player| player_label(table, player));
         let name = isolate_rtl(truncate(&name, name_width(width), display_width));
 
-        let button = |legal| (" ", Line::new(Style::Bold, &format!("[{}]", button_label(legal))));
+        let buttons =
+            turn.legal_actions.iter().map(|legal| (" ", Line::new(Style::Bold, &format!("[{}]", button_label(legal)))));
         let clock = draw_clock(turn, age).map(|clock| ("  ", clock));
         let mut lines = vec![Line::new(Style::Bold, &name).add(Style::Plain, ":")];
-        for (gap, piece) in turn.legal_actions.iter().map(button).chain(clock) {
+        for (gap, piece) in buttons.chain(clock) {
             // Start a new line if this button or the clock does not fit on the current one.
             match lines.pop_if(|line| line.width() + gap.len() + piece.width() <= width) {
                 Some(line) => lines.push(line.add(Style::Plain, gap).join(piece)),

@@ -125,30 +125,31 @@ async fn draw_updates(mut updates: Updates, mut screen: Screen) -> anyhow::Resul
 /// Prints one line per event, and prints the currency, level and seats whenever they change. Returns when the reader
 /// closes the pipe, as with `| head`.
 async fn print_updates(mut updates: Updates) -> anyhow::Result<u8> {
-    let mut before = Vec::new();
+    let mut previous_facts = Vec::new();
     let mut was_stopped = false;
     let mut output = std::io::stdout();
 
-    while let Some(live_update) = updates.recv().await {
-        match live_update {
+    while let Some(received) = updates.recv().await {
+        match received {
             Ok(update) => {
                 let facts = update.table.as_ref().map(descriptions::describe_table).unwrap_or_default();
-                let live_update = facts.iter().filter(|fact| !before.contains(*fact));
-                let mut live_update: Vec<String> =
-                    live_update.map(|fact| format!("{}\n", escape_for_terminal(fact))).collect();
-                before = facts;
+                let new_facts = facts.iter().filter(|fact| !previous_facts.contains(*fact));
+                let mut status_lines: Vec<String> =
+                    new_facts.map(|fact| format!("{}\n", escape_for_terminal(fact))).collect();
+                previous_facts = facts;
 
                 let is_stopped = update.table.as_ref().is_some_and(|table| table.play_stopped);
-                if std::mem::replace(&mut was_stopped, is_stopped) != is_stopped {
-                    live_update.push(format!("{}\n", descriptions::describe_play(is_stopped)));
+                if is_stopped != was_stopped {
+                    status_lines.push(format!("{}\n", descriptions::describe_play(is_stopped)));
                 }
+                was_stopped = is_stopped;
 
-                let events = update
-                    .events
-                    .iter()
-                    .map(|event| (event.time.unwrap_or_default(), descriptions::describe_event(event)));
-                let lines = events.map(|(time, text)| format!("{time} {}\n", escape_for_terminal(&text)));
-                match output.write_all(live_update.into_iter().chain(lines).collect::<String>().as_bytes()) {
+                let event_lines = update.events.iter().map(|event| {
+                    let description = descriptions::describe_event(event);
+                    format!("{} {}\n", event.time.unwrap_or_default(), escape_for_terminal(&description))
+                });
+                let text: String = status_lines.into_iter().chain(event_lines).collect();
+                match output.write_all(text.as_bytes()) {
                     Err(error) if error.kind() == ErrorKind::BrokenPipe => return Ok(CLEAN),
                     written => written.context("the output cannot be written")?,
                 }

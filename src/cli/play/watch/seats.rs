@@ -52,12 +52,11 @@ pub(super) fn player_label(table: &pb::Table, player: PlayerLabel<'_>) -> String
 /// Returns a row for each seated player. A player who left during the hand also gets a row while their seat is empty.
 fn collect_rows(table: &pb::Table) -> Vec<Row<'_>> {
     let dealt_in = table.hand.iter().flat_map(|hand| &hand.players);
-    let in_hand = |seat: i32, id: &str| dealt_in.clone().find(|player| player.seat == seat && player.player_id == id);
     let seated = table.players.iter().map(|seat| Row {
         number: seat.seat,
         name: player_label(table, seat.into()),
         seat: Some(seat),
-        player: in_hand(seat.seat, &seat.player_id),
+        player: dealt_in.clone().find(|player| player.seat == seat.seat && player.player_id == seat.player_id),
     });
 
     let is_taken = |seat: i32| table.players.iter().any(|other| other.seat == seat);
@@ -95,7 +94,10 @@ fn draw_row(row: &Row<'_>, is_turn: bool, width: usize, hand: Option<&pb::Hand>)
         line.join(cards).add(style, &format!("{chips:>6} {bet:>5}  "))
     } else {
         let line = Line::new(style, &format!("{mark} {:<4} {name} {chips:>7} {bet:>5}  ", row.number));
-        cards.into_iter().fold(line, |line, cards| line.join(cards).add(Style::Plain, "  "))
+        match cards {
+            Some(cards) => line.join(cards).add(Style::Plain, "  "),
+            None => line,
+        }
     };
 
     let won = row.player.map_or(0, |player| player.won);

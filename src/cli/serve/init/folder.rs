@@ -159,8 +159,8 @@ impl Folder {
     }
 
     fn read_token_key(&self) -> anyhow::Result<SigningKey> {
-        let expected = || format!("key file {} does not contain a secret Ed25519 key", self.display_path(TOKEN_KEY));
-        SigningKey::read(self.read(TOKEN_KEY)?.as_bytes()).with_context(expected)
+        SigningKey::read(self.read(TOKEN_KEY)?.as_bytes())
+            .with_context(|| format!("key file {} does not contain a secret Ed25519 key", self.display_path(TOKEN_KEY)))
     }
 
     /// Writes the first token, unless an earlier run did, and returns the expiry time of the token in the file.

@@ -94,8 +94,8 @@ async fn set_up_room(
     let config = options.to_config()?;
 
     let database = Database::new(&config, owner)?;
-    let usage = database.inspect_state(&keyfile::log::load(&folder.path(LOG_KEY))?.unwrap_or_default()).await?;
-    if usage != DatabaseState::Started {
+    let state = database.inspect_state(&keyfile::log::load(&folder.path(LOG_KEY))?.unwrap_or_default()).await?;
+    if state != DatabaseState::Started {
         folder.create_keys(args.tlog_name.as_deref())?;
         if issues_tokens {
             folder.create_token_key()?;
@@ -108,12 +108,12 @@ async fn set_up_room(
         folder.display_path(TOKEN_KEYS)
     );
     let checked = checks::validate_config(&config)?;
-    database.set_up(usage, &checked).await?;
+    database.set_up(state, &checked).await?;
     folder.publish_verifier_key(&checked.log_keys)?;
 
     // The token key may have been moved to another machine since an earlier run.
     let has_token_key = issues_tokens && folder.has_file(TOKEN_KEY);
-    let expiry = has_token_key.then(|| folder.create_token(&config.identity, args.token_days)).transpose()?;
+    let expiry = if has_token_key { Some(folder.create_token(&config.identity, args.token_days)?) } else { None };
 
     // The file is private, because the database URL in it can contain a password.
     folder.create_file_if_missing(CONFIG, PRIVATE_MODE, &options.to_toml())?;

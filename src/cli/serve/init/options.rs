@@ -69,10 +69,17 @@ impl FromArgMatches for Options {
             if is_default || is_switch && !matches.get_flag(id) {
                 continue;
             }
-            let values = matches.get_raw(id).filter(|_| !is_switch).into_iter().flatten();
-            let values: Option<Vec<String>> = values.map(|value| value.to_str().map(str::to_owned)).collect();
-            let not_text = || clap::Error::raw(ErrorKind::InvalidUtf8, format!("--{name}: expected UTF-8\n"));
-            given.insert(name.to_owned(), values.ok_or_else(not_text)?);
+
+            let mut values = Vec::new();
+            if !is_switch && let Some(raw_values) = matches.get_raw(id) {
+                for value in raw_values {
+                    let Some(text) = value.to_str() else {
+                        return Err(clap::Error::raw(ErrorKind::InvalidUtf8, format!("--{name}: expected UTF-8\n")));
+                    };
+                    values.push(text.to_owned());
+                }
+            }
+            given.insert(name.to_owned(), values);
         }
         Ok(Options(given))
     }
