@@ -65,7 +65,10 @@ impl DatabaseUrl {
     /// Returns a warning if this is an existing SQLite file whose name includes a URL query.
     pub(crate) fn file_name_warning(&self) -> Option<String> {
         let DatabaseUrl::Sqlite(path) = self else { return None };
-        let name = path.to_str().filter(|_| path.exists())?;
+        let name = path.to_str()?;
+        if !path.exists() {
+            return None;
+        }
         let (plain, _) = split_query(name)?;
         Some(format!(
             "the database file is literally named {name:?}. While no dealer is running, rename it to {plain:?}, and \
@@ -172,8 +175,12 @@ const NO_OP_PARAMETERS: [&str; 5] = ["mode=rwc", "cache=private", "cache=shared"
 
 /// Returns the file path from the text after `sqlite:`, and rejects unsupported query parameters.
 fn parse_sqlite_path(text: &str) -> Result<&str, NoDatabase> {
+    let Some((path, query)) = split_query(text) else { return Ok(text) };
     // The first release treated the query as part of the file name. If such a file exists, use it: it holds real chips.
-    let Some((path, query)) = split_query(text).filter(|_| !Path::new(text).exists()) else { return Ok(text) };
+    if Path::new(text).exists() {
+        return Ok(text);
+    }
+
     for parameter in query.split('&').filter(|parameter| !parameter.is_empty() && !NO_OP_PARAMETERS.contains(parameter))
     {
         let why = match parameter.split_once('=').unwrap_or((parameter, "")) {
@@ -189,6 +196,7 @@ fn parse_sqlite_path(text: &str) -> Result<&str, NoDatabase> {
 
 /// Splits `text` into its path and query. Returns `None` if there is no `?`, or if the text after it is not a query.
 fn split_query(text: &str) -> Option<(&str, &str)> {
-    let is_parameter = |query: &str| query.split_once('=').is_some_and(|(name, _)| !name.contains('/'));
-    text.split_once('?').filter(|(_, query)| query.is_empty() || is_parameter(query))
+    let (path, query) = text.split_once('?')?;
+    let has_parameter = query.split_once('=').is_some_and(|(name, _)| !name.contains('/'));
+    (query.is_empty() || has_parameter).then_some((path, query))
 }

@@ -45,12 +45,12 @@ pub struct FileMistake {
 /// # Errors
 /// If the text is not valid TOML.
 pub fn read_file(text: &str) -> Result<(Vec<FileOption>, Vec<FileMistake>), FileMistake> {
-    let line = |span: Option<Range<usize>>| {
+    let line_of = |span: Option<Range<usize>>| {
         let before = text.get(..span.map_or(0, |span| span.start)).unwrap_or(text);
         before.matches('\n').count() + 1
     };
     let document = Document::parse(text).map_err(|error| {
-        let line = line(error.span());
+        let line = line_of(error.span());
         let has_backslash = text.lines().nth(line - 1).is_some_and(|text| text.contains('\\'));
         let advice = if has_backslash { ". Write a path with backslashes in single quotes" } else { "" };
         FileMistake { line, message: [error.message(), advice].concat() }
@@ -59,7 +59,7 @@ pub fn read_file(text: &str) -> Result<(Vec<FileOption>, Vec<FileMistake>), File
     let mut options = Vec::new();
     let mut mistakes = Vec::new();
     for (name, item) in document.iter() {
-        let line = line(document.as_table().key(name).and_then(toml_edit::Key::span));
+        let line = line_of(document.as_table().key(name).and_then(toml_edit::Key::span));
         match toml_item_to_strings(item) {
             Some(values) => options.push(FileOption { name: name.to_owned(), values, line }),
             None => mistakes.push(FileMistake {

@@ -85,13 +85,13 @@ impl WebhooksConfig {
             webhooks.push((name.as_str(), url, file));
         }
 
-        let is_unused = |file: &&WebhookValue<PathBuf>| webhooks.iter().all(|(name, _, _)| *name != file.name);
-        match self.webhook_secret_file.iter().flatten().find(is_unused) {
-            Some(WebhookValue { name, .. }) => {
-                Err(format!("webhook {name} has secrets, but no --webhook-url {name}=URL"))
+        for WebhookValue { name, .. } in self.webhook_secret_file.iter().flatten() {
+            let has_url = webhooks.iter().any(|(other, _, _)| *other == name.as_str());
+            if !has_url {
+                return Err(format!("webhook {name} has secrets, but no --webhook-url {name}=URL"));
             }
-            None => Ok(webhooks),
         }
+        Ok(webhooks)
     }
 
     /// Reduces a `--webhook-url` value to the webhook's name and the URL's origin, because the path often contains a
