@@ -185,8 +185,10 @@ pub(super) async fn with_timeout<T, E: Into<Problem>>(
     call: impl Future<Output = Result<T, E>>,
 ) -> PageResult<T> {
     let limit = if SLOW_METHODS.contains(&method) { SLOW_CALL_TIMEOUT } else { CALL_TIMEOUT };
-    let timed_out = |_| Problem::new(ProblemKind::Failed, "the dealer did not answer in time");
-    timeout(limit, call).await.map_err(timed_out)?.map_err(Into::into)
+    match timeout(limit, call).await {
+        Ok(response) => response.map_err(Into::into),
+        Err(_) => Err(Problem::new(ProblemKind::Failed, "the dealer did not answer in time")),
+    }
 }
 
 /// The total time that one call has waited between retries.

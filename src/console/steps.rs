@@ -37,18 +37,18 @@ pub(super) fn split_into_steps(events: &[pb::GameEvent]) -> Vec<Step<'_>> {
 pub(super) fn hand_after_step(last: &pb::Hand, steps: &[Step<'_>], index: usize) -> pb::Hand {
     let Some(next) = steps.get(index + 1).map(|step| step.event) else { return last.clone() };
 
-    let seated = |player: &pb::HandPlayer| pb::HandPlayer {
+    let players = last.players.iter().map(|player| pb::HandPlayer {
         seat: player.seat,
         player_id: player.player_id.clone(),
         display_name: player.display_name.clone(),
         stack: player.starting_stack,
         status: Status::In.into(),
         ..pb::HandPlayer::default()
-    };
+    });
     let mut hand = pb::Hand {
         hand_number: last.hand_number,
         status: pb::HandStatus::Playing.into(),
-        players: last.players.iter().map(seated).collect(),
+        players: players.collect(),
         turn: (next.r#type() == Type::Acted).then(|| pb::Turn { seat: next.seat, ..pb::Turn::default() }),
         cut: (next.r#type() == Type::DeckCut || !last.has_cards()).then(pb::HandCut::default),
         ..pb::Hand::default()
@@ -66,8 +66,10 @@ pub(super) fn hand_after_step(last: &pb::Hand, steps: &[Step<'_>], index: usize)
     }
 
     hand.total_pot = hand.players.iter().map(|player| player.paid_in).sum();
-    let pot = |parts: &Vec<i64>| pb::Pot { amount: parts.iter().sum(), ..pb::Pot::default() };
-    hand.pots = pot_contributions(&hand).iter().map(pot).collect();
+    hand.pots = pot_contributions(&hand)
+        .iter()
+        .map(|parts| pb::Pot { amount: parts.iter().sum(), ..pb::Pot::default() })
+        .collect();
     hand
 }
 

@@ -126,12 +126,10 @@ impl Form {
 }
 
 pub fn validation_error(fields: &[(&str, &str)]) -> Problem {
-    let wrong = |&(path, why): &(&str, &str)| InvalidField {
-        path: path.into(),
-        description: why.into(),
-        reason: String::new(),
-    };
-    let fields = fields.iter().map(wrong).collect();
+    let fields = fields
+        .iter()
+        .map(|&(path, why)| InvalidField { path: path.into(), description: why.into(), reason: String::new() })
+        .collect();
     Problem { fields, ..Problem::new(ProblemKind::Refused, "a field is wrong") }
 }
 

@@ -30,12 +30,12 @@ pub fn input_page(
     let placed = errors.iter().flatten().count();
 
     let suggestions = &subject.suggestions;
-    let inputs = |is_more: bool| {
+    let inputs = |is_advanced: bool| {
         html! {
             div.fields {
                 @for (index, (field, error)) in form.fields.iter().zip(&errors).enumerate() {
                     @let is_offered = field.kind != FieldKind::Currency || suggestions.has_currencies;
-                    @if field.is_advanced == is_more && is_offered {
+                    @if field.is_advanced == is_advanced && is_offered {
                         @let is_first_error = first_error == Some(index);
                         (render_field(field, values.get(field.name), error.as_deref(), is_first_error, suggestions))
                     }
@@ -75,14 +75,14 @@ pub fn input_page(
 }
 
 pub fn confirmation_page(page: &PageContext, form: &Form, subject: &SubjectDetails, values: &Params) -> Response {
-    let fact = |field: &Field| match parse_number(values, field.name) {
+    let given = form.fields.iter().filter(|field| values.has(field.name));
+    let entered = given.map(|field| match parse_number(values, field.name) {
         Some(number) if field.kind == FieldKind::Number => (field.label, widgets::amount(number)),
         _ if field.kind == FieldKind::Checkbox => (field.label, widgets::plain_text("Yes")),
         _ => (field.label, format::text(values.get(field.name))),
-    };
-    let given = form.fields.iter().filter(|field| values.has(field.name));
+    });
     let balance = subject.balance.clone().map(|balance| ("Balance now", balance));
-    let facts: Vec<_> = given.map(fact).chain(subject.facts.iter().cloned()).chain(balance).collect();
+    let facts: Vec<_> = entered.chain(subject.facts.iter().cloned()).chain(balance).collect();
     question_page(page, form, subject, values, &widgets::definition_list(&facts))
 }
 

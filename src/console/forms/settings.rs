@@ -150,17 +150,15 @@ async fn submit_settings_change(page: &PageContext) -> PageResult {
 
 pub fn parse_settings(values: &Params) -> PageResult<pb::TableSettings> {
     let chips = |name| parse_number(values, name).unwrap_or_default();
-    let wrong_caps = || {
-        validation_error(&[(
-            "settings.rake.caps",
-            "expected one amount, or players and amounts as in 2=10 3-4=20 5+=30",
-        )])
+    let Some(caps) = caps::parse_caps(values.get("settings.rake.caps")) else {
+        let why = "expected one amount, or players and amounts as in 2=10 3-4=20 5+=30";
+        return Err(validation_error(&[("settings.rake.caps", why)]));
     };
     let rake = pb::Rake {
         none: false,
         amount: chips("settings.rake.amount"),
         step: chips("settings.rake.step"),
-        caps: caps::parse_caps(values.get("settings.rake.caps")).ok_or_else(wrong_caps)?,
+        caps,
         none_on_third_street: values.has("settings.rake.none_on_third_street"),
     };
     if rake.amount > 0 && rake.step == 0 {

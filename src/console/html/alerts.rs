@@ -39,15 +39,18 @@ pub fn millis_until_expiry(page: &PageContext) -> Option<i64> {
 /// Returns the deck root and the visitor's turn as JSON, or an empty object if the visitor is not playing a hand at
 /// this table.
 pub fn own_turn_json(page: &PageContext, table: &pb::Table) -> Value {
-    let is_open = |hand: &&pb::Hand| hand.end_time.is_none() && hand.status() != pb::HandStatus::PlayedOut;
+    let Some(hand) = &table.hand else { return json!({}) };
+    let is_open = hand.end_time.is_none() && hand.status() != pb::HandStatus::PlayedOut;
     // Check that the visitor is seated, because a spectator's delayed view can show a finished hand as still open.
     let is_seated = table.players.iter().any(|player| player.player_id == page.player());
-    let Some(hand) = table.hand.as_ref().filter(is_open).filter(|hand| is_seated && page.plays_in(hand)) else {
+    if !is_open || !is_seated || !page.plays_in(hand) {
         return json!({});
-    };
+    }
+
     let mut actions = hand.turn.iter().flat_map(|turn| &turn.legal_actions);
     let is_late = hand.has_cards() && !actions.any(|legal| legal.action() == pb::ActionType::BringIn);
-    let turn = hand.turn.as_ref().filter(|turn| turn.player_id == page.player()).map(|_| {
+    let is_own_turn = hand.turn.as_ref().is_some_and(|turn| turn.player_id == page.player());
+    let turn = is_own_turn.then(|| {
         let name = format::table_name(&table.table_id, table.settings.as_ref());
         let link = html! { a href={ "/tables/" (table.table_id) } { "Your turn at " (format::text(&name)) } };
         json!({ "id": format!("{}-{}", hand.hand_id, hand.seq), "link": link.0 })

@@ -25,7 +25,8 @@ pub fn render_table(
     let shows_id = table.settings.as_ref().is_some_and(|settings| settings.self_service);
     let is_closing = table.closing || table.status() == pb::TableStatus::Closed;
 
-    let seat = |number| {
+    let mut seats = Vec::new();
+    for number in 1..=8 {
         let seated = table.players.iter().find(|player| player.seat == number);
         // Keep a showdown on screen until the next hand, even if its players leave. But if the visitor has since taken
         // one of those seats, show the visitor there.
@@ -35,14 +36,16 @@ pub fn render_table(
             None => is_closing || is_in_showdown(dealt) || hand.is_some_and(|hand| hand.end_time.is_none()),
         });
         let seated = seated.filter(|seated| dealt.is_none_or(|dealt| dealt.player_id == seated.player_id));
-        let button = button(number).filter(|_| number <= count);
+        let button = if number <= count { button(number) } else { None };
         let seat = SeatView { number, seated, dealt, shows_id, is_live: true, button };
-        (seat.occupant_id_name_chips().is_some() || seat.button.is_some()).then_some(seat)
-    };
+        if seat.occupant_id_name_chips().is_some() || seat.button.is_some() {
+            seats.push(seat);
+        }
+    }
 
     let no_hand = if table.next_hand_number > 1 { "The last hand is not available" } else { "No hand yet" };
     let middle = hand.map_or_else(|| html! { p { (no_hand) } }, |hand| render_table_centre(hand, own));
-    render_felt(&(1..=8).filter_map(seat).collect::<Vec<_>>(), hand, actions, own, &middle)
+    render_felt(&seats, hand, actions, own, &middle)
 }
 
 /// Renders a hand with only the players who were dealt in.
@@ -162,7 +165,7 @@ fn render_seat(seat: &SeatView<'_>, hand: Option<&pb::Hand>, actions: &LastActio
 
     let low = seat.dealt.and_then(cards::low_ranks).unwrap_or_default();
     let status = seat.status_label(is_playing, &low);
-    let dealt = seat.dealt.filter(|_| stage != HandStatus::Voided);
+    let dealt = if stage == HandStatus::Voided { None } else { seat.dealt };
     let won = dealt.map_or(0, |dealt| dealt.won);
     let has_folded = seat.dealt.is_some_and(|dealt| dealt.status() == Status::Folded);
     let is_out = seat.dealt.is_none_or(|dealt| matches!(dealt.status(), Status::Folded | Status::Mucked));
@@ -184,7 +187,9 @@ fn render_seat(seat: &SeatView<'_>, hand: Option<&pb::Hand>, actions: &LastActio
                     @else if let Some(dealt) = dealt { (actions.label(dealt, is_playing)) }
                 }
             }
-            @if let Some((dealt, hand)) = seat.dealt.zip(hand).filter(|_| !(has_folded && seat.is_live)) {
+            @if has_folded && seat.is_live {
+                div.cards {}
+            } @else if let Some((dealt, hand)) = seat.dealt.zip(hand) {
                 (cards::render_hand(dealt, &hand.common_card))
             } @else { div.cards {} }
         }

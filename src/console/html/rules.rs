@@ -39,7 +39,7 @@ pub fn explain_bring_in(hand: &pb::Hand, own: &str) -> Option<Markup> {
     let rank = |player: &pb::HandPlayer| RANKS.find(player.cards.get(DOOR_CARD_INDEX)?.get(..1)?);
     let highest = hand.players.iter().map(rank).max()?;
     let holders: Vec<_> = hand.players.iter().filter(|player| rank(player) == highest).collect();
-    let has_folded = |player: &pb::HandPlayer| player.status() == pb::HandPlayerStatus::Folded;
+    let has_anyone_folded = hand.players.iter().any(|player| player.status() == pb::HandPlayerStatus::Folded);
     let card = cards::format_card(opener.cards.get(DOOR_CARD_INDEX)?);
 
     Some(html! {
@@ -48,7 +48,7 @@ pub fn explain_bring_in(hand: &pb::Hand, own: &str) -> Option<Markup> {
                 @if opener.player_id == own { "You" } @else { (format::name(&opener.display_name, &opener.player_id)) }
             }
             " must open" @if is_legal(turn, ActionType::Fold) { " or fold" } ": "
-            @if hand.players.iter().any(has_folded) { "the player before has folded instead." }
+            @if has_anyone_folded { "the player before has folded instead." }
             @else if rank(opener) != highest { "the highest up card is all-in, so the turn passes on." }
             @else if holders.len() == 1 { (card) " is the highest up card." }
             @else if holders.iter().all(|holder| holder.stack > 0) { (card) " is the highest up card, by its suit." }

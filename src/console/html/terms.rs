@@ -16,11 +16,13 @@ pub fn rake_summary(settings: &pb::TableSettings) -> Option<String> {
 /// Returns the terms that cost chips at a cash table, for the form with which a player buys in.
 pub fn costs(settings: &pb::TableSettings) -> Vec<(&'static str, Markup)> {
     let terms = terms::list_terms(settings);
-    let find = |label: &'static str| {
-        let (_, value) = terms.iter().find(|(name, _)| name.eq_ignore_ascii_case(label))?;
-        Some((label, html! { (group_digits(value)) }))
-    };
-    ["Stakes", "Ante", "Rake"].into_iter().filter_map(find).collect()
+    let mut costs = Vec::new();
+    for label in ["Stakes", "Ante", "Rake"] {
+        if let Some((_, value)) = terms.iter().find(|(name, _)| name.eq_ignore_ascii_case(label)) {
+            costs.push((label, html! { (group_digits(value)) }));
+        }
+    }
+    costs
 }
 
 /// Renders all terms. `terms.js` compares this list with the one that the player last saw.

@@ -15,14 +15,15 @@ use crate::pb::{self, ActionType};
 pub fn render(page: &PageContext, table: &pb::Table, settings: &pb::TableSettings, offer: Option<&Offer>) -> Markup {
     let own = own_seat(page, table);
     let hand = hand_in_progress(table);
-    if let Some((hand, turn)) = hand.and_then(|hand| Some((hand, hand.turn.as_ref()?)))
+    if let Some(hand) = hand
+        && let Some(turn) = &hand.turn
         && turn.player_id == page.player()
     {
         return play::render_action_form(page, table, &turn_buttons(hand, turn));
     }
 
-    let dealt = hand.and_then(|hand| hand.players.iter().find(|player| player.player_id == page.player()));
-    if let Some((hand, dealt)) = hand.zip(dealt)
+    if let Some(hand) = hand
+        && let Some(dealt) = hand.players.iter().find(|player| player.player_id == page.player())
         && hand.turn.is_some()
         && dealt.status() == pb::HandPlayerStatus::In
         && own.is_some_and(|own| !own.sitting_out)
@@ -33,7 +34,7 @@ pub fn render(page: &PageContext, table: &pb::Table, settings: &pb::TableSetting
     let may_sit_in = is_open(table) && own.is_some_and(|own| own.sitting_out && (own.chips > 0 || offer.is_none()));
     let offer = offer.filter(|offer| !may_sit_in || offer.advice.is_none());
     let advice = offer.and_then(|offer| offer.advice.as_deref());
-    let is_due = is_open(table) && hand.is_none() && has_two_players(table) && halt_reason(table).is_none();
+    let is_deal_due = is_open(table) && hand.is_none() && has_two_players(table) && halt_reason(table).is_none();
 
     let content = html! {
         span.prompt.urgent[may_sit_in || advice.is_some()] {
@@ -53,13 +54,15 @@ pub fn render(page: &PageContext, table: &pb::Table, settings: &pb::TableSetting
                 @let account = url("/player", &[("id", page.player()), ("currency", &settings.currency)]);
                 a.button.primary href=(account) { "Your results" }
             }
-            @if is_due && page.may_call("Deal") && settings.deal_after.is_none() {
+            @if is_deal_due && page.may_call("Deal") && settings.deal_after.is_none() {
                 (hidden_input("hand_number", &table.next_hand_number.to_string()))
                 button.primary name="move" value="deal" { "Deal" }
             }
-            @let played_out = hand.filter(|hand| hand.status() == pb::HandStatus::PlayedOut);
-            @if let Some(hand) = played_out.filter(|_| page.may_call("Settle")) {
-                (hidden_input("hand_id", &hand.hand_id)) button name="move" value="settle" { "Pay the hand now" }
+            @if page.may_call("Settle") {
+                @let played_out = hand.filter(|hand| hand.status() == pb::HandStatus::PlayedOut);
+                @if let Some(hand) = played_out {
+                    (hidden_input("hand_id", &hand.hand_id)) button name="move" value="settle" { "Pay the hand now" }
+                }
             }
         }
     };

@@ -45,7 +45,7 @@ async fn render_deck_openings(context: &PageContext) -> PageResult<Markup> {
     let page = call!(context, audits.list_deck_openings(request))?;
     let names = TableNames::load(context).await;
 
-    let row = |opening: &pb::DeckOpening| {
+    let rows = page.openings.iter().map(|opening| {
         // The ID is empty if the hand is missing, so there is nothing to link to.
         let id = &opening.hand_id;
         let number = opening.hand_number;
@@ -61,13 +61,13 @@ async fn render_deck_openings(context: &PageContext) -> PageResult<Markup> {
             },
             html! { (format::text(&opening.reason)) @if opening.quiet { " " span.tag { "quiet" } } },
         ]
-    };
+    });
 
     let is_complete = page.next_page_token.is_empty() && !context.params.has("opened-decks");
     let none = if is_complete { "No deck was opened." } else { "No deck was opened in this part of the log." };
     Ok(html! {
         (widgets::damage_notices("a record of table", &page.damaged_table_ids))
-        (widgets::data_table(["Hand", "Table", "Opened", "By", "Reason"], page.openings.iter().map(row), none))
+        (widgets::data_table(["Hand", "Table", "Opened", "By", "Reason"], rows, none))
         (links::pager(context, "opened-decks", &page.next_page_token))
         @if !is_complete || !page.openings.is_empty() { (links::csv_button("opened-decks", &[])) }
     })

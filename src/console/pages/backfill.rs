@@ -16,9 +16,12 @@ fn is_delayed(page: &PageContext, table: &pb::Table) -> bool {
 /// Returns the events of the table's current hand so far, or an empty list if the visitor may not read them or the call
 /// fails. Returns `None` if the hand has changed since `table` was read.
 pub async fn fetch_events(page: &PageContext, table: &pb::Table) -> Option<Vec<pb::GameEvent>> {
-    let may_read =
-        |hand: &&pb::Hand| !is_delayed(page, table) && hand.players.iter().any(|it| page.may_see_player(&it.player_id));
-    let Some(hand) = table.hand.as_ref().filter(may_read) else { return Some(Vec::new()) };
+    let Some(hand) = &table.hand else { return Some(Vec::new()) };
+    let may_read = !is_delayed(page, table) && hand.players.iter().any(|it| page.may_see_player(&it.player_id));
+    if !may_read {
+        return Some(Vec::new());
+    }
+
     let request = pb::GetHandHistoryRequest { hand_id: hand.hand_id.clone(), as_player: page.impersonated_player_id() };
     let Ok(mut history) = call!(page, histories.get_hand_history(request)) else { return Some(Vec::new()) };
     history.events.retain(|event| event.r#type() != Type::DeckOpened);

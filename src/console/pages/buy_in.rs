@@ -94,7 +94,10 @@ impl Funds {
         let now = page.console.world.now();
         let is_fresh =
             self.read_at.is_some_and(|(seq, at)| seq == table.seq && (0..BALANCE_TTL_US).contains(&(now - at)));
-        if let Some(settings) = table.settings.as_ref().filter(|_| !is_fresh && offer_kind(page, table).is_some()) {
+        if let Some(settings) = &table.settings
+            && !is_fresh
+            && offer_kind(page, table).is_some()
+        {
             self.balance = fetch_balance(page, &settings.currency).await;
             self.recent_cash_out = fetch_recent_cash_out(page, &table.table_id, settings).await;
             self.read_at = Some((table.seq, now));

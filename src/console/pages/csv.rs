@@ -120,8 +120,9 @@ impl<R> CsvBuilder<R> {
     ) -> PageResult<()> {
         self.is_complete &= is_complete;
         for row in rows {
-            let field = |column: &Column<R>| (column.cell)(&row).to_csv(&page.console.time_zone, &self.names);
-            self.text.push_str(&csv_line(&self.columns.iter().map(field).collect::<Vec<_>>()));
+            let fields =
+                self.columns.iter().map(|column| (column.cell)(&row).to_csv(&page.console.time_zone, &self.names));
+            self.text.push_str(&csv_line(&fields.collect::<Vec<_>>()));
         }
         let why = "this file would be larger than 64 MiB: choose fewer days, or use the command line";
         if self.text.len() > MAX_BYTES { Err(Problem::new(ProblemKind::Refused, why)) } else { Ok(()) }

@@ -148,7 +148,7 @@ fn render_replayer(page: &PageContext, hand: &pb::Hand, steps: &[Step<'_>], show
 }
 
 fn render_results(page: &PageContext, hand: &pb::Hand) -> Markup {
-    let row = |player: &pb::HandPlayer| {
+    let rows = hand.players.iter().map(|player| {
         let low = match (player.status(), cards::describe_low(player)) {
             (HandPlayerStatus::Folded, _) => "Folded".to_owned(),
             (HandPlayerStatus::Mucked, Some(low)) => format!("Mucked {low}"),
@@ -163,31 +163,31 @@ fn render_results(page: &PageContext, hand: &pb::Hand) -> Markup {
             widgets::plain_text(&low),
             format::gain_or_loss(player.won - player.paid_in),
         ]
-    };
+    });
 
-    widgets::data_table(["Player", "Cards", "Low", "#Result"], hand.players.iter().map(row), "")
+    widgets::data_table(["Player", "Cards", "Low", "#Result"], rows, "")
 }
 
 fn render_pots(hand: &pb::Hand) -> Markup {
-    let account = |pot: &pb::Pot, put_in: &[i64]| {
-        let row = |(player, put_in): (&pb::HandPlayer, &i64)| {
-            let won = pot.winners.iter().find(|winner| winner.seat == player.seat);
-            let who = html! {
-                (format::name(&player.display_name, &player.player_id))
-                @if player.status() == HandPlayerStatus::Folded { " " small { "folded" } }
-            };
-            [who, amount(*put_in), won.map(|won| amount(won.amount)).unwrap_or_default()]
-        };
-
-        let players = hand.players.iter().zip(put_in).filter(|(_, chips)| **chips > 0).map(row);
-        let rake = [html! { "Rake" }, html! {}, amount(pot.rake)];
-        let total = [html! { "Total" }, amount(pot.amount), amount(pot.amount)].map(|cell| html! { b { (cell) } });
-        widgets::data_table(["Player", "#Put in", "#Paid out"], players.chain([rake, total]), "")
-    };
-
     html! {
         @for (index, (pot, put_in)) in hand.pots.iter().zip(pot_contributions(hand)).enumerate() {
-            (panel(&format::pot_name(index, hand.pots.len()), Ok(account(pot, &put_in))))
+            (panel(&format::pot_name(index, hand.pots.len()), Ok(render_pot(hand, pot, &put_in))))
         }
     }
+}
+
+fn render_pot(hand: &pb::Hand, pot: &pb::Pot, put_in: &[i64]) -> Markup {
+    let contributors = hand.players.iter().zip(put_in).filter(|(_, chips)| **chips > 0);
+    let rows = contributors.map(|(player, chips)| {
+        let won = pot.winners.iter().find(|winner| winner.seat == player.seat);
+        let who = html! {
+            (format::name(&player.display_name, &player.player_id))
+            @if player.status() == HandPlayerStatus::Folded { " " small { "folded" } }
+        };
+        [who, amount(*chips), won.map(|won| amount(won.amount)).unwrap_or_default()]
+    });
+
+    let rake = [html! { "Rake" }, html! {}, amount(pot.rake)];
+    let total = [html! { "Total" }, amount(pot.amount), amount(pot.amount)].map(|cell| html! { b { (cell) } });
+    widgets::data_table(["Player", "#Put in", "#Paid out"], rows.chain([rake, total]), "")
 }

@@ -44,9 +44,12 @@ pub async fn render_list(
     let request = pb::ListHandsRequest { filter: Some(filter), page_size, page_token: context.param("hands") };
     let page = call!(context, histories.list_hands(request))?;
 
-    let row = |hand: &pb::HandSummary| {
+    let rows = page.hands.iter().map(|hand| {
         let own = hand.players.iter().find(|dealt| dealt.player_id == player);
-        let last = own.map_or_else(|| widgets::amount(hand.rake), |own| format::gain_or_loss(own.won - own.paid_in));
+        let result_or_rake = match own {
+            Some(own) => format::gain_or_loss(own.won - own.paid_in),
+            None => widgets::amount(hand.rake),
+        };
         let if_settled = |figure| {
             if hand.status() == HandStatus::Settled {
                 figure
@@ -61,16 +64,16 @@ pub async fn render_list(
             html! { (format::stakes(hand.stakes)) @if !hand.currency.is_empty() { " " span.tag { (hand.currency) } } },
             render_winners(hand),
             if_settled(widgets::amount(hand.total_pot)),
-            if_settled(last),
+            if_settled(result_or_rake),
         ]
-    };
+    });
 
-    let last = if player.is_empty() { "#Rake" } else { "#Result" };
+    let last_heading = if player.is_empty() { "#Rake" } else { "#Result" };
     let [table, from, to] = ["table", "from", "to"].map(|name| (name, context.params.get(name)));
-    let headings = ["Hand", "Began", "Table", "Stakes", "Winner", "#Pot", last];
+    let headings = ["Hand", "Began", "Table", "Stakes", "Winner", "#Pot", last_heading];
     Ok(html! {
         (widgets::damage_notices("hand", &page.damaged_hand_ids))
-        (widgets::data_table(headings, page.hands.iter().map(row), "No hands."))
+        (widgets::data_table(headings, rows, "No hands."))
         (links::pager(context, "hands", &page.next_page_token))
         @if !page.hands.is_empty() { (links::csv_button("hands", &[("player", &player), table, from, to])) }
     })

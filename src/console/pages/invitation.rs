@@ -31,9 +31,11 @@ async fn sign_in(console: &Console, request: &Parts, params: &Params) -> PageRes
     }
 
     let invited = context::identify_token_holder(console, Some(token)).await?;
-    let other = current.filter(|it| (&it.caller_name, &it.player_id) != (&invited.caller_name, &invited.player_id));
-    if let Some(other) = other.filter(|_| !params.has("switch")) {
-        return Ok(panel_response(&switch_user_prompt(&other.caller_name, &invited.caller_name)));
+    if let Some(current) = current
+        && (current.caller_name != invited.caller_name || current.player_id != invited.player_id)
+        && !params.has("switch")
+    {
+        return Ok(panel_response(&switch_user_prompt(&current.caller_name, &invited.caller_name)));
     }
 
     // Keep the cookie until the token expires, because a phone may close its browser at any time.

@@ -47,7 +47,7 @@ pub fn table_title(page: &PageContext, table: &pb::TableSummary) -> Markup {
 }
 
 pub fn render_list(page: &PageContext, tables: &[pb::TableSummary], none: &str) -> Markup {
-    let row = |table: &pb::TableSummary| {
+    let rows = tables.iter().map(|table| {
         let settings = table.settings.clone().unwrap_or_default();
         [
             table_title(page, table),
@@ -59,6 +59,6 @@ pub fn render_list(page: &PageContext, tables: &[pb::TableSummary], none: &str) 
             html! { (table.player_ids.len()) " of " (settings.seat_count) },
             html! { span.names { @for id in &table.player_ids { (links::player(page, id, &settings.currency)) } } },
         ]
-    };
-    widgets::data_table(["Table", "Stakes", "#Seats", "Players"], tables.iter().map(row), none)
+    });
+    widgets::data_table(["Table", "Stakes", "#Seats", "Players"], rows, none)
 }

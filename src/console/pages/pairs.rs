@@ -38,7 +38,7 @@ async fn render_shared_hands(page: &PageContext) -> PageResult<Markup> {
     let names = TableNames::load(page).await;
     let pair = report.pair.unwrap_or_default();
 
-    let row = |hand: &pb::SharedHand| {
+    let rows = report.hands.iter().map(|hand| {
         let link = links::hand(&hand.hand_id, hand.hand_number);
         [
             link,
@@ -46,14 +46,14 @@ async fn render_shared_hands(page: &PageContext) -> PageResult<Markup> {
             names.link(page, &hand.table_id),
             format::gain_or_loss(-hand.net_flow),
         ]
-    };
+    });
 
     let result = format!("#{} against {}", pair.player_id, pair.other_player_id);
     Ok(html! {
         (render_summary(page, &pair))
         (widgets::coverage_warning(report.coverage))
         @let columns = ["Hand", "Settled", "Table", &result];
-        (widgets::data_table(columns, report.hands.iter().map(row), "They shared no hand."))
+        (widgets::data_table(columns, rows, "They shared no hand."))
         (links::pager(page, "hands", &report.next_page_token))
         @if !report.hands.is_empty() { (links::csv_button_with_params(page, "pair", &FILTER.map(|(name, _)| name))) }
     })

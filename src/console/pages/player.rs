@@ -78,7 +78,7 @@ async fn render_sessions(context: &PageContext, names: &TableNames) -> PageResul
     let request = sessions_request(context);
     let page = call!(context, reports.list_sessions(request))?;
 
-    let row = |session: &pb::PlayerSession| {
+    let rows = page.sessions.iter().map(|session| {
         [
             names.link(context, &session.table_id),
             format::time(context, session.start_time),
@@ -90,7 +90,7 @@ async fn render_sessions(context: &PageContext, names: &TableNames) -> PageResul
             amount(session.rake),
             format::gain_or_loss(session.result),
         ]
-    };
+    });
 
     let sum = |of: fn(&pb::PlayerSession) -> i64| page.sessions.iter().map(of).fold(0, i64::saturating_add);
     let figures = [
@@ -108,7 +108,7 @@ async fn render_sessions(context: &PageContext, names: &TableNames) -> PageResul
             @let caption = "The figures and the running result are those of the sessions below.";
             (charts::running_total_chart(results, caption))
         }
-        (widgets::data_table(headings, page.sessions.iter().map(row), "No sessions."))
+        (widgets::data_table(headings, rows, "No sessions."))
         (links::pager(context, "sessions", &page.next_page_token))
         @if !page.sessions.is_empty() { (links::csv_button("sessions", &wallet_query(context))) }
     })
@@ -118,7 +118,7 @@ async fn render_transfers(context: &PageContext, names: &TableNames) -> PageResu
     let request = transfers_request(context);
     let page = call!(context, wallets.list_transfers(request))?;
 
-    let row = |transfer: &pb::Transfer| {
+    let rows = page.transfers.iter().map(|transfer| {
         let kind = match transfer.r#type() {
             TransferType::Deposit => "Deposit",
             TransferType::Withdrawal => "Withdrawal",
@@ -134,13 +134,15 @@ async fn render_transfers(context: &PageContext, names: &TableNames) -> PageResu
             format::gain_or_loss(transfer.amount),
             amount(transfer.balance),
         ]
-    };
+    });
 
     let mut query = wallet_query(context).to_vec();
-    query.extend(page.transfers.iter().any(|transfer| transfer.actor.is_some()).then_some(("actors", "1")));
+    if page.transfers.iter().any(|transfer| transfer.actor.is_some()) {
+        query.push(("actors", "1"));
+    }
     let headings = ["Time", "Kind", "Table or reference", "#Amount", "#Balance"];
     Ok(html! {
-        (widgets::data_table(headings, page.transfers.iter().map(row), "No transfers."))
+        (widgets::data_table(headings, rows, "No transfers."))
         (links::pager(context, "transfers", &page.next_page_token))
         @if !page.transfers.is_empty() { (links::csv_button("transfers", &query)) }
     })

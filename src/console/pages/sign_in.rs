@@ -13,7 +13,10 @@ use crate::console::{Console, context, guard, layout};
 
 /// Redirects to the sign-in form, which then returns the visitor to the page that they requested.
 pub fn redirect_to_form(request: &Parts) -> Response {
-    let next = request.uri.path_and_query().filter(|_| request.method == Method::GET).map_or("", |path| path.as_str());
+    let next = match request.uri.path_and_query() {
+        Some(path) if request.method == Method::GET => path.as_str(),
+        _ => "",
+    };
     let has_ended = if guard::token_from_cookie(request).is_some() { "1" } else { "" };
     let is_form = if request.method == Method::POST { "1" } else { "" };
     http::redirect(&http::url("/sign-in", &[("next", next), ("ended", has_ended), ("form", is_form)]))

@@ -203,7 +203,7 @@ fn render_seats(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
     let id = table.table_id.as_str();
     let is_staff = !page.has_role(Role::Player);
 
-    let row = |player: &pb::TablePlayer| {
+    let rows = table.players.iter().map(|player| {
         let values = [("table_id", id), ("player_id", &player.player_id)];
         let is_own = player.player_id == page.player();
         let buttons = html! {
@@ -226,10 +226,10 @@ fn render_seats(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
             @if !player.cut_pledge.is_empty() { " " span.tag { "pledged a cut" } }
         };
         [html! { (player.seat) }, who, buttons]
-    };
+    });
 
     let content = html! {
-        (widgets::data_table(["Seat", "Player", "#Actions"], table.players.iter().map(row), "Nobody sits here."))
+        (widgets::data_table(["Seat", "Player", "#Actions"], rows, "Nobody sits here."))
         p.buttons {
             @if is_staff && has_free_seat(table, settings) {
                 (links::form_button(page, "TakeSeat", "seat", "Seat a player", &[("table_id", id)]))

@@ -22,7 +22,7 @@ pub async fn page(context: &PageContext, id: &str) -> PageResult {
     let page = call!(context, audits.list_table_changes(request))?;
     let names = TableNames::load(context).await;
 
-    let row = |change: &pb::TableChange| {
+    let rows = page.changes.iter().map(|change| {
         [
             format::time(context, change.time),
             widgets::plain_text(&records::format_change_type(change).replace('_', " ")),
@@ -33,12 +33,12 @@ pub async fn page(context: &PageContext, id: &str) -> PageResult {
             format::text(&records::format_change_details(change)),
             html! { @if change.chips != 0 { (widgets::amount(change.chips)) } },
         ]
-    };
+    });
 
     let headings = ["Time", "Change", "Player", "By", "Details", "#Chips"];
     let list = html! {
         (widgets::damage_notices("table", &page.damaged_records))
-        (widgets::data_table(headings, page.changes.iter().map(row), "No changes on this page."))
+        (widgets::data_table(headings, rows, "No changes on this page."))
         (links::pager(context, "changes", &page.next_page_token))
         (links::csv_button("table-history", &[("table", id)]))
     };

@@ -27,14 +27,13 @@ pub async fn render_list(context: &PageContext, request: pb::ListWalletsRequest)
     let is_for_all_players = request.player_id.is_empty();
     let page = call!(context, wallets.list_wallets(request))?;
 
-    let row = |wallet: &pb::Wallet| {
+    let rows = page.wallets.iter().map(|wallet| {
         let player = links::player(context, &wallet.player_id, &wallet.currency);
         [player, widgets::plain_text(format::currency_label(&wallet.currency)), widgets::amount(wallet.balance)]
-    };
+    });
 
     let none = "No wallet yet. A player's first deposit makes one.";
     Ok(html! {
-        @let rows = page.wallets.iter().map(row);
         @if page.wallets.iter().all(|wallet| wallet.currency.is_empty()) {
             (widgets::data_table(["Player", "#Balance"], rows.map(|[player, _, balance]| [player, balance]), none))
         } @else { (widgets::data_table(["Player", "Currency", "#Balance"], rows, none)) }

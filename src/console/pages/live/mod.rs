@@ -100,12 +100,13 @@ async fn build_update(page: &PageContext, mut message: pb::WatchTableResponse, s
     let events_hand_id = message.events_hand_id;
     let is_behind =
         !events_hand_id.is_empty() && table.hand.as_ref().is_some_and(|hand| hand.hand_id != events_hand_id);
-    let current = if is_behind { &[][..] } else { &message.events };
-    Box::pin(sent.track_actions(page, &table, current)).await;
+    let current_events = if is_behind { &[][..] } else { &message.events };
+    Box::pin(sent.track_actions(page, &table, current_events)).await;
 
-    let draw = |table| render_felt(page, &table, &sent.actions, &sent.funds).0;
-    let runout: Vec<String> =
-        runout::snapshots_per_street(&table, current, page.player()).into_iter().map(draw).collect();
+    let runout: Vec<String> = runout::snapshots_per_street(&table, current_events, page.player())
+        .into_iter()
+        .map(|snapshot| render_felt(page, &snapshot, &sent.actions, &sent.funds).0)
+        .collect();
 
     let mut regions = render_regions(page, &table, &sent.actions, &sent.funds);
     let [(_, outcome), ..] = &mut regions;

@@ -9,21 +9,25 @@ const SEVENTH: i32 = pb::Street::Seventh as i32;
 /// Returns a snapshot of the table before each street that was dealt after the last bet in `events`, if the hand has
 /// reached a showdown. The snapshots reveal no card that `table` does not.
 pub fn snapshots_per_street(table: &pb::Table, events: &[pb::GameEvent], own: &str) -> Vec<pb::Table> {
-    let has_showdown = table.hand.as_ref().is_some_and(felt::has_showdown);
+    if !table.hand.as_ref().is_some_and(felt::has_showdown) {
+        return Vec::new();
+    }
+
     let is_bet = |it: &&pb::GameEvent| {
         it.r#type() == Type::Acted && !matches!(it.action(), pb::ActionType::Show | pb::ActionType::Muck)
     };
     let streets = events.iter().rev().take_while(|it| !is_bet(it)).filter(|it| it.r#type() == Type::StreetDealt);
-    let Some(first) = streets.last().filter(|_| has_showdown) else { return Vec::new() };
+    let Some(first) = streets.last() else { return Vec::new() };
 
     // Hide the opponents' down cards, because seeing who has shown would give the result away. Leave them visible if
     // the rules turn all hands face up before the runout (R41).
     let last_shown = events.iter().rposition(|it| it.r#type() == Type::HandShown);
     let are_open = last_shown < events.iter().rposition(|it| it.r#type() == Type::StreetDealt);
     let mut table = table.clone();
-    let players = table.hand.iter_mut().flat_map(|hand| &mut hand.players);
-    for player in players.filter(|player| !are_open && player.player_id != own) {
-        player.cards.iter_mut().take(2).for_each(|card| "??".clone_into(card));
+    if !are_open && let Some(hand) = &mut table.hand {
+        for player in hand.players.iter_mut().filter(|player| player.player_id != own) {
+            player.cards.iter_mut().take(2).for_each(|card| "??".clone_into(card));
+        }
     }
 
     ((first.street - 1).max(THIRD)..SEVENTH).map(|street| rewind_to_street(table.clone(), street)).collect()

@@ -49,12 +49,13 @@ pub fn open_stream(context: &Arc<PageContext>) -> PageResult {
     let mut watchers = StreamMap::new();
     let mut seats = BTreeMap::new();
     for (_, value) in context.params.pairs().into_iter().filter(|(name, _)| *name == "watch") {
-        let Some([page, table, resume]) = parse_watch_param(value).filter(|_| watchers.len() < MAX_PAGES) else {
+        let watch = if watchers.len() < MAX_PAGES { parse_watch_param(value) } else { None };
+        let Some([page, table, resume]) = watch else {
             let why = format!("expected up to {MAX_PAGES} times watch=PAGE.TABLE.RESUME, with UUIDs as PAGE and TABLE");
             return Err(Problem::new(ProblemKind::Refused, why));
         };
-        let own = context.clone_for_path(page.to_owned(), format!("/tables/{table}"))?;
-        watchers.insert((table.to_owned(), page.to_owned()), watcher::watch_table(own, table, Some(resume)));
+        let page_context = context.clone_for_path(page.to_owned(), format!("/tables/{table}"))?;
+        watchers.insert((table.to_owned(), page.to_owned()), watcher::watch_table(page_context, table, Some(resume)));
         seats.insert(table.to_owned(), Value::Null);
     }
 
@@ -104,7 +105,8 @@ async fn list_player_tables(page: Arc<PageContext>) -> PageResult<Vec<String>> {
 impl SharedStream {
     async fn next_event(&mut self) -> Option<String> {
         loop {
-            let before = (self.is_listed, self.seats.clone());
+            let was_listed = self.is_listed;
+            let previous_seats = self.seats.clone();
             let mut for_page = String::new();
             tokio::select! {
                 is_alive = self.heartbeats.next() => return is_alive?.then(|| self.status_event()),
@@ -116,12 +118,16 @@ impl SharedStream {
                 }
                 Some(((table, page), item)) = self.watchers.next() => {
                     let LiveUpdate::Table { seat, update } = item else { return None };
-                    self.seats.extend(seat.map(|seat| (table, seat)));
-                    for_page.extend(update.map(|update| encode_sse_event(&json!({ "page": page, "update": update }))));
+                    if let Some(seat) = seat {
+                        self.seats.insert(table, seat);
+                    }
+                    if let Some(update) = update {
+                        for_page.push_str(&encode_sse_event(&json!({ "page": page, "update": update })));
+                    }
                 }
             }
 
-            if self.is_listed != before.0 || self.seats != before.1 {
+            if self.is_listed != was_listed || self.seats != previous_seats {
                 return Some(self.status_event() + &for_page);
             }
             if !for_page.is_empty() {
@@ -144,16 +150,14 @@ impl SharedStream {
             if self.seats.contains_key(table) {
                 continue;
             }
-            let context = self
-                .context
-                .clone_for_path(String::new(), String::new())
-                .ok()
-                .filter(|_| self.watchers.len() < MAX_STREAMS);
-            self.seats
-                .insert(table.clone(), if context.is_some() { Value::Null } else { json!({ "isUnknown": true }) });
-            self.watchers.extend(
-                context.map(|context| ((table.clone(), String::new()), watcher::watch_table(context, table, None))),
-            );
+            if let Ok(context) = self.context.clone_for_path(String::new(), String::new())
+                && self.watchers.len() < MAX_STREAMS
+            {
+                self.seats.insert(table.clone(), Value::Null);
+                self.watchers.insert((table.clone(), String::new()), watcher::watch_table(context, table, None));
+            } else {
+                self.seats.insert(table.clone(), json!({ "isUnknown": true }));
+            }
         }
 
         self.is_listed = true;

@@ -61,10 +61,10 @@ pub fn watch_table(page: PageContext, table: &str, resume: Option<&str>) -> BoxS
         history_retries: HISTORY_RETRIES,
     };
 
-    let item = unfold(Some(watcher), |watcher| async {
+    let updates = unfold(Some(watcher), |watcher| async {
         let mut watcher = watcher?;
         let problem = match watcher.next_update().await {
-            Ok(item) => return Some((item, Some(watcher))),
+            Ok(update) => return Some((update, Some(watcher))),
             Err(problem) => problem,
         };
 
@@ -77,7 +77,7 @@ pub fn watch_table(page: PageContext, table: &str, resume: Option<&str>) -> BoxS
         let update = watcher.has_page.then_some(update);
         Some((LiveUpdate::Table { seat, update }, will_retry.then_some(watcher)))
     });
-    item.boxed()
+    updates.boxed()
 }
 
 impl TableWatcher {
@@ -87,7 +87,7 @@ impl TableWatcher {
                 sleep(RETRY_DELAY * (self.failures - 1).min(3)).await;
             }
             let problem = match Box::pin(self.read_message()).await {
-                Ok(Some(item)) => return Ok(item),
+                Ok(Some(update)) => return Ok(update),
                 Ok(None) => continue,
                 Err(problem) => problem,
             };
@@ -111,27 +111,22 @@ impl TableWatcher {
         };
 
         let until_level = self.next_level.map(|time| self.context.millis_until(time));
-        let item =
-            match timeout(if is_resumed { RETRY_DELAY } else { next_message_timeout(until_level) }, stream.try_next())
-                .await
-            {
-                Ok(message) => {
-                    let message = message?.ok_or_else(|| Problem::new(ProblemKind::Failed, "the stream has ended"))?;
-                    self.failures = 0;
-                    self.handle_message(message).await
-                }
-                // A resumed stream is silent while the spectator delay holds back the next change, so send an empty
-                // update.
-                Err(_) if is_resumed => {
-                    Some(LiveUpdate::Table { seat: None, update: Some(empty_update(&self.resume)) })
-                }
-                // Reconnect, because the stream is lost or a tournament level is due. A level change causes no event,
-                // but a new stream starts with the current state.
-                Err(_) => None,
-            };
+        let max_wait = if is_resumed { RETRY_DELAY } else { next_message_timeout(until_level) };
+        let update = match timeout(max_wait, stream.try_next()).await {
+            Ok(message) => {
+                let message = message?.ok_or_else(|| Problem::new(ProblemKind::Failed, "the stream has ended"))?;
+                self.failures = 0;
+                self.handle_message(message).await
+            }
+            // A resumed stream is silent while the spectator delay holds back the next change, so send an empty update.
+            Err(_) if is_resumed => Some(LiveUpdate::Table { seat: None, update: Some(empty_update(&self.resume)) }),
+            // Reconnect, because the stream is lost or a tournament level is due. A level change causes no event,
+            // but a new stream starts with the current state.
+            Err(_) => None,
+        };
 
-        self.stream = item.is_some().then_some(stream);
-        Ok(item)
+        self.stream = update.is_some().then_some(stream);
+        Ok(update)
     }
 
     async fn handle_message(&mut self, mut message: pb::WatchTableResponse) -> Option<LiveUpdate> {
