@@ -115,9 +115,11 @@ impl Cutter {
         let hand = table.hand.as_ref().and_then(|hand| ShownHand::from_message(hand, &self.player));
         let shown_number = table.hand.as_ref().map_or(0, |hand| hand.hand_number);
         let latest = shown::decode_hand_number(shown_number.max(table.next_hand_number.saturating_sub(1)));
-        let new_numbers = std::mem::replace(&mut self.latest_hand, latest) + 1..=latest;
-        let is_first = !std::mem::replace(&mut self.has_watched, true);
-        let sat_out_seat = self.session.seat.filter(|_| self.session.is_sitting_out);
+        let new_numbers = self.latest_hand + 1..=latest;
+        self.latest_hand = latest;
+        let is_first = !self.has_watched;
+        self.has_watched = true;
+        let sat_out_seat = if self.session.is_sitting_out { self.session.seat } else { None };
 
         self.record_skipped_hands(new_numbers.clone(), hand.as_ref(), &mut effects);
         if effects.end.is_some() {
@@ -155,13 +157,12 @@ impl Cutter {
         // `fresh` is used at most once.
         let awaited = hand.and_then(|hand| hand.awaited);
         let is_cutting = self.sent_pledge.as_ref().is_some_and(|sent| awaited == Some(&sent.bytes()[..]));
-        if let Some(own) = own.filter(|_| self.obstacle.is_none() && !is_cutting) {
-            self.pledge_if_needed(
-                shown::decode_hand_number(table.next_hand_number),
-                &own.cut_pledge,
-                fresh,
-                &mut effects,
-            );
+        if let Some(own) = own
+            && self.obstacle.is_none()
+            && !is_cutting
+        {
+            let next_hand = shown::decode_hand_number(table.next_hand_number);
+            self.pledge_if_needed(next_hand, &own.cut_pledge, fresh, &mut effects);
         }
 
         effects
@@ -204,10 +205,16 @@ impl Cutter {
         let number = hand.number;
         let seat = hand.seat?;
         let opening = hand.opening?;
-        let index = self.find_unused_cut(hand.awaited?).filter(|_| !self.saved.cut_numbers.contains(&number))?;
+        let index = self.find_unused_cut(hand.awaited?)?;
+        if self.saved.cut_numbers.contains(&number) {
+            return None;
+        }
+
         let (pledge, cut) = self.unused.remove(index)?;
         self.save_receipt(number, seat, ReceiptKind::Cut(hand.id, opening, pledge.clone()), effects);
-        (self.sent_pledge, self.session.last_cut, self.session.is_unconfirmed) = (Some(pledge), Some(number), false);
+        self.sent_pledge = Some(pledge);
+        self.session.last_cut = Some(number);
+        self.session.is_unconfirmed = false;
         effects.notices.push(Notice::Cutting(number));
         Some(CutterCall::Cut { hand: hand.id, number, cut, next_pledge: self.store_unused_cut(fresh) })
     }
@@ -249,7 +256,7 @@ impl Cutter {
             self.not_counted = Some((low.min(first), high.max(last)));
 
             let was_shown = first == last && hand.is_some_and(|hand| hand.number == first);
-            if let Some(seat) = sat_out_seat.filter(|_| !was_shown) {
+            if !was_shown && let Some(seat) = sat_out_seat {
                 effects.notices.push(Notice::NotCounted(first, last));
                 repeated = repeated.or(Some((first, seat)));
             }
@@ -265,7 +272,10 @@ impl Cutter {
     /// Pledges a new cut if one is needed (step 5). `held` is the pledge that the table shows for hand number `next`.
     fn pledge_if_needed(&mut self, next: u64, held: &[u8], fresh: Cut, effects: &mut Effects) {
         if self.find_unused_cut(held).is_some() {
-            effects.notices.extend(std::mem::take(&mut self.session.is_unconfirmed).then_some(Notice::Ready(next)));
+            if self.session.is_unconfirmed {
+                self.session.is_unconfirmed = false;
+                effects.notices.push(Notice::Ready(next));
+            }
             return;
         }
         if self.saved.cut_numbers.contains(&next) {
