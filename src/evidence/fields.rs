@@ -30,8 +30,10 @@ pub(super) fn parse_node_hashes(list: &[Value], name: &str) -> FormatResult<Vec<
 
 /// Decodes exactly `N` bytes from lower-case hexadecimal digits.
 fn decode_hex<const N: usize>(text: &str) -> Option<[u8; N]> {
-    let is_lower_case = !text.bytes().any(|letter| letter.is_ascii_uppercase());
-    hex::decode(text).ok().filter(|_| is_lower_case)?.try_into().ok()
+    if text.bytes().any(|letter| letter.is_ascii_uppercase()) {
+        return None;
+    }
+    hex::decode(text).ok()?.try_into().ok()
 }
 
 /// The fields of a JSON object that have not been read yet. Reading a field removes it.
@@ -58,7 +60,7 @@ impl Fields {
         name: &str,
         read: fn(&mut Fields, &str) -> FormatResult<T>,
     ) -> FormatResult<Option<T>> {
-        self.0.contains_key(name).then(|| read(self, name)).transpose()
+        if self.0.contains_key(name) { read(self, name).map(Some) } else { Ok(None) }
     }
 
     pub(super) fn take_value(&mut self, name: &str) -> FormatResult<Value> {

@@ -90,7 +90,9 @@ impl FromStr for Inclusion {
         let index = lines.next().and_then(|line| parse_decimal(line.strip_prefix("index ")?));
         let index = index.ok_or(Malformed("a line with `index` and a number"))?;
         let path: Option<Vec<_>> = lines.by_ref().take(MAX_PROOF_HASHES).map(TreeHash::from_base64).collect();
-        let path = path.filter(|_| lines.next().is_none());
-        Inclusion::new(index, path.ok_or(Malformed("at most 65 hashes, each of 32 bytes in base64"))?, note)
+        match path {
+            Some(path) if lines.next().is_none() => Inclusion::new(index, path, note),
+            _ => Err(Malformed("at most 65 hashes, each of 32 bytes in base64")),
+        }
     }
 }

@@ -104,15 +104,17 @@ fn parse_with_limits(text: &str) -> FormatResult<Value> {
 /// Returns the maximum nesting depth of brackets. Brackets inside strings are counted too, which is harmless because
 /// the strings of a valid proof contain none.
 fn nesting_depth(text: &str) -> usize {
-    let step = |open: &mut usize, byte| {
+    let mut depth = 0_usize;
+    let mut deepest = 0_usize;
+    for byte in text.bytes() {
         match byte {
-            b'[' | b'{' => *open += 1,
-            b']' | b'}' => *open = open.saturating_sub(1),
+            b'[' | b'{' => depth += 1,
+            b']' | b'}' => depth = depth.saturating_sub(1),
             _ => {}
         }
-        Some(*open)
-    };
-    text.bytes().scan(0, step).max().unwrap_or(0)
+        deepest = deepest.max(depth);
+    }
+    deepest
 }
 
 fn read_hand_proof(fields: &mut Fields) -> FormatResult<Proof> {

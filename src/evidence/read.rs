@@ -132,7 +132,9 @@ fn read_records(list: &[Value]) -> FormatResult<Vec<Vec<u8>>> {
     if list.is_empty() {
         return Err(format_error_expecting("at least one of \"records\""));
     }
-    let record = |(seq, value): (u64, _)| {
+
+    let mut records = Vec::new();
+    for (seq, value) in (1_u64..).zip(list) {
         let part = format!("record {seq}");
         let bytes = decode_base64(value, &part)?;
         if bytes.len() > MAX_RECORD_KIB * 1024 {
@@ -141,22 +143,24 @@ fn read_records(list: &[Value]) -> FormatResult<Vec<Vec<u8>>> {
                 &format_error_expecting(&format!("at most {MAX_RECORD_KIB} KiB")),
             ));
         }
-        Ok(bytes)
-    };
-    (1..).zip(list).map(record).collect()
+        records.push(bytes);
+    }
+    Ok(records)
 }
 
 fn read_card_proofs(list: Vec<Value>) -> FormatResult<Vec<ProofFile>> {
     if list.len() > Card::COUNT {
         return Err(format_error_expecting(&format!("at most {} \"cards\"", Card::COUNT)));
     }
-    let card = |value| match ProofFile::from_value(value)? {
+    let read_card_proof = |value| match ProofFile::from_value(value)? {
         proof @ ProofFile { proof: Proof::Card { .. }, .. } => Ok(proof),
         _ => Err(format_error_expecting("\"kind\": \"card\"")),
     };
     let numbered = list.into_iter().enumerate();
     numbered
-        .map(|(index, value)| card(value).map_err(|why| format_error_in_section(&format!("cards[{index}]"), &why)))
+        .map(|(index, value)| {
+            read_card_proof(value).map_err(|why| format_error_in_section(&format!("cards[{index}]"), &why))
+        })
         .collect()
 }
 
@@ -168,9 +172,9 @@ fn read_deck_proof(fields: &mut Fields, name: &str) -> FormatResult<ProofFile> {
 }
 
 fn read_player_id(fields: &mut Fields, name: &str) -> FormatResult<PlayerId> {
-    let wrong =
-        || format_error_in_section(name, &format_error_expecting("1 to 64 printable ASCII characters without spaces"));
-    PlayerId::new(&fields.take_string(name)?).ok_or_else(wrong)
+    PlayerId::new(&fields.take_string(name)?).ok_or_else(|| {
+        format_error_in_section(name, &format_error_expecting("1 to 64 printable ASCII characters without spaces"))
+    })
 }
 
 fn read_sealed_paths(fields: &mut Fields, name: &str) -> FormatResult<Vec<[Node; PATH_NODES]>> {
@@ -180,9 +184,9 @@ fn read_sealed_paths(fields: &mut Fields, name: &str) -> FormatResult<Vec<[Node;
             &format_error_expecting(&format!("at most {MAX_SEALED_CARDS} lists of {PATH_NODES} hashes")),
         )
     };
-    let path = |value: &Value| {
+    let read_path = |value: &Value| {
         fields::parse_node_hashes(value.as_array().ok_or_else(wrong)?, name)?.try_into().map_err(|_| wrong())
     };
     let list = fields.take_list(name)?;
-    if list.len() > MAX_SEALED_CARDS { Err(wrong()) } else { list.iter().map(path).collect() }
+    if list.len() > MAX_SEALED_CARDS { Err(wrong()) } else { list.iter().map(read_path).collect() }
 }

@@ -77,12 +77,16 @@ impl Head {
     /// Whether `proof` shows that this tree has `leaf` at `index`.
     pub fn includes(&self, index: u64, leaf: &[u8], proof: &[TreeHash]) -> bool {
         let ranges = inclusion_ranges(index, self.size);
-        let up = |hash, (range, &sibling): (&Range<u64>, &TreeHash)| {
-            if range.start > index { TreeHash::of_pair(hash, sibling) } else { TreeHash::of_pair(sibling, hash) }
-        };
-        index < self.size
-            && proof.len() == ranges.len()
-            && ranges.iter().zip(proof).fold(TreeHash::of_leaf(leaf), up) == self.root
+        if index >= self.size || proof.len() != ranges.len() {
+            return false;
+        }
+
+        let mut hash = TreeHash::of_leaf(leaf);
+        for (range, &sibling) in ranges.iter().zip(proof) {
+            hash =
+                if range.start > index { TreeHash::of_pair(hash, sibling) } else { TreeHash::of_pair(sibling, hash) };
+        }
+        hash == self.root
     }
 
     /// Whether `proof` shows that `old` is a prefix of this tree.

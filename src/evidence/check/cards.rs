@@ -65,7 +65,7 @@ pub(super) fn find_own_seat(file: &EvidenceFile, records: &Records) -> Option<Se
     let positions = file.cards.iter().flat_map(ProofFile::cards).map(|(position, _)| position);
     let hidden = positions.filter(|&position| !records.cards.is_open(position));
     let seats: SeatSet = hidden.filter_map(|position| records.cards.seat_of(position)).collect();
-    seats.first().filter(|_| seats.len() == 1)
+    if seats.len() == 1 { seats.first() } else { None }
 }
 
 /// Verifies the file's `cards` and `deck` fields, and returns the cards that they prove.

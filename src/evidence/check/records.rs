@@ -94,8 +94,8 @@ impl Records {
         let mut folds = 0;
         self.all.iter().position(|record| {
             folds += record.events.iter().filter(|event| matches!(event, Event::Folded { .. })).count();
-            let ends = |event: &Event| matches!(event, Event::PotAwarded(_) | Event::HandVoided { .. });
-            folds + 1 == self.opening.dealt_in.len() || record.events.iter().any(ends)
+            let ends_play = |event: &Event| matches!(event, Event::PotAwarded(_) | Event::HandVoided { .. });
+            folds + 1 == self.opening.dealt_in.len() || record.events.iter().any(ends_play)
         })
     }
 

@@ -20,17 +20,20 @@ pub(crate) enum Warning {
 /// passed `check_hand_follows_rules`.
 pub(super) fn check_record_origins(records: &[HandRecord]) -> Result<Vec<Warning>, Failure> {
     let mut hand = Hand::default();
-    let mut moved_at = None;
+    let mut previous_at = None;
     let mut warnings = Vec::new();
     let mut timeline = LatestTimestamp::default();
 
     for (seq, record) in (1..).map(Seq).zip(records) {
         check_hand_actor(&hand, record).map_err(|why| Failure::WrongActor(Wrong::new(seq, &why)))?;
 
-        let times = moved_at.replace(record.origin.at).map(|at| [records[0].origin.at, at]);
-        let mistimed = times.and_then(|times| TimingAnomaly::detect_in_record(&hand, times, record, 0));
+        let mistimed =
+            previous_at.and_then(|at| TimingAnomaly::detect_in_record(&hand, [records[0].origin.at, at], record, 0));
+        previous_at = Some(record.origin.at);
         let step_back = timeline.observe_timestamp(record.origin.at);
-        warnings.extend(mistimed.or(step_back).map(|mistimed| Warning::Mistimed(seq, mistimed)));
+        if let Some(anomaly) = mistimed.or(step_back) {
+            warnings.push(Warning::Mistimed(seq, anomaly));
+        }
 
         for event in &record.events {
             hand.apply(event).map_err(|why| Failure::BadRecord(Wrong::new(seq, &why)))?;
