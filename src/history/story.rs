@@ -164,10 +164,10 @@ pub fn of_hand(hand: &mut Hand, at: Micros, events: &[Event]) -> Result<Vec<Game
         // Capture the facts that are available only before the event is applied. The others are read afterwards.
         let due = hand.due();
         let street = hand.street();
-        let wager = |seat| hand.player(seat).map_or(Chips::ZERO, |player| player.wager);
-        let before = seat_of(event).map_or(Chips::ZERO, wager);
+        let player = seat_of(event).and_then(|seat| hand.player(seat));
+        let wager = player.map_or(Chips::ZERO, |player| player.wager);
         hand.apply(event)?;
-        story.add_event(hand, event, &StateBefore { due, street, wager: before });
+        story.add_event(hand, event, &StateBefore { due, street, wager });
     }
     Ok(story.events)
 }

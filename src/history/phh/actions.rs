@@ -65,7 +65,7 @@ pub fn parse_actions<'a>(players: &[Player], unit: Unit, actions: &[(usize, &'a 
 /// Returns the amount of a `cbr` action, or `None` for any other action.
 pub fn wager_amount(action: &str) -> Option<Decimal> {
     let mut words = split_words(action).skip(1);
-    words.next().filter(|&word| word == "cbr").and_then(|_| Decimal::parse(words.next()?))
+    if words.next()? == "cbr" { Decimal::parse(words.next()?) } else { None }
 }
 
 /// Splits an action into words, ignoring its comment.
@@ -308,12 +308,11 @@ impl<'a> Reader<'a> {
                 if is_partial {
                     // A partial show does not affect the result, so it is not added to `shows`.
                     self.record_show_or_muck(action, player, ShowKind::Partial)?;
-                    let reason = || format!("{name} does not have these cards");
-                    return if fits {
-                        Ok(())
-                    } else {
-                        Err(invalid_deal_error(action, reason(), "cards that were dealt"))
-                    };
+                    if !fits {
+                        let reason = format!("{name} does not have these cards");
+                        return Err(invalid_deal_error(action, reason, "cards that were dealt"));
+                    }
+                    return Ok(());
                 }
                 Some(known)
             }

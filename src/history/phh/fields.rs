@@ -106,12 +106,14 @@ impl<'a> Fields<'a> {
     /// Converts `value` to chips. `value` is either the field's value or one of its array elements, and is on `line`.
     fn read_chips(&self, field: Field<'_>, line: usize, value: &Value) -> LineResult<i64> {
         let wrong = |expected| {
-            let written = value.span().filter(|_| value.is_float()).and_then(|span| self.lines.text.get(span));
+            let written = match value.span() {
+                Some(span) if value.is_float() => self.lines.text.get(span),
+                _ => None,
+            };
             field.invalid_field_error(line, written.map_or_else(|| format_on_one_line(value), str::to_owned), expected)
         };
-        self.unit
-            .amount_to_chips(self.read_decimal(value).ok_or_else(|| wrong(EXPECTED_AMOUNT))?)
-            .ok_or_else(|| wrong(EXPECTED_PRECISION))
+        let amount = self.read_decimal(value).ok_or_else(|| wrong(EXPECTED_AMOUNT))?;
+        self.unit.amount_to_chips(amount).ok_or_else(|| wrong(EXPECTED_PRECISION))
     }
 
     /// Returns the line number of a value, or `default` if the parser recorded no position.
@@ -165,27 +167,28 @@ impl<'a> Fields<'a> {
     }
 
     fn read_amounts(&self, field: Field<'a>, players: usize) -> LineResult<Vec<i64>> {
-        let read = |(line, value)| self.read_chips(field, line, value);
-        self.read_player_array(field, players, EXPECTED_AMOUNTS)?.into_iter().map(read).collect()
+        let values = self.read_player_array(field, players, EXPECTED_AMOUNTS)?;
+        values.into_iter().map(|(line, value)| self.read_chips(field, line, value)).collect()
     }
 
     /// Like [`Fields::read_amounts`], but reads `inf` as an unknown stack.
     fn read_stacks(&self, field: Field<'a>, players: usize) -> LineResult<Vec<Option<i64>>> {
-        let read = |(line, value): (usize, &Value)| {
+        let values = self.read_player_array(field, players, EXPECTED_AMOUNTS)?;
+        let stacks = values.into_iter().map(|(line, value)| {
             let is_unknown = value.as_float() == Some(f64::INFINITY);
-            (!is_unknown).then(|| self.read_chips(field, line, value)).transpose()
-        };
-        self.read_player_array(field, players, EXPECTED_AMOUNTS)?.into_iter().map(read).collect()
+            if is_unknown { Ok(None) } else { self.read_chips(field, line, value).map(Some) }
+        });
+        stacks.collect()
     }
 
     /// Returns the strings in an array, each with its line number.
     fn read_strings(&self, field: Field<'a>) -> LineResult<Vec<(usize, &'a str)>> {
-        let read = |(line, value): (usize, &'a Value)| {
-            let text =
-                value.as_str().ok_or_else(|| field.invalid_field_error(line, format_on_one_line(value), "a string"))?;
-            Ok((line, text))
-        };
-        self.read_array(field, EXPECTED_STRINGS)?.into_iter().map(read).collect()
+        let values = self.read_array(field, EXPECTED_STRINGS)?;
+        let strings = values.into_iter().map(|(line, value)| match value.as_str() {
+            Some(text) => Ok((line, text)),
+            None => Err(field.invalid_field_error(line, format_on_one_line(value), "a string")),
+        });
+        strings.collect()
     }
 
     /// Reads the stakes and the players, and checks the variant.
@@ -195,7 +198,10 @@ impl<'a> Fields<'a> {
             return Err((variant.line, Problem::Variant(format_on_one_line(variant.value))));
         }
 
-        let trims_antes = self.find_field("ante_trimming_status")?.map(Self::read_bool).transpose()?.unwrap_or(false);
+        let trims_antes = match self.find_field("ante_trimming_status")? {
+            Some(field) => Self::read_bool(field)?,
+            None => false,
+        };
         let stacks = self.read_starting_stacks()?;
         // In PHH, the order of the players is their position, and `seats` only numbers them. The engine's rules start
         // at the lowest seat, so the players get the same seats in ascending order.
@@ -278,7 +284,8 @@ impl<'a> Fields<'a> {
     pub fn read_finishing_stacks(&self, setup: &Setup) -> LineResult<Option<Vec<Option<i64>>>> {
         let Some(field) = self.find_field("finishing_stacks")? else { return Ok(None) };
         let stacks = self.read_stacks(field, setup.players.len())?.into_iter().zip(&setup.players);
-        Ok(Some(stacks.map(|(stack, player)| stack.filter(|_| !setup.unknown_stacks.contains(player.seat))).collect()))
+        let known = stacks.map(|(stack, player)| if setup.unknown_stacks.contains(player.seat) { None } else { stack });
+        Ok(Some(known.collect()))
     }
 
     pub fn read_winnings(&self, players: usize) -> LineResult<Option<Vec<i64>>> {
@@ -288,13 +295,13 @@ impl<'a> Fields<'a> {
     /// Reads the results that the replay is compared with. The stacks are included only if all are known.
     pub fn read_expected_results(&self, stacks: Option<&[Option<i64>]>) -> LineResult<Expected> {
         let legal = self.find_field("_legal")?.map(|field| self.read_strings(field)).transpose()?;
-        let string =
+        let read_string =
             |field: Field<'_>| field.value.as_str().map(str::to_owned).ok_or_else(|| field.value_error("a string"));
         Ok(Expected {
             stacks: stacks.and_then(|stacks| stacks.iter().copied().collect()),
             rake: self.find_field("_rake")?.map(|rake| self.read_amount(rake)).transpose()?,
             legal: legal.map(|lines| lines.into_iter().map(|(line, text)| (line, text.to_owned())).collect()),
-            show_order: self.find_field("_show_order")?.map(string).transpose()?,
+            show_order: self.find_field("_show_order")?.map(read_string).transpose()?,
         })
     }
 }

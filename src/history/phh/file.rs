@@ -146,7 +146,7 @@ impl<R: Read> HandReader<R> {
             let line = lines.line_at_offset(root.key(name).and_then(Key::span).map_or(0, |span| span.start));
             let Some(table) = item.as_table() else {
                 // Report only the first stray field, because further ones usually have the same cause.
-                let inline = nested::find_hand_in_field(lines, &[], root, name).filter(|_| item.is_value());
+                let inline = if item.is_value() { nested::find_hand_in_field(lines, &[], root, name) } else { None };
                 self.queue_error(inline.or_else(|| Some((line, Problem::NotAHand(name.to_owned())))));
                 break;
             };

@@ -19,7 +19,11 @@ pub fn find_hand_in_field(
     table: &dyn TableLike,
     name: &str,
 ) -> Option<(usize, Problem)> {
-    let (key, item) = table.get_key_value(name).filter(|_| !name.starts_with('_'))?;
+    if name.starts_with('_') {
+        return None;
+    }
+
+    let (key, item) = table.get_key_value(name)?;
     let path = [path, &[name]].concat();
     let (kind, tables): (_, Vec<&dyn TableLike>) = match item {
         Item::Table(table) => ("sub-table", vec![table]),

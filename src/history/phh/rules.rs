@@ -85,8 +85,9 @@ fn write_rake(rake: &Rake, hand: &Hand) -> String {
 /// Reads the house rules, without the rake.
 pub fn read_house_rules(fields: &Fields<'_>) -> LineResult<Option<HouseRules>> {
     let Some(field) = fields.find_field("_rules")? else { return Ok(None) };
-    let expected = || format!("one of {}", Preset::ALL.map(Preset::name).join(", "));
-    let preset = field.value.as_str().and_then(Preset::named).ok_or_else(|| field.value_error(&expected()))?;
+    let Some(preset) = field.value.as_str().and_then(Preset::named) else {
+        return Err(field.value_error(&format!("one of {}", Preset::ALL.map(Preset::name).join(", "))));
+    };
 
     let mut rules = preset.rules();
     read_enum(fields, "_suit_order", SUIT_ORDER, &mut rules.suit_order)?;
@@ -115,9 +116,11 @@ fn read_bool(fields: &Fields<'_>, name: &'static str, rule: &mut bool) -> LineRe
 
 fn read_enum<T: Copy>(fields: &Fields<'_>, name: &'static str, words: &ValueNames<T>, rule: &mut T) -> LineResult<()> {
     let Some(field) = fields.find_field(name)? else { return Ok(()) };
-    let found = words.iter().find(|(_, word)| field.value.as_str() == Some(word));
-    let expected = || words.iter().map(|(_, word)| *word).collect::<Vec<_>>().join(" or ");
-    *rule = found.ok_or_else(|| field.value_error(&expected()))?.0;
+    let Some((value, _)) = words.iter().find(|(_, word)| field.value.as_str() == Some(word)) else {
+        let expected = words.iter().map(|(_, word)| *word).collect::<Vec<_>>().join(" or ");
+        return Err(field.value_error(&expected));
+    };
+    *rule = *value;
     Ok(())
 }
 

@@ -146,9 +146,12 @@ impl<'a> HandWriter<'a> {
 
     fn write_event(&mut self, event: &GameEvent) {
         if let What::StreetDealt(street) = event.what {
-            (self.street, self.highest) = (Some(street), Chips::ZERO);
-            let common = self.ended.hand.common().filter(|_| street == Street::Seventh);
-            let common = common.map(|card| format!(" [{card}]")).unwrap_or_default();
+            self.street = Some(street);
+            self.highest = Chips::ZERO;
+            let common = match self.ended.hand.common() {
+                Some(card) if street == Street::Seventh => format!(" [{card}]"),
+                _ => String::new(),
+            };
             self.write_line(&format!("*** {} ***{common}", street_heading(street)));
         }
 
@@ -272,12 +275,12 @@ impl<'a> HandWriter<'a> {
                 self.write_line(&timeout_line(player));
             }
 
-            let line = match hand.shown_low(seat).filter(|_| is_shown) {
-                Some(low) => {
+            let line = match hand.shown_low(seat) {
+                Some(low) if is_shown => {
                     let cards = visible_player_cards(self.ended, seat).unwrap_or_default();
                     format!("{player}: shows [{}] ({})", format_cards(&cards), format_low(low))
                 }
-                None => format!("{player}: mucks hand"),
+                _ => format!("{player}: mucks hand"),
             };
             self.write_line(&line);
         }

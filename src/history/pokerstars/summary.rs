@@ -30,9 +30,11 @@ fn format_pots(ended: &EndedHand) -> String {
         return String::new();
     }
     let net = |award: &Award| format_amount(ended, award.amount - award.rake);
-    let name = |award: &Award| if sides.len() == 1 { String::new() } else { format!("-{}", award.pot) };
-    let sides = sides.iter().rev().map(|award| format!(" Side pot{} {}.", name(award), net(award)));
-    format!(" Main pot {}.{}", net(main), sides.collect::<String>())
+    let side_pots = sides.iter().rev().map(|award| {
+        let suffix = if sides.len() == 1 { String::new() } else { format!("-{}", award.pot) };
+        format!(" Side pot{suffix} {}.", net(award))
+    });
+    format!(" Main pot {}.{}", net(main), side_pots.collect::<String>())
 }
 
 fn describe_outcome(ended: &EndedHand, seat: Seat, outcome: &PlayerOutcome) -> String {

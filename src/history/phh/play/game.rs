@@ -94,13 +94,16 @@ impl Game {
     /// Returns how many more chips `seat` has wagered in the engine than in the file. The engine gives these chips back
     /// when the round ends (R21).
     pub(super) fn excess_wager(&self, seat: Seat) -> i64 {
-        let is_open = |street| matches!(self.hand.due(), Due::Bet(_)) && street == self.hand.street();
-        self.reduced_wager.filter(|&(whose, street, _)| whose == seat && is_open(street)).map_or(0, |(_, _, cut)| cut)
+        let Some((bettor, street, excess)) = self.reduced_wager else { return 0 };
+        let is_street_open = matches!(self.hand.due(), Due::Bet(_)) && street == self.hand.street();
+        if bettor == seat && is_street_open { excess } else { 0 }
     }
 
     fn describe_next_turn(&self, parsed: &ParsedHand) -> String {
-        let describe = |seat| format!("{} (seat {})", player_name(&parsed.recorded, seat), parsed.seat_in_file(seat));
-        let seat = self.hand.waits_for().map(describe);
+        let seat = self
+            .hand
+            .waits_for()
+            .map(|seat| format!("{} (seat {})", player_name(&parsed.recorded, seat), parsed.seat_in_file(seat)));
         format!("the hand is waiting for {} on {}", seat.as_deref().unwrap_or("nobody"), self.hand.street().words())
     }
 
@@ -132,9 +135,9 @@ impl Game {
             self.reduced_wager = Some((seat, next.street, full - to));
         }
 
-        let in_unit =
+        let describe_in_file_unit =
             |error: Refused| error.to_string().replace(&legal.to_string(), &unit.format_legal_actions(&legal));
-        self.apply_action(seat, legal, action).map_err(in_unit)
+        self.apply_action(seat, legal, action).map_err(describe_in_file_unit)
     }
 
     /// Returns the largest total that an opponent can wager in this round, if it exceeds the highest wager so far. A

@@ -52,13 +52,16 @@ pub(super) fn choose_hidden_cards(parsed: &ParsedHand, game: &Game, checks_order
     let free = showdown.fillers.iter().fold(RankCounts::default(), |ranks, card| ranks.with_rank(card.rank()));
     let free = chosen.iter().try_fold(free, |free, (_, ranks)| free.checked_sub(*ranks));
 
-    match free.and_then(|free| assign_ranks(&losers.iter().collect::<Vec<_>>(), free, &mut { MAX_STEPS })) {
-        Some(found) => chosen.extend(found),
-        None => match parsed.hidden.iter().find(|(seat, _)| !showdown.muckers.contains(*seat)) {
-            Some((_, error)) => return Err(error.clone()),
-            None => return Ok(game.deck.clone()),
-        },
-    }
+    let mut steps_left = MAX_STEPS;
+    let assigned = free.and_then(|free| assign_ranks(&losers.iter().collect::<Vec<_>>(), free, &mut steps_left));
+    let Some(assigned) = assigned else {
+        return match parsed.hidden.iter().find(|(seat, _)| !showdown.muckers.contains(*seat)) {
+            Some((_, error)) => Err(error.clone()),
+            None => Ok(game.deck.clone()),
+        };
+    };
+
+    chosen.extend(assigned);
     Ok(showdown.deck_with_ranks(&chosen).unwrap_or_else(|| game.deck.clone()))
 }
 

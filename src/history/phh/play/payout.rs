@@ -60,21 +60,24 @@ impl Payout {
     pub(super) fn compute(parsed: &ParsedHand, game: &Game, is_unfinished: bool) -> Payout {
         // The engine may have continued dealing after the file ends. Ignore any awards that result from those cards.
         let awards = if is_unfinished { &[] } else { game.hand.awards() };
-        let account = |seat| {
+        let accounts = parsed.recorded.players.iter().map(|recorded| {
+            let seat = recorded.seat;
             let kept = game.hand.player(seat).map_or(0, |player| player.brought.less(player.put_in).units());
             let shares = awards.iter().flat_map(|award| &award.shares).filter(|share| share.0 == seat);
             PlayerChips { seat, behind: kept + game.excess_wager(seat), won: shares.map(|share| share.1.units()).sum() }
-        };
-        let accounts = parsed.recorded.players.iter().map(|player| account(player.seat)).collect();
+        });
         let rake = awards.iter().map(|award| award.rake.units()).sum();
-        let payout = Payout { accounts, rake, is_unfinished, implied_rake: None };
+        let payout = Payout { accounts: accounts.collect(), rake, is_unfinished, implied_rake: None };
         payout.with_implied_rake(parsed, awards).unwrap_or(payout)
     }
 
     /// Returns the payout that the file's `winnings` field gives, provided that the file has no rake rules and a rake
     /// would explain its results.
     fn with_implied_rake(&self, parsed: &ParsedHand, awards: &[Award]) -> Option<Payout> {
-        let winnings = parsed.winnings.as_ref().filter(|_| parsed.recorded.rake.is_none())?;
+        if parsed.recorded.rake.is_some() {
+            return None;
+        }
+        let winnings = parsed.winnings.as_ref()?;
         let pot: i64 = self.accounts.iter().map(|account| account.won).sum();
         let rake = pot - winnings.iter().sum::<i64>();
 
