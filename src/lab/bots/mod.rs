@@ -194,15 +194,15 @@ impl TableBots {
                     seat: 0,
                     ..pb::TakeSeatRequest::default()
                 };
-                let sit = |buy_in| Request::TakeSeat(pb::TakeSeatRequest { buy_in, ..sit.clone() });
-                return ignore_lost_race(self.client.buy_chips(player, currency, buy_in, sit).await);
+                let build_request = |buy_in| Request::TakeSeat(pb::TakeSeatRequest { buy_in, ..sit.clone() });
+                return ignore_lost_race(self.client.buy_chips(player, currency, buy_in, build_request).await);
             }
             Step::Refill(player, hand) => {
                 // Use one request ID per player and hand, so that a stale table update cannot cause a second rebuy.
                 let request_id = self.client.fixed_request_id(&format!("{player}-{hand}"));
                 let add = pb::AddChipsRequest { table_id, player_id: player.to_owned(), amount: 0, request_id };
-                let add = |amount| Request::AddChips(pb::AddChipsRequest { amount, ..add.clone() });
-                return ignore_lost_race(self.client.buy_chips(player, currency, buy_in, add).await);
+                let build_request = |amount| Request::AddChips(pb::AddChipsRequest { amount, ..add.clone() });
+                return ignore_lost_race(self.client.buy_chips(player, currency, buy_in, build_request).await);
             }
             Step::Act(player, hand_id) => return ignore_lost_race(self.act(player, hand_id).await),
             Step::SitIn(player) => {

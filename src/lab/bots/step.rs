@@ -20,7 +20,8 @@ pub enum Step {
 /// Returns the next step for these players, or `None` if they must wait for another player or the dealer.
 pub fn next_step(table: &pb::Table, players: &[&'static str]) -> Option<Step> {
     let hand = table.hand.as_ref();
-    if let Some((hand, turn)) = hand.and_then(|hand| Some((hand, hand.turn.as_ref()?)))
+    if let Some(hand) = hand
+        && let Some(turn) = &hand.turn
         && let Some(player) = players.iter().find(|player| **player == turn.player_id)
     {
         return Some(Step::Act(player, hand.hand_id.clone()));
@@ -31,12 +32,11 @@ pub fn next_step(table: &pb::Table, players: &[&'static str]) -> Option<Step> {
 
     let is_between_hands =
         hand.is_none_or(|hand| matches!(hand.status(), pb::HandStatus::Settled | pb::HandStatus::Voided));
-    let is_free =
-        |id: &str| is_between_hands || !hand.is_some_and(|hand| hand.players.iter().any(|it| it.player_id == id));
-    let seat = |id: &str| table.players.iter().find(|seat| seat.player_id == id);
-    let seated = players.iter().filter_map(|player| Some((*player, seat(player)?)));
-    for (player, seat) in seated {
-        if seat.chips == 0 && is_free(player) {
+    let seat_of = |id: &str| table.players.iter().find(|seat| seat.player_id == id);
+    for &player in players {
+        let Some(seat) = seat_of(player) else { continue };
+        let is_dealt_in = hand.is_some_and(|hand| hand.players.iter().any(|it| it.player_id == player));
+        if seat.chips == 0 && (is_between_hands || !is_dealt_in) {
             return Some(Step::Refill(player, table.next_hand_number));
         }
         if seat.sitting_out {
@@ -46,7 +46,7 @@ pub fn next_step(table: &pb::Table, players: &[&'static str]) -> Option<Step> {
 
     let settings = table.settings.as_ref()?;
     let is_full = table.players.len() >= usize::try_from(settings.seat_count).unwrap_or_default();
-    if let Some(player) = players.iter().find(|player| !is_full && seat(player).is_none()) {
+    if !is_full && let Some(player) = players.iter().find(|player| seat_of(player).is_none()) {
         return Some(Step::Sit(player));
     }
 

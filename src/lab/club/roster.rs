@@ -36,11 +36,9 @@ pub(super) struct Bot {
 
 impl Bot {
     pub fn all() -> impl Iterator<Item = Bot> {
-        let bot = |(name, [skill, looseness, aggression]): (_, [f64; 3])| Bot {
-            name,
-            style: Style { skill, looseness, aggression },
-        };
-        STYLES.into_iter().map(bot)
+        STYLES
+            .into_iter()
+            .map(|(name, [skill, looseness, aggression])| Bot { name, style: Style { skill, looseness, aggression } })
     }
 
     /// Returns the bot with this player ID, or `None` for the visitor and for players whom the visitor has added.

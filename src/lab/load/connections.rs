@@ -33,13 +33,15 @@ impl Connections {
     /// Creates the connections for `callers` callers, indexed by caller.
     pub fn for_callers(callers: u32, addresses: &[Address], seed: u64, clock: &World) -> Vec<Connections> {
         let mut clients = Vec::new();
-        let mut connections = |caller: u32| {
+        let mut connections = Vec::with_capacity(callers as usize);
+        for caller in 0..callers {
             if caller.is_multiple_of(CALLERS_PER_CONNECTION) {
                 clients = addresses.iter().cloned().map(Client::lazy).collect();
             }
-            Connections { clients: clients.clone(), dice: Dice::new(seed, u64::from(caller)), clock: clock.clone() }
-        };
-        (0..callers).map(&mut connections).collect()
+            let dice = Dice::new(seed, u64::from(caller));
+            connections.push(Connections { clients: clients.clone(), dice, clock: clock.clone() });
+        }
+        connections
     }
 
     /// Sends a request, and retries after temporary failures. The inner error means that the service rejected the

@@ -149,8 +149,10 @@ impl Driver {
                 Request::Deal(_) => self.hand.is_none(),
                 _ => false,
             };
-            if let Some(pace) = self.pace.as_mut().filter(|_| is_paced)
-                && !pace.wait_until_due(if let StopCondition::Time(end) = goal { end } else { i64::MAX }).await
+            let deadline = if let StopCondition::Time(end) = goal { end } else { i64::MAX };
+            if is_paced
+                && let Some(pace) = &mut self.pace
+                && !pace.wait_until_due(deadline).await
             {
                 break;
             }
@@ -194,8 +196,9 @@ impl Driver {
     fn update_hand(&mut self, hand: &pb::Hand) -> anyhow::Result<()> {
         let view = view_of(hand)
             .ok_or_else(|| anyhow!("table {}: the service sent a hand that cannot be read", self.table_id))?;
-        let was_finished = |before: &View| before.number == view.number && is_finished(before);
-        if is_finished(&view) && !self.hand.as_ref().is_some_and(|(_, before)| was_finished(before)) {
+        let was_finished =
+            self.hand.as_ref().is_some_and(|(_, before)| before.number == view.number && is_finished(before));
+        if is_finished(&view) && !was_finished {
             self.run.metrics.count_hand();
             self.finished_hands += 1;
             let broke = view.seats.iter().filter(|seat| seat.stack == Chips::ZERO);

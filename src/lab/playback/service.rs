@@ -118,8 +118,7 @@ impl Table<'_> {
 
     fn update_hand(&mut self, hand: Option<pb::Hand>) -> Result<View, CallError> {
         self.hand = hand.unwrap_or_default();
-        let unreadable = || CallError::Failed(anyhow!("the service sent a hand that cannot be read"));
-        view_of(&self.hand).ok_or_else(unreadable)
+        view_of(&self.hand).ok_or_else(|| CallError::Failed(anyhow!("the service sent a hand that cannot be read")))
     }
 
     async fn seat_player(&mut self, name: &str, seat: Seat, chips: i64) -> Result<(), CallError> {

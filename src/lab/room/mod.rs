@@ -94,8 +94,10 @@ impl Plan {
         let mut schedule: Vec<_> = (0..self.pairs.len()).flat_map(|pair| vec![Some(pair); shared]).collect();
         schedule.resize(sessions, None);
         schedule.shuffle(&mut random);
-        let session = move |pair| self.create_session(pair, &profiles, &mut random).take(SESSION_HANDS);
-        schedule.into_iter().flat_map(session).take(self.hands)
+        schedule
+            .into_iter()
+            .flat_map(move |pair| self.create_session(pair, &profiles, &mut random).take(SESSION_HANDS))
+            .take(self.hands)
     }
 
     /// Returns the relationship between two players, whose IDs may be given in either order.
@@ -127,15 +129,12 @@ impl Plan {
         }
         seated.shuffle(random);
 
-        let guest = |number: usize| {
+        let mut guests = Vec::with_capacity(seated.len());
+        for number in seated {
             let cheats = pair.filter(|&pair| pair == number / 2).and_then(|pair| self.pairs[pair].cheat_strategies());
-            SeatedPlayer::new(
-                number,
-                profiles[number].style.vary_for_session(random),
-                cheats.map(|cheats| cheats[number % 2]),
-            )
-        };
-        let guests = seated.into_iter().map(guest).collect();
+            let style = profiles[number].style.vary_for_session(random);
+            guests.push(SeatedPlayer::new(number, style, cheats.map(|cheats| cheats[number % 2])));
+        }
         Session::new(guests, small_bet, self.cheating, ChaCha8Rng::from_rng(random))
     }
 }

@@ -69,19 +69,19 @@ impl Session {
         }
 
         self.hands += 1;
-        let dealt_in = |(seat, guest): (Seat, &SeatedPlayer)| DealtIn {
+        let dealt_in = Seat::all().zip(&self.players).map(|(seat, guest)| DealtIn {
             seat,
             player: guest.id.clone(),
             stack: guest.stack,
             card_key: None,
             cut_pledge: None,
             name: None,
-        };
+        });
         Opening {
             number: self.hands,
             rules_revision: RULES_REVISION,
             settings: self.settings,
-            dealt_in: Seat::all().zip(&self.players).map(dealt_in).collect(),
+            dealt_in: dealt_in.collect(),
             time_used: Vec::new(),
             bond: DeckBond { origin: DeckOrigin::Scripted, root: [0; 32] },
             currency: Currency::default(),
@@ -106,9 +106,10 @@ impl Session {
             style = style.adapt_to(guest(opponents().next()?).style);
         }
 
-        let mut action = guest(seat)
-            .chase_rank
-            .map_or_else(|| style.choose_action(&turn, &mut self.random), |rank| turn.call_unless_draw_missed(rank));
+        let mut action = match guest(seat).chase_rank {
+            Some(rank) => turn.call_unless_draw_missed(rank),
+            None => style.choose_action(&turn, &mut self.random),
+        };
         if action == Action::Fold
             && guest(seat).loose_call_rate > 0.0
             && self.random.random_bool(guest(seat).loose_call_rate)
@@ -116,7 +117,8 @@ impl Session {
             action = turn.check_or_call();
         }
 
-        if let Some(cheat) = guest(seat).cheat.filter(|_| cheats)
+        if cheats
+            && let Some(cheat) = guest(seat).cheat
             && let Some(partner) = opponents().find(|&other| guest(other).cheat.is_some())
         {
             action = cheat.choose_action(&turn, action, partner, player_cards(hand, deck, partner), &mut self.random);

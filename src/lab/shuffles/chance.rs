@@ -27,11 +27,11 @@ pub fn normal_tail(deviation: f64) -> f64 {
 pub fn distance(mut numbers: Vec<f64>) -> f64 {
     numbers.sort_by(f64::total_cmp);
     let count = to_float(numbers.len() as u64);
-    let difference = |(index, number): (u32, f64)| {
+    let differences = (0_u32..).zip(numbers).map(|(index, number)| {
         let lower = f64::from(index);
         (number - lower / count).max((lower + 1.0) / count - number)
-    };
-    (0..).zip(numbers).map(difference).fold(0.0, f64::max)
+    });
+    differences.fold(0.0, f64::max)
 }
 
 /// Returns the probability that `count` independent, uniformly distributed numbers have a Kolmogorov-Smirnov distance

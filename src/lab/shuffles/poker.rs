@@ -20,9 +20,11 @@ fn count_poker_hands(counts: &mut [u64], block: &[Cards]) {
     for (cards, group) in block.iter().zip((0..GROUPS).cycle()) {
         let cards = &cards[group * GROUP_SIZE..][..GROUP_SIZE];
         let rank = |card: &u8| card / 4;
-        let pairs =
-            |(index, card): (usize, &u8)| cards[index + 1..].iter().filter(|later| rank(later) == rank(card)).count();
-        counts[cards.iter().enumerate().map(pairs).sum::<usize>()] += 1;
+        let mut pairs = 0;
+        for (index, card) in cards.iter().enumerate() {
+            pairs += cards[index + 1..].iter().filter(|later| rank(later) == rank(card)).count();
+        }
+        counts[pairs] += 1;
     }
 }
 

@@ -19,8 +19,8 @@ fn compute_test_results(counts: &[u64]) -> Vec<Outcome> {
     // Each position and each card occurs exactly once per hand, so the counts have 52/51 times the variance of
     // independent counts. Scale the statistic to correct for this.
     let all = Outcome::chi_square("position by card", independence_chi_square(counts) * 51.0 / 52.0, 51 * 51);
-    let position = |(number, cards): (u32, &[u64])| {
+    let positions = (1..).zip(counts.chunks(Card::COUNT)).map(|(number, cards)| {
         Outcome::chi_square(&format!("cards at position {number}"), uniformity_chi_square(cards), 51)
-    };
-    [all].into_iter().chain((1..).zip(counts.chunks(Card::COUNT)).map(position)).collect()
+    });
+    [all].into_iter().chain(positions).collect()
 }

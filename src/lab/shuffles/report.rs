@@ -112,7 +112,7 @@ impl Report {
 
     /// Formats the report as JSON.
     pub fn json(&self, seeds: &str) -> serde_json::Value {
-        let test = |outcome: &Outcome| {
+        let tests = self.outcomes.iter().map(|outcome| {
             let (law, degrees) = match outcome.law {
                 Law::ChiSquare(degrees) => ("chi-square", Some(degrees)),
                 Law::Normal => ("normal", None),
@@ -125,14 +125,14 @@ impl Report {
                 "degrees_of_freedom": degrees,
                 "p": outcome.p,
             })
-        };
+        });
 
         let KolmogorovSmirnov { count, distance, p } = self.kolmogorov_smirnov;
         let findings: Vec<&str> = self.findings().map(|finding| finding.name.as_str()).collect();
         json!({
             "shuffles": self.shuffles,
             "seeds": seeds,
-            "tests": self.outcomes.iter().map(test).collect::<Vec<_>>(),
+            "tests": tests.collect::<Vec<_>>(),
             "kolmogorov_smirnov": { "p_values": count, "distance": distance, "p": p },
             "limits": { "any_test_bonferroni": LIMIT, "kolmogorov_smirnov": KOLMOGOROV_SMIRNOV_LIMIT },
             "note": NOTES.join(" "),

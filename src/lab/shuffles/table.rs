@@ -14,11 +14,11 @@ pub(super) fn cell_index(row: u8, column: u8) -> usize {
 /// Returns the chi-square statistic of `counts` against their expected `probabilities`.
 pub(super) fn chi_square(counts: &[u64], probabilities: &[f64]) -> f64 {
     let total = to_float(counts.iter().sum());
-    let square = |(&count, probability): (&u64, &f64)| {
+    let terms = counts.iter().zip(probabilities).map(|(&count, probability)| {
         let expected = total * probability;
         (to_float(count) - expected).powi(2) / expected
-    };
-    counts.iter().zip(probabilities).map(square).sum()
+    });
+    terms.sum()
 }
 
 /// Returns the chi-square statistic of `counts` against the uniform distribution.
@@ -34,10 +34,10 @@ pub(super) fn independence_chi_square(table: &[u64]) -> f64 {
     let rows: Vec<f64> = table.chunks(Card::COUNT).map(|row| to_float(row.iter().sum()) / sides).collect();
     let column = |column| table.iter().skip(column).step_by(Card::COUNT).sum();
     let columns: Vec<f64> = (0..Card::COUNT).map(|index| to_float(column(index)) / sides).collect();
-    let square = |(cell, &count): (usize, &u64)| {
+    let terms = table.iter().enumerate().map(|(cell, &count)| {
         (to_float(count) - rows[cell / Card::COUNT] - columns[cell % Card::COUNT] + expected).powi(2) / expected
-    };
-    table.iter().enumerate().map(square).sum()
+    });
+    terms.sum()
 }
 
 /// A difference of this many standard deviations practically never happens by chance.
