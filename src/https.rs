@@ -129,9 +129,11 @@ impl HttpsClient {
         tcp.set_nodelay(true);
         let https = || HttpsConnectorBuilder::new().with_tls_config(tls.clone()).https_or_http().enable_http1();
         let direct = https().wrap_connector(tcp);
-        let via_proxy =
-            |proxy: &Proxy| (proxy.clone(), pool.build(https().wrap_connector(proxy.tunnel_connector(direct.clone()))));
-        HttpsClient { proxied: proxy.map(via_proxy), direct: pool.build(direct), timeout, max_bytes: DRAIN_BYTES }
+        let proxied = proxy.map(|proxy| {
+            let tunnel = https().wrap_connector(proxy.tunnel_connector(direct.clone()));
+            (proxy.clone(), pool.build(tunnel))
+        });
+        HttpsClient { proxied, direct: pool.build(direct), timeout, max_bytes: DRAIN_BYTES }
     }
 
     fn dispatch_request(&self, request: Request<Full<Bytes>>) -> ResponseFuture {

@@ -147,11 +147,12 @@ pub fn from_text(name: &str, text: &str) -> Result<SealingKeys, KeyFileError> {
 }
 
 fn parse(path: &Path, text: &[u8]) -> Result<SealingKeys, KeyFileError> {
-    let damaged = |what| KeyFileError::Damaged { path: path.to_owned(), what };
     let text = saved::decode_leniently(text);
     let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
     let mut keys = lines.map(|line| parse_line(path, line)).collect::<Result<Vec<_>, _>>()?.into_iter();
-    let current = keys.next().ok_or_else(|| damaged("the file contains no key"))?;
+    let Some(current) = keys.next() else {
+        return Err(KeyFileError::Damaged { path: path.to_owned(), what: "the file contains no key" });
+    };
     Ok(SealingKeys::new(current, keys))
 }
 

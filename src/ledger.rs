@@ -248,22 +248,18 @@ impl PlayerResult {
 pub fn results(hand: &Hand) -> Vec<PlayerResult> {
     let voided = matches!(hand.outcome(), Some(Outcome::Voided(_)));
     let rake = hand.rake_parts();
-    let result = |seat: Seat, player: &PlayerId, put_in: Chips| {
+
+    let results = hand.opening().dealt_in.iter().map(|dealt| {
+        let player = dealt.player.clone();
+        let seat = dealt.seat;
+        if voided {
+            return PlayerResult { player, seat, put_in: Chips::ZERO, won: Chips::ZERO, rake: Chips::ZERO };
+        }
+
+        let put_in = hand.player(seat).map_or(Chips::ZERO, |player| player.put_in);
         let shares = hand.awards().iter().flat_map(|award| &award.shares);
         let won = shares.filter(|share| share.0 == seat).map(|share| share.1).sum();
-        PlayerResult { player: player.clone(), seat, put_in, won, rake: rake[seat] }
-    };
-
-    let dealt_in = hand.opening().dealt_in.iter();
-    dealt_in
-        .map(|dealt| {
-            if voided {
-                let player = dealt.player.clone();
-                let none = Chips::ZERO;
-                return PlayerResult { player, seat: dealt.seat, put_in: none, won: none, rake: none };
-            }
-            let put_in = hand.player(dealt.seat).map_or(Chips::ZERO, |player| player.put_in);
-            result(dealt.seat, &dealt.player, put_in)
-        })
-        .collect()
+        PlayerResult { player, seat, put_in, won, rake: rake[seat] }
+    });
+    results.collect()
 }
