@@ -89,8 +89,11 @@ pub(super) async fn copy_clock_to_table(
 ) -> Result<bool, DealerError> {
     let state = &*dealer.state;
     let table = cached.table.state();
-    let key = table.clock_key().filter(|_| state.store.parts().clocks.is_some());
-    let Some((key, schedule)) = key.zip(table.settings.tournament.as_deref()) else { return Ok(false) };
+    let Some(key) = table.clock_key() else { return Ok(false) };
+    if state.store.parts().clocks.is_none() {
+        return Ok(false);
+    }
+    let Some(schedule) = table.settings.tournament.as_deref() else { return Ok(false) };
 
     let stops = update_clock(state, &key, &|clock, now| with_required_heartbeats(schedule, clock, now)).await?.stops;
     if stops.version <= schedule.stops().version {

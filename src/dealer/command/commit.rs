@@ -62,7 +62,7 @@ impl InFlightCommit {
         let InFlightCommit { state, hub, slot, before, must_follow, is_committed } = &mut self;
         let is_deal = matches!(commit, Commit::Deal(_));
         // Decode the change only if the table is watched, which it usually is not.
-        let change = hub.is_watched(after.id).then(|| Change::from_commit(before, &after, &commit)).flatten();
+        let change = if hub.is_watched(after.id) { Change::from_commit(before, &after, &commit) } else { None };
 
         state.store.commit(before.epoch, commit).await?;
 
@@ -76,7 +76,9 @@ impl InFlightCommit {
         if is_deal {
             state.cache.update_entry(&after);
         }
-        if let Some(scripts) = state.scripts.as_ref().filter(|_| is_deal || after.table.state().closed) {
+        if let Some(scripts) = &state.scripts
+            && (is_deal || after.table.state().closed)
+        {
             scripts.prune(&after);
         }
 

@@ -21,8 +21,8 @@ pub struct RequestId(String);
 impl RequestId {
     /// Returns `None` if `text` is not a valid request ID.
     pub fn new(text: &str) -> Option<RequestId> {
-        let is_printable = |byte: u8| byte == b' ' || byte.is_ascii_graphic();
-        let fits = (1..=REQUEST_ID_MAX_BYTES).contains(&text.len()) && text.bytes().all(is_printable);
+        let fits = (1..=REQUEST_ID_MAX_BYTES).contains(&text.len())
+            && text.bytes().all(|byte| byte == b' ' || byte.is_ascii_graphic());
         fits.then(|| RequestId(text.to_owned()))
     }
 

@@ -248,14 +248,18 @@ async fn decide_action_or_timeout(
     if cached.has_clock() {
         // Do not charge the player for the time that the action spent waiting for other commands.
         let now = arrived.map_or(at, |arrived| arrived.max(hand.moved_at).min(at));
-        let is_charged = |_: &Event| match state.turn_fairness(cached, now, state.timers.queue_wait(cached.id)) {
-            TurnFairness::Fair => true,
-            // If the turn has expired, the timer job has already found the time-out fair, so charge the time bank
-            // despite the later stall.
-            TurnFairness::Stalled => is_expired,
-            TurnFairness::Interrupted => false,
-        };
-        events.splice(0..0, cached.time_bank_charge(now).filter(is_charged));
+        if let Some(charge) = cached.time_bank_charge(now) {
+            let is_charged = match state.turn_fairness(cached, now, state.timers.queue_wait(cached.id)) {
+                TurnFairness::Fair => true,
+                // If the turn has expired, the timer job has already found the time-out fair, so charge the time bank
+                // despite the later stall.
+                TurnFairness::Stalled => is_expired,
+                TurnFairness::Interrupted => false,
+            };
+            if is_charged {
+                events.insert(0, charge);
+            }
+        }
     }
     Ok((Effect::Hand(events), at))
 }

@@ -169,8 +169,8 @@ impl Command<'_> {
     /// case if the hand already contains the request ID, or if the request specifies a different hand ID.
     fn retried_or_mismatched_hand<'a>(&self, cached: &'a CachedTable) -> Option<BorrowedHand<'a>> {
         let hand = cached.latest_hand().filter(|latest| self.request.hand() == Some(latest.number()))?;
-        (self.context.check_hand_id_matches(hand.log.id).is_err() || retry::original_seq(hand, self.context).is_some())
-            .then_some(hand)
+        let is_mismatched = self.context.check_hand_id_matches(hand.log.id).is_err();
+        if is_mismatched || retry::original_seq(hand, self.context).is_some() { Some(hand) } else { None }
     }
 
     /// Whether the table's copy of its tournament's clock must be up to date before the request is decided.
@@ -257,7 +257,7 @@ impl Command<'_> {
 
         match refusal {
             Some(DealerError::Rejected { why, .. }) => {
-                let latest = cached.latest_hand().filter(|_| self.request.hand().is_some());
+                let latest = if self.request.hand().is_some() { cached.latest_hand() } else { None };
                 let turn = latest.and_then(|latest| latest.turn(self.state.turn_clock(&cached))).map(Box::new);
                 Err(DealerError::Rejected { why, hand: cached.stored.map(|latest| latest.id), turn })
             }

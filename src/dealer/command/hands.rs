@@ -37,7 +37,8 @@ impl Dealer {
                 return Box::pin(self.respond_for_ended_hand(table, hand, context, request, viewer)).await;
             }
             Err(refusal) if guests::leaks_table_details(&refusal) => {
-                return check(AccessCheck::GuestList).await.and(Err(refusal));
+                check(AccessCheck::GuestList).await?;
+                return Err(refusal);
             }
             done => done?,
         };
@@ -49,14 +50,8 @@ impl Dealer {
             }
             // The request is a retry, and another dealer has since dealt the next hand.
             _ => {
-                Box::pin(self.respond_for_ended_hand(
-                    table,
-                    request.hand().unwrap_or_default(),
-                    context,
-                    request,
-                    viewer,
-                ))
-                .await
+                let hand = request.hand().unwrap_or_default();
+                Box::pin(self.respond_for_ended_hand(table, hand, context, request, viewer)).await
             }
         }
     }
@@ -77,8 +72,11 @@ impl Dealer {
             _ => execute(self, table, context, request).await?,
         };
 
-        let is_action = |&hand: &u64| matches!(request, TableRequest::Act { .. }) && request.hand() == Some(hand);
-        let Some(hand) = deferred_settlement(&done.table).filter(is_action) else { return Ok(done) };
+        let Some(hand) = deferred_settlement(&done.table) else { return Ok(done) };
+        let is_action_in_hand = matches!(request, TableRequest::Act { .. }) && request.hand() == Some(hand);
+        if !is_action_in_hand {
+            return Ok(done);
+        }
 
         let context = RequestContext::for_settlement();
         let settle = TableRequest::Settle { hand };

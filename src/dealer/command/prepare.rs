@@ -32,8 +32,8 @@ pub(super) async fn prepare_deal(
     let start = HandStart { table: cached.id, table_tip: cached.tip, previous_hand: cached.last_hand };
     // If the antes put all players all-in, the hand ends before anyone can act. Its settlement still gets a separate
     // record.
-    let is_settlement = |event: &Event| matches!(event, Event::HandSettled { .. });
-    let (settlement, events): (Vec<Event>, Vec<Event>) = events.into_iter().partition(is_settlement);
+    let (settlement, events): (Vec<Event>, Vec<Event>) =
+        events.into_iter().partition(|event| matches!(event, Event::HandSettled { .. }));
     let record = append_hand_record(state, next, events, Some(start), &origin, None).await?;
 
     let end = if settlement.is_empty() {
@@ -68,8 +68,10 @@ pub(super) async fn prepare_hand_commit(
     let next = Arc::make_mut(&mut after);
     let record = append_hand_record(state, next, events, None, &origin, None).await?;
 
-    let archived = || DealerError::HandArchived { table: cached.id, hand: cached.table.hand().number() };
-    let hand = next.latest.as_ref().ok_or_else(archived)?.log.id;
+    let Some(latest) = &next.latest else {
+        return Err(DealerError::HandArchived { table: cached.id, hand: cached.table.hand().number() });
+    };
+    let hand = latest.log.id;
     let commit = if next.table.hand().is_open() {
         Commit::Act(Act { hand, record })
     } else {
@@ -92,8 +94,10 @@ async fn append_hand_record(
         next.table.apply_to_hand(event).map_err(DealerError::Broken)?;
     }
 
-    let archived = || DealerError::HandArchived { table: next.id, hand: next.table.hand().number() };
-    let proof = build_proof(state, next.latest_hand().ok_or_else(archived)?, was_over, &events, new_deck).await?;
+    let Some(hand) = next.latest_hand() else {
+        return Err(DealerError::HandArchived { table: next.id, hand: next.table.hand().number() });
+    };
+    let proof = build_proof(state, hand, was_over, &events, new_deck).await?;
     let record = HandRecord { origin: origin.clone(), start, events, proof };
 
     let latest = next.latest.as_mut().ok_or(DealerError::Busy)?;
@@ -185,10 +189,11 @@ pub(super) async fn prepare_transfer(
     context: &RequestContext,
     origin: Origin,
 ) -> Result<NewTransfer, DealerError> {
-    let before = Chips::new(wallet.balance);
     let stream = Stream::Wallet(wallet.player.clone());
-    let damaged = || DealerError::Corrupt(format!("the {stream} holds {}", wallet.balance));
-    let balance = transfer.balance_after(before.ok_or_else(damaged)?);
+    let Some(before) = Chips::new(wallet.balance) else {
+        return Err(DealerError::Corrupt(format!("the {stream} holds {}", wallet.balance)));
+    };
+    let balance = transfer.balance_after(before);
 
     // Call `chain`, which checks the record format, before checking the balance. During an upgrade, a wallet in a new
     // currency cannot be funded, so an error about its balance would mislead.

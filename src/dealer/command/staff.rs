@@ -121,11 +121,12 @@ pub(super) async fn add_staff_record_once(
     let (epoch, _) = state.store.wallet(&PlayerId::new(HOUSE).ok_or(DealerError::Busy)?).await?;
     // The record existed a moment ago, so only a failover can have removed it. Return `Busy`, so that the caller
     // retries and the failover is detected.
-    let first =
+    let original =
         state.staff_store()?.staff_records(StaffQuery::Request(request), 1).await?.pop().ok_or(DealerError::Busy)?;
-    if first.request.hash != request.hash {
+    if original.request.hash != request.hash {
         return Err(DealerError::RequestIdReused);
     }
 
-    retry::confirm_durable(state, epoch).await.map(|()| first)
+    retry::confirm_durable(state, epoch).await?;
+    Ok(original)
 }

@@ -77,9 +77,9 @@ impl Dealer {
                 let original =
                     retry::find_original_request(&self.state, RequestIdScope::NewTable(id), context, hash).await?;
                 let original = original.ok_or(DealerError::TableExists(id))?;
-                let now = self.state.snapshot_from_slot(id, &slot).await.map_err(DealerError::after_commit)?;
-                original.confirm_durable(&self.state, now.epoch).await?;
-                Ok(now)
+                let current = self.state.snapshot_from_slot(id, &slot).await.map_err(DealerError::after_commit)?;
+                original.confirm_durable(&self.state, current.epoch).await?;
+                Ok(current)
             }
             Err(error) => Err(error.into()),
         }
@@ -123,7 +123,11 @@ impl Dealer {
         check_command_access(&self.state, table, None, &caller, AccessCheck::GuestList).await?;
 
         let done = execute_with_checks(Checks::for_rights(rights), self, table, context, request).await;
-        if done.as_ref().map_or_else(guests::leaks_table_details, |done| !done.is_new) {
+        let needs_recheck = match &done {
+            Ok(done) => !done.is_new,
+            Err(error) => guests::leaks_table_details(error),
+        };
+        if needs_recheck {
             check_command_access(&self.state, table, None, &caller, AccessCheck::GuestList).await?;
         }
         let mut done = done?;

@@ -60,9 +60,15 @@ pub(super) async fn lock_table<'a>(
 /// Records a delay if the commit that started a turn was slow. The turn begins at its record's timestamp, but the
 /// player cannot see it until the commit completes.
 pub(super) fn record_slow_turn_start(state: &State, before: &CachedTable, after: &CachedTable) {
-    let Some(hand) = after.latest_hand().filter(|_| after.has_clock()) else { return };
+    let Some(hand) = after.latest_hand() else { return };
+    if !after.has_clock() {
+        return;
+    }
+
     let is_new = before.latest_hand().is_none_or(|before| before.log.tip != hand.log.tip);
-    if let Some(player) = hand.waits_for().filter(|_| is_new).and_then(|seat| hand.player_id(seat))
+    if is_new
+        && let Some(seat) = hand.waits_for()
+        && let Some(player) = hand.player_id(seat)
         && state.now().0.saturating_sub(hand.moved_at.0) > MAX_TURN_START_DELAY
     {
         state.outages.record_delay(after.id, player, hand.moved_at);

@@ -88,8 +88,11 @@ impl Dealer {
         &self,
         cached: Arc<CachedTable>,
     ) -> Result<Arc<CachedTable>, DealerError> {
-        let key = cached.table.state().clock_key().filter(|_| self.state.store.parts().clocks.is_some());
-        let Some(key) = key else { return Ok(cached) };
+        let Some(key) = cached.table.state().clock_key() else { return Ok(cached) };
+        if self.state.store.parts().clocks.is_none() {
+            return Ok(cached);
+        }
+
         if !cached.table.state().settings.stops_in_outage() && read_clock(&self.state, &key).await?.0.alive_at.is_some()
         {
             self.stop_unneeded_heartbeats(&key).await?;

@@ -58,14 +58,14 @@ impl Dealer {
         context: &RequestContext,
     ) -> Result<Payment, DealerError> {
         let state = &*self.state;
-        let player = &transfer.wallet();
+        let wallet_key = &transfer.wallet();
         let hash = payment_hash(transfer);
         let _permit = state.permits.try_acquire_command()?;
-        let _guard = self.wallet_locks.lock(player).await?;
+        let _guard = self.wallet_locks.lock(wallet_key).await?;
 
         for _ in 0..MAX_ATTEMPTS {
-            let (epoch, wallet) = state.store.wallet(player).await?;
-            let rejection = match prepare_payment(state, transfer, expected_seq, &wallet, context).await {
+            let (epoch, wallet) = state.store.wallet(wallet_key).await?;
+            let unpaid_outcome = match prepare_payment(state, transfer, expected_seq, &wallet, context).await {
                 Ok(Some(new)) => {
                     let balance = wallet.balance + transfer.gain();
                     let tip = new.record.tip();
@@ -97,19 +97,19 @@ impl Dealer {
             // The request may be a retry of one that already moved the chips. This search must come after the read of
             // the wallet, so that it finds the payment if that is what changed the wallet.
             let Some(original) =
-                retry::find_original_request(state, RequestIdScope::Wallet(player), context, hash).await?
+                retry::find_original_request(state, RequestIdScope::Wallet(wallet_key), context, hash).await?
             else {
                 if expected_seq.is_some() {
                     // The rejection is final only if a failover cannot undo the state that it is based on.
                     retry::confirm_durable(state, epoch).await?;
                 }
-                return rejection;
+                return unpaid_outcome;
             };
 
             let record = Some(original.record);
             original.confirm_durable(state, epoch).await?;
             let (_, current) =
-                state.store.wallet(player).await.map_err(|error| DealerError::from(error).after_commit())?;
+                state.store.wallet(wallet_key).await.map_err(|error| DealerError::from(error).after_commit())?;
             return Ok(Payment { wallet: current.into(), record });
         }
 

@@ -125,10 +125,12 @@ impl Dealer {
 
         // The timer belongs to the dealer that last advanced the hand. Another dealer's table change does not transfer
         // the timer, because this dealer may have committed an action after that change.
-        let is_same_hand = |timed: TablePlace| TablePlace { table: cursor.table, ..timed } == cursor;
-        let is_ours = |timed| timed == cursor || (is_same_hand(timed) && !tasks.is_empty());
-        if !timer.cursor.is_none_or(is_ours) {
-            return Ok(());
+        if let Some(timed) = timer.cursor {
+            let is_same_hand = TablePlace { table: cursor.table, ..timed } == cursor;
+            let is_ours = timed == cursor || (is_same_hand && !tasks.is_empty());
+            if !is_ours {
+                return Ok(());
+            }
         }
 
         if tasks.is_empty() && play.is_stopped() {

@@ -81,19 +81,15 @@ impl Dealer {
         &self,
         tables: &[(TableId, TablePlace)],
     ) -> Result<Vec<(TableId, TablePlace)>, DealerError> {
-        let seen = |&(table, at): &(TableId, TablePlace)| SeenTable {
-            table,
-            seq: at.table.seq,
-            hand: at.hand,
-            hand_seq: at.hand_tip.seq,
-        };
-
-        let mut all = Vec::new();
+        let mut changed = Vec::new();
         for batch in tables.chunks(BATCH) {
-            let positions: Vec<SeenTable> = batch.iter().map(seen).collect();
+            let positions: Vec<SeenTable> = batch
+                .iter()
+                .map(|&(table, at)| SeenTable { table, seq: at.table.seq, hand: at.hand, hand_seq: at.hand_tip.seq })
+                .collect();
             let moved = self.state.store.moved(&positions).await?;
-            all.extend(batch.iter().filter(|(table, _)| moved.contains(table)));
+            changed.extend(batch.iter().filter(|(table, _)| moved.contains(table)));
         }
-        Ok(all)
+        Ok(changed)
     }
 }

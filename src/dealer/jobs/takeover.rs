@@ -95,8 +95,11 @@ struct IdleHand {
 impl IdleHands {
     /// Marks the hand as seen in this round, and returns whether its check can be skipped for now.
     fn can_skip_hand(&mut self, open: &OpenHand, now: i64, round: u64) -> bool {
-        let same = |idle: &&mut IdleHand| idle.hand == open.hand && idle.seq == open.seq;
-        let Some(idle) = self.0.get_mut(&open.table).filter(same) else { return false };
+        let Some(idle) = self.0.get_mut(&open.table) else { return false };
+        if idle.hand != open.hand || idle.seq != open.seq {
+            return false;
+        }
+
         idle.round = round;
         idle.retry.is_none_or(|(at, _)| at > now)
     }

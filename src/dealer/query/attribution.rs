@@ -167,8 +167,9 @@ impl TableReader<'_> {
     }
 
     async fn attribute_transfer(&mut self, record: &WalletRecord) -> Result<Attribution, StoreError> {
-        let Some((table, seq)) = record.transfer.kind.table().filter(|_| is_dealer(&record.origin)) else {
-            return Ok(Attribution::Direct(record.origin.clone()));
+        let (table, seq) = match record.transfer.kind.table() {
+            Some(position) if is_dealer(&record.origin) => position,
+            _ => return Ok(Attribution::Direct(record.origin.clone())),
         };
         let Some(change) = self.read_record(table, seq.0).await? else { return Ok(Attribution::CauseUnknown) };
         self.attribute_table_change(table, seq, &change).await
@@ -192,8 +193,11 @@ impl TableReader<'_> {
                     // Unless the player missed enough turns to count as absent, the dealer can only have acted because
                     // they were away. So keep an absence that has already ended: the player's return raced with the
                     // action.
-                    let earlier = last_away.filter(|_| !has_missed_turns);
-                    last_away = record.state.is_away(seat).then_some(seq).or(earlier);
+                    if record.state.is_away(seat) {
+                        last_away = Some(seq);
+                    } else if has_missed_turns {
+                        last_away = None;
+                    }
                 }
                 None if !self.is_past_end_of_stream(start.table, seq) => break,
                 _ => match last_away {

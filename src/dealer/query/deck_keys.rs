@@ -34,11 +34,11 @@ impl Dealer {
         }
         ids[loaded..].sort();
 
-        let key = |(at, id): (usize, Vec<u8>)| DeckKey {
-            is_loaded: at < loaded,
+        let keys = ids.into_iter().enumerate().map(|(index, id)| DeckKey {
+            is_loaded: index < loaded,
             is_retired: old.get(&id) == Some(&true),
             id,
-        };
-        Ok(ids.into_iter().enumerate().map(key).collect())
+        });
+        Ok(keys.collect())
     }
 }

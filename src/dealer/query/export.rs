@@ -146,8 +146,14 @@ impl Dealer {
     /// If the store fails, a hand cannot be read, or the event log does not contain the export's starting cursor.
     pub async fn export_page(&self, export: &mut Export) -> Result<Option<Vec<HandHistory>>, DealerError> {
         let before = export.cursor;
-        let hands = |batch: ExportBatch| batch.into_iter().map(|(_, hand)| Ok(hand?.history)).collect();
-        let page = self.export_batch(export).await.and_then(|batch| batch.map(hands).transpose());
+        let page = match self.export_batch(export).await {
+            Ok(Some(batch)) => {
+                let histories = batch.into_iter().map(|(_, hand)| hand.map(|hand| hand.history));
+                histories.collect::<Result<Vec<_>, _>>().map(Some)
+            }
+            Ok(None) => Ok(None),
+            Err(error) => Err(error),
+        };
         if page.is_err() {
             // Roll back, so that the cursor does not skip hands that the caller never received.
             (export.cursor, export.found, export.is_finished) = (before, VecDeque::new(), false);
@@ -230,8 +236,9 @@ impl Dealer {
         } else {
             HandActors::default()
         };
-        let Some(first) = records.first().filter(|_| (export.needs_table)(&history)) else {
-            return Ok(ExportedHand { actors, ..history.into() });
+        let first = match records.first() {
+            Some(first) if (export.needs_table)(&history) => first,
+            _ => return Ok(ExportedHand { actors, ..history.into() }),
         };
 
         let tables = &mut export.tables;
@@ -261,8 +268,11 @@ impl Dealer {
         let mut records = read.iter().map(|stored| &stored.record);
         let before = records.clone().find(|record| record.seq.next() == tip.seq).map(Sealed::tip).unwrap_or_default();
         let record = records.find(|record| record.tip() == tip && record.follows(&Stream::Table(table), before));
-        let damaged = || DealerError::Corrupt(format!("table {table}: record {} is missing or changed", tip.seq.0));
-        let state = TableRecord::decode(&record.ok_or_else(damaged)?.bytes)?.state;
+        let Some(record) = record else {
+            return Err(DealerError::Corrupt(format!("table {table}: record {} is missing or changed", tip.seq.0)));
+        };
+
+        let state = TableRecord::decode(&record.bytes)?.state;
         let sitting_out = Seat::all().filter(|seat| state.is_away(*seat)).collect();
         Ok(TableAtDeal {
             tip,

@@ -10,7 +10,7 @@ use super::attribution::{Attribution, HandActors};
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
 use crate::dealer::view::{HandAnswer, delay, show};
-use crate::engine::{Hand, PlayerId, View, Viewer};
+use crate::engine::{Hand, View, Viewer};
 use crate::history::{GameEvent, KnownCards, of_records};
 use crate::ledger::{HandId, PlayerResult, results};
 use crate::record::Sealed;
@@ -102,7 +102,7 @@ impl Dealer {
             let _permit = self.state.permits.acquire_list().await?;
             self.state.store.hands(query, after, limit).await?
         };
-        let next = ids.last().copied().filter(|_| ids.len() >= limit as usize);
+        let next = if ids.len() >= limit as usize { ids.last().copied() } else { None };
 
         let mut hands = Vec::with_capacity(ids.len());
         let mut damaged = Vec::new();
@@ -117,7 +117,9 @@ impl Dealer {
             yield_now().await;
             for (&id, records) in ids.iter().zip(read) {
                 let last = records.as_ref().ok().and_then(|records| records.last());
-                voids.extend(last.and_then(Attribution::from_void_record).map(|actor| (id, actor)));
+                if let Some(actor) = last.and_then(Attribution::from_void_record) {
+                    voids.insert(id, actor);
+                }
                 match records.and_then(|records| self.build_list_entry(id, &records)) {
                     Ok(listed) => hands.push(listed),
                     Err(error) => {
@@ -130,10 +132,9 @@ impl Dealer {
 
         // For open hands, the store checks only whether the player is seated at the table. Drop the hands in which they
         // were not dealt in.
-        hands.retain(|listed| {
-            let is_in = |player: &PlayerId| listed.results.iter().any(|result| result.player == *player);
-            query.player.as_ref().is_none_or(is_in)
-        });
+        if let Some(player) = &query.player {
+            hands.retain(|listed| listed.results.iter().any(|result| result.player == *player));
+        }
         Ok((HandPage { hands, next }, damaged, voids))
     }
 

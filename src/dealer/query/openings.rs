@@ -106,14 +106,15 @@ impl Dealer {
             };
 
             for (cursor, table, record) in records.into_iter().rev() {
-                let is_wanted = |opening: &DeckOpening| number.is_none_or(|number| number == opening.number);
-                let Some((seq, record)) =
-                    record.and_then(|sealed| Some((sealed.seq, decode_table_record(table, &sealed)?)))
-                else {
+                let decoded = record.and_then(|sealed| Some((sealed.seq, decode_table_record(table, &sealed)?)));
+                let Some((seq, record)) = decoded else {
                     damaged.insert(table);
                     continue;
                 };
-                let Some(opening) = extract_opening(table, seq, record).filter(is_wanted) else { continue };
+                let Some(opening) = extract_opening(table, seq, record) else { continue };
+                if number.is_some_and(|wanted| wanted != opening.number) {
+                    continue;
+                }
 
                 if openings.len() >= limit as usize {
                     return Ok(OpeningPage { openings, next: Some(cursor + 1), allows_quiet, damaged });
@@ -195,9 +196,11 @@ impl Dealer {
 
 fn decode_table_record(table: TableId, sealed: &Sealed) -> Option<TableRecord> {
     let seq = sealed.seq.0;
-    let log_error =
-        |error: &_| tracing::error!(%table, seq, %error, "skipping an unreadable record while listing openings");
-    TableRecord::decode(&sealed.bytes).inspect_err(log_error).ok()
+    TableRecord::decode(&sealed.bytes)
+        .inspect_err(
+            |error| tracing::error!(%table, seq, %error, "skipping an unreadable record while listing openings"),
+        )
+        .ok()
 }
 
 /// Extracts the deck opening from a record, if it has one. The hand ID is left unset.

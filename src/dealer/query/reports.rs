@@ -141,7 +141,7 @@ impl Dealer {
     pub(super) async fn finish_report(&self, snapshot: Snapshot<'_>) -> Result<Coverage, DealerError> {
         let coverage = snapshot.finish().await?;
         let is_known = self.state.allows_report_generations().await?;
-        Ok(Coverage { generation: coverage.generation.filter(|_| is_known), ..coverage })
+        Ok(if is_known { coverage } else { Coverage { generation: None, ..coverage } })
     }
 
     pub(super) async fn report_snapshot(&self, query: &ReportQuery) -> Result<Snapshot<'_>, DealerError> {

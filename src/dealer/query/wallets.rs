@@ -101,7 +101,7 @@ impl Dealer {
 }
 
 fn last_of_full_page<T>(page: &[T], limit: u32) -> Option<&T> {
-    page.last().filter(|_| page.len() >= limit as usize)
+    if page.len() >= limit as usize { page.last() } else { None }
 }
 
 /// A page of transfers.

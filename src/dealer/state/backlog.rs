@@ -88,7 +88,11 @@ impl SpectatorBacklog {
         let mut new = Vec::new();
         // Correct timestamps from a clock that was ahead, using the fact that a hand ends before the next one begins.
         let mut next_began = table.latest_hand().map_or(Micros(i64::MAX), |latest| latest.log.began_at);
-        for number in (self.known_up_to + 1..=before_latest).rev().take_while(|_| self.max_delay_ms > 0) {
+        for number in (self.known_up_to + 1..=before_latest).rev() {
+            if self.max_delay_ms == 0 {
+                break;
+            }
+
             let hand = match state.load_hand_by_number(table.id, number).await {
                 Err(DealerError::HandArchived { .. }) => break,
                 hand => hand?,
@@ -161,9 +165,10 @@ impl State {
 
     /// Returns the hidden part of this snapshot, or `None` if spectators may see all of it.
     pub async fn hidden_history(&self, table: &CachedTable) -> Result<Option<HiddenHistory>, DealerError> {
-        let Some(latest) = table.latest_hand().filter(|_| !self.is_known_public_from_cache(table)) else {
+        let Some(latest) = table.latest_hand() else { return Ok(None) };
+        if self.is_known_public_from_cache(table) {
             return Ok(None);
-        };
+        }
 
         let slot = self.cache.slot(table.id);
         let mut backlog = lock_with_timeout(&slot.backlog).await?;

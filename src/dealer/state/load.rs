@@ -35,10 +35,10 @@ impl State {
             return Ok(latest);
         }
 
-        let arrived = slot.freshness_check_count();
-        let mut last = lock_with_timeout(&slot.checking).await?;
-        if last.number > arrived {
-            if let Some(outage) = &last.outage {
+        let checks_at_arrival = slot.freshness_check_count();
+        let mut last_check = lock_with_timeout(&slot.checking).await?;
+        if last_check.number > checks_at_arrival {
+            if let Some(outage) = &last_check.outage {
                 return Err((**outage).clone().into());
             }
             if let Some(latest) = slot.latest() {
@@ -48,8 +48,8 @@ impl State {
 
         let number = slot.begin_freshness_check();
         let checked = self.refresh_snapshot(table, slot).await;
-        last.number = number;
-        last.outage = match &checked {
+        last_check.number = number;
+        last_check.outage = match &checked {
             Err(DealerError::Store(error)) if error.is_outage() => Some(Box::new(error.clone())),
             _ => None,
         };

@@ -50,13 +50,13 @@ impl State {
         wanted: impl Fn(Micros) -> bool,
     ) -> Result<(Tip, Events), DealerError> {
         let mut tip = after;
-        let mut read = after;
+        let mut last_read = after;
         let mut events = Events::default();
         let mut before = None;
 
         // A page that has only quiet deck openings does not advance the cursor, so read the next page too.
-        while tip == after && read.seq < until {
-            let page = self.store.table_records(table, read.seq, PAGE_SIZE).await?;
+        while tip == after && last_read.seq < until {
+            let page = self.store.table_records(table, last_read.seq, PAGE_SIZE).await?;
             if page.is_empty() {
                 break;
             }
@@ -66,7 +66,8 @@ impl State {
                     return Ok((tip, events));
                 }
                 // If the record does not chain to the cursor, the cursor is no longer part of the table's history.
-                let record = PlayedTable::read(table, &stored.record, read).map_err(|_| DealerError::PlaceUnknown)?;
+                let record =
+                    PlayedTable::read(table, &stored.record, last_read).map_err(|_| DealerError::PlaceUnknown)?;
                 if !wanted(record.origin.at) {
                     return Ok((tip, events));
                 }
@@ -75,12 +76,12 @@ impl State {
                     && matches!(record.event, TableEvent::SeatLeft { .. } | TableEvent::SettingsChanged(_))
                 {
                     // Only the previous state has the name of the player who left, or the old settings.
-                    before = self.read_table_state_at(table, read.seq).await?;
+                    before = self.read_table_state_at(table, last_read.seq).await?;
                 }
 
-                read = stored.record.tip();
+                last_read = stored.record.tip();
                 if !record.event.is_quiet_deck_opening() {
-                    tip = read;
+                    tip = last_read;
                     events.add_table_record(before.as_ref(), &record);
                 }
                 before = Some(record.state);
@@ -147,17 +148,17 @@ impl State {
             events.extend(of_hand(&mut Hand::default(), record.origin.at, &record.events).map_err(damaged)?);
         }
 
-        let mut is_known = after.seq == Seq(0) || played.log.tip == after;
+        let mut has_found_cursor = after.seq == Seq(0) || played.log.tip == after;
         for sealed in records {
             let mut before = played.hand.clone();
             let record = played.take(sealed).map_err(unreadable)?;
             if sealed.seq > after.seq {
                 events.extend(of_hand(&mut before, record.origin.at, &record.events).map_err(damaged)?);
             }
-            is_known |= played.log.tip == after;
+            has_found_cursor |= played.log.tip == after;
         }
 
-        if !is_known {
+        if !has_found_cursor {
             return Err(DealerError::PlaceUnknown);
         }
         let tip = played.log.tip;

@@ -155,7 +155,7 @@ impl CachedTable {
 impl State {
     /// Returns the current clock of the player to act, if the table has a clock.
     pub fn turn_clock(&self, table: &CachedTable) -> Option<TurnClock> {
-        table.has_clock().then(|| table.turn_clock(self.now())).flatten()
+        if table.has_clock() { table.turn_clock(self.now()) } else { None }
     }
 
     /// Returns when this dealer may take over a turn that the store would report too late. The store reports a turn as

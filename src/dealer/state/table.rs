@@ -4,7 +4,7 @@ use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
 use crate::dealer::turn::{Turn, TurnClock};
-use crate::engine::{Award, CardKey, Chips, DealtIn, Due, Hand, Occupant, Opening, Seat, Table};
+use crate::engine::{Award, Chips, DealtIn, Due, Hand, Opening, Seat, Table};
 use crate::fairness::CommittedDeck;
 use crate::ledger::{HandId, TableId};
 use crate::record::{Hash, Micros, Tip};
@@ -170,12 +170,15 @@ impl CachedTable {
     /// Estimates the memory that the table uses. The result is inexact, because player names can be shared.
     pub fn estimated_bytes(&self) -> usize {
         let hand = self.table.hand();
-        let key = |key: Option<&CardKey>| key.map_or(0, |key| size_of_val(key.bytes()) + 16);
-        let name = |occupant: &Occupant| occupant.player.as_str().len() + 32 + key(occupant.card_key.as_ref());
-        let names = self.table.occupants().map(|(_, occupant)| name(occupant)).sum::<usize>();
+        let mut names = 0;
+        for (_, occupant) in self.table.occupants() {
+            let key = occupant.card_key.as_ref().map_or(0, |key| size_of_val(key.bytes()) + 16);
+            names += occupant.player.as_str().len() + 32 + key;
+        }
+
         let dealt_in = hand.opening().dealt_in.len() * size_of::<DealtIn>();
-        let award = |award: &Award| size_of::<Award>() + award.shares.len() * size_of::<(Seat, Chips)>();
-        let awards = hand.awards().iter().map(award).sum::<usize>();
+        let award_bytes = |award: &Award| size_of::<Award>() + award.shares.len() * size_of::<(Seat, Chips)>();
+        let awards = hand.awards().iter().map(award_bytes).sum::<usize>();
         let cuts = if hand.opening().cut_time_ms > 0 { CUT_BYTES } else { 0 };
         // The deck counts even if it is not loaded yet, because the estimate is not updated when it is.
         let latest = self.latest.as_ref().map_or(0, |latest| latest.log.requests.bytes() + size_of::<CommittedDeck>());

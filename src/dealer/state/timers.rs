@@ -145,8 +145,9 @@ impl Timers {
 
     /// Whether the table has a timer that applies to this snapshot.
     pub fn has_timer_for(&self, table: &CachedTable) -> bool {
-        let is_current = |cursor| cursor == TablePlace::at_end_of(table);
-        self.queue.lock().by_table.get(&table.id).is_some_and(|timer| timer.cursor.is_none_or(is_current))
+        let queue = self.queue.lock();
+        let Some(timer) = queue.by_table.get(&table.id) else { return false };
+        timer.cursor.is_none_or(|cursor| cursor == TablePlace::at_end_of(table))
     }
 
     /// Removes and returns the earliest timer, if it is due. Other due timers stay queued, so that their tables do not

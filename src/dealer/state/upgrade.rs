@@ -72,7 +72,7 @@ impl State {
     /// Rejects a request that sets `field` of a payment or of its lookup, if an older dealer would ignore that field.
     pub async fn require_payment_field(&self, field: &'static str) -> Result<(), DealerError> {
         let is_known = self.all_dealers_support(SCHEMA_OF_SAFE_RETRIES).await?;
-        is_known.then_some(()).ok_or(DealerError::UpgradeNotFinished(field))
+        if is_known { Ok(()) } else { Err(DealerError::UpgradeNotFinished(field)) }
     }
 
     pub async fn allows_bound_page_tokens(&self) -> Result<bool, DealerError> {

@@ -43,9 +43,11 @@ pub(crate) async fn check_command_access(
         if may_wait && delay::hides_response(state, &table, viewer).await? {
             return Err(DealerError::HandUnknown(hand.unwrap_or_default()));
         }
-        match hand.filter(|_| guests::is_excluded(&table, viewer)) {
-            Some(hand) => guests::check_hand_access(&table, state.load_hand(hand).await?.as_borrowed(), viewer),
-            None => guests::check_table_access(&table, viewer),
+        match hand {
+            Some(hand) if guests::is_excluded(&table, viewer) => {
+                guests::check_hand_access(&table, state.load_hand(hand).await?.as_borrowed(), viewer)
+            }
+            _ => guests::check_table_access(&table, viewer),
         }
     })
     .await

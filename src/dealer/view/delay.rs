@@ -87,7 +87,8 @@ pub(crate) async fn load_released_records(
     let id = hand.log.id;
     let last = hand.log.tip.seq;
     let records = filter_released_records(state, id, state.store.hand(id).await?.records, last)?;
-    Ok(Some(records).filter(|records| records.last().is_none_or(|record| record.seq < last)))
+    let has_hidden_records = records.last().is_none_or(|record| record.seq < last);
+    Ok(has_hidden_records.then_some(records))
 }
 
 /// Returns the records of a hand that this viewer may see in a call, or `None` if they may see the whole hand.
@@ -146,7 +147,7 @@ pub(super) async fn spectator_state(state: &State, table: &CachedTable) -> Resul
     let Some(HiddenHistory { hand: number, mut chips }) = state.hidden_history(table).await? else { return Ok(None) };
 
     let missing = || DealerError::HandArchived { table: table.id, hand: number };
-    let (id, last) = match table.latest_hand().filter(|latest| latest.number() == number) {
+    let (id, last_seq) = match table.latest_hand().filter(|latest| latest.number() == number) {
         Some(latest) => (latest.log.id, latest.log.tip.seq),
         None => (state.store.hand_id(table.id, number).await?.ok_or_else(missing)?, Seq(u64::MAX)),
     };
@@ -155,7 +156,7 @@ pub(super) async fn spectator_state(state: &State, table: &CachedTable) -> Resul
     let first = HandRecord::decode(&records.first().ok_or_else(missing)?.bytes)?;
     let began_with = first.start.map_or(table.tip, |start| start.table_tip);
 
-    let records = filter_released_records(state, id, records, last)?;
+    let records = filter_released_records(state, id, records, last_seq)?;
     if records.is_empty() {
         let last = match state.load_hand_by_number(table.id, number - 1).await {
             Err(DealerError::HandArchived { .. }) => None,

@@ -20,14 +20,15 @@ pub(crate) async fn hand_view(
 ) -> Result<HandAnswer, DealerError> {
     let needs_deck =
         hand.players().any(|(seat, _)| matches!(hand.sight(viewer, seat), Sight::Clear | Sight::Sealed(_)));
-    let deck = match needs_deck.then_some(state.deck_of(hand)) {
-        None => None,
-        Some(deck) => match deck.await {
+    let deck = if needs_deck {
+        match state.deck_of(hand).await {
             // The deck is public, but this dealer cannot read it. Omit the down cards, so that the table remains
             // usable.
             Err(DealerError::DeckUnreadable { .. }) if *viewer == Viewer::Public => None,
             deck => Some(deck?),
-        },
+        }
+    } else {
+        None
     };
 
     let sealed = match &deck {
@@ -125,8 +126,9 @@ pub(crate) async fn table_view(
 
     // Show chips that were added during a hand only after the hand ends. Otherwise they would vanish from the view
     // whenever a new action is still delayed.
-    let is_shown = |latest: &BorrowedHand<'_>| response.hand.as_ref().is_some_and(|shown| shown.tip == latest.log.tip);
-    if let Some(open) = table.latest_hand().filter(|latest| latest.is_open() && is_shown(latest))
+    if let Some(open) = table.latest_hand()
+        && open.is_open()
+        && response.hand.as_ref().is_some_and(|shown| shown.tip == open.log.tip)
         && delay::delay_ms(table, Some(&open)) > 0
     {
         delay::copy_stacks_from_hand(&mut response.chips, table, open);

@@ -57,13 +57,14 @@ impl Dealer {
     }
 
     async fn poll_table_batch(&self, tables: &[TableId]) {
-        let seen = |&table: &TableId| {
-            let channel = self.hub.channel(table)?;
+        let mut seen = Vec::new();
+        for &table in tables {
+            let Some(channel) = self.hub.channel(table) else { continue };
             let cursor = channel.cursor();
             let seq = cursor.table.seq.max(*channel.caught_up.lock());
-            Some(SeenTable { table, seq, hand: cursor.hand, hand_seq: cursor.hand_tip.seq })
-        };
-        let seen: Vec<SeenTable> = tables.iter().filter_map(seen).collect();
+            seen.push(SeenTable { table, seq, hand: cursor.hand, hand_seq: cursor.hand_tip.seq });
+        }
+
         match self.state.store.moved(&seen).await {
             Ok(moved) => moved.into_iter().for_each(|table| self.hub.schedule_catch_up(table)),
             Err(error) => tracing::debug!(%error, "cannot poll the watched tables"),

@@ -156,8 +156,9 @@ impl Change {
     /// that those viewers can share it.
     pub(super) async fn public_update(&self, state: &State) -> Result<Arc<TableUpdate>, DealerError> {
         let now = state.now();
-        let is_fresh = |created: &Micros| (0..MAX_SHARED_AGE).contains(&now.0.saturating_sub(created.0));
-        if let Some((_, update)) = self.shared.lock().as_ref().filter(|(created, _)| is_fresh(created)) {
+        if let Some((created, update)) = self.shared.lock().as_ref()
+            && (0..MAX_SHARED_AGE).contains(&now.0.saturating_sub(created.0))
+        {
             return Ok(Arc::clone(update));
         }
         let update = Arc::new(Box::pin(self.build_update(state, &Viewer::Public, false)).await?);

@@ -19,15 +19,15 @@ const PAGE: u32 = 100;
 /// forged.
 pub(super) async fn table_at_departure(
     state: &State,
-    now: &Arc<CachedTable>,
+    current: &Arc<CachedTable>,
     player: &PlayerId,
     from: TablePlace,
 ) -> Result<Option<Arc<CachedTable>>, DealerError> {
-    let present = TablePlace::at_public_end_of(now);
+    let present = TablePlace::at_public_end_of(current);
     if from.table.seq >= present.table.seq || !present.covers(&from) {
         return Ok(None);
     }
-    let Some((tip, record)) = find_departure(state, now, player, from.table).await? else { return Ok(None) };
+    let Some((tip, record)) = find_departure(state, current, player, from.table).await? else { return Ok(None) };
 
     // Start one hand before the cursor, so that the loop also verifies that the cursor's hand was dealt before the
     // player left.
@@ -35,7 +35,7 @@ pub(super) async fn table_at_departure(
     let mut end = TablePlace { table: tip, hands, ..TablePlace::default() };
     loop {
         let _permit = state.permits.acquire_read().await?;
-        match state.find_next_hand(now.id, &end, &present).await? {
+        match state.find_next_hand(current.id, &end, &present).await? {
             // Reject an inconsistent cursor: it would replay a hand that was dealt before the cursor's own table
             // record.
             Some((_, start)) if end.hands >= from.hands && start.table_tip.seq < from.table.seq => return Ok(None),
@@ -51,14 +51,14 @@ pub(super) async fn table_at_departure(
     end.hand_tip = latest.as_ref().map(|hand| hand.as_borrowed().log.tip).unwrap_or_default();
 
     if end == present {
-        return Ok(Some(Arc::clone(now)));
+        return Ok(Some(Arc::clone(current)));
     }
     // Reject the cursor if its hand count is not backed by a stored hand.
     if end.hands < from.hands || (end.hand.is_none() && end.hands > 0) {
         return Ok(None);
     }
 
-    Ok(Some(Arc::new(state.rebuild_past_table(now, (tip, record), end.hands, latest).await?)))
+    Ok(Some(Arc::new(state.rebuild_past_table(current, (tip, record), end.hands, latest).await?)))
 }
 
 /// Finds the first record after `tip` at which the player loses access. Returns `None` unless that record is the player

@@ -108,7 +108,7 @@ impl Follower {
         let before = state.snapshot(table).await?;
         let receiver = hub.subscribe(table, TablePlace::at_public_end_of(&before));
         // Take a second snapshot. It covers everything before the subscription, and the channel delivers the rest.
-        let now = state.snapshot(table).await?;
+        let current = state.snapshot(table).await?;
 
         let subject = match hand {
             None => StreamSubject::Table,
@@ -119,7 +119,7 @@ impl Follower {
             state: Arc::clone(state),
             viewer: viewer.clone(),
             is_released: false,
-            cursor: TablePlace::at_public_end_of(&now),
+            cursor: TablePlace::at_public_end_of(&current),
             table,
             subject,
             receiver,
@@ -129,7 +129,7 @@ impl Follower {
             hold: (Stopwatch::start(), Duration::ZERO),
             last_split: None,
         };
-        Ok((follower, now))
+        Ok((follower, current))
     }
 
     /// Moves the follower to `cursor`. Changes between that cursor and the snapshot `now` are read from the store.
@@ -219,8 +219,10 @@ impl Follower {
         // only `goal` has that state.
         let newest = self.goal.as_ref().or(self.pending.back().map(|last| &last.table));
         // End a removed guest's stream immediately, even if delayed changes are still pending.
-        if let Some(closed) = newest.filter(|newest| self.subject.check_viewer_access(newest, &self.viewer).is_err()) {
-            return Step::CheckAccess(Arc::clone(closed));
+        if let Some(newest) = newest
+            && self.subject.check_viewer_access(newest, &self.viewer).is_err()
+        {
+            return Step::CheckAccess(Arc::clone(newest));
         }
 
         let has_left = matches!(self.subject, StreamSubject::LeftTable);
@@ -231,11 +233,13 @@ impl Follower {
         // If the viewer has left, they were still seated during all remaining changes, so no delay applies.
         let is_seated = has_left || newest.is_some_and(|newest| !is_spectator(newest, &self.viewer));
         let held = self.remaining_hold_time();
-        let time_left = |first: &Arc<Change>| {
-            if is_seated { Duration::ZERO } else { first.time_until_released(&self.state).max(held) }
+        let time_left = match self.pending.front() {
+            Some(_) if is_seated => Some(Duration::ZERO),
+            Some(first) => Some(first.time_until_released(&self.state).max(held)),
+            None => None,
         };
 
-        match self.pending.front().map(time_left) {
+        match time_left {
             Some(Duration::ZERO) => Step::Deliver { is_seated },
             _ if self.goal.is_some() && self.pending.len() < MAX_PENDING => Step::ReadMissed,
             Some(delay) => match self.time_until_split(delay, held) {

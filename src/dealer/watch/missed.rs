@@ -38,7 +38,7 @@ pub(super) async fn read_next_change(
 
     if to != from {
         let (hand_events, earlier) = tail.map_or((Vec::new(), None), |tail| (tail.events, Some(tail.hand)));
-        let earlier = earlier.filter(|_| from.hand != end.hand);
+        let earlier = if from.hand == end.hand { None } else { earlier };
         return Ok(Some(Change::new(from, to, Arc::clone(goal), earlier, merge_by_time(hand_events, table_events))));
     }
 

@@ -76,31 +76,33 @@ impl Dealer {
         viewer: &Viewer,
         from: Option<TablePlace>,
     ) -> Result<TableWatch, DealerError> {
-        let (mut follower, now) = Follower::start(&self.state, &self.hub, table, None, viewer).await?;
-        follower.seek(from.unwrap_or(follower.cursor), &now);
-        let now = follower.check_access(now).await?;
+        let (mut follower, current) = Follower::start(&self.state, &self.hub, table, None, viewer).await?;
+        follower.seek(from.unwrap_or(follower.cursor), &current);
+        let current = follower.check_access(current).await?;
 
-        let hidden =
-            if from.is_none() && delay::is_spectator(&now, viewer) && !self.state.is_known_public_from_cache(&now) {
-                let _permit = self.state.permits.acquire_read().await?;
-                Box::pin(delay::cursor_before_hidden(&self.state, &now)).await?
-            } else {
-                None
-            };
+        let hidden = if from.is_none()
+            && delay::is_spectator(&current, viewer)
+            && !self.state.is_known_public_from_cache(&current)
+        {
+            let _permit = self.state.permits.acquire_read().await?;
+            Box::pin(delay::cursor_before_hidden(&self.state, &current)).await?
+        } else {
+            None
+        };
         if let Some(cursor) = hidden {
-            follower.seek(cursor, &now);
-        } else if follower.cursor == TablePlace::at_public_end_of(&now) {
-            follower.queue_initial_state(Arc::clone(&now), None);
+            follower.seek(cursor, &current);
+        } else if follower.cursor == TablePlace::at_public_end_of(&current) {
+            follower.queue_initial_state(Arc::clone(&current), None);
         }
 
         if let Some(from) = from {
             // The cursor is untrusted, so wait until the delay has passed for all earlier hands. If the cursor points
             // into a hand, the rest of that hand is delayed as usual.
-            let is_open = now.latest_hand().is_some_and(|latest| latest.number() == from.hands && latest.is_open());
-            Box::pin(follower.hold_until_hand(&now, from.hands + u64::from(!is_open))).await?;
+            let is_open = current.latest_hand().is_some_and(|latest| latest.number() == from.hands && latest.is_open());
+            Box::pin(follower.hold_until_hand(&current, from.hands + u64::from(!is_open))).await?;
         }
 
-        let last = Change::new(follower.cursor, follower.cursor, now, None, Events::default());
+        let last = Change::new(follower.cursor, follower.cursor, current, None, Events::default());
         Ok(TableWatch { follower, last, changed_settings: Vec::new(), shows_start: hidden.is_some() })
     }
 
@@ -123,31 +125,31 @@ impl Dealer {
         let number = loaded.as_borrowed().number();
         let tip = loaded.as_borrowed().log.tip;
 
-        let (mut follower, now) =
+        let (mut follower, current) =
             Follower::start(&self.state, &self.hub, table, Some(loaded.as_borrowed()), viewer).await?;
-        let now = follower.check_access(now).await?;
+        let current = follower.check_access(current).await?;
 
-        let released = Box::pin(self.load_released_part(&now, loaded.as_borrowed(), viewer, from)).await?;
+        let released = Box::pin(self.load_released_part(&current, loaded.as_borrowed(), viewer, from)).await?;
         let sent = from.unwrap_or(match &released {
             Released::All => tip,
             Released::Part(part) => part.as_borrowed().log.tip,
             Released::Nothing => Tip::default(),
         });
-        follower.seek(TablePlace { hands: number, hand: Some(hand), hand_tip: sent, ..follower.cursor }, &now);
-        Box::pin(follower.hold_until_hand(&now, number)).await?;
+        follower.seek(TablePlace { hands: number, hand: Some(hand), hand_tip: sent, ..follower.cursor }, &current);
+        Box::pin(follower.hold_until_hand(&current, number)).await?;
 
         let cursor = follower.cursor;
         let (last, placeholder) = match released {
             Released::All => (None, None),
             Released::Part(part) => {
-                (Some(Change::new(cursor, cursor, Arc::clone(&now), Some(*part), Events::default())), None)
+                (Some(Change::new(cursor, cursor, Arc::clone(&current), Some(*part), Events::default())), None)
             }
             Released::Nothing => (None, Some(HandAnswer::placeholder(loaded.as_borrowed()))),
         };
         if sent == tip {
             // Prefer the table's copy of the latest hand, which also has the clock.
-            let is_latest = now.latest_hand().is_some_and(|latest| latest.log.tip == tip);
-            follower.queue_initial_state(now, (!is_latest).then_some(loaded));
+            let is_latest = current.latest_hand().is_some_and(|latest| latest.log.tip == tip);
+            follower.queue_initial_state(current, (!is_latest).then_some(loaded));
         }
 
         Ok(HandWatch {
