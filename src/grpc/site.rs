@@ -3,7 +3,7 @@
 use std::convert::Infallible;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll, ready};
+use std::task::{Context, Poll};
 
 use axum::body::{Body, Bytes};
 use http_body::{Body as HttpBody, Frame, SizeHint};
@@ -112,8 +112,7 @@ impl HttpBody for PageBody {
         let Some(polled) = panics::run_catching_panics(|| Pin::new(&mut self.body).poll_frame(cx)) else {
             return Poll::Ready(Some(Err(axum::Error::new("the response body panicked"))));
         };
-        let count = |frame: Frame<Bytes>| frame.map_data(|bytes| self.budget.track_unread(bytes, ()));
-        Poll::Ready(ready!(polled).map(|frame| frame.map(count)))
+        polled.map_ok(|frame| frame.map_data(|bytes| self.budget.track_unread(bytes, ())))
     }
 
     fn is_end_stream(&self) -> bool {

@@ -168,8 +168,8 @@ impl Callers {
         let changes = auth.changes.subscribe();
         let now = auth.world.now();
         let accepted = auth.verify_with_cache(credential)?;
-        let revoked = auth.revocations.read().check(&accepted.verified);
-        if revoked.is_ok() {
+        let revocation_check = auth.revocations.read().check(&accepted.verified);
+        if revocation_check.is_ok() {
             auth.record_use(&accepted, Micros(now));
         }
 
@@ -180,7 +180,7 @@ impl Callers {
             Some(Ok(expires_in @ 1..)) => Some(Duration::from_micros(expires_in)),
             Some(_) => return Err(NotAuthenticated::Token(Unverified::Expired.into())),
         };
-        revoked?;
+        revocation_check?;
 
         Ok((caller, Some(CallPermit { expires_in, auth: Arc::clone(auth), accepted, changes })))
     }
@@ -218,9 +218,12 @@ impl Callers {
         let token = bearer_token(headers)?;
         let keys = {
             let state = state.lock();
-            (!state.callers.contains(token.as_bytes())).then(|| Arc::clone(&state.keys))?
+            if state.callers.contains(token.as_bytes()) {
+                return None;
+            }
+            Arc::clone(&state.keys)
         };
-        keys.is_missing_key_for(token).then(|| provider.refresh())?
+        if keys.is_missing_key_for(token) { provider.refresh() } else { None }
     }
 
     /// Reloads the key set whenever it changes. Never returns.
@@ -333,7 +336,9 @@ impl CallPermit {
 
     fn revalidate(&mut self) -> Result<(), NotAuthenticated> {
         let current = Arc::clone(&self.auth.state.lock().keys);
-        if let Some((token, _)) = self.accepted.token.as_ref().filter(|(_, keys)| !Arc::ptr_eq(keys, &current)) {
+        if let Some((token, keys)) = &self.accepted.token
+            && !Arc::ptr_eq(keys, &current)
+        {
             self.accepted = self.auth.verify_with_cache(Credential::Token(token))?;
         }
         Ok(self.auth.revocations.read().check(&self.accepted.verified)?)

@@ -38,7 +38,7 @@ impl NotAuthenticated {
 /// Returns the bearer token, if the request has exactly one valid `authorization` header.
 pub(super) fn bearer_token(headers: &HeaderMap) -> Option<&str> {
     let mut given = headers.get_all(AUTHORIZATION).iter();
-    let only = given.next().filter(|_| given.next().is_none())?.to_str().ok()?;
-    let (scheme, token) = only.split_once(' ')?;
+    let (Some(only), None) = (given.next(), given.next()) else { return None };
+    let (scheme, token) = only.to_str().ok()?.split_once(' ')?;
     scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
 }

@@ -29,7 +29,7 @@ pub(in crate::grpc) struct CredentialExpiry {
 impl CredentialExpiry {
     pub(super) fn new(permit: CallPermit, kind: Kind) -> CredentialExpiry {
         // Only streams end when the token expires. Start the timer now, so that a slow client gains no extra time.
-        let left = permit.expires_in.filter(|_| kind.is_stream());
+        let left = if kind.is_stream() { permit.expires_in } else { None };
         let withdrawn = async move {
             let why = permit.wait_until_invalid().await;
             if kind != Kind::Unary {

@@ -45,8 +45,12 @@ pub(super) struct IdentityProvider {
 
 /// Parses the configured location of the key set as a URL. Returns `None` if the location is a file path.
 pub(super) fn parse_url(given: &Path) -> anyhow::Result<Option<Url>> {
-    let is_url = |text: &&str| text.split_once("://").is_some_and(|(scheme, _)| !scheme.contains('/'));
-    let Some(text) = given.to_str().filter(is_url) else { return Ok(None) };
+    let Some(text) = given.to_str() else { return Ok(None) };
+    let is_url = text.split_once("://").is_some_and(|(scheme, _)| !scheme.contains('/'));
+    if !is_url {
+        return Ok(None);
+    }
+
     let url = Url::parse(text).context("the URL is not valid")?;
     ensure!(
         url.scheme() == "https",

@@ -68,8 +68,8 @@ pub(in crate::grpc) fn authorise<T: PlayerFields>(request: Request<T>) -> Result
         {
             require_own_player_id(own, named)?;
         }
-        for optional in [PlayerFields::only_player, PlayerFields::as_player] {
-            if let Some(named) = optional(&mut message) {
+        for read_field in [PlayerFields::only_player, PlayerFields::as_player] {
+            if let Some(named) = read_field(&mut message) {
                 require_own_player_id(own, named)?;
             }
         }
@@ -83,7 +83,9 @@ pub(in crate::grpc) fn authorise<T: PlayerFields>(request: Request<T>) -> Result
     }
 
     let requester = Requester { caller, metadata };
-    if let Some(what) = message.platform_only_action().filter(|_| requester.rights() == Rights::TableManager) {
+    if let Some(what) = message.platform_only_action()
+        && requester.rights() == Rights::TableManager
+    {
         return Err(DealerError::PlatformOnly(what).into());
     }
     Ok((requester, message))

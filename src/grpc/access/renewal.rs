@@ -41,7 +41,11 @@ pub(super) struct Lifetime {
 impl Lifetime {
     /// Returns `None` for a player, and for a credential that is short-lived or never expires.
     pub fn new(caller: &Caller, start: Micros) -> Option<Lifetime> {
-        let expires = to_seconds(caller.expires.filter(|_| caller.player.is_none())?);
+        if caller.player.is_some() {
+            return None;
+        }
+
+        let expires = to_seconds(caller.expires?);
         let length = expires - to_seconds(start);
         let expires_soon = expires - MAX_NOTICE.min(length / 4);
         (length >= MIN_LIFETIME).then(|| Lifetime { expires_soon, expires, last_use: AtomicI64::new(0) })

@@ -2,19 +2,19 @@
 
 use super::fields::{BadRequest, ValidateAll, invalid_field};
 use super::ids::parse_table_id;
-use crate::audit::{Coverage, Finding, LogFinding, Place, Progress, Report, Witness};
+use crate::audit::{Coverage, Finding, Place, Progress, Report, Witness};
 use crate::evidence::{Checkpoint, Head};
 use crate::ledger::TableId;
 use crate::pb;
 
 /// Parses a `Reconcile` request into the table to check, if any, and the size and root of each supplied checkpoint.
 pub fn parse_audit_request(request: &pb::ReconcileRequest) -> Result<(Option<TableId>, Vec<Head>), BadRequest> {
-    let only = (!request.table_id.is_empty()).then(|| parse_table_id(&request.table_id)).transpose();
-    let head = |(at, note): (usize, &String)| match note.parse::<Checkpoint>() {
+    let only = if request.table_id.is_empty() { Ok(None) } else { parse_table_id(&request.table_id).map(Some) };
+    let heads = request.checkpoints.iter().enumerate().map(|(at, note)| match note.parse::<Checkpoint>() {
         Ok(checkpoint) => Ok(checkpoint.head()),
         Err(why) => Err(invalid_field(&format!("checkpoints[{at}]"), why.0)),
-    };
-    (only, request.checkpoints.iter().enumerate().map(head).collect::<Result<_, _>>()).all()
+    });
+    (only, heads.collect::<Result<_, _>>()).all()
 }
 
 pub fn progress_response(progress: &Progress) -> pb::ReconcileResponse {
@@ -39,11 +39,11 @@ pub fn audit_summary(report: &Report) -> pb::ReconcileSummary {
 
 /// Returns the total chips of each currency except the default currency.
 pub fn currency_totals(report: &Report) -> Vec<pb::CurrencyTotal> {
-    let total = |(name, sum): (&String, &i128)| pb::CurrencyTotal {
-        currency: name.clone(),
-        total_chips: saturating_chips(*sum),
-    };
-    report.currencies.iter().map(total).collect()
+    report
+        .currencies
+        .iter()
+        .map(|(name, sum)| pb::CurrencyTotal { currency: name.clone(), total_chips: saturating_chips(*sum) })
+        .collect()
 }
 
 fn coverage_to_proto(coverage: &Coverage) -> pb::ReconcileCoverage {
@@ -64,21 +64,21 @@ fn coverage_to_proto(coverage: &Coverage) -> pb::ReconcileCoverage {
 
 /// Returns the findings about the records, followed by the findings about the signed log.
 pub fn audit_findings(report: &Report) -> Vec<pb::Finding> {
-    let record_finding = |found: &Finding| {
+    let record_findings = report.records.findings.iter().map(|found| {
         let message = build_finding(finding_type(found), found.to_string(), found.place().unwrap_or(&Place::default()));
         match found {
             Finding::CurrencyTotal { currency, .. } => pb::Finding { currency: currency.clone(), ..message },
             _ => message,
         }
-    };
-    let log_finding = |found: &LogFinding| {
+    });
+    let log_findings = report.log.iter().map(|found| {
         let kind = match found.witness {
             Witness::Database => pb::FindingType::Log,
             Witness::Checkpoint => pb::FindingType::Checkpoint,
         };
         build_finding(kind, found.to_string(), &found.at)
-    };
-    report.records.findings.iter().map(record_finding).chain(report.log.iter().map(log_finding)).collect()
+    });
+    record_findings.chain(log_findings).collect()
 }
 
 fn build_finding(kind: pb::FindingType, text: String, at: &Place) -> pb::Finding {

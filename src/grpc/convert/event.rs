@@ -10,7 +10,7 @@ use crate::record::Actor;
 
 pub fn event_to_proto(event: &GameEvent, known: &KnownCards) -> pb::GameEvent {
     let about = event.about.as_ref();
-    let card = |card: Option<Card>| card.map_or_else(|| HIDDEN_CARD.to_owned(), |card| card.to_string());
+    let card_text = |card: Option<Card>| card.map_or_else(|| HIDDEN_CARD.to_owned(), |card| card.to_string());
     let mut message = pb::GameEvent {
         r#type: event_type(&event.what).into(),
         text: event.text(known),
@@ -18,7 +18,7 @@ pub fn event_to_proto(event: &GameEvent, known: &KnownCards) -> pb::GameEvent {
         player_id: about.map(|(_, player)| player.to_string()).unwrap_or_default(),
         display_name: display_name(event.name.as_ref()),
         seat: about.map_or(0, |(seat, _)| seat_number(*seat)),
-        cards: event.cards(known).into_iter().map(card).collect(),
+        cards: event.cards(known).into_iter().map(card_text).collect(),
         ..pb::GameEvent::default()
     };
 

@@ -87,7 +87,11 @@ impl ExportFormat {
         history: &HandHistory,
         partial: Option<PartialHand>,
     ) -> Option<String> {
-        let partial = partial.filter(|_| self == ExportFormat::JsonLines)?;
+        if self != ExportFormat::JsonLines {
+            return None;
+        }
+
+        let partial = partial?;
         let mut response = hand_history(history);
         for player in &mut response.hand.as_mut()?.players {
             player.low_cards.clear();

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::tables::{chips_to_i64, display_name, saturating_i32, seat_number, timestamp};
 use crate::dealer::{CutWait, HandAnswer, Turn, TurnClock};
-use crate::engine::{Award, Card, Chips, Legal, Low, Seat, SeatView, Showing, Standing, Status, View};
+use crate::engine::{Card, Chips, Legal, Low, SeatView, Showing, Standing, Status, View};
 use crate::pb::{self, Coded};
 
 /// The placeholder for a card that the viewer may not see.
@@ -84,16 +84,16 @@ pub fn turn_to_proto(turn: &Turn) -> pb::Turn {
 
 fn build_turn_message(player: &str, wager: Chips, legal: &Legal, clock: Option<TurnClock>) -> pb::Turn {
     let duration = |time: Duration| time.try_into().ok();
-    let action = |offer: crate::engine::Offer| pb::LegalAction {
+    let legal_actions = legal.offers().map(|offer| pb::LegalAction {
         action: offer.action.code(),
         chips: chips_to_i64(offer.to.less(wager)),
         total_bet: chips_to_i64(offer.to),
         all_in: offer.all_in,
-    };
+    });
     pb::Turn {
         player_id: player.to_owned(),
         seat: legal.seat.map_or(0, seat_number),
-        legal_actions: legal.offers().map(action).collect(),
+        legal_actions: legal_actions.collect(),
         deadline: clock.map(|clock| timestamp(clock.deadline)),
         time_left: clock.and_then(|clock| duration(clock.left)),
         time_bank: clock.filter(|clock| !clock.bank.is_zero()).and_then(|clock| duration(clock.bank)),
@@ -148,15 +148,18 @@ fn low_cards(seat: &SeatView, common: Option<Card>) -> Vec<String> {
 }
 
 fn pots_to_proto(view: &View) -> Vec<pb::Pot> {
-    let award = |index: usize| view.awards.iter().find(|award| usize::from(award.pot) == index);
-    let winner =
-        |&(seat, amount): &(Seat, Chips)| pb::PotWinner { seat: seat_number(seat), amount: chips_to_i64(amount) };
-    let winners = |award: &Award| award.shares.iter().map(winner).collect();
-    let pots = view.pots.iter().enumerate().map(|(index, pot)| pb::Pot {
-        amount: chips_to_i64(pot.amount),
-        seats: pot.seats.iter().map(seat_number).collect(),
-        rake: award(index).map_or(0, |award| chips_to_i64(award.rake)),
-        winners: award(index).map(winners).unwrap_or_default(),
+    let pots = view.pots.iter().enumerate().map(|(index, pot)| {
+        let award = view.awards.iter().find(|award| usize::from(award.pot) == index);
+        let shares = award.map(|award| &award.shares[..]).unwrap_or_default();
+        let winners = shares
+            .iter()
+            .map(|&(seat, amount)| pb::PotWinner { seat: seat_number(seat), amount: chips_to_i64(amount) });
+        pb::Pot {
+            amount: chips_to_i64(pot.amount),
+            seats: pot.seats.iter().map(seat_number).collect(),
+            rake: award.map_or(0, |award| chips_to_i64(award.rake)),
+            winners: winners.collect(),
+        }
     });
     pots.collect()
 }

@@ -7,7 +7,7 @@ use super::ids::{parse_player_id, parse_uuid};
 use super::pages::{decode_token, encode_token, parse_currencies, parse_optional, parse_timestamp};
 use super::tables::{chips_to_i64, seat_number};
 use crate::dealer::{HandActors, HandHistory, ListedHand};
-use crate::ledger::{HandId, PlayerResult, TableId};
+use crate::ledger::{HandId, TableId};
 use crate::pb;
 use crate::store::HandQuery;
 
@@ -43,15 +43,18 @@ pub fn hand_summary(listed: &ListedHand) -> pb::HandSummary {
         _ => (hand.total_pot, hand.result),
     };
 
-    let name_at = |seat| hand.players.iter().find(|player| player.seat == seat).map(|found| found.display_name.clone());
-    let player = |result: &PlayerResult| pb::HandSummaryPlayer {
-        seat: seat_number(result.seat),
-        player_id: result.player.to_string(),
-        display_name: name_at(seat_number(result.seat)).unwrap_or_default(),
-        paid_in: chips_to_i64(result.put_in),
-        won: chips_to_i64(result.won),
-        rake: chips_to_i64(result.rake),
-    };
+    let players = listed.results.iter().map(|result| {
+        let seat = seat_number(result.seat);
+        let player = hand.players.iter().find(|player| player.seat == seat);
+        pb::HandSummaryPlayer {
+            seat,
+            player_id: result.player.to_string(),
+            display_name: player.map(|player| player.display_name.clone()).unwrap_or_default(),
+            paid_in: chips_to_i64(result.put_in),
+            won: chips_to_i64(result.won),
+            rake: chips_to_i64(result.rake),
+        }
+    });
 
     pb::HandSummary {
         hand_id: hand.hand_id,
@@ -65,7 +68,7 @@ pub fn hand_summary(listed: &ListedHand) -> pb::HandSummary {
         rake: hand.rake,
         result,
         currency: hand.currency,
-        players: listed.results.iter().map(player).collect(),
+        players: players.collect(),
         voided_by: None,
     }
 }

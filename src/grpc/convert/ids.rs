@@ -25,7 +25,7 @@ pub fn parse_request_id(text: &str) -> Result<RequestId, BadRequest> {
 /// Returns the caller's tracing span, if the request has exactly one valid `traceparent` header.
 pub fn parse_traceparent(headers: &HeaderMap) -> Option<telemetry::Caller> {
     let mut given = headers.get_all("traceparent").iter();
-    let only = given.next().filter(|_| given.next().is_none())?;
+    let (Some(only), None) = (given.next(), given.next()) else { return None };
     telemetry::Caller::read(only.to_str().ok()?.trim())
 }
 
@@ -138,8 +138,10 @@ pub fn parse_cut(bytes: &[u8]) -> Result<Cut, BadRequest> {
 }
 
 pub fn parse_pledge(field: &str, bytes: &[u8]) -> Result<Pledge, BadRequest> {
-    let expected = || format!("the SHA-256 of \"razz.pledge.v1\" and a new cut: 32 bytes, not {}", bytes.len());
-    bytes.try_into().map(Pledge::new).map_err(|_| invalid_field(field, expected()))
+    bytes.try_into().map(Pledge::new).map_err(|_| {
+        let expected = format!("the SHA-256 of \"razz.pledge.v1\" and a new cut: 32 bytes, not {}", bytes.len());
+        invalid_field(field, expected)
+    })
 }
 
 /// Parses `as_player` into the viewer of the response. An empty string selects the public view.

@@ -61,13 +61,13 @@ pub fn decode_record_token(token: &str) -> Result<u64, BadRequest> {
 }
 
 pub fn hand_records_response(page: RecordPage) -> pb::GetHandRecordsResponse {
-    let record = |Sealed { seq, hash, bytes }| pb::StoredRecord {
+    let records = page.records.into_iter().map(|Sealed { seq, hash, bytes }| pb::StoredRecord {
         seq: saturating_i32(seq.0),
         record_hash: hash.0.to_vec(),
         record: bytes,
-    };
+    });
     pb::GetHandRecordsResponse {
-        records: page.records.into_iter().map(record).collect(),
+        records: records.collect(),
         next_page_token: page.next.map(|next| encode_token('r', &next.to_be_bytes())).unwrap_or_default(),
     }
 }

@@ -81,15 +81,14 @@ pub(super) fn parse_timestamp(field: &str, time: &prost_types::Timestamp) -> Res
 
 /// Decodes a lobby page token into the sort key after which the page starts.
 pub fn decode_lobby_token(token: &str) -> Result<Option<Place>, BadRequest> {
-    let read = |token: &str| {
+    parse_optional(token, |token| {
         let bytes = decode_token::<24>(token, 't')?;
         let mut at = [0; 8];
         let mut table = [0; 16];
         at.copy_from_slice(&bytes[..8]);
         table.copy_from_slice(&bytes[8..]);
         Ok((Micros(i64::from_be_bytes(at)), TableId(table)))
-    };
-    parse_optional(token, read)
+    })
 }
 
 /// Decodes a page token into the sequence number after which a page of transfers starts.

@@ -106,7 +106,7 @@ pub fn rake_response(
     mut report: RakeReport,
     counted: Coverage,
 ) -> pb::GetRakeReportResponse {
-    let row = |row: &RakeRow| {
+    let row_to_proto = |row: &RakeRow| {
         let name_if = |is_wanted: bool| if is_wanted { row.name.clone() } else { String::new() };
         pb::RakeReportRow {
             day: name_if(matches!(by, Grouping::Day(_))),
@@ -124,7 +124,7 @@ pub fn rake_response(
     let next = query.next_page(report.rows.len(), counted).map(|page| ReportPage { after, ..page });
 
     pb::GetRakeReportResponse {
-        rows: query.page_rows(&mut report.rows).iter().map(row).collect(),
+        rows: query.page_rows(&mut report.rows).iter().map(row_to_proto).collect(),
         total_rake: saturating_i64(report.total.rake),
         hand_count: report.total.hands,
         uncollected_rake: saturating_i64(report.uncollected),
@@ -134,7 +134,7 @@ pub fn rake_response(
 }
 
 pub fn results_response(query: &ReportQuery, named: &ResultsWithNames, counted: Coverage) -> pb::ListResultsResponse {
-    let row = |(player, totals): &(String, PlayerTotals)| pb::PlayerResult {
+    let row_to_proto = |(player, totals): &(String, PlayerTotals)| pb::PlayerResult {
         player_id: player.clone(),
         display_name: named.names.get(player).cloned().unwrap_or_default(),
         bought_in: saturating_i64(totals.bought_in),
@@ -147,7 +147,7 @@ pub fn results_response(query: &ReportQuery, named: &ResultsWithNames, counted: 
     let total = named.results.total;
 
     pb::ListResultsResponse {
-        results: rows[query.page_index_range(rows.len())].iter().map(row).collect(),
+        results: rows[query.page_index_range(rows.len())].iter().map(row_to_proto).collect(),
         next_page_token: encode_page_token(query.next_page(rows.len(), counted)),
         currency: named.currency.to_string(),
         hand_count: total.played.hands,
@@ -190,7 +190,7 @@ pub fn pair_response(
     mut report: PairReport,
     counted: Coverage,
 ) -> pb::GetPairReportResponse {
-    let hand = |hand: &SharedHand| pb::SharedHand {
+    let hand_to_proto = |hand: &SharedHand| pb::SharedHand {
         hand_id: hand.hand.to_string(),
         table_id: hand.stamp.table.to_string(),
         hand_number: saturating_i32(hand.number),
@@ -205,7 +205,7 @@ pub fn pair_response(
             report.lost,
             report.won,
         )),
-        hands: query.page_rows(&mut report.hands).iter().map(hand).collect(),
+        hands: query.page_rows(&mut report.hands).iter().map(hand_to_proto).collect(),
         next_page_token: encode_page_token(query.next_page(report.hands.len(), counted)),
         coverage: Some(coverage_to_proto(counted)),
     }
@@ -262,7 +262,7 @@ pub fn quick_losses_response(
     mut found: QuickLosses,
     counted: Coverage,
 ) -> pb::ListQuickLossesResponse {
-    let row = |QuickLoss { player, receivers, loss }: &QuickLoss| pb::QuickLoss {
+    let loss_to_proto = |QuickLoss { player, receivers, loss }: &QuickLoss| pb::QuickLoss {
         player_id: player.clone(),
         receiver_ids: receivers.clone(),
         start_time: Some(timestamp(loss.began_at)),
@@ -277,7 +277,7 @@ pub fn quick_losses_response(
     };
 
     pb::ListQuickLossesResponse {
-        losses: query.page_rows(&mut found.losses).iter().map(row).collect(),
+        losses: query.page_rows(&mut found.losses).iter().map(loss_to_proto).collect(),
         next_page_token: encode_page_token(query.next_page(found.losses.len(), counted)),
         hand_count: found.hands,
         coverage: Some(coverage_to_proto(counted)),

@@ -35,10 +35,10 @@ pub(super) fn encode_log_cursor(cursor: Head) -> String {
 
 /// Decodes the resume token of the feed. Returns `None` if `token` is not a feed token.
 pub(super) fn decode_log_cursor(token: &str) -> Option<Head> {
-    let head = |rest: &mut &[u8]| {
+    let read_head = |rest: &mut &[u8]| {
         Some(Head { size: u64::from_be_bytes(take_bytes(rest)?), root: TreeHash(take_bytes(rest)?) })
     };
-    decode_resume_token(token, FEED_TOKEN_PREFIX, head).ok()?
+    decode_resume_token(token, FEED_TOKEN_PREFIX, read_head).ok()?
 }
 
 /// Decodes the resume token of a table's stream. Returns `None` if the token is empty.
@@ -80,8 +80,13 @@ fn decode_resume_token<T, const N: usize>(
     }
     let bytes = URL_SAFE_NO_PAD.decode(token).map_err(|_| DealerError::PlaceUnknown)?;
     let mut rest = &bytes[..];
-    let cursor = (take_bytes(&mut rest) == Some(id)).then(|| parts(&mut rest)).flatten();
-    cursor.filter(|_| rest.is_empty()).map(Some).ok_or(DealerError::PlaceUnknown)
+    if take_bytes(&mut rest) != Some(id) {
+        return Err(DealerError::PlaceUnknown);
+    }
+    match parts(&mut rest) {
+        Some(cursor) if rest.is_empty() => Ok(Some(cursor)),
+        _ => Err(DealerError::PlaceUnknown),
+    }
 }
 
 fn take_bytes<const N: usize>(rest: &mut &[u8]) -> Option<[u8; N]> {

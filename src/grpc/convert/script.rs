@@ -27,14 +27,16 @@ pub fn parse_script(request: &pb::ScriptHandRequest) -> Result<Script, BadReques
     for (index, seat) in request.seats.iter().enumerate() {
         parser.parse_seat(&format!("seats[{index}]"), seat);
     }
-    let common = Some(&request.common_card).filter(|text| !text.is_empty());
-    let common = common.and_then(|text| parser.parse_card("common_card".to_owned(), text));
+    let common = match request.common_card.as_str() {
+        "" => None,
+        text => parser.parse_card("common_card".to_owned(), text),
+    };
     let hands = parser.finish()?;
 
-    let round = |round| hands.values().filter_map(move |cards: &Vec<_>| cards.get::<usize>(round).copied());
-    let mut top: Vec<Option<Card>> = (0..MAX_CARDS).flat_map(round).collect();
+    let cards_in_round = |round| hands.values().filter_map(move |cards: &Vec<_>| cards.get::<usize>(round).copied());
+    let mut top: Vec<Option<Card>> = (0..MAX_CARDS).flat_map(cards_in_round).collect();
     if let Some(card) = common {
-        let [sixth, seventh] = [MAX_CARDS - 2, MAX_CARDS - 1].map(|index| round(index).count());
+        let [sixth, seventh] = [MAX_CARDS - 2, MAX_CARDS - 1].map(|index| cards_in_round(index).count());
         if seventh > 0 || top.len() + sixth <= Card::COUNT {
             let when = "a common card is dealt only if the deck has no seventh card for every seat that lists six";
             return Err(invalid_field("common_card", format!("no value, not {card}: {when}, and no seat lists seven")));

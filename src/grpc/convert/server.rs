@@ -39,11 +39,14 @@ pub fn deck_keys_response(keys: &[DeckKey], after: Option<[u8; 16]>, size: u32) 
     let begin = after.and_then(|after| keys.iter().position(|key| key.id == after)).map_or(0, |last| last + 1);
     let rest = &keys[begin..];
     let page = &rest[..rest.len().min(size as usize)];
-    let key =
-        |key: &DeckKey| pb::DeckKey { key_id: hex::encode(&key.id), loaded: key.is_loaded, retired: key.is_retired };
-    let next = page.last().filter(|_| page.len() < rest.len());
+    let listed = page.iter().map(|key| pb::DeckKey {
+        key_id: hex::encode(&key.id),
+        loaded: key.is_loaded,
+        retired: key.is_retired,
+    });
+    let next = if page.len() < rest.len() { page.last() } else { None };
     pb::ListDeckKeysResponse {
-        keys: page.iter().map(key).collect(),
+        keys: listed.collect(),
         next_page_token: next.map(|last| encode_token('k', &last.id)).unwrap_or_default(),
     }
 }

@@ -28,7 +28,7 @@ pub fn parse_settings(given: Option<&pb::TableSettings>) -> Result<TableSettings
     // validated.
     let fallback = preset.clone().unwrap_or(Preset::FullTilt);
 
-    let read = (
+    let parsed = (
         (parse_table_name(&given.display_name), given.guests.as_ref().map(parse_guests).transpose()).all(),
         parse_seat_count(given.seat_count, given.cut_time.is_some_and(|time| time != prost_types::Duration::default())),
         (
@@ -50,7 +50,8 @@ pub fn parse_settings(given: Option<&pb::TableSettings>) -> Result<TableSettings
         parse_currency("settings.currency", &given.currency),
     );
 
-    let (names, seat_count, (min, max), limits, settle_after_ms, times, game, rake, _, rules, currency) = read.all()?;
+    let (names, seat_count, (min, max), limits, settle_after_ms, times, game, rake, _, rules, currency) =
+        parsed.all()?;
     let (display_name, guests) = names;
     let (return_window_ms, sit_out_limit_ms) = limits;
     let (stakes, tournament) = game;
@@ -98,8 +99,11 @@ pub fn settings_for_request_hash(request: &pb::CreateTableRequest, resolved: &Ta
 
 fn parse_table_name(name: &str) -> Result<&str, BadRequest> {
     let fits = name.chars().count() <= NAME_MAX && !name.chars().any(char::is_control);
-    let expected = || format!("up to {NAME_MAX} characters without control characters");
-    if fits { Ok(name) } else { Err(invalid_field("settings.display_name", expected())) }
+    if !fits {
+        let expected = format!("up to {NAME_MAX} characters without control characters");
+        return Err(invalid_field("settings.display_name", expected));
+    }
+    Ok(name)
 }
 
 fn parse_guests(given: &pb::Guests) -> Result<Arc<[PlayerId]>, BadRequest> {
@@ -237,8 +241,10 @@ fn parse_rake_caps(given: &[pb::RakeCap]) -> Result<[Option<Chips>; 7], BadReque
 /// Parses an enum field, falling back to the preset's value if the field is unset.
 fn parse_enum<T: Coded>(field: &str, code: i32, preset: Option<T>) -> Result<T, BadRequest> {
     let value = if code == 0 { preset } else { T::of_code(code) };
-    let expected = || format!("{}: {}", super::expected::UNKNOWN_VALUE, list_rule_values(field).unwrap_or_default());
-    value.ok_or_else(|| invalid_field(field, expected()))
+    value.ok_or_else(|| {
+        let known = list_rule_values(field).unwrap_or_default();
+        invalid_field(field, format!("{}: {known}", super::expected::UNKNOWN_VALUE))
+    })
 }
 
 /// Lists the names that the house rule at `path` accepts.
@@ -280,6 +286,9 @@ fn parse_rules(given: &pb::HouseRules, preset: Preset, is_tournament: bool) -> R
 }
 
 fn parse_max_raises(given: i32, default: u8) -> Result<u8, BadRequest> {
-    let raises = if given == 0 { Some(default) } else { u8::try_from(given).ok().filter(|_| given <= MAX_RAISES) };
-    raises.ok_or_else(|| invalid_field("settings.rules.max_raises", format!("from 1 to {MAX_RAISES}")))
+    match u8::try_from(given) {
+        Ok(0) => Ok(default),
+        Ok(raises) if given <= MAX_RAISES => Ok(raises),
+        _ => Err(invalid_field("settings.rules.max_raises", format!("from 1 to {MAX_RAISES}"))),
+    }
 }

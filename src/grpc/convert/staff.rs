@@ -53,14 +53,15 @@ pub fn records_response(
 
 /// Converts open cases into API messages. `open` holds the newest record of each case.
 pub fn open_cases_to_proto(open: Vec<StaffRecord>) -> Vec<pb::OpenCase> {
-    let case = |StaffRecord { at, request, .. }| pb::OpenCase {
-        case_id: request.case_id,
-        reason: request.reason,
-        block_withdrawals: request.kind == StaffKind::Freeze,
-        caller_name: request.caller,
-        time: Some(timestamp(at)),
-    };
-    open.into_iter().map(case).collect()
+    open.into_iter()
+        .map(|StaffRecord { at, request, .. }| pb::OpenCase {
+            case_id: request.case_id,
+            reason: request.reason,
+            block_withdrawals: request.kind == StaffKind::Freeze,
+            caller_name: request.caller,
+            time: Some(timestamp(at)),
+        })
+        .collect()
 }
 
 pub fn staff_record_to_proto(StaffRecord { number, at, request, effective_kind }: StaffRecord) -> pb::StaffRecord {

@@ -11,7 +11,7 @@ use super::event::actor_to_proto;
 use super::feed::table_change_to_proto;
 use super::fields::BadRequest;
 use super::pages::{decode_token, encode_token, parse_optional};
-use crate::dealer::{ChangePage, ListedChange};
+use crate::dealer::ChangePage;
 use crate::engine::{TableEvent, TableSettings};
 use crate::ledger::{Seq, TableId};
 use crate::pb;
@@ -26,16 +26,16 @@ pub fn decode_change_token(token: &str) -> Result<Option<Seq>, BadRequest> {
 }
 
 pub fn table_changes_response(table: TableId, page: &ChangePage, is_auditor: bool) -> pb::ListTableChangesResponse {
-    let convert = |listed: &ListedChange| {
+    let changes = page.changes.iter().filter_map(|listed| {
         let mut change =
             table_change_to_proto(table, listed.seq, &listed.record, Some(actor_to_proto(&listed.actor)), is_auditor)?;
         if let (TableEvent::SettingsChanged(new), Some(previous)) = (&listed.record.event, &listed.previous) {
             change.changed_settings = describe_differences(&previous.state.settings, new);
         }
         Some(change)
-    };
+    });
     pb::ListTableChangesResponse {
-        changes: page.changes.iter().filter_map(convert).collect(),
+        changes: changes.collect(),
         next_page_token: page.next.map(|seq| encode_token('c', &seq.0.to_be_bytes())).unwrap_or_default(),
         damaged_records: page.damaged.iter().map(|seq| format!("record {}", seq.0)).collect(),
     }

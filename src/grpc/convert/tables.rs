@@ -2,7 +2,7 @@
 
 use super::hand::hand_to_proto;
 use crate::dealer::{DealerError, TableAnswer, WalletAnswer};
-use crate::engine::{Chips, CurrentLevel, LeaveCause, Micros, Occupant, PlayerName, Seat, TableState, Tournament};
+use crate::engine::{Chips, CurrentLevel, LeaveCause, Micros, PlayerName, Seat, TableState, Tournament};
 use crate::ledger::{Seq, TableId, TransferKind};
 use crate::pb;
 pub(super) use crate::pb::timestamp;
@@ -39,7 +39,8 @@ pub(super) fn display_name(name: Option<&PlayerName>) -> String {
 
 pub fn table_to_proto(answer: &TableAnswer, play_stopped: bool) -> pb::Table {
     let state = &answer.state;
-    let player = |seat: Seat, occupant: &Occupant| pb::TablePlayer {
+    let occupants = state.seats.iter().filter_map(|(seat, occupant)| Some((seat, occupant.as_ref()?)));
+    let players = occupants.map(|(seat, occupant)| pb::TablePlayer {
         seat: seat_number(seat),
         player_id: occupant.player.to_string(),
         chips: chips_to_i64(answer.chips[seat]),
@@ -50,8 +51,8 @@ pub fn table_to_proto(answer: &TableAnswer, play_stopped: bool) -> pb::Table {
         display_name: display_name(occupant.name.as_ref()),
         plays_on: occupant.plays_on,
         cut_pledge: answer.pledges[seat].as_ref().map(|pledge| pledge.bytes().to_vec()).unwrap_or_default(),
-    };
-    let players = state.seats.iter().filter_map(|(seat, occupant)| Some(player(seat, occupant.as_ref()?)));
+    });
+    let level = state.settings.tournament.as_ref().zip(answer.level);
 
     pb::Table {
         table_id: answer.id.to_string(),
@@ -64,12 +65,7 @@ pub fn table_to_proto(answer: &TableAnswer, play_stopped: bool) -> pb::Table {
         record_hash: answer.tip.hash.0.to_vec(),
         play_stopped,
         create_time: Some(timestamp(state.created_at)),
-        level: state
-            .settings
-            .tournament
-            .as_ref()
-            .zip(answer.level)
-            .map(|(tournament, now)| current_level(tournament, now)),
+        level: level.map(|(tournament, now)| current_level(tournament, now)),
         closing: state.closing,
     }
 }

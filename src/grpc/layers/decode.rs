@@ -72,9 +72,13 @@ impl Service<Request<Body>> for Decode {
 async fn decode_request(request: Request<Body>) -> Result<Request<Body>, Status> {
     let (mut head, body) = request.into_parts();
     let format = head.extensions.get::<Format>().copied();
-    let method = || find_method(head.uri.path()).ok_or_else(status::no_such_method);
+    let json_type = if format.is_some_and(|format| format.codec() == Codec::Json) {
+        Some(find_method(head.uri.path()).ok_or_else(status::no_such_method)?.input())
+    } else {
+        None
+    };
     let mut decoder = MessageDecoder {
-        json_type: format.filter(|it| it.codec() == Codec::Json).map(|_| method()).transpose()?.map(|it| it.input()),
+        json_type,
         resume_token: head.headers.remove(LAST_EVENT_ID).map(|id| String::from_utf8_lossy(id.as_bytes()).into_owned()),
         is_gzip: parse_encoding(head.headers.remove(ENCODING).as_ref())?,
         inflater: Inflater::default(),
@@ -153,7 +157,7 @@ impl MessageDecoder {
     /// Returns the message as an uncompressed gRPC frame.
     fn decode_message(&mut self, message: &[u8], is_compressed: bool) -> Result<Bytes, Status> {
         // Connect allows an empty message to stay empty, whatever the encoding.
-        let inflated = (is_compressed && !message.is_empty()).then(|| self.inflate(message)).transpose()?;
+        let inflated = if is_compressed && !message.is_empty() { Some(self.inflate(message)?) } else { None };
         let message = inflated.as_deref().unwrap_or(message);
         self.room = self.room.checked_sub(message.len()).ok_or_else(status::request_too_long)?;
         let resume_token = self.resume_token.take().filter(|token| !token.is_empty());

@@ -54,8 +54,8 @@ fn begin_call<B>(request: &Request<B>) -> Option<Call> {
     // Health checks and reflection are not traced.
     let is_traced = matches!(method.allowed, AllowedCallers::Roles(_));
     let method = method.name.map_or(Method::OTHER, |name| Method { name, is_traced });
-    let state = || headers.get_all("tracestate").iter().map(HeaderValue::as_bytes);
-    let caller = parse_traceparent(headers).map(|caller| caller.with_state(state()));
+    let caller = parse_traceparent(headers)
+        .map(|caller| caller.with_state(headers.get_all("tracestate").iter().map(HeaderValue::as_bytes)));
     let mut call = Call::begin(method, caller.as_ref(), deadline::parse_timeout(headers))?;
     let authority = || request.uri().authority().cloned().or_else(|| headers.get(HOST)?.as_bytes().try_into().ok());
     call.set_transport(request.extensions().get().copied().unwrap_or(RpcSystem::Grpc), authority);

@@ -178,13 +178,18 @@ impl Admission {
     /// address with the most unowned connections. Connections without an owner therefore evict only each other.
     pub fn find_displaced(&self, address: IpAddr) -> Option<(Id, Limit)> {
         let Limits { total, per_address, .. } = self.limits;
-        let own = self.by_network.get(&client_network(address)).filter(|own| own.is_at_hard_limit(per_address));
-        let crowded = own.map(|own| (own, Limit::Address(per_address))).or_else(|| {
-            let groups = self.all.is_at_hard_limit(total).then(|| self.by_network.values())?;
-            let most = groups.max_by_key(|group| (group.unowned.len(), Reverse(group.unowned.first())))?;
-            Some((most, Limit::Total(total)))
-        });
-        crowded.and_then(|(group, limit)| Some((*group.unowned.first()?, limit)))
+        if let Some(own) = self.by_network.get(&client_network(address))
+            && own.is_at_hard_limit(per_address)
+        {
+            return Some((*own.unowned.first()?, Limit::Address(per_address)));
+        }
+        if !self.all.is_at_hard_limit(total) {
+            return None;
+        }
+
+        let largest =
+            self.by_network.values().max_by_key(|group| (group.unowned.len(), Reverse(group.unowned.first())))?;
+        Some((*largest.unowned.first()?, Limit::Total(total)))
     }
 
     pub fn has_streams_from(&self, address: IpAddr) -> bool {
@@ -294,7 +299,11 @@ impl Admission {
 
         // Check the address limit first, because an eviction at the same address makes room under both limits.
         let groups = [(local, per_address, Limit::Address(per_address)), (&self.all, total, Limit::Total(total))];
-        for (group, most, limit) in groups.into_iter().filter(|(group, most, _)| group.owned.len() >= *most as usize) {
+        for (group, capacity, limit) in groups {
+            if group.owned.len() < capacity as usize {
+                continue;
+            }
+
             let itself = (!group.streaming.is_empty()).then_some(id);
             let idle = group.owned.pick_victim(newcomer, |id| self.find_stream_holder(id).is_none());
             let victim = match kind {
@@ -305,7 +314,7 @@ impl Admission {
                 }
             };
 
-            let has_loopback_slot = group.owned.len() < most as usize + extra;
+            let has_loopback_slot = group.owned.len() < capacity as usize + extra;
             if victim.is_some_and(|victim| victim != id) || !has_loopback_slot {
                 return Ok(Some((victim.ok_or(limit)?, limit)));
             }

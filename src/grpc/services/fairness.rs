@@ -69,9 +69,11 @@ impl FairnessService for FairnessApi {
             convert::parse_hand_id(&request.hand_id),
             convert::parse_player_id("player_id", &request.player_id),
             convert::parse_cut(&request.cut),
-            (!request.next_pledge.is_empty())
-                .then(|| convert::parse_pledge("next_pledge", &request.next_pledge))
-                .transpose(),
+            if request.next_pledge.is_empty() {
+                Ok(None)
+            } else {
+                convert::parse_pledge("next_pledge", &request.next_pledge).map(Some)
+            },
         )
             .all()?;
 

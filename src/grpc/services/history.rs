@@ -33,7 +33,7 @@ impl HistoryService for HistoryApi {
         build_size_limited_page(size, |size| async move {
             let (page, damaged, voids) = self.0.hand_page(query, after, size).await?;
             let summary = |listed: &ListedHand| pb::HandSummary {
-                voided_by: voids.get(&listed.hand.id).filter(|_| sees_actors).map(convert::actor_to_proto),
+                voided_by: if sees_actors { voids.get(&listed.hand.id).map(convert::actor_to_proto) } else { None },
                 ..convert::hand_summary(listed)
             };
             Ok(pb::ListHandsResponse {

@@ -72,8 +72,9 @@ async fn decode_request<T: Message + Default + Send + 'static>(
 ) -> Result<Request<T>, Status> {
     let (head, body) = request.into_parts();
     let mut messages = Streaming::new_request(ProstDecoder::<T>::default(), body, None, Some(MAX_REQUEST_BYTES));
-    let missing = || status::unreadable_request(tonic::Code::InvalidArgument, "the request has no message");
-    let message = messages.message().await?.ok_or_else(missing)?;
+    let Some(message) = messages.message().await? else {
+        return Err(status::unreadable_request(tonic::Code::InvalidArgument, "the request has no message"));
+    };
     Ok(Request::from_parts(MetadataMap::from_headers(head.headers), head.extensions, message))
 }
 
@@ -181,13 +182,14 @@ fn encode_table_update(
         }
     }
 
-    let hand = update.place.hand.filter(|_| update.events.iter().any(|event| event.what.is_in_hand()));
+    let has_hand_events = update.events.iter().any(|event| event.what.is_in_hand());
+    let hand = if has_hand_events { update.place.hand } else { None };
     pb::WatchTableResponse {
         table: Some(convert::table_to_proto(&update.table, play_stopped)),
         events,
         resume_token: convert::encode_table_cursor(update.table.id, &update.place),
         events_hand_id: hand.map(|id| id.to_string()).unwrap_or_default(),
-        events_hand_number: hand.map_or(0, |_| i32::try_from(update.place.hands).unwrap_or(i32::MAX)),
+        events_hand_number: if hand.is_some() { i32::try_from(update.place.hands).unwrap_or(i32::MAX) } else { 0 },
     }
 }
 

@@ -246,13 +246,13 @@ impl From<BadRequest> for Status {
 
 /// Builds a `FIELD_INVALID` status that lists each invalid field and what was expected there.
 fn invalid_field_parts(error: &BadRequest) -> StatusParts {
-    let violation = |(field, expected): &(String, String)| FieldViolation {
+    let violations = error.fields.iter().map(|(field, expected)| FieldViolation {
         field: field.clone(),
         description: format!("expected {expected}"),
         reason: convert::expected::violation_reason(expected).to_owned(),
         ..FieldViolation::default()
-    };
-    let fields = WrongFields { field_violations: error.fields.iter().map(violation).collect() };
+    });
+    let fields = WrongFields { field_violations: violations.collect() };
     let mut parts = StatusParts::new(Code::InvalidArgument, ErrorReason::FieldInvalid);
     parts.details.push(pack_any("google.rpc.BadRequest", &fields));
     parts

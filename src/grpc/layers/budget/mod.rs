@@ -56,9 +56,13 @@ impl<S> BudgetService<S> {
     /// Counts the call against its caller's limits.
     fn count_call<B>(&self, request: &Request<B>, peer: &Peer, kind: Kind) -> Result<Option<CallGuard>, LimitExceeded> {
         // Health checks are exempt from the limits.
-        let callers = self.callers.as_ref().filter(|_| !kind.is_health());
+        if kind.is_health() {
+            return Ok(None);
+        }
+
+        let Some(callers) = &self.callers else { return Ok(None) };
         let caller = request.extensions().get::<Arc<Caller>>().map(|caller| &**caller);
-        callers.map(|callers| callers.try_begin_call(caller, peer.address, kind.is_endless())).transpose()
+        callers.try_begin_call(caller, peer.address, kind.is_endless()).map(Some)
     }
 }
 
@@ -88,7 +92,7 @@ where
         let mut inner = mem::replace(&mut self.inner, clone);
 
         let Peer { budget, closing, ticket, .. } = peer;
-        let time = deadline::parse_timeout(request.headers());
+        let time_limit = deadline::parse_timeout(request.headers());
         let call = CancelGuard::new(&budget);
 
         let respond = async move {
@@ -135,24 +139,17 @@ where
 
             // A list has reserved its memory by now. If it kept its permits, a slow reader would delay other lists.
             let permit = if kind.is_stream() { permit } else { None };
-            let charge = |body| ResponseBody {
-                body,
-                kind,
-                budget,
-                permit,
-                reserved,
-                unread: None,
-                end,
-                _guards: (counted, slot),
-            };
-            Ok(response.map(|body| Body::new(charge(body))))
+            Ok(response.map(|body| {
+                let guards = (counted, slot);
+                Body::new(ResponseBody { body, kind, budget, permit, reserved, unread: None, end, _guards: guards })
+            }))
         };
 
         // Box the future, because each enclosing future would otherwise hold and move a copy of it.
         let respond = Box::pin(respond);
         Box::pin(async move {
             // The deadline includes the wait for permits, so a call that has waited too long never starts.
-            let response = deadline::with_timeout(time, respond).await;
+            let response = deadline::with_timeout(time_limit, respond).await;
             call.mark_completed();
             response.unwrap_or_else(|| Ok(status::deadline_exceeded().into_http()))
         })

@@ -73,9 +73,12 @@ impl HttpBody for ResponseBody {
             let status = ready!(end.as_mut().poll(cx));
             return Poll::Ready(Some(Ok(self.end_with(&status))));
         };
-        let charge =
-            |frame: Frame<Bytes>| frame.into_data().map_or_else(|trailers| trailers, |it| self.charge_message(it));
-        Poll::Ready(frame.map(|frame| frame.map(charge)))
+        let Some(Ok(frame)) = frame else { return Poll::Ready(frame) };
+        let frame = match frame.into_data() {
+            Ok(message) => self.charge_message(message),
+            Err(trailers) => trailers,
+        };
+        Poll::Ready(Some(Ok(frame)))
     }
 
     fn is_end_stream(&self) -> bool {

@@ -87,8 +87,11 @@ impl HttpBody for SharedBody {
             None => !self.is_http2 || body.is_end_stream(),
         };
         *body = Body::empty();
-        let error = || status::unreadable_request(Code::InvalidArgument, "the body is incomplete, or not valid HTTP");
-        Poll::Ready((!is_complete).then(error).map(Err))
+        if is_complete {
+            return Poll::Ready(None);
+        }
+        let error = status::unreadable_request(Code::InvalidArgument, "the body is incomplete, or not valid HTTP");
+        Poll::Ready(Some(Err(error)))
     }
 
     fn size_hint(&self) -> SizeHint {

@@ -169,7 +169,7 @@ impl Translator {
     /// Returns the body of a Connect stream, unless the call fails before its response headers.
     pub async fn into_connect_stream(self, mut messages: Messages, codec: Codec) -> Result<Body, Status> {
         messages.read_headers().await?;
-        let layout = self.layout.filter(|_| codec == Codec::Json);
+        let layout = if codec == Codec::Json { self.layout } else { None };
         let items = messages.into_stream(None, false).filter_map(ready).then(move |item| async move {
             match (item, layout) {
                 (Ok(frame), Some(layout)) => add_length_prefix(Pieces::json(Vec::new(), layout, &frame, b"")).await,
@@ -197,8 +197,8 @@ impl Translator {
             None => Pieces::raw(KEEP_ALIVE),
             Some(Ok(frame)) => {
                 // A resume token is base64, so it cannot contain a line break.
-                let prefix = match is_watch.then(|| layout.find_resume_token(&frame[MESSAGE_HEADER_BYTES..])).flatten()
-                {
+                let token = if is_watch { layout.find_resume_token(&frame[MESSAGE_HEADER_BYTES..]) } else { None };
+                let prefix = match token {
                     Some(token) => [b"id: ", token, b"\ndata: "].concat(),
                     None => b"data: ".to_vec(),
                 };

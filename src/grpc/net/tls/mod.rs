@@ -82,7 +82,8 @@ impl Tls {
             let contents = read.context("the files could not be read").flatten();
             let digest = contents.as_ref().ok().map(files::Contents::digest);
             // The files may be replaced one at a time, so wait until two consecutive reads agree.
-            if mem::replace(&mut seen, digest) != digest || digest == used {
+            let previous = mem::replace(&mut seen, digest);
+            if digest != previous || digest == used {
                 continue;
             }
             used = digest;

@@ -99,7 +99,7 @@ async fn stream_exported_hands(
 
     while let Some(hands) = dealer.export_batch(&mut export).await? {
         for (end, hand) in hands {
-            let full = match hand {
+            let full_parts = match hand {
                 Ok(hand) => {
                     let legacy = format.format_legacy_hand(&hand.history, parts.partial_hand());
                     parts.add_hand(
@@ -109,19 +109,24 @@ async fn stream_exported_hands(
                 }
                 Err(error) => {
                     tracing::error!(hand = %end.hand, %error, "skipping a hand that cannot be exported");
-                    listed.extend(Some(end.hand).filter(|_| listed.len() < MAX_LISTED_HANDS.0));
+                    if listed.len() < MAX_LISTED_HANDS.0 {
+                        listed.push(end.hand);
+                    }
                     cause.get_or_insert(error);
                     parts.skip_unreadable_hand(end)
                 }
             };
-            output.send(full.ok_or_else(invalid_export_token)?).await?;
+            output.send(full_parts.ok_or_else(invalid_export_token)?).await?;
         }
         output.send(parts.flush()).await?;
     }
 
     let skipped = parts.skipped();
     output.send(parts.finish()).await?;
-    skipped.map_or(Ok(()), |skipped| Err(skipped_hands_status(skipped, &listed, cause)))
+    match skipped {
+        Some(skipped) => Err(skipped_hands_status(skipped, &listed, cause)),
+        None => Ok(()),
+    }
 }
 
 /// Returns the error that ends an export which skipped damaged hands. The error takes its code and reason from `cause`.

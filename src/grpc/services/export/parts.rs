@@ -50,7 +50,8 @@ impl PartSplitter {
         let text = text.unwrap_or_default();
         let length = text.len();
         let mut rest = match self.cursor.partial {
-            Some(cut) => text.get(cut.sent..).filter(|_| cut.length == length)?,
+            Some(partial) if partial.length != length => return None,
+            Some(partial) => text.get(partial.sent..)?,
             None => &text,
         };
 

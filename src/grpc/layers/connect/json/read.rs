@@ -107,28 +107,29 @@ fn read_object(
 
 fn read_field(field: &FieldDescriptor, value: &RawValue, path: &str) -> Result<Value, BadRequest> {
     let kind = field.kind();
-    let wrong = || {
+    let type_error = || {
         let array = if field.is_list() { "an array in which each item is " } else { "" };
         invalid_field(path, &format!("{array}{}", describe_type(&kind)))
     };
-    let items = if field.is_list() { serde_json::from_str(value.get()).map_err(|_| wrong())? } else { vec![value] };
+    let items =
+        if field.is_list() { serde_json::from_str(value.get()).map_err(|_| type_error())? } else { vec![value] };
 
     match kind.as_message() {
-        Some(mask) if mask.full_name() == "google.protobuf.FieldMask" => read_mask(mask, value).ok_or_else(wrong),
+        Some(mask) if mask.full_name() == "google.protobuf.FieldMask" => read_mask(mask, value).ok_or_else(type_error),
         // The other well-known types are strings in JSON.
         Some(nested) if nested.package_name() != "google.protobuf" => {
             let mut messages = items.iter().enumerate().map(|(index, item)| {
                 let prefix = if field.is_list() { format!("{path}[{index}].") } else { format!("{path}.") };
                 let members = item.deserialize_map(MembersVisitor).map_err(|_| match item.get() {
                     "[]" => invalid_field(prefix.trim_end_matches('.'), &format!("an object; {EMPTY_OBJECT}")),
-                    _ => wrong(),
+                    _ => type_error(),
                 })?;
                 read_object(nested, members, &prefix).map(Value::Message)
             });
             if field.is_list() {
                 messages.collect::<Result<_, _>>().map(Value::List)
             } else {
-                messages.next().ok_or_else(wrong)?
+                messages.next().ok_or_else(type_error)?
             }
         }
         // These digits would also be valid base64, but no request takes the 48 bytes that they would then give.
@@ -136,11 +137,12 @@ fn read_field(field: &FieldDescriptor, value: &RawValue, path: &str) -> Result<V
             Err(invalid_field(path, "a string in base64, not in hex"))
         }
         _ if !matches!(kind, Kind::Double | Kind::Float) && items.iter().any(|item| is_inexact_number(item.get())) => {
-            Err(wrong())
+            Err(type_error())
         }
         _ => {
             let alone = MapDeserializer::<_, serde_json::Error>::new(once((field.json_name(), value)));
-            let parent = DynamicMessage::deserialize(field.parent_message().clone(), alone).map_err(|_| wrong())?;
+            let parent =
+                DynamicMessage::deserialize(field.parent_message().clone(), alone).map_err(|_| type_error())?;
             Ok(parent.get_field(field).into_owned())
         }
     }
@@ -168,7 +170,11 @@ fn list_fields(message: &MessageDescriptor) -> String {
 
 /// Whether a JSON value is a number that either has a fraction, however small, or could be rounded by a parser.
 fn is_inexact_number(value: &str) -> bool {
-    let Some(number) = value.parse::<f64>().ok().filter(|_| value.parse::<i64>().is_err()) else { return false };
+    let Ok(number) = value.parse::<f64>() else { return false };
+    if value.parse::<i64>().is_ok() {
+        return false;
+    }
+
     let unsigned = value.trim_start_matches('-');
     let (mantissa, exponent) = unsigned.split_once(['e', 'E']).unwrap_or((unsigned, "0"));
     let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
