@@ -294,7 +294,9 @@ impl<'a> Search<'a> {
                 if found.len() > limit {
                     found.pop_first();
                 }
-                if let Some(oldest) = found.first().filter(|_| found.len() == limit) {
+                if found.len() == limit
+                    && let Some(oldest) = found.first()
+                {
                     self.ids.start = *oldest;
                 }
             }
@@ -306,7 +308,9 @@ impl<'a> Search<'a> {
                 if found.len() > limit {
                     found.pop_last();
                 }
-                if let Some((last, _)) = found.last_key_value().filter(|_| found.len() == limit) {
+                if found.len() == limit
+                    && let Some((last, _)) = found.last_key_value()
+                {
                     *numbers = *numbers.start()..=*last;
                 }
             }

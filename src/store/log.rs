@@ -127,9 +127,9 @@ pub(super) fn decode_leaves(rows: Vec<(i64, Vec<u8>)>) -> Result<Vec<StoredLeaf>
 }
 
 pub(super) fn decode_subtrees(level: u32, rows: Vec<(i64, Vec<u8>)>) -> Result<Vec<Subtree>, StoreError> {
-    let subtree =
-        |(index, root)| Ok(Subtree { level, index: decode_number(index)?, hash: TreeHash(decode_hash(root)?) });
-    rows.into_iter().map(subtree).collect()
+    rows.into_iter()
+        .map(|(index, root)| Ok(Subtree { level, index: decode_number(index)?, hash: TreeHash(decode_hash(root)?) }))
+        .collect()
 }
 
 /// The columns of a `LinkedRecord`. The first is the position of its subject in the request. The others are the

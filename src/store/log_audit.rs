@@ -141,7 +141,7 @@ pub(super) const ENDS_FROM: &str = "SELECT DISTINCT ended, hand FROM ( \
 
 pub(super) fn decode_known_leaves(rows: Vec<(Option<i64>, Vec<u8>)>) -> Vec<KnownLeaf> {
     // Skip rows with a negative index. No checkpoint can cover them, so they are not part of the log.
-    let known =
-        |(index, bytes): (Option<i64>, _)| Some(KnownLeaf { index: index.map(u64::try_from).transpose().ok()?, bytes });
-    rows.into_iter().filter_map(known).collect()
+    rows.into_iter()
+        .filter_map(|(index, bytes)| Some(KnownLeaf { index: index.map(u64::try_from).transpose().ok()?, bytes }))
+        .collect()
 }

@@ -56,8 +56,14 @@ impl SuspensionCheck {
     }
 
     pub(crate) fn for_transfer(transfer: &Transfer) -> Option<SuspensionCheck> {
-        let purpose = (transfer.kind == TransferKind::Withdrawal).then_some(Purpose::Withdrawal)?;
-        Some(SuspensionCheck { player: transfer.player.clone(), wallet: transfer.wallet(), purpose })
+        if transfer.kind != TransferKind::Withdrawal {
+            return None;
+        }
+        Some(SuspensionCheck {
+            player: transfer.player.clone(),
+            wallet: transfer.wallet(),
+            purpose: Purpose::Withdrawal,
+        })
     }
 
     pub(crate) fn for_play(player: &PlayerId, currency: &Currency) -> SuspensionCheck {

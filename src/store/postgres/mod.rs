@@ -103,9 +103,10 @@ impl PostgresStore {
         let (shares, progress_queue) = (PoolShares::new(&pool), ProgressQueue::new());
         let mut store = PostgresStore { pool, shares, writers, progress_queue, clock, notifier, tasks: Vec::new() };
 
-        let monitor = |index| tokio::spawn(Arc::clone(&servers).monitor_server(index)).abort_handle();
         let monitored = if servers.settings.needs_primary { servers.settings.urls.len() } else { 1 };
-        store.tasks.extend((0..monitored).map(monitor));
+        for index in 0..monitored {
+            store.tasks.push(tokio::spawn(Arc::clone(&servers).monitor_server(index)).abort_handle());
+        }
 
         store.pool.open_first_connection().await.map_err(Failure::into_read_error)?;
         migrate::check_database_at_startup(&store.pool).await?;

@@ -121,8 +121,8 @@ impl Notifier {
         let tables: Vec<TableId> = std::mem::take(&mut outgoing.tables).into_iter().collect();
         let watching = std::mem::take(&mut outgoing.send_watching).then(|| WATCHING.to_owned());
         let hello = std::mem::take(&mut outgoing.send_hello).then(|| HELLO.to_owned());
-        let ids = |tables: &[TableId]| tables.iter().map(|table| hex::encode(table.0)).collect();
-        hello.into_iter().chain(watching).chain(tables.chunks(TABLES_PER_MESSAGE).map(ids)).collect()
+        let encode_ids = |tables: &[TableId]| tables.iter().map(|table| hex::encode(table.0)).collect();
+        hello.into_iter().chain(watching).chain(tables.chunks(TABLES_PER_MESSAGE).map(encode_ids)).collect()
     }
 
     fn handle_notification(&self, message: &str, is_own: bool) {

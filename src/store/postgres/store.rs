@@ -322,10 +322,10 @@ impl HandLists for PostgresStore {
     async fn records_of(&self, hands: &[HandId]) -> Result<Vec<RecordsOf>, StoreError> {
         let ids: Vec<Uuid> = hands.iter().map(|hand| uuid(hand.0)).collect();
         let rows = self.shares.lists.read(|| audit::hand_records_query(&ids)).await?;
-        let record = |(hand, seq, hash, bytes): audit::HandRecordRow| {
-            Ok((HandId(hand.into_bytes()), decode_record((seq, hash, bytes))?))
-        };
-        let records = rows.into_iter().map(record).collect::<Result<Vec<_>, StoreError>>()?;
+        let mut records = Vec::with_capacity(rows.len());
+        for (hand, seq, hash, bytes) in rows {
+            records.push((HandId(hand.into_bytes()), decode_record((seq, hash, bytes))?));
+        }
         Ok(group_by_hand(records.into_iter()))
     }
 }

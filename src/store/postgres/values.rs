@@ -42,8 +42,8 @@ pub(super) fn decode_player(name: &str) -> Result<PlayerId, StoreError> {
 }
 
 pub(super) fn decode_wallet_key(key: &str) -> Result<PlayerId, StoreError> {
-    let invalid = || StoreError::Corrupt(format!("the stored key of a wallet {key:?} is not valid"));
-    PlayerId::from_wallet_key(key).ok_or_else(invalid)
+    PlayerId::from_wallet_key(key)
+        .ok_or_else(|| StoreError::Corrupt(format!("the stored key of a wallet {key:?} is not valid")))
 }
 
 pub(super) fn decode_chips(units: i64) -> Result<Chips, StoreError> {

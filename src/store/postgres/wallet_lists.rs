@@ -91,10 +91,11 @@ impl WalletLists for PostgresStore {
         limit: u32,
     ) -> Result<Vec<StoredWallet>, StoreError> {
         let rows = self.shares.lists.read_in_index_order(|| wallets_query(filter, after, limit)).await?;
-        let wallet = |(key, seq, hash, balance): (String, _, _, _)| {
-            Ok(StoredWallet { player: decode_wallet_key(&key)?, tip: decode_tip(seq, hash)?, balance })
-        };
-        rows.into_iter().map(wallet).collect()
+        rows.into_iter()
+            .map(|(key, seq, hash, balance)| {
+                Ok(StoredWallet { player: decode_wallet_key(&key)?, tip: decode_tip(seq, hash)?, balance })
+            })
+            .collect()
     }
 
     async fn player_transfers(

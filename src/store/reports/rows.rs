@@ -56,10 +56,11 @@ pub fn decode_hands(rows: Vec<HandColumns>) -> Result<Vec<HandRow>, StoreError> 
 }
 
 pub fn decode_seats(rows: Vec<SeatColumns>) -> Result<Vec<SeatRow>, StoreError> {
-    let seat = |(index, at, table, seq, kind, chips): SeatColumns| {
-        Ok(SeatRow { stamp: decode_stamp(index, at, table, seq)?, change: SeatChange::from_kind(kind)?, chips })
-    };
-    rows.into_iter().map(seat).collect()
+    rows.into_iter()
+        .map(|(index, at, table, seq, kind, chips)| {
+            Ok(SeatRow { stamp: decode_stamp(index, at, table, seq)?, change: SeatChange::from_kind(kind)?, chips })
+        })
+        .collect()
 }
 
 pub fn decode_books(rows: &[(String, i64, i64)]) -> Books {

@@ -78,12 +78,13 @@ async fn hands_of(
 
     let mut records = records.into_iter().peekable();
     let mut results = results.into_iter().peekable();
-    let audited = |(id, number)| {
+    let mut audited = Vec::with_capacity(hands.len());
+    for (id, number) in hands {
         let records = std::iter::from_fn(|| records.next_if(|row| row.0 == number)).map(decode_record).collect();
         let results = std::iter::from_fn(|| results.next_if(|row| row.0 == number)).map(decode_result);
-        Ok(AuditedHand { id, number, records, results: results.collect::<Result<_, _>>()? })
-    };
-    hands.into_iter().map(audited).collect()
+        audited.push(AuditedHand { id, number, records, results: results.collect::<Result<_, _>>()? });
+    }
+    Ok(audited)
 }
 
 /// A row of `total.sql`.

@@ -109,23 +109,25 @@ pub(super) fn validate_database_file(path: &Path) -> Result<(), StoreError> {
 /// Whether the file exists but is too small to hold any table. A new database has one page in this file and the rest in
 /// its write-ahead log, so a copy made without the write-ahead log can also look blank.
 pub(crate) fn is_blank(path: &Path) -> bool {
-    let is_blank = |bytes| bytes < PAGE_BYTES || (bytes == PAGE_BYTES && !has_wal(path));
-    std::fs::metadata(path).is_ok_and(|file| file.is_file() && is_blank(file.len()))
+    let Ok(file) = std::fs::metadata(path) else { return false };
+    file.is_file() && (file.len() < PAGE_BYTES || (file.len() == PAGE_BYTES && !has_wal(path)))
 }
 
 /// Rejects a truncated file in the two cases that SQLite would hide. SQLite deletes the write-ahead log of an empty
 /// file, and pads a partial page with zeros.
 fn check_not_truncated(path: &Path) -> Result<(), StoreError> {
     let bytes = std::fs::metadata(path).map_or(0, |file| file.len());
-    let what = if has_wal(path) {
+    let damaged = |what: &str| StoreError::Corrupt(format!("{what}; restore the database from a backup"));
+    if has_wal(path) {
         // Allow a partial last page. A WAL checkpoint on a full disk can leave one, but the write-ahead log then has
         // the complete page.
-        (bytes < PAGE_BYTES).then_some("the file is missing or empty, but its -wal file is not")
-    } else {
-        (!bytes.is_multiple_of(MIN_PAGE_BYTES) && may_be_razz_database(path)?)
-            .then_some("the end of the file is cut off")
-    };
-    what.map_or(Ok(()), |what| Err(StoreError::Corrupt(format!("{what}; restore the database from a backup"))))
+        if bytes < PAGE_BYTES {
+            return Err(damaged("the file is missing or empty, but its -wal file is not"));
+        }
+    } else if !bytes.is_multiple_of(MIN_PAGE_BYTES) && may_be_razz_database(path)? {
+        return Err(damaged("the end of the file is cut off"));
+    }
+    Ok(())
 }
 
 /// Whether the file could be a database of this service. [`detect_schema`] does the definitive check.

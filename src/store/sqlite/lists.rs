@@ -29,7 +29,7 @@ pub(super) fn lobby_query(
     let bought_in = "AND tables.id IN (SELECT table_id FROM wallet_records \
                      WHERE player >= ?6 AND player < ?6 || '!' AND table_id IS NOT NULL)";
     let bought_in = if filter.player.is_some() && filter.closed { bought_in } else { "" };
-    let in_currency = filter.currencies.single_currency().map_or("", |_| "AND tables.currency = ?8");
+    let in_currency = if filter.currencies.single_currency().is_some() { "AND tables.currency = ?8" } else { "" };
     let visible = "AND (tables.guests IS NULL OR instr(' ' || tables.guests || ' ', ' ' || ?9 || ' ') \
                    OR ?9 IN (player1, player2, player3, player4, player5, player6, player7, player8))";
     let visible = if filter.viewer.is_some() { visible } else { "" };

@@ -62,12 +62,12 @@ impl LogStore for SqliteStore {
     }
 
     async fn load_subject_records(&self, subjects: &[Subject]) -> Result<Vec<Option<LinkedRecord>>, StoreError> {
-        let entry = |subject: &Subject| match subject {
+        let subject_to_json = |subject: &Subject| match subject {
             Subject::Hand { .. } => json!([]),
             Subject::Table { table, seq } => json!([hex::encode(table.0), null, to_bigint(seq.0)]),
             Subject::Wallet { player, seq } => json!([null, hex::encode(player.as_str()), to_bigint(seq.0)]),
         };
-        let requested = subjects.iter().map(entry).collect::<Value>().to_string();
+        let requested = subjects.iter().map(subject_to_json).collect::<Value>().to_string();
         decode_linked_records(
             subjects.len(),
             self.read_list_page(query_as(include_str!("log_records.sql")).bind(requested)).await?,

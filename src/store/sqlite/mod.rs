@@ -228,8 +228,7 @@ impl Store for SqliteStore {
     async fn wallet(&self, player: &PlayerId) -> Result<(Epoch, StoredWallet), StoreError> {
         let query = query_as("SELECT * FROM wallets WHERE player = ?").bind(player.as_str());
         let wallet = self.connection.lock().await.fetch_rows(query).await?.pop();
-        let empty = || StoredWallet { player: player.clone(), tip: Tip::default(), balance: 0 };
-        Ok((EPOCH, wallet.unwrap_or_else(empty)))
+        Ok((EPOCH, wallet.unwrap_or_else(|| StoredWallet { player: player.clone(), tip: Tip::default(), balance: 0 })))
     }
 
     async fn table_request(&self, table: TableId, key: &RequestKey) -> Result<Option<Sealed>, StoreError> {
@@ -275,17 +274,27 @@ impl Store for SqliteStore {
     async fn open_hands(&self, after: Option<TableId>, limit: u32) -> Result<Vec<OpenHand>, StoreError> {
         let query = query_as(include_str!("open_hands.sql")).bind(after).bind(limit);
         let rows: Vec<(TableId, HandId, u64, Seq, i64)> = self.connection.lock().await.fetch_rows(query).await?;
-        let open =
-            |(table, hand, number, seq, micros)| OpenHand { table, hand, number, seq, idle: idle_duration(micros) };
-        Ok(rows.into_iter().map(open).collect())
+        let hands = rows.into_iter().map(|(table, hand, number, seq, micros)| OpenHand {
+            table,
+            hand,
+            number,
+            seq,
+            idle: idle_duration(micros),
+        });
+        Ok(hands.collect())
     }
 
     async fn overdue_hands(&self, after: Option<TableId>, limit: u32) -> Result<Vec<OpenHand>, StoreError> {
         let query = query_as(include_str!("overdue_hands.sql")).bind(after).bind(limit);
         let rows: Vec<(TableId, HandId, u64, Seq, i64)> = self.connection.lock().await.fetch_rows(query).await?;
-        let open =
-            |(table, hand, number, seq, micros)| OpenHand { table, hand, number, seq, idle: idle_duration(micros) };
-        Ok(rows.into_iter().map(open).collect())
+        let hands = rows.into_iter().map(|(table, hand, number, seq, micros)| OpenHand {
+            table,
+            hand,
+            number,
+            seq,
+            idle: idle_duration(micros),
+        });
+        Ok(hands.collect())
     }
 
     async fn idle_tables(&self, after: Option<TableId>, limit: u32) -> Result<Vec<TableId>, StoreError> {

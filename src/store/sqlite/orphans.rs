@@ -73,8 +73,9 @@ pub(super) async fn find_orphans(store: &SqliteStore, limit: u32) -> Result<Vec<
     }
     for (what, sql) in TABLE_SEARCHES {
         let tables: Vec<(TableId,)> = store.run_slow_read(query_as(sql).bind(limit)).await?;
-        let stray = |(table,)| Stray { what: format!("{what} of table {table}"), missing: "table" };
-        strays.extend(tables.into_iter().map(stray));
+        for (table,) in tables {
+            strays.push(Stray { what: format!("{what} of table {table}"), missing: "table" });
+        }
     }
     for (what, missing, sql) in WALLET_SEARCHES {
         let keys: Vec<(String,)> = store.run_slow_read(query_as(sql).bind(limit)).await?;

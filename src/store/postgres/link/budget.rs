@@ -51,7 +51,9 @@ pub(crate) struct SessionPermit {
 
 impl Drop for SessionPermit {
     fn drop(&mut self) {
-        if let Some(held) = self.held.take().filter(|_| self.is_committing) {
+        if let Some(held) = self.held.take()
+            && self.is_committing
+        {
             self.budget.abandoned.lock().push((Stopwatch::start(), held));
             self.budget.check_needed.notify_one();
         }

@@ -114,8 +114,10 @@ impl ClusterState {
         if self.newest_timelines.get(&server.system).is_some_and(|newest| server.timeline < *newest) {
             return Some(ServerStatus::FormerPrimary);
         }
-        (self.used_systems.contains(&server.system) && index != self.last_used.0 && server.system != self.last_used.1)
-            .then_some(ServerStatus::OldCluster)
+        let is_old_cluster = self.used_systems.contains(&server.system)
+            && index != self.last_used.0
+            && server.system != self.last_used.1;
+        is_old_cluster.then_some(ServerStatus::OldCluster)
     }
 
     /// Returns the status of a server, or `None` if it has not been probed yet.

@@ -49,14 +49,19 @@ impl<'a> Probe<'a> {
         let (start, timeline, is_synchronous) =
             self.with_timeout(status_queries::query_server_state(&mut conn)).await?;
 
+        let Some(timeline) = timeline else {
+            self.conn = Some(conn);
+            return Err(UnusableServer::Standby);
+        };
+
         // Skip the test commit if earlier commits are stuck. Otherwise each probe, and each restart of the dealer,
         // would leave one more session waiting on the server.
         let is_stalled = activity.oldest_wait > self.settings.statement_timeout
             || self.unconfirmed.is_some_and(|since| activity.may_include_abandoned_write(since));
-        let Some(timeline) = timeline.filter(|_| !is_stalled) else {
+        if is_stalled {
             self.conn = Some(conn);
-            return Err(if timeline.is_some() { UnusableServer::Unconfirmed } else { UnusableServer::Standby });
-        };
+            return Err(UnusableServer::Unconfirmed);
+        }
 
         let system = match self.system {
             Some((system, cached_start)) if cached_start == start => system,
@@ -66,7 +71,7 @@ impl<'a> Probe<'a> {
 
         let confirmed =
             tokio::time::timeout(self.settings.statement_timeout, status_queries::confirm_commits(&mut conn)).await;
-        self.unconfirmed = (!matches!(confirmed, Ok(Ok(_)))).then(Stopwatch::start);
+        self.unconfirmed = if matches!(confirmed, Ok(Ok(_))) { None } else { Some(Stopwatch::start()) };
         confirmed
             .map_err(|_| UnusableServer::Unconfirmed)?
             .map_err(|error| UnusableServer::Failed(connect_error(&error)))?;

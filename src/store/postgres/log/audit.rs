@@ -52,8 +52,10 @@ impl LogAudit for PostgresStore {
 
     async fn decks_of(&self, hands: &[HandId]) -> Result<Vec<(HandId, SealedDeck)>, StoreError> {
         let ids: Vec<Uuid> = hands.iter().map(|hand| uuid(hand.0)).collect();
-        let deck = |(hand, key_id, sealed): (Uuid, _, _)| (HandId(hand.into_bytes()), SealedDeck { key_id, sealed });
-        Ok(self.shares.lists.read(|| audit::decks_query(&ids)).await?.into_iter().map(deck).collect())
+        let rows: Vec<(Uuid, _, _)> = self.shares.lists.read(|| audit::decks_query(&ids)).await?;
+        let decks =
+            rows.into_iter().map(|(hand, key_id, sealed)| (HandId(hand.into_bytes()), SealedDeck { key_id, sealed }));
+        Ok(decks.collect())
     }
 
     async fn chip_totals_by_currency(&self) -> Result<BTreeMap<String, Total>, StoreError> {

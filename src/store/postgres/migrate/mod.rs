@@ -260,12 +260,8 @@ pub(super) async fn check_database_at_startup(pool: &Arc<Pool>) -> Result<(), St
         return Ok(());
     }
 
-    if pool
-        .read(oldest_dealer_query)
-        .await?
-        .pop()
-        .is_some_and(|(oldest,)| oldest < migrations::newest_version(&MIGRATIONS))
-    {
+    let oldest_dealer = pool.read(oldest_dealer_query).await?.pop();
+    if oldest_dealer.is_some_and(|(oldest,)| oldest < migrations::newest_version(&MIGRATIONS)) {
         tracing::warn!(
             "the upgrade is not finished: when all dealers are upgraded, run `razz-dealer migrate --finish`"
         );

@@ -132,11 +132,8 @@ pub(crate) fn wallets_query(after: Option<&str>, limit: u32) -> TypedQuery<(Stri
 }
 
 pub(crate) fn decode_wallet_row((name, seq, hash, balance): (String, i32, Vec<u8>, i64)) -> Row<String, StoredWallet> {
-    let wallet = || {
-        let tip = decode_tip(seq, hash)?;
-        Ok(StoredWallet { player: decode_wallet_key(&name)?, tip, balance })
-    };
-    let row = wallet();
+    let row =
+        decode_tip(seq, hash).and_then(|tip| Ok(StoredWallet { player: decode_wallet_key(&name)?, tip, balance }));
     Row { key: name, row }
 }
 

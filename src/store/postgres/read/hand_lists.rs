@@ -53,7 +53,7 @@ pub(crate) async fn search_hands(
     }
 
     // If the page is full, older hands cannot change it, so skip checking their partitions.
-    let oldest = found.last().copied().filter(|_| found.len() >= limit as usize);
+    let oldest = if found.len() >= limit as usize { found.last().copied() } else { None };
     check_partitions_exist(pool, (oldest.unwrap_or(first), end)).await?;
     Ok(found)
 }
@@ -109,8 +109,14 @@ impl HandIndexes for Arc<Pool> {
         } else {
             "SELECT hand FROM hands WHERE hand >= $1 AND hand < $2 ORDER BY hand DESC LIMIT $3"
         };
-        let query = || query_as(sql).bind(uuid(ids.start.0)).bind(uuid(ids.end.0)).bind(i64::from(limit));
-        let rows = self.read_in_index_order(|| query().bind(player.map(ToString::to_string))).await?;
+        let query = || {
+            query_as(sql)
+                .bind(uuid(ids.start.0))
+                .bind(uuid(ids.end.0))
+                .bind(i64::from(limit))
+                .bind(player.map(ToString::to_string))
+        };
+        let rows = self.read_in_index_order(query).await?;
         Ok(rows.into_iter().map(|(id,)| to_hand_id(id)).collect())
     }
 
@@ -126,9 +132,15 @@ impl HandIndexes for Arc<Pool> {
                        ORDER BY table_id DESC, hand DESC LIMIT $5 \
                    ) AS newest";
         let (ids, ends): (Vec<_>, Vec<_>) = tables.iter().map(|(id, before)| (uuid(id.0), uuid(before.0))).unzip();
-        let query =
-            || query_as(sql).bind(ids.clone()).bind(ends.clone()).bind(uuid(first.0)).bind(ends.iter().max().copied());
-        let rows = self.read_in_index_order(|| query().bind(i64::from(limit))).await?;
+        let query = || {
+            query_as(sql)
+                .bind(ids.clone())
+                .bind(ends.clone())
+                .bind(uuid(first.0))
+                .bind(ends.iter().max().copied())
+                .bind(i64::from(limit))
+        };
+        let rows = self.read_in_index_order(query).await?;
         Ok(rows.into_iter().map(|(at, id)| (to_table_id(at), to_hand_id(id))).collect())
     }
 
@@ -145,9 +157,15 @@ impl HandIndexes for Arc<Pool> {
 
         let sql = "SELECT ended, hand FROM hand_players WHERE ended BETWEEN $1 AND $2 AND hand >= $3 AND hand < $4 \
                    ORDER BY ended LIMIT $5";
-        let query = || query_as(sql).bind(to_bigint(*numbers.start())).bind(to_bigint(*numbers.end()));
-        let rows: Vec<(i64, Uuid)> =
-            self.read_in_index_order(|| query().bind(uuid(first.0)).bind(uuid(end.0)).bind(i64::from(limit))).await?;
+        let query = || {
+            query_as(sql)
+                .bind(to_bigint(*numbers.start()))
+                .bind(to_bigint(*numbers.end()))
+                .bind(uuid(first.0))
+                .bind(uuid(end.0))
+                .bind(i64::from(limit))
+        };
+        let rows: Vec<(i64, Uuid)> = self.read_in_index_order(query).await?;
 
         Ok(rows
             .into_iter()
@@ -194,8 +212,9 @@ impl HandIndexes for Arc<Pool> {
                 .bind(ids.clone())
                 .bind(ids.first().copied())
                 .bind(ids.last().copied())
+                .bind(player.map(ToString::to_string))
         };
-        let rows: Vec<(_, Option<Uuid>, _, _)> = self.read(|| query().bind(player.map(ToString::to_string))).await?;
+        let rows: Vec<(_, Option<Uuid>, _, _)> = self.read(query).await?;
 
         let rows = rows.into_iter();
         Ok(rows

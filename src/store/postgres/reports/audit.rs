@@ -10,9 +10,16 @@ use crate::store::reports::audit::{self, ReportAudit, StoredHand, StoredSeat, St
 #[async_trait]
 impl ReportAudit for PostgresStore {
     async fn stored_sums(&self, after: &SumId, limit: u32) -> Result<(u64, Vec<StoredSum>), StoreError> {
-        let query = || query_as(audit::SUMS).bind(after.currency.clone()).bind(after.kind).bind(after.is_day != 0);
-        let query = || query().bind(after.start).bind(after.name.clone());
-        Ok(audit::decode_sums(self.shares.lists.read_in_index_order(|| query().bind(i64::from(limit))).await?))
+        let query = || {
+            query_as(audit::SUMS)
+                .bind(after.currency.clone())
+                .bind(after.kind)
+                .bind(after.is_day != 0)
+                .bind(after.start)
+                .bind(after.name.clone())
+                .bind(i64::from(limit))
+        };
+        Ok(audit::decode_sums(self.shares.lists.read_in_index_order(query).await?))
     }
 
     async fn stored_hands(&self, first: i64, limit: u32) -> Result<Vec<StoredHand>, StoreError> {
@@ -22,8 +29,10 @@ impl ReportAudit for PostgresStore {
 
     async fn stored_seats(&self, after: Option<&StoredSeat>, limit: u32) -> Result<Vec<StoredSeat>, StoreError> {
         let (currency, player, index) = StoredSeat::next_page_key(after);
-        let query = || query_as(audit::SEATS).bind(currency.to_owned()).bind(player.to_owned()).bind(index);
-        let rows = self.shares.lists.read_in_index_order(|| query().bind(i64::from(limit))).await?;
+        let query = || {
+            query_as(audit::SEATS).bind(currency.to_owned()).bind(player.to_owned()).bind(index).bind(i64::from(limit))
+        };
+        let rows = self.shares.lists.read_in_index_order(query).await?;
         Ok(rows.into_iter().map(StoredSeat::new).collect())
     }
 }

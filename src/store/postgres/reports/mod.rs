@@ -54,15 +54,25 @@ impl ReportStore for PostgresStore {
         end: Micros,
         limit: u32,
     ) -> Result<Vec<HandRow>, StoreError> {
-        let query = || query_as(rows::HANDS_BY_TIME).bind(currency.to_string()).bind(at.0).bind(to_bigint(index));
-        rows::decode_hands(self.shares.reports.read(|| query().bind(end.0).bind(i64::from(limit))).await?)
+        let query = || {
+            query_as(rows::HANDS_BY_TIME)
+                .bind(currency.to_string())
+                .bind(at.0)
+                .bind(to_bigint(index))
+                .bind(end.0)
+                .bind(i64::from(limit))
+        };
+        rows::decode_hands(self.shares.reports.read(query).await?)
     }
 
     async fn hands_by_index(&self, currency: &Currency, indexes: Range<u64>) -> Result<Vec<HandRow>, StoreError> {
-        let query = || query_as(rows::HANDS_BY_INDEX).bind(currency.to_string());
-        rows::decode_hands(
-            self.shares.reports.read(|| query().bind(to_bigint(indexes.start)).bind(to_bigint(indexes.end))).await?,
-        )
+        let query = || {
+            query_as(rows::HANDS_BY_INDEX)
+                .bind(currency.to_string())
+                .bind(to_bigint(indexes.start))
+                .bind(to_bigint(indexes.end))
+        };
+        rows::decode_hands(self.shares.reports.read(query).await?)
     }
 
     async fn hands_by_table_range(
@@ -97,9 +107,14 @@ impl ReportStore for PostgresStore {
 
     async fn read_selection_slice(&self, selection: &Selection, first: i64) -> Result<Slice, StoreError> {
         let Selection { currency, period, entries, has_places, .. } = selection;
-        let query = || query_as(selection.next_key_sql()).bind(currency.to_string()).bind(selection.table_bytes());
-        let next: Vec<(Option<i64>,)> =
-            self.shares.reports.read_in_index_order(|| query().bind(first).bind(selection.end_key())).await?;
+        let query = || {
+            query_as(selection.next_key_sql())
+                .bind(currency.to_string())
+                .bind(selection.table_bytes())
+                .bind(first)
+                .bind(selection.end_key())
+        };
+        let next: Vec<(Option<i64>,)> = self.shares.reports.read_in_index_order(query).await?;
         let next = next.first().and_then(|row| row.0);
 
         let query = || {

@@ -56,7 +56,7 @@ impl Writers {
 
     /// Commits a command, either in a batch or in its own transaction on a pooled connection.
     pub async fn commit(&self, pool: &Pool, epoch: Epoch, commit: Commit) -> CommitResult {
-        let outcome = match self.select_writer_queue(&commit)?.filter(|_| pool.servers.settings.batches) {
+        let outcome = match self.select_writer_queue(&commit, pool.servers.settings.batches)? {
             Some(queue) => submit_commit(&queue, epoch, commit).await,
             // Box this large future, so that it does not increase the size of every action's future.
             None => Box::pin(transaction::commit_in_transaction(pool, epoch, &commit)).await,
@@ -78,9 +78,17 @@ impl Writers {
     }
 
     /// Returns the queue for a command, or `None` if the command cannot be batched.
-    fn select_writer_queue(&self, commit: &Commit) -> Result<Option<mpsc::Sender<PendingCommit>>, StoreError> {
+    fn select_writer_queue(
+        &self,
+        commit: &Commit,
+        uses_batches: bool,
+    ) -> Result<Option<mpsc::Sender<PendingCommit>>, StoreError> {
         let queues = self.queues.read();
         let queues = queues.as_ref().ok_or_else(|| StoreError::Unreachable("the store is closed".to_owned()))?;
+        if !uses_batches {
+            return Ok(None);
+        }
+
         Ok(match commit {
             Commit::Act(_) => Some(queues.acts.clone()),
             Commit::Deal(deal) if deal.end.is_none() => Some(queues.deals.clone()),

@@ -164,13 +164,14 @@ pub(super) async fn find_skip_reasons(
         .bind(collect_column(&skipped, |one| one.deal.map(|(.., key)| key)));
     let rows: Vec<(Uuid, Option<bool>, bool)> = query.persistent(prepared).fetch_all(conn).await?;
 
-    let why = |(hand, was_locked, key_is_retired): (Uuid, Option<bool>, bool)| {
+    let mut reasons = BTreeMap::new();
+    for (hand, was_locked, key_is_retired) in rows {
         let why = match (key_is_retired, was_locked) {
             (true, _) => Some(StoreError::KeyRetired),
             (false, Some(true)) => None,
             (false, _) => Some(StoreError::Conflict),
         };
-        (HandId(hand.into_bytes()), why)
-    };
-    Ok(rows.into_iter().map(why).collect())
+        reasons.insert(HandId(hand.into_bytes()), why);
+    }
+    Ok(reasons)
 }

@@ -41,7 +41,7 @@ async fn try_commit(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<Commit
 
     let prepared = !settings.pooler;
     let session = &mut borrowed.session;
-    let done = capture_warning(async {
+    let write = capture_warning(async {
         let begin =
             format!("{}; SET LOCAL lock_timeout = {}", begin_sql(settings), settings.lock_timeout().as_millis());
         let mut transaction = session.conn.begin_with(AssertSqlSafe(begin)).await?;
@@ -50,7 +50,7 @@ async fn try_commit(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<Commit
             return Ok(Err(StoreError::Suspended));
         }
 
-        let done = match commit {
+        let is_written = match commit {
             Commit::Table(change) => write_table_change(&mut transaction, epoch, change, prepared).await?,
             Commit::Transfer(new_transfer) => write_transfer(&mut transaction, epoch, new_transfer, prepared).await?,
             Commit::Deal(deal) => write_deal_and_end(&mut transaction, epoch, deal, prepared).await?,
@@ -62,18 +62,19 @@ async fn try_commit(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<Commit
             }
         };
 
-        if done {
+        if is_written {
             transaction.commit().await?;
+            Ok(Ok(()))
         } else {
             transaction.rollback().await?;
+            Ok(Err(StoreError::Conflict))
         }
-        Ok(done.then_some(()).ok_or(StoreError::Conflict))
     });
 
-    let done = servers.with_timeout(session.server, settings.statement_timeout, done).await;
-    let done = servers.confirm_commit_after_warning(session, done).await;
-    pool.return_connection(borrowed, &done);
-    done
+    let result = servers.with_timeout(session.server, settings.statement_timeout, write).await;
+    let result = servers.confirm_commit_after_warning(session, result).await;
+    pool.return_connection(borrowed, &result);
+    result
 }
 
 /// Writes a deal. If no player can act in the new hand, also writes its settlement.

@@ -133,47 +133,51 @@ async fn try_write_commits(
     let server = session.server;
     let conn = &mut session.conn;
 
-    let done = capture_warning(Box::pin(async {
+    let write = capture_warning(Box::pin(async {
         if !settings.pooler {
             return run_batch_statement(kind, conn, commits, true).await;
         }
         let mut transaction = conn.begin_with(AssertSqlSafe(begin_sql(settings))).await?;
-        let done = run_batch_statement(kind, &mut transaction, commits, false).await?;
+        let written = run_batch_statement(kind, &mut transaction, commits, false).await?;
         transaction.commit().await?;
-        Ok(done)
+        Ok(written)
     }));
-    let done = servers.with_timeout(server, settings.statement_timeout, done).await;
-    let done = servers.confirm_commit_after_warning(session, done).await?;
+    let written = servers.with_timeout(server, settings.statement_timeout, write).await;
+    let written = servers.confirm_commit_after_warning(session, written).await?;
 
     let skipped: Vec<(Epoch, &Commit)> =
-        commits.iter().filter(|(_, commit)| !commit.is_among(&done)).copied().collect();
-    let why = if skipped.is_empty() {
+        commits.iter().filter(|(_, commit)| !commit.is_among(&written)).copied().collect();
+    let reasons = if skipped.is_empty() {
         Ok(BTreeMap::new())
     } else {
         let conn = &mut session.conn;
-        let why = async {
+        let find_reasons = async {
             if !settings.pooler {
                 return statements::find_skip_reasons(conn, &skipped, true).await;
             }
             let mut transaction = conn.begin_with(AssertSqlSafe(begin_sql(settings))).await?;
-            let why = statements::find_skip_reasons(&mut transaction, &skipped, false).await?;
+            let reasons = statements::find_skip_reasons(&mut transaction, &skipped, false).await?;
             transaction.rollback().await?;
-            Ok(why)
+            Ok(reasons)
         };
-        servers.with_timeout(server, settings.statement_timeout, why).await
+        servers.with_timeout(server, settings.statement_timeout, find_reasons).await
     };
     // If the second query fails, the written commands are still committed, and the others are retried.
-    if why.is_err() {
+    if reasons.is_err() {
         connection.discard();
     }
 
-    let reason = |commit: &Commit| match (&why, commit.hand()) {
-        (Ok(why), Some(hand)) => why.get(&hand).cloned().unwrap_or(Some(StoreError::Conflict)),
-        _ => None,
-    };
-    let outcome =
-        |(_, commit): &(Epoch, &Commit)| if commit.is_among(&done) { Some(Ok(())) } else { reason(commit).map(Err) };
-    Ok(commits.iter().map(outcome).collect())
+    let outcomes = commits.iter().map(|(_, commit)| {
+        if commit.is_among(&written) {
+            return Some(Ok(()));
+        }
+        let (Ok(reasons), Some(hand)) = (&reasons, commit.hand()) else { return None };
+        match reasons.get(&hand) {
+            Some(reason) => reason.clone().map(Err),
+            None => Some(Err(StoreError::Conflict)),
+        }
+    });
+    Ok(outcomes.collect())
 }
 
 async fn run_batch_statement(

@@ -95,9 +95,9 @@ impl ReportStore for SqliteStore {
         let sql = "SELECT n, at, table_id, table_seq, hand, number, facts FROM json_each(?) CROSS JOIN report_hands \
                    WHERE table_id = unhex(value->>0) AND table_seq >= value->>1 AND table_seq < value->>2 \
                        AND at >= ? AND at < ?";
-        let stretch =
+        let range_to_json =
             |(table, seqs): &TableRange| json!([hex::encode(table.0), to_bigint(seqs.start.0), to_bigint(seqs.end.0)]);
-        let query = query_as(sql).bind(json_array(stretches.iter().map(stretch)));
+        let query = query_as(sql).bind(json_array(stretches.iter().map(range_to_json)));
         rows::decode_hands(self.run_slow_read(query.bind(period.start).bind(period.end)).await?)
     }
 

@@ -67,8 +67,14 @@ impl CredentialSources {
         let hosts = [name, if self.address.is_socket() { "localhost" } else { name }];
         let wanted: [&[&str]; 4] = [&hosts, &[&port], &[&self.database], &[&self.role]];
         let named = self.parameters.get("passfile").map(PathBuf::from);
-        let read = |path: PathBuf| find_password(&path, wanted).map_err(|warning| warnings.push(warning)).ok()?;
-        named.into_iter().chain(os::libpq_password_file()).find_map(read)
+        for path in named.into_iter().chain(os::libpq_password_file()) {
+            match find_password(&path, wanted) {
+                Ok(Some(password)) => return Some(password),
+                Ok(None) => {}
+                Err(warning) => warnings.push(warning),
+            }
+        }
+        None
     }
 }
 
@@ -87,10 +93,16 @@ pub(super) fn find_password(path: &Path, wanted: [&[&str]; 4]) -> Result<Option<
     }
     let text = input::read_and_decode_file(path).map_err(|error| ignored(&error.to_string()))?;
     let lines = text.split(|byte| *byte == b'\n').map(|line| line.strip_suffix(b"\r").unwrap_or(line));
-    let matches =
-        |(field, values): (&Vec<u8>, &[&str])| field == b"*" || values.iter().any(|value| value.as_bytes() == field);
-    let mut entries = lines.filter(|line| !line.starts_with(b"#")).map(split_fields);
-    Ok(entries.find_map(|fields| fields.iter().zip(wanted).all(matches).then(|| fields.get(4).cloned())?))
+    for fields in lines.filter(|line| !line.starts_with(b"#")).map(split_fields) {
+        let is_match = fields
+            .iter()
+            .zip(wanted)
+            .all(|(field, values)| field == b"*" || values.iter().any(|value| value.as_bytes() == field));
+        if is_match && let Some(password) = fields.get(4) {
+            return Ok(Some(password.clone()));
+        }
+    }
+    Ok(None)
 }
 
 /// Splits a line at its colons. A backslash escapes the next byte.

@@ -166,12 +166,18 @@ fn driver_options(parameters: &Parameters, address: &Address) -> Result<PgConnec
     // Build a URL, because that is the only way to pass `options` to sqlx verbatim. sqlx reads `PGOPTIONS` itself. The
     // empty password stops sqlx from reading the password file and logging its malformed lines.
     let mut query = url::form_urlencoded::Serializer::new(String::new());
-    let differs_from_env = |options: &&str| std::env::var("PGOPTIONS").ok().as_deref() != Some(options);
-    query.extend_pairs(parameters.get("options").filter(differs_from_env).map(|options| ("options", options)));
+    if let Some(options) = parameters.get("options")
+        && std::env::var("PGOPTIONS").ok().as_deref() != Some(options)
+    {
+        query.append_pair("options", options);
+    }
     query.append_pair("user", &role_name(parameters)?);
     for name in ["dbname", "statement-cache-capacity"] {
-        query.extend_pairs(parameters.get(name).map(|value| (name, value)));
+        if let Some(value) = parameters.get(name) {
+            query.append_pair(name, value);
+        }
     }
+
     let options = format!("postgres:///?{}", query.append_pair("password", "").finish()).parse::<PgConnectOptions>();
     let name = parameters.get("application_name").or_else(|| parameters.get("fallback_application_name"));
     let options = options.map_err(|error| error.to_string())?.application_name(name.unwrap_or("razz-dealer"));

@@ -66,20 +66,26 @@ impl TlsSettings {
             }
             (_, None) => TrustedRoots::Any,
         };
-        let crl_file = parameters.path_or_default("sslcrl", "root.crl").filter(|_| !matches!(roots, TrustedRoots::Any));
+        let crl_file =
+            if matches!(roots, TrustedRoots::Any) { None } else { parameters.path_or_default("sslcrl", "root.crl") };
 
         let certificate = parameters.path_or_default("sslcert", "postgresql.crt");
         let key = parameters.path_or_default("sslkey", "postgresql.key");
         let has_identity = certificate.is_some() || key.is_some();
         let is_off = matches!(mode, PgSslMode::Disable);
-        let identity = match (certificate.filter(|_| !is_off && !parameters.has_value("sslcertmode", "disable")), key) {
+        let identity = match (certificate, key) {
+            _ if is_off || parameters.has_value("sslcertmode", "disable") => None,
             (Some(_), None) => return Err("a client certificate needs its key in sslkey".to_owned()),
             (certificate, key) => certificate.zip(key),
         };
 
         let mut versions = Vec::new();
-        versions.extend((!parameters.has_value("ssl_max_protocol_version", "TLSv1.2")).then_some(&TLS13));
-        versions.extend((!parameters.has_value("ssl_min_protocol_version", "TLSv1.3")).then_some(&TLS12));
+        if !parameters.has_value("ssl_max_protocol_version", "TLSv1.2") {
+            versions.push(&TLS13);
+        }
+        if !parameters.has_value("ssl_min_protocol_version", "TLSv1.3") {
+            versions.push(&TLS12);
+        }
         if versions.is_empty() {
             return Err("ssl_min_protocol_version is above ssl_max_protocol_version".to_owned());
         }

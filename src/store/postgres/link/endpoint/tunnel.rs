@@ -102,9 +102,10 @@ impl Tunnel {
         }
 
         let mut tcp = TcpStream::connect((host.as_str(), *port)).await?;
-        let out_of_range =
-            |error| format!("keepalives_idle, _interval, _count or tcp_user_timeout is out of range: {error}");
-        self.set_socket_options(&tcp).map_err(|error| sqlx::Error::Configuration(out_of_range(error).into()))?;
+        if let Err(error) = self.set_socket_options(&tcp) {
+            let why = format!("keepalives_idle, _interval, _count or tcp_user_timeout is out of range: {error}");
+            return Err(sqlx::Error::Configuration(why.into()));
+        }
         if matches!(mode, PgSslMode::Disable) {
             return Ok((Box::new(tcp), None));
         }
