@@ -42,11 +42,17 @@ impl Caller {
             GeneralName::UniformResourceIdentifier(uri) => uri.as_str().strip_prefix(SCHEME),
             _ => None,
         });
-        let only = uris.next().filter(|_| uris.next().is_none()).ok_or(BadCertificate::NoName)?;
+        let (Some(only), None) = (uris.next(), uris.next()) else { return Err(BadCertificate::NoName) };
         // Percent-encoding is not supported, so a caller whose name would need it must use a token.
-        let (roles, name) = only.split_once('/').filter(|_| !only.contains('%')).ok_or(BadCertificate::NoName)?;
-        let role = |name: &str| Role::named(name).ok_or_else(|| BadCertificate::UnknownRole(name.to_owned()));
-        let roles = roles.split('+').map(role).collect::<Result<Vec<Role>, _>>()?;
+        if only.contains('%') {
+            return Err(BadCertificate::NoName);
+        }
+
+        let (roles, name) = only.split_once('/').ok_or(BadCertificate::NoName)?;
+        let roles = roles
+            .split('+')
+            .map(|role| Role::named(role).ok_or_else(|| BadCertificate::UnknownRole(role.to_owned())))
+            .collect::<Result<Vec<Role>, _>>()?;
         let end = certificate.validity().not_after.to_unix_duration().as_micros();
         Ok(Caller::new(name, roles, i64::try_from(end).ok().map(Micros))?)
     }

@@ -24,9 +24,9 @@ impl ClaimRules {
         let given = |values: &[String]| -> Vec<String> {
             values.iter().map(|value| value.trim().to_owned()).filter(|value| !value.is_empty()).collect()
         };
-        let role_claims = Some(given(role_claims)).filter(|claims| !claims.is_empty());
+        let role_claims = given(role_claims);
         ClaimRules {
-            role_claims: role_claims.unwrap_or_else(|| vec!["roles".to_owned()]),
+            role_claims: if role_claims.is_empty() { vec!["roles".to_owned()] } else { role_claims },
             client_ids: given(client_ids),
         }
     }
@@ -59,8 +59,13 @@ impl ClaimRules {
 /// Looks up a claim by its exact name, or else as a dotted path into nested objects. A key on the path may itself
 /// contain dots, so longer keys are tried first.
 fn find_claim<'a>(object: &'a Map<String, Value>, path: &str) -> Option<&'a Value> {
-    let below = |(dot, _)| find_claim(object.get(&path[..dot])?.as_object()?, &path[dot + 1..]);
-    object.get(path).or_else(|| path.rmatch_indices('.').find_map(below))
+    if let Some(value) = object.get(path) {
+        return Some(value);
+    }
+    path.rmatch_indices('.').find_map(|(dot, _)| {
+        let nested = object.get(&path[..dot])?.as_object()?;
+        find_claim(nested, &path[dot + 1..])
+    })
 }
 
 /// Returns the names in a JSON array, or in a space-separated string such as `scope`.

@@ -127,16 +127,17 @@ impl TokenKeys {
 
     /// Returns the keys that could have signed a token with this algorithm and key ID.
     pub(super) fn candidate_keys(&self, algorithm: Algorithm, id: Option<&str>) -> impl Iterator<Item = &TokenKey> {
-        let fits = move |key: &TokenKey| id.is_none() || key.id.is_none() || key.id.as_deref() == id;
-        self.usable.iter().filter(move |key| key.algorithm == algorithm && fits(key))
+        let matches_id = move |key: &TokenKey| id.is_none() || key.id.is_none() || key.id.as_deref() == id;
+        self.usable.iter().filter(move |key| key.algorithm == algorithm && matches_id(key))
     }
 }
 
 /// Parses a JWK. Each key is bound to one algorithm, so that a token cannot choose a weaker one.
 fn read_key(jwk: &Value) -> Result<(Algorithm, DecodingKey), SkipReason> {
     let allows = |member: &str, value: &str| jwk[member].is_null() || jwk[member] == value;
-    let signs = |operations: &Vec<Value>| operations.iter().any(|name| name == "verify" || name == "sign");
-    if !allows("use", "sig") || !jwk["key_ops"].as_array().is_none_or(signs) {
+    let operations = jwk["key_ops"].as_array();
+    let is_for_signatures = operations.is_none_or(|names| names.iter().any(|name| name == "verify" || name == "sign"));
+    if !allows("use", "sig") || !is_for_signatures {
         return Err(SkipReason::OtherUse);
     }
 
