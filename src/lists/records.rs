@@ -12,7 +12,7 @@ pub(crate) const TABLES: &[Column<(pb::TableSettings, pb::TableSummary)>] = &[
     // Omit the stakes of a tournament table. Only the stakes of the first level are available here, and they could be
     // mistaken for the current stakes.
     visible_column("small_bet", "Small bet", |(settings, _)| {
-        small_bet_cell(settings.stakes.filter(|_| settings.tournament.is_none()))
+        small_bet_cell(if settings.tournament.is_some() { None } else { settings.stakes })
     }),
     visible_column("seat_count", "Seats", |(settings, _)| Integer(settings.seat_count.into())),
     visible_column("player_ids", "Players", |(_, table)| Ids(table.player_ids.clone())),
@@ -129,7 +129,9 @@ pub(crate) fn format_change_details(change: &pb::TableChange) -> String {
     if change.leave_reason() != pb::LeaveReason::Unspecified {
         details.push(change.leave_reason().as_str_name().trim_start_matches("LEAVE_REASON_").to_lowercase());
     }
-    details.extend((change.hand_number > 0).then(|| format!("hand {}", change.hand_number)));
+    if change.hand_number > 0 {
+        details.push(format!("hand {}", change.hand_number));
+    }
     let flags = [(change.plays_on, "plays on"), (change.sitting_out, "sitting out"), (change.quiet, "quiet")];
     details.extend(flags.into_iter().filter(|(is_set, _)| *is_set).map(|(_, words)| words.to_owned()));
     details.join("; ")
