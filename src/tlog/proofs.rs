@@ -29,7 +29,9 @@ impl Log {
     pub async fn checkpoint(&self, old_size: u64) -> Result<LatestCheckpoint, LogError> {
         let store = self.log_store()?;
         let (note, checkpoint) = parse_checkpoint(store.read_log_state().await?)?;
-        if let Some(fork) = self.fork_error().filter(|_| (1..=checkpoint.head().size).contains(&old_size)) {
+        if let Some(fork) = self.fork_error()
+            && (1..=checkpoint.head().size).contains(&old_size)
+        {
             return Err(fork);
         }
         let consistency =
@@ -67,8 +69,10 @@ impl Log {
         let proved = async {
             let path = Tiles::new(store, size, &self.recent_tiles).inclusion_proof(index).await?;
             let inclusion = Inclusion::new(index, path, &note).map_err(unreadable_checkpoint)?;
-            let false_proof = || LogError::Forked(format!("the stored checkpoint does not cover leaf {index}"));
-            inclusion.proves(&bytes).then_some(inclusion).ok_or_else(false_proof)
+            if !inclusion.proves(&bytes) {
+                return Err(LogError::Forked(format!("the stored checkpoint does not cover leaf {index}")));
+            }
+            Ok(inclusion)
         };
         proved.await.inspect_err(|error| self.schedule_recheck_if_forked(index, error))
     }

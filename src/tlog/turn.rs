@@ -46,11 +46,11 @@ impl Log {
         let mut known = self.known.lock().await;
         let mut stored = store.read_log_state().await?;
 
-        let mut queue = Ok(Progress::Done);
+        let mut queue_progress = Ok(Progress::Done);
         if stored.has_queued {
             let appended = store.append_queued_leaves(BATCH).await;
             stored = store.read_log_state().await?;
-            queue = appended.map(|appended| match appended {
+            queue_progress = appended.map(|appended| match appended {
                 0 if stored.has_queued => Progress::Blocked,
                 appended if appended == u64::from(BATCH) => Progress::Backlog,
                 _ => Progress::Done,
@@ -64,7 +64,7 @@ impl Log {
             Err(LogError::Store(StoreError::Conflict)) => Progress::Blocked,
             // Report an error from `append_queued_leaves` only after hashing, so that a dealer that cannot write still
             // picks up the heads that other dealers store.
-            Ok(Progress::Done) => queue?,
+            Ok(Progress::Done) => queue_progress?,
             other => other?,
         };
         Ok(StepResult { progress, signing })
@@ -73,7 +73,9 @@ impl Log {
     /// Verifies the signatures of the stored checkpoint, unless it is the same text as in the previous step.
     fn signing_state(&self, checkpoint: Option<&str>) -> Result<SigningState, LogError> {
         let mut last = self.last_verified.lock();
-        if let Some((_, state)) = last.as_ref().filter(|(note, _)| Some(note.as_str()) == checkpoint) {
+        if let Some((note, state)) = last.as_ref()
+            && checkpoint == Some(note.as_str())
+        {
             return Ok(state.clone());
         }
         let state = SigningState::from_checkpoint(checkpoint, &self.keys)?;
@@ -137,10 +139,9 @@ impl Log {
             self.publish_head(head, advance.checkpoint.as_deref().or(stored.checkpoint.as_deref()));
         }
 
-        Ok(match has_advanced {
-            _ if head.size < stored.leaves => Progress::Backlog,
-            true => Progress::Done,
-            false => Progress::Overtaken,
-        })
+        if head.size < stored.leaves {
+            return Ok(Progress::Backlog);
+        }
+        Ok(if has_advanced { Progress::Done } else { Progress::Overtaken })
     }
 }

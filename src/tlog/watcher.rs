@@ -110,7 +110,9 @@ pub fn verify_checkpoint_response(
 
     let offered: Checkpoint = note.parse()?;
     let key_name = keys.iter().map(Verifier::name).max_by_key(|name| *name == offered.origin());
-    if let Some(expected) = saved.map(Checkpoint::origin).or(key_name).filter(|origin| *origin != offered.origin()) {
+    if let Some(expected) = saved.map(Checkpoint::origin).or(key_name)
+        && expected != offered.origin()
+    {
         return Err(Alarm::OtherOrigin { expected: expected.to_owned(), found: offered.origin().to_owned() });
     }
     offered.verify(keys)?;
