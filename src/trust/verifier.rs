@@ -99,18 +99,21 @@ impl Verifier {
         let sent: Vec<Certificate> = sent.collect::<Option<_>>()?;
         let own = sent.first()?.tbs_certificate();
 
-        let is_free = |one: &Certificate| matches!(one.tbs_certificate().get_extension::<NameConstraints>(), Ok(None));
+        let is_unconstrained =
+            |one: &Certificate| matches!(one.tbs_certificate().get_extension::<NameConstraints>(), Ok(None));
         let mut roots = RootCertStore::empty();
         roots.add_parsable_certificates(self.roots.iter().cloned());
-        let limited = |root: &TrustAnchor<'_>| {
+        let constrains_chain = |root: &TrustAnchor<'_>| {
             // An anchor's subject lacks the DER tag and length, so compare only the suffix.
-            let is_root = |issuer: Vec<u8>| issuer.ends_with(&root.subject);
-            let is_issuer = |one: &Certificate| one.tbs_certificate().issuer().to_der().map_or(true, is_root);
-            root.name_constraints.is_some() && sent.iter().any(is_issuer)
+            let is_issued_by_root = |one: &Certificate| match one.tbs_certificate().issuer().to_der() {
+                Ok(issuer) => issuer.ends_with(&root.subject),
+                Err(_) => true,
+            };
+            root.name_constraints.is_some() && sent.iter().any(is_issued_by_root)
         };
 
         let has_names = own.get_extension::<SubjectAltName>().ok()?.is_some();
-        if has_names || !sent.iter().all(is_free) || roots.roots.iter().any(limited) {
+        if has_names || !sent.iter().all(is_unconstrained) || roots.roots.iter().any(constrains_chain) {
             return None;
         }
         Some(own.subject().common_name().ok()??.value().into_owned())
@@ -133,7 +136,9 @@ impl ServerCertVerifier for Verifier {
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
         let parsed = ParsedCertificate::try_from(certificate)?;
-        if let Some(chain) = self.chain.as_ref().filter(|_| !self.is_trusted_directly(certificate, now)) {
+        if let Some(chain) = &self.chain
+            && !self.is_trusted_directly(certificate, now)
+        {
             match chain.verify_server_cert(certificate, intermediates, name, ocsp, now) {
                 // rustls checks the name last, so a name error means that the chain is valid.
                 Ok(_)
