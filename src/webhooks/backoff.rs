@@ -19,9 +19,11 @@ pub(super) fn retry_delay(earlier_failures: u64, requested: Option<Duration>, ji
 
 /// Parses a `Retry-After` header, which holds either a number of seconds or a date.
 pub(super) fn parse_retry_after(header: &str, now_seconds: i64) -> Option<Duration> {
-    let until_date =
-        || u64::try_from(DateTimeParser::new().parse_timestamp(header).ok()?.as_second() - now_seconds).ok();
-    header.parse().ok().or_else(until_date).map(Duration::from_secs)
+    if let Ok(seconds) = header.parse() {
+        return Some(Duration::from_secs(seconds));
+    }
+    let date = DateTimeParser::new().parse_timestamp(header).ok()?;
+    u64::try_from(date.as_second() - now_seconds).ok().map(Duration::from_secs)
 }
 
 #[cfg(test)]

@@ -112,12 +112,16 @@ impl Outbox {
 /// Returns how many entries with these lengths fit into one post. The first entry is always included.
 fn count_entries_that_fit(lengths: impl Iterator<Item = usize>, max_bytes: usize) -> usize {
     let mut total = 0;
-    let fits = |length: &usize| {
+    let mut count = 0;
+    for length in lengths.take(MAX_ENTRIES) {
         let is_first = total == 0;
         total += length;
-        is_first || total <= max_bytes
-    };
-    lengths.take(MAX_ENTRIES).take_while(fits).count()
+        if !is_first && total > max_bytes {
+            break;
+        }
+        count += 1;
+    }
+    count
 }
 
 static ENTRY_DESCRIPTOR: LazyLock<Option<MessageDescriptor>> = LazyLock::new(|| {

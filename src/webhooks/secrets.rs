@@ -49,8 +49,8 @@ impl Secrets {
     /// secrets.
     pub fn sign(&self, id: &str, seconds: i64, body: &str) -> String {
         let signed = format!("{id}.{seconds}.{body}");
-        let signature = |key| format!("v1,{}", STANDARD.encode(hmac::sign(key, signed.as_bytes())));
-        self.0.iter().map(signature).collect::<Vec<_>>().join(" ")
+        let signatures = self.0.iter().map(|key| format!("v1,{}", STANDARD.encode(hmac::sign(key, signed.as_bytes()))));
+        signatures.collect::<Vec<_>>().join(" ")
     }
 }
 

@@ -266,12 +266,14 @@ impl Sender {
             Some(LogError::Forked(_)) => None,
             _ => Some(error.to_string()),
         });
-        if let Some(problem) = problem.as_ref().filter(|_| problem != self.reported) {
+        if problem != self.reported
+            && let Some(problem) = &problem
+        {
             tracing::warn!(webhook = self.receiver.name, "the webhook is stalled: {problem}");
         }
         self.reported = problem;
         let mut status = self.status.lock();
-        status.stalled = error.map(|_| status.stalled.unwrap_or_else(Stopwatch::start));
+        status.stalled = if error.is_some() { Some(status.stalled.unwrap_or_else(Stopwatch::start)) } else { None };
     }
 
     fn store(&self) -> anyhow::Result<&dyn WebhookStore> {

@@ -23,8 +23,12 @@ pub(super) struct Status {
 impl Status {
     pub fn update_cached_row(&mut self, stored: StoredWebhook, log_size: u64) {
         let old = self.stored.replace((stored, Stopwatch::start()));
-        let since = self.waiting.filter(|_| old.is_some_and(|(old, _)| old.cursor == stored.cursor));
-        self.waiting = (stored.cursor.size < log_size).then(|| since.unwrap_or_else(Stopwatch::start));
+        let is_same_cursor = old.is_some_and(|(old, _)| old.cursor == stored.cursor);
+        if stored.cursor.size >= log_size {
+            self.waiting = None;
+        } else if !is_same_cursor || self.waiting.is_none() {
+            self.waiting = Some(Stopwatch::start());
+        }
     }
 
     /// Marks the cached row as having a backlog, as acquiring the lease does in the database. This is needed because
