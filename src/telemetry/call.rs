@@ -129,12 +129,18 @@ impl Call {
         }
 
         let stopwatch = Stopwatch::start();
-        let span = tracer.filter(|_| method.is_traced).map(|tracer| {
-            let caller = caller.filter(|_| environment::propagates_trace_context());
-            let parent = caller.map_or_else(Context::new, |caller| spans::context_with_span(caller.context()));
+        let span = if method.is_traced
+            && let Some(tracer) = tracer
+        {
+            let parent = match caller {
+                Some(caller) if environment::propagates_trace_context() => spans::context_with_span(caller.context()),
+                _ => Context::new(),
+            };
             let span = SpanBuilder::from_name(method.name).with_kind(SpanKind::Server);
-            Box::new(tracer.build_with_context(span, &parent))
-        });
+            Some(Box::new(tracer.build_with_context(span, &parent)))
+        } else {
+            None
+        };
 
         let context = span.as_ref().map(|span| spans::context_with_span(span.span_context().clone()));
         let details = Mutex::new(CallDetails { is_silent, ..CallDetails::default() });
@@ -177,7 +183,7 @@ impl Call {
         let outcome = details.reason.unwrap_or(status);
 
         metrics::count_call(self.method, status, is_error, took);
-        if let Some(reason) = details.reason.filter(|_| !is_error) {
+        if !is_error && let Some(reason) = details.reason {
             metrics::count_refusal(reason, self.method);
         }
 

@@ -262,8 +262,9 @@ impl Environment {
             ("OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE", ["cumulative", "delta", "lowmemory"]),
         ];
         for (name, known @ [first, second, third]) in choices {
-            let has_unknown = |given: &Variable| given.keywords().iter().any(|word| !known.contains(&word.as_str()));
-            if let Some(given) = Variable::read(name).filter(has_unknown) {
+            if let Some(given) = Variable::read(name)
+                && given.keywords().iter().any(|word| !known.contains(&word.as_str()))
+            {
                 self.warn_of_ignored_variable(&given, &format!("{first}, {second} or {third}"));
             }
         }

@@ -37,8 +37,9 @@ pub(super) fn parse_filter(text: &str) -> Result<EnvFilter, TelemetryError> {
             directives.push(word.to_owned());
             continue;
         }
-        let unknown = |_| TelemetryError::NoLevel { filter: text.to_owned(), word: word.to_owned() };
-        let level: LevelFilter = word.parse().map_err(unknown)?;
+        let Ok(level) = word.parse::<LevelFilter>() else {
+            return Err(TelemetryError::NoLevel { filter: text.to_owned(), word: word.to_owned() });
+        };
         directives.extend([level.min(LevelFilter::WARN).to_string(), h2(level)]);
         directives.push(format!("{}={level}", env!("CARGO_CRATE_NAME")));
     }

@@ -54,11 +54,12 @@ pub(super) fn scope() -> InstrumentationScope {
 pub(super) fn validate_export_settings(common: Option<&str>) -> Vec<TelemetryError> {
     let signals = [Signal::Traces, Signal::Metrics, Signal::Logs];
     let mut errors: Vec<TelemetryError> = Vec::new();
-    for error in signals.map(|signal| ExportTarget::from_env(signal, common, &mut Environment::default()).err()) {
+    for signal in signals {
+        let Err(error) = ExportTarget::from_env(signal, common, &mut Environment::default()) else { continue };
         // An invalid common setting fails for every signal, so report it only once.
-        let is_new = |error: &TelemetryError| errors.iter().all(|known| format!("{known:?}") != format!("{error:?}"));
-        let error = error.filter(is_new);
-        errors.extend(error);
+        if errors.iter().all(|known| format!("{known:?}") != format!("{error:?}")) {
+            errors.push(error);
+        }
     }
     errors
 }

@@ -50,10 +50,10 @@ impl Step {
 
     /// Starts a span with this name, if the current call is traced.
     fn start_span(name: &'static str) -> Step {
-        let begin = |tracer: &SdkTracer| {
-            call::with_trace_context(|parent| Box::new(tracer.build_with_context(SpanBuilder::from_name(name), parent)))
-        };
-        Step(tracer().and_then(begin))
+        let Some(tracer) = tracer() else { return Step(None) };
+        Step(call::with_trace_context(|parent| {
+            Box::new(tracer.build_with_context(SpanBuilder::from_name(name), parent))
+        }))
     }
 }
 

@@ -44,7 +44,7 @@ impl ExportTarget {
         env: &mut Environment,
     ) -> Result<Option<ExportTarget>, TelemetryError> {
         let Some((url, protocol)) = env.endpoint(signal, common)? else { return Ok(None) };
-        let tls = (url.scheme() == "https").then(|| TlsFiles::read(signal)).transpose()?;
+        let tls = if url.scheme() == "https" { Some(TlsFiles::read(signal)?) } else { None };
         let headers = parse_headers(signal, env);
         let timeout = env.export_timeout(signal);
 
@@ -116,11 +116,11 @@ impl HttpClient for HttpSender {
 /// Parses the export headers for `signal`. The exporter also reads the headers, but it does not fall back to the common
 /// ones if the per-signal variable is empty.
 fn parse_headers(signal: Signal, env: &mut Environment) -> HeaderMap {
-    let header = |name: &str, value: &str| {
+    let parse_header = |name: &str, value: &str| {
         let value = HeaderValue::from_bytes(&percent_decode_str(value).collect::<Vec<u8>>()).ok()?;
         Some((name.parse::<HeaderName>().ok()?, value))
     };
-    env.key_value_list(signal.setting("HEADERS"), header).into_iter().collect()
+    env.key_value_list(signal.setting("HEADERS"), parse_header).into_iter().collect()
 }
 
 fn invalid_configuration(why: impl fmt::Display) -> TelemetryError {
