@@ -14,14 +14,14 @@ pub(super) fn odds_to_probability(odds: f64) -> f64 {
 /// with the given `variance`.
 pub(super) fn tail_probability(hits: usize, odds: &[f64], variance: f64) -> f64 {
     const STEP: f64 = 0.2;
-    let given = |deviations: f64| {
+    let weighted_tail = |deviations: f64| {
         let factor = (deviations * variance.sqrt()).exp();
         // Use the mean probability for all trials. The number of successes then varies more than with unequal
         // probabilities, so this approximation makes players look less suspicious.
         let mean = odds.iter().map(|odds| odds_to_probability(odds * factor)).sum::<f64>() / to_float(odds.len());
         binomial_tail(hits, odds.len(), mean) * (-deviations * deviations / 2.0).exp()
     };
-    (-25..=75).map(|step| given(f64::from(step) * STEP)).sum::<f64>() * STEP / std::f64::consts::TAU.sqrt()
+    (-25..=75).map(|step| weighted_tail(f64::from(step) * STEP)).sum::<f64>() * STEP / std::f64::consts::TAU.sqrt()
 }
 
 fn binomial_tail(hits: usize, trials: usize, chance: f64) -> f64 {

@@ -82,21 +82,24 @@ fn last_two_players(conduct: &[u8], players: usize) -> Option<[usize; 2]> {
         folded[index] = true;
     }
     let mut left = (0..players.min(Seat::COUNT)).filter(|&index| !folded[index]);
-    Some([left.next()?, left.next()?]).filter(|_| left.next().is_none())
+    match (left.next(), left.next(), left.next()) {
+        (Some(one), Some(other), None) => Some([one, other]),
+        _ => None,
+    }
 }
 
 /// Fills `sides` with the actions of the last two players in the hand. Returns the value for [`HeadsUpSpot::street`],
 /// or `None` if they had no heads-up spot or if either of them timed out.
 fn collect_heads_up_actions(conduct: &[u8], mut live: usize, two: [usize; 2], sides: &mut [Side; 2]) -> Option<Street> {
     let mut street = Street::Third;
-    let mut began_alone = false;
-    let mut first = None;
+    let mut began_heads_up = false;
+    let mut first_street = None;
     let mut ranks = [0_u8; 2];
     let mut low_cards = [0_u8; 2];
 
     for (index, code) in conduct::decode_actions(conduct) {
         match (code, two.iter().position(|&one| one == index)) {
-            (STREET, _) => (street, began_alone) = (street.next()?, live == 2),
+            (STREET, _) => (street, began_heads_up) = (street.next()?, live == 2),
             (FOLD, None) => live = live.checked_sub(1)?,
             (TIME_OUT, Some(_)) => return None,
             (..LOW_RANKS, Some(own)) => {
@@ -104,15 +107,15 @@ fn collect_heads_up_actions(conduct: &[u8], mut live: usize, two: [usize; 2], si
                 ranks[own] |= 1 << code;
             }
             (FOLD | CHECK | CALL | BET | RAISE, Some(own)) => {
-                if first.is_none() {
+                if first_street.is_none() {
                     [sides[0].low_cards, sides[1].low_cards] = low_cards;
-                    first = began_alone.then_some(street);
+                    first_street = began_heads_up.then_some(street);
                 }
 
                 let side = &mut sides[own];
                 let is_behind = low_cards[own] < low_cards[1 - own];
                 side.chases = side.chases.saturating_add(u8::from(is_behind && matches!(code, CALL | RAISE)));
-                side.bet |= began_alone && matches!(code, BET | RAISE);
+                side.bet |= began_heads_up && matches!(code, BET | RAISE);
                 side.raised |= live == 2 && code == RAISE;
                 side.folded |= code == FOLD;
             }
@@ -120,5 +123,8 @@ fn collect_heads_up_actions(conduct: &[u8], mut live: usize, two: [usize; 2], si
         }
     }
 
-    first.or_else(|| sides.iter().any(|side| side.raised).then_some(Street::Third))
+    if first_street.is_none() && sides.iter().any(|side| side.raised) {
+        return Some(Street::Third);
+    }
+    first_street
 }
