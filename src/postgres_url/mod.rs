@@ -89,8 +89,9 @@ impl<'a> UrlParts<'a> {
     /// environment variable. An environment variable is used here only if it holds a list, because [`Parameters`]
     /// handles single values.
     fn per_server_values(&self, name: &str, before_path: &[&str]) -> Vec<String> {
-        let variable = || rules::env_value(name).filter(|list| list.contains(',') && before_path.concat().is_empty());
-        match self.query_parameter(name).or_else(variable) {
+        let list_from_env =
+            || rules::env_value(name).filter(|list| list.contains(',') && before_path.concat().is_empty());
+        match self.query_parameter(name).or_else(list_from_env) {
             Some(list) => list.split(',').map(str::to_owned).collect(),
             None => before_path.iter().copied().map(percent_decode).collect(),
         }
@@ -118,13 +119,13 @@ impl<'a> UrlParts<'a> {
             return Err("the lists in host, hostaddr and port differ in length");
         }
 
-        let server = |index: usize| {
+        let urls = (0..count).map(|index| {
             let port = ports.get(index).or(ports.first());
             let [host, port, address] =
                 [hosts.get(index), port, addresses.get(index)].map(|value| value.map_or("", |value| value));
             self.server_url(host, port, address)
-        };
-        (0..count).map(server).collect()
+        });
+        urls.collect()
     }
 
     /// Builds the URL of one server.
@@ -151,10 +152,10 @@ impl<'a> UrlParts<'a> {
             self.parameters().filter(|(name, _)| !SERVER_PARAMETERS.contains(&name.as_str())).collect();
         query.extend(others.iter().map(|(name, value)| (name.as_str(), *value)));
 
-        let pair = |(name, value): &(&str, &str)| {
+        let pairs = query.iter().map(|(name, value)| {
             format!("{name}={}", value.replace('@', "%40").replace('#', "%23").replace('&', "%26"))
-        };
-        let query = query.iter().map(pair).collect::<Vec<_>>().join("&");
+        });
+        let query = pairs.collect::<Vec<_>>().join("&");
         Ok(format!("{}://{authority}{}{}{query}", self.scheme, self.path, if query.is_empty() { "" } else { "?" }))
     }
 }
@@ -167,11 +168,15 @@ fn split_login(text: &str) -> (&str, &str) {
     }
     // libpq accepts `?` and `#` in a password. Accept them too, unless the text between the `:` and that character is
     // all digits, and so could be a port.
-    let is_password = |(_, start): (&str, &str)| !start.bytes().all(|byte| byte.is_ascii_digit());
-    let is_login = |(login, _): &(&str, &str)| {
-        !login.contains('/') && !has_connection_keywords(login) && authority.split_once(':').is_some_and(is_password)
-    };
-    text.split_once('@').filter(is_login).unwrap_or(("", text))
+    if let Some((login, rest)) = text.split_once('@')
+        && !login.contains('/')
+        && !has_connection_keywords(login)
+        && let Some((_, after_colon)) = authority.split_once(':')
+        && !after_colon.bytes().all(|byte| byte.is_ascii_digit())
+    {
+        return (login, rest);
+    }
+    ("", text)
 }
 
 pub(crate) fn has_connection_keywords(text: &str) -> bool {

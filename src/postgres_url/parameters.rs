@@ -36,15 +36,15 @@ impl Parameters {
             given.insert(name.to_owned(), percent_decode_str(&value).collect::<Vec<u8>>());
         }
 
-        let mut read = Parameters { warnings: rules::ignored_variable_warnings().collect(), ..Parameters::default() };
+        let mut parsed = Parameters { warnings: rules::ignored_variable_warnings().collect(), ..Parameters::default() };
         for &(name, variable, rule) in PARAMETERS {
             let (source, value) = match given.remove(name) {
                 Some(value) => (format!("the parameter {name}"), Some(value)),
                 None if variable.is_empty() => continue,
-                None => (format!("the variable {variable}"), read.read_variable(name, variable)),
+                None => (format!("the variable {variable}"), parsed.read_variable(name, variable)),
             };
             if name == "password" {
-                read.password = value.filter(|value| !value.is_empty());
+                parsed.password = value.filter(|value| !value.is_empty());
                 continue;
             }
 
@@ -62,16 +62,16 @@ impl Parameters {
                 Only(values, advice) if !values.contains(&value.as_str()) => {
                     return Err(format!("{source} cannot be honoured: {advice}"));
                 }
-                Ignored(why) => read.warnings.push(format!("{source} is ignored: {why}")),
+                Ignored(why) => parsed.warnings.push(format!("{source} is ignored: {why}")),
                 Text | Number | NoEffect | Only(..) => {}
             }
-            read.values.insert(name, value);
+            parsed.values.insert(name, value);
         }
 
         if !given.is_empty() {
-            read.warnings.push("an unknown parameter is ignored".to_owned());
+            parsed.warnings.push("an unknown parameter is ignored".to_owned());
         }
-        Ok(read)
+        Ok(parsed)
     }
 
     fn read_variable(&mut self, name: &str, variable: &str) -> Option<Vec<u8>> {
@@ -107,7 +107,10 @@ impl Parameters {
     /// Returns the path in the parameter `name`. If the parameter is unset, returns the file `default` in libpq's
     /// folder, provided that the file exists.
     pub fn path_or_default(&self, name: &str, default: &str) -> Option<PathBuf> {
-        let default = || Some(os::libpq_folder()?.join(default)).filter(|path| path.exists());
-        self.get(name).map(PathBuf::from).or_else(default)
+        if let Some(path) = self.get(name) {
+            return Some(PathBuf::from(path));
+        }
+        let path = os::libpq_folder()?.join(default);
+        path.exists().then_some(path)
     }
 }
