@@ -143,11 +143,11 @@ impl FromStr for Address {
             return Ok(Address::new(Address::from(addr).host, has_tls));
         }
 
-        let is_name = |host: &str| {
+        let is_host_name = |host: &str| {
             !host.is_empty() && host.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_.".contains(letter))
         };
         match host.rsplit_once(':') {
-            Some((name, port)) if is_name(name) && port.parse::<u16>().is_ok() => {
+            Some((name, port)) if is_host_name(name) && port.parse::<u16>().is_ok() => {
                 Ok(Address::new(host.to_owned(), has_tls))
             }
             _ => Err("expected HOST:PORT, such as localhost:50051 or https://dealer.example:443"),

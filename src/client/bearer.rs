@@ -67,7 +67,9 @@ fn read_token_file(file: &Path) -> AuthHeader {
             file.display()
         ));
     }
-    let header = Some(text.trim()).filter(|token| token.is_ascii()).and_then(|token| bearer_header(token).ok());
+
+    let token = text.trim();
+    let header = if token.is_ascii() { bearer_header(token).ok() } else { None };
     header.ok_or_else(|| format!("token file {}: expected only the token, as one line of ASCII", file.display()))
 }
 

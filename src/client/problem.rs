@@ -92,7 +92,7 @@ impl From<Status> for Problem {
             _ => ProblemKind::Failed,
         };
 
-        let wrong = status.get_details_bad_request().map(|bad| bad.field_violations).unwrap_or_default();
+        let violations = status.get_details_bad_request().map(|bad| bad.field_violations).unwrap_or_default();
         let (reason, sent) =
             status.get_details_error_info().map(|info| (info.reason, info.metadata)).unwrap_or_default();
         // Metadata that the dealer sent overrides values parsed from its message.
@@ -102,7 +102,7 @@ impl From<Status> for Problem {
         Problem {
             reason,
             metadata,
-            fields: wrong.into_iter().map(InvalidField::from).collect(),
+            fields: violations.into_iter().map(InvalidField::from).collect(),
             retry_after: status.get_details_retry_info().and_then(|info| info.retry_delay),
             ..Problem::new(kind, status.message())
         }

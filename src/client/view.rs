@@ -103,25 +103,26 @@ fn decode_pot(pot: &pb::Pot) -> Option<Pot> {
 }
 
 fn decode_legal_actions(turn: &pb::Turn) -> Option<Legal> {
-    let offer = |legal: &pb::LegalAction| {
+    let mut offers = Vec::new();
+    for legal in &turn.legal_actions {
         let action = Action::of_code(legal.action)?;
         let to = Chips::new(legal.total_bet)?;
-        Some(Offer { action, to, all_in: legal.all_in })
-    };
-    let offers: Vec<Offer> = turn.legal_actions.iter().map(offer).collect::<Option<_>>()?;
+        offers.push(Offer { action, to, all_in: legal.all_in });
+    }
     Some(Legal::of(decode_seat(turn.seat), offers.into_iter()))
 }
 
 /// Returns the awards in the order that they were made, from the last side pot to the main pot.
 fn decode_awards(pots: &[pb::Pot]) -> Option<Vec<Award>> {
-    let share = |winner: &pb::PotWinner| Some((decode_seat(winner.seat)?, Chips::new(winner.amount)?));
-    let award = |(index, pot): (usize, &pb::Pot)| {
-        Some(Award {
+    let mut awards = Vec::new();
+    for (index, pot) in pots.iter().enumerate().rev().filter(|(_, pot)| !pot.winners.is_empty()) {
+        let shares = pot.winners.iter().map(|winner| Some((decode_seat(winner.seat)?, Chips::new(winner.amount)?)));
+        awards.push(Award {
             pot: u8::try_from(index).ok()?,
             amount: Chips::new(pot.amount)?,
             rake: Chips::new(pot.rake)?,
-            shares: pot.winners.iter().map(share).collect::<Option<_>>()?,
-        })
-    };
-    pots.iter().enumerate().filter(|(_, pot)| !pot.winners.is_empty()).rev().map(award).collect()
+            shares: shares.collect::<Option<_>>()?,
+        });
+    }
+    Some(awards)
 }
