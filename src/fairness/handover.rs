@@ -161,6 +161,8 @@ pub fn take_over(secret: &CardSecret, of: HandRef, seat: Seat, sealed: &[u8]) ->
 
 fn decode_card(bytes: &[u8]) -> Option<Revealed> {
     let (&[position, card], salt) = bytes.split_first_chunk::<2>()?;
-    let position = Some(position).filter(|&position| usize::from(position) < Card::COUNT)?;
+    if usize::from(position) >= Card::COUNT {
+        return None;
+    }
     Some(Revealed { position, card: Card::from_index(card)?, salt: salt.try_into().ok()? })
 }

@@ -202,8 +202,10 @@ pub fn sealed_with(sealed: &[u8]) -> Result<KeyId, SealError> {
     if version != VERSION {
         return Err(SealError::UnknownVersion(version));
     }
-    let id = rest.first_chunk().filter(|_| sealed.len() == SEALED_BYTES);
-    id.map(|id| KeyId(*id)).ok_or(SealError::WrongLength(sealed.len()))
+    match rest.first_chunk() {
+        Some(id) if sealed.len() == SEALED_BYTES => Ok(KeyId(*id)),
+        _ => Err(SealError::WrongLength(sealed.len())),
+    }
 }
 
 /// Decrypts a deck that [`seal`] encrypted for the hand with this ID and number.
