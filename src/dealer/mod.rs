@@ -37,7 +37,7 @@ pub use command::{PLAYER, REQUEST_ID_MAX_BYTES, RequestContext, RequestId, Setti
 pub use error::{Crowd, DealerError, InvalidFields};
 pub use jobs::{IdleHands, Presence, Round};
 pub use limits::Limits;
-pub(crate) use query::{Attribution, ChangePage, HandActors, ListedChange, ResultsWithNames};
+pub(crate) use query::{Attribution, ChangePage, HandActors, ResultsWithNames};
 pub use query::{
     CardProofs, DeckKey, Export, HandHistory, HandPage, ListedHand, Lobby, OpenHand, Place, TransferPage, Waits,
 };
