@@ -15,9 +15,9 @@ use url::Url;
 
 use crate::os::PATH_LIST_SEPARATOR;
 
-pub use database_url::{DatabaseUrl, NoDatabase, PostgresUrl, without_password};
+pub use database_url::{DatabaseUrl, DatabaseUrlError, PostgresUrl, without_password};
 pub(crate) use file::load_file;
-pub use file::{FileMistake, FileOption, read_file};
+pub use file::{ConfigFileError, FileOption, read_file};
 pub use identity::{IdentityConfig, TlsConfig, TokenConfig};
 pub use limits::LimitsConfig;
 #[doc(hidden)]
@@ -275,3 +275,7 @@ fn parse_optional_address(text: &str) -> Result<Option<SocketAddr>, &'static str
 pub(crate) fn parse_listen_address(text: &str) -> Result<SocketAddr, &'static str> {
     text.parse().map_err(|_| "expected an IP address and a port, such as 127.0.0.1:50051")
 }
+
+// Names from earlier releases. They are stable.
+#[doc(hidden)]
+pub use self::{ConfigFileError as FileMistake, DatabaseUrlError as NoDatabase};

@@ -15,7 +15,7 @@ pub use issue::SigningKey;
 pub use keys::{KeysError, TokenKeys};
 pub(crate) use revocations::{Revocations, Revoked, VerifiedCaller};
 pub(crate) use token::TokenError;
-pub use token::{TokenRules, Unverified};
+pub use token::{TokenRejection, TokenRules};
 
 use crate::engine::{Micros, PlayerId};
 use crate::ledger::HOUSE;
@@ -83,7 +83,7 @@ pub struct Caller {
 
 /// Why a name and a list of roles do not form a valid caller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum NotACaller {
+pub enum InvalidCaller {
     /// The caller has no role that this service recognises.
     #[error("the caller has none of the roles platform, player, auditor, operator, cashier and table-manager")]
     NoRole,
@@ -103,17 +103,17 @@ impl Caller {
     ///
     /// # Errors
     /// If the name is invalid, or the roles are missing or cannot be combined.
-    pub fn new(name: &str, roles: Vec<Role>, expires: Option<Micros>) -> Result<Caller, NotACaller> {
+    pub fn new(name: &str, roles: Vec<Role>, expires: Option<Micros>) -> Result<Caller, InvalidCaller> {
         let player = match roles[..] {
-            [] => return Err(NotACaller::NoRole),
+            [] => return Err(InvalidCaller::NoRole),
             [Role::Player] => {
-                Some(PlayerId::new(name).filter(|player| player.as_str() != HOUSE).ok_or(NotACaller::NotAPlayer)?)
+                Some(PlayerId::new(name).filter(|player| player.as_str() != HOUSE).ok_or(InvalidCaller::NotAPlayer)?)
             }
-            _ if roles.contains(&Role::Player) => return Err(NotACaller::PlayerAndMore),
+            _ if roles.contains(&Role::Player) => return Err(InvalidCaller::PlayerAndMore),
             _ => None,
         };
         if !(1..=NAME_MAX).contains(&name.chars().count()) || name.chars().any(char::is_control) {
-            return Err(NotACaller::BadName);
+            return Err(InvalidCaller::BadName);
         }
         Ok(Caller { name: name.to_owned(), roles, player, expires })
     }
@@ -129,3 +129,7 @@ impl Caller {
         self.roles.contains(&role)
     }
 }
+
+// Names from earlier releases. They are stable.
+#[doc(hidden)]
+pub use self::{InvalidCaller as NotACaller, TokenRejection as Unverified};

@@ -8,7 +8,7 @@ use super::baselines::ConductBaseline;
 use super::context::Audit;
 use super::rows::{PAGE, Rows};
 use super::times::{CLOCK_GAP, Timelines};
-use super::{Finding, Place};
+use super::{Finding, FindingLocation};
 use crate::engine::{Event, Hand, Micros, Seat, SeatSet, Table, TableEvent, TableState};
 use crate::ledger::TableId;
 use crate::record::{HandRecord, Origin, Seq, TableRecord, WalletRecord};
@@ -43,7 +43,7 @@ pub(super) struct ActivitySinceDeal {
 
 /// A time-out that is valid only if the table's records justify it.
 struct SuspectTimeout {
-    at: Place,
+    at: FindingLocation,
     seat: Seat,
     /// Whether the player had already missed two turns in a row before this time-out.
     has_missed_turns: bool,
@@ -133,7 +133,7 @@ impl ActivitySinceDeal {
     }
 
     /// Checks the command, actor and timing of the hand's next record.
-    pub fn check_hand_record(&mut self, at: &Place, hand: &Hand, record: &HandRecord) -> Result<(), String> {
+    pub fn check_hand_record(&mut self, at: &FindingLocation, hand: &Hand, record: &HandRecord) -> Result<(), String> {
         check_is_single_command(hand, &record.events)?;
         check_hand_actor(hand, record)?;
 
@@ -226,7 +226,7 @@ impl Audit<'_> {
         seq: Seq,
     ) -> Result<(), StoreError> {
         let store = self.store;
-        let at = Place::table(table);
+        let at = FindingLocation::table(table);
         let number = |stored: &StoredRecord| stored.record.seq.0;
         let mut newer = Rows::new(seq.0, PAGE, number, |after, limit| store.table_records(table, Seq(after), limit));
 

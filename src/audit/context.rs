@@ -14,9 +14,9 @@ use super::rows::{PAGE, Rows};
 use super::seeds::RecentSeeds;
 use super::staff::StaffHistory;
 use super::times::MisdatedRecord;
-use super::{Finding, LogFinding, Place, Progress, Report, Scope, Witness};
-use crate::record::{Origin, Sealed, Stream, Tip};
-use crate::replay::Wrong;
+use super::{Finding, FindingLocation, LogFinding, Progress, Report, Scope, Witness};
+use crate::record::{ChainedRecord, Origin, Stream, Tip};
+use crate::replay::InvalidRecord;
 use crate::store::{LogAudit, Store, StoreError, StoredRecord};
 
 /// The maximum number of log differences listed per table or wallet. There is a limit because one modified record
@@ -122,8 +122,8 @@ impl<'a> Audit<'a> {
     pub fn finish(mut self) -> Report {
         self.report_progress();
         if self.log_findings > MAX_LOG_FINDINGS {
-            let last = self.report.log.iter().rfind(|last| last.at != Place::default());
-            let at = last.map(|last| Place { hand: None, seq: None, ..last.at.clone() }).unwrap_or_default();
+            let last = self.report.log.iter().rfind(|last| last.at != FindingLocation::default());
+            let at = last.map(|last| FindingLocation { hand: None, seq: None, ..last.at.clone() }).unwrap_or_default();
             let what = format!(
                 "further differences from the log, which are not listed: {}",
                 self.log_findings - MAX_LOG_FINDINGS
@@ -162,7 +162,7 @@ impl<'a> Audit<'a> {
     }
 
     /// Reports that the log contradicts the rest of the database.
-    pub fn add_log_finding(&mut self, at: Place, what: String) {
+    pub fn add_log_finding(&mut self, at: FindingLocation, what: String) {
         self.log_findings += 1;
         if self.log_findings <= MAX_LOG_FINDINGS {
             self.report.log.push(LogFinding { witness: Witness::Database, at, what });
@@ -170,7 +170,11 @@ impl<'a> Audit<'a> {
     }
 
     /// Turns a `Corrupt` error into a finding and returns `None`. Returns any other error, which ends the audit.
-    pub fn report_if_corrupt<T>(&mut self, at: &Place, result: Result<T, StoreError>) -> Result<Option<T>, StoreError> {
+    pub fn report_if_corrupt<T>(
+        &mut self,
+        at: &FindingLocation,
+        result: Result<T, StoreError>,
+    ) -> Result<Option<T>, StoreError> {
         match result {
             Ok(result) => Ok(Some(result)),
             Err(StoreError::Corrupt(what)) => {
@@ -184,7 +188,7 @@ impl<'a> Audit<'a> {
     /// Returns the next row if it satisfies `condition`. Unreadable rows are reported and skipped.
     pub async fn next_row<T: Send>(
         &mut self,
-        at: &Place,
+        at: &FindingLocation,
         rows: &mut Rows<'_, T>,
         condition: impl Fn(&T) -> bool + Send + Sync,
     ) -> Result<Option<T>, StoreError> {
@@ -197,14 +201,25 @@ impl<'a> Audit<'a> {
     }
 
     /// Returns the highest row number fetched so far. An unreadable row is reported as a finding.
-    pub async fn highest_row_number<T: Send>(&mut self, at: &Place, rows: &mut Rows<'_, T>) -> Result<u64, StoreError> {
+    pub async fn highest_row_number<T: Send>(
+        &mut self,
+        at: &FindingLocation,
+        rows: &mut Rows<'_, T>,
+    ) -> Result<u64, StoreError> {
         let highest = rows.highest_number().await;
         Ok(self.report_if_corrupt(at, highest)?.unwrap_or_default())
     }
 
     /// Reports a record that failed to replay. If its hash chain is intact, the record was already invalid when it was
     /// written, and the finding is `Replay`. Otherwise the finding is `Record`.
-    pub fn report_invalid_record(&mut self, at: &Place, stream: &Stream, before: Tip, sealed: &Sealed, wrong: Wrong) {
+    pub fn report_invalid_record(
+        &mut self,
+        at: &FindingLocation,
+        stream: &Stream,
+        before: Tip,
+        sealed: &ChainedRecord,
+        wrong: InvalidRecord,
+    ) {
         let at = at.record(wrong.seq);
         let what = wrong.what;
         let is_chained = sealed.follows(stream, before);
@@ -212,7 +227,13 @@ impl<'a> Audit<'a> {
     }
 
     /// Reports a finding if a stored value differs from the value computed from the records.
-    pub fn compare_stored_value<T: Display + PartialEq>(&mut self, at: &Place, label: &str, found: &T, expected: &T) {
+    pub fn compare_stored_value<T: Display + PartialEq>(
+        &mut self,
+        at: &FindingLocation,
+        label: &str,
+        found: &T,
+        expected: &T,
+    ) {
         if found != expected {
             let what = format!("{label} is {found}, replay gives {expected}");
             self.add_finding(Finding::Record { at: at.clone(), what });
@@ -220,20 +241,20 @@ impl<'a> Audit<'a> {
     }
 
     /// Reports a finding if a stream's stored tip (its last sequence number and hash) differs from the replayed tip.
-    pub fn compare_tip(&mut self, at: &Place, found: Tip, expected: Tip) {
+    pub fn compare_tip(&mut self, at: &FindingLocation, found: Tip, expected: Tip) {
         let describe = |tip: Tip| format!("{} with the hash {}", tip.seq.0, tip.hash);
         self.compare_stored_value(at, "the last record", &describe(found), &describe(expected));
     }
 
     /// Reports a finding if a stored balance differs from the replayed one.
-    pub fn compare_balance(&mut self, at: &Place, label: &str, found: i64, expected: i64) {
+    pub fn compare_balance(&mut self, at: &FindingLocation, label: &str, found: i64, expected: i64) {
         if found != expected {
             self.add_finding(Finding::Balance { at: at.clone(), of: label.to_owned(), found, expected });
         }
     }
 
     /// Compares a record's timestamp, actor and request ID with the columns of its row.
-    pub fn compare_origin(&mut self, at: &Place, origin: &Origin, stored: &StoredRecord) {
+    pub fn compare_origin(&mut self, at: &FindingLocation, origin: &Origin, stored: &StoredRecord) {
         self.compare_time(at, origin.at, stored.stored_at);
         if let Some(request) = &stored.request {
             self.compare_stored_value(at, "the actor in its row", &request.actor, &origin.actor);

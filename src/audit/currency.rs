@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::context::Audit;
-use super::{Finding, Place};
+use super::{Finding, FindingLocation};
 use crate::engine::Currency;
 use crate::store::StoreError;
 
@@ -16,7 +16,7 @@ impl Audit<'_> {
             None => self.store.total().await.map(|total| BTreeMap::from([(String::new(), total)])),
         };
 
-        for (currency, total) in self.report_if_corrupt(&Place::default(), totals)?.unwrap_or_default() {
+        for (currency, total) in self.report_if_corrupt(&FindingLocation::default(), totals)?.unwrap_or_default() {
             let chips = total.in_wallets + total.at_tables;
             self.report.add_chips(&currency, chips);
             if chips != total.deposited {
@@ -32,7 +32,7 @@ impl Audit<'_> {
     }
 
     /// Reports a finding if the currency `found` differs from the currency in the table's first record.
-    pub(super) fn compare_currency(&mut self, at: &Place, label: &str, found: &str, first: &Currency) {
+    pub(super) fn compare_currency(&mut self, at: &FindingLocation, label: &str, found: &str, first: &Currency) {
         let describe = |name: &str| if name.is_empty() { "the default one".to_owned() } else { format!("{name:?}") };
         if found != first.as_str() {
             self.compare_stored_value(at, label, &describe(found), &describe(first.as_str()));

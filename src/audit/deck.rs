@@ -2,8 +2,8 @@
 
 use super::context::Audit;
 use super::rows::PAGE;
-use super::{Finding, Place};
-use crate::engine::{DeckBond, DeckOrigin};
+use super::{Finding, FindingLocation};
+use crate::engine::{DeckOrigin, RecordedDeck};
 use crate::fairness::{DeckSecret, HandRef, SaltedDeck, SealError, SealingKeys, sealed_with};
 use crate::ledger::{HandId, TableId};
 use crate::record::HandRecord;
@@ -14,7 +14,7 @@ use crate::store::{AuditedHand, LogAudit, SealedDeck, StoreError, StoredDeck, mo
 pub(super) struct PendingDeck {
     pub stored: AuditedHand,
     /// The deck commitment in the hand's first record. `None` if the hand cannot be replayed.
-    pub bond: Option<DeckBond>,
+    pub bond: Option<RecordedDeck>,
     /// Whether the next incremental audit will start after this hand.
     pub is_in_baseline: bool,
 }
@@ -34,7 +34,10 @@ impl<'a> Audit<'a> {
         {
             for stored in page {
                 if let Err(what) = check_envelope(&stored.deck) {
-                    self.add_finding(Finding::Deck { at: Place::hand(stored.table, stored.number, stored.hand), what });
+                    self.add_finding(Finding::Deck {
+                        at: FindingLocation::hand(stored.table, stored.number, stored.hand),
+                        what,
+                    });
                 }
             }
         }
@@ -55,7 +58,7 @@ impl<'a> Audit<'a> {
         {
             return Ok(None);
         }
-        let page = self.report_if_corrupt(&Place::default(), page)?.unwrap_or_default();
+        let page = self.report_if_corrupt(&FindingLocation::default(), page)?.unwrap_or_default();
         *after = page.last().map(|last| last.hand);
         Ok(after.map(|_| page))
     }
@@ -65,12 +68,12 @@ impl<'a> Audit<'a> {
     pub(super) async fn check_decks(&mut self, table: TableId, hands: Vec<PendingDeck>) -> Result<u64, StoreError> {
         let Some(reads) = self.deck_reader().filter(|_| !hands.is_empty()) else { return Ok(0) };
         let decks = reads.decks_of(&hands.iter().map(|hand| hand.stored.id).collect::<Vec<_>>()).await;
-        let Some(decks) = self.report_if_corrupt(&Place::table(table), decks)? else { return Ok(0) };
+        let Some(decks) = self.report_if_corrupt(&FindingLocation::table(table), decks)? else { return Ok(0) };
 
         let keys = self.scope.keys.as_ref();
         let mut opened_in_baseline = 0;
         for PendingDeck { stored, bond, is_in_baseline } in hands {
-            let at = Place::hand(table, stored.number, stored.id);
+            let at = FindingLocation::hand(table, stored.number, stored.id);
             let deck = decks.iter().find(|(id, _)| *id == stored.id).ok_or_else(|| "it is missing".to_owned());
 
             // Check for reused seeds here only in a single-table audit. An audit of all tables has a separate job for
@@ -108,7 +111,7 @@ impl<'a> Audit<'a> {
 
     /// Runs each of the hand's commands through the engine again. With the whole deck, this also detects a mucked hand
     /// that would have won.
-    fn replay_hand_with_deck(&mut self, at: Place, stored: &AuditedHand, deck: &SaltedDeck) {
+    fn replay_hand_with_deck(&mut self, at: FindingLocation, stored: &AuditedHand, deck: &SaltedDeck) {
         // No record is dropped here, because the replay has already decoded all of them.
         let records = stored.records.iter().filter_map(|row| HandRecord::decode(&row.record.bytes).ok());
         let records: Vec<HandRecord> = records.collect();
@@ -144,7 +147,7 @@ fn check_envelope(deck: &SealedDeck) -> Result<(), String> {
 fn decrypt_deck(
     keys: Option<&SealingKeys>,
     hand: &AuditedHand,
-    bond: Option<DeckBond>,
+    bond: Option<RecordedDeck>,
     sealed: &SealedDeck,
 ) -> Result<Option<SaltedDeck>, String> {
     check_envelope(sealed)?;

@@ -8,14 +8,14 @@ use super::cases::{Cases, Suspension};
 use super::clock_steps::ClockStep;
 use super::context::Audit;
 use super::times::CLOCK_GAP;
-use super::{Finding, Place};
+use super::{Finding, FindingLocation};
 use crate::engine::{Opening, TableEvent};
 use crate::history::rfc3339;
 use crate::ledger::TransferKind;
 use crate::record::{Micros, Seq, TableRecord, WalletRecord};
 use crate::store::staff::{StaffKind, StaffQuery};
 use crate::store::suspension::{SuspensionCheck, SuspensionVerdict};
-use crate::store::{StoreError, StoredTransfer, TransferQuery, TransfersOf};
+use crate::store::{StoreError, StoredTransfer, TransferQuery, TransferScope};
 
 /// The longest stall or clock step, in microseconds, that is assumed to be possible although no record shows it.
 const MAX_UNRECORDED_ERROR: u64 = 3_600_000_000;
@@ -25,7 +25,7 @@ const INNOCENT_CAUSE: &str = "A stalled dealer or a clock that was set back can 
 
 /// A record that a suspension would forbid.
 pub(super) struct PlayerRecord {
-    at: Place,
+    at: FindingLocation,
     verb: &'static str,
     check: SuspensionCheck,
     signed_at: Micros,
@@ -67,7 +67,7 @@ impl Audit<'_> {
     /// that the record caused.
     pub(super) fn note_table_record(
         &mut self,
-        at: &Place,
+        at: &FindingLocation,
         record: &TableRecord,
         stored_at: Micros,
         transfer: Option<&StoredTransfer>,
@@ -79,7 +79,7 @@ impl Audit<'_> {
             matches!(record.event, TableEvent::SeatTaken { .. }) && record.state.settings.tournament.is_some();
         let tournament_buy_in = transfer.filter(|_| may_be_move).map(|transfer| transfer.stored.record.seq);
 
-        let at = Place { player: Some(check.wallet.clone()), ..at.clone() };
+        let at = FindingLocation { player: Some(check.wallet.clone()), ..at.clone() };
         self.defer_if_suspended(PlayerRecord {
             at,
             verb,
@@ -92,7 +92,7 @@ impl Audit<'_> {
     }
 
     /// Like `note_table_record`, for a wallet's record.
-    pub(super) fn note_withdrawal(&mut self, at: &Place, record: &WalletRecord, stored_at: Micros) {
+    pub(super) fn note_withdrawal(&mut self, at: &FindingLocation, record: &WalletRecord, stored_at: Micros) {
         let Some(check) = SuspensionCheck::for_transfer(&record.transfer) else { return };
         let signed_at = record.origin.at;
         let verb = "withdrew chips";
@@ -108,7 +108,7 @@ impl Audit<'_> {
     }
 
     /// Like `note_table_record`, for the players of a hand. A tournament keeps dealing to a suspended player.
-    pub(super) fn note_deal(&mut self, at: &Place, opening: &Opening, dealt_at: Micros) {
+    pub(super) fn note_deal(&mut self, at: &FindingLocation, opening: &Opening, dealt_at: Micros) {
         let Some(staff) = self.staff.filter(|_| opening.level.is_none()) else { return };
 
         for player in opening.dealt_in.iter().map(|dealt| &dealt.player) {
@@ -132,7 +132,7 @@ impl Audit<'_> {
             } else {
                 let check = SuspensionCheck::for_play(player, &opening.currency);
                 self.deferred.suspended.push(PlayerRecord {
-                    at: Place { player: Some(check.wallet.clone()), ..at.clone() },
+                    at: FindingLocation { player: Some(check.wallet.clone()), ..at.clone() },
                     verb: DEALT_IN,
                     check,
                     signed_at: dealt_at,
@@ -195,7 +195,7 @@ impl Audit<'_> {
     /// this looks at the wallet's previous transfer that is not a deposit.
     async fn is_tournament_move(&self, entry: &PlayerRecord) -> Result<bool, StoreError> {
         let Some(mut seq) = entry.tournament_buy_in else { return Ok(false) };
-        let wallet = TransfersOf::wallet(entry.check.wallet.clone());
+        let wallet = TransferScope::wallet(entry.check.wallet.clone());
         let newest_first = TransferQuery { oldest_first: false, ..TransferQuery::all(wallet) };
         while let Some(previous) = self.store.transfers(&newest_first, Some(seq), 1).await?.pop() {
             seq = previous.stored.record.seq;

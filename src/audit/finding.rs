@@ -5,11 +5,11 @@ use std::fmt;
 use crate::engine::PlayerId;
 use crate::ledger::{HandId, TableId};
 use crate::record::Seq;
-use crate::store::{Stray, Total};
+use crate::store::{Orphan, Total};
 
 /// The location of a finding. Only the fields that are known are set.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Place {
+pub struct FindingLocation {
     /// The ID of the affected table.
     pub table: Option<TableId>,
     /// The ID of the affected hand, and its number at the table.
@@ -21,30 +21,30 @@ pub struct Place {
     pub seq: Option<Seq>,
 }
 
-impl Place {
+impl FindingLocation {
     /// Returns the location of a table.
-    pub fn table(table: TableId) -> Place {
-        Place { table: Some(table), ..Place::default() }
+    pub fn table(table: TableId) -> FindingLocation {
+        FindingLocation { table: Some(table), ..FindingLocation::default() }
     }
 
     /// Returns the location of a hand, given its table, number and ID.
-    pub fn hand(table: TableId, number: u64, hand: HandId) -> Place {
-        Place { table: Some(table), hand: Some((hand, number)), ..Place::default() }
+    pub fn hand(table: TableId, number: u64, hand: HandId) -> FindingLocation {
+        FindingLocation { table: Some(table), hand: Some((hand, number)), ..FindingLocation::default() }
     }
 
     /// Returns the location of a wallet.
-    pub fn wallet(player: PlayerId) -> Place {
-        Place { player: Some(player), ..Place::default() }
+    pub fn wallet(player: PlayerId) -> FindingLocation {
+        FindingLocation { player: Some(player), ..FindingLocation::default() }
     }
 
     /// Returns the location of record `seq` in the same stream.
     #[must_use]
-    pub fn record(&self, seq: Seq) -> Place {
-        Place { seq: Some(seq), ..self.clone() }
+    pub fn record(&self, seq: Seq) -> FindingLocation {
+        FindingLocation { seq: Some(seq), ..self.clone() }
     }
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for FindingLocation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match (self.table, self.hand, &self.player) {
             (Some(table), Some((hand, number)), _) => write!(f, "table {table} hand {number} ({hand})")?,
@@ -64,7 +64,7 @@ pub enum Finding {
     #[error("{at}: {what}")]
     Record {
         /// The location of the problem.
-        at: Place,
+        at: FindingLocation,
         /// A description of the problem.
         what: String,
     },
@@ -72,7 +72,7 @@ pub enum Finding {
     #[error("{at}: {what}")]
     Replay {
         /// The location of the problem.
-        at: Place,
+        at: FindingLocation,
         /// A description of the problem.
         what: String,
     },
@@ -80,7 +80,7 @@ pub enum Finding {
     #[error("{at}: {of} is {found}, replay gives {expected}")]
     Balance {
         /// The location of the problem.
-        at: Place,
+        at: FindingLocation,
         /// The name of the balance, such as `balance of seat 4`.
         of: String,
         /// The stored balance.
@@ -98,7 +98,7 @@ pub enum Finding {
     #[error("{at}: its deck cannot be read: {what}")]
     Deck {
         /// The hand that the deck belongs to.
-        at: Place,
+        at: FindingLocation,
         /// A description of the problem.
         what: String,
     },
@@ -107,13 +107,13 @@ pub enum Finding {
     #[error("{at}: its time is {seconds} s away from the time at which it was stored")]
     Time {
         /// The location of the problem.
-        at: Place,
+        at: FindingLocation,
         /// The difference between the two times, in seconds.
         seconds: u64,
     },
     /// Stored data belongs to a hand, table or wallet that does not exist.
     #[error("{}: the {} is missing", .0.what, .0.missing)]
-    Stray(Stray),
+    Stray(Orphan),
     /// Like [`Finding::Total`], for a currency other than the default.
     #[error("currency {currency}: {}", Finding::Total(*.total))]
     CurrencyTotal {
@@ -139,7 +139,7 @@ impl Finding {
     }
 
     /// Returns the finding's location, or `None` if this kind of finding has none.
-    pub const fn place(&self) -> Option<&Place> {
+    pub const fn place(&self) -> Option<&FindingLocation> {
         match self {
             Finding::Record { at, .. }
             | Finding::Replay { at, .. }

@@ -2,7 +2,7 @@
 
 use super::conduct::ActivitySinceDeal;
 use super::context::{Audit, format_list};
-use super::{Finding, Place};
+use super::{Finding, FindingLocation};
 use crate::engine::{DeckOrigin, Event, Hand, Outcome, TableState};
 use crate::ledger::{PlayerResult, results};
 use crate::record::{HandRecord, OpenDeck, Stream, Tip};
@@ -14,7 +14,7 @@ impl Audit<'_> {
     /// records, or if one of them cannot be replayed.
     pub(super) fn replay_hand(
         &mut self,
-        at: &Place,
+        at: &FindingLocation,
         stored: &AuditedHand,
         table: Option<&TableState>,
         activity: &mut ActivitySinceDeal,

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use super::context::Audit;
 use super::rows::PAGE;
 use super::table::clamp_millis_to_i32;
-use super::{Finding, Place};
+use super::{Finding, FindingLocation};
 use crate::ledger::{HandId, TableId};
 use crate::replay::PlayedHand;
 use crate::store::{HandColumns, StoreError, idle_check_delay_ms};
@@ -59,14 +59,14 @@ impl Audit<'_> {
 
         loop {
             let page = reads.hand_columns(table, after, PAGE).await;
-            let page = self.report_if_corrupt(&Place::table(table), page)?.unwrap_or_default();
+            let page = self.report_if_corrupt(&FindingLocation::table(table), page)?.unwrap_or_default();
             let new_ends = page.iter().filter(|hand| hand.number > baseline_hand).filter_map(|hand| hand.min_ended);
             self.with_next_baselines(|reached| reached.first_end = new_ends.chain(reached.first_end).min());
 
             for columns in &page {
                 let id = HandId(columns.hand.into_bytes());
                 let number = u64::try_from(columns.number).unwrap_or(0);
-                let at = Place::hand(table, number, id);
+                let at = FindingLocation::hand(table, number, id);
 
                 if let Err(what) =
                     check_hand_number(columns.number, after.0).and_then(|()| check_end_number(columns, end_before))
@@ -99,11 +99,11 @@ impl Audit<'_> {
             .map_or(Some(1), |_| self.with_next_baselines(|reached| reached.first_end).flatten());
         while let Some(first) = next {
             let page = reads.hands_from_end_number(first, RESULTS_PER_PAGE).await;
-            let page = self.report_if_corrupt(&Place::default(), page)?.unwrap_or_default();
+            let page = self.report_if_corrupt(&FindingLocation::default(), page)?.unwrap_or_default();
             for same in page.chunk_by(|one, other| one.0 == other.0) {
                 if let [(ended, one), (_, other), ..] = same {
                     let what = format!("`ended` is {ended} for both hand {one} and hand {other}");
-                    self.add_finding(Finding::Record { at: Place::default(), what });
+                    self.add_finding(Finding::Record { at: FindingLocation::default(), what });
                 }
             }
 

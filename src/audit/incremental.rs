@@ -9,7 +9,7 @@ use super::baselines::{Baselines, StaffRecordVersion, TableBaseline, WalletBasel
 use super::context::Audit;
 use super::log::LeafSeries;
 use super::lost_decks::OpenedDecks;
-use super::{Finding, Place};
+use super::{Finding, FindingLocation};
 use crate::engine::PlayerId;
 use crate::evidence::Frontier;
 use crate::ledger::{HandId, TableId};
@@ -90,8 +90,9 @@ impl<'a> Audit<'a> {
     pub(super) fn report_missing_rows(&mut self) {
         let Some(start) = self.starting_baselines() else { return };
         let lost = self.with_next_baselines(|next| {
-            let tables = copy_missing_entries(&start.tables, &mut next.tables).into_iter().map(Place::table);
-            tables.chain(copy_missing_entries(&start.wallets, &mut next.wallets).into_iter().map(Place::wallet))
+            let tables = copy_missing_entries(&start.tables, &mut next.tables).into_iter().map(FindingLocation::table);
+            tables
+                .chain(copy_missing_entries(&start.wallets, &mut next.wallets).into_iter().map(FindingLocation::wallet))
         });
         for at in lost.into_iter().flatten() {
             self.add_finding(Finding::Record {

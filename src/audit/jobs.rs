@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 use super::context::Audit;
 use super::log::LeafSeries;
 use super::rows::PAGE;
-use super::{Baselines, Finding, Place};
+use super::{Baselines, Finding, FindingLocation};
 use crate::engine::PlayerId;
 use crate::ledger::TableId;
 use crate::record::{Hash, TableRecord};
@@ -33,7 +33,7 @@ enum Job {
 impl Audit<'_> {
     /// Checks one table, and returns its last hash.
     pub(super) async fn audit_one_table(&mut self, id: TableId) -> Result<Hash, StoreError> {
-        let at = Place::table(id);
+        let at = FindingLocation::table(id);
         let row = self.store.table(id).await;
 
         let mut hash = Hash::default();
@@ -75,7 +75,7 @@ impl Audit<'_> {
         // Report missing monthly partitions first, because a missing partition causes other findings that look like
         // fraud.
         let months = months::check_partitions_exist(self.store, months::ALL_HANDS).await;
-        self.report_if_corrupt(&Place::default(), months)?;
+        self.report_if_corrupt(&FindingLocation::default(), months)?;
 
         self.check_all_tables().await?;
         self.report_lost_decks();
@@ -102,7 +102,7 @@ impl Audit<'_> {
         let mut after = None;
         loop {
             let page = self.store.tables(after, PAGE).await;
-            let page = self.report_if_corrupt(&Place::default(), page)?.unwrap_or_default();
+            let page = self.report_if_corrupt(&FindingLocation::default(), page)?.unwrap_or_default();
             let Some(last) = page.last() else { return Ok(()) };
             after = Some(last.key);
             self.run_jobs(page.into_iter().map(|row| Job::Table(Box::new(row))).collect()).await?;
@@ -113,7 +113,7 @@ impl Audit<'_> {
         let mut after = None;
         loop {
             let page = self.store.wallets(after.as_deref(), PAGE).await;
-            let page = self.report_if_corrupt(&Place::default(), page)?.unwrap_or_default();
+            let page = self.report_if_corrupt(&FindingLocation::default(), page)?.unwrap_or_default();
             let Some(last) = page.last() else { return Ok(()) };
             after = Some(last.key.clone());
             self.run_jobs(page.into_iter().map(Job::Wallet).collect()).await?;
@@ -163,12 +163,15 @@ impl Audit<'_> {
     async fn run_job(&mut self, job: Job) -> Result<(), StoreError> {
         match job {
             Job::Table(table) => {
-                let row = self.report_if_corrupt(&Place::table(table.key), table.row)?;
+                let row = self.report_if_corrupt(&FindingLocation::table(table.key), table.row)?;
                 self.check_table(table.key, row.as_ref()).await.map(|_| ())
             }
             Job::Wallet(Row { key, row }) => {
                 let player = PlayerId::from_wallet_key(&key);
-                let row = self.report_if_corrupt(&player.clone().map_or_else(Place::default, Place::wallet), row)?;
+                let row = self.report_if_corrupt(
+                    &player.clone().map_or_else(FindingLocation::default, FindingLocation::wallet),
+                    row,
+                )?;
                 let Some(player) = player else { return Ok(()) };
                 self.check_wallet(player, row.as_ref()).await
             }
@@ -184,7 +187,7 @@ impl Audit<'_> {
 
     async fn report_orphaned_rows(&mut self) -> Result<(), StoreError> {
         let strays = self.store.strays(MAX_ORPHANS).await;
-        for stray in self.report_if_corrupt(&Place::default(), strays)?.unwrap_or_default() {
+        for stray in self.report_if_corrupt(&FindingLocation::default(), strays)?.unwrap_or_default() {
             self.add_finding(Finding::Stray(stray));
         }
         Ok(())

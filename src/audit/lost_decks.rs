@@ -11,7 +11,7 @@ use sha2::{Digest, Sha256};
 
 use super::baselines::TableBaseline;
 use super::context::Audit;
-use super::{Finding, Place};
+use super::{Finding, FindingLocation};
 use crate::ledger::TableId;
 use crate::store::{AuditedHand, SealedDeck};
 
@@ -64,7 +64,7 @@ impl OpenedDecks {
 pub(super) struct LostDecks(BTreeMap<Vec<u8>, DeckGroup>);
 
 struct DeckGroup {
-    first: Place,
+    first: FindingLocation,
     count: u64,
     /// Whether each of the decks is known to have opened before.
     is_exact: bool,
@@ -108,7 +108,7 @@ impl<'a> Audit<'a> {
         let Some(earlier) = self.decks_expected_to_open(table) else { return };
         let is_exact = earlier.find_run(hand.number).is_some();
         let hash = Sha256::new().chain_update(hand.id.0).chain_update(&deck.sealed).finalize().into();
-        let group = DeckGroup { first: Place::hand(table, hand.number, hand.id), count: 1, is_exact, hash };
+        let group = DeckGroup { first: FindingLocation::hand(table, hand.number, hand.id), count: 1, is_exact, hash };
 
         if is_exact {
             self.deferred.lost_decks.add(deck.key_id.clone(), group);

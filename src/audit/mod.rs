@@ -32,7 +32,7 @@ mod wallet;
 use parking_lot::Mutex;
 
 pub(crate) use baselines::{CHECKS_VERSION, MIN_CHECKS_VERSION, StaffRecordVersion, TableBaseline, WalletBaseline};
-pub use finding::{Finding, Place};
+pub use finding::{Finding, FindingLocation};
 pub(crate) use lost_decks::{LOST_DECKS, OpenedDecks};
 #[doc(hidden)]
 pub use report::{Coverage, LogFinding, Report, Scope, Witness};
@@ -83,7 +83,7 @@ impl Progress {
 
 /// The results of an audit.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Reconciled {
+pub struct AuditResult {
     /// How much was checked.
     pub progress: Progress,
     /// The total chips of the default currency in wallets and at tables, in minor units. If only one table was checked,
@@ -96,9 +96,9 @@ pub struct Reconciled {
 /// An audit that could not finish.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("not finished after {} of about {} records", .so_far.progress.records, .so_far.progress.records_total())]
-pub struct Unfinished {
+pub struct UnfinishedAudit {
     /// The results up to the failure.
-    pub so_far: Reconciled,
+    pub so_far: AuditResult,
     /// The error that stopped the audit.
     pub source: StoreError,
 }
@@ -112,11 +112,11 @@ pub async fn reconcile(
     store: &dyn Store,
     only: Option<TableId>,
     on_progress: &mut (dyn FnMut(Progress) + Send),
-) -> Result<Reconciled, Unfinished> {
+) -> Result<AuditResult, UnfinishedAudit> {
     let (report, result) = check(store, &Scope { only, ..Scope::default() }, on_progress).await;
     match result {
         Ok(_) => Ok(report.into()),
-        Err(source) => Err(Unfinished { so_far: report.into(), source }),
+        Err(source) => Err(UnfinishedAudit { so_far: report.into(), source }),
     }
 }
 
@@ -199,7 +199,7 @@ async fn run_audit(
 
 /// The summary of a table whose records are intact.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Whole {
+pub struct IntactTable {
     /// The number of records of the table and its hands.
     pub records: u64,
     /// The number of hands at the table.
@@ -210,7 +210,7 @@ pub struct Whole {
 
 /// The reason why a table could not be verified.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-pub enum NotWhole {
+pub enum VerifyTableError {
     /// The audit found a problem.
     #[error(transparent)]
     Found(#[from] Finding),
@@ -224,12 +224,19 @@ pub enum NotWhole {
 ///
 /// # Errors
 /// Returns the first finding, or the store's error.
-pub async fn verify_table(store: &dyn Store, table: TableId) -> Result<Whole, NotWhole> {
+pub async fn verify_table(store: &dyn Store, table: TableId) -> Result<IntactTable, VerifyTableError> {
     let (report, result) = check(store, &Scope { only: Some(table), ..Scope::default() }, &mut |_| {}).await;
     let hash = result?;
-    let Reconciled { progress, findings, .. } = report.into();
+    let AuditResult { progress, findings, .. } = report.into();
     match findings.into_iter().find(|finding| !matches!(finding, Finding::Time { .. })) {
         Some(finding) => Err(finding.into()),
-        None => Ok(Whole { records: progress.records, hands: progress.hands, hash }),
+        None => Ok(IntactTable { records: progress.records, hands: progress.hands, hash }),
     }
 }
+
+// Names from earlier releases. They are stable.
+#[doc(hidden)]
+pub use self::{
+    AuditResult as Reconciled, FindingLocation as Place, IntactTable as Whole, UnfinishedAudit as Unfinished,
+    VerifyTableError as NotWhole,
+};

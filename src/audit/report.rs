@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use super::{Finding, Place, Reconciled};
+use super::{AuditResult, Finding, FindingLocation};
 use crate::evidence::Head;
 use crate::fairness::SealingKeys;
 use crate::ledger::TableId;
@@ -31,7 +31,7 @@ pub struct Scope {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Report {
     /// The results of checking the records and chips.
-    pub records: Reconciled,
+    pub records: AuditResult,
     /// The total chips of each currency other than the default, keyed by currency name.
     pub currencies: BTreeMap<String, i128>,
     /// The differences between the log and the records or a checkpoint, and inconsistencies within the log.
@@ -84,7 +84,7 @@ pub struct LogFinding {
     /// The source that contradicts the log's leaves.
     pub witness: Witness,
     /// The affected hand or record. Empty if the finding is about the log itself.
-    pub at: Place,
+    pub at: FindingLocation,
     /// A description of the problem.
     pub what: String,
 }
@@ -155,12 +155,12 @@ impl Report {
 impl fmt::Display for LogFinding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let LogFinding { at, what, .. } = self;
-        if *at == Place::default() { write!(f, "log: {what}") } else { write!(f, "{at}: {what}") }
+        if *at == FindingLocation::default() { write!(f, "log: {what}") } else { write!(f, "{at}: {what}") }
     }
 }
 
-impl From<Report> for Reconciled {
-    fn from(Report { mut records, log, .. }: Report) -> Reconciled {
+impl From<Report> for AuditResult {
+    fn from(Report { mut records, log, .. }: Report) -> AuditResult {
         records.findings.extend(log.into_iter().map(|LogFinding { at, what, .. }| Finding::Record { at, what }));
         records
     }

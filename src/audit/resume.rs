@@ -3,7 +3,7 @@
 
 use crate::engine::{Chips, Hand, Table};
 use crate::ledger::{TableId, Transfer};
-use crate::record::{Sealed, TableRecord};
+use crate::record::{ChainedRecord, TableRecord};
 use crate::replay::{PlayedHand, PlayedTable};
 use crate::store::AuditedHand;
 
@@ -12,7 +12,7 @@ use crate::store::AuditedHand;
 pub(super) fn rebuild_table_after_bad_record(
     id: TableId,
     before: Option<PlayedTable>,
-    sealed: &Sealed,
+    sealed: &ChainedRecord,
     moved: &[Transfer],
 ) -> Option<PlayedTable> {
     let before = before.map(|before| before.table);

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use sha2::{Digest, Sha256};
 
 use super::context::Audit;
-use super::{Finding, Place};
+use super::{Finding, FindingLocation};
 use crate::fairness::{DeckSecret, Seed};
 use crate::ledger::HandId;
 use crate::record::Micros;
@@ -50,7 +50,7 @@ impl Audit<'_> {
         while let Some(page) = self.read_next_decks(&mut after).await? {
             // Skip open hands, because a finding would reveal their hidden cards.
             for stored in page.iter().filter(|stored| !stored.in_use) {
-                self.check_seed_reuse(&Place::hand(stored.table, stored.number, stored.hand), &stored.deck);
+                self.check_seed_reuse(&FindingLocation::hand(stored.table, stored.number, stored.hand), &stored.deck);
                 self.yield_periodically().await;
             }
         }
@@ -59,7 +59,7 @@ impl Audit<'_> {
 
     /// Reports a finding if a finished hand reuses an earlier seed. Ignores a deck that cannot be decrypted, which
     /// other checks report.
-    pub(super) fn check_seed_reuse(&mut self, at: &Place, deck: &SealedDeck) {
+    pub(super) fn check_seed_reuse(&mut self, at: &FindingLocation, deck: &SealedDeck) {
         if let (Some(keys), Some((hand, number))) = (&self.scope.keys, at.hand)
             && let Ok(DeckSecret::Seed(seed)) = keys.open(hand.0, number, &deck.sealed)
             && let Some(earlier) = self.seeds.insert(&seed, hand, SEED_WINDOW)

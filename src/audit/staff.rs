@@ -8,7 +8,7 @@ use super::cases::Cases;
 use super::clock_steps::ClockStep;
 use super::context::Audit;
 use super::rows::{PAGE, Rows};
-use super::{Finding, Place};
+use super::{Finding, FindingLocation};
 use crate::history::rfc3339;
 use crate::replay::{CLOCK_SET_BACK, LatestTimestamp, TimingAnomaly};
 use crate::store::StoreError;
@@ -37,7 +37,7 @@ impl Audit<'_> {
             // The database role is not allowed to read staff records. Tolerate this only if no earlier audit saw a
             // staff record, because otherwise the error could hide that records were deleted.
             Err(StoreError::Unusable(why)) if self.incremental.is_none_or(|since| since.earlier.staff.is_empty()) => {
-                self.warn(&Place::default(), &format!("the staff records cannot be read: {why}"));
+                self.warn(&FindingLocation::default(), &format!("the staff records cannot be read: {why}"));
                 return Ok(None);
             }
             records => records?,
@@ -54,7 +54,7 @@ impl Audit<'_> {
             // An audit of one table needs the cases, but reports only on that table.
             if self.scope.only.is_none() {
                 if let Err(what) = validity {
-                    self.add_finding(Finding::Replay { at: Place::default(), what });
+                    self.add_finding(Finding::Replay { at: FindingLocation::default(), what });
                 }
                 self.check_staff_time(&record, step_back);
             }
@@ -69,7 +69,7 @@ impl Audit<'_> {
     fn check_staff_time(&mut self, &StaffRecord { number, at, .. }: &StaffRecord, step_back: Option<TimingAnomaly>) {
         if !at.is_in_range() {
             let what = format!("staff record {number} has an invalid time");
-            return self.add_finding(Finding::Record { at: Place::default(), what });
+            return self.add_finding(Finding::Record { at: FindingLocation::default(), what });
         }
         let earlier = self.incremental.map(|since| since.earlier);
         let is_backdated = earlier.is_some_and(|earlier| earlier.is_staff_record_backdated(number.unsigned_abs(), at));
@@ -103,7 +103,7 @@ impl Audit<'_> {
                 });
 
             for what in gap.into_iter().chain(lost) {
-                self.add_finding(Finding::Record { at: Place::default(), what });
+                self.add_finding(Finding::Record { at: FindingLocation::default(), what });
             }
             previous = number;
         }
@@ -118,7 +118,7 @@ impl Audit<'_> {
         let number = |record: &StaffRecord| record.number.unsigned_abs();
         let after = |number: u64| StaffQuery::From(i64::try_from(number + 1).unwrap_or(i64::MAX));
         let mut rows = Rows::new(last, PAGE, number, |last, limit| store.staff_records(after(last), limit));
-        while let Some(record) = self.next_row(&Place::default(), &mut rows, |_| true).await? {
+        while let Some(record) = self.next_row(&FindingLocation::default(), &mut rows, |_| true).await? {
             records.push(record);
         }
         Ok(records)

@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 
 use super::context::Audit;
-use super::{Finding, Place};
+use super::{Finding, FindingLocation};
 use crate::engine::{Hand, TableEvent};
 use crate::history::rfc3339;
 use crate::record::{HandRecord, Micros, TableRecord};
@@ -21,7 +21,7 @@ pub(super) const CLOCK_GAP: u64 = 5_000_000;
 
 /// A record whose `stored_at` is a finding, unless the clock was set back.
 pub(super) struct MisdatedRecord {
-    at: Place,
+    at: FindingLocation,
     time: Micros,
     stored_at: Micros,
     seconds: u64,
@@ -39,7 +39,7 @@ impl Audit<'_> {
     }
 
     /// Compares `time` with `stored_at`. Reports a late write as a warning, and any other mismatch as a finding.
-    pub(super) fn compare_time(&mut self, at: &Place, time: Micros, stored_at: Micros) {
+    pub(super) fn compare_time(&mut self, at: &FindingLocation, time: Micros, stored_at: Micros) {
         let Some(seconds) = seconds_between(time, stored_at) else { return };
         self.deferred.clock.add_mismatch(time, stored_at);
         if !is_stored_later(time, stored_at) || self.is_in_future(stored_at) {
@@ -71,7 +71,7 @@ impl Audit<'_> {
         }
     }
 
-    fn warn_of_stored_time(&mut self, at: &Place, warning: String, listed_time: &str) {
+    fn warn_of_stored_time(&mut self, at: &FindingLocation, warning: String, listed_time: &str) {
         self.report.coverage.warnings += 1;
         let is_transfer = at.table.is_none();
         if is_transfer {
@@ -83,7 +83,7 @@ impl Audit<'_> {
 
     /// Checks the timestamp embedded in a hand's ID, because hands are filtered and sorted by that timestamp. The ID
     /// and the first record use the same clock reading, so no delay can explain a difference between them.
-    pub(super) fn check_hand_id_timestamp(&mut self, at: &Place, stored: &AuditedHand, played: &PlayedHand) {
+    pub(super) fn check_hand_id_timestamp(&mut self, at: &FindingLocation, stored: &AuditedHand, played: &PlayedHand) {
         let in_id = stored.id.began_at();
         let in_record = played.log.began_at;
         let Some(first) = stored.records.first().filter(|_| seconds_between(in_id, in_record).is_some()) else {
@@ -151,7 +151,7 @@ impl Audit<'_> {
     /// Warns if the signed time is earlier than that of a record before it.
     pub(super) fn check_order<T>(
         &mut self,
-        at: &Place,
+        at: &FindingLocation,
         [signed, stored]: &mut [T; 2],
         [signed_at, stored_at]: [Micros; 2],
         observe: impl Fn(&mut T, Micros) -> Option<TimingAnomaly>,

@@ -5,13 +5,13 @@ use super::conduct::check_transfer_request_matches;
 use super::context::Audit;
 use super::log::LeafSeries;
 use super::rows::{PAGE, Rows};
-use super::{Finding, Place};
+use super::{Finding, FindingLocation};
 use crate::engine::{Chips, PlayerId};
 use crate::evidence::{Leaf, Subject};
 use crate::ledger::{Transfer, currency_transfer};
-use crate::record::{Micros, Sealed, Seq, Stream, TableRecord};
+use crate::record::{ChainedRecord, Micros, Seq, Stream, TableRecord};
 use crate::replay::{LatestTimestamp, PlayedWallet, check_payment_actor};
-use crate::store::{StoreError, StoredTransfer, StoredWallet, TransferQuery, TransfersOf};
+use crate::store::{StoreError, StoredTransfer, StoredWallet, TransferQuery, TransferScope};
 
 impl Audit<'_> {
     /// Checks a wallet up to the point at which its row was read. If the row is unreadable, all transfers are still
@@ -21,7 +21,7 @@ impl Audit<'_> {
         player: PlayerId,
         row: Option<&StoredWallet>,
     ) -> Result<(), StoreError> {
-        let at = Place::wallet(player.clone());
+        let at = FindingLocation::wallet(player.clone());
         let mut baseline =
             self.starting_baselines().and_then(|start| start.wallets.get(&player).copied()).unwrap_or_default();
         let tip = baseline.logged.link.tip();
@@ -38,7 +38,7 @@ impl Audit<'_> {
         Ok(())
     }
 
-    fn compare_wallet(&mut self, at: &Place, row: &StoredWallet, wallet: &PlayedWallet) {
+    fn compare_wallet(&mut self, at: &FindingLocation, row: &StoredWallet, wallet: &PlayedWallet) {
         if row.tip.seq == Seq(0) {
             self.add_finding(Finding::Record { at: at.clone(), what: "it has no records".to_owned() });
         }
@@ -49,7 +49,7 @@ impl Audit<'_> {
     /// Replays the wallet's transfers after `baseline`, and advances `baseline`.
     async fn replay_wallet(
         &mut self,
-        at: Place,
+        at: FindingLocation,
         mut wallet: PlayedWallet,
         baseline: &mut WalletBaseline,
         row: Option<&StoredWallet>,
@@ -57,7 +57,7 @@ impl Audit<'_> {
         let store = self.store;
         let player = wallet.player.clone();
         let done = wallet.tip.seq.0;
-        let all = TransferQuery::all(TransfersOf::wallet(player.clone()));
+        let all = TransferQuery::all(TransferScope::wallet(player.clone()));
         let seq = |stored: &StoredTransfer| stored.stored.record.seq.0;
         let mut transfers = Rows::new(done, PAGE, seq, |after, limit| store.transfers(&all, Some(Seq(after)), limit));
         let last = row.map_or(u64::MAX, |row| row.tip.seq.0);
@@ -66,7 +66,7 @@ impl Audit<'_> {
 
         while let Some(next) = self.next_row(&at, &mut transfers, |next| seq(next) <= last).await? {
             self.replay_transfer(&at, &mut wallet, &mut timelines, &next);
-            let Sealed { seq, hash, .. } = next.stored.record;
+            let ChainedRecord { seq, hash, .. } = next.stored.record;
             self.compare_with_table(at.record(seq), &next).await?;
             self.compare_with_leaf(
                 &mut leaves,
@@ -101,7 +101,7 @@ impl Audit<'_> {
     /// Checks a transfer against the table record that caused it, unless the table's replay has already done so.
     /// Without this check, a forged buy-in and a forged cash-out could move chips between wallets while all totals
     /// still balance.
-    async fn compare_with_table(&mut self, at: Place, moved: &StoredTransfer) -> Result<(), StoreError> {
+    async fn compare_with_table(&mut self, at: FindingLocation, moved: &StoredTransfer) -> Result<(), StoreError> {
         let Some((table, seq)) = moved.transfer.kind.table() else { return Ok(()) };
         let baseline_seq = self
             .starting_baselines()
@@ -114,7 +114,7 @@ impl Audit<'_> {
         }
 
         let before = Seq(seq.0.saturating_sub(1));
-        let all = TransferQuery::all(TransfersOf::Table(table));
+        let all = TransferQuery::all(TransferScope::Table(table));
         let record = self.store.table_records(table, before, 1).await;
         let record = self.report_if_corrupt(&at, record)?.unwrap_or_default().pop().filter(|row| row.record.seq == seq);
         let is_expected = record.and_then(|row| TableRecord::decode(&row.record.bytes).ok()).is_some_and(|record| {
@@ -135,7 +135,7 @@ impl Audit<'_> {
     /// Replays the wallet's next transfer, and compares it with the copy in its row's columns.
     fn replay_transfer(
         &mut self,
-        at: &Place,
+        at: &FindingLocation,
         wallet: &mut PlayedWallet,
         timelines: &mut [LatestTimestamp; 2],
         next: &StoredTransfer,

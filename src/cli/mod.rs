@@ -39,7 +39,7 @@ pub use admin::{config, health, keys, recover, tokens, void};
 pub use audit::{cards, export, proof, reconcile, show, verify};
 pub use exit::{CLEAN, FINDING, UNAVAILABLE, UNUSABLE, exit_code};
 pub use lab::{load, replay, rng_report};
-pub use output::in_words;
+pub use output::format_error_chain;
 pub use parse::parse;
 pub use play::{bots, demo, watch};
 
@@ -268,3 +268,7 @@ async fn dispatch(command: Command) -> anyhow::Result<u8> {
 
     Ok(if output::OUTPUT_FAILED.load(Ordering::Relaxed) { UNAVAILABLE } else { code })
 }
+
+// Names from earlier releases. They are stable.
+#[doc(hidden)]
+pub use self::format_error_chain as in_words;

@@ -8,7 +8,7 @@ use tracing::instrument::WithSubscriber;
 use tracing_subscriber::fmt::format::debug_fn;
 
 use super::exit::{RewordedError, exit_code};
-use crate::client::answer_in;
+use crate::client::status_message;
 use crate::text::escape_line;
 
 /// Whether a write to standard output has failed for a reason other than a closed pipe.
@@ -36,8 +36,8 @@ pub(super) fn warn(line: &str) {
 }
 
 /// Formats an error and its causes for the user. For a gRPC status, only the message is shown.
-pub fn in_words(error: &anyhow::Error) -> String {
-    let words = error.chain().map(|cause| match answer_in(cause) {
+pub fn format_error_chain(error: &anyhow::Error) -> String {
+    let words = error.chain().map(|cause| match status_message(cause) {
         Some(description) => escape_line(&description).into_owned(),
         None if cause.is::<RewordedError>() => cause.to_string(),
         // Our own errors can span several lines. Indent the continuation lines, so that they do not look like separate

@@ -11,7 +11,7 @@ use clap::{Arg, ArgAction, ArgMatches, CommandFactory, FromArgMatches};
 
 use super::args::file_kinds::InputFiles;
 use super::exit::UNUSABLE;
-use super::output::in_words;
+use super::output::format_error_chain;
 use super::serve::checks;
 use super::{Cli, Command, help};
 use crate::config::{FileOption, has_secret_key, load_file, read_file};
@@ -158,7 +158,7 @@ fn check_remaining_options(command: clap::Command, arguments: &[OsString], wrong
     let Err(problems) = checks::run_config_checks(&config) else { return Vec::new() };
 
     // Drop errors that mention an option removed above, because the checks would wrongly report that option as missing.
-    let messages = problems.into_iter().map(|problem| in_words(&problem.error));
+    let messages = problems.into_iter().map(|problem| format_error_chain(&problem.error));
     messages.filter(|text| !wrong.iter().any(|name| mentions_option(text, name))).collect()
 }
 

@@ -20,7 +20,7 @@ use tokio_rustls::rustls::{AlertDescription, CertificateError, ClientConfig, Err
 use tonic::{Code, Status};
 
 use super::health::AcceptAnyCertificate;
-use super::{Address, Client, Failed, Tls, reason};
+use super::{Address, Client, FailedCall, Tls, reason};
 use crate::pb;
 
 /// The total time limit for all probes.
@@ -53,12 +53,12 @@ impl Diagnosis {
     }
 }
 
-/// Converts `error` to a `Failed` if it is a failed call or connection attempt.
-pub(crate) fn as_failed_call(error: &(dyn Error + 'static)) -> Option<Failed> {
+/// Converts `error` to a `FailedCall` if it is a failed call or connection attempt.
+pub(crate) fn as_failed_call(error: &(dyn Error + 'static)) -> Option<FailedCall> {
     if error.is::<tonic::transport::Error>() {
-        return Some(Failed::new("NO_ANSWER", true, &error.to_string()));
+        return Some(FailedCall::new("NO_ANSWER", true, &error.to_string()));
     }
-    error.downcast_ref::<Status>().cloned().map(Failed::from).or_else(|| error.downcast_ref().cloned())
+    error.downcast_ref::<Status>().cloned().map(FailedCall::from).or_else(|| error.downcast_ref().cloned())
 }
 
 /// Makes a test call, and returns a diagnosis together with the call's error. Returns `None` if the dealer responds, or

@@ -8,7 +8,7 @@ use tonic::codegen::http::uri::PathAndQuery;
 use tonic::{Request, Status, Streaming};
 use tonic_prost::ProstCodec;
 
-use super::{Client, Failed};
+use super::{Client, FailedCall};
 use crate::pb;
 
 /// The delay before the first attempt to resume. It doubles after each failure, up to `MAX_BACKOFF`.
@@ -61,18 +61,18 @@ impl TableUpdate for EventTimes {
 /// Streams a table's updates as `as_player` sees them, or the public view if `as_player` is empty. Must be called
 /// within a Tokio runtime. Drop the receiver to stop.
 ///
-/// An error with [`Failed::again`] set reports an interruption. It is sent once per interruption, not once per retry.
-/// The stream then resumes where it stopped, without gaps or duplicates. Any other error ends the stream.
+/// An error with [`FailedCall::again`] set reports an interruption. It is sent once per interruption, not once per
+/// retry. The stream then resumes where it stopped, without gaps or duplicates. Any other error ends the stream.
 pub fn follow(
     client: &Client,
     table_id: &str,
     as_player: &str,
-) -> mpsc::Receiver<Result<pb::WatchTableResponse, Failed>> {
+) -> mpsc::Receiver<Result<pb::WatchTableResponse, FailedCall>> {
     spawn_follower(client, table_id, as_player)
 }
 
 /// Like [`follow`], but decodes only the times of the events.
-pub fn follow_times(client: &Client, table_id: &str) -> mpsc::Receiver<Result<EventTimes, Failed>> {
+pub fn follow_times(client: &Client, table_id: &str) -> mpsc::Receiver<Result<EventTimes, FailedCall>> {
     spawn_follower(client, table_id, "")
 }
 
@@ -80,7 +80,7 @@ fn spawn_follower<T: TableUpdate>(
     client: &Client,
     table_id: &str,
     as_player: &str,
-) -> mpsc::Receiver<Result<T, Failed>> {
+) -> mpsc::Receiver<Result<T, FailedCall>> {
     let (sender, receiver) = mpsc::channel(1);
     let mut request = pb::WatchTableRequest {
         table_id: table_id.to_owned(),
@@ -135,8 +135,8 @@ async fn open_stream<T: TableUpdate>(
 async fn forward_updates<T: TableUpdate>(
     client: &mut Client,
     request: &mut pb::WatchTableRequest,
-    sender: &mpsc::Sender<Result<T, Failed>>,
-) -> Failed {
+    sender: &mpsc::Sender<Result<T, FailedCall>>,
+) -> FailedCall {
     let mut stream = match open_stream::<T>(client, request.clone()).await {
         Ok(stream) => stream,
         Err(status) => return status.into(),
@@ -149,11 +149,11 @@ async fn forward_updates<T: TableUpdate>(
                 // If the receiver has been dropped, the task in `spawn_follower` cancels this future.
                 let _ = sender.send(Ok(update)).await;
             }
-            Ok(None) => return Failed::new("NO_ANSWER", true, "the service has ended the stream"),
+            Ok(None) => return FailedCall::new("NO_ANSWER", true, "the service has ended the stream"),
             Err(status) => {
-                let failed = Failed::from(status);
+                let failed = FailedCall::from(status);
                 // The stream ends when its token expires. Retry, because the token may have been renewed.
-                return Failed { again: failed.again || failed.reason == "NOT_AUTHENTICATED", ..failed };
+                return FailedCall { again: failed.again || failed.reason == "NOT_AUTHENTICATED", ..failed };
             }
         }
     }

@@ -39,7 +39,7 @@ pub use follow::{EventTimes, follow, follow_times};
 pub use health::{Health, check_health};
 pub(crate) use pool::{Lease, Pool};
 pub(crate) use problem::{InvalidField, Problem, ProblemKind};
-pub use request::{Done, Failed, Request};
+pub use request::{FailedCall, Request, SuccessfulCall};
 pub use view::view_of;
 
 /// The connect timeout of lazily connected clients.
@@ -125,12 +125,12 @@ pub fn reason(status: &Status) -> String {
 }
 
 /// Returns the status message if `error` is a gRPC status.
-pub fn answer_in(error: &(dyn Error + 'static)) -> Option<String> {
+pub fn status_message(error: &(dyn Error + 'static)) -> Option<String> {
     error.downcast_ref::<Status>().map(|status| status.message().to_owned())
 }
 
 /// Returns the value of `name` in the status's `ErrorInfo` metadata.
-pub fn fact(status: &Status, name: &str) -> Option<String> {
+pub fn error_info_value(status: &Status, name: &str) -> Option<String> {
     status.get_details_error_info()?.metadata.get(name).cloned()
 }
 
@@ -139,8 +139,8 @@ pub fn fact(status: &Status, name: &str) -> Option<String> {
 pub fn is_unavailable(error: &(dyn Error + 'static)) -> bool {
     let status = error.downcast_ref::<Status>();
     error.is::<tonic::transport::Error>()
-        || status.is_some_and(|status| Failed::from(status.clone()).again)
-        || error.downcast_ref::<Failed>().is_some_and(|failed| failed.again)
+        || status.is_some_and(|status| FailedCall::from(status.clone()).again)
+        || error.downcast_ref::<FailedCall>().is_some_and(|failed| failed.again)
 }
 
 /// Replaces a transport error during a call with a readable message. A status that the dealer sent is recognised by
@@ -171,3 +171,7 @@ impl From<Status> for CallError {
         }
     }
 }
+
+// Names from earlier releases. They are stable.
+#[doc(hidden)]
+pub use self::{FailedCall as Failed, SuccessfulCall as Done, error_info_value as fact, status_message as answer_in};

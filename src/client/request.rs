@@ -38,7 +38,7 @@ pub enum Request {
 
 /// The response to a successful request.
 #[derive(Clone, PartialEq, Debug)]
-pub struct Done {
+pub struct SuccessfulCall {
     /// The sequence number of the hand, table or wallet after the call.
     pub seq: i32,
     /// The hand, if the response contains one.
@@ -48,7 +48,7 @@ pub struct Done {
 /// The error of a call that was rejected or got no response.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("{reason}: {message}")]
-pub struct Failed {
+pub struct FailedCall {
     /// The name of a `razz.dealer.v1.ErrorReason` without its prefix. If the status has no reason, this is `NO_ANSWER`,
     /// `DEADLINE_EXCEEDED` or the name of the gRPC code.
     pub reason: String,
@@ -66,15 +66,17 @@ impl Request {
     ///
     /// # Errors
     /// Fails if the request is rejected, or no response arrives in time.
-    pub async fn send(&self, client: &mut Client, within: Duration) -> Result<Done, Failed> {
+    pub async fn send(&self, client: &mut Client, within: Duration) -> Result<SuccessfulCall, FailedCall> {
         // The dealer gets the deadline too, but this local timeout also fires if the connection is dead.
         match tokio::time::timeout(within, self.dispatch(client, within)).await {
-            Ok(response) => response?.ok_or_else(|| Failed::new("INTERNAL", false, "the dealer's response is empty")),
-            Err(_) => Err(Failed::new(DEADLINE_EXCEEDED, true, &format!("no response within {within:?}"))),
+            Ok(response) => {
+                response?.ok_or_else(|| FailedCall::new("INTERNAL", false, "the dealer's response is empty"))
+            }
+            Err(_) => Err(FailedCall::new(DEADLINE_EXCEEDED, true, &format!("no response within {within:?}"))),
         }
     }
 
-    async fn dispatch(&self, client: &mut Client, within: Duration) -> Result<Option<Done>, Status> {
+    async fn dispatch(&self, client: &mut Client, within: Duration) -> Result<Option<SuccessfulCall>, Status> {
         let (table, hand) = match self {
             Request::CreateTable(body) => {
                 (client.tables.create_table(with_timeout(body, within)).await?.into_inner().table, None)
@@ -97,16 +99,16 @@ impl Request {
             }
             Request::GetTable(body) => {
                 let table = client.tables.get_table(with_timeout(body, within)).await?.into_inner().table;
-                return Ok(table.map(|table| Done { seq: table.seq, hand: table.hand }));
+                return Ok(table.map(|table| SuccessfulCall { seq: table.seq, hand: table.hand }));
             }
             Request::Deposit(body) => {
                 let wallet = client.wallets.deposit(with_timeout(body, within)).await?.into_inner().wallet;
-                return Ok(wallet.map(|wallet| Done { seq: wallet.seq, hand: None }));
+                return Ok(wallet.map(|wallet| SuccessfulCall { seq: wallet.seq, hand: None }));
             }
         };
 
         let seq = hand.as_ref().map(|hand| hand.seq).or(table.map(|table| table.seq));
-        Ok(seq.map(|seq| Done { seq, hand }))
+        Ok(seq.map(|seq| SuccessfulCall { seq, hand }))
     }
 
     /// Returns the `request_id`, or an empty string for a read-only request.
@@ -152,9 +154,9 @@ fn with_timeout<T: Clone>(body: &T, within: Duration) -> tonic::Request<T> {
 
 const DEADLINE_EXCEEDED: &str = "DEADLINE_EXCEEDED";
 
-impl Failed {
-    pub(super) fn new(reason: &str, again: bool, message: &str) -> Failed {
-        Failed { reason: reason.to_owned(), again, message: message.to_owned(), facts: BTreeMap::new() }
+impl FailedCall {
+    pub(super) fn new(reason: &str, again: bool, message: &str) -> FailedCall {
+        FailedCall { reason: reason.to_owned(), again, message: message.to_owned(), facts: BTreeMap::new() }
     }
 
     /// Returns the metadata value whose key is `fact`, parsed as an integer.
@@ -163,16 +165,16 @@ impl Failed {
     }
 }
 
-impl From<Status> for Failed {
-    fn from(status: Status) -> Failed {
-        let failed = |reason: &str, again| Failed::new(reason, again, status.message());
+impl From<Status> for FailedCall {
+    fn from(status: Status) -> FailedCall {
+        let failed = |reason: &str, again| FailedCall::new(reason, again, status.message());
         match (reason(&status), status.code()) {
             (_, Code::DeadlineExceeded) => failed(DEADLINE_EXCEEDED, true),
             // A status with a reason comes from the dealer itself.
             (reason, code) if !reason.is_empty() => {
                 let facts = status.get_details_error_info().map(|info| info.metadata.into_iter().collect());
                 let again = matches!(code, Code::Unavailable | Code::ResourceExhausted);
-                Failed { facts: facts.unwrap_or_default(), ..failed(&reason, again) }
+                FailedCall { facts: facts.unwrap_or_default(), ..failed(&reason, again) }
             }
             // tonic reports lost connections and its own timeouts with these codes.
             (_, Code::Unavailable | Code::Unknown | Code::Internal | Code::Cancelled) => failed("NO_ANSWER", true),

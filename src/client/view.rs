@@ -2,7 +2,7 @@
 
 use crate::engine::pots::Pot;
 use crate::engine::{
-    Action, Award, Card, Chips, Currency, Legal, Offer, PlayerId, PlayerName, Seat, SeatView, Showing, Standing,
+    Action, Award, Card, Chips, Currency, Legal, Offer, PlayerId, PlayerName, Seat, SeatView, ShowdownStatus, Standing,
     Status, Street, View,
 };
 use crate::pb::{self, Coded, read_stakes};
@@ -12,7 +12,7 @@ use crate::pb::{self, Coded, read_stakes};
 /// The message does not record the order in which the players showed their cards, so the view lists them in seat order.
 pub fn view_of(hand: &pb::Hand) -> Option<View> {
     let seats: Vec<SeatView> = hand.players.iter().map(decode_seat_view).collect::<Option<_>>()?;
-    let shown = seats.iter().filter(|seat| seat.showing == Showing::Shown).map(|seat| seat.seat);
+    let shown = seats.iter().filter(|seat| seat.showing == ShowdownStatus::Shown).map(|seat| seat.seat);
     // A hand that is waiting for its cut has no cards and no street. Use third street in that case.
     let has_no_cards = !seats.is_empty() && seats.iter().all(|seat| seat.down_count == 0);
     let street = Street::of_code(hand.street).or(has_no_cards.then_some(Street::Third))?;
@@ -62,11 +62,11 @@ fn decode_seat_view(player: &pb::HandPlayer) -> Option<SeatView> {
     let stack = Chips::new(player.stack)?;
     let (standing, showing) = match pb::HandPlayerStatus::try_from(player.status).ok()? {
         pb::HandPlayerStatus::Unspecified => return None,
-        pb::HandPlayerStatus::Folded => (Standing::Folded, Showing::Waiting),
-        pb::HandPlayerStatus::Shown => (Standing::In, Showing::Shown),
-        pb::HandPlayerStatus::Mucked => (Standing::In, Showing::Mucked),
-        pb::HandPlayerStatus::In if stack.is_zero() => (Standing::AllIn, Showing::Waiting),
-        pb::HandPlayerStatus::In => (Standing::In, Showing::Waiting),
+        pb::HandPlayerStatus::Folded => (Standing::Folded, ShowdownStatus::Waiting),
+        pb::HandPlayerStatus::Shown => (Standing::In, ShowdownStatus::Shown),
+        pb::HandPlayerStatus::Mucked => (Standing::In, ShowdownStatus::Mucked),
+        pb::HandPlayerStatus::In if stack.is_zero() => (Standing::AllIn, ShowdownStatus::Waiting),
+        pb::HandPlayerStatus::In => (Standing::In, ShowdownStatus::Waiting),
     };
 
     let mut board = Vec::new();

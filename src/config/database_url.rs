@@ -28,7 +28,7 @@ pub struct PostgresUrl {
 
 /// The error for an unusable database URL.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-pub enum NoDatabase {
+pub enum DatabaseUrlError {
     /// The URL specifies no database, or an unsupported kind of database.
     #[error(
         "unsupported database URL{0}: use sqlite:PATH, such as sqlite:razz-dealer.db, or postgres://ROLE@HOST:PORT/NAME"
@@ -49,15 +49,15 @@ impl DatabaseUrl {
     ///
     /// # Errors
     /// If the URL has no path, is malformed, or specifies an unsupported kind of database.
-    pub fn parse(text: &str) -> Result<DatabaseUrl, NoDatabase> {
+    pub fn parse(text: &str) -> Result<DatabaseUrl, DatabaseUrlError> {
         if text.starts_with("postgres://") || text.starts_with("postgresql://") {
-            return parse_postgres_url(text).map(DatabaseUrl::Postgres).map_err(NoDatabase::Postgres);
+            return parse_postgres_url(text).map(DatabaseUrl::Postgres).map_err(DatabaseUrlError::Postgres);
         }
         let in_url =
             text.strip_prefix("sqlite://").or_else(|| text.strip_prefix("sqlite:")).map(strip_slash_before_drive);
         let path = in_url.unwrap_or(text);
         if path.is_empty() || looks_like_server_address(os::without_drive(path)) {
-            return Err(NoDatabase::Kind(redacted_url(text).map_or_else(String::new, |url| format!(" {url:?}"))));
+            return Err(DatabaseUrlError::Kind(redacted_url(text).map_or_else(String::new, |url| format!(" {url:?}"))));
         }
         Ok(DatabaseUrl::Sqlite(PathBuf::from(in_url.map_or(Ok(path), parse_sqlite_path)?)))
     }
@@ -174,7 +174,7 @@ fn redacted_url(text: &str) -> Option<String> {
 const NO_OP_PARAMETERS: [&str; 5] = ["mode=rwc", "cache=private", "cache=shared", "immutable=false", "immutable=0"];
 
 /// Returns the file path from the text after `sqlite:`, and rejects unsupported query parameters.
-fn parse_sqlite_path(text: &str) -> Result<&str, NoDatabase> {
+fn parse_sqlite_path(text: &str) -> Result<&str, DatabaseUrlError> {
     let Some((path, query)) = split_query(text) else { return Ok(text) };
     // The first release treated the query as part of the file name. If such a file exists, use it: it holds real chips.
     if Path::new(text).exists() {
@@ -189,9 +189,9 @@ fn parse_sqlite_path(text: &str) -> Result<&str, NoDatabase> {
             ("mode", _) => "the parameter mode must be rwc or rw".to_owned(),
             (name, _) => format!("the parameter {} cannot be honoured", name.escape_debug()),
         };
-        return Err(NoDatabase::Kind(format!(" ({why})")));
+        return Err(DatabaseUrlError::Kind(format!(" ({why})")));
     }
-    if path.is_empty() { Err(NoDatabase::Kind(String::new())) } else { Ok(path) }
+    if path.is_empty() { Err(DatabaseUrlError::Kind(String::new())) } else { Ok(path) }
 }
 
 /// Splits `text` into its path and query. Returns `None` if there is no `?`, or if the text after it is not a query.

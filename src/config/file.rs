@@ -32,7 +32,7 @@ pub struct FileOption {
 /// An error in the configuration file. The message never quotes a value, which may be a password.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("line {line}: {message}")]
-pub struct FileMistake {
+pub struct ConfigFileError {
     /// The line number in the file.
     pub line: usize,
     /// A description of the error.
@@ -44,7 +44,7 @@ pub struct FileMistake {
 ///
 /// # Errors
 /// If the text is not valid TOML.
-pub fn read_file(text: &str) -> Result<(Vec<FileOption>, Vec<FileMistake>), FileMistake> {
+pub fn read_file(text: &str) -> Result<(Vec<FileOption>, Vec<ConfigFileError>), ConfigFileError> {
     let line_of = |span: Option<Range<usize>>| {
         let before = text.get(..span.map_or(0, |span| span.start)).unwrap_or(text);
         before.matches('\n').count() + 1
@@ -53,7 +53,7 @@ pub fn read_file(text: &str) -> Result<(Vec<FileOption>, Vec<FileMistake>), File
         let line = line_of(error.span());
         let has_backslash = text.lines().nth(line - 1).is_some_and(|text| text.contains('\\'));
         let advice = if has_backslash { ". Write a path with backslashes in single quotes" } else { "" };
-        FileMistake { line, message: [error.message(), advice].concat() }
+        ConfigFileError { line, message: [error.message(), advice].concat() }
     })?;
 
     let mut options = Vec::new();
@@ -62,7 +62,7 @@ pub fn read_file(text: &str) -> Result<(Vec<FileOption>, Vec<FileMistake>), File
         let line = line_of(document.as_table().key(name).and_then(toml_edit::Key::span));
         match toml_item_to_strings(item) {
             Some(values) => options.push(FileOption { name: name.to_owned(), values, line }),
-            None => mistakes.push(FileMistake {
+            None => mistakes.push(ConfigFileError {
                 line,
                 message: format!("{name} must be a string, an integer, true, false, or a list of strings"),
             }),

@@ -8,7 +8,7 @@ use tokio::time::{sleep, timeout};
 
 use super::machine::{Cutter, CutterCall, MAX_NOT_SHOWN, StopReason};
 use super::notice::Notice;
-use crate::client::{Client, Failed, follow};
+use crate::client::{Client, FailedCall, follow};
 use crate::engine::{Cut, PlayerId};
 use crate::ledger::TableId;
 use crate::pb;
@@ -124,7 +124,7 @@ async fn send_once(
     client: &mut Client,
     call: &CutterCall,
     [table_id, player_id, request_id]: [String; 3],
-) -> Result<(), Failed> {
+) -> Result<(), FailedCall> {
     match call {
         CutterCall::Pledge(pledge) => {
             let pledge = pledge.bytes().to_vec();

@@ -16,7 +16,7 @@ tokio::task_local! {
 ///
 /// # Errors
 /// Returns the error of `command`.
-pub async fn to_the_end<T: Send + 'static>(
+pub async fn run_to_completion<T: Send + 'static>(
     command: impl Future<Output = Result<T, DealerError>> + Send + 'static,
 ) -> Result<T, DealerError> {
     let (sender, _caller) = oneshot::channel();

@@ -3,10 +3,10 @@
 use futures_util::FutureExt;
 
 use super::turn::Turn;
-use crate::engine::{Chips, Impossible, PlayerId, Refused, Rejection};
+use crate::engine::{Chips, DecideError, InvalidEvent, PlayerId, Rejection};
 use crate::ledger::{HandId, TableId};
 use crate::record::RecordError;
-use crate::replay::Wrong;
+use crate::replay::InvalidRecord;
 use crate::store::StoreError;
 use crate::tlog::LogError;
 use crate::world::NoEntropy;
@@ -90,7 +90,7 @@ pub enum DealerError {
     #[error("{crowd} (the limit is {limit}): try again later")]
     Crowded {
         /// The kind of limit that was reached.
-        crowd: Crowd,
+        crowd: LimitKind,
         /// The value of the limit.
         limit: u32,
     },
@@ -116,7 +116,7 @@ pub enum DealerError {
     Corrupt(String),
     /// A bug: the engine produced an event that it cannot apply.
     #[error("internal error in the engine: {0}")]
-    Broken(Impossible),
+    Broken(InvalidEvent),
     /// The request needs a feature that older dealers would mishandle, and they may still be using the database.
     #[error("{0} needs all dealers to be upgraded: stop the older ones, then run `razz-dealer migrate --finish`")]
     UpgradeNotFinished(&'static str),
@@ -148,7 +148,7 @@ pub enum DealerError {
 
 /// The limit that was reached.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Crowd {
+pub enum LimitKind {
     /// The limit on commands in progress across all callers.
     Commands,
     /// The limit on commands in progress at one table.
@@ -161,14 +161,14 @@ pub enum Crowd {
     Reconciliations,
 }
 
-impl std::fmt::Display for Crowd {
+impl std::fmt::Display for LimitKind {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(match self {
-            Crowd::Commands => "too many commands are in progress",
-            Crowd::Table => "too many commands are in progress at this table",
-            Crowd::Wallet => "too many commands are in progress for this wallet",
-            Crowd::Reads => "too many reads are waiting",
-            Crowd::Reconciliations => "another reconciliation is running",
+            LimitKind::Commands => "too many commands are in progress",
+            LimitKind::Table => "too many commands are in progress at this table",
+            LimitKind::Wallet => "too many commands are in progress for this wallet",
+            LimitKind::Reads => "too many reads are waiting",
+            LimitKind::Reconciliations => "another reconciliation is running",
         })
     }
 }
@@ -189,12 +189,12 @@ impl std::fmt::Display for InvalidFields {
 
 impl DealerError {
     /// Returns the error for a hand whose records cannot be replayed.
-    pub(super) fn from_hand_error(id: HandId, why: &Wrong) -> DealerError {
+    pub(super) fn from_hand_error(id: HandId, why: &InvalidRecord) -> DealerError {
         why.newer.map_or_else(|| DealerError::Corrupt(format!("hand {id}: {why}")), DealerError::FormatTooNew)
     }
 
     /// Returns the error for a table whose record cannot be read.
-    pub(super) fn from_table_error(id: TableId, why: &Wrong) -> DealerError {
+    pub(super) fn from_table_error(id: TableId, why: &InvalidRecord) -> DealerError {
         why.newer.map_or_else(|| DealerError::Corrupt(format!("table {id}: {why}")), DealerError::FormatTooNew)
     }
 
@@ -230,11 +230,11 @@ pub(super) fn catch_panic<T>(
     catch_panics(work).map(move |result| result.unwrap_or_else(panicked))
 }
 
-impl From<Refused> for DealerError {
-    fn from(refused: Refused) -> DealerError {
+impl From<DecideError> for DealerError {
+    fn from(refused: DecideError) -> DealerError {
         match refused {
-            Refused::Rejected(why) => why.into(),
-            Refused::Broken(impossible) => DealerError::Broken(impossible),
+            DecideError::Rejected(why) => why.into(),
+            DecideError::Broken(impossible) => DealerError::Broken(impossible),
         }
     }
 }

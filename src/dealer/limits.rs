@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio::sync::{Mutex, MutexGuard, OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 
 use super::cancel::check_cancelled;
-use super::error::{Crowd, DealerError};
+use super::error::{DealerError, LimitKind};
 use crate::ledger::HandId;
 use crate::record::Micros;
 
@@ -40,12 +40,12 @@ const MAX_WAITING_READS: u32 = 4_096;
 #[derive(Debug)]
 pub(super) struct Quota {
     permits: Semaphore,
-    crowd: Crowd,
+    crowd: LimitKind,
     limit: u32,
 }
 
 impl Quota {
-    pub fn new(crowd: Crowd, limit: u32) -> Quota {
+    pub fn new(crowd: LimitKind, limit: u32) -> Quota {
         Quota { permits: Semaphore::new(limit as usize), crowd, limit }
     }
 
@@ -72,7 +72,7 @@ struct ReadQueue {
 impl ReadQueue {
     fn new(limits: &Limits) -> ReadQueue {
         let running = Semaphore::new(limits.reads.max(1) as usize);
-        ReadQueue { waiting: Quota::new(Crowd::Reads, MAX_WAITING_READS), running }
+        ReadQueue { waiting: Quota::new(LimitKind::Reads, MAX_WAITING_READS), running }
     }
 
     /// Waits for a permit. Fails if the caller has given up in the meantime, so that the read is skipped.
@@ -99,7 +99,7 @@ pub(super) struct Permits {
 impl Permits {
     pub fn new(limits: &Limits) -> Permits {
         Permits {
-            commands: Quota::new(Crowd::Commands, limits.commands),
+            commands: Quota::new(LimitKind::Commands, limits.commands),
             reads: ReadQueue::new(limits),
             lists: ReadQueue::new(limits),
             reports: ReadQueue::new(limits),
@@ -141,11 +141,11 @@ impl Permits {
 
     /// Waits for the permit to search for cheaters. A search keeps a core busy, so only one runs at a time.
     pub async fn acquire_search(&self) -> Result<MutexGuard<'_, ()>, DealerError> {
-        lock_with_timeout(&self.search).await.map_err(|_| DealerError::Crowded { crowd: Crowd::Reads, limit: 1 })
+        lock_with_timeout(&self.search).await.map_err(|_| DealerError::Crowded { crowd: LimitKind::Reads, limit: 1 })
     }
 
     pub fn try_acquire_reconciliation(&self) -> Result<OwnedSemaphorePermit, DealerError> {
         let permit = Arc::clone(&self.reconciliations).try_acquire_owned();
-        permit.map_err(|_| DealerError::Crowded { crowd: Crowd::Reconciliations, limit: 1 })
+        permit.map_err(|_| DealerError::Crowded { crowd: LimitKind::Reconciliations, limit: 1 })
     }
 }

@@ -29,27 +29,28 @@ use std::sync::Arc;
 
 use tokio::sync::OwnedSemaphorePermit;
 
-pub use cancel::to_the_end;
+pub use cancel::run_to_completion;
 #[doc(hidden)]
 pub use command::Payment;
 pub(crate) use command::{DeckRequest, Rights};
 pub use command::{PLAYER, REQUEST_ID_MAX_BYTES, RequestContext, RequestId, SettingsUpdate, TableRequest};
-pub use error::{Crowd, DealerError, InvalidFields};
-pub use jobs::{IdleHands, Presence, Round};
+pub use error::{DealerError, InvalidFields, LimitKind};
+pub use jobs::{IdleHands, Presence, SettlementRound};
 pub use limits::Limits;
 pub(crate) use query::{Attribution, ChangePage, HandActors, ResultsWithNames};
 pub use query::{
-    CardProofs, DeckKey, Export, HandHistory, HandPage, ListedHand, Lobby, OpenHand, Place, TransferPage, Waits,
+    CardProofs, DeckKey, Export, HandHistory, HandPage, ListedHand, Lobby, LobbyCursor, OpenHand, PendingStep,
+    TransferPage,
 };
 pub(crate) use query::{DeckOpening, ExportedHand, OpeningFilter, OpeningPage, RecordPage, ReportPage, ReportQuery};
 pub(crate) use state::Script;
 #[doc(hidden)]
 pub use state::TableCopy;
-pub use state::{CacheSize, Decks, ScriptedDecks, TablePlace};
+pub use state::{CacheSize, Decks, ScriptedDecks, TableCursor};
 pub use turn::{Turn, TurnClock};
 #[doc(hidden)]
 pub use view::CutWait;
-pub use view::{HandAnswer, OpenedHand, TableAnswer, TableChanged, WalletAnswer};
+pub use view::{HandResponse, OpenedHand, TableChanged, TableResponse, WalletResponse};
 pub use watch::{HandUpdate, HandWatch, TableUpdate, TableWatch};
 
 use crate::engine::Micros;
@@ -181,3 +182,11 @@ impl Dealer {
         self.state.permits.try_acquire_reconciliation()
     }
 }
+
+// Names from earlier releases. They are stable.
+#[doc(hidden)]
+pub use self::{
+    HandResponse as HandAnswer, LimitKind as Crowd, LobbyCursor as Place, PendingStep as Waits,
+    SettlementRound as Round, TableCursor as TablePlace, TableResponse as TableAnswer, WalletResponse as WalletAnswer,
+    run_to_completion as to_the_end,
+};

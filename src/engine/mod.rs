@@ -15,12 +15,12 @@ mod table;
 mod values;
 mod view;
 
-pub use hand::apply::Impossible;
+pub use hand::apply::InvalidEvent;
 pub use hand::betting::{Legal, Offer};
-pub use hand::decide::{Refused, decide};
+pub use hand::decide::{DecideError, decide};
 pub use hand::event::{Action, Award, Command, Event, Street};
-pub use hand::opening::{CardKey, DealtIn, DeckBond, DeckOrigin, Opening, Settings};
-pub use hand::player::{Player, Showing};
+pub use hand::opening::{CardKey, DealtIn, DeckOrigin, Opening, RecordedDeck, Settings};
+pub use hand::player::{Player, ShowdownStatus};
 pub use hand::rejection::Rejection;
 pub use hand::{Due, Hand, Outcome};
 pub use rules::stakes::{Stakes, StakesError};
@@ -54,5 +54,12 @@ pub use values::player_name::PlayerName;
 pub use values::seat::{PerSeat, Seat, SeatSet};
 pub(crate) use values::time::Now;
 pub use values::time::{Clock, Micros, TimeUsed};
-pub use view::viewer::{Sight, Viewer};
+pub use view::viewer::{CardVisibility, Viewer};
 pub use view::{SeatView, Standing, Status, View};
+
+// Names from earlier releases. They are stable.
+#[doc(hidden)]
+pub use self::{
+    CardVisibility as Sight, DecideError as Refused, InvalidEvent as Impossible, RecordedDeck as DeckBond,
+    ShowdownStatus as Showing,
+};

@@ -30,7 +30,7 @@ pub use inclusion::Inclusion;
 pub(crate) use json::decode as decode_text;
 pub use leaf::{Leaf, LeafError, Subject};
 pub use note::{Malformed, SignatureError, Signer, Verifier};
-pub use proof_file::Unreadable;
+pub use proof_file::InvalidProofFile;
 pub(crate) use proof_file::{FORMAT as PROOF_FORMAT, MAX_KIB as MAX_PROOF_KIB, Proof, ProofFile};
 pub(crate) use read::{AnyFile, EvidenceFile, MAX_KIB as MAX_FILE_KIB};
 pub use tree::{Frontier, Head, Subtree, TreeHash};

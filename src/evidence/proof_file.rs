@@ -19,7 +19,7 @@ const MAX_DEPTH: usize = 16;
 /// The error for text that is not a valid proof file.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("not a valid proof file: {0}")]
-pub struct Unreadable(String);
+pub struct InvalidProofFile(String);
 
 /// The contents of a proof file, not yet checked.
 #[derive(Clone)]
@@ -43,8 +43,8 @@ pub(crate) enum Proof {
 
 impl ProofFile {
     /// Reads the text of a proof file.
-    pub(crate) fn read(text: &str) -> Result<ProofFile, Unreadable> {
-        parse_with_limits(text).and_then(ProofFile::from_value).map_err(|FormatError(why)| Unreadable(why))
+    pub(crate) fn read(text: &str) -> Result<ProofFile, InvalidProofFile> {
+        parse_with_limits(text).and_then(ProofFile::from_value).map_err(|FormatError(why)| InvalidProofFile(why))
     }
 
     /// Reads a `razz.proof.v1` object.

@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::fields::{self, Fields, FormatError, FormatResult, format_error_expecting};
 use super::file::FORMAT;
 use super::inclusion::Inclusion;
-use super::proof_file::{self, Proof, ProofFile, Unreadable};
+use super::proof_file::{self, InvalidProofFile, Proof, ProofFile};
 use super::{download, json};
 use crate::engine::{Card, PlayerId};
 use crate::fairness::{Node, PATH_NODES};
@@ -54,7 +54,7 @@ pub(crate) enum ReadError {
     #[error("not a valid evidence file: {0}. Download it again, and save it unchanged")]
     Evidence(FormatError),
     #[error(transparent)]
-    Proof(#[from] Unreadable),
+    Proof(#[from] InvalidProofFile),
 }
 
 impl AnyFile {

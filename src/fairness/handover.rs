@@ -125,7 +125,7 @@ pub fn hand_over(
 ///
 /// # Errors
 /// Returns [`HandoverError::LowOrderKey`] or [`HandoverError::KeyNotCanonical`] if they cannot.
-pub fn usable(key: &CardKey) -> Result<(), HandoverError> {
+pub fn check_card_key(key: &CardKey) -> Result<(), HandoverError> {
     // X25519 accepts non-canonical keys (RFC 7748, section 5), but HPKE also hashes the key's bytes. The dealer would
     // hash the bytes as given and the player the canonical ones, so decryption would fail.
     let [low, middle @ .., high] = key.bytes();

@@ -20,7 +20,11 @@ pub use commit::{
 };
 #[doc(hidden)]
 pub use cut::{pledge_of, positions_of};
-pub use handover::{CardSecret, HandoverError, hand_over, take_over, usable};
+pub use handover::{CardSecret, HandoverError, check_card_key, hand_over, take_over};
 pub use order::{SEED_BYTES, Seed, bounded, order};
 pub use seal::{KEY_BYTES, KeyId, NONCE_BYTES, SealError, SealingKey, SealingKeys, open, seal, sealed_with};
 pub use secret::{DeckSecret, SaltedDeck};
+
+// Names from earlier releases. They are stable.
+#[doc(hidden)]
+pub use self::check_card_key as usable;

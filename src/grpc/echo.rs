@@ -19,7 +19,7 @@ use crate::engine::PlayerId;
 use crate::ledger::{HOUSE, HandId};
 use crate::pb;
 use crate::pb::dealer_service_server::{DealerService, DealerServiceServer};
-use crate::record::{Sealed, Stream, Tip};
+use crate::record::{ChainedRecord, Stream, Tip};
 use crate::store::{Act, Commit, Epoch, Store, StoreError};
 use crate::world::World;
 
@@ -44,7 +44,7 @@ impl RecordWriter {
         let mut id = [0; 16];
         id[..8].copy_from_slice(&number.to_be_bytes());
         let hand = HandId(id);
-        let record = Sealed::next(&Stream::Hand(hand), Tip::default(), vec![7; RECORD_BYTES]);
+        let record = ChainedRecord::next(&Stream::Hand(hand), Tip::default(), vec![7; RECORD_BYTES]);
         self.store.commit(self.epoch, Commit::Act(Act { hand, record })).await
     }
 }

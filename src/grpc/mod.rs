@@ -17,7 +17,7 @@ mod status;
 
 pub use access::Callers;
 pub(crate) use convert::staff::parse_reason as parse_staff_reason;
-pub use convert::{BadRequest, ended_hand, hand_history, hands_in_format, head_of_format};
+pub use convert::{BadRequest, ended_hand, export_header, hand_history, hands_in_format};
 pub(crate) use convert::{
     actor_to_proto, audit_coverage, audit_findings, audit_summary, build_feed_response, history_with_actors,
 };
@@ -31,3 +31,7 @@ pub use server::{ConnectionSettings, Incoming, serve};
 pub(crate) use services::InProcessApi;
 pub(crate) use site::PageServer;
 pub use status::DOMAIN;
+
+// Names from earlier releases. They are stable.
+#[doc(hidden)]
+pub use self::export_header as head_of_format;

@@ -1,13 +1,15 @@
 //! Describes game events in the language used at a poker table.
 
 use super::known::KnownCards;
-use super::story::{CardDealt, GameEvent, Missing, PotPart, What};
+use super::story::{AutoActionReason, CardDealt, GameEvent, GameEventKind, PotPart};
 use crate::engine::{Action, Card, Chips, LeaveCause, SeatSet, low_in_words};
 
 impl GameEvent {
     /// Returns the cards that were dealt or shown, with `None` for each card that the viewer may not see.
     pub fn cards(&self, known: &KnownCards) -> Vec<Option<Card>> {
-        let (What::CardsDealt(cards) | What::HandShown(cards, _)) = &self.what else { return Vec::new() };
+        let (GameEventKind::CardsDealt(cards) | GameEventKind::HandShown(cards, _)) = &self.what else {
+            return Vec::new();
+        };
         cards.iter().map(|dealt| dealt.card.or_else(|| known.card(dealt.position))).collect()
     }
 
@@ -22,37 +24,37 @@ impl GameEvent {
     /// Describes the event without mentioning the player, for example "raises to 40".
     pub fn deed(&self, known: &KnownCards) -> String {
         match &self.what {
-            What::HandStarted(number, stakes) => {
+            GameEventKind::HandStarted(number, stakes) => {
                 let (small, big) = (stakes.small_bet(), stakes.big_bet());
                 let ante = stakes.ante();
                 let bring_in = stakes.bring_in();
                 format!("Hand {number} begins: Razz {small}/{big}, ante {ante}, bring-in {bring_in}")
             }
-            What::AntePaid { chips, all_in } => format!("posts the ante of {chips}{}", all_in_suffix(*all_in)),
-            What::DeckCut { made, missing } => describe_deck_cut(*made, *missing),
-            What::StreetDealt(street) => {
+            GameEventKind::AntePaid { chips, all_in } => format!("posts the ante of {chips}{}", all_in_suffix(*all_in)),
+            GameEventKind::DeckCut { made, missing } => describe_deck_cut(*made, *missing),
+            GameEventKind::StreetDealt(street) => {
                 let words = street.words();
                 format!("{}{}", words[..1].to_uppercase(), &words[1..])
             }
-            What::CardsDealt(cards) => describe_dealt_cards(cards, known, self.about.is_some()),
-            What::Acted { action, chips, total_bet, all_in, missing } => {
+            GameEventKind::CardsDealt(cards) => describe_dealt_cards(cards, known, self.about.is_some()),
+            GameEventKind::Acted { action, chips, total_bet, all_in, missing } => {
                 let why = match missing {
                     None => "",
-                    Some(Missing::TimedOut) => "runs out of time and ",
-                    Some(Missing::Away) => "is away and ",
+                    Some(AutoActionReason::TimedOut) => "runs out of time and ",
+                    Some(AutoActionReason::Away) => "is away and ",
                 };
                 format!("{why}{}{}", describe_action(*action, *chips, *total_bet), all_in_suffix(*all_in))
             }
-            What::TimeBankUsed(millis) => {
+            GameEventKind::TimeBankUsed(millis) => {
                 format!("uses {}.{} seconds of their time bank", millis / 1000, millis % 1000 / 100)
             }
-            What::ClockRestarted => "gets the full time to act again".to_owned(),
-            What::BetReturned(chips) => format!("gets back the uncalled {chips}"),
-            What::HandShown(_, low) => {
+            GameEventKind::ClockRestarted => "gets the full time to act again".to_owned(),
+            GameEventKind::BetReturned(chips) => format!("gets back the uncalled {chips}"),
+            GameEventKind::HandShown(_, low) => {
                 let value = low.map(|low| format!(": {}", low_in_words(low))).unwrap_or_default();
                 format!("shows {}{value}", format_cards(self.cards(known).into_iter().flatten()))
             }
-            What::PotWon { chips, pot, low } => {
+            GameEventKind::PotWon { chips, pot, low } => {
                 let from = match pot {
                     PotPart::Only => String::new(),
                     PotPart::Main => " from the main pot".to_owned(),
@@ -61,24 +63,24 @@ impl GameEvent {
                 let with = low.map(|low| format!(" with {}", low_in_words(low))).unwrap_or_default();
                 format!("wins {chips}{from}{with}")
             }
-            What::HandSettled(rake) if rake.is_zero() => "The hand is settled".to_owned(),
-            What::HandSettled(rake) => format!("The hand is settled, with a rake of {rake}"),
-            What::HandVoided(reason) => format!("The hand is voided and all chips are returned: {reason}"),
-            What::DeckOpened(hand) => format!("The deck of hand {hand} was opened for an audit"),
-            What::SeatTaken(chips) => format!("sits down with {chips}"),
-            What::ChipsAdded(chips) => format!("adds {chips}"),
-            What::SeatLeft(chips) => describe_departure(*chips, LeaveCause::Asked),
-            What::SeatLost(chips, cause) => describe_departure(*chips, *cause),
-            What::LeavesAfterPlay => "will play this hand to its end, and then leave".to_owned(),
-            What::RanOutOfChips => "has no chips left".to_owned(),
-            What::ClosesAfterHand => "The table is closing: no new hand begins".to_owned(),
-            What::SatOut => "sits out".to_owned(),
-            What::SatIn => "is back".to_owned(),
-            What::LeavesAfterHand => "will leave after this hand".to_owned(),
-            What::ConnectionChanged { connected: true } => "has reconnected".to_owned(),
-            What::ConnectionChanged { connected: false } => "has disconnected".to_owned(),
-            What::SettingsChanged => "The settings of the table have changed".to_owned(),
-            What::TableClosed => "The table is closed".to_owned(),
+            GameEventKind::HandSettled(rake) if rake.is_zero() => "The hand is settled".to_owned(),
+            GameEventKind::HandSettled(rake) => format!("The hand is settled, with a rake of {rake}"),
+            GameEventKind::HandVoided(reason) => format!("The hand is voided and all chips are returned: {reason}"),
+            GameEventKind::DeckOpened(hand) => format!("The deck of hand {hand} was opened for an audit"),
+            GameEventKind::SeatTaken(chips) => format!("sits down with {chips}"),
+            GameEventKind::ChipsAdded(chips) => format!("adds {chips}"),
+            GameEventKind::SeatLeft(chips) => describe_departure(*chips, LeaveCause::Asked),
+            GameEventKind::SeatLost(chips, cause) => describe_departure(*chips, *cause),
+            GameEventKind::LeavesAfterPlay => "will play this hand to its end, and then leave".to_owned(),
+            GameEventKind::RanOutOfChips => "has no chips left".to_owned(),
+            GameEventKind::ClosesAfterHand => "The table is closing: no new hand begins".to_owned(),
+            GameEventKind::SatOut => "sits out".to_owned(),
+            GameEventKind::SatIn => "is back".to_owned(),
+            GameEventKind::LeavesAfterHand => "will leave after this hand".to_owned(),
+            GameEventKind::ConnectionChanged { connected: true } => "has reconnected".to_owned(),
+            GameEventKind::ConnectionChanged { connected: false } => "has disconnected".to_owned(),
+            GameEventKind::SettingsChanged => "The settings of the table have changed".to_owned(),
+            GameEventKind::TableClosed => "The table is closed".to_owned(),
         }
     }
 }

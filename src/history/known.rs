@@ -1,6 +1,6 @@
 //! The cards of a hand that a viewer may see.
 
-use crate::engine::{Card, Deck, Hand, Sight, Viewer};
+use crate::engine::{Card, CardVisibility, Deck, Hand, Viewer};
 
 /// The down cards that a viewer may see, by their position in the deck. Cards dealt face up are public, so they need no
 /// entry.
@@ -14,9 +14,9 @@ impl KnownCards {
         let mut known = Vec::new();
         for (seat, player) in hand.players() {
             match (hand.sight(viewer, seat), deck) {
-                (Sight::Open, _) => known.extend(player.down().zip(player.shown())),
-                (Sight::Clear, Some(deck)) => known.extend(hand.down_cards(seat, deck)),
-                (Sight::Clear, None) | (Sight::Nothing | Sight::Sealed(_), _) => {}
+                (CardVisibility::Open, _) => known.extend(player.down().zip(player.shown())),
+                (CardVisibility::Clear, Some(deck)) => known.extend(hand.down_cards(seat, deck)),
+                (CardVisibility::Clear, None) | (CardVisibility::Nothing | CardVisibility::Sealed(_), _) => {}
             }
         }
         KnownCards(known)

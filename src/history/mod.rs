@@ -14,7 +14,14 @@ mod times;
 pub use ended::EndedHand;
 pub use known::KnownCards;
 pub(crate) use labels::PlayerLabel;
-pub use story::{CardDealt, GameEvent, Missing, PotPart, What, of_hand, of_records};
+pub use story::{AutoActionReason, CardDealt, GameEvent, GameEventKind, PotPart, hand_game_events, replay_with_events};
 pub(crate) use table::Events;
-pub use table::of_table;
+pub use table::table_game_event;
 pub(crate) use times::rfc3339;
+
+// Names from earlier releases. They are stable.
+#[doc(hidden)]
+pub use self::{
+    AutoActionReason as Missing, GameEventKind as What, hand_game_events as of_hand, replay_with_events as of_records,
+    table_game_event as of_table,
+};

@@ -1,12 +1,12 @@
 //! Converts records into human-readable events for live updates and hand histories.
 
 use crate::engine::{
-    Action, Card, Chips, Due, Event, Hand, Impossible, LeaveCause, Low, PlayerId, PlayerName, Seat, SeatSet, Stakes,
+    Action, Card, Chips, Due, Event, Hand, InvalidEvent, LeaveCause, Low, PlayerId, PlayerName, Seat, SeatSet, Stakes,
     Street,
 };
 use crate::ledger::{HandId, Seq};
-use crate::record::{HandRecord, Micros, Sealed};
-use crate::replay::{PlayedHand, Wrong};
+use crate::record::{ChainedRecord, HandRecord, Micros};
+use crate::replay::{InvalidRecord, PlayedHand};
 
 /// An event in a hand or at a table. It is the same for every viewer, because it identifies down cards only by their
 /// position in the deck.
@@ -19,13 +19,13 @@ pub struct GameEvent {
     /// The display name of the player in `about`.
     pub name: Option<PlayerName>,
     /// The kind of event, and its details.
-    pub what: What,
+    pub what: GameEventKind,
 }
 
-impl What {
+impl GameEventKind {
     /// Whether the event belongs to a hand rather than to the table.
     pub const fn is_in_hand(&self) -> bool {
-        use What::{
+        use GameEventKind::{
             ChipsAdded, ClosesAfterHand, DeckOpened, RanOutOfChips, SatIn, SatOut, SeatLeft, SeatLost, SeatTaken,
             SettingsChanged, TableClosed,
         };
@@ -57,7 +57,7 @@ pub enum PotPart {
 
 /// The reason why the dealer acted for a player (R38).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Missing {
+pub enum AutoActionReason {
     /// The player ran out of time.
     TimedOut,
     /// The player is leaving after this hand, has missed two turns in a row, or is sitting out at a tournament table.
@@ -66,7 +66,7 @@ pub enum Missing {
 
 /// The kinds of game event.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum What {
+pub enum GameEventKind {
     /// A hand began, with this number and these stakes.
     HandStarted(u64, Stakes),
     /// A player paid the ante, or went all-in for less.
@@ -91,7 +91,7 @@ pub enum What {
         /// Whether the action put the player all-in.
         all_in: bool,
         /// The reason why the dealer acted for the player, or `None` if the player acted.
-        missing: Option<Missing>,
+        missing: Option<AutoActionReason>,
     },
     /// A player used this many milliseconds of their time bank.
     TimeBankUsed(u32),
@@ -158,7 +158,7 @@ pub enum What {
 ///
 /// # Errors
 /// If an event is impossible in the hand's current state. The caller must then discard `hand`.
-pub fn of_hand(hand: &mut Hand, at: Micros, events: &[Event]) -> Result<Vec<GameEvent>, Impossible> {
+pub fn hand_game_events(hand: &mut Hand, at: Micros, events: &[Event]) -> Result<Vec<GameEvent>, InvalidEvent> {
     let mut story = EventCollector { at, events: Vec::with_capacity(events.len()), dealing: None, missing: None };
     for event in events {
         // Capture the facts that are available only before the event is applied. The others are read afterwards.
@@ -175,14 +175,18 @@ pub fn of_hand(hand: &mut Hand, at: Micros, events: &[Event]) -> Result<Vec<Game
 /// Replays the records of a hand, and returns its resulting state and all its game events.
 ///
 /// # Errors
-/// [`Wrong`] for the first record that does not follow from those before it.
-pub fn of_records(id: HandId, records: &[Sealed]) -> Result<(PlayedHand, Vec<GameEvent>), Wrong> {
-    let (first, rest) = records.split_first().ok_or_else(|| Wrong::new(Seq(1), &"it is missing"))?;
+/// [`InvalidRecord`] for the first record that does not follow from those before it.
+pub fn replay_with_events(
+    id: HandId,
+    records: &[ChainedRecord],
+) -> Result<(PlayedHand, Vec<GameEvent>), InvalidRecord> {
+    let (first, rest) = records.split_first().ok_or_else(|| InvalidRecord::new(Seq(1), &"it is missing"))?;
     let (mut played, record) = PlayedHand::begin(id, first)?;
     let mut hand = Hand::default();
     let mut story = Vec::new();
     let mut add_record = |seq: Seq, record: &HandRecord| {
-        let events = of_hand(&mut hand, record.origin.at, &record.events).map_err(|why| Wrong::new(seq, &why))?;
+        let events = hand_game_events(&mut hand, record.origin.at, &record.events)
+            .map_err(|why| InvalidRecord::new(seq, &why))?;
         story.extend(events);
         Ok(())
     };
@@ -206,11 +210,11 @@ struct EventCollector {
     /// The street being dealt, and the index of its first `CardsDealt` event.
     dealing: Option<(Street, usize)>,
     /// If the dealer takes the next action on a player's behalf, the reason why.
-    missing: Option<Missing>,
+    missing: Option<AutoActionReason>,
 }
 
 impl EventCollector {
-    fn push_event(&mut self, hand: &Hand, seat: Option<Seat>, what: What) {
+    fn push_event(&mut self, hand: &Hand, seat: Option<Seat>, what: GameEventKind) {
         let dealt = seat.and_then(|seat| hand.opening().dealt_in.iter().find(|dealt| dealt.seat == seat));
         let (about, name) = dealt.map(|dealt| ((dealt.seat, dealt.player.clone()), dealt.name.clone())).unzip();
         self.events.push(GameEvent { at: self.at, about, name: name.flatten(), what });
@@ -220,14 +224,14 @@ impl EventCollector {
         let seat = seat_of(event);
         match event {
             Event::HandOpened(opening) => {
-                self.push_event(hand, None, What::HandStarted(opening.number, opening.settings.stakes));
+                self.push_event(hand, None, GameEventKind::HandStarted(opening.number, opening.settings.stakes));
             }
             Event::AntePosted { amount, .. } => {
                 // At a table without an ante, the amount is zero and no event is added.
                 if !amount.is_zero() {
                     let all_in =
                         seat.and_then(|seat| hand.player(seat)).is_some_and(|player| player.brought == *amount);
-                    self.push_event(hand, seat, What::AntePaid { chips: *amount, all_in });
+                    self.push_event(hand, seat, GameEventKind::AntePaid { chips: *amount, all_in });
                 }
             }
             Event::CardDealt { position, card, .. } => self.add_card(hand, seat, before.street, *position, *card),
@@ -235,13 +239,13 @@ impl EventCollector {
                 self.add_card(hand, None, before.street, *position, Some(*card));
             }
             Event::TimedOut { away, .. } => {
-                self.missing = Some(if *away { Missing::Away } else { Missing::TimedOut });
+                self.missing = Some(if *away { AutoActionReason::Away } else { AutoActionReason::TimedOut });
             }
-            Event::TimeBankUsed { millis, .. } => self.push_event(hand, seat, What::TimeBankUsed(*millis)),
-            Event::ClockRestarted { .. } => self.push_event(hand, seat, What::ClockRestarted),
+            Event::TimeBankUsed { millis, .. } => self.push_event(hand, seat, GameEventKind::TimeBankUsed(*millis)),
+            Event::ClockRestarted { .. } => self.push_event(hand, seat, GameEventKind::ClockRestarted),
             Event::DeckCut { .. } => {
                 let made = hand.cuts().map(|(seat, _)| seat).collect();
-                self.push_event(hand, None, What::DeckCut { made, missing: hand.missing_cuts() });
+                self.push_event(hand, None, GameEventKind::DeckCut { made, missing: hand.missing_cuts() });
             }
             Event::ShowOffered { .. } | Event::CutMade { .. } => {}
             Event::HandShown { cards, .. } => {
@@ -250,7 +254,7 @@ impl EventCollector {
                 }
                 let low = seat.filter(|&seat| hand.open_cards(seat).len() >= 5).and_then(|seat| hand.shown_low(seat));
                 let cards = cards.iter().map(|&(position, card)| CardDealt { position, card: Some(card) });
-                self.push_event(hand, seat, What::HandShown(cards.collect(), low));
+                self.push_event(hand, seat, GameEventKind::HandShown(cards.collect(), low));
             }
             Event::PotAwarded(award) => {
                 let pot = match (hand.pots().len(), award.pot) {
@@ -259,12 +263,16 @@ impl EventCollector {
                     (_, side) => PotPart::Side(side),
                 };
                 for &(winner, chips) in &award.shares {
-                    self.push_event(hand, Some(winner), What::PotWon { chips, pot, low: hand.shown_low(winner) });
+                    self.push_event(
+                        hand,
+                        Some(winner),
+                        GameEventKind::PotWon { chips, pot, low: hand.shown_low(winner) },
+                    );
                 }
             }
-            Event::HandSettled { rake, .. } => self.push_event(hand, None, What::HandSettled(*rake)),
-            Event::HandVoided { reason } => self.push_event(hand, None, What::HandVoided(reason.to_string())),
-            Event::ExcessReturned { amount, .. } => self.push_event(hand, seat, What::BetReturned(*amount)),
+            Event::HandSettled { rake, .. } => self.push_event(hand, None, GameEventKind::HandSettled(*rake)),
+            Event::HandVoided { reason } => self.push_event(hand, None, GameEventKind::HandVoided(reason.to_string())),
+            Event::ExcessReturned { amount, .. } => self.push_event(hand, seat, GameEventKind::BetReturned(*amount)),
             Event::Folded { .. } => self.add_action(hand, seat, (Action::Fold, before.wager, false), before),
             Event::Checked { .. } => self.add_action(hand, seat, (Action::Check, before.wager, false), before),
             Event::HandMucked { .. } => self.add_action(hand, seat, (Action::Muck, Chips::ZERO, false), before),
@@ -282,7 +290,7 @@ impl EventCollector {
         let (action, total_bet, all_in) = done;
         let missing = self.missing.take();
         let chips = total_bet.less(before.wager);
-        self.push_event(hand, seat, What::Acted { action, chips, total_bet, all_in, missing });
+        self.push_event(hand, seat, GameEventKind::Acted { action, chips, total_bet, all_in, missing });
     }
 
     /// Adds a dealt card. All cards that a player receives on one street are merged into one event.
@@ -290,7 +298,7 @@ impl EventCollector {
         let from = match self.dealing {
             Some((dealing, from)) if dealing == street => from,
             _ => {
-                self.push_event(hand, None, What::StreetDealt(street));
+                self.push_event(hand, None, GameEventKind::StreetDealt(street));
                 self.dealing = Some((street, self.events.len()));
                 self.events.len()
             }
@@ -298,8 +306,8 @@ impl EventCollector {
         let dealt = CardDealt { position, card };
         let same_seat = |event: &&mut GameEvent| event.about.as_ref().map(|about| about.0) == seat;
         match self.events.iter_mut().skip(from).find(same_seat) {
-            Some(GameEvent { what: What::CardsDealt(cards), .. }) => cards.push(dealt),
-            _ => self.push_event(hand, seat, What::CardsDealt(vec![dealt])),
+            Some(GameEvent { what: GameEventKind::CardsDealt(cards), .. }) => cards.push(dealt),
+            _ => self.push_event(hand, seat, GameEventKind::CardsDealt(vec![dealt])),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Converts table records into game events.
 
-use super::story::{GameEvent, What};
+use super::story::{GameEvent, GameEventKind};
 use crate::engine::{LeaveCause, TableEvent, TableSettings, TableState};
 use crate::record::TableRecord;
 
@@ -8,7 +8,7 @@ use crate::record::TableRecord;
 #[derive(Default)]
 pub(crate) struct Events {
     pub list: Vec<GameEvent>,
-    /// The old and the new settings of each [`What::SettingsChanged`] in `list`, in the same order.
+    /// The old and the new settings of each [`GameEventKind::SettingsChanged`] in `list`, in the same order.
     pub settings: Vec<[TableSettings; 2]>,
 }
 
@@ -26,34 +26,45 @@ impl Events {
 /// must be hidden from them.
 ///
 /// The event for a player who leaves has no display name, because the record does not contain it.
-pub fn of_table(record: &TableRecord) -> Option<GameEvent> {
+pub fn table_game_event(record: &TableRecord) -> Option<GameEvent> {
     table_record_to_event(None, record)
 }
 
-/// Like [`of_table`], but includes the display name of a player who leaves. The name comes from `before`, the table's
-/// state before the record.
+/// Like [`table_game_event`], but includes the display name of a player who leaves. The name comes from `before`, the
+/// table's state before the record.
 fn table_record_to_event(before: Option<&TableState>, record: &TableRecord) -> Option<GameEvent> {
     let player = |seat| Some((seat, record.state.seats[seat].as_ref()?.player.clone()));
     let (about, what) = match &record.event {
-        TableEvent::SettingsChanged(_) => (None, What::SettingsChanged),
-        TableEvent::SeatTaken { seat, player, chips, .. } => (Some((*seat, player.clone())), What::SeatTaken(*chips)),
-        TableEvent::ChipsAdded { seat, player, chips } => (Some((*seat, player.clone())), What::ChipsAdded(*chips)),
+        TableEvent::SettingsChanged(_) => (None, GameEventKind::SettingsChanged),
+        TableEvent::SeatTaken { seat, player, chips, .. } => {
+            (Some((*seat, player.clone())), GameEventKind::SeatTaken(*chips))
+        }
+        TableEvent::ChipsAdded { seat, player, chips } => {
+            (Some((*seat, player.clone())), GameEventKind::ChipsAdded(*chips))
+        }
         TableEvent::SeatLeft { seat, player, chips, cause } => {
-            let what =
-                if *cause == LeaveCause::Asked { What::SeatLeft(*chips) } else { What::SeatLost(*chips, *cause) };
+            let what = if *cause == LeaveCause::Asked {
+                GameEventKind::SeatLeft(*chips)
+            } else {
+                GameEventKind::SeatLost(*chips, *cause)
+            };
             (Some((*seat, player.clone())), what)
         }
-        TableEvent::SatOut { seat, sitting_out: false } => (player(*seat), What::SatIn),
-        TableEvent::SatOut { seat, .. } | TableEvent::FoundAbsent { seat, .. } => (player(*seat), What::SatOut),
-        TableEvent::LeavesAfterHand { seat } | TableEvent::Removed { seat } => (player(*seat), What::LeavesAfterHand),
-        TableEvent::LeavesAfterPlay { seat, .. } => (player(*seat), What::LeavesAfterPlay),
-        TableEvent::RanOutOfChips { seat } => (player(*seat), What::RanOutOfChips),
-        TableEvent::ConnectionChanged { seat, connected } => {
-            (player(*seat), What::ConnectionChanged { connected: *connected })
+        TableEvent::SatOut { seat, sitting_out: false } => (player(*seat), GameEventKind::SatIn),
+        TableEvent::SatOut { seat, .. } | TableEvent::FoundAbsent { seat, .. } => {
+            (player(*seat), GameEventKind::SatOut)
         }
-        TableEvent::DeckOpened { hand, quiet: false, .. } => (None, What::DeckOpened(*hand)),
-        TableEvent::ClosesAfterHand => (None, What::ClosesAfterHand),
-        TableEvent::TableClosed => (None, What::TableClosed),
+        TableEvent::LeavesAfterHand { seat } | TableEvent::Removed { seat } => {
+            (player(*seat), GameEventKind::LeavesAfterHand)
+        }
+        TableEvent::LeavesAfterPlay { seat, .. } => (player(*seat), GameEventKind::LeavesAfterPlay),
+        TableEvent::RanOutOfChips { seat } => (player(*seat), GameEventKind::RanOutOfChips),
+        TableEvent::ConnectionChanged { seat, connected } => {
+            (player(*seat), GameEventKind::ConnectionChanged { connected: *connected })
+        }
+        TableEvent::DeckOpened { hand, quiet: false, .. } => (None, GameEventKind::DeckOpened(*hand)),
+        TableEvent::ClosesAfterHand => (None, GameEventKind::ClosesAfterHand),
+        TableEvent::TableClosed => (None, GameEventKind::TableClosed),
         TableEvent::TableCreated
         | TableEvent::CardKeySet { .. }
         | TableEvent::CutPledged { .. }

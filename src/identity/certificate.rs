@@ -6,7 +6,7 @@ use x509_cert::der::Decode;
 use x509_cert::ext::pkix::SubjectAltName;
 use x509_cert::ext::pkix::name::GeneralName;
 
-use super::{Caller, NotACaller, Role};
+use super::{Caller, InvalidCaller, Role};
 use crate::engine::Micros;
 
 const SCHEME: &str = "razz://";
@@ -25,7 +25,7 @@ pub enum BadCertificate {
     UnknownRole(String),
     /// The name and roles in the URI do not form a valid caller.
     #[error("the client certificate does not identify a valid caller: {0}")]
-    NotACaller(#[from] NotACaller),
+    NotACaller(#[from] InvalidCaller),
 }
 
 impl Caller {

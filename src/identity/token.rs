@@ -7,7 +7,7 @@ use jsonwebtoken::{Validation, decode, decode_header};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-use super::{Caller, ClaimRules, NotACaller, Role, TokenKeys, VerifiedCaller};
+use super::{Caller, ClaimRules, InvalidCaller, Role, TokenKeys, VerifiedCaller};
 use crate::engine::Micros;
 
 /// How far the token issuer's clock may be ahead of ours, in seconds.
@@ -24,7 +24,7 @@ pub struct TokenRules {
 
 /// Why a token was rejected.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-pub enum Unverified {
+pub enum TokenRejection {
     /// The token is not a JWT, or its algorithm is not supported.
     #[error("the token is not a JWT that is signed with EdDSA, ES256 or RS256")]
     Unreadable,
@@ -48,14 +48,14 @@ pub enum Unverified {
     Incomplete,
     /// The token's name and roles do not form a valid caller.
     #[error("the token does not identify a valid caller: {0}")]
-    NotACaller(#[from] NotACaller),
+    NotACaller(#[from] InvalidCaller),
 }
 
-/// Why a token was rejected. Extends `Unverified` with the reasons that depend on [`ClaimRules`].
+/// Why a token was rejected. Extends `TokenRejection` with the reasons that depend on [`ClaimRules`].
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub(crate) enum TokenError {
     #[error(transparent)]
-    Unverified(#[from] Unverified),
+    Unverified(#[from] TokenRejection),
     #[error("the token needs the claims `sub`, `exp`, `aud` and {0}, with roles such as [\"platform\"]")]
     Incomplete(String),
     #[error("the token has no claim `aud`, and this service does not accept its `client_id`")]
@@ -77,14 +77,14 @@ impl TokenRules {
     ///
     /// # Errors
     /// If the token is not valid at `now`.
-    pub fn verify(&self, keys: &TokenKeys, token: &str, now: Micros) -> Result<Caller, Unverified> {
+    pub fn verify(&self, keys: &TokenKeys, token: &str, now: Micros) -> Result<Caller, TokenRejection> {
         let verified = self.verify_with_claim_rules(&ClaimRules::default(), keys, token, now);
         let VerifiedCaller { caller, .. } = verified.map_err(|why| match why {
             TokenError::Unverified(why) => why,
-            TokenError::Incomplete(_) | TokenError::WrongClient => Unverified::Incomplete,
+            TokenError::Incomplete(_) | TokenError::WrongClient => TokenRejection::Incomplete,
         })?;
         if caller.expires.is_some_and(|expires| expires.0 <= now.0) {
-            return Err(Unverified::Expired);
+            return Err(TokenRejection::Expired);
         }
         Ok(Arc::unwrap_or_clone(caller))
     }
@@ -100,7 +100,7 @@ impl TokenRules {
     ) -> Result<VerifiedCaller, TokenError> {
         let incomplete = || TokenError::Incomplete(rules.describe_role_claims());
         let claims = match self.verify_claims(keys, token) {
-            Err(Unverified::Incomplete) => return Err(incomplete()),
+            Err(TokenRejection::Incomplete) => return Err(incomplete()),
             claims => claims?,
         };
 
@@ -117,8 +117,8 @@ impl TokenRules {
     }
 
     /// Verifies the signature, the issuer and the audience (if the token has one), and returns the claims.
-    fn verify_claims(&self, keys: &TokenKeys, token: &str) -> Result<Claims, Unverified> {
-        let header = decode_header(token).map_err(|_| Unverified::Unreadable)?;
+    fn verify_claims(&self, keys: &TokenKeys, token: &str) -> Result<Claims, TokenRejection> {
+        let header = decode_header(token).map_err(|_| TokenRejection::Unreadable)?;
 
         let mut validation = Validation::new(header.alg);
         // The times are checked later, against the supplied time instead of the system clock.
@@ -134,23 +134,23 @@ impl TokenRules {
             let decoded = decode::<Claims>(token, &key.key, &validation);
             decoded.map(|token| token.claims).map_err(|error| self.classify_error(error.kind()))
         });
-        let wrong_signature = Err(Unverified::WrongSignature);
-        let claims = attempts.find(|tried| !matches!(tried, Err(Unverified::WrongSignature)));
+        let wrong_signature = Err(TokenRejection::WrongSignature);
+        let claims = attempts.find(|tried| !matches!(tried, Err(TokenRejection::WrongSignature)));
         claims.unwrap_or(wrong_signature)
     }
 
-    fn classify_error(&self, error: &ErrorKind) -> Unverified {
+    fn classify_error(&self, error: &ErrorKind) -> TokenRejection {
         match error {
-            ErrorKind::InvalidSignature => Unverified::WrongSignature,
-            ErrorKind::InvalidAudience => Unverified::WrongAudience(self.audience.clone()),
-            ErrorKind::InvalidIssuer => Unverified::WrongIssuer(self.issuer.clone().unwrap_or_default()),
+            ErrorKind::InvalidSignature => TokenRejection::WrongSignature,
+            ErrorKind::InvalidAudience => TokenRejection::WrongAudience(self.audience.clone()),
+            ErrorKind::InvalidIssuer => TokenRejection::WrongIssuer(self.issuer.clone().unwrap_or_default()),
             ErrorKind::MissingRequiredClaim(claim) if claim == "iss" => {
-                Unverified::WrongIssuer(self.issuer.clone().unwrap_or_default())
+                TokenRejection::WrongIssuer(self.issuer.clone().unwrap_or_default())
             }
             ErrorKind::MissingRequiredClaim(_) | ErrorKind::InvalidClaimFormat(_) | ErrorKind::Json(_) => {
-                Unverified::Incomplete
+                TokenRejection::Incomplete
             }
-            _ => Unverified::Unreadable,
+            _ => TokenRejection::Unreadable,
         }
     }
 }
@@ -162,11 +162,11 @@ impl Claims {
         self.others.get("iat")?.as_f64().filter(|issued| *issued <= self.exp).map(seconds_to_micros)
     }
 
-    fn to_caller(&self, roles: Vec<Role>, Micros(now): Micros) -> Result<Caller, Unverified> {
+    fn to_caller(&self, roles: Vec<Role>, Micros(now): Micros) -> Result<Caller, TokenRejection> {
         #[expect(clippy::cast_precision_loss, reason = "the conversion is exact for the next 200 years")]
         let now = now as f64 / 1e6;
         if self.nbf.is_some_and(|begin| begin > now + MAX_CLOCK_SKEW) {
-            return Err(Unverified::TooEarly);
+            return Err(TokenRejection::TooEarly);
         }
         Ok(Caller::new(&self.sub, roles, Some(seconds_to_micros(self.exp)))?)
     }

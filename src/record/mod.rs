@@ -18,7 +18,7 @@ use crate::sha256::sha256;
 pub use crate::engine::Micros;
 pub use crate::ledger::Seq;
 
-pub use decode::{Fault, RecordError};
+pub use decode::{InvalidRecordField, RecordError};
 pub(crate) use format::Record;
 
 /// The newest record format that this version supports. Each record is written in the oldest format that can hold it.
@@ -170,7 +170,7 @@ pub struct Tip {
 
 /// A record in its stored form: encoded, numbered and hashed.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Sealed {
+pub struct ChainedRecord {
     /// The record's sequence number in its stream.
     pub seq: Seq,
     /// A hash that covers the record's stream, sequence number and bytes, and all earlier records.
@@ -179,11 +179,11 @@ pub struct Sealed {
     pub bytes: Vec<u8>,
 }
 
-impl Sealed {
+impl ChainedRecord {
     /// Creates the record that follows `tip` in `stream`, and computes its hash.
-    pub fn next(stream: &Stream, tip: Tip, bytes: Vec<u8>) -> Sealed {
+    pub fn next(stream: &Stream, tip: Tip, bytes: Vec<u8>) -> ChainedRecord {
         let seq = tip.seq.next();
-        Sealed { seq, hash: chain(tip.hash, stream, seq, &bytes), bytes }
+        ChainedRecord { seq, hash: chain(tip.hash, stream, seq, &bytes), bytes }
     }
 
     /// Returns the tip of a stream that ends with this record.
@@ -245,3 +245,7 @@ impl fmt::Display for Actor<'_> {
         }
     }
 }
+
+// Names from earlier releases. They are stable.
+#[doc(hidden)]
+pub use self::{ChainedRecord as Sealed, InvalidRecordField as Fault};

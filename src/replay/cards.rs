@@ -1,13 +1,13 @@
 //! Collects the card data in a hand's records: the seat that each card was dealt to, and the proof of all revealed
 //! cards.
 
-use super::Wrong;
-use crate::engine::{DeckBond, Event, Opening, Positions, Seat};
+use super::InvalidRecord;
+use crate::engine::{Event, Opening, Positions, RecordedDeck, Seat};
 use crate::fairness::{
     HandRef, Multiproof, Node, OpenedDeck, OpenedFrom, ProofError, Revealed, Root, SaltsKey, Seed, order,
 };
 use crate::ledger::HandId;
-use crate::record::{HandRecord, OpenDeck, Sealed};
+use crate::record::{ChainedRecord, HandRecord, OpenDeck};
 
 /// The cards of a hand, as far as its records reveal them.
 #[derive(Clone, Debug)]
@@ -15,7 +15,7 @@ pub struct HandCards {
     /// The hand to which the deck commitment belongs.
     pub of: HandRef,
     /// The commitment to the deck.
-    pub bond: DeckBond,
+    pub bond: RecordedDeck,
     /// Each dealt position with the seat that received it, in dealing order.
     dealt: Vec<(u8, Seat)>,
     shown: Vec<Revealed>,
@@ -29,17 +29,17 @@ impl HandCards {
     /// Collects the cards from all records of one hand, which must be in order.
     ///
     /// # Errors
-    /// [`Wrong`] if a record cannot be decoded, or no record opens the hand.
-    pub fn of(hand: HandId, records: &[Sealed]) -> Result<HandCards, Wrong> {
+    /// [`InvalidRecord`] if a record cannot be decoded, or no record opens the hand.
+    pub fn of(hand: HandId, records: &[ChainedRecord]) -> Result<HandCards, InvalidRecord> {
         let mut cards: Option<HandCards> = None;
         for sealed in records {
-            let record = HandRecord::decode(&sealed.bytes).map_err(|why| Wrong::unread(sealed.seq, &why))?;
+            let record = HandRecord::decode(&sealed.bytes).map_err(|why| InvalidRecord::unread(sealed.seq, &why))?;
             match &mut cards {
                 Some(cards) => cards.take(&record),
                 None => cards = HandCards::begin(hand, &record),
             }
         }
-        cards.ok_or_else(|| Wrong::new(crate::ledger::Seq(1), &"the hand is not opened"))
+        cards.ok_or_else(|| InvalidRecord::new(crate::ledger::Seq(1), &"the hand is not opened"))
     }
 
     /// Collects the cards from a hand's first record. Returns `None` if the record does not open a hand.

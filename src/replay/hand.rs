@@ -1,9 +1,9 @@
 //! Replays a hand from its records.
 
-use super::{Wrong, check_chain};
+use super::{InvalidRecord, check_chain};
 use crate::engine::{Event, Hand};
 use crate::ledger::{HandId, Seq};
-use crate::record::{HandRecord, HandStart, Hash, Micros, Origin, Sealed, Stream, Tip};
+use crate::record::{ChainedRecord, HandRecord, HandStart, Hash, Micros, Origin, Stream, Tip};
 
 /// A hand that was rebuilt from its records.
 #[derive(Clone, Debug)]
@@ -72,9 +72,9 @@ impl PlayedHand {
     /// Replays all records of a hand.
     ///
     /// # Errors
-    /// [`Wrong`] for the first record that does not follow from the earlier ones.
-    pub fn replay(id: HandId, records: &[Sealed]) -> Result<PlayedHand, Wrong> {
-        let missing = || Wrong::new(Seq(1), &"it is missing");
+    /// [`InvalidRecord`] for the first record that does not follow from the earlier ones.
+    pub fn replay(id: HandId, records: &[ChainedRecord]) -> Result<PlayedHand, InvalidRecord> {
+        let missing = || InvalidRecord::new(Seq(1), &"it is missing");
         let (first, rest) = records.split_first().ok_or_else(missing)?;
         let (mut played, _) = PlayedHand::begin(id, first)?;
         for sealed in rest {
@@ -86,15 +86,15 @@ impl PlayedHand {
     /// Starts a replay from a hand's first record, and returns the hand and the decoded record.
     ///
     /// # Errors
-    /// [`Wrong`] if the record does not open the hand.
-    pub fn begin(id: HandId, first: &Sealed) -> Result<(PlayedHand, HandRecord), Wrong> {
+    /// [`InvalidRecord`] if the record does not open the hand.
+    pub fn begin(id: HandId, first: &ChainedRecord) -> Result<(PlayedHand, HandRecord), InvalidRecord> {
         let record = verify_and_decode(id, first, Tip::default())?;
         Ok((PlayedHand::from_first_record(id, first.tip(), &record)?, record))
     }
 
     /// Like [`PlayedHand::begin`], for a record that the caller has already hashed and decoded.
-    pub(crate) fn from_first_record(id: HandId, tip: Tip, record: &HandRecord) -> Result<PlayedHand, Wrong> {
-        let start = record.start.ok_or_else(|| Wrong::new(tip.seq, &"it does not open the hand"))?;
+    pub(crate) fn from_first_record(id: HandId, tip: Tip, record: &HandRecord) -> Result<PlayedHand, InvalidRecord> {
+        let start = record.start.ok_or_else(|| InvalidRecord::new(tip.seq, &"it does not open the hand"))?;
         let mut played = PlayedHand { start, hand: Hand::default(), log: HandLog::new(id) };
         played.log.apply(&mut played.hand, tip, record)?;
         Ok(played)
@@ -103,17 +103,17 @@ impl PlayedHand {
     /// Applies the next record, and returns it decoded.
     ///
     /// # Errors
-    /// [`Wrong`] if the record does not follow from the earlier ones. The hand must then be discarded.
-    pub fn take(&mut self, sealed: &Sealed) -> Result<HandRecord, Wrong> {
+    /// [`InvalidRecord`] if the record does not follow from the earlier ones. The hand must then be discarded.
+    pub fn take(&mut self, sealed: &ChainedRecord) -> Result<HandRecord, InvalidRecord> {
         self.inspect_and_apply_record(sealed, |_, _| ()).map(|(record, ())| record)
     }
 
     /// Like [`PlayedHand::take`], but first calls `inspect` with the hand and the record that is about to be applied.
     pub(crate) fn inspect_and_apply_record<T>(
         &mut self,
-        sealed: &Sealed,
+        sealed: &ChainedRecord,
         inspect: impl FnOnce(&Hand, &HandRecord) -> T,
-    ) -> Result<(HandRecord, T), Wrong> {
+    ) -> Result<(HandRecord, T), InvalidRecord> {
         let record = verify_and_decode(self.log.id, sealed, self.log.tip)?;
         let inspected = inspect(&self.hand, &record);
         self.log.apply(&mut self.hand, sealed.tip(), &record)?;
@@ -129,14 +129,18 @@ impl HandLog {
     }
 
     /// Like [`PlayedHand::take`], but for a `Hand` that is kept separately from its `HandLog`.
-    pub(crate) fn verify_and_apply_record(&mut self, hand: &mut Hand, sealed: &Sealed) -> Result<(), Wrong> {
+    pub(crate) fn verify_and_apply_record(
+        &mut self,
+        hand: &mut Hand,
+        sealed: &ChainedRecord,
+    ) -> Result<(), InvalidRecord> {
         self.apply(hand, sealed.tip(), &verify_and_decode(self.id, sealed, self.tip)?)
     }
 
     /// Applies the next record to `hand`. The caller must have checked the hash chain up to `tip`.
-    pub(crate) fn apply(&mut self, hand: &mut Hand, tip: Tip, record: &HandRecord) -> Result<(), Wrong> {
+    pub(crate) fn apply(&mut self, hand: &mut Hand, tip: Tip, record: &HandRecord) -> Result<(), InvalidRecord> {
         for event in &record.events {
-            hand.apply(event).map_err(|why| Wrong::new(tip.seq, &why))?;
+            hand.apply(event).map_err(|why| InvalidRecord::new(tip.seq, &why))?;
         }
         self.add(tip, &record.origin, &record.events);
         Ok(())
@@ -156,7 +160,7 @@ impl HandLog {
     }
 }
 
-fn verify_and_decode(id: HandId, sealed: &Sealed, tip: Tip) -> Result<HandRecord, Wrong> {
+fn verify_and_decode(id: HandId, sealed: &ChainedRecord, tip: Tip) -> Result<HandRecord, InvalidRecord> {
     check_chain(sealed, &Stream::Hand(id), tip)?;
-    HandRecord::decode(&sealed.bytes).map_err(|why| Wrong::unread(sealed.seq, &why))
+    HandRecord::decode(&sealed.bytes).map_err(|why| InvalidRecord::unread(sealed.seq, &why))
 }

@@ -27,12 +27,12 @@ pub(crate) use timing::{CLOCK_SET_BACK, LatestTimestamp, PLAYER_CAME_BACK, Timin
 pub use wallet::PlayedWallet;
 
 use crate::ledger::Seq;
-use crate::record::{RecordError, Sealed, Stream, Tip};
+use crate::record::{ChainedRecord, RecordError, Stream, Tip};
 
 /// An error for a record that is unreadable or contradicts the records before it.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("record {}: {what}", .seq.0)]
-pub struct Wrong {
+pub struct InvalidRecord {
     /// The record's sequence number.
     pub seq: Seq,
     /// A description of the problem.
@@ -41,27 +41,34 @@ pub struct Wrong {
     pub newer: Option<u32>,
 }
 
-impl Wrong {
+impl InvalidRecord {
     /// Creates an error for record `seq`, with `what` as its description.
-    pub fn new(seq: Seq, what: &dyn std::fmt::Display) -> Wrong {
-        Wrong { seq, what: what.to_string(), newer: None }
+    pub fn new(seq: Seq, what: &dyn std::fmt::Display) -> InvalidRecord {
+        InvalidRecord { seq, what: what.to_string(), newer: None }
     }
 
     /// Creates an error for a record that cannot be decoded.
-    pub fn unread(seq: Seq, why: &RecordError) -> Wrong {
+    pub fn unread(seq: Seq, why: &RecordError) -> InvalidRecord {
         let newer = if let RecordError::NewerFormat(format) = why { Some(*format) } else { None };
-        Wrong { newer, ..Wrong::new(seq, why) }
+        InvalidRecord { newer, ..InvalidRecord::new(seq, why) }
     }
 }
 
 /// Checks that a record directly follows `tip` and has not been modified.
-fn check_chain(sealed: &Sealed, stream: &Stream, tip: Tip) -> Result<(), Wrong> {
+fn check_chain(sealed: &ChainedRecord, stream: &Stream, tip: Tip) -> Result<(), InvalidRecord> {
     if sealed.seq != tip.seq.next() {
         let expected = tip.seq.next().0;
-        return Err(Wrong::new(sealed.seq, &format!("it comes after record {}, so {expected} is missing", tip.seq.0)));
+        return Err(InvalidRecord::new(
+            sealed.seq,
+            &format!("it comes after record {}, so {expected} is missing", tip.seq.0),
+        ));
     }
     if !sealed.follows(stream, tip) {
-        return Err(Wrong::new(sealed.seq, &"its hash does not match its bytes and the record before"));
+        return Err(InvalidRecord::new(sealed.seq, &"its hash does not match its bytes and the record before"));
     }
     Ok(())
 }
+
+// Names from earlier releases. They are stable.
+#[doc(hidden)]
+pub use self::InvalidRecord as Wrong;

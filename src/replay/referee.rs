@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use super::known::KnownDeck;
-use crate::engine::{Action, Card, Chips, Command, Deck, Due, Event, Hand, Positions, Refused, Seat, decide};
+use crate::engine::{Action, Card, Chips, Command, DecideError, Deck, Due, Event, Hand, Positions, Seat, decide};
 use crate::ledger::Seq;
 use crate::record::HandRecord;
 
@@ -68,9 +68,9 @@ fn check_record_follows_rules(
     // benefit of the doubt. Play pauses at such an offer, so a record has at most one offer.
     let worst = if let Due::Choice(seat) = after.due() { Some(known.worst_deck_for(&after, seat)) } else { None };
     let mut due = decide(&hand, worst.as_ref().unwrap_or(deck), &command).map_err(|why| match why {
-        Refused::Rejected(why) => broken(&events[0], &why),
+        DecideError::Rejected(why) => broken(&events[0], &why),
         // `Broken` normally means a bug in the engine, but here it means that the record is invalid.
-        Refused::Broken(why) => broken(&events[0], &why),
+        DecideError::Broken(why) => broken(&events[0], &why),
     })?;
 
     // Accept the record's `away` flag, because only the table's records show who is away.

@@ -1,9 +1,9 @@
 //! Replays a table from its records.
 
-use super::{PlayedHand, Wrong, check_chain};
+use super::{InvalidRecord, PlayedHand, check_chain};
 use crate::engine::{Stops, Table, TableEvent};
 use crate::ledger::TableId;
-use crate::record::{Sealed, Stream, TableRecord, Tip};
+use crate::record::{ChainedRecord, Stream, TableRecord, Tip};
 
 /// A table that was rebuilt from its records.
 #[derive(Clone, Debug)]
@@ -21,21 +21,21 @@ impl PlayedTable {
     /// needed. `previous` is the tip before the record.
     ///
     /// # Errors
-    /// [`Wrong`] if the record was modified, does not follow `previous`, or cannot be decoded.
-    pub fn read(id: TableId, sealed: &Sealed, previous: Tip) -> Result<TableRecord, Wrong> {
+    /// [`InvalidRecord`] if the record was modified, does not follow `previous`, or cannot be decoded.
+    pub fn read(id: TableId, sealed: &ChainedRecord, previous: Tip) -> Result<TableRecord, InvalidRecord> {
         check_chain(sealed, &Stream::Table(id), previous)?;
-        TableRecord::decode(&sealed.bytes).map_err(|why| Wrong::unread(sealed.seq, &why))
+        TableRecord::decode(&sealed.bytes).map_err(|why| InvalidRecord::unread(sealed.seq, &why))
     }
 
     /// Starts a replay from a table's first record, and returns the table and the decoded record.
     ///
     /// # Errors
-    /// [`Wrong`] if the record does not create the table.
-    pub fn begin(id: TableId, first: &Sealed) -> Result<(PlayedTable, TableRecord), Wrong> {
+    /// [`InvalidRecord`] if the record does not create the table.
+    pub fn begin(id: TableId, first: &ChainedRecord) -> Result<(PlayedTable, TableRecord), InvalidRecord> {
         let record = PlayedTable::read(id, first, Tip::default())?;
         let table = Table::new(record.state.settings.with_clock_stops(Stops::default()), record.origin.at);
         if record.event != TableEvent::TableCreated || record.state != *table.state() {
-            return Err(Wrong::new(first.seq, &"it does not create the table"));
+            return Err(InvalidRecord::new(first.seq, &"it does not create the table"));
         }
         Ok((PlayedTable { id, table, tip: first.tip() }, record))
     }
@@ -43,12 +43,12 @@ impl PlayedTable {
     /// Applies the next record, and returns it decoded.
     ///
     /// # Errors
-    /// [`Wrong`] if the record does not follow from the earlier ones. The table must then be discarded.
-    pub fn take(&mut self, sealed: &Sealed) -> Result<TableRecord, Wrong> {
+    /// [`InvalidRecord`] if the record does not follow from the earlier ones. The table must then be discarded.
+    pub fn take(&mut self, sealed: &ChainedRecord) -> Result<TableRecord, InvalidRecord> {
         let record = PlayedTable::read(self.id, sealed, self.tip)?;
-        self.table.apply(&record.event, record.origin.at).map_err(|why| Wrong::new(sealed.seq, &why))?;
+        self.table.apply(&record.event, record.origin.at).map_err(|why| InvalidRecord::new(sealed.seq, &why))?;
         if *self.table.state() != record.state {
-            return Err(Wrong::new(sealed.seq, &"the table in it is not the one that its event leads to"));
+            return Err(InvalidRecord::new(sealed.seq, &"the table in it is not the one that its event leads to"));
         }
         self.tip = sealed.tip();
         Ok(record)
@@ -58,15 +58,15 @@ impl PlayedTable {
     /// deal.
     ///
     /// # Errors
-    /// [`Wrong`] if the hand does not start from the table's current state.
-    pub fn take_hand(&mut self, played: &PlayedHand) -> Result<(), Wrong> {
+    /// [`InvalidRecord`] if the hand does not start from the table's current state.
+    pub fn take_hand(&mut self, played: &PlayedHand) -> Result<(), InvalidRecord> {
         let first = crate::ledger::Seq(1);
         if (played.start.table, played.start.table_tip) != (self.id, self.tip) {
-            return Err(Wrong::new(first, &"it does not begin with the latest record of its table"));
+            return Err(InvalidRecord::new(first, &"it does not begin with the latest record of its table"));
         }
         if played.hand.opening().level != self.table.level_number(played.log.began_at) {
-            return Err(Wrong::new(first, &"it is not played at the level that held when it was dealt (R43)"));
+            return Err(InvalidRecord::new(first, &"it is not played at the level that held when it was dealt (R43)"));
         }
-        self.table.take_hand(played.hand.clone()).map_err(|why| Wrong::new(first, &why))
+        self.table.take_hand(played.hand.clone()).map_err(|why| InvalidRecord::new(first, &why))
     }
 }

@@ -1,9 +1,9 @@
 //! Replays a wallet from its records.
 
-use super::{Wrong, check_chain};
+use super::{InvalidRecord, check_chain};
 use crate::engine::{Chips, PlayerId};
 use crate::ledger::Transfer;
-use crate::record::{Sealed, Stream, Tip, WalletRecord};
+use crate::record::{ChainedRecord, Stream, Tip, WalletRecord};
 
 /// A wallet that was rebuilt from its records.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -25,11 +25,11 @@ impl PlayedWallet {
     /// Applies the next record, and returns it decoded.
     ///
     /// # Errors
-    /// [`Wrong`] if the record does not follow from the earlier ones. The wallet must then be discarded.
-    pub fn take(&mut self, sealed: &Sealed) -> Result<WalletRecord, Wrong> {
-        let wrong = |what: &dyn std::fmt::Display| Wrong::new(sealed.seq, what);
+    /// [`InvalidRecord`] if the record does not follow from the earlier ones. The wallet must then be discarded.
+    pub fn take(&mut self, sealed: &ChainedRecord) -> Result<WalletRecord, InvalidRecord> {
+        let wrong = |what: &dyn std::fmt::Display| InvalidRecord::new(sealed.seq, what);
         check_chain(sealed, &Stream::Wallet(self.player.clone()), self.tip)?;
-        let record = WalletRecord::decode(&sealed.bytes).map_err(|why| Wrong::unread(sealed.seq, &why))?;
+        let record = WalletRecord::decode(&sealed.bytes).map_err(|why| InvalidRecord::unread(sealed.seq, &why))?;
 
         let Transfer { player, currency, .. } = &record.transfer;
         if *player != self.player.owner() {

@@ -5,13 +5,13 @@ use async_trait::async_trait;
 use super::{RequestKey, StoreError};
 use crate::engine::PlayerId;
 use crate::ledger::{HandId, PlayerResult, TableId, Transfer};
-use crate::record::{Micros, Sealed, Seq, Tip};
+use crate::record::{ChainedRecord, Micros, Seq, Tip};
 
 /// A record with the metadata that is stored next to it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct StoredRecord {
     /// The record's sequence number, hash and bytes.
-    pub record: Sealed,
+    pub record: ChainedRecord,
     /// When the record was stored, by the database's clock.
     pub stored_at: Micros,
     /// The key of the request that created the record. `None` for a hand record, whose key is stored only inside the
@@ -64,7 +64,7 @@ pub struct Row<K, T> {
 
 /// Orphaned data, whose hand, table or wallet does not exist.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Stray {
+pub struct Orphan {
     /// A description of the data, such as `records of hand 0198...`.
     pub what: String,
     /// The kind of the missing parent, such as `hand`.
@@ -96,7 +96,7 @@ pub trait AuditReads: Send + Sync + 'static {
     async fn wallets(&self, after: Option<&str>, limit: u32) -> Result<Vec<Row<String, StoredWallet>>, StoreError>;
 
     /// Finds data that belongs to no hand, table or wallet, and returns at most `limit` items of each kind.
-    async fn strays(&self, limit: u32) -> Result<Vec<Stray>, StoreError>;
+    async fn strays(&self, limit: u32) -> Result<Vec<Orphan>, StoreError>;
 
     /// Sums all chips in the default currency, from one snapshot.
     async fn total(&self) -> Result<Total, StoreError>;

@@ -130,14 +130,14 @@ mod tests {
 
     use super::{CommitResult, PendingCommit, take_next_batch};
     use crate::ledger::{HandId, Seq};
-    use crate::record::{Hash, Sealed};
+    use crate::record::{ChainedRecord, Hash};
     use crate::store::{Act, Commit, Epoch};
     use crate::telemetry::Step;
     use crate::world::Stopwatch;
 
     /// Creates a queued action in hand `hand`, with `name` as the bytes of its record.
     fn pending_action(name: &str, hand: u8) -> (PendingCommit, oneshot::Receiver<CommitResult>) {
-        let record = Sealed { seq: Seq(1), hash: Hash([0; 32]), bytes: name.into() };
+        let record = ChainedRecord { seq: Seq(1), hash: Hash([0; 32]), bytes: name.into() };
         let (responder, outcome) = oneshot::channel();
         let commit = Commit::Act(Act { hand: HandId([hand; 16]), record });
         (

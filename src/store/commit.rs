@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use super::{LatestHand, SealedDeck};
 use crate::engine::{Currency, Opening, PerSeat, PlayerId, Settings};
 use crate::ledger::{HandId, PlayerResult, TableId, Transfer};
-use crate::record::{Hash, Sealed, Stream};
+use crate::record::{ChainedRecord, Hash, Stream};
 
 /// If turns are longer than this many milliseconds, a dealer may check a hand for overdue work before the turn ends.
 const LONG_TURN_MS: u32 = 60_000;
@@ -33,7 +33,7 @@ pub struct Act {
     /// The ID of the hand.
     pub hand: HandId,
     /// The record to append.
-    pub record: Sealed,
+    pub record: ChainedRecord,
 }
 
 /// Starts a new hand. Rejected if the table has changed or has an open hand, or if `number` is not its next hand
@@ -49,7 +49,7 @@ pub struct Deal {
     /// The ID of the new hand.
     pub hand: HandId,
     /// The hand's first record.
-    pub record: Sealed,
+    pub record: ChainedRecord,
     /// The hand's encrypted deck.
     pub deck: SealedDeck,
     /// The idle time after which a dealer must check the hand, in milliseconds. 0 means never.
@@ -88,7 +88,7 @@ pub struct End {
     /// The ID of the hand.
     pub hand: HandId,
     /// The hand's last record.
-    pub record: Sealed,
+    pub record: ChainedRecord,
     /// Each player's winnings or losses.
     pub results: Vec<PlayerResult>,
 }
@@ -104,7 +104,7 @@ pub struct TableChange {
     /// The table's latest hand at the time when the change was decided.
     pub latest: Option<LatestHand>,
     /// The new table record.
-    pub record: Sealed,
+    pub record: ChainedRecord,
     /// The key of the request that caused the change.
     pub request: RequestKey,
     /// The players after the change.
@@ -141,7 +141,7 @@ pub struct NewTransfer {
     /// The hash of the wallet's last record. Zeros for a new wallet.
     pub previous: Hash,
     /// The new wallet record.
-    pub record: Sealed,
+    pub record: ChainedRecord,
     /// The transfer that `record` encodes.
     pub transfer: Transfer,
     /// The key of the request that caused the transfer.
@@ -159,7 +159,7 @@ pub struct RequestKey {
 
 impl Commit {
     /// Returns the commit's records, each with its stream.
-    pub fn records(&self) -> Vec<(Stream, &Sealed)> {
+    pub fn records(&self) -> Vec<(Stream, &ChainedRecord)> {
         let transfer = |transfer: &NewTransfer| Stream::Wallet(transfer.transfer.wallet());
         match self {
             Commit::Act(act) => vec![(Stream::Hand(act.hand), &act.record)],

@@ -5,7 +5,7 @@ use async_trait::async_trait;
 use super::StoreError;
 use crate::engine::{Currencies, Currency, PlayerId};
 use crate::ledger::{HandId, TableId};
-use crate::record::{Micros, Sealed};
+use crate::record::{ChainedRecord, Micros};
 
 /// A filter for listing hands. A hand must match every field that is set.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -53,7 +53,7 @@ pub struct HandEnd {
 }
 
 /// A hand's ID and its records, in order.
-pub type RecordsOf = (HandId, Vec<Sealed>);
+pub type HandWithRecords = (HandId, Vec<ChainedRecord>);
 
 /// The reads for listing and exporting hands.
 #[async_trait]
@@ -72,12 +72,12 @@ pub trait HandLists: Send + Sync + 'static {
     async fn ends(&self, query: &HandQuery, after: u64, until: u64, limit: u32) -> Result<Vec<HandEnd>, StoreError>;
 
     /// Loads the records of `hands`, ordered by hand ID. Hands without records are omitted.
-    async fn records_of(&self, hands: &[HandId]) -> Result<Vec<RecordsOf>, StoreError>;
+    async fn records_of(&self, hands: &[HandId]) -> Result<Vec<HandWithRecords>, StoreError>;
 }
 
 /// Groups records by hand. The input must be sorted by hand.
-pub(super) fn group_by_hand(records: impl Iterator<Item = (HandId, Sealed)>) -> Vec<RecordsOf> {
-    let mut hands: Vec<RecordsOf> = Vec::new();
+pub(super) fn group_by_hand(records: impl Iterator<Item = (HandId, ChainedRecord)>) -> Vec<HandWithRecords> {
+    let mut hands: Vec<HandWithRecords> = Vec::new();
     for (hand, record) in records {
         match hands.last_mut() {
             Some((last, records)) if *last == hand => records.push(record),

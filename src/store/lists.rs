@@ -3,7 +3,7 @@
 use super::StoredTransfer;
 use crate::engine::{Chips, Currencies, PlayerId};
 use crate::ledger::TableId;
-use crate::record::{Micros, Sealed, Seq, Tip};
+use crate::record::{ChainedRecord, Micros, Seq, Tip};
 
 /// A filter for listing tables. A table must match every field that is set.
 ///
@@ -36,12 +36,12 @@ pub struct ListedTable {
     /// The sequence number and hash of the record before `record`.
     pub previous: Tip,
     /// The table's last record.
-    pub record: Sealed,
+    pub record: ChainedRecord,
 }
 
 /// The wallet or table whose transfers to list.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum TransfersOf {
+pub enum TransferScope {
     /// The transfers of a wallet. The cursor is the sequence number of the wallet record.
     Wallet {
         /// The wallet's key.
@@ -53,17 +53,17 @@ pub enum TransfersOf {
     Table(TableId),
 }
 
-impl TransfersOf {
+impl TransferScope {
     /// Selects all transfers of a wallet.
-    pub const fn wallet(player: PlayerId) -> TransfersOf {
-        TransfersOf::Wallet { player, table: None }
+    pub const fn wallet(player: PlayerId) -> TransferScope {
+        TransferScope::Wallet { player, table: None }
     }
 
     /// Returns the cursor of `transfer` in this list. The next page begins after it.
     pub fn position(&self, transfer: &StoredTransfer) -> Seq {
         match self {
-            TransfersOf::Wallet { .. } => transfer.stored.record.seq,
-            TransfersOf::Table(_) => transfer.transfer.kind.table().map_or(Seq(0), |(_, seq)| seq),
+            TransferScope::Wallet { .. } => transfer.stored.record.seq,
+            TransferScope::Table(_) => transfer.transfer.kind.table().map_or(Seq(0), |(_, seq)| seq),
         }
     }
 }
@@ -72,7 +72,7 @@ impl TransfersOf {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TransferQuery {
     /// The wallet or table whose transfers to list.
-    pub of: TransfersOf,
+    pub of: TransferScope,
     /// If set, matches only transfers stored at or after this time.
     pub from: Option<Micros>,
     /// If set, matches only transfers stored before this time.
@@ -83,14 +83,14 @@ pub struct TransferQuery {
 
 impl TransferQuery {
     /// Returns a query for all transfers of a wallet or table, oldest first.
-    pub const fn all(of: TransfersOf) -> TransferQuery {
+    pub const fn all(of: TransferScope) -> TransferQuery {
         TransferQuery { of, from: None, until: None, oldest_first: true }
     }
 
     /// Whether the query reads a single row of a wallet by its key. The response to a payment needs such a read, so it
     /// must not wait behind lists.
     pub(super) const fn is_point_read(&self, limit: u32) -> bool {
-        let is_whole_wallet = matches!(self.of, TransfersOf::Wallet { table: None, .. });
+        let is_whole_wallet = matches!(self.of, TransferScope::Wallet { table: None, .. });
         limit == 1 && is_whole_wallet && self.from.is_none() && self.until.is_none()
     }
 }

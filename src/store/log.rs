@@ -8,7 +8,7 @@ use super::reports::ReportStore;
 use super::webhooks::WebhookStore;
 use super::{Epoch, LogAudit, StoreError};
 use crate::evidence::{Head, Subject, Subtree, TreeHash};
-use crate::record::{Hash, Micros, Sealed};
+use crate::record::{ChainedRecord, Hash, Micros};
 
 /// A snapshot of the log's state.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -58,7 +58,7 @@ pub struct LinkedRecord {
     /// The previous record's hash, or zeros if there is no previous record or its hash is invalid.
     pub previous: Hash,
     /// The record's sequence number, hash and bytes.
-    pub record: Sealed,
+    pub record: ChainedRecord,
     /// When the record was stored.
     pub stored_at: Micros,
 }
@@ -143,8 +143,11 @@ pub(super) fn decode_linked_records(
     let mut records = vec![None; count];
     for (position, seq, record_hash, bytes, previous, at) in rows {
         let previous = previous.and_then(|bytes| decode_hash(bytes).ok()).map_or_else(Hash::default, Hash);
-        let record =
-            Sealed { seq: crate::record::Seq(decode_number(seq)?), hash: Hash(decode_hash(record_hash)?), bytes };
+        let record = ChainedRecord {
+            seq: crate::record::Seq(decode_number(seq)?),
+            hash: Hash(decode_hash(record_hash)?),
+            bytes,
+        };
         if let Some(slot) = usize::try_from(position).ok().and_then(|position| records.get_mut(position)) {
             *slot = Some(LinkedRecord { previous, record, stored_at: Micros(at) });
         }

@@ -39,9 +39,9 @@ use async_trait::async_trait;
 
 use crate::engine::{PerSeat, PlayerId, TableChips};
 use crate::ledger::{HandId, TableId};
-use crate::record::{Hash, Micros, Sealed, Seq, Tip};
+use crate::record::{ChainedRecord, Hash, Micros, Seq, Tip};
 
-pub use audit_reads::{AuditReads, AuditedHand, Row, StoredRecord, StoredTransfer, StoredWallet, Stray, Total};
+pub use audit_reads::{AuditReads, AuditedHand, Orphan, Row, StoredRecord, StoredTransfer, StoredWallet, Total};
 #[doc(hidden)]
 pub use catch_up::{CatchUp, Progress};
 pub(crate) use commit::encode_guests;
@@ -49,8 +49,8 @@ pub use commit::{Act, Commit, Deal, End, NewTransfer, RequestKey, TableChange};
 pub(crate) use commit::{idle_check_delay_ms, turn_check_delay_ms};
 pub use deck_keys::{DeckKeys, SealedDeck, StoredDeck};
 pub use error::StoreError;
-pub use hand_lists::{HandEnd, HandLists, HandQuery, RecordsOf};
-pub use lists::{ListedTable, LobbyFilter, TransferQuery, TransfersOf};
+pub use hand_lists::{HandEnd, HandLists, HandQuery, HandWithRecords};
+pub use lists::{ListedTable, LobbyFilter, TransferQuery, TransferScope};
 #[doc(hidden)]
 pub use log::{HeadUpdate, LinkedRecord, LogStore, StoredLeaf, StoredLog};
 #[doc(hidden)]
@@ -78,7 +78,7 @@ pub struct StoredTable {
     /// The sequence number and hash of the record before `record`.
     pub previous: Tip,
     /// The table's last record, which holds the settings and the players.
-    pub record: Sealed,
+    pub record: ChainedRecord,
     /// A copy of the players in `record`, which the database checks when chips move.
     pub players: PerSeat<Option<PlayerId>>,
     /// The chips at the table.
@@ -106,7 +106,7 @@ pub struct LatestHand {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct StoredHand {
     /// The hand's records, in order. Empty if the hand does not exist.
-    pub records: Vec<Sealed>,
+    pub records: Vec<ChainedRecord>,
     /// The time since the last record was stored.
     pub idle: Duration,
 }
@@ -162,7 +162,7 @@ pub struct OpenHand {
 
 /// Totals over all open hands in a database.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct InPlay {
+pub struct OpenHandTotals {
     /// The number of open hands.
     pub hands: u64,
     /// The players' chips at tables with an open hand, in minor units. Only the default currency counts.
@@ -195,10 +195,10 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
     async fn wallet(&self, player: &PlayerId) -> Result<(Epoch, StoredWallet), StoreError>;
 
     /// Finds the table record that a request created. For a request to a hand, search the hand's records instead.
-    async fn table_request(&self, table: TableId, key: &RequestKey) -> Result<Option<Sealed>, StoreError>;
+    async fn table_request(&self, table: TableId, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError>;
 
     /// Finds the wallet record that a deposit or withdrawal request created.
-    async fn wallet_request(&self, player: &PlayerId, key: &RequestKey) -> Result<Option<Sealed>, StoreError>;
+    async fn wallet_request(&self, player: &PlayerId, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError>;
 
     /// Lists the transfers after a stream position, in the requested order. Pass `None` for the first page. No
     /// committed transfer is skipped or repeated.
@@ -233,7 +233,7 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
     async fn idle_tables(&self, after: Option<TableId>, limit: u32) -> Result<Vec<TableId>, StoreError>;
 
     /// Counts the open hands and the chips at their tables.
-    async fn in_play(&self) -> Result<InPlay, StoreError>;
+    async fn in_play(&self) -> Result<OpenHandTotals, StoreError>;
 
     /// Loads the encrypted deck of a hand.
     async fn deck(&self, hand: HandId) -> Result<Option<SealedDeck>, StoreError>;
@@ -313,3 +313,7 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
     /// Finishes the commits in progress and closes all connections. Later calls fail with `Unreachable`.
     async fn close(&self);
 }
+
+// Names from earlier releases. They are stable.
+#[doc(hidden)]
+pub use self::{HandWithRecords as RecordsOf, OpenHandTotals as InPlay, Orphan as Stray, TransferScope as TransfersOf};

@@ -110,7 +110,7 @@ impl Expiry {
 
 /// Why the dealer closed a connection.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Fault {
+pub enum ConnectionFault {
     /// There were too many connections.
     Limit,
     /// There were too many connections from the same address.
@@ -123,16 +123,22 @@ pub enum Fault {
     NotReading,
 }
 
-impl Fault {
-    const ALL: [Fault; 5] = [Fault::Limit, Fault::AddressLimit, Fault::Tls, Fault::Protocol, Fault::NotReading];
+impl ConnectionFault {
+    const ALL: [ConnectionFault; 5] = [
+        ConnectionFault::Limit,
+        ConnectionFault::AddressLimit,
+        ConnectionFault::Tls,
+        ConnectionFault::Protocol,
+        ConnectionFault::NotReading,
+    ];
 
     const fn name(self) -> &'static str {
         match self {
-            Fault::Limit => "limit",
-            Fault::AddressLimit => "address_limit",
-            Fault::Tls => "tls",
-            Fault::Protocol => "protocol",
-            Fault::NotReading => "not_reading",
+            ConnectionFault::Limit => "limit",
+            ConnectionFault::AddressLimit => "address_limit",
+            ConnectionFault::Tls => "tls",
+            ConnectionFault::Protocol => "protocol",
+            ConnectionFault::NotReading => "not_reading",
         }
     }
 }
@@ -190,7 +196,7 @@ pub(super) fn init_metrics(meter: &Meter) {
     metrics.conflicts.add(0, &[]);
     metrics.rake.add(0, &[]);
     metrics.failed_settlements.add(0, &[]);
-    for fault in Fault::ALL {
+    for fault in ConnectionFault::ALL {
         metrics.closed_connections.add(0, &[KeyValue::new(attribute::REASON, fault.name())]);
     }
     for ending in [Ending::Settled, Ending::Voided] {
@@ -280,7 +286,7 @@ pub fn count_failed_settlement() {
 }
 
 /// Counts connections that this dealer has closed.
-pub fn count_closed(fault: Fault, connections: u64) {
+pub fn count_closed(fault: ConnectionFault, connections: u64) {
     if let Some(metrics) = METRICS.get() {
         metrics.closed_connections.add(connections, &[KeyValue::new(attribute::REASON, fault.name())]);
     }

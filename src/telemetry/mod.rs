@@ -33,8 +33,8 @@ use tracing_subscriber::filter::ParseError;
 pub use call::{Call, CallDetails, Method, describe_call, in_current_call};
 pub(crate) use credentials::{RoleCredentials, set_credential_source};
 pub use metrics::{
-    Ending, Expiry, Fault, Gauges, count_closed, count_conflict, count_expired_clock, count_failed_settlement,
-    count_hand, has_metrics, set_certificate_expiry, set_gauges,
+    ConnectionFault, Ending, Expiry, Gauges, count_closed, count_conflict, count_expired_clock,
+    count_failed_settlement, count_hand, has_metrics, set_certificate_expiry, set_gauges,
 };
 pub(crate) use names::RpcSystem;
 pub(crate) use signed_log::{LogGauges, set_log_source};
@@ -184,3 +184,7 @@ impl Telemetry {
         }
     }
 }
+
+// Names from earlier releases. They are stable.
+#[doc(hidden)]
+pub use self::ConnectionFault as Fault;

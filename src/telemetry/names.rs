@@ -60,7 +60,8 @@ pub(super) mod attribute {
     pub const SERVER_ADDRESS: &str = "server.address";
     pub const SERVER_PORT: &str = "server.port";
     pub const ERROR: &str = "error.type";
-    /// Why a call was rejected (the name of an `ErrorReason`) or a connection was closed (the name of a `Fault`).
+    /// Why a call was rejected (the name of an `ErrorReason`) or a connection was closed (the name of a
+    /// `ConnectionFault`).
     pub const REASON: &str = "reason";
     /// The outcome of a hand (`settled` or `voided`), of an expired clock (`timed_out` or `restarted`), or of a webhook
     /// delivery (`accepted` or `failed`).

@@ -11,8 +11,8 @@ use std::sync::Arc;
 
 use criterion::{Criterion, Throughput, criterion_group, criterion_main};
 use razz_dealer::engine::{
-    CardSet, Chips, Command, DealtIn, Deck, DeckBond, DeckOrigin, Hand, Low, Opening, PlayerId, Preset, RULES_REVISION,
-    Seat, Settings, Stakes, Table, decide,
+    CardSet, Chips, Command, DealtIn, Deck, DeckOrigin, Hand, Low, Opening, PlayerId, Preset, RULES_REVISION,
+    RecordedDeck, Seat, Settings, Stakes, Table, decide,
 };
 use razz_dealer::fairness::{Commitment, HandRef, SaltsKey, Seed, order};
 use razz_dealer::lab::players::{self, Bots};
@@ -40,7 +40,7 @@ fn six_player_opening() -> Arc<Opening> {
         settings: Settings::new(stakes, Preset::Pokerstars.rules()),
         dealt_in: Seat::all().filter(|seat| seat.number() <= PLAYERS).map(dealt_in).collect(),
         time_used: Vec::new(),
-        bond: DeckBond { origin: DeckOrigin::Scripted, root: [0; 32] },
+        bond: RecordedDeck { origin: DeckOrigin::Scripted, root: [0; 32] },
         currency: razz_dealer::engine::Currency::default(),
         level: None,
         cut_time_ms: 0,

@@ -10,7 +10,7 @@ use razz_dealer::engine::{Chips, PlayerId, Preset, Seat, Settings, Stakes, Table
 use razz_dealer::fairness::SealingKey;
 use razz_dealer::lab::players::Bots;
 use razz_dealer::ledger::{HandId, TableId, results};
-use razz_dealer::record::{Micros, Sealed, Stream, Tip};
+use razz_dealer::record::{ChainedRecord, Micros, Stream, Tip};
 use razz_dealer::replay::PlayedHand;
 use razz_dealer::store::postgres::{PostgresSettings, PostgresStore, migrate};
 use razz_dealer::store::{HandQuery, Store};
@@ -137,7 +137,12 @@ async fn send_request(dealer: &Dealer, table: TableId, players: &[PlayerId]) -> 
 }
 
 /// Stores a copy of a hand, backdated to `at`.
-async fn store_backdated_copy(owner: &mut PgConnection, (hand, records): (HandId, &[Sealed]), at: Micros, ago: i64) {
+async fn store_backdated_copy(
+    owner: &mut PgConnection,
+    (hand, records): (HandId, &[ChainedRecord]),
+    at: Micros,
+    ago: i64,
+) {
     let played = PlayedHand::replay(hand, records).expect("a whole hand");
     let mut id = HandId::first_at(at);
     id.0[6..].copy_from_slice(&hand.0[6..]);
@@ -150,7 +155,7 @@ async fn store_backdated_copy(owner: &mut PgConnection, (hand, records): (HandId
     sqlx::query(sql).bind(uuid).bind(table).bind(number).execute(&mut *transaction).await.expect("a hand");
     let mut tip = Tip::default();
     for record in records {
-        let sealed = Sealed::next(&Stream::Hand(id), tip, record.bytes.clone());
+        let sealed = ChainedRecord::next(&Stream::Hand(id), tip, record.bytes.clone());
         tip = sealed.tip();
         let sql = "INSERT INTO hand_records (hand, seq, hash, bytes) VALUES ($1, $2, $3, $4)";
         let insert = sqlx::query(sql).bind(uuid).bind(i32::try_from(tip.seq.0).expect("small"));

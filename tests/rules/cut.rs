@@ -1,7 +1,7 @@
 //! Tests R47: once the deck is cut, no player's action changes the cards that any seat receives.
 
 use razz_dealer::engine::{
-    Action, Card, Command, Cut, Deck, DeckBond, DeckOrigin, Event, PerSeat, Preset, Seat, Settings, Stakes, Table,
+    Action, Card, Command, Cut, Deck, DeckOrigin, Event, PerSeat, Preset, RecordedDeck, Seat, Settings, Stakes, Table,
     TableCommand, TableSettings,
 };
 use razz_dealer::fairness::{pledge_of, positions_of};
@@ -32,7 +32,7 @@ impl CutHand {
                 hand.change_table(&TableCommand::PledgeCut { player: player(seat), pledge: pledge_of(&Cut([0; 32])) });
             }
         }
-        let bond = DeckBond { origin: DeckOrigin::Scripted, root: [0; 32] };
+        let bond = RecordedDeck { origin: DeckOrigin::Scripted, root: [0; 32] };
         hand.apply(&hand.table.deal(1, &hand.deck, bond).expect("a hand"));
         hand
     }

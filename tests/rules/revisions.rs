@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use razz_dealer::engine::{
-    Action, Chips, Clock, Command, DealtIn, Deck, DeckBond, DeckOrigin, Due, Event, Hand, HouseRules, LosingHands,
-    Opening, Preset, Rake, Seat, Settings, Stakes, decide,
+    Action, Chips, Clock, Command, DealtIn, Deck, DeckOrigin, Due, Event, Hand, HouseRules, LosingHands, Opening,
+    Preset, Rake, RecordedDeck, Seat, Settings, Stakes, decide,
 };
 use razz_dealer::lab::players::deck;
 use razz_dealer::pb::record as pb;
@@ -25,7 +25,7 @@ fn opening(rules_revision: u32, number: u64, stacks: &[(u8, u64)]) -> Arc<Openin
         DealtIn { seat, player: player(seat), stack: chips(stack), card_key: None, cut_pledge: None, name: None }
     };
     let dealt_in = stacks.iter().map(dealt_in).collect();
-    let bond = DeckBond { origin: DeckOrigin::OsEntropy, root: [0; 32] };
+    let bond = RecordedDeck { origin: DeckOrigin::OsEntropy, root: [0; 32] };
     Arc::new(Opening {
         number,
         rules_revision,

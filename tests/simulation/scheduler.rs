@@ -9,12 +9,12 @@ use async_trait::async_trait;
 use razz_dealer::engine::PlayerId;
 use razz_dealer::lab::players::Dice;
 use razz_dealer::ledger::{HandId, Seq, TableId};
-use razz_dealer::record::{Micros, Sealed};
+use razz_dealer::record::{ChainedRecord, Micros};
 use razz_dealer::store::{
-    AuditReads, AuditedHand, Commit, DeckKeys, Epoch, HandEnd, HandLists, HandQuery, InPlay, ListedTable, LobbyFilter,
-    LogStore, OpenHand, Parts, Position, RecordsOf, RequestKey, Row, SealedDeck, SeenTable, Store, StoreError,
-    StoredDeck, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet, Stray, Total, TransferQuery,
-    WalletLists,
+    AuditReads, AuditedHand, Commit, DeckKeys, Epoch, HandEnd, HandLists, HandQuery, HandWithRecords, ListedTable,
+    LobbyFilter, LogStore, OpenHand, OpenHandTotals, Orphan, Parts, Position, RequestKey, Row, SealedDeck, SeenTable,
+    Store, StoreError, StoredDeck, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet, Total,
+    TransferQuery, WalletLists,
 };
 use tokio::sync::oneshot;
 
@@ -142,11 +142,11 @@ impl Store for SimulatedStore {
         self.read(self.store.wallet(player)).await
     }
 
-    async fn table_request(&self, table: TableId, key: &RequestKey) -> Result<Option<Sealed>, StoreError> {
+    async fn table_request(&self, table: TableId, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError> {
         self.read(self.store.table_request(table, key)).await
     }
 
-    async fn wallet_request(&self, player: &PlayerId, key: &RequestKey) -> Result<Option<Sealed>, StoreError> {
+    async fn wallet_request(&self, player: &PlayerId, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError> {
         self.read(self.store.wallet_request(player, key)).await
     }
 
@@ -184,7 +184,7 @@ impl Store for SimulatedStore {
         self.read(self.store.idle_tables(after, limit)).await
     }
 
-    async fn in_play(&self) -> Result<InPlay, StoreError> {
+    async fn in_play(&self) -> Result<OpenHandTotals, StoreError> {
         self.read(self.store.in_play()).await
     }
 
@@ -262,7 +262,7 @@ impl AuditReads for SimulatedStore {
         self.store.wallets(after, limit).await
     }
 
-    async fn strays(&self, limit: u32) -> Result<Vec<Stray>, StoreError> {
+    async fn strays(&self, limit: u32) -> Result<Vec<Orphan>, StoreError> {
         self.store.strays(limit).await
     }
 
@@ -308,7 +308,7 @@ impl HandLists for SimulatedStore {
         self.store.ends(query, after, until, limit).await
     }
 
-    async fn records_of(&self, hands: &[HandId]) -> Result<Vec<RecordsOf>, StoreError> {
+    async fn records_of(&self, hands: &[HandId]) -> Result<Vec<HandWithRecords>, StoreError> {
         self.store.records_of(hands).await
     }
 }

@@ -1,11 +1,11 @@
 //! Plays hands with the engine alone, either at random with random rules, or following a recorded hand history.
 
 use razz_dealer::engine::{
-    Action, Chips, Command, Deck, DeckBond, DeckOrigin, Hand, Micros, Outcome, PlayerId, Preset, Rake, Settings,
+    Action, Chips, Command, Deck, DeckOrigin, Hand, Micros, Outcome, PlayerId, Preset, Rake, RecordedDeck, Settings,
     Stakes, Table, TableCommand, TableEvent, Viewer,
 };
 use razz_dealer::history::phh::{MoveKind, RecordedHand};
-use razz_dealer::history::{EndedHand, KnownCards, of_hand};
+use razz_dealer::history::{EndedHand, KnownCards, hand_game_events};
 use razz_dealer::lab::players::Dice;
 use razz_dealer::ledger::{HandId, TableId};
 
@@ -40,7 +40,7 @@ fn play_hand(
     mut next: impl FnMut(&mut Table) -> Option<Command>,
 ) -> Option<FinishedHand> {
     table.ready_to_deal(1).ok()?;
-    let bond = DeckBond { origin: DeckOrigin::Scripted, root: [0; 32] };
+    let bond = RecordedDeck { origin: DeckOrigin::Scripted, root: [0; 32] };
     let mut events = table.deal(1, &deck, bond).expect("players are ready");
     let mut hand = Hand::default();
     let mut story = Vec::new();
@@ -50,7 +50,7 @@ fn play_hand(
         for event in &events {
             table.apply_to_hand(event).expect("what was decided");
         }
-        story.extend(of_hand(&mut hand, Micros(at), &events).expect("what was decided"));
+        story.extend(hand_game_events(&mut hand, Micros(at), &events).expect("what was decided"));
         let Some(command) = next(&mut table) else { break };
         events = table.play(&deck, 1, &command).expect("a legal command");
         at += 1_500_000;

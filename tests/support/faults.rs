@@ -9,12 +9,12 @@ use std::sync::{Arc, OnceLock};
 use async_trait::async_trait;
 use razz_dealer::engine::PlayerId;
 use razz_dealer::ledger::{HandId, TableId};
-use razz_dealer::record::{Micros, Sealed, Seq};
+use razz_dealer::record::{ChainedRecord, Micros, Seq};
 use razz_dealer::store::{
-    AuditReads, AuditedHand, CatchUp, Commit, DeckKeys, Epoch, HandEnd, HandLists, HandQuery, InPlay, ListedTable,
-    LobbyFilter, LogStore, OpenHand, Parts, Position, Progress, RecordsOf, RequestKey, Row, SealedDeck, SeenTable,
-    Store, StoreError, StoredDeck, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet, Stray, Total,
-    TransferQuery, WalletLists,
+    AuditReads, AuditedHand, CatchUp, Commit, DeckKeys, Epoch, HandEnd, HandLists, HandQuery, HandWithRecords,
+    ListedTable, LobbyFilter, LogStore, OpenHand, OpenHandTotals, Orphan, Parts, Position, Progress, RequestKey, Row,
+    SealedDeck, SeenTable, Store, StoreError, StoredDeck, StoredHand, StoredRecord, StoredTable, StoredTransfer,
+    StoredWallet, Total, TransferQuery, WalletLists,
 };
 use razz_dealer::world::World;
 use tokio::sync::Notify;
@@ -192,12 +192,12 @@ impl Store for FaultyStore {
         self.store.wallet(player).await
     }
 
-    async fn table_request(&self, table: TableId, key: &RequestKey) -> Result<Option<Sealed>, StoreError> {
+    async fn table_request(&self, table: TableId, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError> {
         self.check_readable()?;
         self.store.table_request(table, key).await
     }
 
-    async fn wallet_request(&self, player: &PlayerId, key: &RequestKey) -> Result<Option<Sealed>, StoreError> {
+    async fn wallet_request(&self, player: &PlayerId, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError> {
         self.check_readable()?;
         self.store.wallet_request(player, key).await
     }
@@ -243,7 +243,7 @@ impl Store for FaultyStore {
         self.store.idle_tables(after, limit).await
     }
 
-    async fn in_play(&self) -> Result<InPlay, StoreError> {
+    async fn in_play(&self) -> Result<OpenHandTotals, StoreError> {
         self.store.in_play().await
     }
 
@@ -338,7 +338,7 @@ impl AuditReads for FaultyStore {
         self.store.wallets(after, limit).await
     }
 
-    async fn strays(&self, limit: u32) -> Result<Vec<Stray>, StoreError> {
+    async fn strays(&self, limit: u32) -> Result<Vec<Orphan>, StoreError> {
         self.store.strays(limit).await
     }
 
@@ -361,7 +361,7 @@ impl HandLists for FaultyStore {
         self.store.ends(query, after, until, limit).await
     }
 
-    async fn records_of(&self, hands: &[HandId]) -> Result<Vec<RecordsOf>, StoreError> {
+    async fn records_of(&self, hands: &[HandId]) -> Result<Vec<HandWithRecords>, StoreError> {
         self.hand_list_reads.fetch_add(1, Ordering::Relaxed);
         self.store.records_of(hands).await
     }

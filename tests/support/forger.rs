@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use prost::Message;
 use razz_dealer::engine::{
-    Clock, Command, DeckBond, DeckOrigin, Event, Hand, Micros, Opening, Seat, Table, TableEvent, Viewer, decide,
+    Clock, Command, DeckOrigin, Event, Hand, Micros, Opening, RecordedDeck, Seat, Table, TableEvent, Viewer, decide,
 };
 use razz_dealer::evidence::tree::inclusion_ranges;
 use razz_dealer::evidence::{Checkpoint, Evidence, Frontier, Inclusion, Leaf, Signer, Subject, verdict_name};
@@ -13,7 +13,7 @@ use razz_dealer::fairness::{Commitment, DeckSecret, HandRef, OpenedDeck, OpenedF
 use razz_dealer::lab::players::Dice;
 use razz_dealer::ledger::{HandId, TableId};
 use razz_dealer::pb::record as pb;
-use razz_dealer::record::{HandRecord, HandStart, Hash, OpenDeck, Origin, Proof, Sealed, Stream, Tip};
+use razz_dealer::record::{ChainedRecord, HandRecord, HandStart, Hash, OpenDeck, Origin, Proof, Stream, Tip};
 
 use crate::{engine_hands, random_tables};
 
@@ -31,9 +31,9 @@ pub fn verdict(file: impl Into<Vec<u8>>) -> &'static str {
     verdict_name(file.into(), &[signer().verifier().clone()])
 }
 
-pub fn chain_records(hand: HandId, records: &[Vec<u8>]) -> Vec<Sealed> {
+pub fn chain_records(hand: HandId, records: &[Vec<u8>]) -> Vec<ChainedRecord> {
     let next = |tip: &mut Tip, bytes: &Vec<u8>| {
-        let sealed = Sealed::next(&Stream::Hand(hand), *tip, bytes.clone());
+        let sealed = ChainedRecord::next(&Stream::Hand(hand), *tip, bytes.clone());
         *tip = sealed.tip();
         Some(sealed)
     };
@@ -107,7 +107,7 @@ impl ForgedHand {
             table.apply(&TableEvent::SettingsChanged(settings), random_tables::NOW).expect("settings");
         }
         let mut forged = ForgedHand { secret, records: Vec::new() };
-        let mut events = table.deal(1, &deck, DeckBond { origin, root: [0; 32] }).ok()?;
+        let mut events = table.deal(1, &deck, RecordedDeck { origin, root: [0; 32] }).ok()?;
         loop {
             if events.len() > 1 && matches!(events.last(), Some(Event::HandSettled { .. })) && dice.chance(30) {
                 events.pop();

@@ -3,7 +3,7 @@
 
 use std::cmp::Reverse;
 
-use razz_dealer::dealer::{HandAnswer, HandHistory};
+use razz_dealer::dealer::{HandHistory, HandResponse};
 use razz_dealer::engine::{Hand, Micros, View};
 use razz_dealer::history::KnownCards;
 use razz_dealer::ledger::{HandId, TableId};
@@ -40,7 +40,7 @@ fn best_low<'a>(cards: &[&'a str]) -> Vec<&'a str> {
 
 /// Converts a view to the API's `Hand` message, for tests that run no server.
 pub fn hand_message(view: View) -> pb::Hand {
-    let hand = HandAnswer {
+    let hand = HandResponse {
         id: HandId([0; 16]),
         table: TableId([0; 16]),
         tip: Tip::default(),

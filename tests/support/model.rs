@@ -4,13 +4,13 @@
 use std::collections::BTreeMap;
 
 use razz_dealer::engine::{
-    Action, Chips, Command, Currency, DeckBond, DeckOrigin, Event, PerSeat, PlayerId, Preset, Rake, Seat, Settings,
+    Action, Chips, Command, Currency, DeckOrigin, Event, PerSeat, PlayerId, Preset, Rake, RecordedDeck, Seat, Settings,
     Stakes, Table, TableCommand, TableEvent, TableSettings,
 };
 use razz_dealer::fairness::{DeckSecret, HandRef, SealingKey, Seed, seal};
 use razz_dealer::ledger::{HOUSE, HandId, TableId, Transfer, TransferKind, results};
 use razz_dealer::record::{
-    HandRecord, HandStart, Hash, Micros, Origin, Proof, Sealed, Stream, TableRecord, Tip, WalletRecord,
+    ChainedRecord, HandRecord, HandStart, Hash, Micros, Origin, Proof, Stream, TableRecord, Tip, WalletRecord,
 };
 use razz_dealer::replay::PlayedWallet;
 use razz_dealer::store::{
@@ -88,7 +88,7 @@ pub fn transfer(wallet: &PlayedWallet, request: &RequestKey, amount: Chips, kind
     let transfer = Transfer::for_wallet(&wallet.player, amount, kind);
     let balance = transfer.balance_after(wallet.balance).unwrap_or(Chips::ZERO);
     let bytes = WalletRecord { origin: origin(request), transfer: transfer.clone(), balance }.encode();
-    let record = Sealed::next(&Stream::Wallet(wallet.player.clone()), wallet.tip, bytes);
+    let record = ChainedRecord::next(&Stream::Wallet(wallet.player.clone()), wallet.tip, bytes);
     NewTransfer { previous: wallet.tip.hash, record, transfer, request: request.clone() }
 }
 
@@ -173,7 +173,7 @@ impl Model {
         }
     }
 
-    fn apply_hand_record(&mut self, record: &Sealed) {
+    fn apply_hand_record(&mut self, record: &ChainedRecord) {
         let events = HandRecord::decode(&record.bytes).expect("a record").events;
         for event in &events {
             self.table.apply_to_hand(event).expect("an event of the engine");
@@ -251,7 +251,7 @@ impl Model {
         }
         let state = next.state();
         let record = TableRecord { origin, event: event.clone(), state: state.clone() };
-        let record = Sealed::next(&Stream::Table(self.id), self.tip, record.encode());
+        let record = ChainedRecord::next(&Stream::Table(self.id), self.tip, record.encode());
         let table = self.id;
         let seq = record.seq;
         let moved = match event {
@@ -303,7 +303,7 @@ impl Model {
         let nonce = World::system().random().expect("a nonce");
         let deck = deck_secret(number).dealt();
         let root = deck.commit(HandRef(id.0)).root().0;
-        let bond = DeckBond { origin: DeckOrigin::OsEntropy, root };
+        let bond = RecordedDeck { origin: DeckOrigin::OsEntropy, root };
         let events = self.table.deal(number, &deck.deck, bond).expect("a legal deal");
         let previous_hand = self.hand.as_ref().map_or_else(Hash::default, |hand| hand.tip.hash);
         let start = HandStart { table: self.id, table_tip: self.tip, previous_hand };
@@ -362,7 +362,7 @@ impl Model {
     }
 
     /// Applies the events of a command to the hand, and returns their record.
-    fn record_events(&mut self, request: &str, events: Vec<Event>, start: Option<HandStart>) -> Sealed {
+    fn record_events(&mut self, request: &str, events: Vec<Event>, start: Option<HandStart>) -> ChainedRecord {
         let was_over = start.is_none() && self.table.hand().is_played_out();
         for event in &events {
             self.table.apply_to_hand(event).expect("an event of the engine");
@@ -377,7 +377,7 @@ impl Model {
             proof.nodes = commitment.multiproof(&played.revealed().collect::<Vec<_>>()).expect("revealed cards").nodes;
         }
         let record = HandRecord { origin: origin(&request_key(request)), start, events, proof };
-        let sealed = Sealed::next(&Stream::Hand(hand.id), hand.tip, record.encode());
+        let sealed = ChainedRecord::next(&Stream::Hand(hand.id), hand.tip, record.encode());
         hand.tip = sealed.tip();
         sealed
     }

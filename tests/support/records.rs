@@ -3,11 +3,11 @@
 
 use std::sync::Arc;
 
-use razz_dealer::engine::{Chips, DeckBond, DeckOrigin, Event, PlayerId, TableEvent, TableState};
+use razz_dealer::engine::{Chips, DeckOrigin, Event, PlayerId, RecordedDeck, TableEvent, TableState};
 use razz_dealer::ledger::{HandId, TableId, Transfer};
 use razz_dealer::pb;
 use razz_dealer::record::{HandRecord, Micros, Origin, Seq, TableRecord, WalletRecord};
-use razz_dealer::store::{Store, TransferQuery, TransfersOf};
+use razz_dealer::store::{Store, TransferQuery, TransferScope};
 
 use crate::six_max::{Reply, Request, hand_id, player_id, table_id};
 
@@ -64,7 +64,7 @@ async fn read_hand(store: &dyn Store, hand: HandId) -> Vec<ComparableRecord> {
 
 pub async fn read_wallet(store: &dyn Store, player: &PlayerId) -> Vec<ComparableRecord> {
     let records = store
-        .transfers(&TransferQuery::all(TransfersOf::wallet(player.clone())), None, u32::MAX)
+        .transfers(&TransferQuery::all(TransferScope::wallet(player.clone())), None, u32::MAX)
         .await
         .expect("the records");
     let normalised = records.iter().map(|stored| {
@@ -88,7 +88,7 @@ fn normalise_hand_record(number: u64, bytes: &[u8]) -> ComparableRecord {
     let HandRecord { origin, mut events, .. } = HandRecord::decode(bytes).expect("a record");
     for event in &mut events {
         if let Event::HandOpened(opening) = event {
-            Arc::make_mut(opening).bond = DeckBond { origin: DeckOrigin::OsEntropy, root: [0; 32] };
+            Arc::make_mut(opening).bond = RecordedDeck { origin: DeckOrigin::OsEntropy, root: [0; 32] };
         }
     }
     (normalise_origin(origin), RecordEffect::Hand(number, events))

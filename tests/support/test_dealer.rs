@@ -6,8 +6,8 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use razz_dealer::audit;
 use razz_dealer::dealer::{
-    Dealer, DealerError, Decks, HandAnswer, RequestContext, RequestId, TableAnswer, TableChanged, TablePlace,
-    TableRequest, TableWatch,
+    Dealer, DealerError, Decks, HandResponse, RequestContext, RequestId, TableChanged, TableCursor, TableRequest,
+    TableResponse, TableWatch,
 };
 use razz_dealer::engine::{
     Action, Chips, Currency, HouseRules, Level, Micros, PlayerId, Preset, Seat, Settings, Stakes, TableCommand,
@@ -208,7 +208,7 @@ pub fn settings() -> Settings {
 }
 
 /// Builds the request for an action by the player in `seat`, based on the hand state `seen`.
-pub fn act(seen: &HandAnswer, seat: Seat, action: Action) -> TableRequest {
+pub fn act(seen: &HandResponse, seat: Seat, action: Action) -> TableRequest {
     let player = seen.view.seats.iter().find(|view| view.seat == seat).expect("a player of the hand").player.clone();
     TableRequest::Act { hand: seen.view.number, player, action, expected_seq: Some(seen.tip.seq.0) }
 }
@@ -267,12 +267,12 @@ impl TestDealer {
         self.dealer.change_table(TABLE, command, &context()).await
     }
 
-    pub async fn play(&self, request: TableRequest) -> Result<HandAnswer, DealerError> {
+    pub async fn play(&self, request: TableRequest) -> Result<HandResponse, DealerError> {
         self.dealer.play(TABLE, &context(), &request, &Viewer::Public).await
     }
 
     /// Deals the next hand.
-    pub async fn deal(&self) -> HandAnswer {
+    pub async fn deal(&self) -> HandResponse {
         let hand = self.next_hand().await;
         self.play(TableRequest::Deal { hand }).await.expect("a deal")
     }
@@ -282,12 +282,12 @@ impl TestDealer {
         self.table().await.next_hand
     }
 
-    pub async fn table(&self) -> TableAnswer {
+    pub async fn table(&self) -> TableResponse {
         self.dealer.table(TABLE, &Viewer::Public).await.expect("a table")
     }
 
     /// Plays the hand with bots until no player has to act.
-    pub async fn play_out(&mut self, mut hand: HandAnswer) -> HandAnswer {
+    pub async fn play_out(&mut self, mut hand: HandResponse) -> HandResponse {
         while let Some((seat, action)) = self.bots.choose(&hand.view) {
             hand = self.play(act(&hand, seat, action)).await.expect("a legal action");
         }
@@ -295,7 +295,7 @@ impl TestDealer {
     }
 
     /// Deals, plays and settles one hand, and then tops up every seat to 500 chips.
-    pub async fn play_hand(&mut self) -> HandAnswer {
+    pub async fn play_hand(&mut self) -> HandResponse {
         let hand = self.deal().await;
         let number = self.play_out(hand).await.view.number;
         let settled = self.play(TableRequest::Settle { hand: number }).await.expect("a settlement");
@@ -316,7 +316,7 @@ impl TestDealer {
     }
 
     /// Returns the hand with the number `hand` as `viewer` sees it.
-    pub async fn hand_as(&self, hand: u64, viewer: &Viewer) -> HandAnswer {
+    pub async fn hand_as(&self, hand: u64, viewer: &Viewer) -> HandResponse {
         self.dealer.hand(self.hand_id(hand).await, viewer).await.expect("a hand")
     }
 
@@ -343,7 +343,7 @@ impl TestDealer {
     }
 
     /// Starts watching the table. Updates arrive only if [`TestDealer::with_live_updates`] has been called.
-    pub async fn watch(&self, viewer: &Viewer, from: Option<TablePlace>) -> TableWatch {
+    pub async fn watch(&self, viewer: &Viewer, from: Option<TableCursor>) -> TableWatch {
         self.dealer.watch_table(TABLE, viewer, from).await.expect("a stream")
     }
 

@@ -95,6 +95,7 @@ fn banned_word_is_detected() {
         ("src/engine/card.rs", "#[derive(serde::Serialize)]", "serde* is not allowed in engine"),
         ("src/record/mod.rs", "use tokio_stream::Stream;", "tokio* is not allowed in record"),
         ("src/dealer/mod.rs", "use tonic_types::Status;", "tonic* is not allowed in dealer"),
+        ("src/dealer/mod.rs", "ChainedRecord::next(&stream, tip, bytes)", "create records with State::chain"),
         ("src/dealer/mod.rs", "Sealed::next(&stream, tip, bytes)", "create records with State::chain"),
         ("src/cli/mod.rs", "use sqlx::Row;", "sqlx* is not allowed in cli"),
         ("src/grpc/mod.rs", "use crate::store::sqlite::SqliteStore;", "sqlite is not allowed in grpc"),

@@ -208,7 +208,8 @@ fn dependency_violations(path: &str, text: &str) -> Vec<(usize, String)> {
             source.modules_used(depth).into_iter().filter(|(_, named)| *named != module && !allowed.contains(named));
         violations.extend(foreign.map(|(line, named)| (line, format!("{module} may not import {named}"))));
     }
-    if let Some(at) = text.lines().position(|line| line.contains("Sealed::next"))
+    if let Some(at) =
+        text.lines().position(|line| line.contains("ChainedRecord::next") || line.contains("Sealed::next"))
         && module == "dealer"
         && path != RECORD_CREATOR
     {

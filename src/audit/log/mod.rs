@@ -11,7 +11,7 @@ mod tree;
 
 pub(super) use sequence::LeafSequence;
 
-use super::Place;
+use super::FindingLocation;
 use super::context::Audit;
 use crate::engine::PlayerId;
 use crate::evidence::Subject;
@@ -35,7 +35,7 @@ impl Audit<'_> {
         let Some(log) = self.store.log() else { return Ok(None) };
         match log.read_log_state().await {
             Err(StoreError::Corrupt(what)) => {
-                self.add_log_finding(Place::default(), format!("{what}, so the log cannot be checked"));
+                self.add_log_finding(FindingLocation::default(), format!("{what}, so the log cannot be checked"));
                 Ok(None)
             }
             state => state.map(Some),
@@ -96,10 +96,10 @@ impl LeafSeries {
     }
 }
 
-fn finding_location(subject: &Subject) -> Place {
+fn finding_location(subject: &Subject) -> FindingLocation {
     match subject {
-        Subject::Hand { table, number, hand } => Place::hand(*table, *number, *hand),
-        Subject::Table { table, seq } => Place::table(*table).record(*seq),
-        Subject::Wallet { player, seq } => Place::wallet(player.clone()).record(*seq),
+        Subject::Hand { table, number, hand } => FindingLocation::hand(*table, *number, *hand),
+        Subject::Table { table, seq } => FindingLocation::table(*table).record(*seq),
+        Subject::Wallet { player, seq } => FindingLocation::wallet(player.clone()).record(*seq),
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use super::tree::LEAVES_PER_PAGE;
 use super::{LeafSeries, finding_location};
-use crate::audit::Place;
+use crate::audit::FindingLocation;
 use crate::audit::context::Audit;
 use crate::evidence::Leaf;
 use crate::record::Seq;
@@ -26,7 +26,7 @@ impl Audit<'_> {
                 after = *id;
                 let Ok(Leaf { subject, .. }) = Leaf::decode(bytes) else {
                     self.add_log_finding(
-                        Place::default(),
+                        FindingLocation::default(),
                         format!("the leaf with the id {id} in the queue cannot be read"),
                     );
                     continue;
@@ -86,7 +86,7 @@ impl Audit<'_> {
 
         if self.compared != self.hashed {
             let what = "some of its leaves belong to no table or wallet, or its index `tlog_keys` is wrong";
-            self.add_log_finding(Place::default(), what.to_owned());
+            self.add_log_finding(FindingLocation::default(), what.to_owned());
         }
         Ok(())
     }

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use super::{LeafSeries, LogSnapshot, finding_location};
-use crate::audit::Place;
+use crate::audit::FindingLocation;
 use crate::audit::baselines::{ChainLink, LoggedEntry};
 use crate::audit::context::Audit;
 use crate::audit::rows::PAGE;
@@ -170,7 +170,7 @@ impl Audit<'_> {
     ) -> Result<(), StoreError> {
         if let Some(ChainLink { number, .. }) = sequence.pending_link {
             let step = if matches!(sequence.series, LeafSeries::Hands(_)) { "hand" } else { "record" };
-            let at = sequence.series.table().map(Place::table).unwrap_or_default();
+            let at = sequence.series.table().map(FindingLocation::table).unwrap_or_default();
             self.add_log_finding(at, format!("{step} {number} is missing, or has changed since an earlier check"));
         }
 

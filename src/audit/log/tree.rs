@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::{LeafSeries, LogSnapshot};
 use crate::audit::context::Audit;
 use crate::audit::rows::PAGE;
-use crate::audit::{LogFinding, Place, Witness};
+use crate::audit::{FindingLocation, LogFinding, Witness};
 use crate::evidence::tree::TILE_HEIGHT;
 use crate::evidence::{Checkpoint, Frontier, Head, Leaf, Subtree};
 use crate::store::{StoreError, StoredLeaf};
@@ -47,7 +47,7 @@ impl Audit<'_> {
         if size < first {
             let what =
                 format!("it had {first} hashed leaves at the last check, but has only {size}, as after a restore");
-            self.report.log.push(LogFinding { witness: Witness::Checkpoint, at: Place::default(), what });
+            self.report.log.push(LogFinding { witness: Witness::Checkpoint, at: FindingLocation::default(), what });
             return Ok(());
         }
 
@@ -105,7 +105,10 @@ impl Audit<'_> {
         match log.state.checkpoint.as_deref().map(str::parse::<Checkpoint>) {
             Some(Ok(checkpoint)) => heads.push((checkpoint.head(), HeadSource::StoredCheckpoint)),
             Some(Err(why)) => {
-                self.add_log_finding(Place::default(), format!("the stored checkpoint cannot be read: {why}"));
+                self.add_log_finding(
+                    FindingLocation::default(),
+                    format!("the stored checkpoint cannot be read: {why}"),
+                );
             }
             None => {}
         }
@@ -117,7 +120,10 @@ impl Audit<'_> {
 
     fn report_gap(&mut self, missing: Range<u64>) {
         if !missing.is_empty() {
-            self.add_log_finding(Place::default(), format!("there is a gap at {}", describe_leaf_range(&missing)));
+            self.add_log_finding(
+                FindingLocation::default(),
+                format!("there is a gap at {}", describe_leaf_range(&missing)),
+            );
         }
     }
 
@@ -127,7 +133,7 @@ impl Audit<'_> {
                 self.hashed.add_leaf(self.scope.salt, *index, bytes);
             }
             Ok(_) => {}
-            Err(why) => self.add_log_finding(Place::default(), format!("leaf {index} cannot be read: {why}")),
+            Err(why) => self.add_log_finding(FindingLocation::default(), format!("leaf {index} cannot be read: {why}")),
         }
     }
 
@@ -139,11 +145,11 @@ impl Audit<'_> {
             let expected: Vec<&Subtree> = filled.iter().filter(is_stored).collect();
             let (Some(first), Some(last)) = (expected.first(), expected.last()) else { continue };
             let stored = log.store.subtrees(level, first.index..last.index + 1).await;
-            let Some(stored) = self.report_if_corrupt(&Place::default(), stored)? else { continue };
+            let Some(stored) = self.report_if_corrupt(&FindingLocation::default(), stored)? else { continue };
             for subtree in expected.into_iter().filter(|subtree| !stored.contains(subtree)) {
                 let how = if stored.iter().any(|one| one.index == subtree.index) { "is wrong" } else { "is missing" };
                 let what = format!("the stored hash of {} {how}", describe_leaf_range(&leaf_range(subtree)));
-                self.add_log_finding(Place::default(), what);
+                self.add_log_finding(FindingLocation::default(), what);
             }
         }
         Ok(())
@@ -155,7 +161,7 @@ impl Audit<'_> {
         let mut beyond = Vec::new();
         for level in 1..=LEVELS {
             let stored = log.store.subtrees(level, log.state.head.size >> (level * TILE_HEIGHT)..u64::MAX).await;
-            beyond.extend(self.report_if_corrupt(&Place::default(), stored)?.unwrap_or_default());
+            beyond.extend(self.report_if_corrupt(&FindingLocation::default(), stored)?.unwrap_or_default());
         }
 
         if !beyond.is_empty() {
@@ -165,7 +171,7 @@ impl Audit<'_> {
                     "there is a hash of {}, but the stored head has {size} leaves",
                     describe_leaf_range(&leaves)
                 );
-                self.add_log_finding(Place::default(), what);
+                self.add_log_finding(FindingLocation::default(), what);
             }
         }
         Ok(())
@@ -183,7 +189,7 @@ impl Audit<'_> {
                 (what, 0) => what,
                 (what, old) => format!("{what}. The first {old} were taken from the last check, and may have changed"),
             };
-            self.report.log.push(LogFinding { witness, at: Place::default(), what });
+            self.report.log.push(LogFinding { witness, at: FindingLocation::default(), what });
         }
     }
 
@@ -219,7 +225,7 @@ impl Audit<'_> {
 
             self.report.log.push(LogFinding {
                 witness: Witness::Checkpoint,
-                at: Place::default(),
+                at: FindingLocation::default(),
                 what: parts.join(". "),
             });
         }

@@ -10,7 +10,7 @@ mod days;
 pub(super) use self::comparison::Comparison;
 use super::context::Audit;
 use super::rows::PAGE;
-use super::{Finding, Place};
+use super::{Finding, FindingLocation};
 use crate::evidence::Frontier;
 use crate::reports::count;
 use crate::store::StoreError;
@@ -80,13 +80,16 @@ impl Audit<'_> {
             Err(SkipReason::Store(error)) => return Err(error),
             Err(SkipReason::Other(why)) => Err(skip(why)),
         };
-        let differences = outcome.inspect_err(|why| self.warn(&Place::default(), why)).unwrap_or_default();
+        let differences = outcome.inspect_err(|why| self.warn(&FindingLocation::default(), why)).unwrap_or_default();
 
         let unlisted = differences.len().saturating_sub(MAX_LISTED);
         let rest =
             (unlisted > 0).then(|| format!("further differences in the reports, which are not listed: {unlisted}"));
         for what in differences.into_iter().take(MAX_LISTED).chain(rest) {
-            self.add_finding(Finding::Record { at: Place::default(), what: format!("{what}. {REBUILD_REPORTS}") });
+            self.add_finding(Finding::Record {
+                at: FindingLocation::default(),
+                what: format!("{what}. {REBUILD_REPORTS}"),
+            });
         }
         Ok(())
     }

@@ -4,10 +4,10 @@ use super::TableReplay;
 use crate::audit::baselines::{ChainLink, TableBaseline};
 use crate::audit::conduct::ActivitySinceDeal;
 use crate::audit::context::Audit;
-use crate::audit::{Finding, Place};
+use crate::audit::{Finding, FindingLocation};
 use crate::engine::{Chips, Hand, Table, TableChips, TableState};
 use crate::ledger::{HandId, TableId};
-use crate::record::{Hash, Sealed, Seq, Tip};
+use crate::record::{ChainedRecord, Hash, Seq, Tip};
 use crate::replay::{PlayedHand, PlayedTable};
 use crate::store::{LatestHand, StoreError, StoredTable};
 
@@ -66,7 +66,7 @@ impl Audit<'_> {
         baseline: &TableBaseline,
     ) -> Result<(), StoreError> {
         let id = replay.id;
-        let at = Place::table(replay.id);
+        let at = FindingLocation::table(replay.id);
         let seq = baseline.record.number;
         let number = baseline.hand.number;
 
@@ -90,7 +90,7 @@ impl Audit<'_> {
                 return Ok(());
             }
             _ if !has_record => at.record(Seq(seq)),
-            _ if !has_hand => Place::hand(id, number, HandId(baseline.hand_id)),
+            _ if !has_hand => FindingLocation::hand(id, number, HandId(baseline.hand_id)),
             // The hashes match, but the record or hand is damaged. Report nothing here, because the last audit may have
             // seen the same damage, and the auditor may have acknowledged it.
             _ => return Ok(()),
@@ -111,8 +111,9 @@ impl Audit<'_> {
         baseline: &TableBaseline,
     ) -> Result<(bool, Option<Hand>), StoreError> {
         let hands = self.store.hands_of(table, baseline.hand.number - 1, 1).await;
-        let hands = self.report_if_corrupt(&Place::table(table), hands)?.unwrap_or_default();
-        let records: Vec<Sealed> = hands.into_iter().flat_map(|hand| hand.records).map(|row| row.record).collect();
+        let hands = self.report_if_corrupt(&FindingLocation::table(table), hands)?.unwrap_or_default();
+        let records: Vec<ChainedRecord> =
+            hands.into_iter().flat_map(|hand| hand.records).map(|row| row.record).collect();
         let played = PlayedHand::replay(HandId(baseline.hand_id), &records).ok();
         let has_hash = records.last().is_some_and(|last| last.hash.0 == baseline.hand.hash);
         Ok((has_hash, played.filter(|_| has_hash).map(|played| played.hand)))
@@ -120,7 +121,12 @@ impl Audit<'_> {
 }
 
 /// Returns the table state in `record`, if the record is intact and its hash matches `baseline`.
-fn state_at_baseline(id: TableId, baseline: &TableBaseline, record: &Sealed, previous: Tip) -> Option<TableState> {
+fn state_at_baseline(
+    id: TableId,
+    baseline: &TableBaseline,
+    record: &ChainedRecord,
+    previous: Tip,
+) -> Option<TableState> {
     PlayedTable::read(id, record, previous)
         .ok()
         .filter(|_| record.tip() == baseline.record.tip())

@@ -1,7 +1,7 @@
 //! Checks the database columns by which the lobby lists tables, and by which dealers find tables with pending work.
 
 use crate::audit::context::{Audit, format_list};
-use crate::audit::{Finding, Place};
+use crate::audit::{Finding, FindingLocation};
 use crate::engine::{Currency, TableState};
 use crate::ledger::TableId;
 use crate::record::{Micros, Seq};
@@ -16,7 +16,7 @@ impl Audit<'_> {
         seq: Seq,
         state: &TableState,
     ) -> Result<(), StoreError> {
-        let (Some(reads), at) = (self.reads, Place::table(table)) else { return Ok(()) };
+        let (Some(reads), at) = (self.reads, FindingLocation::table(table)) else { return Ok(()) };
         let columns = reads.table_columns(table).await;
         let Some(Some(columns)) = self.report_if_corrupt(&at, columns)? else { return Ok(()) };
 
@@ -46,7 +46,7 @@ impl Audit<'_> {
         Ok(())
     }
 
-    fn compare_with_state(&mut self, at: &Place, columns: &TableColumns, state: &TableState) {
+    fn compare_with_state(&mut self, at: &FindingLocation, columns: &TableColumns, state: &TableState) {
         let settings = &state.settings;
         self.compare_stored_value(
             at,

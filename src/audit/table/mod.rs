@@ -14,7 +14,7 @@ use super::hand_columns::ExpectedWakeTimes;
 use super::log::{LeafSequence, LeafSeries};
 use super::resume::{rebuild_table_after_bad_hand, rebuild_table_after_bad_record};
 use super::rows::{PAGE, Rows};
-use super::{Finding, Place};
+use super::{Finding, FindingLocation};
 use crate::engine::Currency;
 use crate::evidence::{Leaf, Subject};
 use crate::ledger::{HandId, PlayerResult, TableId, Transfer, currency_transfer};
@@ -22,7 +22,7 @@ use crate::record::{HandRecord, Hash, Seq, Stream, TableRecord, Tip};
 use crate::replay::{PlayedHand, PlayedTable};
 use crate::reports::count;
 use crate::store::{
-    AuditedHand, LatestHand, StoreError, StoredRecord, StoredTable, StoredTransfer, TransferQuery, TransfersOf,
+    AuditedHand, LatestHand, StoreError, StoredRecord, StoredTable, StoredTransfer, TransferQuery, TransferScope,
 };
 
 /// The number of hands read per page. It is small, because each record can cost a disk read, and statements have a
@@ -113,7 +113,7 @@ impl Audit<'_> {
         let seq = replay.baseline.record.number;
         let number = replay.baseline.hand.number;
         let store = self.store;
-        let all = TransferQuery::all(TransfersOf::Table(id));
+        let all = TransferQuery::all(TransferScope::Table(id));
         // In a store that is not shared, reading hands blocks commits, so use smaller pages and do not prefetch.
         let page = if store.is_shared() { HANDS_PER_PAGE } else { HANDS_PER_PAGE / 2 };
         let mut readers = TableReaders {
@@ -139,7 +139,7 @@ impl Audit<'_> {
         readers: &mut TableReaders<'_>,
     ) -> Result<Hash, StoreError> {
         let TableReplay { id, row, baseline: start, .. } = replay;
-        let at = Place::table(id);
+        let at = FindingLocation::table(id);
         let (last_seq, last_number) = row.map_or((u64::MAX, u64::MAX), |row| (row.record.seq.0, row.hands));
         let mut record_leaves = self.leaf_sequence(LeafSeries::Table(id), start.record.number);
         let mut hand_leaves = self.leaf_sequence(LeafSeries::Hands(id), start.hand.number);
@@ -214,7 +214,7 @@ impl Audit<'_> {
 
         let state = replay.table.as_ref().map(|played| played.table.state());
         let (played, events) =
-            self.replay_hand(&Place::hand(table, number, id), &stored, state, &mut replay.since_deal).unzip();
+            self.replay_hand(&FindingLocation::hand(table, number, id), &stored, state, &mut replay.since_deal).unzip();
         if played.is_none() {
             replay.since_deal.set_damaged();
         }
@@ -262,7 +262,7 @@ impl Audit<'_> {
         let moved: Vec<Transfer> = transfers.iter().map(|stored| stored.transfer.clone()).collect();
         self.count_record();
         let sealed = &stored.record;
-        let at = Place::table(replay.id);
+        let at = FindingLocation::table(replay.id);
         let next = match replay.table.clone() {
             None => PlayedTable::begin(replay.id, sealed),
             Some(mut table) => table.take(sealed).map(|record| (table, record)),
@@ -313,7 +313,7 @@ impl Audit<'_> {
 
     /// Applies the next hand's outcome to the replayed table. `played` is `None` if the hand cannot be replayed.
     fn apply_hand(&mut self, replay: &mut TableReplay<'_>, stored: &AuditedHand, played: Option<&PlayedHand>) {
-        let at = Place::hand(replay.id, stored.number, stored.id);
+        let at = FindingLocation::hand(replay.id, stored.number, stored.id);
         let before = std::mem::replace(&mut replay.hands, stored.number);
         let is_next = stored.number == before + 1;
         if !is_next {

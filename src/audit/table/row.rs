@@ -2,7 +2,7 @@
 
 use super::{TableReaders, TableReplay};
 use crate::audit::context::Audit;
-use crate::audit::{Finding, Place};
+use crate::audit::{Finding, FindingLocation};
 use crate::engine::{PlayerId, Seat};
 use crate::ledger::{HandId, PlayerResult};
 use crate::replay::PlayedTable;
@@ -17,7 +17,7 @@ impl Audit<'_> {
         row: &StoredTable,
         readers: &mut TableReaders<'_>,
     ) -> Result<(), StoreError> {
-        let at = Place::table(replay.id);
+        let at = FindingLocation::table(replay.id);
         let record = self.highest_row_number(&at, &mut readers.records).await?;
         let transfer = self.highest_row_number(&at, &mut readers.transfers).await?;
         let hand = self.highest_row_number(&at, &mut readers.hands).await?;
@@ -51,7 +51,7 @@ impl Audit<'_> {
         replay: &TableReplay<'_>,
         row: &StoredTable,
     ) -> Result<(), StoreError> {
-        let at = Place::table(replay.id);
+        let at = FindingLocation::table(replay.id);
         let Some(PlayedTable { table, tip, .. }) = &replay.table else {
             self.add_finding(Finding::Record { at, what: "it has no record that can be read".to_owned() });
             return Ok(());
@@ -70,7 +70,7 @@ impl Audit<'_> {
             |seat| replay.newer_results.iter().filter(move |result| result.seat == seat).map(PlayerResult::gain);
         for seat in Seat::all() {
             let player = state.seats[seat].as_ref().map(|occupant| &occupant.player);
-            let at = Place { player: player.cloned(), ..at.clone() };
+            let at = FindingLocation { player: player.cloned(), ..at.clone() };
             let name = |player: Option<&PlayerId>| player.map_or("nobody".to_owned(), ToString::to_string);
             self.compare_stored_value(
                 &at,

@@ -5,12 +5,12 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, bail, ensure};
 use tempfile::TempPath;
 
-use crate::audit::{self, Progress, Reconciled, Report, Scope};
+use crate::audit::{self, AuditResult, Progress, Report, Scope};
 use crate::cli::args::database;
 use crate::cli::args::log_keys::DefaultKeyFiles;
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::files::{self, AtomicFile, PRIVATE_MODE};
-use crate::cli::output::{in_words, warn};
+use crate::cli::output::{format_error_chain, warn};
 use crate::config::{DatabaseUrl, KeysConfig, LogKeysConfig};
 use crate::evidence::{Checkpoint, Signer};
 use crate::keyfile;
@@ -77,7 +77,7 @@ pub(in crate::cli) async fn run(args: &BackupArgs) -> anyhow::Result<u8> {
         say!("  {line}");
     }
 
-    if report.is_some_and(|report| !Reconciled::from(report).findings.is_empty()) {
+    if report.is_some_and(|report| !AuditResult::from(report).findings.is_empty()) {
         warn(&format!("the copy does not reconcile: keep older backups, and run `razz-dealer reconcile` on {out}"));
         return Ok(FINDING);
     }
@@ -186,7 +186,7 @@ fn read_keys<K>(
         });
         match loaded {
             Ok(keys) => files.push((path.display().to_string(), keys)),
-            Err(error) => warn(&format!("warning: {}", in_words(&error))),
+            Err(error) => warn(&format!("warning: {}", format_error_chain(&error))),
         }
     }
     files

@@ -8,7 +8,7 @@ use clap::builder::FalseyValueParser;
 use crate::cli::args::access::CertificateArgs;
 use crate::cli::args::error_hints::{self, ConnectionOptionSet, Target};
 use crate::cli::exit::{CLEAN, UNAVAILABLE};
-use crate::cli::output::{in_words, warn};
+use crate::cli::output::{format_error_chain, warn};
 use crate::client::{Address, Health, check_health};
 
 /// How long the service may take to respond.
@@ -54,7 +54,7 @@ pub(in crate::cli) async fn run(args: &HealthArgs) -> u8 {
             CLEAN
         }
         Err(error) => {
-            warn(&in_words(&error));
+            warn(&format_error_chain(&error));
             UNAVAILABLE
         }
     }

@@ -34,7 +34,7 @@ pub enum Keys {
     List {
         /// The database and the available keys.
         #[command(flatten)]
-        place: Place,
+        place: DeckKeysArgs,
         /// Print a JSON object.
         #[arg(long)]
         json: bool,
@@ -44,14 +44,14 @@ pub enum Keys {
     Rewrap {
         /// The database and the keys. The first key is used to encrypt, and any of them to decrypt.
         #[command(flatten)]
-        place: Place,
+        place: DeckKeysArgs,
     },
     /// Retire a key, so that the database rejects decks encrypted with it. Run this as the schema owner. It fails while
     /// any deck uses the key. Afterwards, only older backups need the key file.
     Retire {
         /// The database.
         #[command(flatten)]
-        place: Place,
+        place: DeckKeysArgs,
         /// The ID of the key, as shown by `keys list`: 32 hexadecimal digits.
         #[arg(value_name = "KEY_ID")]
         key_id: String,
@@ -60,7 +60,7 @@ pub enum Keys {
 
 /// The options that select a database and its deck keys.
 #[derive(Clone, Debug, clap::Args)]
-pub struct Place {
+pub struct DeckKeysArgs {
     /// The database URL. For `rewrap` and `retire`, a Postgres URL must use the role that owns the schema.
     #[arg(long, env = "RAZZ_DATABASE", value_name = "URL", hide_env_values = true)]
     pub database: String,
@@ -72,7 +72,7 @@ pub struct Place {
     pub keys: KeysConfig,
 }
 
-impl Place {
+impl DeckKeysArgs {
     /// Opens the database, runs `work` on it, and closes it.
     async fn with_store<T>(
         &self,
@@ -269,3 +269,7 @@ async fn retire_key(store: &dyn Store, id: KeyId, is_current: bool) -> anyhow::R
 fn parse_key_id(text: &str) -> Option<KeyId> {
     hex::FromHex::from_hex(text).ok().map(KeyId)
 }
+
+// Names from earlier releases. They are stable.
+#[doc(hidden)]
+pub use self::DeckKeysArgs as Place;

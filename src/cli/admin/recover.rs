@@ -9,7 +9,7 @@ use crate::cli::args::times::Time;
 use crate::cli::args::{deck_keys, zone};
 use crate::cli::exit::{CLEAN, FINDING, UNAVAILABLE};
 use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
-use crate::dealer::{Dealer, DealerError, Decks, OpenHand, RequestContext, RequestId, TableRequest, Waits};
+use crate::dealer::{Dealer, DealerError, Decks, OpenHand, PendingStep, RequestContext, RequestId, TableRequest};
 use crate::engine::{Rejection, Viewer};
 use crate::fairness::SealingKey;
 use crate::grpc::parse_staff_reason;
@@ -217,20 +217,22 @@ impl Plan {
                 self.damaged += 1;
                 return Ok(format!("cannot be read: {error}"));
             }
-            Ok(Waits::Settle(due)) if *due > now => {
+            Ok(PendingStep::Settle(due)) if *due > now => {
                 self.played_out += 1;
                 return Ok(format!("played out: due for settlement in {} s", (due.0 - now.0) / 1_000_000));
             }
-            Ok(Waits::Settle(_)) if hand.needs_key => {
+            Ok(PendingStep::Settle(_)) if hand.needs_key => {
                 self.unsettled_without_key += 1;
                 return Ok("played out: due for settlement, but the key of its deck is missing".to_owned());
             }
-            Ok(Waits::Settle(_)) => {
+            Ok(PendingStep::Settle(_)) => {
                 self.to_settle.push((hand.table, hand.hand));
                 return Ok("played out: due for settlement".to_owned());
             }
-            Ok(Waits::Player(seat)) => format!("waits for seat {seat}"),
-            Ok(Waits::Cuts(seats)) => format!("waits for a cut from {}", seats.format_seat_list().unwrap_or_default()),
+            Ok(PendingStep::Player(seat)) => format!("waits for seat {seat}"),
+            Ok(PendingStep::Cuts(seats)) => {
+                format!("waits for a cut from {}", seats.format_seat_list().unwrap_or_default())
+            }
         };
 
         self.unfinished += 1;

@@ -35,12 +35,12 @@ pub enum Tokens {
     },
     /// Print a new token. To invalidate one caller's tokens, run `tokens revoke`. To invalidate all tokens signed by a
     /// key, remove the key from the key set.
-    Issue(Issue),
+    Issue(IssueTokenArgs),
 }
 
 /// Options of `tokens issue`.
 #[derive(Clone, Debug, clap::Args)]
-pub struct Issue {
+pub struct IssueTokenArgs {
     /// The file that contains the secret signing key.
     #[arg(long, value_name = "PRIVATE.pem")]
     key: PathBuf,
@@ -149,7 +149,7 @@ impl Claims {
     }
 }
 
-impl Issue {
+impl IssueTokenArgs {
     fn sign_token(&self, now: Micros) -> anyhow::Result<String> {
         let key = read_key(&self.key)?;
         let roles = self.role.iter().filter_map(|name| Role::named(name)).collect();
@@ -160,3 +160,7 @@ impl Issue {
         )?)
     }
 }
+
+// Names from earlier releases. They are stable.
+#[doc(hidden)]
+pub use self::IssueTokenArgs as Issue;

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 
 use tokio_rustls::rustls::CertificateError;
 
-use crate::cli::output::{in_words, replace_error_message, warn};
+use crate::cli::output::{format_error_chain, replace_error_message, warn};
 use crate::client::{Address, Diagnosis, Tls, as_failed_call, diagnose};
 use crate::text::escape_line;
 use crate::trust::SIGNATURE_ADVICE;
@@ -55,7 +55,10 @@ pub(in crate::cli) async fn add_hint(error: anyhow::Error) -> anyhow::Error {
     let message = match failed.reason.as_str() {
         "NOT_AUTHENTICATED" => target.format_message(&target.credentials_hint(&failed.message)),
         "NOT_ALLOWED" if failed.message.contains("role") => {
-            format!("{}: give --token-file a token with a suitable role, {TOKEN_SOURCE_HINT}", in_words(&error))
+            format!(
+                "{}: give --token-file a token with a suitable role, {TOKEN_SOURCE_HINT}",
+                format_error_chain(&error)
+            )
         }
         // gRPC maps the HTTP statuses 404 and 403 to `Unimplemented` and `PermissionDenied`.
         "NO_ANSWER" | "Unimplemented" | "PermissionDenied" => match diagnose(&target.address, &target.tls).await {

@@ -8,7 +8,7 @@ use clap::ArgMatches;
 use zeroize::Zeroizing;
 
 use crate::cli::exit::{UNAVAILABLE, UNUSABLE};
-use crate::cli::output::{in_words, replace_error_message, warn};
+use crate::cli::output::{format_error_chain, replace_error_message, warn};
 use crate::evidence::{EVIDENCE_FORMAT, Verifier, saved};
 use crate::os;
 use crate::text::escape_for_terminal;
@@ -207,8 +207,9 @@ impl InputFiles {
             self.print_hints();
         }
         outcome.map_err(|error| {
-            self.hints()
-                .fold(error, |error, hint| replace_error_message(&error, format!("{}\n  {hint}", in_words(&error))))
+            self.hints().fold(error, |error, hint| {
+                replace_error_message(&error, format!("{}\n  {hint}", format_error_chain(&error)))
+            })
         })
     }
 

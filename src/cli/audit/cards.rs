@@ -28,12 +28,12 @@ pub enum Cards {
         path: PathBuf,
     },
     /// Decrypt sealed hole cards with the player's secret key.
-    Open(Open),
+    Open(OpenCardsArgs),
 }
 
 /// Options of `cards open`.
 #[derive(Clone, Debug, clap::Args)]
-pub struct Open {
+pub struct OpenCardsArgs {
     /// The file that contains the player's secret key.
     #[arg(long, value_name = "FILE")]
     pub key: PathBuf,
@@ -90,7 +90,7 @@ pub(super) fn read_secret(path: &Path) -> anyhow::Result<CardSecret> {
     Ok(CardSecret::new(*key))
 }
 
-fn open_cards(open: &Open) -> anyhow::Result<u8> {
+fn open_cards(open: &OpenCardsArgs) -> anyhow::Result<u8> {
     let secret = read_secret(&open.key)?;
     let seat = Seat::new(open.seat).context("--seat must be from 1 to 8")?;
     let sealed = decode_hex_or_base64(&open.sealed).context("--sealed is neither hexadecimal nor base64")?;
@@ -109,3 +109,7 @@ fn open_cards(open: &Open) -> anyhow::Result<u8> {
         }
     }
 }
+
+// Names from earlier releases. They are stable.
+#[doc(hidden)]
+pub use self::OpenCardsArgs as Open;

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::anyhow;
 
-use crate::cli::output::in_words;
+use crate::cli::output::format_error_chain;
 use crate::evidence::Checkpoint;
 use crate::evidence::saved::{self, RecoveredCheckpoint};
 use crate::input;
@@ -111,7 +111,7 @@ pub(super) fn read_valid_checkpoints(
         }
     }
     let part = if passed.is_empty() { "" } else { "a part of " };
-    (passed, error.map(|why| format!("{part}{} is skipped: {}", describe_file(path), in_words(&why))))
+    (passed, error.map(|why| format!("{part}{} is skipped: {}", describe_file(path), format_error_chain(&why))))
 }
 
 pub(super) fn describe_file(path: &Path) -> String {

@@ -13,7 +13,7 @@ use super::load_guard::{self, Purpose};
 use crate::cli::args::access::AccessArgs;
 use crate::cli::args::{database, error_hints};
 use crate::cli::exit::{CLEAN, FINDING, UNUSABLE, exit_code};
-use crate::cli::output::{in_words, warn};
+use crate::cli::output::{format_error_chain, warn};
 use crate::client::Address;
 use crate::config::{DatabaseUrl, PostgresConfig};
 use crate::lab::embedded::{Embedded, temporary_store};
@@ -253,7 +253,7 @@ async fn resolve_addresses(args: &LoadArgs) -> anyhow::Result<Vec<Address>> {
     match error_hints::check_target_connections(&targets).await {
         // Only warn here, because rejected calls are counted in the load report, and the report determines the exit
         // code.
-        Err(error) if args.watchers.is_none() && exit_code(&error) == UNUSABLE => warn(&in_words(&error)),
+        Err(error) if args.watchers.is_none() && exit_code(&error) == UNUSABLE => warn(&format_error_chain(&error)),
         checked => checked?,
     }
     Ok(targets.into_iter().map(|target| target.address).collect())

@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::Context;
 
 use crate::cli::args::database::postgres_settings;
-use crate::cli::output::{in_words, warn};
+use crate::cli::output::{format_error_chain, warn};
 use crate::client::{Address, Client};
 use crate::config::{DatabaseUrl, PostgresConfig};
 use crate::lab::load::is_load_player;
@@ -76,7 +76,7 @@ pub(super) async fn check_services(addresses: &[Address]) {
     }
 
     if let Some(error) = failure {
-        warn(&format!("warning: cannot check whether the service has real players: {}", in_words(&error)));
+        warn(&format!("warning: cannot check whether the service has real players: {}", format_error_chain(&error)));
     }
 }
 

@@ -8,7 +8,7 @@ use super::options::{CurrencyArgs, Format, ListArgs, PeriodArgs};
 use super::printer::ListLayout;
 use super::service::{Service, ServiceArgs};
 use crate::cli::args::{parse_player, zone};
-use crate::client::Failed;
+use crate::client::FailedCall;
 use crate::engine::PlayerId;
 use crate::lists::records;
 use crate::pb;
@@ -60,7 +60,7 @@ async fn find_table(
 
     match TableNames::read_newest(service, currency).await {
         // The cashier role is allowed to list transfers but not tables, so fall back to printing table IDs.
-        Err(error) if error.downcast_ref::<Failed>().is_some_and(|failed| failed.reason == "NOT_ALLOWED") => {
+        Err(error) if error.downcast_ref::<FailedCall>().is_some_and(|failed| failed.reason == "NOT_ALLOWED") => {
             Ok((id, TableNames::default()))
         }
         names => Ok((id, names?)),

@@ -7,7 +7,7 @@ use anyhow::{anyhow, ensure};
 use tokio::time::{sleep, timeout};
 
 use crate::cli::args::access::AccessArgs;
-use crate::client::{Address, Client, Failed};
+use crate::client::{Address, Client, FailedCall};
 use crate::pb;
 
 /// The maximum page size that the service allows.
@@ -44,9 +44,9 @@ impl ServiceArgs {
     }
 }
 
-fn timeout_error(address: &impl std::fmt::Display, call_timeout: Duration) -> Failed {
+fn timeout_error(address: &impl std::fmt::Display, call_timeout: Duration) -> FailedCall {
     let message = format!("the service at {address} did not respond within {call_timeout:?}: try a longer --timeout");
-    Failed { reason: "DEADLINE_EXCEEDED".to_owned(), again: true, message, facts: [].into() }
+    FailedCall { reason: "DEADLINE_EXCEEDED".to_owned(), again: true, message, facts: [].into() }
 }
 
 /// A connection to a service.
@@ -70,7 +70,7 @@ impl Service {
         }
     }
 
-    fn add_error_context(&self, failed: Failed) -> anyhow::Error {
+    fn add_error_context(&self, failed: FailedCall) -> anyhow::Error {
         let service = format!("the service at {}", self.address);
         match failed.reason.as_str() {
             // A dealer reports an unknown method with an error reason, but a proxy sends only the gRPC status code.
@@ -141,7 +141,7 @@ impl<L: ListCall> Pages<'_, L> {
         let response = self.service.call(self.request.with_page(size, take(&mut self.token))).await;
 
         // `ListTransfers` fails at a damaged row, but its error includes a page token to resume from.
-        if let Some(failed) = response.as_ref().err().and_then(|error| error.downcast_ref::<Failed>())
+        if let Some(failed) = response.as_ref().err().and_then(|error| error.downcast_ref::<FailedCall>())
             && let Some(token) = failed.facts.get("nextPageToken")
         {
             self.token.clone_from(token);
@@ -160,7 +160,7 @@ impl<L: ListCall> Pages<'_, L> {
 pub(super) trait Call: Clone + Send {
     type Response: Default + Send;
 
-    fn send(self, client: Client) -> impl Future<Output = Result<Self::Response, Failed>> + Send;
+    fn send(self, client: Client) -> impl Future<Output = Result<Self::Response, FailedCall>> + Send;
 }
 
 /// A request with a paginated response.
@@ -186,7 +186,7 @@ macro_rules! calls {
         impl Call for pb::$request {
             type Response = pb::$response;
 
-            async fn send(self, mut client: Client) -> Result<pb::$response, Failed> {
+            async fn send(self, mut client: Client) -> Result<pb::$response, FailedCall> {
                 Ok(client.$service.$method(self).await?.into_inner())
             }
         }

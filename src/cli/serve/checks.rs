@@ -4,7 +4,7 @@ use anyhow::{Context, anyhow};
 
 use super::{connections, console, process, telemetry_settings, webhooks};
 use crate::cli::args::{database, database_guard, deck_keys, log_keys, verifier_keys};
-use crate::cli::output::in_words;
+use crate::cli::output::format_error_chain;
 use crate::config::{DatabaseUrl, IdentityConfig, ServeConfig};
 use crate::evidence::{Signer, Verifier};
 use crate::fairness::SealingKeys;
@@ -84,7 +84,7 @@ pub(in crate::cli) fn validate_for_config_print(config: &ServeConfig, is_strict:
         return Err(combine_errors(errors));
     }
     for problem in errors {
-        eprintln!("razz-dealer: warning: `serve` would not start here: {}", in_words(&problem.error));
+        eprintln!("razz-dealer: warning: `serve` would not start here: {}", format_error_chain(&problem.error));
     }
     Ok(())
 }
@@ -93,7 +93,7 @@ fn combine_errors(mut errors: Vec<ConfigError>) -> anyhow::Error {
     if errors.len() == 1 {
         return errors.remove(0).error;
     }
-    let list: Vec<_> = errors.iter().map(|problem| format!("\n- {}", in_words(&problem.error))).collect();
+    let list: Vec<_> = errors.iter().map(|problem| format!("\n- {}", format_error_chain(&problem.error))).collect();
     anyhow!("{} options are invalid:{}", list.len(), list.concat())
 }
 

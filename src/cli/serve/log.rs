@@ -8,7 +8,7 @@ use anyhow::{Context, bail};
 
 use crate::cli::args::log_keys::DefaultKeyFiles;
 use crate::cli::args::verifier_keys;
-use crate::cli::output::in_words;
+use crate::cli::output::format_error_chain;
 use crate::config::DatabaseUrl;
 use crate::evidence::{Signer, Verifier};
 use crate::keyfile;
@@ -40,7 +40,10 @@ pub(super) async fn prepare_signing_keys(
         Some(default) => match set_up_default_key(&default, store, world).await {
             Ok(found) => keys = found,
             Err(error) => {
-                tracing::error!("this dealer does not sign the log, but play continues: {}", in_words(&error));
+                tracing::error!(
+                    "this dealer does not sign the log, but play continues: {}",
+                    format_error_chain(&error)
+                );
             }
         },
         None => tracing::warn!(
@@ -83,7 +86,7 @@ async fn set_up_default_key(
 
 fn publish_verifier_keys(default: &DefaultKeyFiles, keys: &[Signer]) {
     if let Err(error) = default.publish_verifier_keys(keys) {
-        tracing::warn!("the verifier key cannot be written: {}", in_words(&error));
+        tracing::warn!("the verifier key cannot be written: {}", format_error_chain(&error));
     }
 }
 
@@ -94,7 +97,7 @@ pub(super) fn trusted_verifier_keys(url: &DatabaseUrl, signers: &[Signer], old: 
     let published = DefaultKeyFiles::for_database(url)
         .map_or(Ok(Vec::new()), |default| default.load_published_keys())
         .unwrap_or_else(|error| {
-            tracing::warn!("the old verifier keys cannot be read: {}", in_words(&error));
+            tracing::warn!("the old verifier keys cannot be read: {}", format_error_chain(&error));
             Vec::new()
         });
     let keys = verifier_keys::deduplicate(signers.iter().map(Signer::verifier).cloned().chain(old).chain(published));

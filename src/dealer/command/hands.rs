@@ -9,7 +9,7 @@ use super::timely_actions::deferred_settlement;
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
 use crate::dealer::view::commands::{AccessCheck, check_command_access};
-use crate::dealer::view::{HandAnswer, delay, guests, show};
+use crate::dealer::view::{HandResponse, delay, guests, show};
 use crate::engine::{Outcome, Rejection, Viewer};
 use crate::ledger::TableId;
 
@@ -26,7 +26,7 @@ impl Dealer {
         context: &RequestContext,
         request: &TableRequest,
         viewer: &Viewer,
-    ) -> Result<HandAnswer, DealerError> {
+    ) -> Result<HandResponse, DealerError> {
         let check = |access: AccessCheck| check_command_access(&self.state, table, context.hand, viewer, access);
         check(AccessCheck::GuestListAndDelay).await?;
 
@@ -99,7 +99,7 @@ impl Dealer {
         context: &RequestContext,
         request: &TableRequest,
         viewer: &Viewer,
-    ) -> Result<HandAnswer, DealerError> {
+    ) -> Result<HandResponse, DealerError> {
         let epoch = self.state.snapshot(table).await?.epoch;
         let loaded = self.state.load_hand_by_number(table, hand).await?;
         let ended = loaded.as_borrowed();

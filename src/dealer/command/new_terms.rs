@@ -8,7 +8,7 @@ use super::rights::Rights;
 use crate::dealer::Dealer;
 use crate::dealer::error::{DealerError, InvalidFields};
 use crate::dealer::state::CachedTable;
-use crate::dealer::view::{TableAnswer, show};
+use crate::dealer::view::{TableResponse, show};
 use crate::engine::{Occupant, Rejection, Seat, TableCommand, Viewer};
 use crate::ledger::TableId;
 
@@ -21,7 +21,7 @@ impl Dealer {
         table: TableId,
         update: SettingsUpdate,
         context: &RequestContext,
-    ) -> Result<TableAnswer, DealerError> {
+    ) -> Result<TableResponse, DealerError> {
         if !self.state.allows_sitting_players_out().await? {
             return Err(DealerError::UpgradeNotFinished("sit_players_out"));
         }

@@ -9,7 +9,7 @@ use crate::dealer::state::{CachedHand, CachedTable, NextDeck, State};
 use crate::engine::{Chips, Event, PlayerId, TableEvent};
 use crate::fairness::DeckSecret;
 use crate::ledger::{HandId, Transfer, currency_transfer, results};
-use crate::record::{HandRecord, HandStart, Origin, Sealed, Stream, TableRecord, WalletRecord};
+use crate::record::{ChainedRecord, HandRecord, HandStart, Origin, Stream, TableRecord, WalletRecord};
 use crate::store::{Act, Commit, Deal, End, LatestHand, NewTransfer, StoredWallet, TableChange, idle_check_delay_ms};
 
 /// A commit and the resulting table. A table is large, so it is built on the heap and never moved.
@@ -88,7 +88,7 @@ async fn append_hand_record(
     start: Option<HandStart>,
     origin: &Origin,
     new_deck: Option<&DeckSecret>,
-) -> Result<Sealed, DealerError> {
+) -> Result<ChainedRecord, DealerError> {
     let was_over = start.is_none() && next.table.hand().is_played_out();
     for event in &events {
         next.table.apply_to_hand(event).map_err(DealerError::Broken)?;
@@ -141,7 +141,7 @@ pub(super) async fn prepare_table_commit(
 pub(super) fn build_table_change(
     next: &CachedTable,
     before: &CachedTable,
-    record: Sealed,
+    record: ChainedRecord,
     context: &RequestContext,
     transfer: Option<NewTransfer>,
 ) -> TableChange {
@@ -170,7 +170,7 @@ pub(super) fn build_table_change(
 }
 
 /// Marks the latest hand as finished in `next`, and returns the `End` to commit.
-fn end_hand(next: &mut CachedTable, hand: HandId, record: Sealed) -> End {
+fn end_hand(next: &mut CachedTable, hand: HandId, record: ChainedRecord) -> End {
     next.stored = Some(LatestHand { id: hand, is_open: false });
     next.last_hand = record.hash;
     End { table: next.id, hand, record, results: results(next.table.hand()) }

@@ -14,7 +14,7 @@ use crate::dealer::error::DealerError;
 use crate::dealer::limits::lock_with_timeout;
 use crate::dealer::state::CachedTable;
 use crate::dealer::view::commands::{AccessCheck, check_command_access};
-use crate::dealer::view::{TableAnswer, TableChanged, delay, guests, show};
+use crate::dealer::view::{TableChanged, TableResponse, delay, guests, show};
 use crate::engine::{Stops, Table, TableCommand, TableEvent, TableSettings, Viewer};
 use crate::ledger::TableId;
 use crate::record::{RequestHash, Stream, TableRecord, Tip};
@@ -31,7 +31,7 @@ impl Dealer {
         id: TableId,
         settings: TableSettings,
         context: &RequestContext,
-    ) -> Result<TableAnswer, DealerError> {
+    ) -> Result<TableResponse, DealerError> {
         self.create_table_with_hash_input(id, &settings, &settings, context).await
     }
 
@@ -43,7 +43,7 @@ impl Dealer {
         settings: &TableSettings,
         hashed: &TableSettings,
         context: &RequestContext,
-    ) -> Result<TableAnswer, DealerError> {
+    ) -> Result<TableResponse, DealerError> {
         let _permit = self.state.permits.try_acquire_command()?;
         let [settings, hashed] = [settings, hashed].map(|given| given.with_clock_stops(Stops::default()));
         let hash = request_hash("CreateTable", &[&settings_bytes(&hashed)]);
@@ -107,7 +107,7 @@ impl Dealer {
         table: TableId,
         update: SettingsUpdate,
         context: &RequestContext,
-    ) -> Result<TableAnswer, DealerError> {
+    ) -> Result<TableResponse, DealerError> {
         Ok(self.change_table_with_rights(Rights::Full, table, &TableRequest::Update(update), context).await?.table)
     }
 

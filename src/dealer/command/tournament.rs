@@ -11,7 +11,7 @@ use super::staff::add_staff_record_once;
 use crate::dealer::Dealer;
 use crate::dealer::error::{DealerError, catch_panic};
 use crate::dealer::state::{CachedTable, State};
-use crate::dealer::view::{TableAnswer, show};
+use crate::dealer::view::{TableResponse, show};
 use crate::engine::{Currencies, Micros, TableSettings, TableState, TournamentKey, Viewer};
 use crate::ledger::TableId;
 use crate::replay::PlayedTable;
@@ -33,7 +33,7 @@ impl Dealer {
         &self,
         table: TableId,
         request: &StaffRequest,
-    ) -> Result<(TableAnswer, StaffRecord), DealerError> {
+    ) -> Result<(TableResponse, StaffRecord), DealerError> {
         let state = &*self.state;
         let key = {
             let _permit = state.permits.acquire_read().await?;

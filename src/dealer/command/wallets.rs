@@ -9,10 +9,10 @@ use super::prepare::prepare_transfer;
 use super::retry::{self, RequestIdScope};
 use crate::dealer::Dealer;
 use crate::dealer::cancel::check_cancelled;
-use crate::dealer::error::{Crowd, DealerError};
+use crate::dealer::error::{DealerError, LimitKind};
 use crate::dealer::limits::{Quota, lock_with_timeout};
 use crate::dealer::state::State;
-use crate::dealer::view::WalletAnswer;
+use crate::dealer::view::WalletResponse;
 use crate::engine::{Chips, PlayerId};
 use crate::ledger::{Seq, Transfer, TransferKind};
 use crate::record::{RequestHash, Tip};
@@ -29,7 +29,7 @@ impl Dealer {
         player: PlayerId,
         chips: Chips,
         context: &RequestContext,
-    ) -> Result<WalletAnswer, DealerError> {
+    ) -> Result<WalletResponse, DealerError> {
         Ok(self.pay(&Transfer::for_wallet(&player, chips, TransferKind::Deposit), None, context).await?.wallet)
     }
 
@@ -42,7 +42,7 @@ impl Dealer {
         player: PlayerId,
         chips: Chips,
         context: &RequestContext,
-    ) -> Result<WalletAnswer, DealerError> {
+    ) -> Result<WalletResponse, DealerError> {
         Ok(self.pay(&Transfer::for_wallet(&player, chips, TransferKind::Withdrawal), None, context).await?.wallet)
     }
 
@@ -71,7 +71,7 @@ impl Dealer {
                     let tip = new.record.tip();
                     match state.store.commit(epoch, Commit::Transfer(Box::new(new))).await {
                         Ok(()) => {
-                            let wallet = WalletAnswer { player: wallet.player, balance, tip };
+                            let wallet = WalletResponse { player: wallet.player, balance, tip };
                             return Ok(Payment { wallet, record: Some(tip) });
                         }
                         Err(StoreError::Conflict | StoreError::BalanceTooLow) => {
@@ -121,7 +121,7 @@ impl Dealer {
 #[derive(Debug)]
 pub struct Payment {
     /// The current state of the wallet.
-    pub wallet: WalletAnswer,
+    pub wallet: WalletResponse,
     /// The payment's record in the wallet. `None` if nothing was booked, because the wallet is not at `expected_seq`.
     pub record: Option<Tip>,
 }
@@ -167,7 +167,7 @@ pub(super) type WalletGuard<'a> = (MutexGuard<'a, ()>, SemaphorePermit<'a>);
 
 impl WalletLocks {
     pub fn new() -> WalletLocks {
-        WalletLocks(std::array::from_fn(|_| (Quota::new(Crowd::Wallet, MAX_COMMANDS_PER_LOCK), Mutex::new(()))))
+        WalletLocks(std::array::from_fn(|_| (Quota::new(LimitKind::Wallet, MAX_COMMANDS_PER_LOCK), Mutex::new(()))))
     }
 
     pub(super) async fn lock(&self, player: &PlayerId) -> Result<WalletGuard<'_>, DealerError> {

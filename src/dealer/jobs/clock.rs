@@ -12,7 +12,7 @@ use super::tasks::{TaskOutcome, perform_task};
 use super::tournaments::{run_clock_repairs, run_heartbeats};
 use crate::dealer::Dealer;
 use crate::dealer::error::{DealerError, catch_panic};
-use crate::dealer::state::{Outages, TablePlace, Task, Timer};
+use crate::dealer::state::{Outages, TableCursor, Task, Timer};
 use crate::ledger::TableId;
 use crate::record::Micros;
 use crate::store::StoreError;
@@ -119,14 +119,14 @@ impl Dealer {
         let state = &self.state;
         // Check the store for changes, because a player may have left or disconnected through another dealer.
         let cached = state.snapshot(table).await?;
-        let cursor = TablePlace::at_end_of(&cached);
+        let cursor = TableCursor::at_end_of(&cached);
         let play = state.play.last_read();
         let tasks = cached.scheduled_tasks(play);
 
         // The timer belongs to the dealer that last advanced the hand. Another dealer's table change does not transfer
         // the timer, because this dealer may have committed an action after that change.
         if let Some(timed) = timer.cursor {
-            let is_same_hand = TablePlace { table: cursor.table, ..timed } == cursor;
+            let is_same_hand = TableCursor { table: cursor.table, ..timed } == cursor;
             let is_ours = timed == cursor || (is_same_hand && !tasks.is_empty());
             if !is_ours {
                 return Ok(());

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use crate::dealer::Dealer;
 use crate::dealer::error::{DealerError, catch_panic};
-use crate::dealer::state::TablePlace;
+use crate::dealer::state::TableCursor;
 use crate::ledger::TableId;
 use crate::store::SeenTable;
 
@@ -79,8 +79,8 @@ impl Dealer {
     /// Returns the tables whose position in the store differs from the given cursor.
     pub(super) async fn tables_changed_since(
         &self,
-        tables: &[(TableId, TablePlace)],
-    ) -> Result<Vec<(TableId, TablePlace)>, DealerError> {
+        tables: &[(TableId, TableCursor)],
+    ) -> Result<Vec<(TableId, TableCursor)>, DealerError> {
         let mut changed = Vec::new();
         for batch in tables.chunks(BATCH) {
             let positions: Vec<SeenTable> = batch

@@ -22,7 +22,7 @@ use crate::tlog::Status;
 
 pub(super) use presence::PlayerStreams;
 pub use presence::Presence;
-pub use takeover::{IdleHands, Round};
+pub use takeover::{IdleHands, SettlementRound};
 
 impl Dealer {
     /// Runs all background jobs until this future is dropped. The clock job stops as soon as `closing` completes,

@@ -17,7 +17,7 @@ use tokio::sync::Semaphore;
 use crate::dealer::Dealer;
 use crate::dealer::command::{RequestContext, TableRequest, execute};
 use crate::dealer::error::{DealerError, catch_panic};
-use crate::dealer::view::TableAnswer;
+use crate::dealer::view::TableResponse;
 use crate::engine::{Micros, PlayerId, Seat, Settings, TableCommand, TableEvent};
 use crate::ledger::{Seq, TableId};
 use crate::record::{DEALER, TableRecord};
@@ -113,7 +113,7 @@ impl Presence {
     }
 
     /// Updates the player's connection status from the table. Call this for every message on the stream.
-    pub fn update(&mut self, table: &TableAnswer) {
+    pub fn update(&mut self, table: &TableResponse) {
         let mut occupants = table.state.seats.iter().filter_map(|(_, occupant)| occupant.as_ref());
         let Some(own) = occupants.find(|occupant| occupant.player == self.key.1) else { return };
 

@@ -129,7 +129,7 @@ enum IdleCheck {
 
 /// The result of one search for hands that must be settled.
 #[derive(Debug, Default)]
-pub struct Round {
+pub struct SettlementRound {
     /// The number of hands that this dealer settled.
     pub settled: u32,
     /// The number of hands skipped because their tables were busy.
@@ -138,7 +138,7 @@ pub struct Round {
     pub failed: Vec<(TableId, u64, DealerError)>,
 }
 
-impl Round {
+impl SettlementRound {
     /// Adds a failed settlement to the round's result, and returns whether the failure is permanent. If the cause is an
     /// outage, returns the error instead, which ends the round.
     fn add_failure(&mut self, table: TableId, hand: u64, error: DealerError) -> Result<bool, DealerError> {
@@ -161,10 +161,10 @@ impl Dealer {
     ///
     /// # Errors
     /// If the store fails.
-    pub async fn settle_overdue(&self, idle: &mut IdleHands) -> Result<Round, DealerError> {
+    pub async fn settle_overdue(&self, idle: &mut IdleHands) -> Result<SettlementRound, DealerError> {
         let now = self.state.now().0;
         let mut after = None;
-        let mut done = Round::default();
+        let mut done = SettlementRound::default();
         let round = idle.0.values().map(|idle| idle.round).max().unwrap_or(0) + 1;
 
         loop {
@@ -202,8 +202,8 @@ impl Dealer {
     ///
     /// # Errors
     /// If the store fails.
-    pub async fn settle_due(&self, hands: &[(TableId, u64)]) -> Result<Round, DealerError> {
-        let mut done = Round::default();
+    pub async fn settle_due(&self, hands: &[(TableId, u64)]) -> Result<SettlementRound, DealerError> {
+        let mut done = SettlementRound::default();
         for &(table, hand) in hands {
             match self.settle_or_take_over_hand(table, hand).await {
                 Ok(checked) => done.settled += u32::from(matches!(checked, IdleCheck::Settled)),

@@ -10,9 +10,9 @@ use super::table_reader::TableReader;
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
 use crate::engine::{Event, Hand, LeaveCause, Micros, Seat, TableEvent, TableState};
-use crate::history::{What, of_hand};
+use crate::history::{GameEventKind, hand_game_events};
 use crate::ledger::{Seq, TableId};
-use crate::record::{Actor, HandRecord, HandStart, Origin, Sealed, TableRecord, WalletRecord};
+use crate::record::{Actor, ChainedRecord, HandRecord, HandStart, Origin, TableRecord, WalletRecord};
 use crate::replay::find_time_out;
 use crate::store::{StoreError, StoredTransfer};
 use crate::tlog::feed::{Content, Entry};
@@ -43,7 +43,7 @@ pub(crate) struct HandActors {
 
 impl Attribution {
     /// Returns who voided the hand, or `None` if `last` is not a record that voids it.
-    pub(super) fn from_void_record(last: &Sealed) -> Option<Attribution> {
+    pub(super) fn from_void_record(last: &ChainedRecord) -> Option<Attribution> {
         let record = HandRecord::decode(&last.bytes).ok()?;
         is_voided(&record.events).then_some(Attribution::Direct(record.origin))
     }
@@ -60,7 +60,7 @@ fn is_dealer(origin: &Origin) -> bool {
 impl Dealer {
     /// Returns who is responsible for each event of a hand. The caller must have replayed the records successfully, and
     /// must hold a permit.
-    pub(super) async fn attribute_hand_records(&self, records: &[Sealed]) -> Result<HandActors, DealerError> {
+    pub(super) async fn attribute_hand_records(&self, records: &[ChainedRecord]) -> Result<HandActors, DealerError> {
         let mut reader = TableReader::new(&*self.state.store);
         let mut hand = Hand::default();
         let mut actors = HandActors::default();
@@ -82,9 +82,13 @@ impl Dealer {
                 actors.cuts.extend(requester.take().map(|actor| (*seat, actor)));
             }
 
-            for event in of_hand(&mut hand, at, &record.events).map_err(|why| DealerError::Corrupt(why.to_string()))? {
-                if let What::HandStarted(..) | What::Acted { .. } | What::HandSettled(_) | What::HandVoided(_) =
-                    event.what
+            for event in
+                hand_game_events(&mut hand, at, &record.events).map_err(|why| DealerError::Corrupt(why.to_string()))?
+            {
+                if let GameEventKind::HandStarted(..)
+                | GameEventKind::Acted { .. }
+                | GameEventKind::HandSettled(_)
+                | GameEventKind::HandVoided(_) = event.what
                 {
                     // The requester caused only the record's first event. Later events, such as an opponent's muck,
                     // follow from the rules.

@@ -12,7 +12,7 @@ use crate::dealer::error::DealerError;
 use crate::dealer::view::guests;
 use crate::engine::{Currencies, Micros, Seat, SeatSet, Tournament, Viewer};
 use crate::ledger::{HandId, TableId};
-use crate::record::{HandRecord, Sealed, Seq, Stream, TableRecord, Tip};
+use crate::record::{ChainedRecord, HandRecord, Seq, Stream, TableRecord, Tip};
 use crate::store::{HandEnd, HandQuery, StoreError};
 
 /// The number of hands read per page.
@@ -223,7 +223,7 @@ impl Dealer {
         &self,
         export: &mut Export,
         id: HandId,
-        records: Result<Vec<Sealed>, DealerError>,
+        records: Result<Vec<ChainedRecord>, DealerError>,
     ) -> Result<ExportedHand, DealerError> {
         let records = records?;
         let history = self.build_history(id, &records, Duration::ZERO, &export.viewer).await?;
@@ -266,7 +266,8 @@ impl Dealer {
         // Also read the previous record, whose hash is needed to verify this one.
         let read = self.state.store.table_records(table, Seq(tip.seq.0.saturating_sub(2)), 2).await?;
         let mut records = read.iter().map(|stored| &stored.record);
-        let before = records.clone().find(|record| record.seq.next() == tip.seq).map(Sealed::tip).unwrap_or_default();
+        let before =
+            records.clone().find(|record| record.seq.next() == tip.seq).map(ChainedRecord::tip).unwrap_or_default();
         let record = records.find(|record| record.tip() == tip && record.follows(&Stream::Table(table), before));
         let Some(record) = record else {
             return Err(DealerError::Corrupt(format!("table {table}: record {} is missing or changed", tip.seq.0)));

@@ -7,7 +7,7 @@ use tokio::time::timeout;
 
 use super::attribution::Attribution;
 use crate::dealer::Dealer;
-use crate::dealer::cancel::to_the_end;
+use crate::dealer::cancel::run_to_completion;
 use crate::dealer::error::DealerError;
 use crate::evidence::Head;
 use crate::tlog::feed::{Content, Entry, Feed, Start};
@@ -28,7 +28,7 @@ pub(crate) struct LogWatch {
 impl Dealer {
     /// Opens a stream of the log's entries. No deck keys are needed.
     pub(crate) async fn watch_log(self: Arc<Self>, start: Start) -> Result<LogWatch, DealerError> {
-        to_the_end(async move {
+        run_to_completion(async move {
             let permit = self.state.permits.acquire_list().await?;
             let feed = Feed::open(Arc::clone(&self.log), start).await?;
             drop(permit);
@@ -56,7 +56,7 @@ impl LogWatch {
             return Ok((Vec::new(), Vec::new(), self));
         }
 
-        to_the_end(async move {
+        run_to_completion(async move {
             let permit = self.dealer.state.permits.acquire_list().await?;
             let entries = self.feed.read_next_page().await?;
             let actors = if with_actors { self.dealer.attribute_log_entries(&entries).await? } else { Vec::new() };

@@ -5,7 +5,7 @@ use std::time::Duration;
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{BorrowedHand, LoadedHand};
-use crate::dealer::view::{HandAnswer, delay, show};
+use crate::dealer::view::{HandResponse, delay, show};
 use crate::engine::{Seat, SeatSet, Viewer};
 use crate::ledger::{HandId, TableId};
 use crate::record::Micros;
@@ -23,14 +23,14 @@ pub struct OpenHand {
     /// The hand's number at its table.
     pub hand: u64,
     /// The next step that the hand is waiting for, or the error from loading its records.
-    pub waits: Result<Waits, DealerError>,
+    pub waits: Result<PendingStep, DealerError>,
     /// Whether this dealer lacks the deck key that it needs to reveal the deck at settlement.
     pub needs_key: bool,
 }
 
 /// The next step that an open hand is waiting for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Waits {
+pub enum PendingStep {
     /// The hand is waiting for the player in this seat to act.
     Player(Seat),
     /// The hand is waiting for a `Settle` call. Holds the time at which the dealer will settle it automatically.
@@ -57,7 +57,7 @@ impl Dealer {
     ///
     /// # Errors
     /// If there is no such hand.
-    pub async fn hand(&self, hand: HandId, viewer: &Viewer) -> Result<HandAnswer, DealerError> {
+    pub async fn hand(&self, hand: HandId, viewer: &Viewer) -> Result<HandResponse, DealerError> {
         let _permit = self.state.permits.acquire_hand_read(hand, self.state.store.now()).await?;
         let mut cached = self.state.snapshot_with_hand(hand).await?;
         let stored = if cached.is_none() { Some(self.state.load_hand(hand).await?) } else { None };
@@ -120,7 +120,7 @@ impl Dealer {
 }
 
 /// Returns what the hand is waiting for, or `None` if it has ended in the meantime.
-fn pending_step(hand: BorrowedHand<'_>) -> Option<Waits> {
-    let cuts = hand.cut_deadline().map(|_| Waits::Cuts(hand.missing_cuts()));
-    hand.waits_for().map(Waits::Player).or(cuts).or_else(|| hand.settles_at().map(Waits::Settle))
+fn pending_step(hand: BorrowedHand<'_>) -> Option<PendingStep> {
+    let cuts = hand.cut_deadline().map(|_| PendingStep::Cuts(hand.missing_cuts()));
+    hand.waits_for().map(PendingStep::Player).or(cuts).or_else(|| hand.settles_at().map(PendingStep::Settle))
 }

@@ -9,11 +9,11 @@ use tokio::task::yield_now;
 use super::attribution::{Attribution, HandActors};
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
-use crate::dealer::view::{HandAnswer, delay, show};
+use crate::dealer::view::{HandResponse, delay, show};
 use crate::engine::{Hand, View, Viewer};
-use crate::history::{GameEvent, KnownCards, of_records};
+use crate::history::{GameEvent, KnownCards, replay_with_events};
 use crate::ledger::{HandId, PlayerResult, results};
-use crate::record::Sealed;
+use crate::record::ChainedRecord;
 use crate::replay::PlayedHand;
 use crate::store::{HandQuery, StoreError};
 
@@ -21,7 +21,7 @@ use crate::store::{HandQuery, StoreError};
 #[derive(Clone, Debug)]
 pub struct HandHistory {
     /// The current state of the hand.
-    pub hand: HandAnswer,
+    pub hand: HandResponse,
     /// The hand's events, in order.
     pub events: Vec<GameEvent>,
     /// The cards in `events` that the viewer may see.
@@ -36,7 +36,7 @@ pub struct HandHistory {
 #[derive(Clone, Debug)]
 pub struct ListedHand {
     /// The public view of the hand.
-    pub hand: HandAnswer,
+    pub hand: HandResponse,
     /// Each player's result, in seat order.
     pub results: Vec<PlayerResult>,
 }
@@ -45,7 +45,7 @@ impl ListedHand {
     /// Creates the list entry for a finished hand.
     pub(crate) fn from_finished(played: &PlayedHand) -> ListedHand {
         let PlayedHand { start, hand, log } = played;
-        let response = HandAnswer {
+        let response = HandResponse {
             id: log.id,
             table: start.table,
             tip: log.tip,
@@ -142,7 +142,7 @@ impl Dealer {
     pub(super) async fn read_hand_records(
         &self,
         ids: &[HandId],
-    ) -> Result<Vec<Result<Vec<Sealed>, DealerError>>, DealerError> {
+    ) -> Result<Vec<Result<Vec<ChainedRecord>, DealerError>>, DealerError> {
         let store = &self.state.store;
         let mut all: Option<BTreeMap<_, _>> = match store.records_of(ids).await {
             // One damaged row fails the whole read, so fall back to reading each hand separately.
@@ -164,10 +164,10 @@ impl Dealer {
         Ok(each)
     }
 
-    fn build_list_entry(&self, id: HandId, records: &[Sealed]) -> Result<ListedHand, DealerError> {
+    fn build_list_entry(&self, id: HandId, records: &[ChainedRecord]) -> Result<ListedHand, DealerError> {
         let loaded = self.state.replay_hand(id, records, Duration::ZERO)?;
         let hand = loaded.as_borrowed();
-        Ok(ListedHand { results: results(&hand), hand: HandAnswer::for_viewer(hand, &Viewer::Public, None) })
+        Ok(ListedHand { results: results(&hand), hand: HandResponse::for_viewer(hand, &Viewer::Public, None) })
     }
 
     /// Returns the history of a hand from start to settlement, as this viewer may see it.
@@ -201,11 +201,11 @@ impl Dealer {
     pub(super) async fn build_history(
         &self,
         id: HandId,
-        records: &[Sealed],
+        records: &[ChainedRecord],
         idle: Duration,
         viewer: &Viewer,
     ) -> Result<HandHistory, DealerError> {
-        let (played, events) = of_records(id, records).map_err(|why| DealerError::from_hand_error(id, &why))?;
+        let (played, events) = replay_with_events(id, records).map_err(|why| DealerError::from_hand_error(id, &why))?;
         let loaded = self.state.wrap_replayed_hand(played, idle);
         let played = loaded.as_borrowed();
         delay::check_hand_visible(&self.state, played, viewer).await?;

@@ -16,7 +16,7 @@ use crate::dealer::error::DealerError;
 use crate::engine::TableEvent;
 use crate::evidence::{Leaf, Subject};
 use crate::ledger::{HandId, Seq, TableId};
-use crate::record::{Origin, Sealed, TableRecord};
+use crate::record::{ChainedRecord, Origin, TableRecord};
 use crate::replay::PlayedHand;
 
 /// The number of records or leaves read per batch. Other calls get to run between batches.
@@ -70,7 +70,7 @@ struct SearchRange {
 }
 
 /// A table record with its cursor and table ID. The record is `None` if it is missing.
-type ScannedRecord = (u64, TableId, Option<Sealed>);
+type ScannedRecord = (u64, TableId, Option<ChainedRecord>);
 
 impl Dealer {
     /// Returns a page of the deck openings before the cursor `before`, newest first.
@@ -194,7 +194,7 @@ impl Dealer {
     }
 }
 
-fn decode_table_record(table: TableId, sealed: &Sealed) -> Option<TableRecord> {
+fn decode_table_record(table: TableId, sealed: &ChainedRecord) -> Option<TableRecord> {
     let seq = sealed.seq.0;
     TableRecord::decode(&sealed.bytes)
         .inspect_err(

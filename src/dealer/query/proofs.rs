@@ -6,10 +6,10 @@ use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{BorrowedHand, LoadedHand};
 use crate::dealer::view::{HandEvidence, delay, show};
-use crate::engine::{DeckBond, Seat, Viewer};
+use crate::engine::{RecordedDeck, Seat, Viewer};
 use crate::fairness::{CardProof, HandRef};
 use crate::ledger::HandId;
-use crate::record::Sealed;
+use crate::record::ChainedRecord;
 use crate::replay::HandCards;
 
 /// The proofs of the cards that a viewer may see.
@@ -18,7 +18,7 @@ pub struct CardProofs {
     /// The ID of the hand.
     pub hand: HandId,
     /// The commitment to the deck.
-    pub bond: DeckBond,
+    pub bond: RecordedDeck,
     /// The proofs, ordered by deck position. The cards of the seat in `sealed` must not be shown unencrypted.
     pub cards: Vec<CardProof>,
     /// The viewer's seat and encrypted down cards, if the viewer's cards are sealed to their card key.
@@ -64,7 +64,7 @@ const PAGE_BYTES: usize = 1 << 20;
 /// A page of the records of a hand.
 pub(crate) struct RecordPage {
     /// The records, in sequence order.
-    pub records: Vec<Sealed>,
+    pub records: Vec<ChainedRecord>,
     /// The number of records that precede the next page, or `None` on the last page.
     pub next: Option<u64>,
 }

@@ -4,7 +4,7 @@ use tokio::task::yield_now;
 
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
-use crate::dealer::view::{TableAnswer, guests, show};
+use crate::dealer::view::{TableResponse, guests, show};
 use crate::engine::{PlayerId, TableState, Viewer};
 use crate::ledger::TableId;
 use crate::record::Micros;
@@ -23,7 +23,7 @@ impl Dealer {
     ///
     /// # Errors
     /// If the table is unknown or cannot be read.
-    pub async fn table(&self, table: TableId, viewer: &Viewer) -> Result<TableAnswer, DealerError> {
+    pub async fn table(&self, table: TableId, viewer: &Viewer) -> Result<TableResponse, DealerError> {
         let _permit = self.state.permits.acquire_read().await?;
         let cached = self.state.snapshot(table).await?;
         guests::check_table_access(&cached, viewer)?;
@@ -43,7 +43,12 @@ impl Dealer {
     ///
     /// # Errors
     /// If the store fails.
-    pub async fn lobby(&self, filter: &LobbyFilter, before: Option<Place>, limit: u32) -> Result<Lobby, DealerError> {
+    pub async fn lobby(
+        &self,
+        filter: &LobbyFilter,
+        before: Option<LobbyCursor>,
+        limit: u32,
+    ) -> Result<Lobby, DealerError> {
         Ok(self.lobby_page(filter, before, limit, self.time()).await?.0)
     }
 
@@ -52,7 +57,7 @@ impl Dealer {
     pub(crate) async fn lobby_page(
         &self,
         filter: &LobbyFilter,
-        before: Option<Place>,
+        before: Option<LobbyCursor>,
         limit: u32,
         now: Micros,
     ) -> Result<(Lobby, Vec<TableId>), DealerError> {
@@ -120,7 +125,7 @@ fn matches_stakes(filter: &LobbyFilter, table: &TableState, now: Micros) -> bool
 }
 
 /// The sort key of a table in the lobby: the time it was stored, and its ID.
-pub type Place = (Micros, TableId);
+pub type LobbyCursor = (Micros, TableId);
 
 /// A page of the lobby.
 #[derive(Clone, Debug)]
@@ -128,5 +133,5 @@ pub struct Lobby {
     /// The tables, newest first.
     pub tables: Vec<(TableId, TableState)>,
     /// The key after which the next page begins, or `None` on the last page.
-    pub next: Option<Place>,
+    pub next: Option<LobbyCursor>,
 }

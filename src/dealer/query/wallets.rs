@@ -2,12 +2,12 @@
 
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
-use crate::dealer::view::WalletAnswer;
+use crate::dealer::view::WalletResponse;
 use crate::engine::{Currency, PlayerId};
 use crate::ledger::{Seq, TableId};
 use crate::record::{PLATFORM, Tip};
 use crate::store::{
-    PlayerTransferQuery, RequestKey, StoreError, StoredTransfer, TransferCursor, TransferQuery, TransfersOf,
+    PlayerTransferQuery, RequestKey, StoreError, StoredTransfer, TransferCursor, TransferQuery, TransferScope,
     WalletFilter, WalletLists,
 };
 
@@ -16,7 +16,7 @@ impl Dealer {
     ///
     /// # Errors
     /// If the store fails.
-    pub async fn wallet(&self, player: &PlayerId) -> Result<WalletAnswer, DealerError> {
+    pub async fn wallet(&self, player: &PlayerId) -> Result<WalletResponse, DealerError> {
         let _permit = self.state.permits.acquire_read().await?;
         Ok(self.state.store.wallet(player).await?.1.into())
     }
@@ -27,11 +27,11 @@ impl Dealer {
         filter: &WalletFilter,
         after: Option<&PlayerId>,
         limit: u32,
-    ) -> Result<(Vec<WalletAnswer>, Option<PlayerId>), DealerError> {
+    ) -> Result<(Vec<WalletResponse>, Option<PlayerId>), DealerError> {
         let _permit = self.state.permits.acquire_list().await?;
         let wallets = self.wallet_lists()?.list_wallets(filter, after, limit).await?;
         let next = last_of_full_page(&wallets, limit).map(|last| last.player.clone());
-        Ok((wallets.into_iter().map(WalletAnswer::from).collect(), next))
+        Ok((wallets.into_iter().map(WalletResponse::from).collect(), next))
     }
 
     /// Returns a page of the transfers that match `query`.
@@ -52,7 +52,7 @@ impl Dealer {
     /// Returns the transfer that a payment has booked at `record` of a wallet.
     pub(crate) async fn booked_transfer(&self, wallet: &PlayerId, record: Tip) -> Result<StoredTransfer, DealerError> {
         let _permit = self.state.permits.acquire_read().await?;
-        let query = TransferQuery::all(TransfersOf::wallet(wallet.clone()));
+        let query = TransferQuery::all(TransferScope::wallet(wallet.clone()));
         let row = self.state.store.transfers(&query, Some(Seq(record.seq.0.saturating_sub(1))), 1).await?.pop();
         // The record existed a moment ago, so only a failover can have removed it. The caller should retry.
         row.filter(|row| row.stored.record.tip() == record).ok_or(DealerError::Busy)
@@ -90,7 +90,7 @@ impl Dealer {
     /// Returns the currency of a table's transfers, or `None` if there are none. This does not load the table, so it
     /// works even if the table is damaged.
     pub(crate) async fn currency_of_transfers(&self, table: TableId) -> Result<Option<Currency>, DealerError> {
-        let mut first = self.transfers(&TransferQuery::all(TransfersOf::Table(table)), None, 1).await?;
+        let mut first = self.transfers(&TransferQuery::all(TransferScope::Table(table)), None, 1).await?;
         Ok(first.transfers.pop().map(|first| first.transfer.currency))
     }
 

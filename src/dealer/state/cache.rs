@@ -8,9 +8,9 @@ use lru::LruCache;
 use parking_lot::Mutex;
 
 use super::backlog::SpectatorBacklog;
-use super::cursor::TablePlace;
+use super::cursor::TableCursor;
 use super::table::CachedTable;
-use crate::dealer::error::Crowd;
+use crate::dealer::error::LimitKind;
 use crate::dealer::limits::Quota;
 use crate::ledger::{HandId, TableId};
 use crate::store::StoreError;
@@ -59,7 +59,7 @@ pub(super) struct LastCheck {
 impl Default for Slot {
     fn default() -> Slot {
         Slot {
-            commands: Quota::new(Crowd::Table, MAX_COMMANDS_PER_TABLE),
+            commands: Quota::new(LimitKind::Table, MAX_COMMANDS_PER_TABLE),
             writer: tokio::sync::Mutex::default(),
             checking: tokio::sync::Mutex::default(),
             reporting: tokio::sync::Mutex::default(),
@@ -82,8 +82,8 @@ impl Slot {
     /// snapshot and returns `false`.
     pub fn publish_committed_table(&self, after: Arc<CachedTable>) -> bool {
         let mut snapshot = self.snapshot.lock();
-        let ours = TablePlace::at_end_of(&after);
-        let known = snapshot.latest.as_deref().map(TablePlace::at_end_of);
+        let ours = TableCursor::at_end_of(&after);
+        let known = snapshot.latest.as_deref().map(TableCursor::at_end_of);
         let has_forked = known.is_some_and(|known| !known.covers(&ours) && !ours.covers(&known));
         if has_forked {
             (snapshot.latest, snapshot.generation) = (None, snapshot.generation + 1);

@@ -7,7 +7,7 @@ use crate::record::Tip;
 /// A cursor in a table's history, made of the last table record and the last record of the latest hand. Its hashes show
 /// whether the stored history still contains this position.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct TablePlace {
+pub struct TableCursor {
     /// The last record of the table.
     pub table: Tip,
     /// The number of hands dealt.
@@ -18,11 +18,11 @@ pub struct TablePlace {
     pub hand_tip: Tip,
 }
 
-impl TablePlace {
+impl TableCursor {
     /// Returns the cursor at the end of this snapshot.
-    pub(crate) fn at_end_of(cached: &CachedTable) -> TablePlace {
+    pub(crate) fn at_end_of(cached: &CachedTable) -> TableCursor {
         let latest = cached.latest.as_ref().map(|latest| &latest.log);
-        TablePlace {
+        TableCursor {
             table: cached.tip,
             hands: cached.table.next_number() - 1,
             hand: latest.map(|log| log.id),
@@ -32,13 +32,13 @@ impl TablePlace {
 
     /// Returns the cursor that watchers see for this snapshot. It never points to the record of a quiet deck opening,
     /// which must stay hidden from watchers.
-    pub(crate) fn at_public_end_of(cached: &CachedTable) -> TablePlace {
-        TablePlace { table: cached.public_tip, ..TablePlace::at_end_of(cached) }
+    pub(crate) fn at_public_end_of(cached: &CachedTable) -> TableCursor {
+        TableCursor { table: cached.public_tip, ..TableCursor::at_end_of(cached) }
     }
 
     /// Whether this cursor is at or past `other`, in both the table's records and its hands.
-    pub fn covers(&self, other: &TablePlace) -> bool {
-        let hand = |place: &TablePlace| (place.hands, place.hand_tip.seq);
+    pub fn covers(&self, other: &TableCursor) -> bool {
+        let hand = |place: &TableCursor| (place.hands, place.hand_tip.seq);
         self.table.seq >= other.table.seq && hand(self) >= hand(other)
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::State;
 use super::table::{BorrowedHand, CachedTable};
 use crate::dealer::error::DealerError;
-use crate::engine::{Deck, DeckBond, DeckOrigin};
+use crate::engine::{Deck, DeckOrigin, RecordedDeck};
 use crate::fairness::{self, CommittedDeck, DeckSecret, HandRef, SaltsKey, Seed};
 use crate::ledger::{HandId, TableId};
 use crate::record::Micros;
@@ -31,7 +31,7 @@ pub(crate) struct NextDeck {
     /// recorded times.
     pub at: Micros,
     pub deck: Arc<CommittedDeck>,
-    pub bond: DeckBond,
+    pub bond: RecordedDeck,
     /// The secret from which the deck is derived.
     pub secret: DeckSecret,
     /// The encrypted secret, as stored in the database.
@@ -47,7 +47,7 @@ impl State {
         let sealed = self.seal_deck(id, hand, &secret)?;
         let deck = Arc::new(CommittedDeck::new(HandRef(id.0), secret.dealt()));
         let root = deck.root().0;
-        Ok(NextDeck { hand: id, at, deck, bond: DeckBond { origin, root }, secret, sealed })
+        Ok(NextDeck { hand: id, at, deck, bond: RecordedDeck { origin, root }, secret, sealed })
     }
 
     fn new_secret(&self, table: &CachedTable, hand: u64) -> Result<(DeckSecret, DeckOrigin), DealerError> {

@@ -10,7 +10,7 @@ use crate::dealer::error::DealerError;
 use crate::dealer::limits::lock_with_timeout;
 use crate::engine::{Hand, Table};
 use crate::ledger::{HandId, TableId};
-use crate::record::{Micros, Sealed};
+use crate::record::{ChainedRecord, Micros};
 use crate::replay::{HandLog, PlayedHand, PlayedTable};
 use crate::store::{LatestHand, StoredHand, StoredTable, months};
 use crate::telemetry;
@@ -207,7 +207,12 @@ impl State {
     }
 
     /// Builds a hand from records that were just read. `idle` is the age of the last one.
-    pub fn replay_hand(&self, id: HandId, records: &[Sealed], idle: Duration) -> Result<LoadedHand, DealerError> {
+    pub fn replay_hand(
+        &self,
+        id: HandId,
+        records: &[ChainedRecord],
+        idle: Duration,
+    ) -> Result<LoadedHand, DealerError> {
         let played = PlayedHand::replay(id, records).map_err(|why| DealerError::from_hand_error(id, &why))?;
         Ok(self.wrap_replayed_hand(played, idle))
     }

@@ -25,7 +25,7 @@ pub(super) use backlog::{HiddenHistory, MAX_DELAY_MS, remaining_delay};
 pub use cache::CacheSize;
 pub(super) use cache::Slot;
 pub use catch_up::TableCopy;
-pub use cursor::TablePlace;
+pub use cursor::TableCursor;
 pub(super) use decks::NextDeck;
 pub use decks::{Decks, ScriptedDecks};
 pub(super) use outages::Outages;

@@ -1,14 +1,14 @@
 //! Reads the records of a table and its hands after a cursor.
 
 use super::State;
-use super::cursor::TablePlace;
+use super::cursor::TableCursor;
 use super::table::LoadedHand;
 use crate::dealer::error::DealerError;
 use crate::engine::{Hand, TableEvent, TableState};
-use crate::history::{Events, GameEvent, of_hand};
+use crate::history::{Events, GameEvent, hand_game_events};
 use crate::ledger::{HandId, Seq, TableId};
-use crate::record::{HandStart, Micros, Sealed, TableRecord, Tip};
-use crate::replay::{PlayedHand, PlayedTable, Wrong};
+use crate::record::{ChainedRecord, HandStart, Micros, TableRecord, Tip};
+use crate::replay::{InvalidRecord, PlayedHand, PlayedTable};
 
 /// The number of table records to read per page.
 const PAGE_SIZE: u32 = 500;
@@ -25,8 +25,8 @@ impl State {
     pub async fn find_next_hand(
         &self,
         table: TableId,
-        from: &TablePlace,
-        end: &TablePlace,
+        from: &TableCursor,
+        end: &TableCursor,
     ) -> Result<Option<(HandId, HandStart)>, DealerError> {
         if from.hands >= end.hands {
             return Ok(None);
@@ -99,7 +99,7 @@ impl State {
 
     /// Finds the table's last record at or before `tip`, skipping quiet deck openings.
     pub async fn find_public_tip(&self, table: TableId, tip: Tip) -> Result<Tip, DealerError> {
-        let is_quiet = |sealed: &Sealed| {
+        let is_quiet = |sealed: &ChainedRecord| {
             TableRecord::decode(&sealed.bytes).is_ok_and(|record| record.event.is_quiet_deck_opening())
         };
 
@@ -124,8 +124,8 @@ impl State {
     pub async fn load_hand_tail_at_cursor(
         &self,
         table: TableId,
-        from: &TablePlace,
-        end: &TablePlace,
+        from: &TableCursor,
+        end: &TableCursor,
     ) -> Result<HandTail, DealerError> {
         let tail = self.load_hand_tail(from.hand.ok_or(DealerError::PlaceUnknown)?, from.hand_tip, end).await?;
         let hand = tail.hand.as_borrowed();
@@ -133,8 +133,8 @@ impl State {
     }
 
     /// Loads a hand, with its events after the record `after`. Records beyond `end` are omitted.
-    pub async fn load_hand_tail(&self, id: HandId, after: Tip, end: &TablePlace) -> Result<HandTail, DealerError> {
-        let unreadable = |why: Wrong| DealerError::from_hand_error(id, &why);
+    pub async fn load_hand_tail(&self, id: HandId, after: Tip, end: &TableCursor) -> Result<HandTail, DealerError> {
+        let unreadable = |why: InvalidRecord| DealerError::from_hand_error(id, &why);
         let damaged = |why| DealerError::Corrupt(format!("hand {id}: {why}"));
 
         let stored = self.store.hand(id).await?;
@@ -145,7 +145,7 @@ impl State {
         let (mut played, record) = PlayedHand::begin(id, first).map_err(unreadable)?;
         let mut events = Vec::new();
         if after.seq == Seq(0) {
-            events.extend(of_hand(&mut Hand::default(), record.origin.at, &record.events).map_err(damaged)?);
+            events.extend(hand_game_events(&mut Hand::default(), record.origin.at, &record.events).map_err(damaged)?);
         }
 
         let mut has_found_cursor = after.seq == Seq(0) || played.log.tip == after;
@@ -153,7 +153,7 @@ impl State {
             let mut before = played.hand.clone();
             let record = played.take(sealed).map_err(unreadable)?;
             if sealed.seq > after.seq {
-                events.extend(of_hand(&mut before, record.origin.at, &record.events).map_err(damaged)?);
+                events.extend(hand_game_events(&mut before, record.origin.at, &record.events).map_err(damaged)?);
             }
             has_found_cursor |= played.log.tip == after;
         }

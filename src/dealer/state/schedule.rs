@@ -1,7 +1,7 @@
 //! Derives a table's scheduled tasks, such as time-outs and automatic deals, from its state.
 
 use super::State;
-use super::cursor::TablePlace;
+use super::cursor::TableCursor;
 use super::table::CachedTable;
 use super::turn_fairness::{MAX_LAG, MAX_STALL};
 use crate::dealer::turn::TurnClock;
@@ -173,7 +173,7 @@ impl State {
     /// Sets a timer for a turn that may have none. The timer does nothing if the hand advances first.
     pub fn take_over_turn(&self, table: &CachedTable) {
         if let Some(at) = self.takeover_time(table) {
-            self.timers.set_if_none(table.id, at, Some(TablePlace::at_end_of(table)));
+            self.timers.set_if_none(table.id, at, Some(TableCursor::at_end_of(table)));
         }
     }
 

@@ -6,7 +6,7 @@ use std::mem;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-use super::cursor::TablePlace;
+use super::cursor::TableCursor;
 use super::table::CachedTable;
 use super::turn_fairness::{MAX_LAG, MAX_STALL, QueueWait};
 use crate::engine::PlayStatus;
@@ -23,7 +23,7 @@ pub(crate) struct Timer {
     at: Micros,
     /// The table state that the timer was set for. If another dealer has changed the table since, that dealer owns the
     /// timer. `None` means that the table is checked regardless of its state.
-    pub cursor: Option<TablePlace>,
+    pub cursor: Option<TableCursor>,
     /// The number of consecutive failures at this table.
     failures: u32,
     /// When the queue was last polled before this timer was set. This can be later than the due time `at`.
@@ -45,9 +45,9 @@ struct Queue {
     by_table: HashMap<TableId, Timer>,
     by_time: BTreeSet<(Micros, TableId)>,
     /// The tables that this dealer changed during an open hand, each with its last known position.
-    followed: BTreeMap<TableId, TablePlace>,
+    followed: BTreeMap<TableId, TableCursor>,
     /// The tables that have no task while play is stopped, each with its last known position.
-    waiting_for_play: BTreeMap<TableId, TablePlace>,
+    waiting_for_play: BTreeMap<TableId, TableCursor>,
     polled_at: Micros,
     /// When the last long gap between polls ended. A gap is caused by a stall or by an idle period.
     moving_since: Micros,
@@ -61,7 +61,7 @@ impl Queue {
     }
 
     /// Sets a table's timer, and returns whether it is the earliest in the queue.
-    fn set(&mut self, table: TableId, at: Micros, cursor: Option<TablePlace>, failures: u32) -> bool {
+    fn set(&mut self, table: TableId, at: Micros, cursor: Option<TableCursor>, failures: u32) -> bool {
         // Keep `set_at` if the deadline is unchanged. Otherwise any table change would restart the clock of a player
         // who is already out of time.
         let set_at = self.remove(table).filter(|old| old.at == at).map_or(self.polled_at, |old| old.set_at);
@@ -93,7 +93,7 @@ impl Timers {
     /// Sets or removes the timer of a table after a commit.
     pub fn update_after_commit(&self, before: &CachedTable, after: &CachedTable, play: PlayStatus) {
         match after.next_task(play) {
-            Some(scheduled) => self.set(after.id, scheduled.at, Some(TablePlace::at_end_of(after))),
+            Some(scheduled) => self.set(after.id, scheduled.at, Some(TableCursor::at_end_of(after))),
             None if play.is_stopped() => {
                 self.queue.lock().remove(after.id);
                 self.wait_for_play(after);
@@ -104,14 +104,14 @@ impl Timers {
         }
     }
 
-    pub fn set(&self, table: TableId, at: Micros, cursor: Option<TablePlace>) {
+    pub fn set(&self, table: TableId, at: Micros, cursor: Option<TableCursor>) {
         if self.queue.lock().set(table, at, cursor, 0) {
             self.wake.notify_one();
         }
     }
 
     /// Sets a timer unless the table already has one, which would be based on newer information.
-    pub fn set_if_none(&self, table: TableId, at: Micros, cursor: Option<TablePlace>) {
+    pub fn set_if_none(&self, table: TableId, at: Micros, cursor: Option<TableCursor>) {
         let mut queue = self.queue.lock();
         if !queue.by_table.contains_key(&table) && queue.set(table, at, cursor, 0) {
             self.wake.notify_one();
@@ -147,7 +147,7 @@ impl Timers {
     pub fn has_timer_for(&self, table: &CachedTable) -> bool {
         let queue = self.queue.lock();
         let Some(timer) = queue.by_table.get(&table.id) else { return false };
-        timer.cursor.is_none_or(|cursor| cursor == TablePlace::at_end_of(table))
+        timer.cursor.is_none_or(|cursor| cursor == TableCursor::at_end_of(table))
     }
 
     /// Removes and returns the earliest timer, if it is due. Other due timers stay queued, so that their tables do not
@@ -167,7 +167,7 @@ impl Timers {
     }
 
     /// Returns each table whose timer was set for a known state, with the cursor of that state.
-    pub fn cursors(&self) -> Vec<(TableId, TablePlace)> {
+    pub fn cursors(&self) -> Vec<(TableId, TableCursor)> {
         let queue = self.queue.lock();
         queue.by_time.iter().filter_map(|(_, table)| Some((*table, queue.by_table.get(table)?.cursor?))).collect()
     }
@@ -192,7 +192,7 @@ impl Timers {
     /// Starts following the table's hand if it is open, and otherwise stops following the table.
     pub fn follow(&self, table: &CachedTable) {
         if table.latest_hand().is_some_and(|hand| hand.is_open()) {
-            self.queue.lock().followed.insert(table.id, TablePlace::at_end_of(table));
+            self.queue.lock().followed.insert(table.id, TableCursor::at_end_of(table));
         } else {
             self.unfollow(table.id);
         }
@@ -202,14 +202,14 @@ impl Timers {
         self.queue.lock().followed.remove(&table);
     }
 
-    pub fn followed(&self) -> Vec<(TableId, TablePlace)> {
+    pub fn followed(&self) -> Vec<(TableId, TableCursor)> {
         self.queue.lock().followed.iter().map(|(table, seen)| (*table, *seen)).collect()
     }
 
     /// Sets the timer of a followed table whose position has advanced from `seen`.
-    pub fn update_followed_timer(&self, seen: TablePlace, current: &CachedTable, play: PlayStatus) {
+    pub fn update_followed_timer(&self, seen: TableCursor, current: &CachedTable, play: PlayStatus) {
         let table = current.id;
-        let cursor = TablePlace::at_end_of(current);
+        let cursor = TableCursor::at_end_of(current);
         let mut queue = self.queue.lock();
         // This dealer committed a change in the meantime, and that commit set a more recent timer.
         if queue.followed.get(&table) != Some(&seen) {
@@ -234,11 +234,11 @@ impl Timers {
 /// Tracks the tables that need no timer until play resumes, so that they are not loaded again and again.
 impl Timers {
     pub fn wait_for_play(&self, table: &CachedTable) {
-        self.queue.lock().waiting_for_play.insert(table.id, TablePlace::at_end_of(table));
+        self.queue.lock().waiting_for_play.insert(table.id, TableCursor::at_end_of(table));
     }
 
     /// Returns the position at which the table began to wait, if it is waiting.
-    pub fn waiting_position(&self, table: TableId) -> Option<TablePlace> {
+    pub fn waiting_position(&self, table: TableId) -> Option<TableCursor> {
         self.queue.lock().waiting_for_play.get(&table).copied()
     }
 

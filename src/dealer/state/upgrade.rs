@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicI64, Ordering};
 use super::State;
 use crate::dealer::error::DealerError;
 use crate::engine::RULES_REVISION;
-use crate::record::{FORMAT, Record, Sealed, Stream, Tip};
+use crate::record::{ChainedRecord, FORMAT, Record, Stream, Tip};
 use crate::store::staff::FIRST_SCHEMA_WITH_CASES;
 
 /// The first schema whose dealers support revision 2 of the rules.
@@ -81,12 +81,12 @@ impl State {
 
     /// Appends a record to its stream's hash chain. Rejects the record if any dealer may be too old to read it. Every
     /// record must pass through here before its commit, and `tests/tidy` enforces that.
-    pub async fn chain(&self, stream: &Stream, tip: Tip, record: &impl Record) -> Result<Sealed, DealerError> {
+    pub async fn chain(&self, stream: &Stream, tip: Tip, record: &impl Record) -> Result<ChainedRecord, DealerError> {
         let format = record.format();
         if !self.all_dealers_support(SCHEMA_OF_FORMAT[format.number as usize - 1]).await? {
             return Err(DealerError::UpgradeNotFinished(format.feature));
         }
-        Ok(Sealed::next(stream, tip, record.to_bytes()))
+        Ok(ChainedRecord::next(stream, tip, record.to_bytes()))
     }
 
     /// Whether all dealers support `schema`. Until they do, each call queries the store, so that `migrate --finish`

@@ -10,11 +10,11 @@ use std::time::Duration;
 use super::guests;
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{
-    BorrowedHand, CachedTable, HiddenHistory, LoadedHand, MAX_DELAY_MS, State, TablePlace, remaining_delay,
+    BorrowedHand, CachedTable, HiddenHistory, LoadedHand, MAX_DELAY_MS, State, TableCursor, remaining_delay,
 };
 use crate::engine::{Chips, PerSeat, Viewer};
 use crate::ledger::HandId;
-use crate::record::{HandRecord, Sealed, Seq, Tip};
+use crate::record::{ChainedRecord, HandRecord, Seq, Tip};
 use crate::replay::PlayedHand;
 
 /// The state of a table that spectators may see while its newest records are hidden from them.
@@ -57,14 +57,14 @@ pub(crate) fn delay_ms(table: &CachedTable, hand: Option<&BorrowedHand<'_>>) -> 
 pub(crate) fn filter_released_records(
     state: &State,
     id: HandId,
-    mut records: Vec<Sealed>,
+    mut records: Vec<ChainedRecord>,
     last: Seq,
-) -> Result<Vec<Sealed>, DealerError> {
+) -> Result<Vec<ChainedRecord>, DealerError> {
     let first = records.first().ok_or(DealerError::HandUnknown(id))?;
     let (played, _) = PlayedHand::begin(id, first).map_err(|why| DealerError::from_hand_error(id, &why))?;
     let now = state.now_for_comparison();
     let delay_ms = played.hand.opening().settings.spectator_delay_ms;
-    let is_released = |sealed: &&Sealed| {
+    let is_released = |sealed: &&ChainedRecord| {
         let record = HandRecord::decode(&sealed.bytes);
         sealed.seq <= last && record.is_ok_and(|record| remaining_delay(now, record.origin.at, delay_ms) == 0)
     };
@@ -77,7 +77,7 @@ pub(crate) async fn load_released_records(
     state: &State,
     table: &CachedTable,
     hand: BorrowedHand<'_>,
-) -> Result<Option<Vec<Sealed>>, DealerError> {
+) -> Result<Option<Vec<ChainedRecord>>, DealerError> {
     let Some(hidden) = state.hidden_history(table).await?.filter(|hidden| hidden.hand <= hand.number()) else {
         return Ok(None);
     };
@@ -99,7 +99,7 @@ pub(crate) async fn load_visible_records(
     state: &State,
     hand: BorrowedHand<'_>,
     viewer: &Viewer,
-) -> Result<Option<Vec<Sealed>>, DealerError> {
+) -> Result<Option<Vec<ChainedRecord>>, DealerError> {
     if guests::is_exempt_from_guest_list(hand, viewer) {
         return Ok(None);
     }
@@ -132,14 +132,14 @@ pub(super) async fn hides_response(state: &State, table: &CachedTable, viewer: &
 pub(crate) async fn cursor_before_hidden(
     state: &State,
     table: &CachedTable,
-) -> Result<Option<TablePlace>, DealerError> {
+) -> Result<Option<TableCursor>, DealerError> {
     let Some(SpectatorState { last, hands, began_with, .. }) = spectator_state(state, table).await? else {
         return Ok(None);
     };
     let is_latest = began_with.seq >= table.public_tip.seq;
     let table = if is_latest { table.public_tip } else { state.find_public_tip(table.id, began_with).await? };
     let (hand, tip) = last.map(|last| (last.as_borrowed().log.id, last.as_borrowed().log.tip)).unzip();
-    Ok(Some(TablePlace { table, hands, hand, hand_tip: tip.unwrap_or_default() }))
+    Ok(Some(TableCursor { table, hands, hand, hand_tip: tip.unwrap_or_default() }))
 }
 
 /// Returns the table state that spectators may see, or `None` if nothing is hidden from them. Reads at most two hands.

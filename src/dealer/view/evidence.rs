@@ -7,11 +7,11 @@ use super::response::OpenedHand;
 use super::{delay, show};
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{BorrowedHand, State};
-use crate::engine::{Rejection, Sight, Viewer};
+use crate::engine::{CardVisibility, Rejection, Viewer};
 use crate::evidence::{Evidence, Leaf, Subject};
 use crate::fairness::{CardProof, DeckSecret, HandRef, Node, OpenedDeck, OpenedFrom, PATH_NODES, Root};
 use crate::ledger::{HandId, TableId};
-use crate::record::Sealed;
+use crate::record::ChainedRecord;
 use crate::tlog::{Log, LogError};
 
 /// The contents of the evidence file for one hand and one viewer.
@@ -63,7 +63,7 @@ impl HandEvidence {
         let player = if let Viewer::Player(player) = viewer { Some(player.clone()) } else { None };
         let records = records.into_iter().map(|record| record.bytes).collect();
         let evidence = Evidence { hand: id, player, records, ended, cards, sealed_cards, sealed_paths, deck: None };
-        let is_open_to_all = hand.players().any(|(seat, _)| hand.sight(&Viewer::Public, seat) == Sight::Clear);
+        let is_open_to_all = hand.players().any(|(seat, _)| hand.sight(&Viewer::Public, seat) == CardVisibility::Clear);
         Ok(HandEvidence { table, number, evidence, is_open_to_all, root: Root(hand.opening().bond.root) })
     }
 
@@ -93,7 +93,7 @@ impl HandEvidence {
 async fn check_viewer_dealt_in(
     state: &State,
     id: HandId,
-    records: &[Sealed],
+    records: &[ChainedRecord],
     viewer: &Viewer,
 ) -> Result<(), DealerError> {
     let first = records.get(..1).ok_or(DealerError::HandUnknown(id))?;
@@ -125,9 +125,9 @@ async fn collect_hidden_cards(
     let mut sealed = Vec::new();
     for (seat, player) in hand.players() {
         match hand.sight(viewer, seat) {
-            Sight::Clear => clear.extend(player.down()),
-            Sight::Sealed(_) => sealed.extend(player.down()),
-            Sight::Open | Sight::Nothing => {}
+            CardVisibility::Clear => clear.extend(player.down()),
+            CardVisibility::Sealed(_) => sealed.extend(player.down()),
+            CardVisibility::Open | CardVisibility::Nothing => {}
         }
     }
     if clear.is_empty() && sealed.is_empty() {

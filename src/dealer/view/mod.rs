@@ -9,4 +9,4 @@ mod response;
 pub(super) mod show;
 
 pub(crate) use evidence::HandEvidence;
-pub use response::{CutWait, HandAnswer, OpenedHand, TableAnswer, TableChanged, WalletAnswer};
+pub use response::{CutWait, HandResponse, OpenedHand, TableChanged, TableResponse, WalletResponse};

@@ -3,7 +3,7 @@
 use crate::dealer::state::{BorrowedHand, CachedTable, State};
 use crate::dealer::turn::TurnClock;
 use crate::engine::{
-    Chips, CurrentLevel, Deck, DeckBond, Hand, PerSeat, PlayerId, Pledge, Positions, Seat, TableEvent, TableState,
+    Chips, CurrentLevel, Deck, Hand, PerSeat, PlayerId, Pledge, Positions, RecordedDeck, Seat, TableEvent, TableState,
     View, Viewer,
 };
 use crate::fairness::DeckSecret;
@@ -13,7 +13,7 @@ use crate::store::StoredWallet;
 
 /// A hand as one viewer may see it.
 #[derive(Clone, Debug)]
-pub struct HandAnswer {
+pub struct HandResponse {
     /// The ID of the hand.
     pub id: HandId,
     /// The ID of the hand's table.
@@ -49,7 +49,7 @@ pub struct CutWait {
 
 /// A table as one viewer may see it.
 #[derive(Clone, Debug)]
-pub struct TableAnswer {
+pub struct TableResponse {
     /// The ID of the table.
     pub id: TableId,
     /// The table's last record, ignoring quiet deck openings.
@@ -59,7 +59,7 @@ pub struct TableAnswer {
     /// The chips in front of each player.
     pub chips: PerSeat<Chips>,
     /// The latest hand.
-    pub hand: Option<HandAnswer>,
+    pub hand: Option<HandResponse>,
     /// The number of the next hand.
     pub next_hand: u64,
     /// The current level, if this is a tournament table.
@@ -72,7 +72,7 @@ pub struct TableAnswer {
 #[derive(Clone, Debug)]
 pub struct TableChanged {
     /// The current state of the table.
-    pub table: TableAnswer,
+    pub table: TableResponse,
     /// The event that the request caused. For a retry, this is the event of the original request. `None` if there was
     /// nothing to do.
     pub event: Option<TableEvent>,
@@ -82,9 +82,9 @@ pub struct TableChanged {
 #[derive(Clone, Debug)]
 pub struct OpenedHand {
     /// The hand with all its cards.
-    pub hand: HandAnswer,
+    pub hand: HandResponse,
     /// The commitment to the deck.
-    pub bond: DeckBond,
+    pub bond: RecordedDeck,
     /// The order of the cards.
     pub deck: Deck,
     /// The secret from which the order was derived.
@@ -93,10 +93,10 @@ pub struct OpenedHand {
     pub positions: Option<Positions>,
 }
 
-impl HandAnswer {
+impl HandResponse {
     /// Builds the viewer's view of a hand, leaving `clock` and `sealed` unset.
-    pub(crate) fn for_viewer(hand: BorrowedHand<'_>, viewer: &Viewer, deck: Option<&Deck>) -> HandAnswer {
-        HandAnswer {
+    pub(crate) fn for_viewer(hand: BorrowedHand<'_>, viewer: &Viewer, deck: Option<&Deck>) -> HandResponse {
+        HandResponse {
             id: hand.log.id,
             table: hand.table,
             tip: hand.log.tip,
@@ -114,14 +114,14 @@ impl HandAnswer {
     }
 
     /// Builds a placeholder for a hand before its first record, with only the hand ID, table ID and hand number set.
-    pub(crate) fn placeholder(hand: BorrowedHand<'_>) -> HandAnswer {
+    pub(crate) fn placeholder(hand: BorrowedHand<'_>) -> HandResponse {
         let view = View { number: hand.number(), ..View::of(&Hand::default(), &Viewer::Public, None) };
         let id = hand.log.id;
         let table = hand.table;
         let tip = Tip::default();
         let began_at = Micros::default();
 
-        HandAnswer {
+        HandResponse {
             id,
             table,
             tip,
@@ -136,14 +136,14 @@ impl HandAnswer {
     }
 }
 
-impl TableAnswer {
-    pub(super) fn from_cached(state: &State, cached: &CachedTable, hand: Option<HandAnswer>) -> TableAnswer {
+impl TableResponse {
+    pub(super) fn from_cached(state: &State, cached: &CachedTable, hand: Option<HandResponse>) -> TableResponse {
         let table = &cached.table;
         let now = state.now();
         let mut shown = table.state().clone();
         state.clocks.apply_pending_outage(&mut shown, now);
         let level = shown.settings.tournament.as_ref().map(|tournament| tournament.level_at(now));
-        TableAnswer {
+        TableResponse {
             id: cached.id,
             tip: cached.public_tip,
             state: shown,
@@ -158,7 +158,7 @@ impl TableAnswer {
 
 /// A wallet and its balance.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct WalletAnswer {
+pub struct WalletResponse {
     /// The wallet's key. For the default currency, this is the player ID.
     pub player: PlayerId,
     /// The balance, in chips.
@@ -167,8 +167,8 @@ pub struct WalletAnswer {
     pub tip: Tip,
 }
 
-impl From<StoredWallet> for WalletAnswer {
-    fn from(StoredWallet { player, balance, tip, .. }: StoredWallet) -> WalletAnswer {
-        WalletAnswer { player, balance, tip }
+impl From<StoredWallet> for WalletResponse {
+    fn from(StoredWallet { player, balance, tip, .. }: StoredWallet) -> WalletResponse {
+        WalletResponse { player, balance, tip }
     }
 }

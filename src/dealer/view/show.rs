@@ -4,11 +4,11 @@
 use zeroize::Zeroizing;
 
 use super::delay;
-use super::response::{HandAnswer, OpenedHand, TableAnswer};
+use super::response::{HandResponse, OpenedHand, TableResponse};
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{BorrowedHand, CachedTable, LoadedHand, State};
 use crate::dealer::turn::TurnClock;
-use crate::engine::{Micros, PerSeat, Seat, Sight, Viewer};
+use crate::engine::{CardVisibility, Micros, PerSeat, Seat, Viewer};
 use crate::fairness::{HandRef, SaltedDeck, hand_over};
 use crate::history::KnownCards;
 
@@ -17,9 +17,10 @@ pub(crate) async fn hand_view(
     state: &State,
     hand: BorrowedHand<'_>,
     viewer: &Viewer,
-) -> Result<HandAnswer, DealerError> {
-    let needs_deck =
-        hand.players().any(|(seat, _)| matches!(hand.sight(viewer, seat), Sight::Clear | Sight::Sealed(_)));
+) -> Result<HandResponse, DealerError> {
+    let needs_deck = hand
+        .players()
+        .any(|(seat, _)| matches!(hand.sight(viewer, seat), CardVisibility::Clear | CardVisibility::Sealed(_)));
     let deck = if needs_deck {
         match state.deck_of(hand).await {
             // The deck is public, but this dealer cannot read it. Omit the down cards, so that the table remains
@@ -36,7 +37,11 @@ pub(crate) async fn hand_view(
         None => None,
     };
     let clock = hand.latest_of.and_then(|table| state.turn_clock(table));
-    Ok(HandAnswer { clock, sealed, ..HandAnswer::for_viewer(hand, viewer, deck.as_ref().map(|salted| &salted.deck)) })
+    Ok(HandResponse {
+        clock,
+        sealed,
+        ..HandResponse::for_viewer(hand, viewer, deck.as_ref().map(|salted| &salted.deck))
+    })
 }
 
 /// Like [`hand_view`], but for a spectator. `hand` has only released records.
@@ -48,7 +53,7 @@ pub(crate) async fn delayed_hand_view(
     table: &CachedTable,
     hand: BorrowedHand<'_>,
     viewer: &Viewer,
-) -> Result<HandAnswer, DealerError> {
+) -> Result<HandResponse, DealerError> {
     let mut view = hand_view(state, hand, viewer).await?;
 
     let delay = i64::from(hand.opening().settings.spectator_delay_ms) * 1000;
@@ -73,8 +78,8 @@ pub(crate) fn sealed_cards(
     deck: &SaltedDeck,
 ) -> Result<Option<(Seat, Vec<u8>)>, DealerError> {
     let own = hand.players().find_map(|(seat, player)| match hand.sight(viewer, seat) {
-        Sight::Sealed(key) => Some((seat, player, key)),
-        Sight::Open | Sight::Clear | Sight::Nothing => None,
+        CardVisibility::Sealed(key) => Some((seat, player, key)),
+        CardVisibility::Open | CardVisibility::Clear | CardVisibility::Nothing => None,
     });
     let Some((seat, player, key)) = own.filter(|(_, player, _)| player.down().next().is_some()) else {
         return Ok(None);
@@ -104,7 +109,7 @@ pub(crate) async fn load_hand_with_deck(
     let (secret, committed) = state.load_deck(hand).await?;
     let deck = committed.deck.clone();
     Ok(OpenedHand {
-        hand: HandAnswer::for_viewer(hand, &Viewer::Auditor, Some(&deck)),
+        hand: HandResponse::for_viewer(hand, &Viewer::Auditor, Some(&deck)),
         bond: hand.opening().bond,
         deck,
         secret,
@@ -117,7 +122,7 @@ pub(crate) async fn table_view(
     state: &State,
     table: &CachedTable,
     viewer: &Viewer,
-) -> Result<TableAnswer, DealerError> {
+) -> Result<TableResponse, DealerError> {
     if !delay::delays_unary_calls(table, viewer) {
         return table_view_with_hand(state, table, table.latest_hand(), viewer).await;
     }
@@ -144,14 +149,14 @@ pub(crate) async fn delayed_table_view(
     state: &State,
     table: &CachedTable,
     viewer: &Viewer,
-) -> Result<TableAnswer, DealerError> {
+) -> Result<TableResponse, DealerError> {
     let past = delay::spectator_state(state, table).await?;
     let shown = match past.as_ref().map_or(table.latest_hand(), |past| past.last.as_ref().map(LoadedHand::as_borrowed))
     {
         Some(hand) => Some(delayed_hand_view(state, table, hand, viewer).await?),
         None => None,
     };
-    let mut response = TableAnswer::from_cached(state, table, shown);
+    let mut response = TableResponse::from_cached(state, table, shown);
 
     let Some(past) = past else {
         let open = table.latest_hand().filter(|latest| latest.is_open());
@@ -160,7 +165,7 @@ pub(crate) async fn delayed_table_view(
         }
         return Ok(response);
     };
-    Ok(TableAnswer { chips: past.chips, next_hand: past.hands + 1, pledges: PerSeat::default(), ..response })
+    Ok(TableResponse { chips: past.chips, next_hand: past.hands + 1, pledges: PerSeat::default(), ..response })
 }
 
 /// Returns a view of the table with `shown` as its hand. The caller must already have checked `spectator_delay`.
@@ -169,10 +174,10 @@ pub(crate) async fn table_view_with_hand(
     table: &CachedTable,
     shown: Option<BorrowedHand<'_>>,
     viewer: &Viewer,
-) -> Result<TableAnswer, DealerError> {
+) -> Result<TableResponse, DealerError> {
     let shown = match shown {
         Some(shown) => Some(hand_view(state, shown, viewer).await?),
         None => None,
     };
-    Ok(TableAnswer::from_cached(state, table, shown))
+    Ok(TableResponse::from_cached(state, table, shown))
 }

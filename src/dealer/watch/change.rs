@@ -6,10 +6,10 @@ use std::time::Duration;
 use parking_lot::Mutex;
 
 use crate::dealer::error::DealerError;
-use crate::dealer::state::{BorrowedHand, CachedTable, LoadedHand, State, TablePlace, remaining_delay};
-use crate::dealer::view::{TableAnswer, delay, show};
+use crate::dealer::state::{BorrowedHand, CachedTable, LoadedHand, State, TableCursor, remaining_delay};
+use crate::dealer::view::{TableResponse, delay, show};
 use crate::engine::{Hand, Micros, TableState, Viewer};
-use crate::history::{Events, GameEvent, KnownCards, of_hand};
+use crate::history::{Events, GameEvent, KnownCards, hand_game_events};
 use crate::record::{HandRecord, Stream, TableRecord};
 use crate::store::Commit;
 
@@ -21,21 +21,21 @@ const MAX_SHARED_AGE: i64 = 20_000;
 #[derive(Clone, Debug)]
 pub struct TableUpdate {
     /// The state of the table after the events.
-    pub table: TableAnswer,
+    pub table: TableResponse,
     /// The events since the previous update.
     pub events: Vec<GameEvent>,
     /// The down cards in `events` that the viewer may see.
     pub known: KnownCards,
     /// The cursor from which to resume after a disconnect.
-    pub place: TablePlace,
+    pub place: TableCursor,
     /// The encoded message. Many spectators share one update, so the first to encode it caches the result here.
     pub message: OnceLock<Arc<[u8]>>,
 }
 
 /// The events at a table between two cursors. A change covers at most one hand.
 pub(crate) struct Change {
-    pub(super) from: TablePlace,
-    pub(super) to: TablePlace,
+    pub(super) from: TableCursor,
+    pub(super) to: TableCursor,
     /// The table after the change. If the change was read from the store, this may be a later state.
     pub(super) table: Arc<CachedTable>,
     pub(super) events: Events,
@@ -47,8 +47,8 @@ pub(crate) struct Change {
 
 impl Change {
     pub(super) fn new(
-        from: TablePlace,
-        to: TablePlace,
+        from: TableCursor,
+        to: TableCursor,
         table: Arc<CachedTable>,
         earlier: Option<LoadedHand>,
         events: Events,
@@ -58,7 +58,7 @@ impl Change {
 
     /// Builds the change for a commit. Returns `None` if the commit's records cannot be decoded.
     pub fn from_commit(before: &CachedTable, after: &Arc<CachedTable>, commit: &Commit) -> Option<Change> {
-        let (from, to) = (TablePlace::at_public_end_of(before), TablePlace::at_public_end_of(after));
+        let (from, to) = (TableCursor::at_public_end_of(before), TableCursor::at_public_end_of(after));
         let hand = if from.hands == to.hands { before.table.hand().clone() } else { Hand::default() };
         let events = decode_events(before.table.state(), hand, commit)
             .inspect_err(|error| tracing::error!(table = %after.id, %error, "cannot decode a commit for watchers"));
@@ -71,7 +71,7 @@ impl Change {
     }
 
     /// Returns the part of this change after the cursor `from`. `events` must be the events of that part.
-    pub(super) fn remainder_after(&self, from: TablePlace, events: Events) -> Change {
+    pub(super) fn remainder_after(&self, from: TableCursor, events: Events) -> Change {
         Change { earlier: self.earlier.clone(), ..Change::new(from, self.to, Arc::clone(&self.table), None, events) }
     }
 
@@ -175,7 +175,9 @@ fn decode_events(table: &TableState, mut hand: Hand, commit: &Commit) -> Result<
         match stream {
             Stream::Hand(_) => {
                 let record = HandRecord::decode(&sealed.bytes)?;
-                events.list.extend(of_hand(&mut hand, record.origin.at, &record.events).map_err(DealerError::Broken)?);
+                events.list.extend(
+                    hand_game_events(&mut hand, record.origin.at, &record.events).map_err(DealerError::Broken)?,
+                );
             }
             Stream::Table(_) => {
                 let record = TableRecord::decode(&sealed.bytes)?;

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::dealer::error::DealerError;
-use crate::dealer::state::{CachedTable, LoadedHand, State, TablePlace};
+use crate::dealer::state::{CachedTable, LoadedHand, State, TableCursor};
 use crate::engine::{Micros, PlayerId, TableEvent};
 use crate::ledger::{HandId, Seq};
-use crate::record::{HandRecord, Sealed, TableRecord, Tip};
+use crate::record::{ChainedRecord, HandRecord, TableRecord, Tip};
 use crate::replay::PlayedTable;
 
 /// The number of table records read per page.
@@ -21,9 +21,9 @@ pub(super) async fn table_at_departure(
     state: &State,
     current: &Arc<CachedTable>,
     player: &PlayerId,
-    from: TablePlace,
+    from: TableCursor,
 ) -> Result<Option<Arc<CachedTable>>, DealerError> {
-    let present = TablePlace::at_public_end_of(current);
+    let present = TableCursor::at_public_end_of(current);
     if from.table.seq >= present.table.seq || !present.covers(&from) {
         return Ok(None);
     }
@@ -32,7 +32,7 @@ pub(super) async fn table_at_departure(
     // Start one hand before the cursor, so that the loop also verifies that the cursor's hand was dealt before the
     // player left.
     let hands = from.hands.saturating_sub(from.hand.is_some().into());
-    let mut end = TablePlace { table: tip, hands, ..TablePlace::default() };
+    let mut end = TableCursor { table: tip, hands, ..TableCursor::default() };
     loop {
         let _permit = state.permits.acquire_read().await?;
         match state.find_next_hand(current.id, &end, &present).await? {
@@ -102,7 +102,7 @@ async fn load_hand_at_departure(
         return Ok(whole);
     }
 
-    let is_earlier = |sealed: &&Sealed| {
+    let is_earlier = |sealed: &&ChainedRecord| {
         sealed.seq == Seq(1) || HandRecord::decode(&sealed.bytes).is_ok_and(|record| record.origin.at <= left_at)
     };
     records.truncate(records.iter().take_while(is_earlier).count());

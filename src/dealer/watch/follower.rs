@@ -14,7 +14,7 @@ use super::departure::table_at_departure;
 use super::hub::Hub;
 use super::missed::{read_next_change, split_off_released_events};
 use crate::dealer::error::DealerError;
-use crate::dealer::state::{BorrowedHand, CachedTable, LoadedHand, State, TablePlace};
+use crate::dealer::state::{BorrowedHand, CachedTable, LoadedHand, State, TableCursor};
 use crate::dealer::view::delay::is_spectator;
 use crate::dealer::view::guests;
 use crate::engine::Viewer;
@@ -79,7 +79,7 @@ pub(super) struct Follower {
     /// Whether the last delivered change is exempt from the spectator delay, because the viewer has since taken a seat.
     pub is_released: bool,
     /// The end of the last change received.
-    pub cursor: TablePlace,
+    pub cursor: TableCursor,
     table: TableId,
     subject: StreamSubject,
     receiver: Receiver<Arc<Change>>,
@@ -106,7 +106,7 @@ impl Follower {
     ) -> Result<(Follower, Arc<CachedTable>), DealerError> {
         let _permit = state.permits.acquire_read().await?;
         let before = state.snapshot(table).await?;
-        let receiver = hub.subscribe(table, TablePlace::at_public_end_of(&before));
+        let receiver = hub.subscribe(table, TableCursor::at_public_end_of(&before));
         // Take a second snapshot. It covers everything before the subscription, and the channel delivers the rest.
         let current = state.snapshot(table).await?;
 
@@ -119,7 +119,7 @@ impl Follower {
             state: Arc::clone(state),
             viewer: viewer.clone(),
             is_released: false,
-            cursor: TablePlace::at_public_end_of(&current),
+            cursor: TableCursor::at_public_end_of(&current),
             table,
             subject,
             receiver,
@@ -133,9 +133,9 @@ impl Follower {
     }
 
     /// Moves the follower to `cursor`. Changes between that cursor and the snapshot `now` are read from the store.
-    pub fn seek(&mut self, cursor: TablePlace, now: &Arc<CachedTable>) {
+    pub fn seek(&mut self, cursor: TableCursor, now: &Arc<CachedTable>) {
         self.cursor = cursor;
-        self.goal = (cursor != TablePlace::at_public_end_of(now)).then(|| Arc::clone(now));
+        self.goal = (cursor != TableCursor::at_public_end_of(now)).then(|| Arc::clone(now));
     }
 
     /// Checks that the viewer has access to the table, and returns `newest`. If the viewer lost access by leaving their
@@ -146,7 +146,7 @@ impl Follower {
         let (StreamSubject::Table, Viewer::Player(player)) = (self.subject, &self.viewer) else { return Err(refusal) };
         let mut sent = self.pending.front().map_or(self.cursor, |first| first.from);
         let last = Box::pin(table_at_departure(&self.state, &newest, player, sent)).await?.ok_or(refusal)?;
-        let end = TablePlace::at_public_end_of(&last);
+        let end = TableCursor::at_public_end_of(&last);
         if !end.covers(&sent) {
             // Move the cursor back to the departure. The stream may already have sent an action with a later timestamp,
             // if another dealer committed it.

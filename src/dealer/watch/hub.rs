@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use tokio::sync::{Notify, broadcast};
 
 use super::change::Change;
-use crate::dealer::state::TablePlace;
+use crate::dealer::state::TableCursor;
 use crate::ledger::{Seq, TableId};
 
 /// The maximum number of changes buffered for a slow watcher.
@@ -17,7 +17,7 @@ const CAPACITY: usize = 256;
 pub(super) struct Channel {
     sender: broadcast::Sender<Arc<Change>>,
     /// The cursor at the end of the last change sent.
-    cursor: Mutex<TablePlace>,
+    cursor: Mutex<TableCursor>,
     /// The table's last record as of the latest catch-up read. Only quiet deck openings can put this ahead of `cursor`.
     pub caught_up: Mutex<Seq>,
     /// Held while missed changes are read from the store.
@@ -25,7 +25,7 @@ pub(super) struct Channel {
 }
 
 impl Channel {
-    pub fn cursor(&self) -> TablePlace {
+    pub fn cursor(&self) -> TableCursor {
         *self.cursor.lock()
     }
 
@@ -86,7 +86,7 @@ impl Hub {
     }
 
     /// Subscribes to a table's future changes.
-    pub(super) fn subscribe(&self, table: TableId, now: TablePlace) -> broadcast::Receiver<Arc<Change>> {
+    pub(super) fn subscribe(&self, table: TableId, now: TableCursor) -> broadcast::Receiver<Arc<Change>> {
         let new = || {
             let sender = broadcast::Sender::new(CAPACITY);
             let cursor = Mutex::new(now);
@@ -139,9 +139,9 @@ mod tests {
     #[test]
     fn channels_without_watchers_are_dropped() {
         let hub = Hub::default();
-        let _stays = hub.subscribe(TableId([255; 16]), TablePlace::default());
+        let _stays = hub.subscribe(TableId([255; 16]), TableCursor::default());
         for number in 0..100 {
-            drop(hub.subscribe(TableId([number; 16]), TablePlace::default()));
+            drop(hub.subscribe(TableId([number; 16]), TableCursor::default()));
         }
         assert!(hub.channels.lock().len() < 10);
         assert!(hub.is_watched(TableId([255; 16])));
@@ -151,7 +151,7 @@ mod tests {
     fn watcher_is_notified_when_its_channel_closes() {
         let hub = Hub::default();
         let table = TableId([1; 16]);
-        let mut watcher = hub.subscribe(table, TablePlace::default());
+        let mut watcher = hub.subscribe(table, TableCursor::default());
         assert!(matches!(watcher.try_recv(), Err(TryRecvError::Empty)));
         hub.close(table);
         assert!(matches!(watcher.try_recv(), Err(TryRecvError::Closed)));

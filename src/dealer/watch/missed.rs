@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::change::Change;
 use crate::dealer::error::DealerError;
-use crate::dealer::state::{CachedTable, State, TablePlace, remaining_delay};
+use crate::dealer::state::{CachedTable, State, TableCursor, remaining_delay};
 use crate::dealer::view::delay;
 use crate::history::{Events, GameEvent};
 use crate::record::Tip;
@@ -16,11 +16,11 @@ use crate::record::Tip;
 /// [`DealerError::PlaceUnknown`] if the cursor is not part of the table's history.
 pub(super) async fn read_next_change(
     state: &State,
-    from: TablePlace,
+    from: TableCursor,
     goal: &Arc<CachedTable>,
 ) -> Result<Option<Change>, DealerError> {
     let table = goal.id;
-    let end = TablePlace::at_public_end_of(goal);
+    let end = TableCursor::at_public_end_of(goal);
     if from == end {
         return Ok(None);
     }
@@ -34,7 +34,7 @@ pub(super) async fn read_next_change(
     let until = next.map_or(end.table.seq, |(_, start)| start.table_tip.seq);
     let (tip, table_events) = state.read_table_events(table, from.table, until, |_| true).await?;
     let tail = if from.hand.is_some() { Some(state.load_hand_tail_at_cursor(table, &from, &end).await?) } else { None };
-    let to = TablePlace { table: tip, hand_tip: tail.as_ref().map_or(from.hand_tip, |tail| tail.tip), ..from };
+    let to = TableCursor { table: tip, hand_tip: tail.as_ref().map_or(from.hand_tip, |tail| tail.tip), ..from };
 
     if to != from {
         let (hand_events, earlier) = tail.map_or((Vec::new(), None), |tail| (tail.events, Some(tail.hand)));
@@ -45,13 +45,13 @@ pub(super) async fn read_next_change(
     // Otherwise, return the next hand, with the table events that happened during it.
     let Some((hand, _)) = next else { return Err(DealerError::PlaceUnknown) };
     let tail = state.load_hand_tail(hand, Tip::default(), &end).await?;
-    let to = TablePlace { hands: from.hands + 1, hand: Some(hand), hand_tip: tail.tip, ..from };
+    let to = TableCursor { hands: from.hands + 1, hand: Some(hand), hand_tip: tail.tip, ..from };
     let after = state.find_next_hand(table, &to, &end).await?;
     let until = after.map_or(end.table.seq, |(_, start)| start.table_tip.seq);
     let (tip, table_events) = state.read_table_events(table, from.table, until, |_| true).await?;
 
     let earlier = (Some(hand) != end.hand).then_some(tail.hand);
-    let to = TablePlace { table: tip, ..to };
+    let to = TableCursor { table: tip, ..to };
     let events = merge_by_time(tail.events, table_events);
     Ok(Some(Change::new(from, to, Arc::clone(goal), earlier, events)))
 }
@@ -71,7 +71,7 @@ pub(super) async fn split_off_released_events(
     let is_released = |at| remaining_delay(state.now_for_comparison(), at, delay_ms) == 0;
 
     let (tip, table_events) = state.read_table_events(table.id, from.table, whole.to.table.seq, is_released).await?;
-    let mut split = TablePlace { table: tip, ..from };
+    let mut split = TableCursor { table: tip, ..from };
     let mut hand = None;
     let mut hand_events = Vec::new();
 
@@ -80,7 +80,7 @@ pub(super) async fn split_off_released_events(
         let released =
             delay::filter_released_records(state, id, state.store.hand(id).await?.records, whole.to.hand_tip.seq)?;
         let Some(last) = released.last().filter(|last| last.seq >= after.seq) else { return Ok(None) };
-        split = TablePlace { table: tip, hand_tip: last.tip(), ..whole.to };
+        split = TableCursor { table: tip, hand_tip: last.tip(), ..whole.to };
         let tail = state.load_hand_tail(id, after, &split).await?;
         (hand, hand_events) = (Some(tail.hand), tail.events);
     }

@@ -8,8 +8,8 @@ use super::change::{Change, TableUpdate};
 use super::follower::Follower;
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
-use crate::dealer::state::{BorrowedHand, CachedTable, LoadedHand, TablePlace};
-use crate::dealer::view::{HandAnswer, delay, show};
+use crate::dealer::state::{BorrowedHand, CachedTable, LoadedHand, TableCursor};
+use crate::dealer::view::{HandResponse, delay, show};
 use crate::engine::{Micros, TableSettings, Viewer};
 use crate::history::{Events, GameEvent, KnownCards};
 use crate::ledger::{HandId, TableId};
@@ -20,7 +20,7 @@ use crate::world::Stopwatch;
 #[derive(Clone, Debug)]
 pub struct HandUpdate {
     /// The state of the hand after the events.
-    pub hand: HandAnswer,
+    pub hand: HandResponse,
     /// The events since the previous update.
     pub events: Vec<GameEvent>,
     /// The down cards that the viewer may see.
@@ -49,7 +49,7 @@ pub struct HandWatch {
     /// The change whose state heartbeats show. There is none while the spectator delay hides the whole hand.
     last: Option<Arc<Change>>,
     /// What heartbeats show while the spectator delay hides the whole hand.
-    placeholder: Option<Box<HandAnswer>>,
+    placeholder: Option<Box<HandResponse>>,
     /// Whether a change has been delivered.
     has_delivered: bool,
     /// Whether the stream begins with a heartbeat, because its first change is still hidden.
@@ -74,7 +74,7 @@ impl Dealer {
         self: &Arc<Dealer>,
         table: TableId,
         viewer: &Viewer,
-        from: Option<TablePlace>,
+        from: Option<TableCursor>,
     ) -> Result<TableWatch, DealerError> {
         let (mut follower, current) = Follower::start(&self.state, &self.hub, table, None, viewer).await?;
         follower.seek(from.unwrap_or(follower.cursor), &current);
@@ -91,7 +91,7 @@ impl Dealer {
         };
         if let Some(cursor) = hidden {
             follower.seek(cursor, &current);
-        } else if follower.cursor == TablePlace::at_public_end_of(&current) {
+        } else if follower.cursor == TableCursor::at_public_end_of(&current) {
             follower.queue_initial_state(Arc::clone(&current), None);
         }
 
@@ -135,7 +135,7 @@ impl Dealer {
             Released::Part(part) => part.as_borrowed().log.tip,
             Released::Nothing => Tip::default(),
         });
-        follower.seek(TablePlace { hands: number, hand: Some(hand), hand_tip: sent, ..follower.cursor }, &current);
+        follower.seek(TableCursor { hands: number, hand: Some(hand), hand_tip: sent, ..follower.cursor }, &current);
         Box::pin(follower.hold_until_hand(&current, number)).await?;
 
         let cursor = follower.cursor;
@@ -144,7 +144,7 @@ impl Dealer {
             Released::Part(part) => {
                 (Some(Change::new(cursor, cursor, Arc::clone(&current), Some(*part), Events::default())), None)
             }
-            Released::Nothing => (None, Some(HandAnswer::placeholder(loaded.as_borrowed()))),
+            Released::Nothing => (None, Some(HandResponse::placeholder(loaded.as_borrowed()))),
         };
         if sent == tip {
             // Prefer the table's copy of the latest hand, which also has the clock.

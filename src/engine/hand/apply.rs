@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::betting::Offer;
 use super::event::{Action, Event, Street};
 use super::opening::Opening;
-use super::player::{Player, Showing};
+use super::player::{Player, ShowdownStatus};
 use super::{Due, Hand, Outcome, Stage};
 use crate::engine::values::card::Card;
 use crate::engine::values::chips::Chips;
@@ -15,7 +15,7 @@ use crate::engine::values::seat::Seat;
 
 /// The error for an event that cannot have happened in the current state, which means that the record is invalid.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
-pub enum Impossible {
+pub enum InvalidEvent {
     /// The hand is waiting for a different step.
     #[error("{event} cannot happen now: the hand waits for {due:?}")]
     NotDue {
@@ -52,7 +52,7 @@ impl Hand {
     ///
     /// # Errors
     /// Fails if the event could not have happened. The hand may then be partly updated and must be discarded.
-    pub fn apply(&mut self, event: &Event) -> Result<(), Impossible> {
+    pub fn apply(&mut self, event: &Event) -> Result<(), InvalidEvent> {
         if let Some(applied) = self.apply_clock_event(event) {
             return applied;
         }
@@ -68,9 +68,9 @@ impl Hand {
         Ok(())
     }
 
-    fn apply_play_event(&mut self, event: &Event) -> Result<(), Impossible> {
-        let not_due = Impossible::NotDue { event: event.name(), due: self.due };
-        let wrong = Impossible::Wrong { event: event.name(), due: self.due };
+    fn apply_play_event(&mut self, event: &Event) -> Result<(), InvalidEvent> {
+        let not_due = InvalidEvent::NotDue { event: event.name(), due: self.due };
+        let wrong = InvalidEvent::Wrong { event: event.name(), due: self.due };
 
         match event {
             Event::HandOpened(opening) if self.due == Due::Opening => self.apply_opening(opening)?,
@@ -107,13 +107,13 @@ impl Hand {
                 self.apply_betting_action(*seat, event).ok_or(wrong)?;
             }
             Event::ShowOffered { seat } if self.due == Due::Reveal(*seat) => {
-                self.player_mut(*seat).ok_or(not_due)?.showing = Showing::Offered;
+                self.player_mut(*seat).ok_or(not_due)?.showing = ShowdownStatus::Offered;
             }
             Event::HandShown { seat, cards } if self.due.seat_due_to_show() == Some(*seat) => {
                 self.apply_shown_cards(*seat, cards, wrong)?;
             }
             Event::HandMucked { seat } if self.due == Due::Choice(*seat) => {
-                self.player_mut(*seat).ok_or(not_due)?.showing = Showing::Mucked;
+                self.player_mut(*seat).ok_or(not_due)?.showing = ShowdownStatus::Mucked;
             }
             Event::PotAwarded(award) if self.due == Due::Award(award.pot) => {
                 if self.compute_award(award.pot).as_ref() != Some(award) {
@@ -136,12 +136,12 @@ impl Hand {
         Ok(())
     }
 
-    fn apply_opening(&mut self, opening: &Arc<Opening>) -> Result<(), Impossible> {
+    fn apply_opening(&mut self, opening: &Arc<Opening>) -> Result<(), InvalidEvent> {
         let count = opening.dealt_in.len();
         for dealt in &opening.dealt_in {
             let is_duplicate = opening.dealt_in.iter().filter(|other| other.player == dealt.player).count() > 1;
             if is_duplicate || dealt.stack.is_zero() || self.players[dealt.seat].is_some() {
-                return Err(Impossible::Opening(count));
+                return Err(InvalidEvent::Opening(count));
             }
             self.players[dealt.seat] = Some(Player::from_dealt_in(dealt));
         }
@@ -153,11 +153,11 @@ impl Hand {
         }
 
         if !(2..=Seat::COUNT).contains(&count) {
-            return Err(Impossible::Opening(count));
+            return Err(InvalidEvent::Opening(count));
         }
         self.opening = Some(Arc::clone(opening));
         if self.pledges().next().is_some() && count > Cut::MAX_SEATS.into() {
-            return Err(Impossible::Table { event: "a cut with eight players" });
+            return Err(InvalidEvent::Table { event: "a cut with eight players" });
         }
 
         self.stage = Stage::Cut;
@@ -178,7 +178,7 @@ impl Hand {
     }
 
     /// Checks that `position` is the deck position of the next card (R3, R47), and counts the card as dealt.
-    fn consume_deck_position(&mut self, position: u8, wrong: Impossible) -> Result<(), Impossible> {
+    fn consume_deck_position(&mut self, position: u8, wrong: InvalidEvent) -> Result<(), InvalidEvent> {
         if Some(position) != self.next_card_position() || usize::from(position) >= Card::COUNT {
             return Err(wrong);
         }
@@ -186,8 +186,8 @@ impl Hand {
         Ok(())
     }
 
-    fn mark_card_seen(&mut self, card: Card) -> Result<(), Impossible> {
-        if self.seen.insert(card) { Ok(()) } else { Err(Impossible::CardTwice) }
+    fn mark_card_seen(&mut self, card: Card) -> Result<(), InvalidEvent> {
+        if self.seen.insert(card) { Ok(()) } else { Err(InvalidEvent::CardTwice) }
     }
 
     /// Whether the seat's next card is dealt face up. That applies to up cards, and to the last card of a hand that has
@@ -196,7 +196,7 @@ impl Hand {
         let Some(player) = self.player(seat) else { return false };
         match self.street {
             Street::Third => player.down.len() == 2,
-            Street::Seventh => player.showing == Showing::Shown,
+            Street::Seventh => player.showing == ShowdownStatus::Shown,
             _ => true,
         }
     }
@@ -206,8 +206,8 @@ impl Hand {
         seat: Seat,
         position: u8,
         card: Option<Card>,
-        wrong: Impossible,
-    ) -> Result<(), Impossible> {
+        wrong: InvalidEvent,
+    ) -> Result<(), InvalidEvent> {
         if self.is_next_card_face_up(seat) != card.is_some() {
             return Err(wrong);
         }
@@ -241,7 +241,7 @@ impl Hand {
         Some(())
     }
 
-    fn apply_shown_cards(&mut self, seat: Seat, cards: &[(u8, Card)], wrong: Impossible) -> Result<(), Impossible> {
+    fn apply_shown_cards(&mut self, seat: Seat, cards: &[(u8, Card)], wrong: InvalidEvent) -> Result<(), InvalidEvent> {
         let due = self.due;
         let player = self.player(seat).ok_or(wrong)?;
         if !player.down.iter().eq(cards.iter().map(|&(position, _)| position)) {
@@ -252,7 +252,7 @@ impl Hand {
             self.mark_card_seen(card)?;
         }
         let player = self.player_mut(seat).ok_or(wrong)?;
-        player.showing = Showing::Shown;
+        player.showing = ShowdownStatus::Shown;
         if !cards.iter().all(|&(_, card)| player.shown.push(card)) {
             return Err(wrong);
         }

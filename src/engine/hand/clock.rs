@@ -1,6 +1,6 @@
 //! Tracks each player's time bank and missed turns during a hand (R38, R40).
 
-use super::apply::Impossible;
+use super::apply::InvalidEvent;
 use super::betting::Offer;
 use super::event::{Action, Event};
 use super::{Due, Hand};
@@ -38,7 +38,7 @@ impl Hand {
 
     /// Applies a time-out, a use of the time bank or a clock restart. None of these ends the player's turn. Returns
     /// `None` for any other event.
-    pub(super) fn apply_clock_event(&mut self, event: &Event) -> Option<Result<(), Impossible>> {
+    pub(super) fn apply_clock_event(&mut self, event: &Event) -> Option<Result<(), InvalidEvent>> {
         let (Event::TimedOut { seat, .. } | Event::TimeBankUsed { seat, .. } | Event::ClockRestarted { seat }) = event
         else {
             return None;
@@ -58,7 +58,7 @@ impl Hand {
             is_missed && !(self.opening().level.is_some() && matches!(event, Event::TimedOut { away: true, .. }));
 
         let Some(player) = self.player_mut(*seat).filter(|_| due.waits_for() == Some(*seat)) else {
-            return Some(Err(Impossible::NotDue { event: name, due }));
+            return Some(Err(InvalidEvent::NotDue { event: name, due }));
         };
         match event {
             Event::TimeBankUsed { millis, .. } if clock.is_on() && (1..=left).contains(millis) => {
@@ -70,7 +70,7 @@ impl Hand {
                 *missed = missed.saturating_add(u8::from(is_missed));
                 self.timed_out = true;
             }
-            _ => return Some(Err(Impossible::Wrong { event: name, due })),
+            _ => return Some(Err(InvalidEvent::Wrong { event: name, due })),
         }
         Some(Ok(()))
     }

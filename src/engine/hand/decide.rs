@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::apply::{Impossible, event_for_offer};
+use super::apply::{InvalidEvent, event_for_offer};
 use super::betting::{Legal, Offer, RaiseRestriction};
 use super::event::{Action, Command, Event};
 use super::rejection::Rejection;
@@ -14,13 +14,13 @@ use crate::engine::values::seat::Seat;
 
 /// The reason why [`decide`] failed: either a rule violation or a bug in the engine.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
-pub enum Refused {
+pub enum DecideError {
     /// The rules do not allow the command.
     #[error(transparent)]
     Rejected(#[from] Rejection),
     /// A bug: the engine produced an event that it cannot apply. The hand is unchanged.
     #[error("internal error in the engine: {0}")]
-    Broken(#[from] Impossible),
+    Broken(#[from] InvalidEvent),
 }
 
 /// Returns the events that `command` causes, or none if it has already taken effect.
@@ -30,7 +30,7 @@ pub enum Refused {
 ///
 /// # Errors
 /// Returns a [`Rejection`] if the rules do not allow the command.
-pub fn decide(hand: &Hand, deck: &Deck, command: &Command) -> Result<Vec<Event>, Refused> {
+pub fn decide(hand: &Hand, deck: &Deck, command: &Command) -> Result<Vec<Event>, DecideError> {
     run_command(hand, Some(deck), command)
 }
 
@@ -38,12 +38,12 @@ pub fn decide(hand: &Hand, deck: &Deck, command: &Command) -> Result<Vec<Event>,
 /// even if its deck is lost.
 ///
 /// # Errors
-/// Fails like [`decide`], and with [`Impossible`] if the command needs a card.
-pub fn decide_without_deck(hand: &Hand, command: &Command) -> Result<Vec<Event>, Refused> {
+/// Fails like [`decide`], and with [`InvalidEvent`] if the command needs a card.
+pub fn decide_without_deck(hand: &Hand, command: &Command) -> Result<Vec<Event>, DecideError> {
     run_command(hand, None, command)
 }
 
-fn run_command(hand: &Hand, deck: Option<&Deck>, command: &Command) -> Result<Vec<Event>, Refused> {
+fn run_command(hand: &Hand, deck: Option<&Deck>, command: &Command) -> Result<Vec<Event>, DecideError> {
     let mut play = HandDraft { hand: hand.clone(), deck, events: Vec::new() };
     match command {
         Command::Deal(opening) => play.emit(Event::HandOpened(Arc::clone(opening)))?,
@@ -97,13 +97,13 @@ struct HandDraft<'a> {
 }
 
 impl HandDraft<'_> {
-    fn emit(&mut self, event: Event) -> Result<(), Impossible> {
+    fn emit(&mut self, event: Event) -> Result<(), InvalidEvent> {
         self.hand.apply(&event)?;
         self.events.push(event);
         Ok(())
     }
 
-    fn act(&mut self, seat: Seat, action: Action, to: Option<Chips>) -> Result<(), Refused> {
+    fn act(&mut self, seat: Seat, action: Action, to: Option<Chips>) -> Result<(), DecideError> {
         let expected = self.hand.to_act()?;
         if self.hand.player(seat).is_none() {
             return Err(Rejection::NotDealtIn { seat }.into());
@@ -130,7 +130,7 @@ impl HandDraft<'_> {
         }
     }
 
-    fn play_offered_action(&mut self, seat: Seat, offer: Offer) -> Result<(), Refused> {
+    fn play_offered_action(&mut self, seat: Seat, offer: Offer) -> Result<(), DecideError> {
         let event = match offer.action {
             Action::Show => self.hand_shown_event(seat)?,
             Action::Muck => Event::HandMucked { seat },
@@ -142,13 +142,13 @@ impl HandDraft<'_> {
         Ok(self.emit(event)?)
     }
 
-    fn time_out(&mut self) -> Result<(), Refused> {
+    fn time_out(&mut self) -> Result<(), DecideError> {
         let seat = self.hand.to_act()?;
         self.emit(Event::TimedOut { seat, away: false })?;
         self.hand.action_on_time_out().map_or(Ok(()), |offer| self.play_offered_action(seat, offer))
     }
 
-    fn settle(&mut self) -> Result<(), Refused> {
+    fn settle(&mut self) -> Result<(), DecideError> {
         let hand = self.hand.number();
         match (self.hand.outcome(), self.hand.waits_for()) {
             (Some(Outcome::Settled), _) => Ok(()),
@@ -159,13 +159,13 @@ impl HandDraft<'_> {
         }
     }
 
-    fn emit_settlement(&mut self) -> Result<(), Refused> {
+    fn emit_settlement(&mut self) -> Result<(), DecideError> {
         let stacks = self.hand.stacks();
         let rake = self.hand.rake_taken();
         Ok(self.emit(Event::HandSettled { stacks, rake })?)
     }
 
-    fn void(&mut self, reason: &Arc<str>) -> Result<(), Refused> {
+    fn void(&mut self, reason: &Arc<str>) -> Result<(), DecideError> {
         let hand = self.hand.number();
         match self.hand.outcome() {
             Some(Outcome::Settled) => Err(Rejection::HandSettled { hand }.into()),
@@ -175,21 +175,21 @@ impl HandDraft<'_> {
     }
 
     /// Takes the dealer's steps, such as dealing cards and awarding pots, until the hand needs another command.
-    fn run_dealer_steps(&mut self) -> Result<(), Refused> {
+    fn run_dealer_steps(&mut self) -> Result<(), DecideError> {
         while let Some(event) = self.next_dealer_event()? {
             self.emit(event)?;
         }
         Ok(())
     }
 
-    fn hand_shown_event(&self, seat: Seat) -> Result<Event, Impossible> {
-        let deck = self.deck.ok_or(Impossible::Wrong { event: "HandShown", due: self.hand.due() })?;
+    fn hand_shown_event(&self, seat: Seat) -> Result<Event, InvalidEvent> {
+        let deck = self.deck.ok_or(InvalidEvent::Wrong { event: "HandShown", due: self.hand.due() })?;
         Ok(Event::HandShown { seat, cards: self.hand.down_cards(seat, deck) })
     }
 
-    fn next_dealer_event(&self) -> Result<Option<Event>, Impossible> {
+    fn next_dealer_event(&self) -> Result<Option<Event>, InvalidEvent> {
         let hand = &self.hand;
-        let broken = |event| Impossible::Wrong { event, due: hand.due() };
+        let broken = |event| InvalidEvent::Wrong { event, due: hand.due() };
         let position = || hand.next_card_position().ok_or(broken("CardDealt"));
         let card = || self.deck.and_then(|deck| deck.card(hand.next_card_position()?)).ok_or(broken("CardDealt"));
 

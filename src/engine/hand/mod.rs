@@ -92,7 +92,7 @@ pub enum Stage {
 }
 
 /// The next step that a hand is waiting for. If a player requests a different step, the error is a
-/// [`Rejection`](rejection::Rejection). If a record contains one, the error is [`Impossible`](apply::Impossible).
+/// [`Rejection`](rejection::Rejection). If a record contains one, the error is [`InvalidEvent`](apply::InvalidEvent).
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Due {
     /// The hand must be opened.
@@ -161,7 +161,7 @@ static UNOPENED: std::sync::LazyLock<Opening> = std::sync::LazyLock::new(|| Open
     settings: opening::Settings::new(Stakes::LOWEST, super::rules::Preset::Pokerstars.rules()),
     dealt_in: Vec::new(),
     time_used: Vec::new(),
-    bond: opening::DeckBond { origin: opening::DeckOrigin::OsEntropy, root: [0; 32] },
+    bond: opening::RecordedDeck { origin: opening::DeckOrigin::OsEntropy, root: [0; 32] },
     currency: super::values::currency::Currency::default(),
     level: None,
     cut_time_ms: 0,

@@ -24,7 +24,7 @@ pub enum DeckOrigin {
 /// The source of a hand's deck, and the commitment that fixes the deck before the first card is dealt. The engine
 /// treats the commitment as opaque bytes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct DeckBond {
+pub struct RecordedDeck {
     /// The source of the deck.
     pub origin: DeckOrigin,
     /// The deck root: the hash that commits to the whole deck.
@@ -112,7 +112,7 @@ pub struct Opening {
     /// are zero are omitted.
     pub time_used: Vec<(Seat, TimeUsed)>,
     /// The source of the deck and the commitment to it.
-    pub bond: DeckBond,
+    pub bond: RecordedDeck,
     /// The currency of the chips.
     pub currency: Currency,
     /// The tournament level, starting at 1 (R43), or `None` at a cash table.

@@ -34,7 +34,7 @@ pub struct Player {
     /// The down cards, once they are shown.
     pub(super) shown: InlineList<Card, 3>,
     /// The player's status in the showdown.
-    pub(in crate::engine) showing: Showing,
+    pub(in crate::engine) showing: ShowdownStatus,
     /// The street of the player's last bet or raise, and the value of the hand's `raise_count` just after it.
     pub(super) aggression: Option<(Street, u32)>,
     /// The time bank that the player has used since sitting down, and their consecutive missed turns.
@@ -43,7 +43,7 @@ pub struct Player {
 
 /// A player's status in the showdown.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub enum Showing {
+pub enum ShowdownStatus {
     /// The player has not yet shown, mucked or been offered the choice.
     #[default]
     Waiting,
@@ -86,7 +86,7 @@ impl Player {
     }
 
     /// The player's status in the showdown.
-    pub const fn showing(&self) -> Showing {
+    pub const fn showing(&self) -> ShowdownStatus {
         self.showing
     }
 

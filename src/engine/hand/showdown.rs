@@ -1,7 +1,7 @@
 //! The showdown (R29 to R32, R41) and the awards (R34 to R37).
 
 use super::event::{Award, Street};
-use super::player::Showing;
+use super::player::ShowdownStatus;
 use super::{Due, Hand};
 use crate::engine::pots::{self, Pot, Winner};
 use crate::engine::rules::{FirstToShow, LosingHands};
@@ -40,13 +40,14 @@ impl Hand {
     /// Returns the next live player who has neither shown nor mucked.
     pub(super) fn next_to_show(&self) -> Option<Seat> {
         self.show_order().find(|&seat| {
-            self.player(seat).is_some_and(|player| matches!(player.showing, Showing::Waiting | Showing::Offered))
+            self.player(seat)
+                .is_some_and(|player| matches!(player.showing, ShowdownStatus::Waiting | ShowdownStatus::Offered))
         })
     }
 
     pub(super) fn next_reveal(&self) -> Option<Due> {
         let seat = self.next_to_show()?;
-        let offered = self.player(seat).is_some_and(|player| player.showing == Showing::Offered);
+        let offered = self.player(seat).is_some_and(|player| player.showing == ShowdownStatus::Offered);
         Some(if offered {
             Due::Choice(seat)
         } else if self.rules().losing_hands == LosingHands::Shown || self.must_show_all_hands() {
@@ -59,7 +60,7 @@ impl Hand {
     /// Returns the value of the player's hand, or `None` if it has not been shown.
     pub fn shown_low(&self, seat: Seat) -> Option<Low> {
         let player = self.player(seat)?;
-        (player.showing == Showing::Shown).then(|| Low::of(self.open_cards(seat)))
+        (player.showing == ShowdownStatus::Shown).then(|| Low::of(self.open_cards(seat)))
     }
 
     /// Whether the player must show their hand (R30). Only the contested pots that they can win matter. They must show

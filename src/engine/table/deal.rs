@@ -5,10 +5,10 @@ use std::sync::Arc;
 use super::Table;
 use super::occupant::Occupant;
 use crate::engine::hand::Hand;
-use crate::engine::hand::apply::Impossible;
-use crate::engine::hand::decide::{Refused, decide};
+use crate::engine::hand::apply::InvalidEvent;
+use crate::engine::hand::decide::{DecideError, decide};
 use crate::engine::hand::event::{Command, Event};
-use crate::engine::hand::opening::{DealtIn, DeckBond, Opening, Settings};
+use crate::engine::hand::opening::{DealtIn, Opening, RecordedDeck, Settings};
 use crate::engine::hand::rejection::Rejection;
 use crate::engine::rules::RULES_REVISION;
 use crate::engine::values::card::Deck;
@@ -35,7 +35,7 @@ impl Table {
     }
 
     /// Builds the `Opening` of the next hand. Returns `None` if `level` is a break or is not valid for this table.
-    fn build_next_opening(&self, bond: DeckBond, rules_revision: u32, level: Option<u32>) -> Option<Opening> {
+    fn build_next_opening(&self, bond: RecordedDeck, rules_revision: u32, level: Option<u32>) -> Option<Opening> {
         let settings = &self.state.settings;
         let stakes = match (&settings.tournament, level) {
             (None, None) => settings.hand.stakes,
@@ -126,7 +126,7 @@ impl Table {
     ///
     /// # Errors
     /// Fails like [`Table::ready_to_deal`].
-    pub fn deal(&self, number: u64, deck: &Deck, bond: DeckBond) -> Result<Vec<Event>, Refused> {
+    pub fn deal(&self, number: u64, deck: &Deck, bond: RecordedDeck) -> Result<Vec<Event>, DecideError> {
         self.deal_at(self.earliest_deal_time(Micros(i64::MIN)), number, deck, bond)
     }
 
@@ -135,7 +135,13 @@ impl Table {
     /// # Errors
     /// Fails like [`Table::ready_to_deal`], and also before a tournament starts and during a break or a pause.
     #[doc(hidden)]
-    pub fn deal_at(&self, now: Micros, number: u64, deck: &Deck, bond: DeckBond) -> Result<Vec<Event>, Refused> {
+    pub fn deal_at(
+        &self,
+        now: Micros,
+        number: u64,
+        deck: &Deck,
+        bond: RecordedDeck,
+    ) -> Result<Vec<Event>, DecideError> {
         self.ready_to_deal(number)?;
         self.check_not_paused()?;
         self.deal_with_revision(RULES_REVISION, now, number, deck, bond)
@@ -152,8 +158,8 @@ impl Table {
         now: Micros,
         number: u64,
         deck: &Deck,
-        bond: DeckBond,
-    ) -> Result<Vec<Event>, Refused> {
+        bond: RecordedDeck,
+    ) -> Result<Vec<Event>, DecideError> {
         self.ready_to_deal(number)?;
         let opening = self.build_next_opening(bond, revision, self.level_number(now));
         let opening = opening.ok_or_else(|| {
@@ -163,8 +169,8 @@ impl Table {
     }
 
     /// Validates the opening of the next hand, and advances the table's hand count.
-    pub(super) fn begin_hand(&mut self, opening: &Opening) -> Result<(), Impossible> {
-        let impossible = Impossible::Table { event: "HandOpened" };
+    pub(super) fn begin_hand(&mut self, opening: &Opening) -> Result<(), InvalidEvent> {
+        let impossible = InvalidEvent::Table { event: "HandOpened" };
         // Trust the revision and the level in `opening`. The revision depends on the engine that played the hand, and
         // the level on the record's timestamp. All other fields must match what this table would produce now.
         let mut next =
@@ -179,7 +185,7 @@ impl Table {
         }
 
         if next.dealt_in.iter().zip(&opening.dealt_in).any(|(a, b)| a.seat == b.seat && a.cut_pledge != b.cut_pledge) {
-            return Err(Impossible::Table { event: "a cut_pledge of HandOpened" });
+            return Err(InvalidEvent::Table { event: "a cut_pledge of HandOpened" });
         }
         let is_blocked = self.state.closing || Seat::all().any(|seat| self.elimination_cause(seat).is_some());
         if self.hand.is_open() || is_blocked || next != *opening {

@@ -10,8 +10,8 @@ pub(super) mod settings;
 pub(super) mod stops;
 pub(super) mod tournament;
 
-use super::hand::apply::Impossible;
-use super::hand::decide::{Refused, decide, decide_without_deck};
+use super::hand::apply::InvalidEvent;
+use super::hand::decide::{DecideError, decide, decide_without_deck};
 use super::hand::event::{Command, Event};
 use super::hand::opening::Settings;
 use super::hand::rejection::Rejection;
@@ -135,7 +135,7 @@ impl Table {
     ///
     /// # Errors
     /// Returns a [`Rejection`] if the rules do not allow the command, or if `number` is not the latest hand.
-    pub fn play(&self, deck: &Deck, number: u64, command: &Command) -> Result<Vec<Event>, Refused> {
+    pub fn play(&self, deck: &Deck, number: u64, command: &Command) -> Result<Vec<Event>, DecideError> {
         self.check_number(number)?;
         let mut events = decide(&self.hand, deck, command)?;
         // The hand does not know whether a player is away, so the table sets `away` here.
@@ -149,7 +149,7 @@ impl Table {
     ///
     /// # Errors
     /// Fails like [`Table::play`].
-    pub fn end(&self, number: u64, command: &Command) -> Result<Vec<Event>, Refused> {
+    pub fn end(&self, number: u64, command: &Command) -> Result<Vec<Event>, DecideError> {
         self.check_number(number)?;
         decide_without_deck(&self.hand, command)
     }
@@ -168,8 +168,8 @@ impl Table {
     ///
     /// # Errors
     /// Fails if the event could not have happened. The table may then be partly updated and must be discarded.
-    pub fn apply(&mut self, event: &TableEvent, at: Micros) -> Result<(), Impossible> {
-        let impossible = |event| Impossible::Table { event };
+    pub fn apply(&mut self, event: &TableEvent, at: Micros) -> Result<(), InvalidEvent> {
+        let impossible = |event| InvalidEvent::Table { event };
 
         match event {
             // `Table::new` handles creation, so this event is never valid for an existing table.
@@ -250,7 +250,7 @@ impl Table {
     ///
     /// # Errors
     /// Fails like [`Table::apply`].
-    pub fn apply_to_hand(&mut self, event: &Event) -> Result<(), Impossible> {
+    pub fn apply_to_hand(&mut self, event: &Event) -> Result<(), InvalidEvent> {
         if let Event::HandOpened(opening) = event {
             self.begin_hand(opening)?;
             self.hand = Hand::default();
@@ -266,7 +266,7 @@ impl Table {
     ///
     /// # Errors
     /// Fails if this table could not have opened the hand.
-    pub fn take_hand(&mut self, hand: Hand) -> Result<(), Impossible> {
+    pub fn take_hand(&mut self, hand: Hand) -> Result<(), InvalidEvent> {
         self.begin_hand(hand.opening())?;
         self.hand = hand;
         if self.hand.outcome() == Some(&Outcome::Settled) {

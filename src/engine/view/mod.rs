@@ -6,7 +6,7 @@ pub(super) mod viewer;
 use super::hand::betting::Legal;
 use super::hand::event::{Award, Street};
 use super::hand::opening::DealtIn;
-use super::hand::player::{Player, Showing};
+use super::hand::player::{Player, ShowdownStatus};
 use super::hand::{Due, Hand, Outcome};
 use super::pots::Pot;
 use super::rules::stakes::Stakes;
@@ -17,7 +17,7 @@ use super::values::low::{Low, low_in_words};
 use super::values::player_id::PlayerId;
 use super::values::player_name::PlayerName;
 use super::values::seat::Seat;
-use viewer::{Sight, Viewer};
+use viewer::{CardVisibility, Viewer};
 
 /// How far a hand has progressed: playing, played out, settled or voided.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -70,7 +70,7 @@ pub struct SeatView {
     /// The down cards, if the viewer may see them.
     pub down: Vec<Card>,
     /// The player's status in the showdown.
-    pub showing: Showing,
+    pub showing: ShowdownStatus,
     /// A description of the player's best low hand, once the viewer can see at least five of their cards (R33).
     pub best_hand: Option<String>,
 }
@@ -145,8 +145,9 @@ impl View {
         let mut seats = Vec::with_capacity(dealt_in.len());
         seats.extend(dealt_in.filter_map(|dealt| Some(seat_view(dealt, hand.player(dealt.seat)?))));
 
-        let is_secret =
-            |seat: &SeatView| !seat.down.is_empty() && hand.sight(&Viewer::Public, seat.seat) == Sight::Nothing;
+        let is_secret = |seat: &SeatView| {
+            !seat.down.is_empty() && hand.sight(&Viewer::Public, seat.seat) == CardVisibility::Nothing
+        };
         View {
             number: hand.number(),
             stakes: *hand.stakes(),
@@ -180,7 +181,7 @@ impl View {
             (_, 0) => "Main pot: ".to_owned(),
             (_, side) => format!("Side pot {side}: "),
         };
-        let hand = |seat| self.seats.iter().find(|view| view.seat == seat && view.showing == Showing::Shown);
+        let hand = |seat| self.seats.iter().find(|view| view.seat == seat && view.showing == ShowdownStatus::Shown);
         let winners =
             award.shares.iter().map(|&(seat, chips)| match hand(seat).and_then(|it| it.best_hand.as_deref()) {
                 Some(words) => format!("seat {seat} wins {chips} with {words}"),
@@ -220,8 +221,8 @@ fn player_standing(player: &Player) -> Standing {
 /// Returns the player's down cards if the viewer may see them unencrypted, and an empty list otherwise.
 fn visible_down_cards(hand: &Hand, seat: Seat, player: &Player, viewer: &Viewer, deck: Option<&Deck>) -> Vec<Card> {
     match (hand.sight(viewer, seat), deck) {
-        (Sight::Open, _) => player.shown().collect(),
-        (Sight::Clear, Some(deck)) => hand.down_cards(seat, deck).into_iter().map(|(_, card)| card).collect(),
-        (Sight::Clear, None) | (Sight::Nothing | Sight::Sealed(_), _) => Vec::new(),
+        (CardVisibility::Open, _) => player.shown().collect(),
+        (CardVisibility::Clear, Some(deck)) => hand.down_cards(seat, deck).into_iter().map(|(_, card)| card).collect(),
+        (CardVisibility::Clear, None) | (CardVisibility::Nothing | CardVisibility::Sealed(_), _) => Vec::new(),
     }
 }

@@ -4,7 +4,7 @@
 use super::{Status, hand_status};
 use crate::engine::hand::Hand;
 use crate::engine::hand::opening::CardKey;
-use crate::engine::hand::player::Showing;
+use crate::engine::hand::player::ShowdownStatus;
 use crate::engine::rules::MuckedHands;
 use crate::engine::values::player_id::PlayerId;
 use crate::engine::values::seat::Seat;
@@ -22,7 +22,7 @@ pub enum Viewer {
 
 /// The form in which a viewer may see a player's down cards.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Sight {
+pub enum CardVisibility {
     /// The viewer may not see the cards.
     Nothing,
     /// The player has shown the cards, so everyone sees them.
@@ -41,28 +41,28 @@ impl Hand {
     ///
     /// A player with a card key receives their own cards encrypted. Such a player cannot see other players' mucked
     /// cards, and other players cannot see theirs.
-    pub fn sight(&self, viewer: &Viewer, seat: Seat) -> Sight {
-        let Some(player) = self.player(seat) else { return Sight::Nothing };
-        if player.showing() == Showing::Shown {
-            return Sight::Open;
+    pub fn sight(&self, viewer: &Viewer, seat: Seat) -> CardVisibility {
+        let Some(player) = self.player(seat) else { return CardVisibility::Nothing };
+        if player.showing() == ShowdownStatus::Shown {
+            return CardVisibility::Open;
         }
 
         let status = hand_status(self);
         let is_opened = status == Status::Settled && self.opening().settings.open_decks;
         if is_opened || *viewer == Viewer::Auditor {
-            return Sight::Clear;
+            return CardVisibility::Clear;
         }
 
         let afterwards = matches!(status, Status::PlayedOut | Status::Settled);
-        let mucked = afterwards && player.showing() == Showing::Mucked;
+        let mucked = afterwards && player.showing() == ShowdownStatus::Mucked;
         let own = if let Viewer::Player(id) = viewer { self.seat_of(id) } else { None };
-        let Some(own) = own else { return Sight::Nothing };
+        let Some(own) = own else { return CardVisibility::Nothing };
 
         let sees_mucked = mucked && self.rules().mucked_hands == MuckedHands::PlayersOfTheHand;
         match (self.card_key(own), self.card_key(seat)) {
-            (Some(key), _) if own == seat => Sight::Sealed(key),
-            (None, None) if own == seat || sees_mucked => Sight::Clear,
-            _ => Sight::Nothing,
+            (Some(key), _) if own == seat => CardVisibility::Sealed(key),
+            (None, None) if own == seat || sees_mucked => CardVisibility::Clear,
+            _ => CardVisibility::Nothing,
         }
     }
 
@@ -73,7 +73,7 @@ impl Hand {
 
     /// Returns the deck positions of all cards that `viewer` may see, in ascending order.
     pub fn visible(&self, viewer: &Viewer) -> Vec<u8> {
-        let visible_players = self.players().filter(|(seat, _)| self.sight(viewer, *seat) != Sight::Nothing);
+        let visible_players = self.players().filter(|(seat, _)| self.sight(viewer, *seat) != CardVisibility::Nothing);
         let mut positions: Vec<u8> =
             self.revealed().chain(visible_players.flat_map(|(_, player)| player.down())).collect();
         positions.sort_unstable();

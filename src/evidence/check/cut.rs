@@ -7,13 +7,13 @@ use crate::evidence::read::EvidenceFile;
 use crate::evidence::receipts::Receipt;
 use crate::ledger::Seq;
 use crate::record::{Hash, Stream, chain};
-use crate::replay::{CutCheck, Wrong};
+use crate::replay::{CutCheck, InvalidRecord};
 
 pub(super) fn check_cuts(file: &EvidenceFile, records: &Records, receipts: &[Receipt]) -> Result<(), Failure> {
     let opening = chain(Hash::default(), &Stream::Hand(file.hand), Seq(1), &file.records[0]);
     let mut cut = CutCheck::new(opening, &records.opening);
     for (seq, record) in (1..).zip(&records.all) {
-        cut.check_events(&record.events).map_err(|what| Failure::WrongCut(Wrong::new(Seq(seq), &what)))?;
+        cut.check_events(&record.events).map_err(|what| Failure::WrongCut(InvalidRecord::new(Seq(seq), &what)))?;
     }
     receipts.iter().try_for_each(|receipt| compare_with_receipt(receipt, records, opening).map_err(Failure::NotYourCut))
 }

@@ -2,7 +2,7 @@
 
 use crate::engine::Seat;
 use crate::fairness::{HandoverError, ProofError, Root};
-use crate::replay::{CardConflict, RuleViolation, ViolationKind, Wrong};
+use crate::replay::{CardConflict, InvalidRecord, RuleViolation, ViolationKind};
 
 /// The first check that an evidence file failed. The error message may quote text from the file.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
@@ -18,17 +18,17 @@ pub(crate) enum Failure {
     #[error("the proof that these records are in the log is invalid: the file or the stored records were changed")]
     NotInLog,
     #[error(transparent)]
-    BadRecord(Wrong),
+    BadRecord(InvalidRecord),
     #[error("the hand is incomplete: its last record neither settles nor voids it")]
     NotEnded,
     #[error(transparent)]
-    MisplacedProof(Wrong),
+    MisplacedProof(InvalidRecord),
     #[error("{part}: {error}")]
     Proof { part: String, error: ProofError },
     #[error("the opened deck and the first record disagree on whether the deck was shuffled or scripted")]
     WrongDeckOrigin,
     #[error(transparent)]
-    WrongCut(Wrong),
+    WrongCut(InvalidRecord),
     #[error("record 1 is not what the house showed to your program: {0}. Keep this file and your receipts")]
     NotYourCut(String),
     #[error("the hand's signed deck root is {signed}, but you expected {given}")]
@@ -48,7 +48,7 @@ pub(crate) enum Failure {
     #[error(transparent)]
     RuleViolation(#[from] RuleViolation),
     #[error(transparent)]
-    WrongActor(Wrong),
+    WrongActor(InvalidRecord),
     #[error("the house has signed two versions of {0}")]
     TwoVersions(String),
 }
@@ -84,7 +84,7 @@ impl Failure {
     /// Whether the check failed because a newer version wrote a record. Such evidence is reported as unreadable rather
     /// than invalid.
     pub(crate) const fn is_newer_format(&self) -> bool {
-        matches!(self, Failure::BadRecord(Wrong { newer: Some(_), .. }))
+        matches!(self, Failure::BadRecord(InvalidRecord { newer: Some(_), .. }))
     }
 
     /// Returns a closure for `map_err` that attributes a proof error to `part` of the file.

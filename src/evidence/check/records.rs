@@ -8,7 +8,7 @@ use crate::engine::{Card, DeckOrigin, Event, Opening, Seat, SeatSet};
 use crate::fairness::{HandRef, OpenedDeck, OpenedFrom, Root};
 use crate::ledger::{HandId, Seq};
 use crate::record::{HandRecord, HandStart};
-use crate::replay::{HandCards, Wrong, check_opening};
+use crate::replay::{HandCards, InvalidRecord, check_opening};
 
 /// The decoded records of a finished hand, not yet checked against the rules.
 pub(super) struct Records {
@@ -21,7 +21,7 @@ pub(super) struct Records {
 impl Records {
     pub(super) fn decode(hand: HandId, stored: &[Vec<u8>]) -> Result<Records, Failure> {
         let decode = |(seq, bytes): (u64, &Vec<u8>)| {
-            HandRecord::decode(bytes).map_err(|why| Failure::BadRecord(Wrong::unread(Seq(seq), &why)))
+            HandRecord::decode(bytes).map_err(|why| Failure::BadRecord(InvalidRecord::unread(Seq(seq), &why)))
         };
         let all = (1..).zip(stored).map(decode).collect::<Result<Vec<HandRecord>, Failure>>()?;
 
@@ -29,9 +29,9 @@ impl Records {
             .first()
             .map_or((None, None, None), |first| (first.events.first(), first.start, HandCards::begin(hand, first)))
         else {
-            return Err(Failure::BadRecord(Wrong::new(Seq(1), &"it does not open the hand")));
+            return Err(Failure::BadRecord(InvalidRecord::new(Seq(1), &"it does not open the hand")));
         };
-        check_opening(opening).map_err(|what| Failure::BadRecord(Wrong::new(Seq(1), &what)))?;
+        check_opening(opening).map_err(|what| Failure::BadRecord(InvalidRecord::new(Seq(1), &what)))?;
 
         all[1..].iter().for_each(|record| cards.take(record));
         match all.last().and_then(|last| last.events.last()) {
@@ -104,7 +104,7 @@ impl Records {
     fn check_proof_placement(&self) -> Result<(), Failure> {
         let end = self.last_play_record_index();
         for (index, record) in self.all.iter().enumerate() {
-            let misplaced = |what: &str| Err(Failure::MisplacedProof(Wrong::new(Seq(index as u64 + 1), &what)));
+            let misplaced = |what: &str| Err(Failure::MisplacedProof(InvalidRecord::new(Seq(index as u64 + 1), &what)));
             if !record.proof.nodes.is_empty() && end != Some(index) {
                 return misplaced("it has a proof of the cards, but it does not end the play");
             }

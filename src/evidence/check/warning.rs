@@ -6,7 +6,9 @@ use super::Failure;
 use crate::engine::{Chips, DeckOrigin, Hand, Outcome, Seat};
 use crate::ledger::Seq;
 use crate::record::HandRecord;
-use crate::replay::{CLOCK_SET_BACK, LatestTimestamp, PLAYER_CAME_BACK, TimingAnomaly, Wrong, check_hand_actor};
+use crate::replay::{
+    CLOCK_SET_BACK, InvalidRecord, LatestTimestamp, PLAYER_CAME_BACK, TimingAnomaly, check_hand_actor,
+};
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Warning {
@@ -25,7 +27,7 @@ pub(super) fn check_record_origins(records: &[HandRecord]) -> Result<Vec<Warning
     let mut timeline = LatestTimestamp::default();
 
     for (seq, record) in (1..).map(Seq).zip(records) {
-        check_hand_actor(&hand, record).map_err(|why| Failure::WrongActor(Wrong::new(seq, &why)))?;
+        check_hand_actor(&hand, record).map_err(|why| Failure::WrongActor(InvalidRecord::new(seq, &why)))?;
 
         let mistimed =
             previous_at.and_then(|at| TimingAnomaly::detect_in_record(&hand, [records[0].origin.at, at], record, 0));
@@ -36,7 +38,7 @@ pub(super) fn check_record_origins(records: &[HandRecord]) -> Result<Vec<Warning
         }
 
         for event in &record.events {
-            hand.apply(event).map_err(|why| Failure::BadRecord(Wrong::new(seq, &why)))?;
+            hand.apply(event).map_err(|why| Failure::BadRecord(InvalidRecord::new(seq, &why)))?;
         }
     }
 

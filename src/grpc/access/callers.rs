@@ -20,7 +20,9 @@ use crate::engine::Micros;
 use crate::grpc::methods::{self, Method};
 use crate::grpc::net::BoxFuture;
 use crate::https::Proxy;
-use crate::identity::{Caller, ClaimRules, Revocations, TokenError, TokenKeys, TokenRules, Unverified, VerifiedCaller};
+use crate::identity::{
+    Caller, ClaimRules, Revocations, TokenError, TokenKeys, TokenRejection, TokenRules, VerifiedCaller,
+};
 use crate::telemetry;
 use crate::world::World;
 
@@ -178,7 +180,7 @@ impl Callers {
         let expires_in = match caller.expires.map(|Micros(expires)| u64::try_from(expires.saturating_sub(now))) {
             None => None,
             Some(Ok(expires_in @ 1..)) => Some(Duration::from_micros(expires_in)),
-            Some(_) => return Err(NotAuthenticated::Token(Unverified::Expired.into())),
+            Some(_) => return Err(NotAuthenticated::Token(TokenRejection::Expired.into())),
         };
         revocation_check?;
 
@@ -273,7 +275,8 @@ impl Authenticator {
 
     /// Returns the caller for this token or certificate from the cache. On a cache miss, verifies the credential first.
     fn verify_with_cache(&self, credential: Credential<'_>) -> Result<Arc<ValidCredential>, NotAuthenticated> {
-        const IS_FORGED: NotAuthenticated = NotAuthenticated::Token(TokenError::Unverified(Unverified::WrongSignature));
+        const IS_FORGED: NotAuthenticated =
+            NotAuthenticated::Token(TokenError::Unverified(TokenRejection::WrongSignature));
 
         let bytes = match credential {
             Credential::Token(token) => token.as_bytes(),

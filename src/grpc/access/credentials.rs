@@ -3,7 +3,7 @@
 use tonic::codegen::http::HeaderMap;
 use tonic::codegen::http::header::AUTHORIZATION;
 
-use crate::identity::{BadCertificate, Revoked, TokenError, Unverified};
+use crate::identity::{BadCertificate, Revoked, TokenError, TokenRejection};
 
 /// Why authentication failed.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
@@ -26,9 +26,9 @@ impl NotAuthenticated {
     /// Returns the `cause` value for the error's metadata, if there is one.
     pub const fn api_cause(&self) -> Option<&'static str> {
         match self {
-            Self::Token(TokenError::Unverified(Unverified::Expired)) => Some("TOKEN_EXPIRED"),
-            Self::Token(TokenError::Unverified(Unverified::Unreadable)) => Some("TOKEN_UNREADABLE"),
-            Self::Token(TokenError::Unverified(Unverified::WrongSignature)) => Some("WRONG_SIGNATURE"),
+            Self::Token(TokenError::Unverified(TokenRejection::Expired)) => Some("TOKEN_EXPIRED"),
+            Self::Token(TokenError::Unverified(TokenRejection::Unreadable)) => Some("TOKEN_UNREADABLE"),
+            Self::Token(TokenError::Unverified(TokenRejection::WrongSignature)) => Some("WRONG_SIGNATURE"),
             Self::Revoked(Revoked::Dated) => Some("TOKEN_REVOKED"),
             _ => None,
         }

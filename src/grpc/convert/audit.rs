@@ -2,7 +2,7 @@
 
 use super::fields::{BadRequest, ValidateAll, invalid_field};
 use super::ids::parse_table_id;
-use crate::audit::{Coverage, Finding, Place, Progress, Report, Witness};
+use crate::audit::{Coverage, Finding, FindingLocation, Progress, Report, Witness};
 use crate::evidence::{Checkpoint, Head};
 use crate::ledger::TableId;
 use crate::pb;
@@ -65,7 +65,8 @@ fn coverage_to_proto(coverage: &Coverage) -> pb::ReconcileCoverage {
 /// Returns the findings about the records, followed by the findings about the signed log.
 pub fn audit_findings(report: &Report) -> Vec<pb::Finding> {
     let record_findings = report.records.findings.iter().map(|found| {
-        let message = build_finding(finding_type(found), found.to_string(), found.place().unwrap_or(&Place::default()));
+        let message =
+            build_finding(finding_type(found), found.to_string(), found.place().unwrap_or(&FindingLocation::default()));
         match found {
             Finding::CurrencyTotal { currency, .. } => pb::Finding { currency: currency.clone(), ..message },
             _ => message,
@@ -81,7 +82,7 @@ pub fn audit_findings(report: &Report) -> Vec<pb::Finding> {
     record_findings.chain(log_findings).collect()
 }
 
-fn build_finding(kind: pb::FindingType, text: String, at: &Place) -> pb::Finding {
+fn build_finding(kind: pb::FindingType, text: String, at: &FindingLocation) -> pb::Finding {
     pb::Finding {
         r#type: kind.into(),
         text,

@@ -4,7 +4,7 @@ use super::hand::HIDDEN_CARD;
 use super::tables::{chips_to_i64, display_name, leave_reason, saturating_i32, seat_number, timestamp};
 use crate::dealer::Attribution;
 use crate::engine::{Card, LeaveCause};
-use crate::history::{GameEvent, KnownCards, Missing, What};
+use crate::history::{AutoActionReason, GameEvent, GameEventKind, KnownCards};
 use crate::pb::{self, ActorType, Coded, GameEventType as Type};
 use crate::record::Actor;
 
@@ -23,24 +23,26 @@ pub fn event_to_proto(event: &GameEvent, known: &KnownCards) -> pb::GameEvent {
     };
 
     match &event.what {
-        What::StreetDealt(street) => message.street = street.code(),
-        What::AntePaid { chips: paid, all_in } => (message.chips, message.all_in) = (chips_to_i64(*paid), *all_in),
-        What::Acted { action, chips: moved, total_bet, all_in, missing } => {
+        GameEventKind::StreetDealt(street) => message.street = street.code(),
+        GameEventKind::AntePaid { chips: paid, all_in } => {
+            (message.chips, message.all_in) = (chips_to_i64(*paid), *all_in)
+        }
+        GameEventKind::Acted { action, chips: moved, total_bet, all_in, missing } => {
             message.action = action.code();
             (message.chips, message.total_bet) = (chips_to_i64(*moved), chips_to_i64(*total_bet));
             message.all_in = *all_in;
-            message.timed_out = *missing == Some(Missing::TimedOut);
-            message.away = *missing == Some(Missing::Away);
+            message.timed_out = *missing == Some(AutoActionReason::TimedOut);
+            message.away = *missing == Some(AutoActionReason::Away);
         }
-        What::BetReturned(moved)
-        | What::PotWon { chips: moved, .. }
-        | What::HandSettled(moved)
-        | What::SeatTaken(moved)
-        | What::ChipsAdded(moved) => message.chips = chips_to_i64(*moved),
-        What::SeatLeft(moved) => {
+        GameEventKind::BetReturned(moved)
+        | GameEventKind::PotWon { chips: moved, .. }
+        | GameEventKind::HandSettled(moved)
+        | GameEventKind::SeatTaken(moved)
+        | GameEventKind::ChipsAdded(moved) => message.chips = chips_to_i64(*moved),
+        GameEventKind::SeatLeft(moved) => {
             (message.chips, message.leave_reason) = (chips_to_i64(*moved), leave_reason(LeaveCause::Asked).into());
         }
-        What::SeatLost(moved, cause) => {
+        GameEventKind::SeatLost(moved, cause) => {
             (message.chips, message.leave_reason) = (chips_to_i64(*moved), leave_reason(*cause).into());
             if let LeaveCause::Eliminated { hand, stack } = *cause {
                 (message.hand_number, message.starting_stack) = (saturating_i32(hand), chips_to_i64(stack));
@@ -51,33 +53,33 @@ pub fn event_to_proto(event: &GameEvent, known: &KnownCards) -> pb::GameEvent {
     message
 }
 
-const fn event_type(what: &What) -> Type {
+const fn event_type(what: &GameEventKind) -> Type {
     match what {
-        What::HandStarted(..) => Type::HandStarted,
-        What::DeckCut { .. } => Type::DeckCut,
-        What::AntePaid { .. } => Type::AntePaid,
-        What::StreetDealt(_) => Type::StreetDealt,
-        What::CardsDealt(_) => Type::CardsDealt,
-        What::Acted { .. } => Type::Acted,
-        What::TimeBankUsed(_) => Type::TimeBankUsed,
-        What::ClockRestarted => Type::ClockRestarted,
-        What::BetReturned(_) => Type::BetReturned,
-        What::HandShown(..) => Type::HandShown,
-        What::PotWon { .. } => Type::PotWon,
-        What::HandSettled(_) => Type::HandSettled,
-        What::HandVoided(_) => Type::HandVoided,
-        What::DeckOpened(_) => Type::DeckOpened,
-        What::SeatTaken(_) => Type::SeatTaken,
-        What::ChipsAdded(_) => Type::ChipsAdded,
-        What::SeatLeft(_) | What::SeatLost(..) => Type::SeatLeft,
-        What::SatOut => Type::SatOut,
-        What::SatIn => Type::SatIn,
-        What::LeavesAfterHand | What::LeavesAfterPlay => Type::LeavesAfterHand,
-        What::ConnectionChanged { .. } => Type::ConnectionChanged,
-        What::SettingsChanged => Type::SettingsChanged,
-        What::RanOutOfChips => Type::RanOutOfChips,
-        What::ClosesAfterHand => Type::ClosesAfterHand,
-        What::TableClosed => Type::TableClosed,
+        GameEventKind::HandStarted(..) => Type::HandStarted,
+        GameEventKind::DeckCut { .. } => Type::DeckCut,
+        GameEventKind::AntePaid { .. } => Type::AntePaid,
+        GameEventKind::StreetDealt(_) => Type::StreetDealt,
+        GameEventKind::CardsDealt(_) => Type::CardsDealt,
+        GameEventKind::Acted { .. } => Type::Acted,
+        GameEventKind::TimeBankUsed(_) => Type::TimeBankUsed,
+        GameEventKind::ClockRestarted => Type::ClockRestarted,
+        GameEventKind::BetReturned(_) => Type::BetReturned,
+        GameEventKind::HandShown(..) => Type::HandShown,
+        GameEventKind::PotWon { .. } => Type::PotWon,
+        GameEventKind::HandSettled(_) => Type::HandSettled,
+        GameEventKind::HandVoided(_) => Type::HandVoided,
+        GameEventKind::DeckOpened(_) => Type::DeckOpened,
+        GameEventKind::SeatTaken(_) => Type::SeatTaken,
+        GameEventKind::ChipsAdded(_) => Type::ChipsAdded,
+        GameEventKind::SeatLeft(_) | GameEventKind::SeatLost(..) => Type::SeatLeft,
+        GameEventKind::SatOut => Type::SatOut,
+        GameEventKind::SatIn => Type::SatIn,
+        GameEventKind::LeavesAfterHand | GameEventKind::LeavesAfterPlay => Type::LeavesAfterHand,
+        GameEventKind::ConnectionChanged { .. } => Type::ConnectionChanged,
+        GameEventKind::SettingsChanged => Type::SettingsChanged,
+        GameEventKind::RanOutOfChips => Type::RanOutOfChips,
+        GameEventKind::ClosesAfterHand => Type::ClosesAfterHand,
+        GameEventKind::TableClosed => Type::TableClosed,
     }
 }
 

@@ -26,7 +26,7 @@ pub fn parse_export_format(code: i32) -> Result<ExportFormat, BadRequest> {
 }
 
 /// Returns the header that an export file begins with. It is empty for all formats except CSV.
-pub const fn head_of_format(format: ExportFormat) -> &'static str {
+pub const fn export_header(format: ExportFormat) -> &'static str {
     if matches!(format, ExportFormat::Csv) { csv::HEADER } else { "" }
 }
 
@@ -58,7 +58,7 @@ impl ExportFormat {
     pub(crate) fn file_header(self, currencies: &Currencies) -> String {
         match (self, currencies) {
             (ExportFormat::Csv, Currencies::All) => csv::header_with_currency(),
-            _ => head_of_format(self).to_owned(),
+            _ => export_header(self).to_owned(),
         }
     }
 

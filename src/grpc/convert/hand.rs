@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use super::tables::{chips_to_i64, display_name, saturating_i32, seat_number, timestamp};
-use crate::dealer::{CutWait, HandAnswer, Turn, TurnClock};
-use crate::engine::{Card, Chips, Legal, Low, SeatView, Showing, Standing, Status, View};
+use crate::dealer::{CutWait, HandResponse, Turn, TurnClock};
+use crate::engine::{Card, Chips, Legal, Low, SeatView, ShowdownStatus, Standing, Status, View};
 use crate::pb::{self, Coded};
 
 /// The placeholder for a card that the viewer may not see.
@@ -16,7 +16,7 @@ const INITIAL_DOWN_CARDS: usize = 2;
 /// The number of cards in a complete low.
 const LOW_CARDS: usize = 5;
 
-pub fn hand_to_proto(answer: &HandAnswer) -> pb::Hand {
+pub fn hand_to_proto(answer: &HandResponse) -> pb::Hand {
     let view = &answer.view;
     if view.seats.is_empty() {
         // The view has no seats while the spectator delay hides the whole hand, so return only the hand's identifiers.
@@ -100,7 +100,7 @@ fn build_turn_message(player: &str, wager: Chips, legal: &Legal, clock: Option<T
     }
 }
 
-fn hand_player(answer: &HandAnswer, seat: &SeatView) -> pb::HandPlayer {
+fn hand_player(answer: &HandResponse, seat: &SeatView) -> pb::HandPlayer {
     let shares = answer.view.awards.iter().flat_map(|award| &award.shares);
     let sealed = answer.sealed.as_ref().filter(|(at, _)| *at == seat.seat);
 
@@ -124,9 +124,9 @@ fn hand_player(answer: &HandAnswer, seat: &SeatView) -> pb::HandPlayer {
 const fn player_status(seat: &SeatView) -> pb::HandPlayerStatus {
     match (seat.standing, seat.showing) {
         (Standing::Folded, _) => pb::HandPlayerStatus::Folded,
-        (_, Showing::Shown) => pb::HandPlayerStatus::Shown,
-        (_, Showing::Mucked) => pb::HandPlayerStatus::Mucked,
-        (Standing::In | Standing::AllIn, Showing::Waiting | Showing::Offered) => pb::HandPlayerStatus::In,
+        (_, ShowdownStatus::Shown) => pb::HandPlayerStatus::Shown,
+        (_, ShowdownStatus::Mucked) => pb::HandPlayerStatus::Mucked,
+        (Standing::In | Standing::AllIn, ShowdownStatus::Waiting | ShowdownStatus::Offered) => pb::HandPlayerStatus::In,
     }
 }
 

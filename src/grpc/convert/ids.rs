@@ -7,7 +7,7 @@ use tonic::codegen::http::HeaderMap;
 use super::fields::{BadRequest, invalid_field};
 use crate::dealer::RequestId;
 use crate::engine::{Action, CardKey, Chips, Currency, Cut, PlayerId, PlayerName, Pledge, Seat, Viewer};
-use crate::fairness::usable;
+use crate::fairness::check_card_key;
 use crate::ledger::{HOUSE, HandId, TableId};
 use crate::pb::{ActionType, Coded};
 use crate::telemetry;
@@ -129,7 +129,7 @@ pub fn parse_card_key(bytes: &[u8]) -> Result<Option<CardKey>, BadRequest> {
     }
     let key = bytes.try_into().map(CardKey::new);
     let key = key.map_err(|_| invalid_field("card_key", "a public X25519 key of 32 bytes, or none"))?;
-    usable(&key).map_err(|why| invalid_field("card_key", format!("a usable key ({why})")))?;
+    check_card_key(&key).map_err(|why| invalid_field("card_key", format!("a usable key ({why})")))?;
     Ok(Some(key))
 }
 

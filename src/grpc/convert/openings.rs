@@ -6,7 +6,7 @@ use super::pages::{decode_token, encode_token, parse_optional};
 use super::tables::{saturating_i32, timestamp};
 use crate::dealer::{DeckOpening, OpeningFilter, OpeningPage, RecordPage};
 use crate::pb;
-use crate::record::Sealed;
+use crate::record::ChainedRecord;
 
 pub fn parse_opening_filter(request: &pb::ListDeckOpeningsRequest) -> Result<OpeningFilter, BadRequest> {
     let (table, hand) =
@@ -61,7 +61,7 @@ pub fn decode_record_token(token: &str) -> Result<u64, BadRequest> {
 }
 
 pub fn hand_records_response(page: RecordPage) -> pb::GetHandRecordsResponse {
-    let records = page.records.into_iter().map(|Sealed { seq, hash, bytes }| pb::StoredRecord {
+    let records = page.records.into_iter().map(|ChainedRecord { seq, hash, bytes }| pb::StoredRecord {
         seq: saturating_i32(seq.0),
         record_hash: hash.0.to_vec(),
         record: bytes,

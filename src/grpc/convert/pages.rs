@@ -2,11 +2,11 @@
 
 use super::fields::{BadRequest, ValidateAll, invalid_field};
 use super::ids::{parse_chips, parse_currency, parse_player_id, parse_table_id};
-use crate::dealer::Place;
+use crate::dealer::LobbyCursor;
 use crate::engine::{Currencies, Micros};
 use crate::ledger::{Seq, TableId};
 use crate::pb;
-use crate::store::{LobbyFilter, TransferQuery, TransfersOf};
+use crate::store::{LobbyFilter, TransferQuery, TransferScope};
 
 /// The default and the maximum page size.
 const PAGE_SIZES: (u32, i32) = (100, 1000);
@@ -66,8 +66,8 @@ pub fn parse_transfer_query(request: &pb::ListTransfersRequest) -> Result<Transf
     )
         .all()?;
     let of = match (player, table) {
-        (Some(player), table) => TransfersOf::Wallet { player, table },
-        (None, Some(table)) => TransfersOf::Table(table),
+        (Some(player), table) => TransferScope::Wallet { player, table },
+        (None, Some(table)) => TransferScope::Table(table),
         (None, None) => return Err(invalid_field("player_id", "a player ID, unless table_id is set")),
     };
     Ok(TransferQuery { of, from, until, oldest_first: request.oldest_first })
@@ -80,7 +80,7 @@ pub(super) fn parse_timestamp(field: &str, time: &prost_types::Timestamp) -> Res
 }
 
 /// Decodes a lobby page token into the sort key after which the page starts.
-pub fn decode_lobby_token(token: &str) -> Result<Option<Place>, BadRequest> {
+pub fn decode_lobby_token(token: &str) -> Result<Option<LobbyCursor>, BadRequest> {
     parse_optional(token, |token| {
         let bytes = decode_token::<24>(token, 't')?;
         let mut at = [0; 8];
@@ -97,7 +97,7 @@ pub fn decode_transfer_token(token: &str) -> Result<Option<Seq>, BadRequest> {
 }
 
 /// Encodes the token of the lobby page that starts after the given sort key.
-pub fn encode_lobby_token((at, table): Place) -> String {
+pub fn encode_lobby_token((at, table): LobbyCursor) -> String {
     encode_token('t', &[&at.0.to_be_bytes()[..], &table.0].concat())
 }
 

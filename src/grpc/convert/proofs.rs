@@ -2,7 +2,7 @@
 
 use super::hand::hand_to_proto;
 use crate::dealer::{CardProofs, OpenedHand};
-use crate::engine::{Card, DeckBond, DeckOrigin, Positions};
+use crate::engine::{Card, DeckOrigin, Positions, RecordedDeck};
 use crate::fairness::{CardProof, DeckSecret, OpenedFrom};
 use crate::pb;
 
@@ -37,7 +37,7 @@ fn card_proof_to_proto(proofs: &CardProofs, proof: &CardProof) -> pb::CardProof 
     }
 }
 
-fn build_deck_commitment(bond: &DeckBond, seed: Vec<u8>, positions: Option<&Positions>) -> pb::DeckCommitment {
+fn build_deck_commitment(bond: &RecordedDeck, seed: Vec<u8>, positions: Option<&Positions>) -> pb::DeckCommitment {
     pb::DeckCommitment {
         deck_root: bond.root.to_vec(),
         seed,

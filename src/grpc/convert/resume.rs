@@ -3,7 +3,7 @@
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 
-use crate::dealer::{DealerError, TablePlace};
+use crate::dealer::{DealerError, TableCursor};
 use crate::evidence::{Head, TreeHash};
 use crate::ledger::{HandId, TableId};
 use crate::record::{Hash, Seq, Tip};
@@ -12,7 +12,7 @@ use crate::record::{Hash, Seq, Tip};
 const FEED_TOKEN_PREFIX: [u8; 1] = *b"L";
 
 /// Encodes the token that resumes a table's stream after `cursor`.
-pub fn encode_table_cursor(table: TableId, cursor: &TablePlace) -> String {
+pub fn encode_table_cursor(table: TableId, cursor: &TableCursor) -> String {
     let hand = cursor.hand.map_or([0; 16], |hand| hand.0);
     encode_resume_token(&[
         &table.0,
@@ -42,12 +42,12 @@ pub(super) fn decode_log_cursor(token: &str) -> Option<Head> {
 }
 
 /// Decodes the resume token of a table's stream. Returns `None` if the token is empty.
-pub fn decode_table_cursor(token: &str, table: TableId) -> Result<Option<TablePlace>, DealerError> {
+pub fn decode_table_cursor(token: &str, table: TableId) -> Result<Option<TableCursor>, DealerError> {
     decode_resume_token(token, table.0, |rest| {
         let table = take_tip(rest)?;
         let hands = take_number(rest)?;
         let hand = take_bytes(rest)?;
-        Some(TablePlace { table, hands, hand: (hand != [0; 16]).then_some(HandId(hand)), hand_tip: take_tip(rest)? })
+        Some(TableCursor { table, hands, hand: (hand != [0; 16]).then_some(HandId(hand)), hand_tip: take_tip(rest)? })
     })
 }
 

@@ -1,7 +1,7 @@
 //! Converts tables, wallets and transfers into API messages.
 
 use super::hand::hand_to_proto;
-use crate::dealer::{DealerError, TableAnswer, WalletAnswer};
+use crate::dealer::{DealerError, TableResponse, WalletResponse};
 use crate::engine::{Chips, CurrentLevel, LeaveCause, Micros, PlayerName, Seat, TableState, Tournament};
 use crate::ledger::{Seq, TableId, TransferKind};
 use crate::pb;
@@ -37,7 +37,7 @@ pub(super) fn display_name(name: Option<&PlayerName>) -> String {
     name.map(|name| name.as_str().to_owned()).unwrap_or_default()
 }
 
-pub fn table_to_proto(answer: &TableAnswer, play_stopped: bool) -> pb::Table {
+pub fn table_to_proto(answer: &TableResponse, play_stopped: bool) -> pb::Table {
     let state = &answer.state;
     let occupants = state.seats.iter().filter_map(|(seat, occupant)| Some((seat, occupant.as_ref()?)));
     let players = occupants.map(|(seat, occupant)| pb::TablePlayer {
@@ -97,7 +97,7 @@ pub fn table_summary((table, state): &(TableId, TableState), now: Micros) -> pb:
     }
 }
 
-pub fn wallet_to_proto(wallet: &WalletAnswer) -> pb::Wallet {
+pub fn wallet_to_proto(wallet: &WalletResponse) -> pb::Wallet {
     pb::Wallet {
         player_id: wallet.player.owner().to_string(),
         currency: wallet.player.currency().to_string(),

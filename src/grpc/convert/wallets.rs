@@ -11,7 +11,7 @@ use crate::dealer::RequestId;
 use crate::engine::{Currencies, Currency, Micros, PlayerId};
 use crate::ledger::{Seq, Transfer, TransferKind};
 use crate::pb;
-use crate::store::{PlayerTransferQuery, TransferCursor, TransferQuery, TransfersOf, WalletFilter};
+use crate::store::{PlayerTransferQuery, TransferCursor, TransferQuery, TransferScope, WalletFilter};
 
 /// The maximum length of a payment's reference, in characters.
 const REFERENCE_MAX: usize = 200;
@@ -82,7 +82,8 @@ pub fn parse_transfer_page(request: &pb::ListTransfersRequest) -> Result<Transfe
     let query = parse_transfer_query(request);
     let currency = parse_currencies("", &request.currency, request.all_currencies);
     if request.all_currencies
-        && let Ok(TransferQuery { of: TransfersOf::Wallet { player, table: None }, from, until, oldest_first }) = query
+        && let Ok(TransferQuery { of: TransferScope::Wallet { player, table: None }, from, until, oldest_first }) =
+            query
     {
         let (_, after) = (currency, parse_optional(&request.page_token, decode_transfer_cursor)).all()?;
         return Ok(TransferPageQuery::OfOwner {

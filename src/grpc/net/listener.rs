@@ -21,7 +21,7 @@ use super::peer::Peer;
 use super::socket::{CloseCounts, Connection, FailureCounter, Socket};
 use super::ticket::{Ticket, TicketIssuer};
 use super::tls::Tls;
-use crate::telemetry::{Fault, count_closed};
+use crate::telemetry::{ConnectionFault, count_closed};
 use crate::world::Stopwatch;
 use crate::world::panics::catch_panics;
 
@@ -247,10 +247,10 @@ impl Acceptor {
     fn log_failures(&self) {
         for (limit, count) in self.tickets.take_close_counts() {
             let (fault, limit, which) = match limit {
-                Limit::Total(limit) => (Fault::Limit, limit, "the limit were closed (--max-connections)"),
-                Limit::Address(limit) => (Fault::AddressLimit, limit, "the per-address limit were closed"),
-                Limit::Player(limit) => (Fault::Limit, limit, "the per-player limit were closed"),
-                Limit::Streams(limit) => (Fault::Limit, limit, "the limit on streams were closed"),
+                Limit::Total(limit) => (ConnectionFault::Limit, limit, "the limit were closed (--max-connections)"),
+                Limit::Address(limit) => (ConnectionFault::AddressLimit, limit, "the per-address limit were closed"),
+                Limit::Player(limit) => (ConnectionFault::Limit, limit, "the per-player limit were closed"),
+                Limit::Streams(limit) => (ConnectionFault::Limit, limit, "the limit on streams were closed"),
             };
             count_closed(fault, count);
             tracing::warn!(count, limit, "connections over {which}");
@@ -258,13 +258,13 @@ impl Acceptor {
 
         let closed = &self.shared.closed;
         if let Some((error, count)) = closed.no_tls.take_failures() {
-            count_closed(Fault::Tls, count);
+            count_closed(ConnectionFault::Tls, count);
             tracing::warn!(error = error.to_string(), count, "connections were closed: the TLS handshake failed");
         }
 
         let faults = [
-            (Fault::Protocol, &closed.no_preface, "speak HTTP/2"),
-            (Fault::NotReading, &closed.not_reading, "read their responses"),
+            (ConnectionFault::Protocol, &closed.no_preface, "speak HTTP/2"),
+            (ConnectionFault::NotReading, &closed.not_reading, "read their responses"),
         ];
         for (fault, counter, what) in faults {
             let count = counter.swap(0, Ordering::Relaxed);

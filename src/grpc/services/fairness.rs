@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
-use crate::dealer::{Dealer, RequestContext, TableRequest, to_the_end};
+use crate::dealer::{Dealer, RequestContext, TableRequest, run_to_completion};
 use crate::engine::{TableCommand, Viewer};
 use crate::grpc::access;
 use crate::grpc::convert::{self, ValidateAll};
@@ -40,7 +40,7 @@ impl FairnessService for FairnessApi {
             .all()?;
         let dealer = Arc::clone(&self.0);
         let command = TableCommand::SetCardKey { player, card_key };
-        to_the_end(async move { dealer.change_table(table, command, &context).await }).await?;
+        run_to_completion(async move { dealer.change_table(table, command, &context).await }).await?;
         Ok(Response::new(pb::SetCardKeyResponse {}))
     }
 
@@ -58,7 +58,7 @@ impl FairnessService for FairnessApi {
             .all()?;
         let dealer = Arc::clone(&self.0);
         let command = TableCommand::PledgeCut { player, pledge };
-        to_the_end(async move { dealer.change_table(table, command, &context).await }).await?;
+        run_to_completion(async move { dealer.change_table(table, command, &context).await }).await?;
         Ok(Response::new(pb::PledgeCutResponse {}))
     }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tonic::{Request, Response, Status};
 
 use super::lists::{authorise_list, build_size_limited_page};
-use crate::dealer::{Dealer, DealerError, RequestContext, to_the_end};
+use crate::dealer::{Dealer, DealerError, RequestContext, run_to_completion};
 use crate::grpc::access::{self, RevocationPoller};
 use crate::grpc::convert::{self, BadRequest, ValidateAll, staff};
 use crate::pb;
@@ -38,7 +38,8 @@ impl StaffApi {
         let dealer = Arc::clone(&self.dealer);
         let request = context.staff_request(kind, player.as_str(), &reason, case_id);
         let (record, open) =
-            to_the_end(async move { dealer.change_suspension(&player, &request, allow_no_wallet).await }).await?;
+            run_to_completion(async move { dealer.change_suspension(&player, &request, allow_no_wallet).await })
+                .await?;
         Ok((staff::staff_record_to_proto(record), staff::open_cases_to_proto(open)))
     }
 
@@ -53,7 +54,7 @@ impl StaffApi {
             (context, staff::parse_caller_name(name), staff::parse_reason(kind, reason)).all()?;
         let dealer = Arc::clone(&self.dealer);
         let request = context.staff_request(kind, &name, &reason, "");
-        let record = to_the_end(async move { dealer.change_revocation(&request).await }).await?;
+        let record = run_to_completion(async move { dealer.change_revocation(&request).await }).await?;
         // Apply the change on this dealer immediately. Other dealers see it at their next poll.
         self.revocations.apply_new_revocations().await.map_err(DealerError::after_commit)?;
         Ok(staff::staff_record_to_proto(record))
@@ -71,7 +72,7 @@ impl StaffApi {
         let dealer = Arc::clone(&self.dealer);
         let request = context.staff_request(kind, &table.to_string(), &reason, "");
         let (table, record) =
-            to_the_end(Box::pin(async move { dealer.pause_or_resume(table, &request).await })).await?;
+            run_to_completion(Box::pin(async move { dealer.pause_or_resume(table, &request).await })).await?;
         Ok((convert::table_to_proto(&table, self.dealer.is_play_stopped()), staff::staff_record_to_proto(record)))
     }
 
@@ -86,7 +87,7 @@ impl StaffApi {
 
         let dealer = Arc::clone(&self.dealer);
         let (record, is_stopped) =
-            to_the_end(Box::pin(async move { dealer.stop_or_resume_play(&request).await })).await?;
+            run_to_completion(Box::pin(async move { dealer.stop_or_resume_play(&request).await })).await?;
         Ok((staff::staff_record_to_proto(record), is_stopped))
     }
 }

@@ -6,7 +6,9 @@ use tonic::{Request, Response, Status};
 
 use super::lists::{authorise_list, build_size_limited_page, convert_in_chunks};
 use super::wallet::read_wallet_after_commit;
-use crate::dealer::{Dealer, DealerError, RequestContext, Rights, TableAnswer, TableChanged, TableRequest, to_the_end};
+use crate::dealer::{
+    Dealer, DealerError, RequestContext, Rights, TableChanged, TableRequest, TableResponse, run_to_completion,
+};
 use crate::engine::{PlayerId, Rejection, TableCommand, TableEvent, Viewer};
 use crate::grpc::access::{self, Requester};
 use crate::grpc::convert::{self, BadRequest, ValidateAll};
@@ -18,7 +20,7 @@ use crate::pb::table_service_server::TableService;
 pub(super) struct TableApi(pub Arc<Dealer>);
 
 impl TableApi {
-    fn table_to_proto(&self, table: &TableAnswer) -> pb::Table {
+    fn table_to_proto(&self, table: &TableResponse) -> pb::Table {
         convert::table_to_proto(table, self.0.is_play_stopped())
     }
 
@@ -39,7 +41,7 @@ impl TableApi {
         context: RequestContext,
     ) -> Result<TableChanged, DealerError> {
         let dealer = Arc::clone(&self.0);
-        to_the_end(async move { dealer.change_table_with_rights(rights, table, &request, &context).await }).await
+        run_to_completion(async move { dealer.change_table_with_rights(rights, table, &request, &context).await }).await
     }
 
     /// Reads the player's wallet in the table's currency.
@@ -81,8 +83,10 @@ impl TableService for TableApi {
         let dealer = Arc::clone(&self.0);
         let hashed = convert::settings_for_request_hash(&request, &settings);
         let table =
-            to_the_end(async move { dealer.create_table_with_hash_input(table, &settings, &hashed, &context).await })
-                .await?;
+            run_to_completion(
+                async move { dealer.create_table_with_hash_input(table, &settings, &hashed, &context).await },
+            )
+            .await?;
         Ok(Response::new(pb::CreateTableResponse { table: Some(self.table_to_proto(&table)) }))
     }
 
@@ -135,7 +139,7 @@ impl TableService for TableApi {
         let rights = requester.rights();
         let table = if request.sit_players_out {
             let dealer = Arc::clone(&self.0);
-            to_the_end(Box::pin(async move { dealer.sit_out_and_update(rights, table, update, &context).await }))
+            run_to_completion(Box::pin(async move { dealer.sit_out_and_update(rights, table, update, &context).await }))
                 .await?
         } else {
             self.run_command_with_rights(rights, table, TableRequest::Update(update), context).await?.table

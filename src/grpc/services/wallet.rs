@@ -7,7 +7,7 @@ use tonic::{Request, Response, Status};
 use tonic_types::{ErrorDetails, StatusExt};
 
 use super::lists::{authorise_list, convert_in_chunks};
-use crate::dealer::{Dealer, DealerError, Payment, RequestContext, WalletAnswer, to_the_end};
+use crate::dealer::{Dealer, DealerError, Payment, RequestContext, WalletResponse, run_to_completion};
 use crate::engine::{PlayerId, TableCommand, TableEvent};
 use crate::grpc::access;
 use crate::grpc::convert::{self, TransferPageQuery, ValidateAll};
@@ -15,7 +15,7 @@ use crate::grpc::status::{DOMAIN, wallet_changed};
 use crate::ledger::{HOUSE, Seq, Transfer};
 use crate::pb;
 use crate::pb::wallet_service_server::WalletService;
-use crate::store::{StoredTransfer, TransfersOf};
+use crate::store::{StoredTransfer, TransferScope};
 
 pub(super) struct WalletApi(pub Arc<Dealer>);
 
@@ -27,7 +27,7 @@ impl WalletApi {
     ) -> Result<(pb::Wallet, pb::Transfer), Status> {
         let dealer = Arc::clone(&self.0);
         let Payment { wallet, record } =
-            to_the_end(async move { dealer.pay(&transfer, expected_seq, &context).await }).await?;
+            run_to_completion(async move { dealer.pay(&transfer, expected_seq, &context).await }).await?;
         let record = record.ok_or_else(|| wallet_changed(&wallet))?;
         // Read the transfer back, because its time is the one at which the database stored it.
         let booked = self.0.booked_transfer(&wallet.player, record).await;
@@ -55,7 +55,7 @@ impl WalletApi {
 
         // When filtering by table, use the table's currency. If the request specifies a different currency, no
         // transfers match.
-        if let TransfersOf::Table(table) | TransfersOf::Wallet { table: Some(table), .. } = query.of {
+        if let TransferScope::Table(table) | TransferScope::Wallet { table: Some(table), .. } = query.of {
             match self.0.currency_of_transfers(table).await? {
                 Some(table_currency) if currency.is_default() || currency == table_currency => {
                     currency = table_currency;
@@ -63,7 +63,7 @@ impl WalletApi {
                 _ => return Ok((Vec::new(), None)),
             }
         }
-        if let TransfersOf::Wallet { player, .. } = &mut query.of {
+        if let TransferScope::Wallet { player, .. } = &mut query.of {
             *player = player.wallet_key(&currency);
         }
 
@@ -162,7 +162,8 @@ impl WalletService for WalletApi {
 
         let dealer = Arc::clone(&self.0);
         let collected =
-            to_the_end(async move { dealer.change_table(table, TableCommand::CollectRake, &context).await }).await?;
+            run_to_completion(async move { dealer.change_table(table, TableCommand::CollectRake, &context).await })
+                .await?;
 
         let amount = match collected.event {
             Some(TableEvent::RakeCollected { chips }) => chips.units(),
@@ -190,6 +191,9 @@ fn damaged_transfer_status(transfer: &StoredTransfer, why: &str, next_page_token
 
 /// Reads a wallet after a command has moved its chips. If the read fails, the error says that the command was
 /// committed.
-pub(super) async fn read_wallet_after_commit(dealer: &Dealer, player: &PlayerId) -> Result<WalletAnswer, DealerError> {
+pub(super) async fn read_wallet_after_commit(
+    dealer: &Dealer,
+    player: &PlayerId,
+) -> Result<WalletResponse, DealerError> {
     dealer.wallet(player).await.map_err(DealerError::after_commit)
 }

@@ -3,7 +3,7 @@
 use tonic::{Code, Status};
 
 use super::{INTERNAL_ERROR_MESSAGE, RETRY_DELAY, StatusParts, access, invalid_field_parts, outages, rejection};
-use crate::dealer::{Crowd, DealerError, WalletAnswer};
+use crate::dealer::{DealerError, LimitKind, WalletResponse};
 use crate::pb::ErrorReason;
 use crate::store::StoreError;
 use crate::tlog::LogError;
@@ -38,7 +38,7 @@ impl From<DealerError> for Status {
 }
 
 /// Returns the error for a payment whose `expected_seq` differs from that of `wallet`.
-pub(in crate::grpc) fn wallet_changed(WalletAnswer { tip, balance, .. }: &WalletAnswer) -> Status {
+pub(in crate::grpc) fn wallet_changed(WalletResponse { tip, balance, .. }: &WalletResponse) -> Status {
     let seq = tip.seq.0;
     let parts = StatusParts::new(Code::Aborted, ErrorReason::WalletChanged);
     parts.with_metadata("seq", &seq).with_metadata("balance", balance).into_status(format!(
@@ -84,7 +84,7 @@ fn dealer_error_parts(error: &DealerError) -> StatusParts {
             let parts = StatusParts::new(Code::ResourceExhausted, ErrorReason::Overloaded)
                 .with_metadata("limit", limit)
                 .retry_after(RETRY_DELAY);
-            if *crowd == Crowd::Reconciliations { parts.with_cause("RECONCILE_RUNNING") } else { parts }
+            if *crowd == LimitKind::Reconciliations { parts.with_cause("RECONCILE_RUNNING") } else { parts }
         }
         DealerError::AnswerUnread(why) => {
             let failure = match dealer_error_parts(why) {

@@ -7,7 +7,7 @@ use toml_edit::{Array, Value};
 use super::rules;
 use crate::engine::{Action, Card, Hand, PerSeat, Seat};
 use crate::history::times::to_utc;
-use crate::history::{EndedHand, GameEvent, Missing, PlayerLabel, What};
+use crate::history::{AutoActionReason, EndedHand, GameEvent, GameEventKind, PlayerLabel};
 use crate::text::escape_json;
 
 /// Writes a hand as a complete `.phh` file. Returns `None` for a voided hand, which the format cannot represent.
@@ -160,7 +160,7 @@ impl ActionWriter {
         let cards = || event.cards(&ended.known).into_iter().map(format_card).collect::<String>();
         let Some((seat, _)) = event.about else {
             // If cards are dealt but the event has no player, it is the common card.
-            if matches!(event.what, What::CardsDealt(_)) {
+            if matches!(event.what, GameEventKind::CardsDealt(_)) {
                 self.write_line(&format!("d db {}", cards()));
             }
             return;
@@ -168,14 +168,14 @@ impl ActionWriter {
 
         let player = player_name(&ended.hand, seat);
         match &event.what {
-            What::CardsDealt(_) => {
+            GameEventKind::CardsDealt(_) => {
                 let cards = cards();
                 self.write_line(&format!("d dh {player} {cards}"));
                 self.held[seat] += &cards;
             }
-            What::HandShown(..) => self.shows.push((seat, true)),
-            What::Acted { action: Action::Muck, .. } => self.shows.push((seat, false)),
-            What::Acted { action, total_bet, missing, .. } => {
+            GameEventKind::HandShown(..) => self.shows.push((seat, true)),
+            GameEventKind::Acted { action: Action::Muck, .. } => self.shows.push((seat, false)),
+            GameEventKind::Acted { action, total_bet, missing, .. } => {
                 let act = match action {
                     Action::Fold => "f".to_owned(),
                     Action::Check | Action::Call => "cc".to_owned(),
@@ -186,8 +186,8 @@ impl ActionWriter {
                 };
                 let comment = match missing {
                     None => "",
-                    Some(Missing::TimedOut) => " # time is up",
-                    Some(Missing::Away) => " # away",
+                    Some(AutoActionReason::TimedOut) => " # time is up",
+                    Some(AutoActionReason::Away) => " # away",
                 };
                 self.write_line(&format!("{player} {act}{comment}"));
             }

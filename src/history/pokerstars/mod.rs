@@ -9,7 +9,7 @@ mod summary;
 
 use std::fmt::Write;
 
-use super::{EndedHand, GameEvent, Missing, PotPart, What};
+use super::{AutoActionReason, EndedHand, GameEvent, GameEventKind, PotPart};
 use crate::engine::{Action, Card, Chips, Low, LowClass, PerSeat, Rank, Seat, SeatSet, Street};
 use crate::ledger::HandId;
 
@@ -145,7 +145,7 @@ impl<'a> HandWriter<'a> {
     }
 
     fn write_event(&mut self, event: &GameEvent) {
-        if let What::StreetDealt(street) = event.what {
+        if let GameEventKind::StreetDealt(street) = event.what {
             self.street = Some(street);
             self.highest = Chips::ZERO;
             let common = match self.ended.hand.common() {
@@ -158,29 +158,29 @@ impl<'a> HandWriter<'a> {
         let Some((seat, _)) = &event.about else { return };
         let player = &self.names[*seat];
         match &event.what {
-            What::AntePaid { chips, all_in } => {
+            GameEventKind::AntePaid { chips, all_in } => {
                 // Subtract any part of the ante that no opponent matched. The dealer returns that part before the first
                 // card, but trackers understand only returned bets, not returned antes.
                 let paid = format_amount(self.ended, chips.less(self.unmatched_ante(*seat)));
                 self.write_line(&format!("{player}: posts the ante {paid}{}", all_in_suffix(*all_in)));
             }
-            What::CardsDealt(_) => self.write_dealt_cards(*seat, player, event),
-            What::Acted { action, chips, total_bet, all_in, missing } => {
-                self.write_absence(*seat, *missing == Some(Missing::Away));
+            GameEventKind::CardsDealt(_) => self.write_dealt_cards(*seat, player, event),
+            GameEventKind::Acted { action, chips, total_bet, all_in, missing } => {
+                self.write_absence(*seat, *missing == Some(AutoActionReason::Away));
                 match (missing, action) {
-                    (Some(Missing::TimedOut), Action::Show | Action::Muck) => {
+                    (Some(AutoActionReason::TimedOut), Action::Show | Action::Muck) => {
                         self.outcomes[*seat].timed_out_at_showdown = true;
                     }
-                    (Some(Missing::TimedOut), _) => self.write_line(&timeout_line(player)),
+                    (Some(AutoActionReason::TimedOut), _) => self.write_line(&timeout_line(player)),
                     _ => {}
                 }
                 self.write_action(*seat, player, *action, [*chips, *total_bet], *all_in);
             }
-            What::BetReturned(chips) if self.street.is_some() => {
+            GameEventKind::BetReturned(chips) if self.street.is_some() => {
                 self.write_line(&format!("Uncalled bet ({}) returned to {player}", format_amount(self.ended, *chips)));
             }
-            What::HandShown(..) => self.shown.push((*seat, true)),
-            What::PotWon { chips, pot, .. } => {
+            GameEventKind::HandShown(..) => self.shown.push((*seat, true)),
+            GameEventKind::PotWon { chips, pot, .. } => {
                 self.outcomes[*seat].won += *chips;
                 let pot = match pot {
                     PotPart::Only => "pot".to_owned(),
@@ -210,9 +210,9 @@ impl<'a> HandWriter<'a> {
 
     /// Returns the part of a player's ante that no opponent matched.
     fn unmatched_ante(&self, seat: Seat) -> Chips {
-        let before = self.ended.story.iter().take_while(|event| !matches!(event.what, What::StreetDealt(_)));
+        let before = self.ended.story.iter().take_while(|event| !matches!(event.what, GameEventKind::StreetDealt(_)));
         let returned = before.filter(|event| event.about.as_ref().is_some_and(|about| about.0 == seat));
-        returned.map(|event| if let What::BetReturned(chips) = event.what { chips } else { Chips::ZERO }).sum()
+        returned.map(|event| if let GameEventKind::BetReturned(chips) = event.what { chips } else { Chips::ZERO }).sum()
     }
 
     /// Writes the cards dealt to a player: the up cards, plus the down cards if the player is the viewer.
@@ -221,7 +221,7 @@ impl<'a> HandWriter<'a> {
         let cards: Vec<Card> = match &event.what {
             _ if is_own => event.cards(&self.ended.known).into_iter().flatten().collect(),
             // Skip seventh street, because its card counts as a down card even if the player has already shown.
-            What::CardsDealt(cards) if self.street != Some(Street::Seventh) => {
+            GameEventKind::CardsDealt(cards) if self.street != Some(Street::Seventh) => {
                 cards.iter().filter_map(|dealt| dealt.card).collect()
             }
             _ => Vec::new(),

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use super::{PlayerOutcome, format_amount, format_cards, format_low, visible_player_cards};
-use crate::engine::{Award, Chips, PerSeat, Player, Seat, Showing, Street};
+use crate::engine::{Award, Chips, PerSeat, Player, Seat, ShowdownStatus, Street};
 use crate::history::EndedHand;
 
 /// Writes the summary section: the pot, the rake and each player's outcome.
@@ -55,15 +55,15 @@ fn describe_outcome(ended: &EndedHand, seat: Seat, outcome: &PlayerOutcome) -> S
     let won = format_amount(ended, outcome.won);
     match (showing, cards, ended.hand.shown_low(seat)) {
         // A side pot can be won without showing, and trackers read that win only from this line.
-        (Some(Showing::Mucked), ..) if outcome.won > Chips::ZERO => format!("collected ({won})"),
-        (Some(Showing::Shown), Some(cards), Some(low)) if outcome.won > Chips::ZERO => {
+        (Some(ShowdownStatus::Mucked), ..) if outcome.won > Chips::ZERO => format!("collected ({won})"),
+        (Some(ShowdownStatus::Shown), Some(cards), Some(low)) if outcome.won > Chips::ZERO => {
             format!("showed [{cards}] and won ({won}) with {}", format_low(low))
         }
-        (Some(Showing::Shown), Some(cards), Some(low)) => {
+        (Some(ShowdownStatus::Shown), Some(cards), Some(low)) => {
             format!("showed [{cards}] and lost with {}", format_low(low))
         }
-        (Some(Showing::Mucked), Some(cards), _) => format!("mucked [{cards}]"),
-        (Some(Showing::Mucked), None, _) => "mucked".to_owned(),
+        (Some(ShowdownStatus::Mucked), Some(cards), _) => format!("mucked [{cards}]"),
+        (Some(ShowdownStatus::Mucked), None, _) => "mucked".to_owned(),
         _ => format!("collected ({won})"),
     }
 }

@@ -10,7 +10,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 
 use super::players::{Bots, Dice};
-use crate::client::{Client, Done, Failed, Request, follow, view_of};
+use crate::client::{Client, FailedCall, Request, SuccessfulCall, follow, view_of};
 use crate::cutter::{has_cut_time, spawn_bot_cutters};
 use crate::engine::PlayerId;
 use crate::ledger::TableId;
@@ -96,7 +96,7 @@ impl TableBots {
     ///
     /// # Errors
     /// If the service rejects a request with a permanent error.
-    pub async fn play(mut self, stop: impl Future<Output = ()>, lost: fn(&Failed)) -> Result<(), Failed> {
+    pub async fn play(mut self, stop: impl Future<Output = ()>, lost: fn(&FailedCall)) -> Result<(), FailedCall> {
         // Watch the table under the first bot's player ID, because updates to a spectator may be delayed.
         let viewer = self.players.first().copied().unwrap_or_default();
         let mut latest = track_latest_table_state(follow(self.client.inner(), &self.plan.table_id, viewer), lost);
@@ -143,7 +143,7 @@ impl TableBots {
         Some(spawn_bot_cutters(self.client.inner(), table, players))
     }
 
-    async fn leave_table(&mut self) -> Result<(), Failed> {
+    async fn leave_table(&mut self) -> Result<(), FailedCall> {
         for player in self.players {
             let table_id = self.plan.table_id.clone();
             let request_id = self.client.next_request_id();
@@ -177,7 +177,7 @@ impl TableBots {
         }
     }
 
-    async fn execute_step(&mut self, step: Step, table: &pb::Table) -> Result<(), Failed> {
+    async fn execute_step(&mut self, step: Step, table: &pb::Table) -> Result<(), FailedCall> {
         let table_id = self.plan.table_id.clone();
         let request_id = self.client.next_request_id();
         let buy_in = self.plan.buy_in.unwrap_or_else(|| default_buy_in(table));
@@ -217,7 +217,7 @@ impl TableBots {
     }
 
     /// Fetches the player's view of the hand, and acts if it is their turn.
-    async fn act(&mut self, player: &str, hand_id: String) -> Result<Done, Failed> {
+    async fn act(&mut self, player: &str, hand_id: String) -> Result<SuccessfulCall, FailedCall> {
         let player_id = player.to_owned();
         let get = pb::GetHandRequest { hand_id: hand_id.clone(), as_player: player_id.clone() };
         let response = self.client.send(&Request::GetHand(get)).await?;
@@ -241,19 +241,19 @@ fn default_buy_in(table: &pb::Table) -> i64 {
 }
 
 /// Returns the error of a failed call, unless the call only lost a race with another caller.
-fn ignore_lost_race(result: Result<Done, Failed>) -> Result<(), Failed> {
+fn ignore_lost_race(result: Result<SuccessfulCall, FailedCall>) -> Result<(), FailedCall> {
     match result {
         Err(failed) if !LOST_RACE_REASONS.contains(&failed.reason.as_str()) => Err(failed),
         _ => Ok(()),
     }
 }
 
-type LatestTable = watch::Receiver<Result<Arc<pb::Table>, Failed>>;
+type LatestTable = watch::Receiver<Result<Arc<pb::Table>, FailedCall>>;
 
 /// Turns a stream of table updates into a channel that holds only the latest state.
 fn track_latest_table_state(
-    mut updates: mpsc::Receiver<Result<pb::WatchTableResponse, Failed>>,
-    lost: fn(&Failed),
+    mut updates: mpsc::Receiver<Result<pb::WatchTableResponse, FailedCall>>,
+    lost: fn(&FailedCall),
 ) -> LatestTable {
     let (sender, latest) = watch::channel(Ok(Arc::default()));
     tokio::spawn(async move {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::client::{Client, Done, Failed, Request};
+use crate::client::{Client, FailedCall, Request, SuccessfulCall};
 use crate::pb;
 
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -39,7 +39,7 @@ impl RetryingClient {
     }
 
     /// Sends a request, and retries until it succeeds or fails permanently. The request takes effect at most once.
-    pub async fn send(&mut self, request: &Request) -> Result<Done, Failed> {
+    pub async fn send(&mut self, request: &Request) -> Result<SuccessfulCall, FailedCall> {
         let mut pause = FIRST_PAUSE;
         loop {
             match request.send(&mut self.client, TIMEOUT).await {
@@ -58,7 +58,7 @@ impl RetryingClient {
         currency: &str,
         mut amount: i64,
         request: impl Fn(i64) -> Request,
-    ) -> Result<Done, Failed> {
+    ) -> Result<SuccessfulCall, FailedCall> {
         loop {
             let failed = match self.send(&request(amount)).await {
                 Err(failed) => failed,

@@ -17,7 +17,7 @@ use super::local_client::{BUY_IN_BETS, LocalClient, action_request, bot_to_act};
 use super::roster::{CASH_TABLES, CUP_TABLE, CUT_TABLE, LOW_STAKES, VISITOR, chips, player_id};
 use crate::client::Client;
 use crate::cutter::spawn_bot_cutters;
-use crate::dealer::{Dealer, TableAnswer};
+use crate::dealer::{Dealer, TableResponse};
 use crate::engine::{Chips, TableCommand, TableSettings, Viewer};
 use crate::lab::room::Turn;
 use crate::ledger::TableId;
@@ -96,7 +96,7 @@ async fn run_table_bots(client: LocalClient, id: TableId, mut random: ChaCha8Rng
 
 /// Plays one bot's turn, or prepares the table if no hand is open. A bot decides from its own view, so it never sees
 /// the visitor's down cards.
-async fn advance_table(client: &LocalClient, table: &TableAnswer, random: &mut ChaCha8Rng) -> Result<()> {
+async fn advance_table(client: &LocalClient, table: &TableResponse, random: &mut ChaCha8Rng) -> Result<()> {
     let Some(hand) = table.hand.as_ref().filter(|hand| hand.ended_at.is_none()) else {
         client.prepare_bots(table).await?;
         return reseat_bot_if_needed(client, table).await;
@@ -111,7 +111,7 @@ async fn advance_table(client: &LocalClient, table: &TableAnswer, random: &mut C
 
 /// Seats a bot again after it was removed from its usual cash table, but only if that table has too few players for a
 /// hand.
-async fn reseat_bot_if_needed(client: &LocalClient, table: &TableAnswer) -> Result<()> {
+async fn reseat_bot_if_needed(client: &LocalClient, table: &TableResponse) -> Result<()> {
     let seated: Vec<_> =
         table.state.seats.iter().filter_map(|(_, occupant)| Some(occupant.as_ref()?.player.clone())).collect();
     let regulars = CASH_TABLES

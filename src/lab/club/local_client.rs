@@ -5,7 +5,7 @@ use std::sync::Arc;
 use anyhow::{Context, Result};
 
 use super::roster::{Bot, player_id};
-use crate::dealer::{Dealer, HandAnswer, RequestContext, RequestId, TableAnswer, TableRequest};
+use crate::dealer::{Dealer, HandResponse, RequestContext, RequestId, TableRequest, TableResponse};
 use crate::engine::{Action, Chips, PlayerId, PlayerName, SeatView, TableCommand, TableSettings, View, Viewer};
 use crate::ledger::TableId;
 use crate::world::World;
@@ -36,7 +36,7 @@ impl LocalClient {
         Ok(())
     }
 
-    pub async fn get_table(&self, table: TableId, viewer: &Viewer) -> Result<TableAnswer> {
+    pub async fn get_table(&self, table: TableId, viewer: &Viewer) -> Result<TableResponse> {
         Ok(Box::pin(self.dealer.table(table, viewer)).await?)
     }
 
@@ -50,7 +50,7 @@ impl LocalClient {
         table: TableId,
         request: TableRequest,
         viewer: &Viewer,
-    ) -> Result<HandAnswer> {
+    ) -> Result<HandResponse> {
         Ok(Box::pin(self.dealer.play(table, &self.request_context()?, &request, viewer)).await?)
     }
 
@@ -74,7 +74,7 @@ impl LocalClient {
     }
 
     /// Prepares the bots for the next hand: sits them back in and, at a cash table, tops up short stacks.
-    pub async fn prepare_bots(&self, table: &TableAnswer) -> Result<()> {
+    pub async fn prepare_bots(&self, table: &TableResponse) -> Result<()> {
         let settings = &table.state.settings;
         for (seat, occupant) in table.state.seats.iter() {
             let Some(bot) = occupant.as_ref().filter(|it| !it.leaving && Bot::from_player_id(&it.player).is_some())
@@ -114,7 +114,7 @@ pub(super) fn bot_to_act(view: &View) -> Option<(Bot, &SeatView)> {
 }
 
 /// Builds an action request that the dealer rejects if the hand has changed since it was read.
-pub(super) fn action_request(hand: &HandAnswer, seat: &SeatView, action: Action) -> TableRequest {
+pub(super) fn action_request(hand: &HandResponse, seat: &SeatView, action: Action) -> TableRequest {
     let player = seat.player.clone();
     let expected_seq = Some(hand.tip.seq.0);
     TableRequest::Act { hand: hand.view.number, player, action, expected_seq }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::Context;
 
 use super::report::Metrics;
-use crate::client::{Address, Client, Done, Failed, Request};
+use crate::client::{Address, Client, FailedCall, Request, SuccessfulCall};
 use crate::lab::players::Dice;
 use crate::world::World;
 
@@ -49,7 +49,11 @@ impl Connections {
     ///
     /// # Errors
     /// If the request still fails after a minute of retries.
-    pub async fn send(&mut self, request: &Request, metrics: &Metrics) -> anyhow::Result<Result<Done, Failed>> {
+    pub async fn send(
+        &mut self,
+        request: &Request,
+        metrics: &Metrics,
+    ) -> anyhow::Result<Result<SuccessfulCall, FailedCall>> {
         let start = self.clock.now();
         let mut last = None;
         let mut pause = FIRST_PAUSE;

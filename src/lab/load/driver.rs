@@ -12,7 +12,7 @@ use super::connections::Connections;
 use super::journal::Journal;
 use super::pace::Pace;
 use super::report::Metrics;
-use crate::client::{Done, Request, view_of};
+use crate::client::{Request, SuccessfulCall, view_of};
 use crate::engine::{Action, Chips, Status, View};
 use crate::lab::players::{Bots, Dice};
 use crate::pb::{self, Coded};
@@ -174,7 +174,7 @@ impl Driver {
         Ok(self)
     }
 
-    fn handle_response(&mut self, request: &Request, done: Done, sent: i64) -> anyhow::Result<()> {
+    fn handle_response(&mut self, request: &Request, done: SuccessfulCall, sent: i64) -> anyhow::Result<()> {
         if matches!(request, Request::Act(_)) {
             self.run.metrics.record_act_latency(self.run.clock.now() - sent);
         }
@@ -218,7 +218,7 @@ impl Driver {
         let get = pb::GetTableRequest { table_id: self.table_id.clone(), as_player: String::new() };
         match self.connections.send(&Request::GetTable(get), &self.run.metrics).await? {
             // A table has no hand before its first deal.
-            Ok(Done { hand, .. }) => hand.map_or(Ok(()), |hand| self.update_hand(&hand)),
+            Ok(SuccessfulCall { hand, .. }) => hand.map_or(Ok(()), |hand| self.update_hand(&hand)),
             Err(refusal) if refusal.reason == "TABLE_NOT_FOUND" => Ok(()),
             Err(refusal) => {
                 self.run.metrics.count_error(&refusal.reason);

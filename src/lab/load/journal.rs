@@ -7,7 +7,7 @@ use std::path::Path;
 use anyhow::Context;
 use parking_lot::Mutex;
 
-use crate::client::{Done, Request};
+use crate::client::{Request, SuccessfulCall};
 
 /// A file with one line per acknowledged command: `hand ID REQUEST_ID`, `table ID REQUEST_ID` or
 /// `wallet PLAYER REQUEST_ID`. The first two words identify the stream, because a request ID is unique only within its
@@ -22,7 +22,7 @@ impl Journal {
     }
 
     /// Appends the line for a command. The write is unbuffered, so the line survives even if this process is killed.
-    pub fn append(&self, request: &Request, done: &Done) -> anyhow::Result<()> {
+    pub fn append(&self, request: &Request, done: &SuccessfulCall) -> anyhow::Result<()> {
         let (kind, scope) = match (&done.hand, request) {
             (Some(hand), _) => ("hand", hand.hand_id.as_str()),
             (None, Request::Deposit(deposit)) => ("wallet", deposit.player_id.as_str()),

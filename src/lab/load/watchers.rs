@@ -12,7 +12,7 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 
 use super::report::{ReasonCounts, count_reason, latency_json, latency_text, new_latency_histogram, reasons_text};
-use crate::client::{Address, Client, EventTimes, Failed, follow_times};
+use crate::client::{Address, Client, EventTimes, FailedCall, follow_times};
 use crate::pb;
 use crate::world::World;
 
@@ -151,7 +151,7 @@ impl Watchers {
 
 async fn record_updates(
     number: usize,
-    mut stream: Receiver<Result<EventTimes, Failed>>,
+    mut stream: Receiver<Result<EventTimes, FailedCall>>,
     report: Arc<Mutex<WatchReport>>,
     clock: World,
 ) {

@@ -8,8 +8,8 @@ use rand::seq::SliceRandom;
 
 use super::{Cheat, Style, Turn, player_id};
 use crate::engine::{
-    Action, Card, CardSet, Chips, Command, Currency, DealtIn, Deck, DeckBond, DeckOrigin, Event, Hand, Opening,
-    PlayerId, Preset, RULES_REVISION, Rake, Seat, Settings, Stakes, decide,
+    Action, Card, CardSet, Chips, Command, Currency, DealtIn, Deck, DeckOrigin, Event, Hand, Opening, PlayerId, Preset,
+    RULES_REVISION, Rake, RecordedDeck, Seat, Settings, Stakes, decide,
 };
 
 /// The probability that a player times out on a turn.
@@ -83,7 +83,7 @@ impl Session {
             settings: self.settings,
             dealt_in: dealt_in.collect(),
             time_used: Vec::new(),
-            bond: DeckBond { origin: DeckOrigin::Scripted, root: [0; 32] },
+            bond: RecordedDeck { origin: DeckOrigin::Scripted, root: [0; 32] },
             currency: Currency::default(),
             level: None,
             cut_time_ms: 0,

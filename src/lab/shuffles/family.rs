@@ -32,7 +32,7 @@ pub(super) const FAMILIES: [TestFamily; 9] = [
 
 /// The distribution of a statistic if the shuffle is fair.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Law {
+pub enum NullDistribution {
     /// Chi-square with this many degrees of freedom.
     ChiSquare(u32),
     /// The standard normal distribution.
@@ -49,7 +49,7 @@ pub struct Outcome {
     /// The value of the test statistic.
     pub statistic: f64,
     /// The distribution of the statistic.
-    pub law: Law,
+    pub law: NullDistribution,
     /// The probability that the statistic of a fair shuffle is at least this high.
     pub p: f64,
 }
@@ -57,26 +57,26 @@ pub struct Outcome {
 impl Outcome {
     pub(super) fn chi_square(name: &str, statistic: f64, degrees: u32) -> Outcome {
         let p = chi_square_tail(statistic, degrees);
-        Outcome { name: name.to_owned(), statistic, law: Law::ChiSquare(degrees), p }
+        Outcome { name: name.to_owned(), statistic, law: NullDistribution::ChiSquare(degrees), p }
     }
 
     pub(super) fn normal(name: &str, statistic: f64) -> Outcome {
-        Outcome { name: name.to_owned(), statistic, law: Law::Normal, p: normal_tail(statistic) }
+        Outcome { name: name.to_owned(), statistic, law: NullDistribution::Normal, p: normal_tail(statistic) }
     }
 
     /// Creates the result for a count that should be 0. `probability` is the chance of a non-zero count in a fair
     /// shuffle.
     pub(super) fn expected_zero(name: &str, statistic: f64, probability: f64) -> Outcome {
         let p = if statistic > 0.0 { probability } else { 1.0 };
-        Outcome { name: name.to_owned(), statistic, law: Law::Never, p }
+        Outcome { name: name.to_owned(), statistic, law: NullDistribution::Never, p }
     }
 
     /// Returns the two-sided p-value. Both tails matter, because a fit that is too good also indicates a lack of
     /// randomness.
     pub fn two_sided_p(&self) -> f64 {
         match self.law {
-            Law::ChiSquare(_) | Law::Normal => 2.0 * self.p.min(1.0 - self.p),
-            Law::Never => self.p,
+            NullDistribution::ChiSquare(_) | NullDistribution::Normal => 2.0 * self.p.min(1.0 - self.p),
+            NullDistribution::Never => self.p,
         }
     }
 }

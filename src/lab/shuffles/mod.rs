@@ -17,7 +17,7 @@ mod serial;
 mod table;
 
 pub use examine::{BLOCK, examine};
-pub use family::{Cards, Law, Outcome};
+pub use family::{Cards, NullDistribution, Outcome};
 pub use heat_map::{HOW_TO_READ, svg};
 pub use report::{KOLMOGOROV_SMIRNOV_LIMIT, LIMIT, Report};
 
@@ -37,3 +37,7 @@ pub fn numbered_seed(run: u64, hand: u64) -> Seed {
     bytes[8..16].copy_from_slice(&hand.to_be_bytes());
     Seed::new(bytes)
 }
+
+// Names from earlier releases. They are stable.
+#[doc(hidden)]
+pub use self::NullDistribution as Law;

@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::chance::{distance, distance_tail, to_float};
-use super::family::{Law, Outcome};
+use super::family::{NullDistribution, Outcome};
 
 /// The probability that a fair shuffle fails at least one test. Each test gets an equal share of this probability.
 pub const LIMIT: f64 = 1e-6;
@@ -46,9 +46,10 @@ pub struct KolmogorovSmirnov {
 
 impl Report {
     pub(super) fn new(shuffles: u64, outcomes: Vec<Outcome>, positions: Vec<u64>) -> Report {
-        // Exclude the `Law::Never` tests, whose p-value is nearly always 1 instead of uniformly distributed.
+        // Exclude the `NullDistribution::Never` tests, whose p-value is nearly always 1 instead of uniformly
+        // distributed.
         let values: Vec<f64> =
-            outcomes.iter().filter(|outcome| outcome.law != Law::Never).map(|outcome| outcome.p).collect();
+            outcomes.iter().filter(|outcome| outcome.law != NullDistribution::Never).map(|outcome| outcome.p).collect();
         let count = values.len() as u64;
         let distance = distance(values);
         let kolmogorov_smirnov = KolmogorovSmirnov { count, distance, p: distance_tail(distance, count) };
@@ -72,9 +73,9 @@ impl Report {
         lines.push(format!("{:<42}{:>12}{:>9}{:>12}", "test", "statistic", "degrees", "p"));
         for Outcome { name, statistic, law, p } in &self.outcomes {
             let (statistic, degrees) = match law {
-                Law::ChiSquare(degrees) => (format!("{statistic:.2}"), degrees.to_string()),
-                Law::Normal => (format!("{statistic:.4}"), "normal".to_owned()),
-                Law::Never => (format!("{statistic}"), "count".to_owned()),
+                NullDistribution::ChiSquare(degrees) => (format!("{statistic:.2}"), degrees.to_string()),
+                NullDistribution::Normal => (format!("{statistic:.4}"), "normal".to_owned()),
+                NullDistribution::Never => (format!("{statistic}"), "count".to_owned()),
             };
             lines.push(format!("{name:<42}{statistic:>12}{degrees:>9}{:>12}", format_p_value(*p)));
         }
@@ -114,9 +115,9 @@ impl Report {
     pub fn json(&self, seeds: &str) -> serde_json::Value {
         let tests = self.outcomes.iter().map(|outcome| {
             let (law, degrees) = match outcome.law {
-                Law::ChiSquare(degrees) => ("chi-square", Some(degrees)),
-                Law::Normal => ("normal", None),
-                Law::Never => ("count", None),
+                NullDistribution::ChiSquare(degrees) => ("chi-square", Some(degrees)),
+                NullDistribution::Normal => ("normal", None),
+                NullDistribution::Never => ("count", None),
             };
             json!({
                 "name": outcome.name,

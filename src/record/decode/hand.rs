@@ -8,7 +8,7 @@ use super::{
     decode_name, decode_player, decode_pledge, decode_seat, require_field,
 };
 use crate::engine::{
-    Award, Card, Chips, Cut, DealtIn, DeckBond, Event, Opening, Positions, RULES_REVISION, Seat, TimeUsed,
+    Award, Card, Chips, Cut, DealtIn, Event, Opening, Positions, RULES_REVISION, RecordedDeck, Seat, TimeUsed,
 };
 use crate::pb::record as pb;
 use crate::pb::record::deck_secret::From;
@@ -142,8 +142,8 @@ fn decode_opening(opened: &pb::HandOpened) -> Decoded<Opening> {
     })
 }
 
-fn decode_commitment(opened: &pb::HandOpened) -> Decoded<DeckBond> {
-    Ok(DeckBond {
+fn decode_commitment(opened: &pb::HandOpened) -> Decoded<RecordedDeck> {
+    Ok(RecordedDeck {
         origin: decode_enum("hand_opened.deck_origin", opened.deck_origin)?,
         root: decode_32_bytes("hand_opened.root", &opened.root)?,
     })

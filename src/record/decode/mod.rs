@@ -26,7 +26,7 @@ pub enum RecordError {
     NewerFormat(u32),
     /// A field is missing or out of range.
     #[error(transparent)]
-    Field(#[from] Fault),
+    Field(#[from] InvalidRecordField),
     /// The fields are valid, but the encoding is not canonical. For example, a field is unknown, duplicated or out of
     /// order, or a number is encoded with more bytes than necessary.
     #[error("the bytes are not the canonical encoding of their record")]
@@ -35,22 +35,22 @@ pub enum RecordError {
 
 /// A field of a record that is missing or out of range.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Fault {
+pub struct InvalidRecordField {
     /// The field's path, such as `events[3].card_dealt.seat`.
     pub field: String,
     /// A description of the valid values.
     pub expected: &'static str,
 }
 
-impl fmt::Display for Fault {
+impl fmt::Display for InvalidRecordField {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} must be {}", self.field, self.expected)
     }
 }
 
-impl std::error::Error for Fault {}
+impl std::error::Error for InvalidRecordField {}
 
-type Decoded<T> = Result<T, Fault>;
+type Decoded<T> = Result<T, InvalidRecordField>;
 
 impl HandRecord {
     /// Decodes the output of [`HandRecord::encode`].
@@ -170,12 +170,15 @@ fn decode_hand_start(start: &pb::HandStart) -> Decoded<HandStart> {
 
 /// Decodes each item of a list, and adds the item's index to the field path of any error.
 fn decode_each<T, U>(list: &str, items: &[T], read: impl Fn(&T) -> Decoded<U>) -> Decoded<Vec<U>> {
-    let at = |place: usize, inner: Fault| Fault { field: format!("{list}[{place}].{}", inner.field), ..inner };
+    let at = |place: usize, inner: InvalidRecordField| InvalidRecordField {
+        field: format!("{list}[{place}].{}", inner.field),
+        ..inner
+    };
     items.iter().enumerate().map(|(place, item)| read(item).map_err(|inner| at(place, inner))).collect()
 }
 
-fn bad_field(field: &str, expected: &'static str) -> Fault {
-    Fault { field: field.to_owned(), expected }
+fn bad_field(field: &str, expected: &'static str) -> InvalidRecordField {
+    InvalidRecordField { field: field.to_owned(), expected }
 }
 
 fn require_field<T>(field: &'static str, value: Option<T>) -> Decoded<T> {

@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use super::{Decoded, Fault, bad_field, decode_chips, decode_currency, decode_enum, decode_player, require_field};
+use super::{
+    Decoded, InvalidRecordField, bad_field, decode_chips, decode_currency, decode_enum, decode_player, require_field,
+};
 use crate::engine::{
     Chips, Clock, Cut, HouseRules, Level, Micros, PlayerId, Rake, Seat, Settings, Stakes, Stops, TableSettings,
     Tournament,
@@ -11,7 +13,8 @@ use crate::pb::record as pb;
 
 /// Decodes a hand's settings, and prefixes the field path of any error with `field`.
 pub(super) fn decode_settings(field: &'static str, settings: &pb::Settings) -> Decoded<Settings> {
-    decode_settings_fields(settings).map_err(|inner| Fault { field: format!("{field}.{}", inner.field), ..inner })
+    decode_settings_fields(settings)
+        .map_err(|inner| InvalidRecordField { field: format!("{field}.{}", inner.field), ..inner })
 }
 
 /// Decodes and validates a table's settings.

@@ -15,7 +15,7 @@ use super::link::pool::{Pool, TypedQuery};
 use super::read::state::{decode_age, decode_position};
 use super::values::{to_i32, uuid};
 use crate::ledger::{HandId, Seq, TableId};
-use crate::record::Sealed;
+use crate::record::ChainedRecord;
 use crate::store::{CatchUp, Progress, StoreError, StoredHand};
 use crate::telemetry::in_current_call;
 
@@ -130,7 +130,7 @@ fn decode_progress(mut rows: Vec<Row>) -> Outcome {
     for (_, epoch, seq, hash, hand, hand_open, hand_seq, hand_hash, bytes, age) in rows {
         let position = decode_position((epoch, seq, hash, hand, hand_open, hand_seq, hand_hash))?;
         if let Some(bytes) = bytes {
-            added.records.push(Sealed { seq: position.hand.seq, hash: position.hand.hash, bytes });
+            added.records.push(ChainedRecord { seq: position.hand.seq, hash: position.hand.hash, bytes });
             added.idle = decode_age(age);
         }
         last = Some(position);

@@ -15,15 +15,16 @@ use super::read::{audit, hand_lists, lists, state};
 use super::values::{decode_record, decode_tip, uuid};
 use crate::engine::PlayerId;
 use crate::ledger::{HandId, Seq, TableId};
-use crate::record::{Micros, Sealed, Tip};
+use crate::record::{ChainedRecord, Micros, Tip};
 use crate::store::batch::validate_commit;
 use crate::store::hand_lists::group_by_hand;
 use crate::store::hand_search;
 use crate::store::months::MonthlyPartitions;
 use crate::store::{
-    AuditReads, AuditedHand, Commit, Epoch, HandEnd, HandLists, HandQuery, InPlay, ListedTable, LobbyFilter, LogStore,
-    OpenHand, Parts, Position, RecordsOf, RequestKey, Row, SealedDeck, SeenTable, Store, StoreError, StoredHand,
-    StoredRecord, StoredTable, StoredTransfer, StoredWallet, Stray, Total, TransferQuery, WalletLists, Writable,
+    AuditReads, AuditedHand, Commit, Epoch, HandEnd, HandLists, HandQuery, HandWithRecords, ListedTable, LobbyFilter,
+    LogStore, OpenHand, OpenHandTotals, Orphan, Parts, Position, RequestKey, Row, SealedDeck, SeenTable, Store,
+    StoreError, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet, Total, TransferQuery, WalletLists,
+    Writable,
 };
 
 /// How many months ahead partitions are created.
@@ -69,7 +70,7 @@ impl Store for PostgresStore {
         Ok((Epoch(epoch), StoredWallet { player: player.clone(), tip, balance: balance.unwrap_or(0) }))
     }
 
-    async fn table_request(&self, table: TableId, key: &RequestKey) -> Result<Option<Sealed>, StoreError> {
+    async fn table_request(&self, table: TableId, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError> {
         self.pool
             .read(|| state::table_request_query(table, &key.actor, &key.id))
             .await?
@@ -78,7 +79,7 @@ impl Store for PostgresStore {
             .transpose()
     }
 
-    async fn wallet_request(&self, player: &PlayerId, key: &RequestKey) -> Result<Option<Sealed>, StoreError> {
+    async fn wallet_request(&self, player: &PlayerId, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError> {
         self.pool
             .read(|| state::wallet_request_query(player, &key.actor, &key.id))
             .await?
@@ -148,9 +149,9 @@ impl Store for PostgresStore {
         Ok(rows.into_iter().map(|(id,)| TableId(id.into_bytes())).collect())
     }
 
-    async fn in_play(&self) -> Result<InPlay, StoreError> {
+    async fn in_play(&self) -> Result<OpenHandTotals, StoreError> {
         let (hands, chips) = self.pool.read(state::in_play_query).await?.pop().unwrap_or_default();
-        Ok(InPlay { hands: hands.unsigned_abs(), chips: chips.unsigned_abs() })
+        Ok(OpenHandTotals { hands: hands.unsigned_abs(), chips: chips.unsigned_abs() })
     }
 
     async fn deck(&self, hand: HandId) -> Result<Option<SealedDeck>, StoreError> {
@@ -265,7 +266,7 @@ impl AuditReads for PostgresStore {
         Ok(rows.into_iter().map(audit::decode_wallet_row).collect())
     }
 
-    async fn strays(&self, limit: u32) -> Result<Vec<Stray>, StoreError> {
+    async fn strays(&self, limit: u32) -> Result<Vec<Orphan>, StoreError> {
         let mut strays = Vec::new();
         for (what, missing, sql) in audit::HAND_ORPHAN_CHECKS {
             let mut after = Uuid::nil();
@@ -277,7 +278,7 @@ impl AuditReads for PostgresStore {
 
                 for (hand, _) in page.iter().filter(|(_, belongs)| !belongs) {
                     found += 1;
-                    strays.push(Stray { what: format!("{what} of hand {hand}"), missing });
+                    strays.push(Orphan { what: format!("{what} of hand {hand}"), missing });
                 }
                 if found >= limit {
                     break;
@@ -288,7 +289,7 @@ impl AuditReads for PostgresStore {
         for (what, missing, sql) in audit::RECORD_ORPHAN_CHECKS {
             let names: Vec<(String,)> =
                 self.shares.lists.run_slow_read(sqlx::query_as(sql).bind(i64::from(limit))).await?;
-            strays.extend(names.into_iter().map(|(name,)| Stray { what: format!("{what} {name}"), missing }));
+            strays.extend(names.into_iter().map(|(name,)| Orphan { what: format!("{what} {name}"), missing }));
         }
         Ok(strays)
     }
@@ -319,7 +320,7 @@ impl HandLists for PostgresStore {
         hand_search::find_ended_hands(&self.shares.lists, query, [after, until], limit).await
     }
 
-    async fn records_of(&self, hands: &[HandId]) -> Result<Vec<RecordsOf>, StoreError> {
+    async fn records_of(&self, hands: &[HandId]) -> Result<Vec<HandWithRecords>, StoreError> {
         let ids: Vec<Uuid> = hands.iter().map(|hand| uuid(hand.0)).collect();
         let rows = self.shares.lists.read(|| audit::hand_records_query(&ids)).await?;
         let mut records = Vec::with_capacity(rows.len());

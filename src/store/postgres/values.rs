@@ -4,14 +4,14 @@ use sqlx::types::Uuid;
 
 use crate::engine::{Chips, PlayerId, Seat};
 use crate::ledger::Seq;
-use crate::record::{Hash, Sealed, Tip};
+use crate::record::{ChainedRecord, Hash, Tip};
 use crate::store::StoreError;
 
 /// A record's sequence number, hash and bytes.
 pub(super) type RecordRow = (i32, Vec<u8>, Vec<u8>);
 
-pub(super) fn decode_record((seq, hash_bytes, bytes): RecordRow) -> Result<Sealed, StoreError> {
-    Ok(Sealed { seq: Seq(from_i32(seq)?), hash: decode_hash(hash_bytes)?, bytes })
+pub(super) fn decode_record((seq, hash_bytes, bytes): RecordRow) -> Result<ChainedRecord, StoreError> {
+    Ok(ChainedRecord { seq: Seq(from_i32(seq)?), hash: decode_hash(hash_bytes)?, bytes })
 }
 
 pub(super) fn decode_tip(seq: i32, hash_bytes: Vec<u8>) -> Result<Tip, StoreError> {

@@ -9,8 +9,8 @@ use super::types::to_integer;
 use super::{SqliteStore, orphans};
 use crate::engine::{Chips, PlayerId, Seat};
 use crate::ledger::{HandId, PlayerResult, TableId};
-use crate::record::{Hash, Micros, Sealed, Seq};
-use crate::store::{AuditReads, AuditedHand, Row, StoreError, StoredRecord, StoredWallet, Stray, Total};
+use crate::record::{ChainedRecord, Hash, Micros, Seq};
+use crate::store::{AuditReads, AuditedHand, Orphan, Row, StoreError, StoredRecord, StoredWallet, Total};
 
 type RecordRow = (u64, Seq, Hash, Vec<u8>, Micros);
 type ResultRow = (u64, PlayerId, u8, Chips, Chips, Chips);
@@ -41,7 +41,7 @@ impl AuditReads for SqliteStore {
         self.connection.lock().await.fetch_rows(query.bind(after.map(str::to_owned)).bind(limit)).await
     }
 
-    async fn strays(&self, limit: u32) -> Result<Vec<Stray>, StoreError> {
+    async fn strays(&self, limit: u32) -> Result<Vec<Orphan>, StoreError> {
         orphans::find_orphans(self, limit).await
     }
 
@@ -107,7 +107,7 @@ impl FromRow<'_, SqliteRow> for Total {
 }
 
 fn decode_record((_, seq, hash, bytes, stored_at): RecordRow) -> StoredRecord {
-    StoredRecord { record: Sealed { seq, hash, bytes }, stored_at, request: None }
+    StoredRecord { record: ChainedRecord { seq, hash, bytes }, stored_at, request: None }
 }
 
 fn decode_result((number, player, seat, put_in, won, rake): ResultRow) -> Result<PlayerResult, StoreError> {

@@ -9,10 +9,10 @@ use sqlx::query_as;
 use super::SqliteStore;
 use crate::engine::{Currency, PlayerId};
 use crate::ledger::{HandId, TableId};
-use crate::record::{Hash, Micros, Sealed, Seq};
+use crate::record::{ChainedRecord, Hash, Micros, Seq};
 use crate::store::hand_lists::group_by_hand;
 use crate::store::hand_search::{self, HandAttributes, HandIndexes, ScanResult, TableKey};
-use crate::store::{HandEnd, HandLists, HandQuery, RecordsOf, StoreError};
+use crate::store::{HandEnd, HandLists, HandQuery, HandWithRecords, StoreError};
 
 /// Encodes hand IDs as a JSON array, which is the only way to bind a list in SQLite.
 fn hand_ids_to_json(hands: &[HandId]) -> String {
@@ -36,12 +36,12 @@ impl HandLists for SqliteStore {
         hand_search::find_ended_hands(self, query, [after, until], limit).await
     }
 
-    async fn records_of(&self, hands: &[HandId]) -> Result<Vec<RecordsOf>, StoreError> {
+    async fn records_of(&self, hands: &[HandId]) -> Result<Vec<HandWithRecords>, StoreError> {
         let sql = "SELECT hand, seq, hash, bytes FROM hand_records \
                    WHERE hand IN (SELECT unhex(value) FROM json_each(?)) ORDER BY hand, seq";
         let rows: Vec<(HandId, Seq, Hash, Vec<u8>)> =
             self.read_list_page(query_as(sql).bind(hand_ids_to_json(hands))).await?;
-        Ok(group_by_hand(rows.into_iter().map(|(hand, seq, hash, bytes)| (hand, Sealed { seq, hash, bytes }))))
+        Ok(group_by_hand(rows.into_iter().map(|(hand, seq, hash, bytes)| (hand, ChainedRecord { seq, hash, bytes }))))
     }
 }
 

@@ -8,7 +8,7 @@ use sqlx::{QueryBuilder, SqliteConnection};
 use super::error::to_store_error;
 use super::types::to_integer;
 use crate::ledger::HandId;
-use crate::record::{Hash, Micros, Sealed};
+use crate::record::{ChainedRecord, Hash, Micros};
 use crate::store::batch::CommitResult;
 use crate::store::{Commit, Deal, End, StoreError};
 
@@ -40,7 +40,7 @@ pub(super) async fn write_hand_commits(
     // The hashes show which records were stored. Each is unique, because the hand ID and sequence number are hashed
     // too.
     let stored = insert_records(conn, &records, at).await?;
-    let is_stored = |record: &Sealed| stored.contains(&record.hash.0);
+    let is_stored = |record: &ChainedRecord| stored.contains(&record.hash.0);
 
     ends.retain(|end| is_stored(&end.record));
     end_hands(conn, &ends).await?;
@@ -91,7 +91,7 @@ async fn insert_hands(conn: &mut SqliteConnection, deals: &[&Deal]) -> Result<BT
 /// Inserts the records whose sequence numbers are still unused. Returns their hashes.
 async fn insert_records(
     conn: &mut SqliteConnection,
-    records: &[(HandId, &Sealed)],
+    records: &[(HandId, &ChainedRecord)],
     at: Option<Micros>,
 ) -> Result<BTreeSet<[u8; 32]>, StoreError> {
     if records.is_empty() {

@@ -8,7 +8,7 @@ use sqlx::{AssertSqlSafe, Sqlite, query_as};
 use crate::engine::Chips;
 use crate::ledger::TableId;
 use crate::record::{Micros, Seq};
-use crate::store::{ListedTable, LobbyFilter, Row, StoredTransfer, TransferQuery, TransfersOf};
+use crate::store::{ListedTable, LobbyFilter, Row, StoredTransfer, TransferQuery, TransferScope};
 
 type Rows<T> = QueryAs<'static, Sqlite, T, SqliteArguments>;
 
@@ -52,13 +52,13 @@ pub(super) fn lobby_query(
 
 pub(super) fn transfers_query(query: &TransferQuery, after: Option<Seq>, limit: u32) -> Rows<StoredTransfer> {
     let (owner_filter, position) = match &query.of {
-        TransfersOf::Wallet { table: None, .. } => ("player = ?1", "seq"),
-        TransfersOf::Wallet { table: Some(_), .. } => ("player = ?1 AND table_id = ?2", "seq"),
-        TransfersOf::Table(_) => ("table_id = ?2", "table_seq"),
+        TransferScope::Wallet { table: None, .. } => ("player = ?1", "seq"),
+        TransferScope::Wallet { table: Some(_), .. } => ("player = ?1 AND table_id = ?2", "seq"),
+        TransferScope::Table(_) => ("table_id = ?2", "table_seq"),
     };
     let (player, table) = match &query.of {
-        TransfersOf::Wallet { player, table } => (Some(player.clone()), *table),
-        TransfersOf::Table(table) => (None, Some(*table)),
+        TransferScope::Wallet { player, table } => (Some(player.clone()), *table),
+        TransferScope::Table(table) => (None, Some(*table)),
     };
 
     let (follows, order, start) = if query.oldest_first { (">", "ASC", 0) } else { ("<", "DESC", u64::MAX) };

@@ -42,13 +42,13 @@ use tokio::sync::{Mutex, mpsc};
 
 use super::batch::{PendingCommit, QUEUE_CAPACITY, submit_commit, validate_commit};
 use super::{
-    Commit, Epoch, InPlay, ListedTable, LobbyFilter, LogStore, OpenHand, Parts, Position, RequestKey, Row, SealedDeck,
-    Store, StoreError, StoredHand, StoredTable, StoredTransfer, StoredWallet, TransferQuery, WalletLists,
+    Commit, Epoch, ListedTable, LobbyFilter, LogStore, OpenHand, OpenHandTotals, Parts, Position, RequestKey, Row,
+    SealedDeck, Store, StoreError, StoredHand, StoredTable, StoredTransfer, StoredWallet, TransferQuery, WalletLists,
 };
 use crate::engine::PlayerId;
 use crate::ledger::{HandId, TableId};
 use crate::os::{self, TempFolder};
-use crate::record::{Hash, Micros, Sealed, Seq, Tip};
+use crate::record::{ChainedRecord, Hash, Micros, Seq, Tip};
 use crate::world::World;
 pub(crate) use backup::{BackupSummary, back_up};
 use connection::Connection;
@@ -214,7 +214,7 @@ impl Store for SqliteStore {
             self.connection.lock().await.fetch_rows(query_as(sql).bind(hand)).await?;
         let idle = idle_duration(rows.last().map_or(0, |last| last.3));
         Ok(StoredHand {
-            records: rows.into_iter().map(|(seq, hash, bytes, _)| Sealed { seq, hash, bytes }).collect(),
+            records: rows.into_iter().map(|(seq, hash, bytes, _)| ChainedRecord { seq, hash, bytes }).collect(),
             idle,
         })
     }
@@ -231,13 +231,13 @@ impl Store for SqliteStore {
         Ok((EPOCH, wallet.unwrap_or_else(|| StoredWallet { player: player.clone(), tip: Tip::default(), balance: 0 })))
     }
 
-    async fn table_request(&self, table: TableId, key: &RequestKey) -> Result<Option<Sealed>, StoreError> {
+    async fn table_request(&self, table: TableId, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError> {
         let sql = "SELECT * FROM table_records WHERE table_id = ? AND actor = ? AND request_id = ?";
         let query = query_as(sql).bind(table).bind(&key.actor).bind(&key.id);
         Ok(self.connection.lock().await.fetch_rows(query).await?.pop())
     }
 
-    async fn wallet_request(&self, player: &PlayerId, key: &RequestKey) -> Result<Option<Sealed>, StoreError> {
+    async fn wallet_request(&self, player: &PlayerId, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError> {
         let sql = "SELECT * FROM wallet_records \
                    WHERE player = ? AND actor = ? AND request_id = ? AND table_id IS NULL";
         let query = query_as(sql).bind(player.as_str()).bind(&key.actor).bind(&key.id);
@@ -303,11 +303,11 @@ impl Store for SqliteStore {
         Ok(rows.into_iter().map(|(table,)| table).collect())
     }
 
-    async fn in_play(&self) -> Result<InPlay, StoreError> {
+    async fn in_play(&self) -> Result<OpenHandTotals, StoreError> {
         let sql = "SELECT count(*), coalesce(sum(iif(currency = '', bank - rake, 0)), 0) FROM tables WHERE hand_open";
         let query = query_as(sql);
         let row: Option<(u64, u64)> = self.connection.lock().await.fetch_rows(query).await?.pop();
-        Ok(row.map_or_else(InPlay::default, |(hands, chips)| InPlay { hands, chips }))
+        Ok(row.map_or_else(OpenHandTotals::default, |(hands, chips)| OpenHandTotals { hands, chips }))
     }
 
     async fn deck(&self, hand: HandId) -> Result<Option<SealedDeck>, StoreError> {

@@ -5,7 +5,7 @@ use sqlx::query_as;
 
 use super::SqliteStore;
 use crate::ledger::{HandId, TableId};
-use crate::store::{StoreError, Stray};
+use crate::store::{Orphan, StoreError};
 
 /// Selects the last hand of the next chunk to search. A chunk has about 20,000 records, and other callers can use the
 /// connection between chunks.
@@ -65,21 +65,21 @@ const WALLET_SEARCHES: [(&str, &str, &str); 2] = [
 ];
 
 /// Finds orphaned rows, at most `limit` of each kind.
-pub(super) async fn find_orphans(store: &SqliteStore, limit: u32) -> Result<Vec<Stray>, StoreError> {
+pub(super) async fn find_orphans(store: &SqliteStore, limit: u32) -> Result<Vec<Orphan>, StoreError> {
     let mut strays = Vec::new();
     for (what, missing, sql) in HAND_SEARCHES {
         let hands = find_orphaned_hands(store, sql, limit).await?;
-        strays.extend(hands.into_iter().map(|hand| Stray { what: format!("{what} of hand {hand}"), missing }));
+        strays.extend(hands.into_iter().map(|hand| Orphan { what: format!("{what} of hand {hand}"), missing }));
     }
     for (what, sql) in TABLE_SEARCHES {
         let tables: Vec<(TableId,)> = store.run_slow_read(query_as(sql).bind(limit)).await?;
         for (table,) in tables {
-            strays.push(Stray { what: format!("{what} of table {table}"), missing: "table" });
+            strays.push(Orphan { what: format!("{what} of table {table}"), missing: "table" });
         }
     }
     for (what, missing, sql) in WALLET_SEARCHES {
         let keys: Vec<(String,)> = store.run_slow_read(query_as(sql).bind(limit)).await?;
-        strays.extend(keys.into_iter().map(|(key,)| Stray { what: format!("{what} of {key}"), missing }));
+        strays.extend(keys.into_iter().map(|(key,)| Orphan { what: format!("{what} of {key}"), missing }));
     }
     Ok(strays)
 }

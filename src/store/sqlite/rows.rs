@@ -7,7 +7,7 @@ use sqlx::{FromRow, Row as _};
 
 use crate::engine::{Chips, PerSeat, PlayerId, Seat, TableChips};
 use crate::ledger::{TableId, Transfer, TransferKind};
-use crate::record::{Hash, Micros, Sealed, Seq, Tip};
+use crate::record::{ChainedRecord, Hash, Micros, Seq, Tip};
 use crate::store::{
     Epoch, LatestHand, ListedTable, Position, RequestKey, Row, SealedDeck, StoreError, StoredRecord, StoredTable,
     StoredTransfer, StoredWallet,
@@ -32,9 +32,9 @@ fn decode_wallet_key(row: &SqliteRow) -> DecodeResult<PlayerId> {
     PlayerId::from_wallet_key(row.try_get("player")?).ok_or_else(|| decode_error("the key of a wallet is not valid"))
 }
 
-impl FromRow<'_, SqliteRow> for Sealed {
-    fn from_row(row: &SqliteRow) -> DecodeResult<Sealed> {
-        Ok(Sealed { seq: row.try_get("seq")?, hash: row.try_get("hash")?, bytes: row.try_get("bytes")? })
+impl FromRow<'_, SqliteRow> for ChainedRecord {
+    fn from_row(row: &SqliteRow) -> DecodeResult<ChainedRecord> {
+        Ok(ChainedRecord { seq: row.try_get("seq")?, hash: row.try_get("hash")?, bytes: row.try_get("bytes")? })
     }
 }
 
@@ -42,7 +42,7 @@ impl FromRow<'_, SqliteRow> for StoredRecord {
     fn from_row(row: &SqliteRow) -> DecodeResult<StoredRecord> {
         let request = RequestKey { actor: row.try_get("actor")?, id: row.try_get("request_id")? };
         Ok(StoredRecord {
-            record: Sealed::from_row(row)?,
+            record: ChainedRecord::from_row(row)?,
             stored_at: row.try_get("stored_at")?,
             request: Some(request),
         })
@@ -101,11 +101,11 @@ impl FromRow<'_, SqliteRow> for Position {
 }
 
 /// Decodes a table's last record, and the sequence number and hash of the previous record.
-fn decode_last_record(row: &SqliteRow) -> DecodeResult<(Tip, Sealed)> {
+fn decode_last_record(row: &SqliteRow) -> DecodeResult<(Tip, ChainedRecord)> {
     // Check for NULL explicitly, because sqlx would decode it as an empty record.
     let bytes: Option<Vec<u8>> = row.try_get("bytes")?;
     let bytes = bytes.ok_or_else(|| decode_error("the last record of the table is missing"))?;
-    let record = Sealed { seq: row.try_get("seq")?, hash: row.try_get("hash")?, bytes };
+    let record = ChainedRecord { seq: row.try_get("seq")?, hash: row.try_get("hash")?, bytes };
     let previous_hash: Option<Hash> = row.try_get("previous_hash")?;
     let previous = match (record.seq, previous_hash) {
         (Seq(1), _) => Tip::default(),

@@ -9,13 +9,13 @@ use sqlx::{query_as, raw_sql};
 
 use super::SqliteStore;
 use crate::ledger::HandId;
-use crate::record::{Hash, Sealed, Seq};
+use crate::record::{ChainedRecord, Hash, Seq};
 use crate::store::{Act, Commit, Epoch, LobbyFilter, Store, StoreError, Writable};
 
 const HAND: HandId = HandId([1; 16]);
 
 async fn commit_action(store: &SqliteStore, seq: u8, bytes: usize) -> Result<(), StoreError> {
-    let record = Sealed { seq: Seq(seq.into()), hash: Hash([seq; 32]), bytes: vec![7; bytes] };
+    let record = ChainedRecord { seq: Seq(seq.into()), hash: Hash([seq; 32]), bytes: vec![7; bytes] };
     store.commit(Epoch(0), Commit::Act(Act { hand: HAND, record })).await
 }
 

@@ -7,9 +7,9 @@ use crate::engine::Event;
 use crate::evidence::Subject;
 use crate::ledger::{HandId, Seq, TableId};
 use crate::record::{
-    HandRecord, Hash, Micros, Origin, RecordError, Sealed, Stream, TableRecord, Tip, WalletRecord, chain,
+    ChainedRecord, HandRecord, Hash, Micros, Origin, RecordError, Stream, TableRecord, Tip, WalletRecord, chain,
 };
-use crate::replay::{PlayedHand, Wrong};
+use crate::replay::{InvalidRecord, PlayedHand};
 
 /// The decoded contents of a leaf's records.
 pub(crate) enum Content {
@@ -65,8 +65,8 @@ impl From<RecordError> for DecodeFailure {
     }
 }
 
-impl From<Wrong> for DecodeFailure {
-    fn from(wrong: Wrong) -> DecodeFailure {
+impl From<InvalidRecord> for DecodeFailure {
+    fn from(wrong: InvalidRecord) -> DecodeFailure {
         wrong.newer.map_or(Fault::Invalid.into(), DecodeFailure::TooNew)
     }
 }
@@ -77,7 +77,7 @@ pub(super) fn decode_hand(
     number: u64,
     id: HandId,
     last: Hash,
-    stored: &[Sealed],
+    stored: &[ChainedRecord],
 ) -> Result<Content, DecodeFailure> {
     if stored.is_empty() {
         return Err(Fault::Missing.into());
@@ -112,8 +112,12 @@ pub(super) fn decode_hand(
 }
 
 /// Decodes a table or wallet record whose hash has already been verified.
-pub(super) fn decode_record(stream: &Stream, record: &Sealed, stored_at: Micros) -> Result<Content, DecodeFailure> {
-    let Sealed { seq, ref bytes, .. } = *record;
+pub(super) fn decode_record(
+    stream: &Stream,
+    record: &ChainedRecord,
+    stored_at: Micros,
+) -> Result<Content, DecodeFailure> {
+    let ChainedRecord { seq, ref bytes, .. } = *record;
     if let Stream::Table(table) = *stream {
         let record = Box::new(TableRecord::decode(bytes)?);
         let start = record.state.settings.tournament.iter().map(|tournament| tournament.start());

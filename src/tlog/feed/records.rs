@@ -6,14 +6,14 @@ use std::slice;
 use super::check::{self, Content, DecodeFailure, Fault};
 use crate::evidence::{Leaf, LeafError, Subject};
 use crate::ledger::{HandId, Seq};
-use crate::record::{Hash, Sealed, Stream, chain};
+use crate::record::{ChainedRecord, Hash, Stream, chain};
 use crate::store::{LinkedRecord, Store, StoreError};
 use crate::tlog::{LogError, log_store};
 
 /// The stored records for a set of leaves.
 #[derive(Default)]
 struct Rows {
-    hands: BTreeMap<HandId, Vec<Sealed>>,
+    hands: BTreeMap<HandId, Vec<ChainedRecord>>,
     others: BTreeMap<Subject, LinkedRecord>,
 }
 

@@ -3,7 +3,7 @@
 use razz_dealer::engine::{Hand, PlayerId};
 use razz_dealer::history;
 use razz_dealer::ledger::{HandId, TableId};
-use razz_dealer::record::{HandRecord, Sealed, Stream, TableRecord, Tip, WalletRecord};
+use razz_dealer::record::{ChainedRecord, HandRecord, Stream, TableRecord, Tip, WalletRecord};
 use razz_dealer::replay::{HandCards, PlayedHand, PlayedTable, PlayedWallet};
 use support::fuzz::split_records;
 
@@ -23,7 +23,7 @@ pub fn records(data: &[u8]) {
     if let Ok(played) = PlayedHand::replay(hand, &forged) {
         assert_chips_conserved(&played.hand);
         HandCards::of(hand, &forged).expect("the same records");
-        history::of_records(hand, &forged).expect("the same records");
+        history::replay_with_events(hand, &forged).expect("the same records");
     }
     let table = TableId([1; 16]);
     let mut forged = chain_records(&Stream::Table(table), &records).into_iter();
@@ -47,10 +47,10 @@ fn assert_round_trip<T: PartialEq + std::fmt::Debug, E: PartialEq + std::fmt::De
     }
 }
 
-fn chain_records(stream: &Stream, records: &[&[u8]]) -> Vec<Sealed> {
+fn chain_records(stream: &Stream, records: &[&[u8]]) -> Vec<ChainedRecord> {
     let mut tip = Tip::default();
     let next = |bytes: &&[u8]| {
-        let sealed = Sealed::next(stream, tip, bytes.to_vec());
+        let sealed = ChainedRecord::next(stream, tip, bytes.to_vec());
         tip = sealed.tip();
         sealed
     };

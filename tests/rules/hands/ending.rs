@@ -1,6 +1,6 @@
 //! Captures the result of a scripted hand, so that runs under different rules can be compared.
 
-use razz_dealer::engine::{Card, Chips, Hand, Seat, Showing, Viewer};
+use razz_dealer::engine::{Card, Chips, Hand, Seat, ShowdownStatus, Viewer};
 
 use super::runner::Runner;
 
@@ -37,5 +37,5 @@ impl Runner {
 
 /// Returns the seats that mucked, in seat order.
 pub fn mucked_seats(hand: &Hand) -> Vec<Seat> {
-    hand.players().filter(|(_, player)| player.showing() == Showing::Mucked).map(|(seat, _)| seat).collect()
+    hand.players().filter(|(_, player)| player.showing() == ShowdownStatus::Mucked).map(|(seat, _)| seat).collect()
 }

@@ -3,8 +3,8 @@
 use std::fmt::Debug;
 
 use razz_dealer::engine::{
-    Action, Card, Chips, Due, Event, LeaveCause, Offer, PlayerId, Seat, Sight, Status, Street, TableEvent, Viewer,
-    low_in_words,
+    Action, Card, CardVisibility, Chips, Due, Event, LeaveCause, Offer, PlayerId, Seat, Status, Street, TableEvent,
+    Viewer, low_in_words,
 };
 
 use super::ending::mucked_seats;
@@ -245,7 +245,7 @@ fn check_visible_cards(runner: &Runner, mut words: Words<'_>) -> Result<(), Stri
     let expected =
         if words.consume_if("nothing") { Vec::new() } else { words.cards()?.into_iter().flatten().collect() };
     words.expect_end()?;
-    check_eq(&sealed, &matches!(runner.hand().sight(&viewer, owner), Sight::Sealed(_)))?;
+    check_eq(&sealed, &matches!(runner.hand().sight(&viewer, owner), CardVisibility::Sealed(_)))?;
     let view = runner.view(&viewer);
     let seat = view.seats.iter().find(|view| view.seat == owner).ok_or("the seat is not dealt in")?;
     check_eq(&expected, &seat.down)

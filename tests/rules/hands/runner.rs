@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::fmt::{Debug, Display};
 
 use razz_dealer::engine::{
-    Action, Chips, Command, DeckBond, DeckOrigin, Event, Hand, Micros, PlayerId, Preset, Refused, Seat, Settings,
-    Stakes, Table, TableCommand, TableEvent, View, Viewer,
+    Action, Chips, Command, DecideError, DeckOrigin, Event, Hand, Micros, PlayerId, Preset, RecordedDeck, Seat,
+    Settings, Stakes, Table, TableCommand, TableEvent, View, Viewer,
 };
 
 use super::deck_builder::DeckBuilder;
@@ -225,12 +225,12 @@ impl Runner {
             Ok(requests) => {
                 let [request] = requests.as_slice() else { return Err("one order is expected".to_owned()) };
                 match self.decide_request(request, &self.deck_builder) {
-                    Err(Refused::Rejected(rejection)) => {
+                    Err(DecideError::Rejected(rejection)) => {
                         self.last_error = rejection.to_string();
                         self.refusals.insert(refusal::name(&rejection));
                         refusal::format_for_script(&rejection)
                     }
-                    Err(Refused::Broken(broken)) => return Err(broken.to_string()),
+                    Err(DecideError::Broken(broken)) => return Err(broken.to_string()),
                     Ok(_) => return Err(format!("`{statement}` is accepted; it should be refused: {expected}")),
                 }
             }
@@ -244,7 +244,7 @@ impl Runner {
         if found == expected { Ok(()) } else { Err(format!("refused as {found}; the script says {expected}")) }
     }
 
-    fn decide_request(&self, request: &Request, builder: &DeckBuilder) -> Result<NewEvents, Refused> {
+    fn decide_request(&self, request: &Request, builder: &DeckBuilder) -> Result<NewEvents, DecideError> {
         let deck = builder.deck();
         let latest = self.hand().number();
         let play = |command| self.table.play(&deck, latest, &command);
@@ -253,7 +253,7 @@ impl Runner {
                 return Ok(NewEvents::Table(self.table.decide(command, self.now)?.map(Box::new)));
             }
             Request::Deal { hand } => {
-                let bond = DeckBond { origin: DeckOrigin::Scripted, root: [0; 32] };
+                let bond = RecordedDeck { origin: DeckOrigin::Scripted, root: [0; 32] };
                 self.table.deal_at(self.now, hand.unwrap_or_else(|| self.table.next_number()), &deck, bond)
             }
             Request::Act { seat, action, to, .. } => play(Command::Act { seat: *seat, action: *action, to: *to }),

@@ -4,8 +4,8 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use razz_dealer::engine::{
-    Action, Chips, Command, Deck, DeckBond, DeckOrigin, Due, Event, Hand, HeadsUpCap, Micros, Offer, Outcome, PerSeat,
-    Pledge, Rejection, Seat, Table, TableEvent, decide,
+    Action, Chips, Command, Deck, DeckOrigin, Due, Event, Hand, HeadsUpCap, Micros, Offer, Outcome, PerSeat, Pledge,
+    RecordedDeck, Rejection, Seat, Table, TableEvent, decide,
 };
 use razz_dealer::lab::players::Dice;
 use support::random_tables::{self, PlayStyle};
@@ -126,7 +126,7 @@ impl Game {
             assert!(matches!(refused, Rejection::TooFewStacks { .. }), "{refused}");
             return None;
         }
-        let bond = DeckBond { origin: DeckOrigin::Scripted, root: [0; 32] };
+        let bond = RecordedDeck { origin: DeckOrigin::Scripted, root: [0; 32] };
         self.advance_to_deal(&deck, bond);
         self.make_pledges();
         let events = self.table.deal_at(self.now, number, &deck, bond).expect("two stacks are ready");

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use razz_dealer::engine::{Chips, Deck, Hand, Micros, Outcome, PerSeat, PlayerId, Seat, Street, Viewer};
-use razz_dealer::history::{CardDealt, GameEvent, KnownCards, What, of_hand};
+use razz_dealer::history::{CardDealt, GameEvent, GameEventKind, KnownCards, hand_game_events};
 
 use super::game::HandRun;
 
@@ -24,13 +24,13 @@ impl HistoryTotals {
         let seat = event.about.as_ref().map(|about| about.0);
         let at = || seat.expect("an event about a player");
         match &event.what {
-            What::AntePaid { chips, .. } | What::Acted { chips, .. } => self.put_in[at()] += *chips,
-            What::BetReturned(chips) => self.put_in[at()] -= *chips,
-            What::PotWon { chips, .. } => self.won[at()] += *chips,
-            What::CardsDealt(cards) => {
+            GameEventKind::AntePaid { chips, .. } | GameEventKind::Acted { chips, .. } => self.put_in[at()] += *chips,
+            GameEventKind::BetReturned(chips) => self.put_in[at()] -= *chips,
+            GameEventKind::PotWon { chips, .. } => self.won[at()] += *chips,
+            GameEventKind::CardsDealt(cards) => {
                 self.cards.entry(seat).or_default().extend(cards.iter().map(|dealt| dealt.position));
             }
-            What::StreetDealt(street) => self.streets.push(*street),
+            GameEventKind::StreetDealt(street) => self.streets.push(*street),
             _ => {}
         }
     }
@@ -65,7 +65,7 @@ fn assert_no_hidden_card_leaks(hand: &Hand, deck: &Deck, history: &[GameEvent]) 
         let hidden: Vec<String> =
             (0..52).filter(|at| !may_see(at)).map(|at| deck.card(at).expect("a card").to_string()).collect();
         for event in history {
-            if let What::CardsDealt(cards) | What::HandShown(cards, _) = &event.what {
+            if let GameEventKind::CardsDealt(cards) | GameEventKind::HandShown(cards, _) = &event.what {
                 let expected = |dealt: &CardDealt| deck.card(dealt.position).filter(|_| may_see(&dealt.position));
                 assert_eq!(event.cards(&known), cards.iter().map(expected).collect::<Vec<_>>(), "for {viewer:?}");
             }
@@ -85,7 +85,7 @@ pub fn assert_history_matches_hand(play: &HandRun) {
     let ends = play.commands.iter().skip(1).map(|(_, begins)| *begins).chain([play.log.len()]);
     let mut begins = 0;
     for end in ends {
-        let events = of_hand(&mut hand, Micros(0), &play.log[begins..end]).expect("events of the engine");
+        let events = hand_game_events(&mut hand, Micros(0), &play.log[begins..end]).expect("events of the engine");
         begins = end;
         for event in &events {
             totals.add_event(event);
@@ -96,8 +96,8 @@ pub fn assert_history_matches_hand(play: &HandRun) {
     assert_no_hidden_card_leaks(&hand, &play.deck, &history);
     let last = history.last().map(|event| &event.what);
     match hand.outcome() {
-        Some(Outcome::Settled) => assert_eq!(last, Some(&What::HandSettled(hand.rake_taken()))),
-        Some(Outcome::Voided(reason)) => assert_eq!(last, Some(&What::HandVoided(reason.to_string()))),
+        Some(Outcome::Settled) => assert_eq!(last, Some(&GameEventKind::HandSettled(hand.rake_taken()))),
+        Some(Outcome::Voided(reason)) => assert_eq!(last, Some(&GameEventKind::HandVoided(reason.to_string()))),
         None => panic!("the hand is not over"),
     }
 }

@@ -1,6 +1,6 @@
 //! Checks that an action is accepted if and only if it is legal (promise 1 in `docs/guarantees.md`).
 
-use razz_dealer::engine::{Action, Chips, Command, Deck, Hand, Offer, Outcome, Refused, Rejection, Seat, decide};
+use razz_dealer::engine::{Action, Chips, Command, DecideError, Deck, Hand, Offer, Outcome, Rejection, Seat, decide};
 use razz_dealer::lab::players::{self, Dice};
 
 use super::game::HandRun;
@@ -86,7 +86,7 @@ fn assert_action_result(
         assert!(result.is_ok(), "{command:?} is offered, but {result:?}");
         return;
     }
-    let Err(Refused::Rejected(rejection)) = result else { panic!("{command:?} is not offered, but {result:?}") };
+    let Err(DecideError::Rejected(rejection)) = result else { panic!("{command:?} is not offered, but {result:?}") };
     let legal = hand.legal();
     let right = match (due.0, due.1) {
         (None, _) => rejection == rejection_after_play(hand),

@@ -4,8 +4,8 @@
 use std::sync::Arc;
 
 use razz_dealer::engine::{
-    Card, CardSet, Command, Deck, DeckBond, DeckOrigin, Event, Hand, Opening, Preset, RULES_REVISION, Seat, Settings,
-    Stakes, View, Viewer, decide,
+    Card, CardSet, Command, Deck, DeckOrigin, Event, Hand, Opening, Preset, RULES_REVISION, RecordedDeck, Seat,
+    Settings, Stakes, View, Viewer, decide,
 };
 use razz_dealer::lab::players::{self, Bots, Dice};
 use support::random_tables::{chips, player};
@@ -26,7 +26,7 @@ fn opening(count: u64, stack: u64, rules: Preset) -> Arc<Opening> {
         settings: Settings::new(stakes, rules.rules()),
         dealt_in: Seat::all().filter(|seat| u64::from(seat.number()) <= count).map(dealt_in).collect(),
         time_used: Vec::new(),
-        bond: DeckBond { origin: DeckOrigin::Scripted, root: [0; 32] },
+        bond: RecordedDeck { origin: DeckOrigin::Scripted, root: [0; 32] },
         currency: razz_dealer::engine::Currency::default(),
         level: None,
         cut_time_ms: 0,

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use razz_dealer::engine::{
-    Currency, Deck, DeckBond, Hand, LeaveCause, Level, Micros, Opening, Rejection, Seat, Stakes, Table, TableCommand,
-    TableEvent, Tournament,
+    Currency, Deck, Hand, LeaveCause, Level, Micros, Opening, RecordedDeck, Rejection, Seat, Stakes, Table,
+    TableCommand, TableEvent, Tournament,
 };
 use razz_dealer::lab::players::Dice;
 use razz_dealer::ledger::{Seq, TableId, currency_transfer};
@@ -83,7 +83,7 @@ impl Game {
     }
 
     /// At a tournament table, sits some players out and advances the time, skipping to the end of any break.
-    pub(super) fn advance_to_deal(&mut self, deck: &Deck, bond: DeckBond) {
+    pub(super) fn advance_to_deal(&mut self, deck: &Deck, bond: RecordedDeck) {
         let Some(tournament) = self.tournament() else { return };
         for seat in Seat::all() {
             if self.expected_chips[seat] > 0 && self.dice.chance(25) {

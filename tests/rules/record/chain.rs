@@ -4,8 +4,10 @@
 use std::collections::BTreeSet;
 
 use razz_dealer::ledger::HandId;
-use razz_dealer::record::{FORMAT, HandRecord, Hash, Sealed, Seq, Stream, TableRecord, Tip, WalletRecord, chain};
-use razz_dealer::replay::{PlayedHand, PlayedTable, PlayedWallet, Wrong};
+use razz_dealer::record::{
+    ChainedRecord, FORMAT, HandRecord, Hash, Seq, Stream, TableRecord, Tip, WalletRecord, chain,
+};
+use razz_dealer::replay::{InvalidRecord, PlayedHand, PlayedTable, PlayedWallet};
 
 use super::random_play::{TABLE, TableHistory, player, seal_stream};
 use super::{golden, random_play};
@@ -17,10 +19,10 @@ fn hex(bytes: &[u8]) -> String {
 #[test]
 fn golden_records_keep_their_bytes_and_hashes() {
     for (record, stream, frozen) in golden::all() {
-        let first = Sealed::next(&stream, Tip::default(), record.encode());
+        let first = ChainedRecord::next(&stream, Tip::default(), record.encode());
         assert_eq!(hex(&first.bytes), frozen.bytes);
         assert_eq!((first.seq, hex(&first.hash.0).as_str()), (Seq(1), frozen.hashes[0]));
-        let later = Sealed::next(&stream, Tip { seq: Seq(257), hash: Hash([0x11; 32]) }, record.encode());
+        let later = ChainedRecord::next(&stream, Tip { seq: Seq(257), hash: Hash([0x11; 32]) }, record.encode());
         assert_eq!((later.seq, hex(&later.hash.0).as_str()), (Seq(258), frozen.hashes[1]));
         assert_eq!(record.decode_same_kind(&first.bytes), Ok(record));
     }
@@ -61,7 +63,7 @@ fn chain_hash_depends_on_every_input() {
 }
 
 /// Replays a whole stream, and returns an error for the first invalid record.
-fn replay_stream(history: &TableHistory, stream: &Stream, records: &[Sealed]) -> Result<(), Wrong> {
+fn replay_stream(history: &TableHistory, stream: &Stream, records: &[ChainedRecord]) -> Result<(), InvalidRecord> {
     match stream {
         Stream::Hand(id) => PlayedHand::replay(*id, records).map(|_| ()),
         Stream::Table(id) => {
@@ -123,7 +125,7 @@ fn replay_detects_changed_removed_moved_and_added_records() {
     for (stream, other, records) in streams {
         let whole = seal_stream(&stream, records);
         assert_eq!(replay_stream(&history, &stream, &whole), Ok(()));
-        let first_invalid_seq = |stream: &Stream, records: &[Sealed]| {
+        let first_invalid_seq = |stream: &Stream, records: &[ChainedRecord]| {
             replay_stream(&history, stream, records).expect_err("it is found").seq.0
         };
         assert_eq!(first_invalid_seq(&other, &whole), 1, "in the place of {stream}");
@@ -135,7 +137,7 @@ fn replay_detects_changed_removed_moved_and_added_records() {
             // A forger can recompute the changed record's hash, but then the next record's hash does not match.
             let mut changed = whole.clone();
             let before = place.checked_sub(1).map_or(Tip::default(), |before| whole[before].tip());
-            changed[place] = Sealed::next(&stream, before, whole[place + 1].bytes.clone());
+            changed[place] = ChainedRecord::next(&stream, before, whole[place + 1].bytes.clone());
             assert!([seq, seq + 1].contains(&first_invalid_seq(&stream, &changed)), "forged in {stream}");
             let mut removed = whole.clone();
             removed.remove(place);

@@ -4,8 +4,8 @@
 use std::sync::Arc;
 
 use razz_dealer::engine::{
-    CardKey, DealtIn, DeckBond, DeckOrigin, Departure, Event, FirstToShow, HeadsUpCap, HouseRules, LosingHands,
-    MuckedHands, Occupant, OddChip, Opening, PerSeat, Preset, Rake, Settings, Stakes, SuitOrder, TableEvent,
+    CardKey, DealtIn, DeckOrigin, Departure, Event, FirstToShow, HeadsUpCap, HouseRules, LosingHands, MuckedHands,
+    Occupant, OddChip, Opening, PerSeat, Preset, Rake, RecordedDeck, Settings, Stakes, SuitOrder, TableEvent,
     TableSettings, TableState,
 };
 use razz_dealer::ledger::{HandId, Transfer, TransferKind};
@@ -131,7 +131,7 @@ pub fn opening() -> HandRecord {
         settings: settings(),
         dealt_in: vec![dealt_in(1, "alice", 500, Some([9; 32])), dealt_in(3, "bob", 20, None)],
         time_used: Vec::new(),
-        bond: DeckBond { origin: DeckOrigin::OsEntropy, root: [0x5a; 32] },
+        bond: RecordedDeck { origin: DeckOrigin::OsEntropy, root: [0x5a; 32] },
         currency: razz_dealer::engine::Currency::default(),
         level: None,
         cut_time_ms: 0,

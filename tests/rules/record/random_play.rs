@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use razz_dealer::engine::{
-    Card, CardKey, Chips, Clock, Command, Deck, DeckBond, DeckOrigin, Event, PlayerId, Preset, Rake, Seat, Settings,
-    Stakes, Table, TableCommand, TableEvent, TableSettings,
+    Card, CardKey, Chips, Clock, Command, Deck, DeckOrigin, Event, PlayerId, Preset, Rake, RecordedDeck, Seat,
+    Settings, Stakes, Table, TableCommand, TableEvent, TableSettings,
 };
 use razz_dealer::ledger::{HandId, TableId, Transfer, TransferKind};
 use razz_dealer::record::{
-    HandRecord, HandStart, Hash, Micros, Origin, Proof, Sealed, Seq, Stream, TableRecord, Tip, WalletRecord,
+    ChainedRecord, HandRecord, HandStart, Hash, Micros, Origin, Proof, Seq, Stream, TableRecord, Tip, WalletRecord,
 };
 
 pub const TABLE: TableId = TableId([0x01, 0x8f, 0, 1, 2, 3, 0x70, 4, 0x80, 5, 6, 7, 8, 9, 10, 11]);
@@ -166,14 +166,14 @@ impl TableHistory {
     fn record_table_event(&mut self, event: TableEvent) {
         let origin = Origin { request_hash: [0xa5; 32], ..origin("") };
         let record = TableRecord { origin, event, state: self.table.state().clone() };
-        self.tip = Sealed::next(&Stream::Table(TABLE), self.tip, record.encode()).tip();
+        self.tip = ChainedRecord::next(&Stream::Table(TABLE), self.tip, record.encode()).tip();
         self.records.push(record);
     }
 
     /// Deals the next hand, and stops before the first action.
     pub fn deal(&mut self, deck: &Deck, origin: DeckOrigin) {
         let number = self.table.next_number();
-        let events = self.table.deal(number, deck, DeckBond { origin, root: [0x5a; 32] }).expect("enough stacks");
+        let events = self.table.deal(number, deck, RecordedDeck { origin, root: [0x5a; 32] }).expect("enough stacks");
         let mut id = [0x70; 16];
         id[15] = u8::try_from(number).expect("few hands");
         self.hands.push((HandId(id), Vec::new()));
@@ -239,9 +239,9 @@ impl TableHistory {
 }
 
 /// Chains encoded records into a stream.
-pub fn seal_stream(stream: &Stream, records: impl IntoIterator<Item = Vec<u8>>) -> Vec<Sealed> {
+pub fn seal_stream(stream: &Stream, records: impl IntoIterator<Item = Vec<u8>>) -> Vec<ChainedRecord> {
     let next = |tip: &mut Tip, bytes| {
-        let sealed = Sealed::next(stream, *tip, bytes);
+        let sealed = ChainedRecord::next(stream, *tip, bytes);
         *tip = sealed.tip();
         Some(sealed)
     };

@@ -2,7 +2,7 @@
 
 use razz_dealer::cli::exit_code;
 use razz_dealer::cli::rng_report::report_code;
-use razz_dealer::lab::shuffles::{Law, cards, numbered_seed, svg};
+use razz_dealer::lab::shuffles::{NullDistribution, cards, numbered_seed, svg};
 use razz_dealer::world::World;
 
 use super::{run_report, unshuffled};
@@ -33,7 +33,7 @@ fn seeded_rng_report_is_reproducible() {
             is_close(&test["p"], outcome.p) && is_close(&test["statistic"], outcome.statistic),
             "{test} {outcome:?}"
         );
-        let degrees = if let Law::ChiSquare(degrees) = outcome.law { Some(degrees) } else { None };
+        let degrees = if let NullDistribution::ChiSquare(degrees) = outcome.law { Some(degrees) } else { None };
         assert_eq!(test["degrees_of_freedom"], serde_json::json!(degrees));
     }
     assert!(is_close(&json["kolmogorov_smirnov"]["p"], report.kolmogorov_smirnov.p), "{json}");

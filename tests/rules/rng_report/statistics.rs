@@ -1,7 +1,7 @@
 //! Checks each statistic in two ways: against values derived from formulas for known orders, and against its expected
 //! distribution over many fair shuffles.
 
-use razz_dealer::lab::shuffles::{Cards, Law, Report};
+use razz_dealer::lab::shuffles::{Cards, NullDistribution, Report};
 
 use super::{fair_shuffle, run_report, statistic, unshuffled};
 
@@ -80,9 +80,9 @@ fn statistics_have_expected_mean_and_variance() {
     for at in 0..reports[0].outcomes.len() {
         let outcome = &reports[0].outcomes[at];
         let (mean, variance) = match outcome.law {
-            Law::ChiSquare(degrees) => (f64::from(degrees), 2.0 * f64::from(degrees)),
-            Law::Normal => (0.0, 1.0),
-            Law::Never => (0.0, 0.0),
+            NullDistribution::ChiSquare(degrees) => (f64::from(degrees), 2.0 * f64::from(degrees)),
+            NullDistribution::Normal => (0.0, 1.0),
+            NullDistribution::Never => (0.0, 0.0),
         };
         let found: Vec<f64> = reports.iter().map(|report| report.outcomes[at].statistic).collect();
         let off = found.iter().sum::<f64>() / times - mean;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use razz_dealer::client::{Client, reason};
-use razz_dealer::dealer::{Crowd, DealerError, Decks, HandAnswer, RequestContext, TableRequest};
+use razz_dealer::dealer::{DealerError, Decks, HandResponse, LimitKind, RequestContext, TableRequest};
 use razz_dealer::engine::{HouseRules, Rake, Rejection, Settings, TableCommand, Viewer};
 use razz_dealer::lab::embedded::Embedded;
 use razz_dealer::ledger::TableId;
@@ -41,7 +41,7 @@ fn spawn_request(
     })
 }
 
-fn first_legal_action(hand: &HandAnswer) -> TableRequest {
+fn first_legal_action(hand: &HandResponse) -> TableRequest {
     let legal = &hand.view.legal;
     act(hand, legal.seat.expect("somebody's turn"), legal.offers().next().expect("an offer").action)
 }
@@ -138,7 +138,7 @@ async fn overloaded_table_does_not_block_other_tables(db: &TestDb) {
     let mut crowded = 0;
     for task in flood {
         let refused = task.await.expect("it ends").err();
-        crowded += u32::from(matches!(refused, Some(DealerError::Crowded { crowd: Crowd::Table, .. })));
+        crowded += u32::from(matches!(refused, Some(DealerError::Crowded { crowd: LimitKind::Table, .. })));
     }
     assert!(crowded > 4_000, "{crowded} of 5,000 were told that there is too much to do at this table");
 }
@@ -175,7 +175,7 @@ async fn second_concurrent_reconciliation_is_rejected(db: &TestDb) {
     let dealer = TestDealer::with_table(db, settings(), 2).await;
     let first = dealer.dealer.begin_reconciliation().expect("nobody else does it");
     let second = dealer.dealer.begin_reconciliation().err();
-    assert!(matches!(second, Some(DealerError::Crowded { crowd: Crowd::Reconciliations, .. })), "{second:?}");
+    assert!(matches!(second, Some(DealerError::Crowded { crowd: LimitKind::Reconciliations, .. })), "{second:?}");
     drop(first);
     drop(dealer.dealer.begin_reconciliation().expect("the first has ended"));
 }

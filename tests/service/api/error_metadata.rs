@@ -1,7 +1,7 @@
 //! Tests the metadata of errors that are hard to trigger. `tests/console/` covers the other errors.
 
-use razz_dealer::client::fact;
-use razz_dealer::dealer::{Crowd, DealerError};
+use razz_dealer::client::error_info_value;
+use razz_dealer::dealer::{DealerError, LimitKind};
 use razz_dealer::engine::Rejection;
 use razz_dealer::store::StoreError;
 use tonic::Status;
@@ -17,12 +17,12 @@ fn rare_errors_have_machine_readable_metadata() {
         (DealerError::Busy.after_commit(), "committed", Some("true")),
         (DealerError::Corrupt(detached()).after_commit(), "committed", Some("true")),
         (StoreError::OutcomeUnknown.into(), "committed", None),
-        (crowded(Crowd::Reconciliations), "cause", Some("RECONCILE_RUNNING")),
-        (crowded(Crowd::Reads), "cause", None),
+        (crowded(LimitKind::Reconciliations), "cause", Some("RECONCILE_RUNNING")),
+        (crowded(LimitKind::Reads), "cause", None),
         (Rejection::Removed.into(), "cause", Some("PLAYER_REMOVED")),
     ];
     for (error, key, expected) in cases {
         let status = Status::from(error);
-        assert_eq!(fact(&status, key).as_deref(), expected, "{status}");
+        assert_eq!(error_info_value(&status, key).as_deref(), expected, "{status}");
     }
 }

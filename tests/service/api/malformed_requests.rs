@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use prost::Message;
-use razz_dealer::client::{Client, fact, reason};
+use razz_dealer::client::{Client, error_info_value, reason};
 use razz_dealer::dealer::{Dealer, Decks};
 use razz_dealer::fairness::SealingKey;
 use razz_dealer::lab::embedded::Embedded;
@@ -178,7 +178,7 @@ async fn every_method_handles_random_and_oversized_requests() {
             (Code::InvalidArgument, "REQUEST_UNREADABLE"),
             "{path}: {huge}"
         );
-        assert_eq!(fact(&huge, "limit").as_deref(), Some("65536"), "{path}: {huge:?}");
+        assert_eq!(error_info_value(&huge, "limit").as_deref(), Some("65536"), "{path}: {huge:?}");
     }
     assert_eq!(s.snapshot().await, before);
     drop(channel);

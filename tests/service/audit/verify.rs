@@ -2,14 +2,14 @@
 
 use std::path::Path;
 
-use razz_dealer::audit::{NotWhole, Whole, verify_table};
+use razz_dealer::audit::{IntactTable, VerifyTableError, verify_table};
 use razz_dealer::ledger::TableId;
 use razz_dealer::store::Store;
 use razz_dealer::store::sqlite::SqliteStore;
 use support::database::tamper;
 use support::model::Model;
 
-async fn verify_in_file(path: &Path, table: TableId) -> Result<Whole, NotWhole> {
+async fn verify_in_file(path: &Path, table: TableId) -> Result<IntactTable, VerifyTableError> {
     let store = SqliteStore::open(path).await.expect("a store");
     let whole = verify_table(&store, table).await;
     store.close().await;
@@ -27,7 +27,7 @@ async fn verify_table_passes_until_record_hash_changes() {
     let hash = model.hand.expect("a hand").tip.hash;
     let table = model.id;
     let records = model.tip.seq.0 + model.hand.expect("a hand").tip.seq.0;
-    let whole = Whole { records, hands: 1, hash };
+    let whole = IntactTable { records, hands: 1, hash };
     assert_eq!(verify_in_file(&path, table).await, Ok(whole));
 
     // The storage time is not hashed, so changing it does not affect the result.
@@ -35,7 +35,7 @@ async fn verify_table_passes_until_record_hash_changes() {
     assert_eq!(verify_in_file(&path, table).await, Ok(whole));
 
     tamper(&path, "UPDATE hand_records SET hash = zeroblob(32) WHERE seq = 2").await;
-    let Err(NotWhole::Found(finding)) = verify_in_file(&path, table).await else { panic!("nothing was found") };
+    let Err(VerifyTableError::Found(finding)) = verify_in_file(&path, table).await else { panic!("nothing was found") };
     assert_eq!(finding.seq().map(|seq| seq.0), Some(2), "{finding}");
     assert_eq!(finding.hand(), model.hand.map(|hand| hand.id), "{finding}");
 }

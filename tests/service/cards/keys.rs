@@ -45,7 +45,7 @@ fn check_keys(args: &[&str], code: i32, expected: &str) -> String {
     ended.out
 }
 
-fn expect_unreadable(result: Result<razz_dealer::dealer::HandAnswer, DealerError>) -> String {
+fn expect_unreadable(result: Result<razz_dealer::dealer::HandResponse, DealerError>) -> String {
     match result {
         Err(DealerError::DeckUnreadable { hand: 1, why }) => why,
         other => panic!("{other:?}"),

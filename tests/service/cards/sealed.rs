@@ -9,7 +9,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use razz_dealer::engine::{Card, CardKey, Seat};
 use razz_dealer::fairness::{
-    CardProof, CardSecret, HandRef, HandoverError, Revealed, Root, hand_over, take_over, usable,
+    CardProof, CardSecret, HandRef, HandoverError, Revealed, Root, check_card_key, hand_over, take_over,
 };
 use razz_dealer::lab::players::deck;
 use razz_dealer::pb;
@@ -119,10 +119,10 @@ fn low_order_and_non_canonical_card_keys_are_rejected() {
     ];
     for key in low {
         let key = CardKey::new(from_hex(key).try_into().expect("32 bytes"));
-        assert_eq!(usable(&key), Err(HandoverError::LowOrderKey), "{key:?}");
+        assert_eq!(check_card_key(&key), Err(HandoverError::LowOrderKey), "{key:?}");
     }
     let valid = CardSecret::new([1; 32]).card_key();
-    assert_eq!(usable(&valid), Ok(()));
+    assert_eq!(check_card_key(&valid), Ok(()));
     // A non-canonical encoding of a valid key is rejected too, because its owner could never open cards sealed to it.
     let mut high = *valid.bytes();
     high[31] |= 0x80;
@@ -132,9 +132,9 @@ fn low_order_and_non_canonical_card_keys_are_rejected() {
         CardKey::new(bytes)
     };
     for key in [CardKey::new(high), beyond(0xed), beyond(0xee), beyond(0xff)] {
-        assert_eq!(usable(&key), Err(HandoverError::KeyNotCanonical), "{key:?}");
+        assert_eq!(check_card_key(&key), Err(HandoverError::KeyNotCanonical), "{key:?}");
     }
-    assert_ne!(usable(&beyond(0xeb)), Err(HandoverError::KeyNotCanonical));
+    assert_ne!(check_card_key(&beyond(0xeb)), Err(HandoverError::KeyNotCanonical));
 }
 
 /// Starts a test server with a table at which the player in seat 1 has a card key.

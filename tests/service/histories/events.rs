@@ -1,7 +1,7 @@
 //! Checks the text and the display names in table events, both live and after a resume.
 
 use razz_dealer::engine::{LeaveCause, Micros};
-use razz_dealer::history::{GameEvent, KnownCards, What};
+use razz_dealer::history::{GameEvent, GameEventKind, KnownCards};
 use razz_dealer::pb::{self, GameEventType as Type, LeaveReason};
 use support::requests::{TABLE, close_table, leave_seat, settings, take_seat};
 use support::test_dealer::{chips, player, seat};
@@ -13,13 +13,13 @@ use tonic::Streaming;
 fn event_text_explains_why_player_leaves() {
     let out = LeaveCause::Eliminated { hand: 12, stack: chips(340) };
     let cases = [
-        (What::SeatLeft(chips(5)), "leaves with 5"),
-        (What::SeatLost(chips(0), out), "is eliminated in hand 12, with a starting stack of 340"),
-        (What::SeatLost(chips(5), LeaveCause::Idle), "has sat out for too long, and leaves with 5"),
-        (What::SeatLost(chips(0), LeaveCause::Idle), "has had no chips for too long, and loses the seat"),
-        (What::SeatLost(chips(5), LeaveCause::Closed), "leaves with 5, because the table closes"),
-        (What::LeavesAfterPlay, "will play this hand to its end, and then leave"),
-        (What::RanOutOfChips, "has no chips left"),
+        (GameEventKind::SeatLeft(chips(5)), "leaves with 5"),
+        (GameEventKind::SeatLost(chips(0), out), "is eliminated in hand 12, with a starting stack of 340"),
+        (GameEventKind::SeatLost(chips(5), LeaveCause::Idle), "has sat out for too long, and leaves with 5"),
+        (GameEventKind::SeatLost(chips(0), LeaveCause::Idle), "has had no chips for too long, and loses the seat"),
+        (GameEventKind::SeatLost(chips(5), LeaveCause::Closed), "leaves with 5, because the table closes"),
+        (GameEventKind::LeavesAfterPlay, "will play this hand to its end, and then leave"),
+        (GameEventKind::RanOutOfChips, "has no chips left"),
     ];
     for (what, expected) in cases {
         let event = GameEvent { at: Micros(0), about: Some((seat(3), player(3))), name: None, what };

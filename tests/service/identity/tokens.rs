@@ -7,7 +7,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use razz_dealer::client::{Client, reason};
 use razz_dealer::engine::Micros;
-use razz_dealer::identity::{Role, SigningKey, TokenKeys, TokenRules, Unverified};
+use razz_dealer::identity::{Role, SigningKey, TokenKeys, TokenRejection, TokenRules};
 use razz_dealer::pb;
 use ring::rand::SystemRandom;
 use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, Ed25519KeyPair, KeyPair};
@@ -176,9 +176,9 @@ fn es256_rs256_and_eddsa_tokens_are_accepted() {
     let any_issuer = TokenRules { issuer: None, ..token_rules() };
     let verify = |token: &str| any_issuer.verify(&keys, token, Micros(now_micros())).map(|caller| caller.name);
     assert_eq!(verify(&es256("ec")), Ok("lobby".to_owned()));
-    assert_eq!(verify(&es256("rsa")), Err(Unverified::WrongSignature), "a key has one algorithm");
+    assert_eq!(verify(&es256("rsa")), Err(TokenRejection::WrongSignature), "a key has one algorithm");
     assert_eq!(verify(RS256_TOKEN), Ok("lobby".to_owned()));
-    assert_eq!(verify(&RS256_TOKEN.replace("MjQ0", "MjQ1")), Err(Unverified::WrongSignature), "a changed claim");
+    assert_eq!(verify(&RS256_TOKEN.replace("MjQ0", "MjQ1")), Err(TokenRejection::WrongSignature), "a changed claim");
     assert_eq!(verify(&issue_token(&signing_key(1), &[Role::Auditor], "board", 60)), Ok("board".to_owned()));
 }
 

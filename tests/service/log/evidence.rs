@@ -5,13 +5,13 @@ use std::sync::Arc;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use razz_dealer::client::{Client, reason};
-use razz_dealer::dealer::{Dealer, Decks, HandAnswer, TableRequest};
+use razz_dealer::dealer::{Dealer, Decks, HandResponse, TableRequest};
 use razz_dealer::engine::{Action, MuckedHands, Settings, TableCommand, Viewer};
 use razz_dealer::evidence::{Inclusion, Leaf, Signer, Subject};
 use razz_dealer::fairness::{CardProof, CardSecret, HandRef, Root, SealingKeys, take_over};
 use razz_dealer::grpc::Incoming;
 use razz_dealer::pb;
-use razz_dealer::record::{Sealed, Stream, Tip};
+use razz_dealer::record::{ChainedRecord, Stream, Tip};
 use razz_dealer::world::World;
 use serde_json::{Value, json};
 use support::command::run;
@@ -45,7 +45,7 @@ pub async fn start_server(dealer: &TestDealer) -> TestServer {
 }
 
 /// Plays a hand in which nobody shows a card, because all players but one fold at their first opportunity.
-pub async fn play_folded_hand(dealer: &TestDealer) -> HandAnswer {
+pub async fn play_folded_hand(dealer: &TestDealer) -> HandResponse {
     let mut hand = dealer.deal().await;
     let mut action = Action::BringIn;
     while let Some(seat) = hand.view.legal.seat {
@@ -55,7 +55,7 @@ pub async fn play_folded_hand(dealer: &TestDealer) -> HandAnswer {
     dealer.play(TableRequest::Settle { hand: hand.view.number }).await.expect("settled")
 }
 
-pub fn evidence_request(hand: &HandAnswer, as_player: &str) -> pb::GetEvidenceRequest {
+pub fn evidence_request(hand: &HandResponse, as_player: &str) -> pb::GetEvidenceRequest {
     pb::GetEvidenceRequest { hand_id: hand.id.to_string(), as_player: as_player.to_owned(), open_deck: None }
 }
 
@@ -79,10 +79,10 @@ pub async fn get_evidence_when_logged(
 
 /// Parses an evidence file, and asserts that it contains all records of the hand and that a signed checkpoint covers
 /// them.
-pub fn parse_and_check_evidence(text: &str, hand: &HandAnswer) -> Value {
+pub fn parse_and_check_evidence(text: &str, hand: &HandResponse) -> Value {
     let file: Value = serde_json::from_str(text).expect("JSON");
     assert_eq!((&file["format"], &file["hand_id"]), (&json!("razz.evidence.v1"), &json!(hand.id.to_string())));
-    let chain = |tip, record| Sealed::next(&Stream::Hand(hand.id), tip, decode_base64(record)).tip();
+    let chain = |tip, record| ChainedRecord::next(&Stream::Hand(hand.id), tip, decode_base64(record)).tip();
     let tip = as_list(&file["records"]).iter().fold(Tip::default(), chain);
     assert_eq!(tip, hand.tip);
     let leaf =

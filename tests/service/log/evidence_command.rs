@@ -5,10 +5,10 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use razz_dealer::dealer::HandAnswer;
+use razz_dealer::dealer::HandResponse;
 use razz_dealer::keyfile::load_or_create;
 use razz_dealer::pb;
-use razz_dealer::record::{HandRecord, Sealed, Stream};
+use razz_dealer::record::{ChainedRecord, HandRecord, Stream};
 use razz_dealer::world::World;
 use support::command::{Process, RunOutput, command_for, run};
 use support::database::tamper;
@@ -22,8 +22,8 @@ use super::evidence::{as_list, parse_and_check_evidence, play_folded_hand, signe
 /// to the database.
 struct StoppedDealer {
     db: TestDb,
-    hand: HandAnswer,
-    records: Vec<Sealed>,
+    hand: HandResponse,
+    records: Vec<ChainedRecord>,
 }
 
 impl StoppedDealer {
@@ -141,7 +141,7 @@ async fn evidence_command_fails_on_tampered_records() {
     let [.., before, last] = &stopped.records[..] else { panic!("two records") };
     let mut record = HandRecord::decode(&last.bytes).expect("a record");
     record.origin.caller = "somebody else".to_owned();
-    let forged = Sealed::next(&Stream::Hand(stopped.hand.id), before.tip(), record.encode());
+    let forged = ChainedRecord::next(&Stream::Hand(stopped.hand.id), before.tip(), record.encode());
     let hash = blob_literal(&forged.hash.0);
     let bytes = blob_literal(&forged.bytes);
     let seq = last.seq.0;

@@ -1,9 +1,9 @@
 //! Tests that a quiet deck opening is recorded, but is never revealed to the table's watchers.
 
 use prost::Message;
-use razz_dealer::dealer::{DealerError, TablePlace, TableRequest, TableWatch};
+use razz_dealer::dealer::{DealerError, TableCursor, TableRequest, TableWatch};
 use razz_dealer::engine::{Settings, TableCommand, TableEvent, Viewer};
-use razz_dealer::history::What;
+use razz_dealer::history::GameEventKind;
 use razz_dealer::pb::record as pb;
 use razz_dealer::record::{Seq, TableRecord, Tip};
 use support::command;
@@ -24,14 +24,14 @@ async fn open_quietly(dealer: &TestDealer) {
 }
 
 /// Returns the events and the table tip of the next update. Asserts that the update's resume position has the same tip.
-async fn next_update(watch: &mut TableWatch) -> (Vec<What>, Tip) {
+async fn next_update(watch: &mut TableWatch) -> (Vec<GameEventKind>, Tip) {
     let update = watch.next().with_timeout("an update").await.expect("an update");
     assert_eq!(update.table.tip, update.place.table);
     (update.events.iter().map(|event| event.what.clone()).collect(), update.place.table)
 }
 
 /// Starts watching the table, and returns the stream with the resume position from its first update.
-async fn start_watching(dealer: &TestDealer) -> (TableWatch, TablePlace) {
+async fn start_watching(dealer: &TestDealer) -> (TableWatch, TableCursor) {
     let mut watch = dealer.watch(&Viewer::Public, None).await;
     let cursor = watch.next().with_timeout("an update").await.expect("the table").place;
     (watch, cursor)
@@ -73,14 +73,14 @@ async fn quiet_deck_opening_is_hidden_from_table_watchers(db: &TestDb) {
     }
     for watch in &mut watches {
         let (events, tip) = next_update(watch).await;
-        assert!(matches!(events[0], What::HandStarted(2, _)) && tip == before.table, "{events:?}");
-        assert!(events.iter().all(What::is_in_hand), "{events:?}");
+        assert!(matches!(events[0], GameEventKind::HandStarted(2, _)) && tip == before.table, "{events:?}");
+        assert!(events.iter().all(GameEventKind::is_in_hand), "{events:?}");
     }
 
     test_dealer.change(TableCommand::SetSittingOut { player: player(1), sitting_out: true }).await.expect("sits out");
     let now = test_dealer.table().await.tip;
     for watch in &mut watches {
-        assert_eq!(next_update(watch).await, (vec![What::SatOut], now));
+        assert_eq!(next_update(watch).await, (vec![GameEventKind::SatOut], now));
     }
     drop(watches);
     if let Some(other) = other {
@@ -106,7 +106,7 @@ async fn stream_resumed_after_restart_skips_many_quiet_deck_openings() {
     assert_eq!(dealer.table().await.tip, before.table);
     dealer.change(TableCommand::SetSittingOut { player: player(1), sitting_out: true }).await.expect("sits out");
     let (events, tip) = next_update(&mut dealer.watch(&Viewer::Public, Some(before)).await).await;
-    assert_eq!((events, tip.seq), (vec![What::SatOut], Seq(before.table.seq.0 + 511)));
+    assert_eq!((events, tip.seq), (vec![GameEventKind::SatOut], Seq(before.table.seq.0 + 511)));
     dealer.close().await;
 }
 

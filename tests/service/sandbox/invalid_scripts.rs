@@ -1,6 +1,6 @@
 //! Tests that the sandbox rejects scripts that cannot be dealt.
 
-use razz_dealer::client::fact;
+use razz_dealer::client::error_info_value;
 use razz_dealer::pb;
 use support::requests::{ONE_HOUR, UNKNOWN_ID, close_table, deal, update};
 use tonic::Code;
@@ -56,7 +56,7 @@ async fn script_is_rejected_if_table_cannot_deal_it() {
     let hand = sandbox.deal(1).await;
     sandbox.assert_cards(&hand, TWO_SEATS).await;
     assert_refused(send(1).await, Code::AlreadyExists, "HAND_ALREADY_DEALT", "hand 1");
-    assert_eq!(fact(&send(1).await.expect_err("dealt"), "handId").as_ref(), Some(&hand.hand_id));
+    assert_eq!(error_info_value(&send(1).await.expect_err("dealt"), "handId").as_ref(), Some(&hand.hand_id));
     sandbox.play(hand, &[]).await;
     sandbox.client.tables.close_table(close_table()).await.expect("closed");
     assert_refused(send(2).await, Code::FailedPrecondition, "TABLE_CLOSED", "closed");

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use razz_dealer::ledger::Seq;
-use razz_dealer::store::{Commit, StoreError, TransferQuery, TransfersOf};
+use razz_dealer::store::{Commit, StoreError, TransferQuery, TransferScope};
 use razz_dealer::world::Stopwatch;
 use support::model::{BuildCommit, Model, chips};
 use support::wait::WithTimeout;
@@ -169,7 +169,7 @@ pub(super) async fn paging_skips_no_transfer_during_concurrent_writes(store: Sha
             }
         });
     }
-    let of_table = TransferQuery::all(TransfersOf::Table(model.id));
+    let of_table = TransferQuery::all(TransferScope::Table(model.id));
     let mut after = Seq(0);
     let mut seen = 0;
     let wait = async {

@@ -4,7 +4,7 @@ use razz_dealer::engine::{Currency, PlayerId, TableCommand};
 use razz_dealer::ledger::{HOUSE, TransferKind};
 use razz_dealer::replay::PlayedWallet;
 use razz_dealer::store::{
-    Commit, PlayerTransferQuery, Store, StoreError, StoredWallet, TransferCursor, TransferQuery, TransfersOf,
+    Commit, PlayerTransferQuery, Store, StoreError, StoredWallet, TransferCursor, TransferQuery, TransferScope,
     WalletFilter,
 };
 use support::model::{Model, chips, currency, player, request_key, transfer};
@@ -51,7 +51,7 @@ pub(super) async fn each_currency_balances_separately(store: SharedStore) {
         assert_eq!(in_wallets + model.table.chips().total().units(), deposited, "{currency:?}");
         let (_, house) = store.wallet(&player(HOUSE).wallet_key(&currency)).await.expect("a wallet");
         assert!(rake > 0 && house.balance == rake, "{house:?} after a rake of {rake}");
-        let at_table = TransferQuery::all(TransfersOf::Table(model.id));
+        let at_table = TransferQuery::all(TransferScope::Table(model.id));
         let listed = store.transfers(&at_table, None, 9).await.expect("transfers");
         let sides: Vec<_> = listed.into_iter().map(|one| (one.transfer.player, one.transfer.currency)).collect();
         let owners = [model.player(1), model.player(2), player(HOUSE), model.player(1)];

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use razz_dealer::engine::{Settings, TableCommand, TableSettings};
 use razz_dealer::ledger::TableId;
-use razz_dealer::store::{Commit, InPlay, OpenHand, Row};
+use razz_dealer::store::{Commit, OpenHand, OpenHandTotals, Row};
 use support::model::{Model, chips, settings};
 use support::test_dealer::HOUR_MS;
 
@@ -44,7 +44,7 @@ pub(super) async fn open_hands_are_listed_and_counted(store: SharedStore) {
     let first = &mut models[0];
     first.commit(&*store, first.act("act")).await.expect("acted");
     models.sort_by_key(|model| model.id);
-    assert_eq!(store.in_play().await, Ok(InPlay { hands: 3, chips: 6_000 }));
+    assert_eq!(store.in_play().await, Ok(OpenHandTotals { hands: 3, chips: 6_000 }));
     for limit in 1..=4 {
         let open = read_all_pages(
             limit,

@@ -5,7 +5,7 @@ use std::time::Duration;
 use razz_dealer::ledger::{HandId, TableId};
 use razz_dealer::record::Tip;
 use razz_dealer::replay::{HandCards, PlayedHand, PlayedTable};
-use razz_dealer::store::{Commit, InPlay, LobbyFilter, StoreError, StoredHand, TransferQuery, TransfersOf};
+use razz_dealer::store::{Commit, LobbyFilter, OpenHandTotals, StoreError, StoredHand, TransferQuery, TransferScope};
 use support::model::{BuildCommit, Model, player, request_key};
 
 use super::{SharedStore, assert_matches_model, assert_rejected};
@@ -20,12 +20,12 @@ pub(super) async fn empty_store_returns_empty_results(store: SharedStore) {
     assert_eq!(store.hand_id(table, 1).await, Ok(None));
     assert_eq!(store.table_request(table, &request_key("a")).await, Ok(None));
     assert_eq!(store.wallet_request(&ann, &request_key("a")).await, Ok(None));
-    assert_eq!(store.transfers(&TransferQuery::all(TransfersOf::wallet(ann.clone())), None, 9).await, Ok(vec![]));
-    assert_eq!(store.transfers(&TransferQuery::all(TransfersOf::Table(table)), None, 9).await, Ok(vec![]));
+    assert_eq!(store.transfers(&TransferQuery::all(TransferScope::wallet(ann.clone())), None, 9).await, Ok(vec![]));
+    assert_eq!(store.transfers(&TransferQuery::all(TransferScope::Table(table)), None, 9).await, Ok(vec![]));
     assert_eq!(store.tables(None, 9).await, Ok(vec![]));
     assert_eq!(store.lobby(&LobbyFilter::default(), None, 9).await, Ok(vec![]));
     assert_eq!(store.open_hands(None, 9).await, Ok(vec![]));
-    assert_eq!(store.in_play().await, Ok(InPlay::default()));
+    assert_eq!(store.in_play().await, Ok(OpenHandTotals::default()));
     assert_eq!(store.deck(hand).await, Ok(None));
     let (_, wallet) = store.wallet(&ann).await.expect("an empty wallet");
     assert_eq!((wallet.player, wallet.tip, wallet.balance), (ann, Tip::default(), 0));
@@ -140,5 +140,5 @@ pub(super) async fn hand_without_actions_settles_in_one_commit(store: SharedStor
     model.commit(&*store, Commit::Deal(deal)).await.expect("dealt and settled");
     assert_matches_model(&*store, &model).await;
     assert_eq!(store.hand(model.hand.expect("a hand").id).await.expect("a hand").records.len(), 2);
-    assert_eq!(store.in_play().await, Ok(InPlay::default()));
+    assert_eq!(store.in_play().await, Ok(OpenHandTotals::default()));
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use razz_dealer::engine::TableCommand;
 use razz_dealer::ledger::{Seq, Transfer, TransferKind};
 use razz_dealer::record::Micros;
-use razz_dealer::store::{Commit, Store, StoredTransfer, TransferQuery, TransfersOf};
+use razz_dealer::store::{Commit, Store, StoredTransfer, TransferQuery, TransferScope};
 use support::model::{Model, chips, seat};
 
 use super::{SharedStore, read_all_pages};
@@ -19,7 +19,7 @@ async fn commit_after_delay(store: &dyn Store, model: &mut Model, make: impl Fn(
 
 /// Moves one player's chips to two tables, each of which also has another player. Returns each filter with its expected
 /// transfers, oldest first.
-async fn create_transfers(store: &dyn Store) -> Vec<(TransfersOf, Vec<Transfer>)> {
+async fn create_transfers(store: &dyn Store) -> Vec<(TransferScope, Vec<Transfer>)> {
     let mut first = Model::with_players(store, 1, &[100, 50]).await;
     let player = first.player(1);
     commit_after_delay(store, &mut first, |model| model.deposit(1, "in", 29)).await;
@@ -47,15 +47,15 @@ async fn create_transfers(store: &dyn Store) -> Vec<(TransfersOf, Vec<Transfer>)
     let deposit = of_player(100, TransferKind::Deposit);
     let more = of_player(29, TransferKind::Deposit);
     let withdrawn = of_player(4, TransferKind::Withdrawal);
-    let at = |table| TransfersOf::Wallet { player: player.clone(), table: Some(table) };
+    let at = |table| TransferScope::Wallet { player: player.clone(), table: Some(table) };
     let clones = |all: &[&Transfer]| all.iter().map(|&one| one.clone()).collect::<Vec<_>>();
     vec![
         (at(table), clones(&[&bought_in, &added, &left])),
         (at(other), clones(&[&elsewhere])),
-        (TransfersOf::Table(table), clones(&[&bought_in, &neighbour, &added, &left])),
-        (TransfersOf::Table(other), clones(&[&host, &elsewhere])),
+        (TransferScope::Table(table), clones(&[&bought_in, &neighbour, &added, &left])),
+        (TransferScope::Table(other), clones(&[&host, &elsewhere])),
         (
-            TransfersOf::wallet(player.clone()),
+            TransferScope::wallet(player.clone()),
             clones(&[&deposit, &bought_in, &more, &added, &elsewhere, &left, &withdrawn]),
         ),
     ]
@@ -105,8 +105,9 @@ pub(super) async fn transfer_pages_are_stable_when_transfers_are_added(store: Sh
     let mut model = Model::with_players(&*store, 1, &[100, 100]).await;
     model.commit(&*store, model.deposit(1, "more", 100)).await.expect("deposited");
     let player = model.player(1);
-    let at_table = TransfersOf::Wallet { player: player.clone(), table: Some(model.id) };
-    for (round, of) in [TransfersOf::wallet(player), TransfersOf::Table(model.id), at_table].into_iter().enumerate() {
+    let at_table = TransferScope::Wallet { player: player.clone(), table: Some(model.id) };
+    for (round, of) in [TransferScope::wallet(player), TransferScope::Table(model.id), at_table].into_iter().enumerate()
+    {
         for number in 0..5 {
             let add = model.add_chips(1, &format!("{round} {number}"), 1);
             model.commit(&*store, add).await.expect("added");

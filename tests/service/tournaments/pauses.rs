@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use razz_dealer::client::{Client, fact, reason};
+use razz_dealer::client::{Client, error_info_value, reason};
 use razz_dealer::dealer::{Dealer, Decks};
 use razz_dealer::grpc::Incoming;
 use razz_dealer::pb;
@@ -61,7 +61,7 @@ async fn r43_paused_table_deals_only_with_an_explicit_override(db: &TestDb) {
                 s.client.dealer.deal(request).await.expect("a repeat");
             } else {
                 let refusal = result.expect_err("paused");
-                assert_eq!((&*reason(&refusal), fact(&refusal, "resumeTime")), ("TOURNAMENT_PAUSED", None));
+                assert_eq!((&*reason(&refusal), error_info_value(&refusal, "resumeTime")), ("TOURNAMENT_PAUSED", None));
             }
         }
     }

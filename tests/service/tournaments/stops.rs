@@ -1,6 +1,6 @@
 //! Tests of tournaments while play is stopped.
 
-use razz_dealer::client::{fact, reason};
+use razz_dealer::client::{error_info_value, reason};
 use razz_dealer::pb;
 use razz_dealer::store::staff::StaffKind;
 use support::on_both_stores;
@@ -35,8 +35,8 @@ async fn r43_clock_runs_only_without_a_stop_and_a_pause(db: &TestDb) {
     assert_eq!(pause_state(&open_table(&mut s.client, THIRD, &cup_settings(HOUR, true), &[]).await), halted);
     for during_pause in [false, true] {
         let refusal = s.client.dealer.deal(pb::DealRequest { during_pause, ..deal(1) }).await.expect_err("stopped");
-        assert_eq!((&*reason(&refusal), fact(&refusal, "resumeTime")), ("TOURNAMENT_PAUSED", None));
-        assert_eq!(fact(&refusal, "cause").as_deref(), Some("PLAY_STOPPED"));
+        assert_eq!((&*reason(&refusal), error_info_value(&refusal, "resumeTime")), ("TOURNAMENT_PAUSED", None));
+        assert_eq!(error_info_value(&refusal, "cause").as_deref(), Some("PLAY_STOPPED"));
     }
 
     s.client.tables.leave_seat(leave_seat(3)).await.expect("a move");

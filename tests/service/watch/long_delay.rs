@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use razz_dealer::dealer::{DealerError, Decks, TablePlace};
+use razz_dealer::dealer::{DealerError, Decks, TableCursor};
 use razz_dealer::engine::{Settings, TableCommand, Viewer};
 use razz_dealer::ledger::TableId;
 use support::faults::{Fault, FaultyStore};
@@ -121,7 +121,7 @@ async fn resume_token_with_another_tables_hand_is_rejected() {
     let take = TableCommand::TakeSeat { seat: None, player: player(3), chips: chips(500) };
     dealer.change_table(own, take, &context()).await.expect("a seat");
 
-    let forged = TablePlace { hand: Some(hidden.id), ..TablePlace::default() };
+    let forged = TableCursor { hand: Some(hidden.id), ..TableCursor::default() };
     let shown = dealer
         .watch_table(own, &viewer(3), Some(forged))
         .await

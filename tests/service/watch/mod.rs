@@ -16,7 +16,7 @@ mod streams;
 use std::sync::Arc;
 use std::time::Duration;
 
-use razz_dealer::dealer::{DealerError, TablePlace, TableUpdate, TableWatch};
+use razz_dealer::dealer::{DealerError, TableCursor, TableUpdate, TableWatch};
 use razz_dealer::engine::{Seat, TableCommand, Viewer};
 use razz_dealer::history::{GameEvent, KnownCards};
 use razz_dealer::ledger::TableId;
@@ -161,7 +161,8 @@ async fn resuming_watch_from_unknown_position_is_rejected(db: &TestDb) {
         let refused = watch.next().with_timeout("an update").await.expect_err("a place that never was");
         assert!(matches!(refused, DealerError::PlaceUnknown), "{refused}");
     }
-    let unknown_table = dealer.dealer.watch_table(TableId([9; 16]), &Viewer::Public, Some(TablePlace::default())).await;
+    let unknown_table =
+        dealer.dealer.watch_table(TableId([9; 16]), &Viewer::Public, Some(TableCursor::default())).await;
     assert!(matches!(unknown_table.err(), Some(DealerError::TableUnknown(_))));
     dealer.close().await;
 }

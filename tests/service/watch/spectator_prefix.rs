@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use razz_dealer::dealer::{Dealer, Decks, HandAnswer, TableAnswer, TableRequest};
+use razz_dealer::dealer::{Dealer, Decks, HandResponse, TableRequest, TableResponse};
 use razz_dealer::engine::{Settings, TableCommand, TableSettings, Viewer};
 use razz_dealer::record::Tip;
 use razz_dealer::world::World;
@@ -42,14 +42,14 @@ impl DelayedTable {
         self.store.clock_offset.fetch_add(seconds * 1_000_000, Ordering::Relaxed);
     }
 
-    async fn play_action(&mut self, hand: &HandAnswer) -> HandAnswer {
+    async fn play_action(&mut self, hand: &HandResponse) -> HandResponse {
         let (seat, action) = self.dealer.bots.choose(&hand.view).expect("a turn");
         self.dealer.play(act(hand, seat, action)).await.expect("a legal action")
     }
 
     /// Returns the table as a spectator sees it, after checking that a newly started dealer shows the same as the
     /// running dealer.
-    async fn spectator_view(&self) -> TableAnswer {
+    async fn spectator_view(&self) -> TableResponse {
         let new = Dealer::new(self.store.clone(), World::system(), sealing_key(1), Decks::OsEntropy);
         let seen = self.dealer.dealer.table(TABLE, &viewer(9)).await.expect("the table");
         assert_eq!(
@@ -62,7 +62,7 @@ impl DelayedTable {
 }
 
 /// Returns the parts of a table that a client displays: the hand's position, the stacks and the next hand number.
-fn visible_state(table: &TableAnswer) -> (Option<Tip>, Vec<i64>, u64) {
+fn visible_state(table: &TableResponse) -> (Option<Tip>, Vec<i64>, u64) {
     let stacks = table.chips.iter().map(|(_, chips)| chips.units()).collect();
     (table.hand.as_ref().map(|hand| hand.tip), stacks, table.next_hand)
 }

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use razz_dealer::dealer::{DealerError, HandAnswer, TableRequest};
+use razz_dealer::dealer::{DealerError, HandResponse, TableRequest};
 use razz_dealer::engine::{Cut, Pledge, Rejection, Seat, TableCommand};
 use razz_dealer::fairness::pledge_of;
 
@@ -58,14 +58,14 @@ impl Caller {
         assert!(matches!(result, Ok(_) | Err(DealerError::Rejected { why: Rejection::NotSeated, .. })), "{result:?}");
     }
 
-    fn cut_request(&mut self, hand: &HandAnswer, seat: Seat, pledge: &Pledge) -> Step {
+    fn cut_request(&mut self, hand: &HandResponse, seat: Seat, pledge: &Pledge) -> Step {
         let player = hand.view.seats.iter().find(|view| view.seat == seat).expect("dealt in").player.clone();
         let next_pledge = self.dice.chance(85).then(|| self.cuts.new_pledge());
         Step::Hand(TableRequest::Cut { hand: hand.view.number, player, cut: self.cuts.pledged[pledge], next_pledge })
     }
 
     /// Sends a cut for one of the seats that the hand is waiting for, sometimes with a fault or a race.
-    pub(super) async fn cut(&mut self, seen: HandAnswer) {
+    pub(super) async fn cut(&mut self, seen: HandResponse) {
         let mut awaited = seen.cut.as_ref().expect("a wait").awaited.clone();
         self.dice.shuffle(&mut awaited);
         let seat = awaited[0].0;

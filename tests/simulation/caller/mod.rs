@@ -6,7 +6,7 @@ mod data_loss;
 
 use std::rc::Rc;
 
-use razz_dealer::dealer::{DealerError, HandAnswer, RequestContext, RequestId, TableRequest};
+use razz_dealer::dealer::{DealerError, HandResponse, RequestContext, RequestId, TableRequest};
 use razz_dealer::engine::{
     Chips, Micros, PlayerId, PlayerName, Rejection, Seat, Status, TableCommand, TableSettings, Viewer,
 };
@@ -27,7 +27,7 @@ enum Step {
     Withdraw(PlayerId, Chips),
 }
 
-type CallResult = Result<Option<HandAnswer>, DealerError>;
+type CallResult = Result<Option<HandResponse>, DealerError>;
 
 /// The simulated platform for one table.
 pub struct Caller {
@@ -36,7 +36,7 @@ pub struct Caller {
     pub settings: TableSettings,
     players: Vec<(Seat, PlayerId)>,
     dice: Dice,
-    hand: Option<HandAnswer>,
+    hand: Option<HandResponse>,
     requests: u64,
     /// A sample of the successful requests, to be retried later.
     done: Vec<(String, Step)>,
@@ -194,7 +194,7 @@ impl Caller {
         }
     }
 
-    fn random_action(&mut self, hand: &HandAnswer) -> TableRequest {
+    fn random_action(&mut self, hand: &HandResponse) -> TableRequest {
         let legal = &hand.view.legal;
         let offers: Vec<_> = legal.offers().map(|offer| offer.action).collect();
         // Offers are ordered by cost. Fold rarely, so that hands last long.
@@ -337,7 +337,7 @@ impl Caller {
 
     /// Saves the hand in the response, unless a newer state is already known.
     fn update_hand(&mut self, result: CallResult) {
-        let position = |hand: &HandAnswer| (hand.view.number, hand.tip.seq);
+        let position = |hand: &HandResponse| (hand.view.number, hand.tip.seq);
         if let Ok(Some(hand)) = result
             && self.hand.as_ref().is_none_or(|before| position(before) <= position(&hand))
         {

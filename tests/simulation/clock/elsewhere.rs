@@ -4,14 +4,14 @@
 
 use std::sync::Arc;
 
-use razz_dealer::dealer::{HandAnswer, SettingsUpdate};
+use razz_dealer::dealer::{HandResponse, SettingsUpdate};
 use razz_dealer::engine::{Action, Currency, Level, Micros, TableCommand, TableSettings, Tournament};
 
 use super::room::{Room, player};
 use super::{turn_order, with_clock};
 
 /// Deals a tournament hand through the first of two dealers. Returns the room, the hand and the seats in turn order.
-async fn deal_tournament_hand() -> (Room, HandAnswer, [u8; 3]) {
+async fn deal_tournament_hand() -> (Room, HandResponse, [u8; 3]) {
     let settings = with_clock(30_000, 20_000);
     let levels = vec![Level { stakes: Some(settings.hand.stakes), length_ms: 0 }];
     let tournament = Some(Arc::new(Tournament::new(Micros(1_000_000), levels).expect("a schedule")));
@@ -28,7 +28,7 @@ async fn change_via_second_dealer(room: &mut Room, command: TableCommand) {
 }
 
 /// Plays the actions through the first dealer. Fires due timers after each action, but runs no takeover.
-async fn play_actions(room: &mut Room, mut seen: HandAnswer, actions: &[Action]) {
+async fn play_actions(room: &mut Room, mut seen: HandResponse, actions: &[Action]) {
     for action in actions {
         seen = room.act(0, &seen, *action).await.expect("it is legal");
         for dealer in room.dealers.iter().flatten() {

@@ -3,7 +3,9 @@
 
 use std::sync::Arc;
 
-use razz_dealer::dealer::{Dealer, DealerError, Decks, HandAnswer, IdleHands, RequestContext, RequestId, TableRequest};
+use razz_dealer::dealer::{
+    Dealer, DealerError, Decks, HandResponse, IdleHands, RequestContext, RequestId, TableRequest,
+};
 use razz_dealer::engine::{
     Action, Chips, Clock, Cut, Event, PlayerId, Preset, Seat, Settings, Stakes, TableCommand, TableEvent,
     TableSettings, Viewer,
@@ -109,7 +111,7 @@ impl Room {
         self.dealer(0).change_table(self.table, command, &context).await.expect("changed");
     }
 
-    pub async fn deal(&mut self) -> HandAnswer {
+    pub async fn deal(&mut self) -> HandResponse {
         let context = self.context();
         let now = self.dealer(0).table(self.table, &Viewer::Public).await.expect("a table");
         let deal = TableRequest::Deal { hand: now.next_hand };
@@ -117,13 +119,18 @@ impl Room {
     }
 
     /// Returns the latest hand at the current table.
-    pub async fn hand(&self) -> HandAnswer {
+    pub async fn hand(&self) -> HandResponse {
         let dealer = self.dealers.iter().flatten().next().expect("a dealer that lives");
         dealer.table(self.table, &Viewer::Public).await.expect("a table").hand.expect("a hand")
     }
 
     /// Sends an action through the given dealer, for the player whose turn it is in `seen`.
-    pub async fn act(&mut self, dealer: usize, seen: &HandAnswer, action: Action) -> Result<HandAnswer, DealerError> {
+    pub async fn act(
+        &mut self,
+        dealer: usize,
+        seen: &HandResponse,
+        action: Action,
+    ) -> Result<HandResponse, DealerError> {
         let seat = seen.view.legal.seat.expect("somebody's turn");
         let player = player(seat.number());
         let context = self.context();
@@ -134,7 +141,7 @@ impl Room {
     }
 
     /// Makes a passive move for the player to act: a check, bring-in, call or muck.
-    pub async fn check_or_call(&mut self) -> HandAnswer {
+    pub async fn check_or_call(&mut self) -> HandResponse {
         let seen = self.hand().await;
         let passive = [Action::Check, Action::BringIn, Action::Call, Action::Muck];
         let action = passive.into_iter().find(|action| seen.view.legal.offer(*action).is_some()).expect("a mild one");
@@ -154,7 +161,7 @@ impl Room {
     }
 
     /// Sends a player's cut through the given dealer, together with their pledge for the next hand.
-    pub async fn cut(&mut self, dealer: usize, seat: u8, hand: u8) -> Result<HandAnswer, DealerError> {
+    pub async fn cut(&mut self, dealer: usize, seat: u8, hand: u8) -> Result<HandResponse, DealerError> {
         let context = self.context();
         let next_pledge = Some(pledge_of(&cut_for(seat, hand + 1)));
         let cut = TableRequest::Cut { hand: hand.into(), player: player(seat), cut: cut_for(seat, hand), next_pledge };

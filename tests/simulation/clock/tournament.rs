@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use razz_dealer::dealer::{DealerError, RequestContext, TableAnswer, TableRequest};
+use razz_dealer::dealer::{DealerError, RequestContext, TableRequest, TableResponse};
 use razz_dealer::engine::{
     Currency, LeaveCause, Level, Micros, Rejection, Seat, Stakes, TableCommand, TableEvent, TableSettings, Tournament,
     Viewer,
@@ -47,7 +47,7 @@ async fn tournament_room(levels: &[Level], deal_after_ms: Option<u32>, stacks: &
     room
 }
 
-async fn fetch_table(room: &Room) -> TableAnswer {
+async fn fetch_table(room: &Room) -> TableResponse {
     let dealer = room.dealers.iter().flatten().next().expect("a dealer that lives");
     dealer.table(room.table, &Viewer::Public).await.expect("a table")
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use razz_dealer::dealer::{HandAnswer, HandWatch};
+use razz_dealer::dealer::{HandResponse, HandWatch};
 use razz_dealer::engine::{TableCommand, Viewer};
 use razz_dealer::world::Stopwatch;
 use tokio::time::{sleep, timeout};
@@ -10,11 +10,11 @@ use tokio::time::{sleep, timeout};
 use super::room::{Room, TABLE, player};
 use super::{turn_order, with_clock};
 
-fn seconds_left(hand: &HandAnswer) -> Option<u64> {
+fn seconds_left(hand: &HandResponse) -> Option<u64> {
     hand.clock.map(|clock| clock.left.as_secs())
 }
 
-async fn next_hand(watch: &mut HandWatch) -> HandAnswer {
+async fn next_hand(watch: &mut HandWatch) -> HandResponse {
     watch.next().await.expect("no error").expect("an update").hand
 }
 

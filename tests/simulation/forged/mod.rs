@@ -14,7 +14,7 @@ use prost::Message;
 use razz_dealer::audit::Baselines;
 use razz_dealer::fairness::Root;
 use razz_dealer::pb::record as pb;
-use razz_dealer::record::{Hash, Micros, Sealed, Stream, Tip, WalletRecord};
+use razz_dealer::record::{ChainedRecord, Hash, Micros, Stream, Tip, WalletRecord};
 use razz_dealer::store::{RequestKey, StoredRecord};
 use support::{forger, verifiers};
 
@@ -23,7 +23,7 @@ use crate::memory::MemoryStore;
 /// A record of the original, unforged history.
 struct Original {
     stream: Stream,
-    record: Sealed,
+    record: ChainedRecord,
 }
 
 struct Forgery {
@@ -75,7 +75,7 @@ impl Forgery {
                 tip = Tip::default();
                 bytes = if matches!(stream, Stream::Hand(_)) { relink_hand_start(&bytes, &new_hashes) } else { bytes };
             }
-            let sealed = Sealed::next(stream, tip, bytes);
+            let sealed = ChainedRecord::next(stream, tip, bytes);
             tip = sealed.tip();
             new_hashes.insert(record.hash.0.to_vec(), tip.hash);
             let stored = match stream {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use razz_dealer::engine::{Chips, Currency, Event, Occupant, PerSeat, PlayerId, TableChips, TableEvent};
 use razz_dealer::evidence::Subject;
 use razz_dealer::ledger::{HandId, PlayerResult, Seq, TableId, TransferKind};
-use razz_dealer::record::{HandRecord, Hash, Micros, Sealed, Stream, TableRecord, Tip};
+use razz_dealer::record::{ChainedRecord, HandRecord, Hash, Micros, Stream, TableRecord, Tip};
 use razz_dealer::store::{
     Act, Commit, Deal, End, Epoch, LatestHand, NewTransfer, RequestKey, SealedDeck, StoreError, StoredRecord,
     StoredTransfer, TableChange, Total,
@@ -55,7 +55,7 @@ pub struct WalletRow {
     pub balance: i64,
     pub records: Vec<StoredTransfer>,
     /// The record of each deposit and withdrawal, by idempotency key.
-    pub requests: BTreeMap<RequestKey, Sealed>,
+    pub requests: BTreeMap<RequestKey, ChainedRecord>,
 }
 
 /// The contents of the in-memory store, together with its counters and fault switches.
@@ -161,18 +161,18 @@ impl Data {
     }
 
     /// Saves the request key of a hand record, and checks that the request has not been executed before.
-    fn remember_request(&mut self, hand: HandId, record: &Sealed) {
+    fn remember_request(&mut self, hand: HandId, record: &ChainedRecord) {
         let HandRecord { origin, .. } = HandRecord::decode(&record.bytes).expect("a record can be read");
         let name = format!("{} of {}", origin.request_id, origin.actor);
         assert!(self.requests.insert((hand, origin.actor, origin.request_id)), "{name} was carried out twice");
     }
 
-    fn stored_record(&self, record: &Sealed, request: Option<&RequestKey>) -> StoredRecord {
+    fn stored_record(&self, record: &ChainedRecord, request: Option<&RequestKey>) -> StoredRecord {
         StoredRecord { record: record.clone(), stored_at: Micros(self.clock), request: request.cloned() }
     }
 
     /// Returns the hand's row if `record` is its next record, and a conflict otherwise.
-    fn hand_for_append(&mut self, hand: HandId, record: &Sealed) -> Result<&mut HandRow, StoreError> {
+    fn hand_for_append(&mut self, hand: HandId, record: &ChainedRecord) -> Result<&mut HandRow, StoreError> {
         let row = self.hands.get_mut(&hand).ok_or(StoreError::Conflict)?;
         let tip = row.records.last().map_or(Tip::default(), |last| last.record.tip());
         if record.seq <= tip.seq {
@@ -183,8 +183,8 @@ impl Data {
     }
 
     /// Checks that a time-out applies to a player who is away or out of time, not to one whose turn has just begun.
-    fn check_time_out(&self, hand: HandId, record: &Sealed) {
-        let decode = |record: &Sealed| HandRecord::decode(&record.bytes).expect("a record can be read");
+    fn check_time_out(&self, hand: HandId, record: &ChainedRecord) {
+        let decode = |record: &ChainedRecord| HandRecord::decode(&record.bytes).expect("a record can be read");
         let now = decode(record);
         let timed_out = now.events.iter().find_map(|event| match event {
             Event::TimedOut { seat, .. } => Some(*seat),

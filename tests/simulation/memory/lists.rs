@@ -7,7 +7,7 @@ use razz_dealer::engine::{Chips, PlayerId};
 use razz_dealer::ledger::{HandId, Seq, TableId};
 use razz_dealer::record::{Micros, Tip};
 use razz_dealer::store::{
-    HandEnd, HandQuery, ListedTable, LobbyFilter, RecordsOf, Row, StoredTransfer, TransferQuery, TransfersOf,
+    HandEnd, HandQuery, HandWithRecords, ListedTable, LobbyFilter, Row, StoredTransfer, TransferQuery, TransferScope,
 };
 
 use super::data::{HandRow, TableRow};
@@ -51,10 +51,10 @@ pub fn transfers(data: &Data, query: &TransferQuery, after: Option<Seq>, limit: 
     let belongs = |stored: &&StoredTransfer| {
         let at = stored.transfer.kind.table().map(|(table, _)| table);
         let is_selected = match &query.of {
-            TransfersOf::Wallet { player, table } => {
+            TransferScope::Wallet { player, table } => {
                 stored.transfer.wallet() == *player && table.is_none_or(|table| at == Some(table))
             }
-            TransfersOf::Table(table) => at == Some(*table),
+            TransferScope::Table(table) => at == Some(*table),
         };
         let position = query.of.position(stored);
         let stored_at = stored.stored.stored_at;
@@ -103,7 +103,7 @@ pub fn ends(data: &Data, query: &HandQuery, numbers: Range<u64>, limit: u32) -> 
     page(found.filter(|ended| matches_hand_query(data, query, ended.hand, &data.hands[&ended.hand])), limit)
 }
 
-pub fn records_of(data: &Data, hands: &[HandId]) -> Vec<RecordsOf> {
+pub fn records_of(data: &Data, hands: &[HandId]) -> Vec<HandWithRecords> {
     let records = |hand: &HandRow| hand.records.iter().map(|stored| stored.record.clone()).collect();
     let all = data.hands.iter().filter(|(id, _)| hands.contains(id));
     all.map(|(id, hand)| (*id, records(hand))).collect()

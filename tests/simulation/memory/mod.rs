@@ -14,9 +14,9 @@ use std::time::Duration;
 use async_trait::async_trait;
 use razz_dealer::engine::PlayerId;
 use razz_dealer::ledger::{HandId, TableId};
-use razz_dealer::record::{Micros, Sealed, Seq, Tip};
+use razz_dealer::record::{ChainedRecord, Micros, Seq, Tip};
 use razz_dealer::store::{
-    CatchUp, Commit, Epoch, InPlay, ListedTable, LobbyFilter, LogStore, OpenHand, Parts, Position, Progress,
+    CatchUp, Commit, Epoch, ListedTable, LobbyFilter, LogStore, OpenHand, OpenHandTotals, Parts, Position, Progress,
     RequestKey, Row, SealedDeck, Store, StoreError, StoredHand, StoredTable, StoredTransfer, StoredWallet,
     TransferQuery,
 };
@@ -130,7 +130,7 @@ impl Store for MemoryStore {
     async fn hand(&self, hand: HandId) -> Result<StoredHand, StoreError> {
         let mut data = self.data();
         let Some(hand) = data.hands.get(&hand) else { return Ok(StoredHand::default()) };
-        let records: Vec<Sealed> = hand.records.iter().map(|stored| stored.record.clone()).collect();
+        let records: Vec<ChainedRecord> = hand.records.iter().map(|stored| stored.record.clone()).collect();
         let idle = idle_time(&data, hand);
         data.records_read += records.len() as u64;
         Ok(StoredHand { records, idle })
@@ -147,14 +147,14 @@ impl Store for MemoryStore {
         Ok((data.epoch, StoredWallet { player: player.clone(), tip, balance }))
     }
 
-    async fn table_request(&self, table: TableId, key: &RequestKey) -> Result<Option<Sealed>, StoreError> {
+    async fn table_request(&self, table: TableId, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError> {
         let data = self.data();
         let same = |stored: &&razz_dealer::store::StoredRecord| stored.request.as_ref() == Some(key);
         let records = data.tables.get(&table).map(|table| &table.records);
         Ok(records.and_then(|records| records.iter().find(same)).map(|stored| stored.record.clone()))
     }
 
-    async fn wallet_request(&self, player: &PlayerId, key: &RequestKey) -> Result<Option<Sealed>, StoreError> {
+    async fn wallet_request(&self, player: &PlayerId, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError> {
         Ok(self.data().wallets.get(player).and_then(|wallet| wallet.requests.get(key)).cloned())
     }
 
@@ -219,12 +219,12 @@ impl Store for MemoryStore {
         Ok(page(rows.map(|(id, _)| *id), limit))
     }
 
-    async fn in_play(&self) -> Result<InPlay, StoreError> {
+    async fn in_play(&self) -> Result<OpenHandTotals, StoreError> {
         let data = self.data();
         let open = data.tables.values().filter(|table| table.latest.is_some_and(|latest| latest.is_open));
         let chips =
             |table: &TableRow| table.chips.seats.iter().map(|(_, chips)| chips.units().unsigned_abs()).sum::<u64>();
-        Ok(open.fold(InPlay::default(), |sum, table| InPlay {
+        Ok(open.fold(OpenHandTotals::default(), |sum, table| OpenHandTotals {
             hands: sum.hands + 1,
             chips: sum.chips + if table.currency.is_default() { chips(table) } else { 0 },
         }))

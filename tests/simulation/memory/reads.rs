@@ -6,8 +6,8 @@ use async_trait::async_trait;
 use razz_dealer::engine::Currency;
 use razz_dealer::ledger::{HandId, Seq, TableId};
 use razz_dealer::store::{
-    AuditReads, AuditedHand, DeckKeys, HandEnd, HandLists, HandQuery, RecordsOf, Row, SealedDeck, StoreError,
-    StoredDeck, StoredRecord, StoredWallet, Stray, Total,
+    AuditReads, AuditedHand, DeckKeys, HandEnd, HandLists, HandQuery, HandWithRecords, Orphan, Row, SealedDeck,
+    StoreError, StoredDeck, StoredRecord, StoredWallet, Total,
 };
 
 use super::{MemoryStore, lists, page};
@@ -40,7 +40,7 @@ impl AuditReads for MemoryStore {
         Ok(page(rows.map(row), limit))
     }
 
-    async fn strays(&self, _: u32) -> Result<Vec<Stray>, StoreError> {
+    async fn strays(&self, _: u32) -> Result<Vec<Orphan>, StoreError> {
         Ok(Vec::new())
     }
 
@@ -109,7 +109,7 @@ impl HandLists for MemoryStore {
         Ok(lists::ends(&self.data(), query, after..until, limit))
     }
 
-    async fn records_of(&self, hands: &[HandId]) -> Result<Vec<RecordsOf>, StoreError> {
+    async fn records_of(&self, hands: &[HandId]) -> Result<Vec<HandWithRecords>, StoreError> {
         Ok(lists::records_of(&self.data(), hands))
     }
 }

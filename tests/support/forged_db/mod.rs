@@ -6,12 +6,14 @@ mod sql;
 
 use std::collections::BTreeMap;
 
-use razz_dealer::engine::{Action, Command, DeckBond, DeckOrigin, Event, PlayerId, Table, TableCommand, TableEvent};
+use razz_dealer::engine::{
+    Action, Command, DeckOrigin, Event, PlayerId, RecordedDeck, Table, TableCommand, TableEvent,
+};
 use razz_dealer::evidence::{Frontier, Head, Leaf, Subject};
 use razz_dealer::fairness::{DeckSecret, HandRef, SaltedDeck, Seed, seal};
 use razz_dealer::ledger::{HandId, PlayerResult, TableId, Transfer, TransferKind, results, transfer_of};
 use razz_dealer::record::{
-    HandRecord, HandStart, Hash, Micros, Origin, Proof, Sealed, Stream, TableRecord, Tip, WalletRecord,
+    ChainedRecord, HandRecord, HandStart, Hash, Micros, Origin, Proof, Stream, TableRecord, Tip, WalletRecord,
 };
 use razz_dealer::replay::PlayedWallet;
 
@@ -50,8 +52,8 @@ pub enum Operation {
 pub struct ForgedDb {
     tables: BTreeMap<TableId, TableRow>,
     wallets: BTreeMap<PlayerId, PlayedWallet>,
-    table_records: Vec<(TableId, Origin, Sealed)>,
-    wallet_records: Vec<(Transfer, Origin, Sealed)>,
+    table_records: Vec<(TableId, Origin, ChainedRecord)>,
+    wallet_records: Vec<(Transfer, Origin, ChainedRecord)>,
     hands: Vec<HandRows>,
     /// The leaves of the signed log, in order.
     pub leaves: Vec<Leaf>,
@@ -70,7 +72,7 @@ struct HandRows {
     number: u64,
     at: Micros,
     sealed_deck: Vec<u8>,
-    records: Vec<Sealed>,
+    records: Vec<ChainedRecord>,
     results: Vec<PlayerResult>,
 }
 
@@ -125,7 +127,7 @@ impl ForgedDb {
     fn append_table_record(&mut self, id: TableId, event: TableEvent, origin: &Origin) -> Option<()> {
         let row = self.tables.get_mut(&id)?;
         let record = TableRecord { origin: origin.clone(), event, state: row.table.state().clone() };
-        let sealed = Sealed::next(&Stream::Table(id), row.tip, record.encode());
+        let sealed = ChainedRecord::next(&Stream::Table(id), row.tip, record.encode());
         row.tip = sealed.tip();
         let transfer = transfer_of(id, sealed.seq, &record.event);
         self.leaves.push(Leaf { subject: Subject::Table { table: id, seq: sealed.seq }, hash: sealed.hash });
@@ -138,7 +140,7 @@ impl ForgedDb {
         let wallet = self.wallets.entry(player.clone()).or_insert_with(|| PlayedWallet::empty(player.clone()));
         let balance = transfer.balance_after(wallet.balance)?;
         let record = WalletRecord { origin: origin.clone(), transfer: transfer.clone(), balance };
-        let sealed = Sealed::next(&Stream::Wallet(player.clone()), wallet.tip, record.encode());
+        let sealed = ChainedRecord::next(&Stream::Wallet(player.clone()), wallet.tip, record.encode());
         (wallet.balance, wallet.tip) = (balance, sealed.tip());
         self.leaves.push(Leaf { subject: Subject::Wallet { player, seq: sealed.seq }, hash: sealed.hash });
         self.wallet_records.push((transfer, origin.clone(), sealed));
@@ -152,7 +154,7 @@ impl ForgedDb {
         let secret = DeckSecret::Seed(Seed::new([seed; 32]));
         let deck = secret.dealt();
         let commitment = deck.commit(HandRef(id.0));
-        let bond = DeckBond { origin: DeckOrigin::OsEntropy, root: commitment.root().0 };
+        let bond = RecordedDeck { origin: DeckOrigin::OsEntropy, root: commitment.root().0 };
         let mut events = row.table.deal(number, &deck.deck, bond).ok()?;
         let previous_hand = row.latest.map_or_else(Hash::default, |latest| latest.1);
         let mut start = Some(HandStart { table, table_tip: row.tip, previous_hand });
@@ -169,7 +171,7 @@ impl ForgedDb {
                 proof.nodes = commitment.multiproof(&row.table.hand().revealed().collect::<Vec<_>>()).ok()?.nodes;
             }
             let record = HandRecord { origin: origin.clone(), start: start.take(), events, proof };
-            let sealed = Sealed::next(&Stream::Hand(id), tip, record.encode());
+            let sealed = ChainedRecord::next(&Stream::Hand(id), tip, record.encode());
             tip = sealed.tip();
             records.push(sealed);
             if !row.table.hand().is_open() {

@@ -1,7 +1,7 @@
 //! Generates the SQL with which a database's owner could replace all of its rows. Triggers must be disabled first.
 
 use razz_dealer::engine::Seat;
-use razz_dealer::record::{Micros, Origin, Sealed};
+use razz_dealer::record::{ChainedRecord, Micros, Origin};
 
 use super::{ForgedDb, HandRows};
 use crate::test_dealer::{HOUR_MS, sealing_key};
@@ -30,12 +30,12 @@ impl Dialect {
     }
 
     /// Formats the values for the columns in [`RECORD_COLUMNS`].
-    fn record_values(self, at: Micros, Sealed { seq, hash, bytes }: &Sealed) -> String {
+    fn record_values(self, at: Micros, ChainedRecord { seq, hash, bytes }: &ChainedRecord) -> String {
         format!("{}, {}, {}, {}", self.time_literal(at), seq.0, self.bytes_literal(&hash.0), self.bytes_literal(bytes))
     }
 
     /// Formats the values for the columns in [`RECORD_COLUMNS`], followed by the actor and the request ID.
-    fn request_values(self, origin: &Origin, sealed: &Sealed) -> String {
+    fn request_values(self, origin: &Origin, sealed: &ChainedRecord) -> String {
         format!("{}, '{}', '{}'", self.record_values(origin.at, sealed), origin.actor, origin.request_id)
     }
 }

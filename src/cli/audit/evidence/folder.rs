@@ -16,7 +16,7 @@ use crate::cli::audit::source::{HandSource, error_reason};
 use crate::cli::audit::verify::read_receipts;
 use crate::cli::exit::{CLEAN, FINDING, UNAVAILABLE, exit_code};
 use crate::cli::files::{AtomicFile, DEFAULT_MODE, PRIVATE_MODE};
-use crate::cli::output::{in_words, warn};
+use crate::cli::output::{format_error_chain, warn};
 use crate::evidence::receipts::Receipts;
 use crate::os::shell_quote;
 use crate::pb;
@@ -94,7 +94,7 @@ async fn write_evidence_files(args: &EvidenceArgs, source: &mut HandSource, rece
             Err(error) if error_reason(&error) == "NOT_AUTHENTICATED" => return Err(error),
             Err(error) => {
                 let is_retryable = is_unavailable || error_reason(&error) == "HAND_IN_PROGRESS";
-                warn_missing(&in_words(&error_hints::add_hint(error).await));
+                warn_missing(&format_error_chain(&error_hints::add_hint(error).await));
                 if is_retryable {
                     counts.postponed += 1;
                 } else {

@@ -18,7 +18,7 @@ use crate::cli::args::parse_hand;
 use crate::cli::args::{log_keys, parse_player};
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::files::{DEFAULT_MODE, PRIVATE_MODE};
-use crate::cli::output::{in_words, warn};
+use crate::cli::output::{format_error_chain, warn};
 use crate::config::{DatabaseUrl, LogKeysConfig};
 use crate::engine::PlayerId;
 use crate::evidence::Signer;
@@ -101,7 +101,7 @@ pub(in crate::cli) async fn run(args: &EvidenceArgs) -> anyhow::Result<u8> {
     source.close().await;
     match written {
         Err(error) if ["RECORD_DAMAGED", "LOG_FORKED"].contains(&error_reason(&error).as_str()) => {
-            warn(&format!("there is no evidence: {}", in_words(&error)));
+            warn(&format!("there is no evidence: {}", format_error_chain(&error)));
             Ok(FINDING)
         }
         written => written.map(|()| CLEAN),

@@ -11,7 +11,7 @@ use super::{FETCH_TIMEOUT, RETRY_DELAY, has_error_reason};
 use crate::cli::args::error_hints;
 use crate::cli::audit::source::{HandSource, error_reason};
 use crate::cli::audit::verify::{format_hand_list, hand_list};
-use crate::cli::output::{in_words, warn};
+use crate::cli::output::{format_error_chain, warn};
 use crate::engine::PlayerId;
 use crate::evidence::receipts::{Receipt, Receipts, TableHandNumber};
 use crate::ledger::{HandId, TableId};
@@ -42,7 +42,7 @@ pub(super) async fn report_hands_without_receipt<'a>(
             Err(error) if error_reason(&error) == "NOT_AUTHENTICATED" => return Err(error),
             Err(error) => {
                 is_complete = false;
-                let why = in_words(&error_hints::add_hint(error).await);
+                let why = format_error_chain(&error_hints::add_hint(error).await);
                 warn(&format!("warning: {player} may have more hands without a receipt: {why}"));
             }
         }

@@ -254,7 +254,7 @@ async fn export_from_service(args: &ExportArgs) -> anyhow::Result<u8> {
     if let Some(status) = failure {
         // If the error lists the IDs of damaged hands, the service has sent all other hands. Any other error fails the
         // export.
-        let Some(ids) = client::fact(&status, "hand_ids") else { return Err(explain(status).into()) };
+        let Some(ids) = client::error_info_value(&status, "hand_ids") else { return Err(explain(status).into()) };
         for id in ids.split(',') {
             warn(&format!("hand {id} is left out"));
             counts.damaged += 1;

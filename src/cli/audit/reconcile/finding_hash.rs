@@ -7,9 +7,9 @@ use crate::cli::args::parse_table;
 use crate::engine::{Currency, PlayerId};
 use crate::ledger::{PlayerResult, TableId};
 use crate::pb::{self, FindingType};
-use crate::record::{Sealed, Seq};
+use crate::record::{ChainedRecord, Seq};
 use crate::replay::PlayedHand;
-use crate::store::{Store, StoreError, StoredRecord, TransferQuery, TransfersOf};
+use crate::store::{Store, StoreError, StoredRecord, TransferQuery, TransferScope};
 
 /// Returns the hex hash of a finding and its currently stored records, or `None` if those records are corrupt.
 pub(super) async fn compute_finding_hash(
@@ -40,10 +40,10 @@ impl FindingHasher<'_> {
                 for record in self.store.table_records(table, before, 1).await? {
                     self.add_record(&record);
                 }
-                self.add_transfer(TransfersOf::Table(table), before).await
+                self.add_transfer(TransferScope::Table(table), before).await
             }
             (_, Some((player, currency)), Some(before)) => {
-                self.add_transfer(TransfersOf::wallet(player.wallet_key(&currency)), before).await
+                self.add_transfer(TransferScope::wallet(player.wallet_key(&currency)), before).await
             }
             // The finding does not refer to a record. It may be about a balance or a total, for example.
             _ => Ok(()),
@@ -53,7 +53,7 @@ impl FindingHasher<'_> {
     async fn add_hand(&mut self, table: TableId, finding: &pb::Finding) -> Result<(), StoreError> {
         let hands = self.store.hands_of(table, finding.hand_number.unsigned_abs().saturating_sub(1), 1).await?;
         let Some(hand) = hands.iter().find(|hand| hand.id.to_string() == finding.hand_id) else { return Ok(()) };
-        let sealed: Vec<Sealed> = hand.records.iter().map(|row| row.record.clone()).collect();
+        let sealed: Vec<ChainedRecord> = hand.records.iter().map(|row| row.record.clone()).collect();
 
         // Hash all records if the finding has no `seq`, or if the hand is damaged. An audit stops at a damaged record,
         // so only this hash can detect a change to a later one. Otherwise leave out the records after the finding,
@@ -80,7 +80,7 @@ impl FindingHasher<'_> {
     }
 
     /// Hashes the transfer of the record that follows `before`, if that record has one.
-    async fn add_transfer(&mut self, of: TransfersOf, before: Seq) -> Result<(), StoreError> {
+    async fn add_transfer(&mut self, of: TransferScope, before: Seq) -> Result<(), StoreError> {
         let query = TransferQuery::all(of);
         let rows = self.store.transfers(&query, Some(before), 1).await?;
         for row in rows.iter().filter(|row| query.of.position(row) == before.next()) {

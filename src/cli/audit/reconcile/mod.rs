@@ -23,7 +23,7 @@ use self::state_file::StateFile;
 use crate::audit::{self, Extent, Progress, Report, Scope};
 use crate::cli::args::access::AccessArgs;
 use crate::cli::args::{VerifierKeys, database, deck_keys, parse_table};
-use crate::cli::output::{in_words, warn};
+use crate::cli::output::{format_error_chain, warn};
 use crate::client::{self, Address};
 use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
 use crate::fairness::SealingKeys;
@@ -223,7 +223,7 @@ impl Options {
         match deck_keys::configured_keys(&self.keys) {
             // Keys in the environment are meant for `serve`, and this user may not be allowed to read them.
             Err(error) if !self.requires_deck_check() => {
-                warn(&format!("the decks will not be checked: {}", in_words(&error)));
+                warn(&format!("the decks will not be checked: {}", format_error_chain(&error)));
                 Ok(None)
             }
             keys => keys,
@@ -290,7 +290,7 @@ async fn check_store(
     let meter = ProgressMeter::new();
     let database = || format!("database {url}");
     let mut on_progress = |progress: Progress| meter.set_progress(progress.records, progress.records_total());
-    let unfinished = |report: Report, source| audit::Unfinished { so_far: report.into(), source };
+    let unfinished = |report: Report, source| audit::UnfinishedAudit { so_far: report.into(), source };
 
     let Some(StateContext { file, mut state, extent, acknowledge, reason }) = saved else {
         let (report, result) = meter.show_during(audit::check(store, scope, &mut on_progress)).await;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::Context;
 
 use crate::cli::args::access::AccessArgs;
-use crate::client::{Address, Client, Failed};
+use crate::client::{Address, Client, FailedCall};
 use crate::evidence::Verifier;
 use crate::pb;
 use crate::tlog::watcher::CheckpointResponse;
@@ -62,10 +62,10 @@ impl CheckpointClient {
         Ok(CheckpointReply { response, reported_keys })
     }
 
-    async fn call_with_timeout(&self, old_size: u64) -> Result<pb::GetCheckpointResponse, Failed> {
+    async fn call_with_timeout(&self, old_size: u64) -> Result<pb::GetCheckpointResponse, FailedCall> {
         let mut log = self.client.log.clone().max_decoding_message_size(MAX_RESPONSE_BYTES);
         let request = pb::GetCheckpointRequest { old_size: i64::try_from(old_size).unwrap_or(i64::MAX) };
-        let result = tokio::time::timeout(TIMEOUT, log.get_checkpoint(request)).await.map_err(|_| Failed {
+        let result = tokio::time::timeout(TIMEOUT, log.get_checkpoint(request)).await.map_err(|_| FailedCall {
             reason: "DEADLINE_EXCEEDED".to_owned(),
             again: true,
             message: format!("no response within {} seconds", TIMEOUT.as_secs()),

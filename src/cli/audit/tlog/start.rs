@@ -5,7 +5,7 @@ use anyhow::Context;
 use crate::cli::args::database_guard;
 use crate::cli::args::log_keys::{self, DefaultKeyFiles};
 use crate::cli::exit::{CLEAN, FINDING};
-use crate::cli::output::{in_words, warn};
+use crate::cli::output::{format_error_chain, warn};
 use crate::config::{DatabaseUrl, LogKeysConfig, PostgresConfig};
 use crate::text::escape_for_terminal;
 use crate::tlog::{Log, LogError};
@@ -88,7 +88,7 @@ pub(super) async fn run(args: &StartArgs) -> anyhow::Result<u8> {
             // If the key was given with `--tlog-key-file`, this failure is only a warning, because that option must
             // also work with a read-only folder.
             Err(error) if args.keys.files().next().is_some() => {
-                warn(&format!("warning: the verifier key cannot be written: {}", in_words(&error)));
+                warn(&format!("warning: the verifier key cannot be written: {}", format_error_chain(&error)));
             }
             published => published?,
         }

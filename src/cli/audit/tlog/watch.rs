@@ -13,7 +13,7 @@ use super::service::{CheckpointClient, CheckpointReply, ServiceArgs};
 use crate::cli::args::{VerifierKeys, error_hints};
 use crate::cli::audit::checkpoint_files::{SavedCheckpoint, describe_file};
 use crate::cli::exit::{CLEAN, FINDING, UNAVAILABLE};
-use crate::cli::output::{in_words, warn};
+use crate::cli::output::{format_error_chain, warn};
 use crate::cli::signals::{run_until_signal, stop_signal};
 use crate::client::is_unavailable;
 use crate::evidence::{Checkpoint, Verifier};
@@ -158,7 +158,7 @@ impl<'a> Watcher<'a> {
                 Err(error) if self.args.once || !(has_responded || error.chain().any(is_unavailable)) => {
                     return Err(error);
                 }
-                Err(error) => self.warn_of_retry(&in_words(&error_hints::add_hint(error).await)),
+                Err(error) => self.warn_of_retry(&format_error_chain(&error_hints::add_hint(error).await)),
                 Ok(reply) => {
                     has_responded = true;
                     match self.check_log_consistency(reply).await? {
@@ -254,7 +254,7 @@ impl<'a> Watcher<'a> {
                 // Wait before retrying, because the dealer may be rate-limiting calls.
                 Err(error) => {
                     sleep(RETRY_DELAY).await;
-                    in_words(&error)
+                    format_error_chain(&error)
                 }
             };
         }
@@ -374,7 +374,7 @@ impl<'a> Watcher<'a> {
         let offered = if let CheckpointResponse::Signed { note, .. } = &response { Some(note.as_str()) } else { None };
         match self.folder.save_alarm(alarm, saved, offered) {
             Ok(folder) => warn(&format!("the proof is in {}. Keep it, and ask the house to explain", folder.display())),
-            Err(error) => warn(&format!("the proof cannot be saved: {}", in_words(&error))),
+            Err(error) => warn(&format!("the proof cannot be saved: {}", format_error_chain(&error))),
         }
         FINDING
     }

@@ -4,7 +4,7 @@ use crate::dealer::Attribution;
 use crate::engine::{Event, Hand};
 use crate::evidence::CheckedHand;
 use crate::grpc::actor_to_proto;
-use crate::history::{KnownCards, What, of_hand, rfc3339};
+use crate::history::{GameEventKind, KnownCards, hand_game_events, rfc3339};
 use crate::lists::actors::describe_actor;
 use crate::text::escape_for_terminal;
 
@@ -22,11 +22,14 @@ pub(super) fn describe_actions(checked: &CheckedHand) -> Vec<String> {
         let mut requester = (!is_cut).then(|| Attribution::Direct(record.origin.clone()));
 
         // The hand has been verified, so its events apply.
-        for event in of_hand(&mut hand, record.origin.at, &record.events).unwrap_or_default() {
+        for event in hand_game_events(&mut hand, record.origin.at, &record.events).unwrap_or_default() {
             let deed = event.deed(&KnownCards::default());
             let line = match event.what {
-                What::StreetDealt(_) => format!("  {deed}"),
-                What::HandStarted(..) | What::Acted { .. } | What::HandSettled(_) | What::HandVoided(_) => {
+                GameEventKind::StreetDealt(_) => format!("  {deed}"),
+                GameEventKind::HandStarted(..)
+                | GameEventKind::Acted { .. }
+                | GameEventKind::HandSettled(_)
+                | GameEventKind::HandVoided(_) => {
                     let who = event.about.map(|(seat, player)| format!("Seat {seat} ({player}) ")).unwrap_or_default();
                     let by = describe_actor(&actor_to_proto(&requester.take().unwrap_or(Attribution::Dealer)));
                     format!("    {}  {who}{deed}  [by {by}]", rfc3339(event.at))

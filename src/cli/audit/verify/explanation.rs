@@ -6,7 +6,7 @@ use uuid::Uuid;
 use super::{actions, cuts};
 use crate::cli::audit::pots::Pots;
 use crate::engine::{
-    Card, Chips, DealtIn, DeckOrigin, Event, Hand, HouseRules, Low, Outcome, Player, Seat, SeatSet, Showing,
+    Card, Chips, DealtIn, DeckOrigin, Event, Hand, HouseRules, Low, Outcome, Player, Seat, SeatSet, ShowdownStatus,
     low_in_words,
 };
 use crate::evidence::receipts::{CutGrade, Receipts};
@@ -185,14 +185,14 @@ fn describe_seat(checked: &CheckedHand, dealt: &DealtIn) -> Option<String> {
     let end = match player.showing() {
         _ if player.folded => "; folded".to_owned(),
         // Only a settled hand has a low to show, because a hand can be voided before its last cards are dealt.
-        Showing::Shown if hand.outcome() == Some(&Outcome::Settled) => {
+        ShowdownStatus::Shown if hand.outcome() == Some(&Outcome::Settled) => {
             let known = player.down().filter_map(|position| checked.known.card(position));
             let low = Low::of(known.chain(player.board()).chain(hand.common()).collect());
             format!("; showed {}", low_in_words(low))
         }
-        Showing::Shown => "; showed".to_owned(),
-        Showing::Mucked => "; mucked".to_owned(),
-        Showing::Waiting | Showing::Offered => String::new(),
+        ShowdownStatus::Shown => "; showed".to_owned(),
+        ShowdownStatus::Mucked => "; mucked".to_owned(),
+        ShowdownStatus::Waiting | ShowdownStatus::Offered => String::new(),
     };
     let timed_out = if checked.timed_out_seats(false).contains(seat) {
         "; timed out"
@@ -224,7 +224,7 @@ fn unproved_claims(checked: &CheckedHand) -> Vec<String> {
         gaps.push(format!("Your down cards. {}", explain_hidden_cards(&checked.sealed)));
     }
 
-    let mucked = hand.players().filter(|(_, player)| player.showing() == Showing::Mucked && is_hidden(player));
+    let mucked = hand.players().filter(|(_, player)| player.showing() == ShowdownStatus::Mucked && is_hidden(player));
     if let Some(seats) = mucked.map(|(seat, _)| seat).collect::<SeatSet>().format_seat_list() {
         gaps.push(format!("That the mucked cards of {seats} lost. Evidence with those cards shows it."));
     }

@@ -17,8 +17,8 @@ use super::cards::read_secret;
 use crate::cli::args::VerifierKeys;
 use crate::cli::bytes::decode_hex_or_base64;
 use crate::cli::exit::{CLEAN, FINDING};
+pub use crate::evidence::InvalidProofFile;
 pub(in crate::cli) use crate::evidence::PROOF_FORMAT as FORMAT;
-pub use crate::evidence::Unreadable;
 use crate::evidence::{EVIDENCE_FORMAT, MAX_PROOF_KIB, ProofFile, TrustedInputs, decode_text};
 use crate::fairness::{ProofError, Root};
 use crate::{input, text};
@@ -111,12 +111,12 @@ pub enum Verdict {
 ///
 /// # Errors
 /// If the text is not a proof file.
-pub fn judge(text: &str, root: Option<Root>) -> Result<Verdict, Unreadable> {
+pub fn verify_proof_text(text: &str, root: Option<Root>) -> Result<Verdict, InvalidProofFile> {
     let file = parse_proof_file(text, root)?;
     Ok(file.verify().map_or_else(Verdict::Refused, |()| Verdict::Proved(explanation::describe_proof(&file))))
 }
 
-fn parse_proof_file(text: &str, root: Option<Root>) -> Result<ProofFile, Unreadable> {
+fn parse_proof_file(text: &str, root: Option<Root>) -> Result<ProofFile, InvalidProofFile> {
     ProofFile::read(text).map(|file| ProofFile { root: root.unwrap_or(file.root), ..file })
 }
 
@@ -171,3 +171,7 @@ pub(in crate::cli) fn run_with(options: Options) -> anyhow::Result<u8> {
     };
     Ok(batch::run(&options.files, &options.receipts, trusted, options.actions))
 }
+
+// Names from earlier releases. They are stable.
+#[doc(hidden)]
+pub use self::{InvalidProofFile as Unreadable, verify_proof_text as judge};

@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use super::service::ServiceArgs;
 use crate::cli::exit::{CLEAN, FINDING};
-use crate::cli::output::{in_words, warn};
-use crate::client::Failed;
+use crate::cli::output::{format_error_chain, warn};
+use crate::client::FailedCall;
 use crate::pb;
 
 /// The subcommands of `report`.
@@ -101,8 +101,8 @@ async fn rebuild(service: &ServiceArgs) -> anyhow::Result<u8> {
             say!("The service now builds the reports again. Until it is done, they warn that they are incomplete.");
             Ok(CLEAN)
         }
-        Err(error) if error.downcast_ref::<Failed>().is_some_and(|failed| failed.reason == "LOG_FORKED") => {
-            warn(&format!("the reports are kept, because they cannot be rebuilt: {}", in_words(&error)));
+        Err(error) if error.downcast_ref::<FailedCall>().is_some_and(|failed| failed.reason == "LOG_FORKED") => {
+            warn(&format!("the reports are kept, because they cannot be rebuilt: {}", format_error_chain(&error)));
             warn("run `razz-dealer reconcile`. Then restore the log, or start a new one with `razz-dealer tlog start`");
             Ok(FINDING)
         }

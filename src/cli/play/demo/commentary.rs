@@ -1,8 +1,8 @@
 //! Prints a commentary on the demo's hand.
 
 use super::{PLAYERS, exit_code};
-use crate::audit::{NotWhole, Whole};
-use crate::engine::{Action, Card, Chips, Offer, Seat, SeatView, Showing, Standing, View};
+use crate::audit::{IntactTable, VerifyTableError};
+use crate::engine::{Action, Card, Chips, Offer, Seat, SeatView, ShowdownStatus, Standing, View};
 use crate::pb;
 
 fn player_name(seat: Seat) -> &'static str {
@@ -83,7 +83,7 @@ fn print_uncalled_bets(before: &View, seat: Seat, offer: Offer, after: &View) {
 }
 
 fn print_shown_cards(view: &SeatView) {
-    if view.showing == Showing::Shown {
+    if view.showing == ShowdownStatus::Shown {
         let words = view.best_hand.as_deref().unwrap_or_default();
         say!(
             "  {} shows {} / {}: {words}.",
@@ -105,10 +105,10 @@ pub(super) fn print_settlement(hand: &View, result: &str) {
 }
 
 /// Prints the result of verifying the records, and returns the exit code.
-pub(super) fn print_verification(result: &Result<Whole, NotWhole>, balanced: bool) -> u8 {
+pub(super) fn print_verification(result: &Result<IntactTable, VerifyTableError>, balanced: bool) -> u8 {
     say!("\nThe record");
     match result {
-        Ok(Whole { records, hands, hash }) => {
+        Ok(IntactTable { records, hands, hash }) => {
             say!(
                 "  {records} records, {hands} hand: the chain is complete, and a replay gives the same events and \
                  transfers."

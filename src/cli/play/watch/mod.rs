@@ -16,7 +16,7 @@ use tokio::sync::mpsc::Receiver;
 use crate::cli::args::access::AccessArgs;
 use crate::cli::exit::CLEAN;
 use crate::cli::output::warn;
-use crate::client::{Address, Client, Failed, follow};
+use crate::client::{Address, Client, FailedCall, follow};
 use crate::os::{Signal, SignalListener};
 use crate::pb;
 use crate::record::Micros;
@@ -48,7 +48,7 @@ pub struct WatchArgs {
     access: AccessArgs,
 }
 
-type Updates = Receiver<Result<pb::WatchTableResponse, Failed>>;
+type Updates = Receiver<Result<pb::WatchTableResponse, FailedCall>>;
 
 /// Shows the table until a signal stops the command.
 ///

@@ -23,7 +23,7 @@ pub(super) use self::request::read_to_end;
 use self::response::ResponseBody;
 use super::deadline;
 use super::limits::{CallGuard, CallerLimits, LimitExceeded};
-use crate::dealer::to_the_end;
+use crate::dealer::run_to_completion;
 use crate::grpc::methods::{self, Kind};
 use crate::grpc::net::BoxFuture;
 use crate::grpc::net::memory::{Budget, CancelGuard, Reservation};
@@ -168,7 +168,7 @@ where
 {
     let Ok(response) = match kind {
         Kind::Read | Kind::History | Kind::Lobby => {
-            to_the_end(async move { Ok(call.await) }).await.map_err(|_| status::internal_error())?
+            run_to_completion(async move { Ok(call.await) }).await.map_err(|_| status::internal_error())?
         }
         _ => call.await,
     };

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::{END_OF_ACTIONS, compare, last_move_line, player_name, showdown_actions};
-use crate::engine::{Action, Command, Deck, Due, Event, Hand, Legal, Opening, Refused, Seat, Street, decide};
+use crate::engine::{Action, Command, DecideError, Deck, Due, Event, Hand, Legal, Opening, Seat, Street, decide};
 use crate::history::phh::{LineResult, Move, MoveKind, ParsedHand, Problem};
 
 /// One turn of a replayed hand: the seat, the actions offered and the action taken.
@@ -48,7 +48,7 @@ impl Game {
             is_unfinished: parsed.lacks_cards,
             reduced_wager: None,
         };
-        let refused = |error: Refused| (recorded.line, Problem::Refused(error.to_string()));
+        let refused = |error: DecideError| (recorded.line, Problem::Refused(error.to_string()));
         game.run_command(&Command::Deal(Arc::clone(opening))).map_err(refused)?;
 
         let mut moves = recorded.moves.iter();
@@ -136,7 +136,7 @@ impl Game {
         }
 
         let describe_in_file_unit =
-            |error: Refused| error.to_string().replace(&legal.to_string(), &unit.format_legal_actions(&legal));
+            |error: DecideError| error.to_string().replace(&legal.to_string(), &unit.format_legal_actions(&legal));
         self.apply_action(seat, legal, action).map_err(describe_in_file_unit)
     }
 
@@ -149,12 +149,12 @@ impl Game {
         self.hand.players().all(|(_, player)| player.wager < most).then_some(most.units())
     }
 
-    fn apply_action(&mut self, seat: Seat, legal: Legal, action: Action) -> Result<(), Refused> {
+    fn apply_action(&mut self, seat: Seat, legal: Legal, action: Action) -> Result<(), DecideError> {
         self.turns.push(Turn { seat, legal, action });
         self.run_command(&Command::Act { seat, action, to: None })
     }
 
-    fn run_command(&mut self, command: &Command) -> Result<(), Refused> {
+    fn run_command(&mut self, command: &Command) -> Result<(), DecideError> {
         for event in decide(&self.hand, &self.deck, command)? {
             self.hand.apply(&event)?;
             if let Event::HandShown { seat, .. } | Event::HandMucked { seat } = event {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::engine::{
-    Chips, DealtIn, DeckBond, DeckOrigin, HouseRules, Opening, PlayerId, Preset, RULES_REVISION, Rake, Settings,
+    Chips, DealtIn, DeckOrigin, HouseRules, Opening, PlayerId, Preset, RULES_REVISION, Rake, RecordedDeck, Settings,
     Stakes, StakesError,
 };
 use crate::history::phh::{ParsedHand, RecordedRake, Unit};
@@ -53,7 +53,7 @@ pub(super) fn build_opening(parsed: &ParsedHand, preset: Preset) -> Result<Arc<O
         settings: Settings::new(stakes, rules),
         dealt_in,
         time_used: Vec::new(),
-        bond: DeckBond { origin: DeckOrigin::Scripted, root: [0; 32] },
+        bond: RecordedDeck { origin: DeckOrigin::Scripted, root: [0; 32] },
         currency: crate::engine::Currency::default(),
         level: None,
         cut_time_ms: 0,

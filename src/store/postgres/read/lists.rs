@@ -13,7 +13,7 @@ use crate::store::postgres::values::{
     decode_chips, decode_record, decode_seat, decode_wallet_key, from_i32, to_i32, uuid,
 };
 use crate::store::{
-    ListedTable, LobbyFilter, RequestKey, Row, StoreError, StoredRecord, StoredTransfer, TransferQuery, TransfersOf,
+    ListedTable, LobbyFilter, RequestKey, Row, StoreError, StoredRecord, StoredTransfer, TransferQuery, TransferScope,
 };
 
 /// The start of the year 10000, in microseconds since 1970. Postgres rejects some later timestamps.
@@ -83,8 +83,8 @@ row! {
 /// direction.
 pub(crate) fn transfers_query(query: &TransferQuery, after: Option<Seq>, limit: u32) -> TypedQuery<TransferRow> {
     let (player, table, position) = match &query.of {
-        TransfersOf::Wallet { player, table } => (Some(player.as_str().to_owned()), *table, "seq"),
-        TransfersOf::Table(table) => (None, Some(*table), "table_seq"),
+        TransferScope::Wallet { player, table } => (Some(player.as_str().to_owned()), *table, "seq"),
+        TransferScope::Table(table) => (None, Some(*table), "table_seq"),
     };
     let (follows, order, start) = if query.oldest_first { (">", "ASC", 0) } else { ("<", "DESC", i32::MAX) };
     let sql = include_str!("sql/transfers.sql");

@@ -7,7 +7,7 @@ use sqlx::types::Uuid;
 use super::row;
 use crate::engine::{PerSeat, PlayerId, TableChips};
 use crate::ledger::{HandId, Seq, TableId};
-use crate::record::{Hash, Sealed, Tip};
+use crate::record::{ChainedRecord, Hash, Tip};
 use crate::store::postgres::link::pool::TypedQuery;
 use crate::store::postgres::values::{
     RecordRow, decode_chips, decode_hash, decode_player, decode_tip, from_i32, to_i32, uuid,
@@ -75,10 +75,10 @@ pub(super) fn decode_last_record(
     last: Vec<u8>,
     bytes: Option<Vec<u8>>,
     previous: Option<Vec<u8>>,
-) -> Result<(Tip, Sealed), StoreError> {
+) -> Result<(Tip, ChainedRecord), StoreError> {
     let seq = from_i32(seq)?;
     let missing = || StoreError::Corrupt(format!("record {seq} of table {table} is missing"));
-    let record = Sealed { seq: Seq(seq), hash: decode_hash(last)?, bytes: bytes.ok_or_else(missing)? };
+    let record = ChainedRecord { seq: Seq(seq), hash: decode_hash(last)?, bytes: bytes.ok_or_else(missing)? };
     let previous = Tip { seq: Seq(seq.saturating_sub(1)), hash: previous.map_or(Ok(Hash::default()), decode_hash)? };
     Ok((previous, record))
 }

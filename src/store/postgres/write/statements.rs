@@ -7,7 +7,7 @@ use sqlx::types::Uuid;
 
 use crate::engine::{PerSeat, Seat};
 use crate::ledger::{HandId, PlayerResult, TableId};
-use crate::record::Sealed;
+use crate::record::ChainedRecord;
 use crate::store::postgres::values::{to_i32, uuid};
 use crate::store::{Act, Commit, Deal, End, Epoch, StoreError};
 
@@ -19,7 +19,7 @@ fn collect_column<'a, T, U>(rows: &'a [T], value: impl Fn(&'a T) -> U) -> Vec<U>
     rows.iter().map(value).collect()
 }
 
-fn record_seq(record: &Sealed) -> i32 {
+fn record_seq(record: &ChainedRecord) -> i32 {
     to_i32(record.seq.0)
 }
 

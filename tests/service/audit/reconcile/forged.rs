@@ -6,9 +6,11 @@ use std::sync::Arc;
 
 use razz_dealer::audit::{Scope, check};
 use razz_dealer::engine::{DeckOrigin, Event, Opening, TableEvent};
-use razz_dealer::record::{HandRecord, HandStart, Hash, OpenDeck, Sealed, Seq, Stream, TableRecord, Tip, WalletRecord};
+use razz_dealer::record::{
+    ChainedRecord, HandRecord, HandStart, Hash, OpenDeck, Seq, Stream, TableRecord, Tip, WalletRecord,
+};
 use razz_dealer::store::sqlite::SqliteStore;
-use razz_dealer::store::{AuditReads, Store, TransferQuery, TransfersOf};
+use razz_dealer::store::{AuditReads, Store, TransferQuery, TransferScope};
 use support::command::run;
 use support::database::tamper;
 use support::model::{chips, player, seat};
@@ -37,11 +39,11 @@ async fn forge(path: &Path, forgery: Forgery) {
     let records = store.table_records(TABLE, Seq(0), 1_000).await.expect("read");
     let hands = store.hands_of(TABLE, 0, 1_000).await.expect("read");
     let transfers =
-        store.transfers(&TransferQuery::all(TransfersOf::wallet(wallet.clone())), None, 1_000).await.expect("read");
+        store.transfers(&TransferQuery::all(TransferScope::wallet(wallet.clone())), None, 1_000).await.expect("read");
     store.close().await;
     let mut sql = Vec::new();
     let mut write = |stream: &Stream, tip: &mut Tip, bytes: Vec<u8>| {
-        let record = Sealed::next(stream, *tip, bytes);
+        let record = ChainedRecord::next(stream, *tip, bytes);
         let (table, row) = match stream {
             Stream::Table(table) => ("table_records", format!("table_id = {}", blob_literal(&table.0))),
             Stream::Hand(hand) => ("hand_records", format!("hand = {}", blob_literal(&hand.0))),

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use razz_dealer::audit::{Baselines, Extent, Reconciled, Report, Scope, check_since};
+use razz_dealer::audit::{AuditResult, Baselines, Extent, Report, Scope, check_since};
 use razz_dealer::ledger::{Seq, Transfer, TransferKind};
 use razz_dealer::store::Store;
 use razz_dealer::tlog::Log;
@@ -32,7 +32,7 @@ pub async fn audit_from_baselines(
 /// Runs an audit, checks that it has no findings, and returns its baselines.
 pub async fn assert_clean_audit(store: &dyn Store, earlier: &Baselines, extent: Extent) -> Baselines {
     let (report, baselines) = audit_from_baselines(store, earlier, extent).await;
-    assert_eq!(Reconciled::from(report).findings, []);
+    assert_eq!(AuditResult::from(report).findings, []);
     baselines.expect("baselines")
 }
 
@@ -46,7 +46,7 @@ pub async fn hash_log(store: &Arc<dyn Store>) {
 }
 
 fn findings_text(report: Report) -> String {
-    Reconciled::from(report).findings.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
+    AuditResult::from(report).findings.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
 }
 
 async fn incremental_audit_can_resume_after_any_commit(db: &TestDb) {

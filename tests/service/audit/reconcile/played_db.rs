@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use razz_dealer::audit::{Finding, Reconciled, reconcile};
+use razz_dealer::audit::{AuditResult, Finding, reconcile};
 use razz_dealer::engine::TableCommand;
 use razz_dealer::ledger::TableId;
 use razz_dealer::store::Store;
@@ -126,7 +126,7 @@ fn matches_prefix(text: &str, expected: &str) -> bool {
 }
 
 /// Audits the SQLite file at `path`.
-pub async fn audit_file(path: &Path, only: Option<TableId>) -> Reconciled {
+pub async fn audit_file(path: &Path, only: Option<TableId>) -> AuditResult {
     let store = SqliteStore::open(path).await.expect("a store");
     let reconciled = reconcile(&store, only, &mut |_| {}).await.expect("reconciled");
     store.close().await;

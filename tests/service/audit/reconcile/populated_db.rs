@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use razz_dealer::audit::{Baselines, Extent, Reconciled, reconcile};
+use razz_dealer::audit::{AuditResult, Baselines, Extent, reconcile};
 use razz_dealer::ledger::TableId;
 use razz_dealer::store::Store;
 use razz_dealer::store::sqlite::SqliteStore;
@@ -132,7 +132,7 @@ impl PopulatedDb {
         let found = async |baselines: &Baselines, extent| {
             let (report, _) = audit_from_baselines(&*self.store, baselines, extent).await;
             let warnings = report.warnings.iter().map(|text| format!("warning: {text}")).collect();
-            [self.names.describe(&Reconciled::from(report).findings), warnings].concat()
+            [self.names.describe(&AuditResult::from(report).findings), warnings].concat()
         };
         let full = found(&self.baselines, Extent::Full).await;
         let start = Baselines::default();
@@ -149,7 +149,7 @@ impl PopulatedDb {
     }
 
     pub async fn findings(&self, only: Option<TableId>) -> Vec<String> {
-        let Reconciled { findings, .. } = reconcile(&*self.store, only, &mut |_| {}).await.expect("a whole audit");
+        let AuditResult { findings, .. } = reconcile(&*self.store, only, &mut |_| {}).await.expect("a whole audit");
         self.names.describe(&findings)
     }
 

@@ -5,8 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use razz_dealer::audit::verify_table;
-use razz_dealer::dealer::{Decks, HandAnswer, TableRequest};
-use razz_dealer::engine::{Event, HouseRules, MuckedHands, PlayerId, Preset, Settings, Showing, TableCommand, Viewer};
+use razz_dealer::dealer::{Decks, HandResponse, TableRequest};
+use razz_dealer::engine::{
+    Event, HouseRules, MuckedHands, PlayerId, Preset, Settings, ShowdownStatus, TableCommand, Viewer,
+};
 use razz_dealer::fairness::{HandRef, OpenedDeck, OpenedFrom, Root, Seed, order};
 use razz_dealer::record::{HandRecord, OpenDeck};
 use razz_dealer::replay::HandCards;
@@ -157,7 +159,7 @@ async fn card_proofs_match_each_viewers_visible_cards(db: &TestDb) {
         let hand = dealer.deal().await;
         check_proofs_for_all_viewers(&dealer, number).await;
         let finished = dealer.play_out(hand).await;
-        mucked += finished.view.seats.iter().filter(|seat| seat.showing == Showing::Mucked).count();
+        mucked += finished.view.seats.iter().filter(|seat| seat.showing == ShowdownStatus::Mucked).count();
         check_proofs_for_all_viewers(&dealer, number).await;
         dealer.play(TableRequest::Settle { hand: number }).await.expect("settled");
         check_proofs_for_all_viewers(&dealer, number).await;
@@ -170,7 +172,7 @@ async fn card_proofs_match_each_viewers_visible_cards(db: &TestDb) {
 async fn check_proofs_for_all_viewers(dealer: &TestDealer, number: u64) {
     let stranger = Viewer::Player(PlayerId::new("stranger").expect("an id"));
     for viewer in (1..=4).map(viewer).chain([Viewer::Public, stranger]) {
-        let HandAnswer { id, view: seen, .. } = dealer.hand_as(number, &viewer).await;
+        let HandResponse { id, view: seen, .. } = dealer.hand_as(number, &viewer).await;
         let proofs = dealer.dealer.card_proofs(id, &viewer).await.expect("proofs");
         let of = HandRef(proofs.hand.0);
         let root = Root(seen.deck_root);

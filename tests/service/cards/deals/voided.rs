@@ -1,15 +1,15 @@
 //! Tests that a retry returns the current state of the hand, and so shows no mucked cards if the hand has since been
 //! voided.
 
-use razz_dealer::dealer::{HandAnswer, TableRequest};
-use razz_dealer::engine::{SeatView, Showing, Status, Viewer};
+use razz_dealer::dealer::{HandResponse, TableRequest};
+use razz_dealer::engine::{SeatView, ShowdownStatus, Status, Viewer};
 use support::on_both_stores;
 use support::test_dealer::{TABLE, TestDb, TestDealer, act, context, settings};
 
 on_both_stores!(retry_after_void_hides_mucked_cards);
 
-fn mucked_seat(hand: &HandAnswer) -> Option<&SeatView> {
-    hand.view.seats.iter().find(|seat| seat.showing == Showing::Mucked)
+fn mucked_seat(hand: &HandResponse) -> Option<&SeatView> {
+    hand.view.seats.iter().find(|seat| seat.showing == ShowdownStatus::Mucked)
 }
 
 async fn retry_after_void_hides_mucked_cards(db: &TestDb) {

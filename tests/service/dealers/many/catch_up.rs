@@ -6,14 +6,14 @@ use std::sync::atomic::Ordering;
 
 use futures_util::FutureExt;
 use futures_util::future::join_all;
-use razz_dealer::dealer::{DealerError, Decks, HandAnswer};
+use razz_dealer::dealer::{DealerError, Decks, HandResponse};
 use razz_dealer::engine::{Action, TableCommand, Viewer};
 use razz_dealer::ledger::{Seq, TableId};
 use support::faults::{Fault, FaultyStore};
 use support::test_dealer::{TABLE, TestDb, TestDealer, act, chips, context, player, sealing_key, settings};
 
 /// Plays the cheapest bet, call or check, so that the hand continues.
-async fn stay_in(dealer: &TestDealer, hand: &HandAnswer) -> HandAnswer {
+async fn stay_in(dealer: &TestDealer, hand: &HandResponse) -> HandResponse {
     let legal = &hand.view.legal;
     let offer = legal.offers().find(|offer| offer.action != Action::Fold).expect("an action");
     dealer.play(act(hand, legal.seat.expect("a turn"), offer.action)).await.expect("a legal action")

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use razz_dealer::dealer::{Dealer, Decks, HandAnswer, RequestContext, RequestId, TableRequest};
+use razz_dealer::dealer::{Dealer, Decks, HandResponse, RequestContext, RequestId, TableRequest};
 use razz_dealer::engine::{Chips, PlayerId, Preset, Seat, Settings, Stakes, TableCommand, Viewer};
 use razz_dealer::fairness::SealingKey;
 use razz_dealer::lab::players::{Bots, Dice, deck};
@@ -28,7 +28,7 @@ fn chips(units: i64) -> Chips {
 }
 
 /// Chooses the next request from the view of the hand.
-fn next_request(bots: &mut Bots, hand: &HandAnswer) -> TableRequest {
+fn next_request(bots: &mut Bots, hand: &HandResponse) -> TableRequest {
     match bots.choose(&hand.view) {
         Some((seat, action)) => act(hand, seat, action),
         None => TableRequest::Deal { hand: hand.view.number + 1 },
@@ -46,7 +46,7 @@ async fn stored_position(store: &dyn Store) -> (u64, u64) {
 /// Waits until the dealer's view of the hand has reached `stored`, and returns the hand. The view may be ahead, because
 /// a disconnected caller's command can finish at any moment. It can lag only briefly, because the end of a hand is
 /// committed in a separate task that needs just one more poll.
-async fn wait_for_catch_up(dealer: &Dealer, stored: (u64, u64)) -> Option<HandAnswer> {
+async fn wait_for_catch_up(dealer: &Dealer, stored: (u64, u64)) -> Option<HandResponse> {
     eventually_within(Duration::from_secs(5), "the dealer to show what is stored", async || {
         match dealer.table(TABLE, &Viewer::Public).await.ok().and_then(|table| table.hand) {
             Some(hand) if (hand.view.number, hand.tip.seq.0) < stored => Err(format!("less than {stored:?}")),

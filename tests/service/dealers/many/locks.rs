@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use razz_dealer::client::{Client, reason};
-use razz_dealer::dealer::{Dealer, DealerError, HandAnswer, RequestContext, RequestId, TableRequest};
+use razz_dealer::dealer::{Dealer, DealerError, HandResponse, RequestContext, RequestId, TableRequest};
 use razz_dealer::engine::{Action, Chips, PlayerId, Preset, Seat, Settings, Stakes, TableCommand, View, Viewer};
 use razz_dealer::lab::players::{Bots, Dice};
 use razz_dealer::ledger::TableId;
@@ -53,7 +53,7 @@ impl Worker {
         PlayerId::new(&format!("p{}", self.dice.below(PLAYERS))).expect("a player id")
     }
 
-    async fn play(&mut self, table: TableId, request: TableRequest) -> Result<HandAnswer, DealerError> {
+    async fn play(&mut self, table: TableId, request: TableRequest) -> Result<HandResponse, DealerError> {
         let context = self.context();
         self.dealer.play(table, &context, &request, &Viewer::Public).await
     }
@@ -62,7 +62,7 @@ impl Worker {
     async fn advance_hand(&mut self, table: TableId) -> Result<(), DealerError> {
         let hand = match self.dealer.table(table, &Viewer::Public).await.map(|table| table.hand) {
             Ok(Some(hand)) if hand.view.legal.seat.is_some() => hand,
-            Ok(Some(HandAnswer { view: View { number: hand, .. }, .. })) => {
+            Ok(Some(HandResponse { view: View { number: hand, .. }, .. })) => {
                 self.play(table, TableRequest::Settle { hand }).await.map(drop).or_else(ignore_rejection)?;
                 return self.play(table, TableRequest::Deal { hand: hand + 1 }).await.map(drop);
             }

@@ -1,6 +1,6 @@
 //! A dealer with a stale cache must accept every legal request, and reject only what the stored state forbids.
 
-use razz_dealer::client::{Client, fact, reason};
+use razz_dealer::client::{Client, error_info_value, reason};
 use razz_dealer::lab::players::Bots;
 use razz_dealer::pb;
 use support::fleet::{Fleet, clients, shut_down};
@@ -100,7 +100,7 @@ async fn rejections_are_based_on_the_stored_state() {
     // A request with a stale `seq` is rejected, even though it matches the dealer's stale cache.
     let third = send_ok(&mut ahead, &next_request(&mut table, &mut bots, &opened)).await;
     let status = expect_rejection(behind.dealer.act(again.clone()).await, "HAND_CHANGED");
-    assert_eq!(fact(&status, "seq"), Some(third.seq.to_string()), "{status:?}");
+    assert_eq!(error_info_value(&status, "seq"), Some(third.seq.to_string()), "{status:?}");
     assert_eq!(turn_detail(&status), third.hand.expect("a hand").turn, "{status:?}");
     again.hand_id = first.hand.expect("a hand").hand_id;
     expect_rejection(behind.dealer.act(again).await, "HAND_VOIDED");

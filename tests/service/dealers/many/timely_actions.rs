@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use razz_dealer::dealer::{Dealer, DealerError, Decks, HandAnswer, Limits, TableRequest};
+use razz_dealer::dealer::{Dealer, DealerError, Decks, HandResponse, Limits, TableRequest};
 use razz_dealer::engine::{Action, Clock, Event, HouseRules, LosingHands, Settings, Status, TableCommand, Viewer};
 use razz_dealer::world::World;
 use sqlx::{Connection, PgConnection};
@@ -22,7 +22,7 @@ fn with_clock(time_to_act_ms: u32, time_bank_ms: u32) -> Settings {
     Settings { rules, settle_after_ms: 0, clock: Clock { time_to_act_ms, time_bank_ms, reconnect_ms: 0 }, ..settings() }
 }
 
-fn action_request(hand: &HandAnswer, action: Action) -> TableRequest {
+fn action_request(hand: &HandResponse, action: Action) -> TableRequest {
     act(hand, hand.view.legal.seat.expect("a turn"), action)
 }
 

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use razz_dealer::audit;
-use razz_dealer::dealer::{Dealer, DealerError, Decks, HandAnswer, RequestContext, TableRequest};
+use razz_dealer::dealer::{Dealer, DealerError, Decks, HandResponse, RequestContext, TableRequest};
 use razz_dealer::engine::{Action, TableCommand, Viewer};
 use razz_dealer::store::Store;
 use support::database::{Cluster, Database};
@@ -34,7 +34,7 @@ fn copy_data_dir(from: &Path, to: &Path) {
 }
 
 /// Performs `action` for the player whose turn it is.
-async fn act(dealer: &Dealer, number: u8, hand: &HandAnswer, action: Action) -> HandAnswer {
+async fn act(dealer: &Dealer, number: u8, hand: &HandResponse, action: Action) -> HandResponse {
     let seat = hand.view.legal.seat.expect("somebody's turn");
     dealer
         .play(table_id(number), &context(), &test_dealer::act(hand, seat, action), &Viewer::Public)
@@ -56,11 +56,11 @@ async fn add_chips(dealer: &Dealer, count: i64) {
 /// the end of a hand, a table change and a new hand.
 async fn write_diverging_records(
     dealer: &Dealer,
-    opened: &[HandAnswer],
+    opened: &[HandResponse],
     action: Action,
     reason: &str,
     count: i64,
-) -> Vec<HandAnswer> {
+) -> Vec<HandResponse> {
     let mut hands = Vec::new();
     for (number, hand) in [ACT, END].into_iter().zip(opened) {
         hands.push(act(dealer, number, hand, action).await);

@@ -12,7 +12,7 @@ mod wallets;
 
 use std::collections::BTreeMap;
 
-use razz_dealer::dealer::{Dealer, DealerError, HandAnswer, TableRequest};
+use razz_dealer::dealer::{Dealer, DealerError, HandResponse, TableRequest};
 use razz_dealer::engine::{Event, PlayerId, Settings, TableCommand, Viewer};
 use razz_dealer::lab::players::Bots;
 use razz_dealer::ledger::TableId;
@@ -40,13 +40,13 @@ async fn create_seated_table(dealer: &Dealer, number: u8, settings: Settings) {
     }
 }
 
-async fn deal(dealer: &Dealer, number: u8, hand: u64) -> HandAnswer {
+async fn deal(dealer: &Dealer, number: u8, hand: u64) -> HandResponse {
     let dealt = dealer.play(table_id(number), &context(), &TableRequest::Deal { hand }, &Viewer::Public).await;
     dealt.expect("dealt")
 }
 
 /// Chooses the next action, or returns `None` if the hand is not waiting for a player.
-fn next_action(bots: &mut Bots, hand: &HandAnswer) -> Option<TableRequest> {
+fn next_action(bots: &mut Bots, hand: &HandResponse) -> Option<TableRequest> {
     let (seat, action) = bots.choose(&hand.view)?;
     Some(test_dealer::act(hand, seat, action))
 }

@@ -4,7 +4,7 @@
 use prost::Message;
 use razz_dealer::client::reason;
 use razz_dealer::pb::record as pb;
-use razz_dealer::record::{FORMAT, Sealed, Stream};
+use razz_dealer::record::{ChainedRecord, FORMAT, Stream};
 use razz_dealer::store::Store;
 use sqlx::{Connection, PgConnection};
 use support::command::{self, Process};
@@ -72,7 +72,7 @@ async fn add_newer_record(fleet: &Fleet, table: &SixMaxTable) {
     let record = pb::TableRecord::decode(&last.bytes[..]).expect("a record");
     let mut bytes = pb::TableRecord { format: FORMAT + 1, ..record }.encode_to_vec();
     bytes.extend(NEW_FIELD);
-    let next = Sealed::next(&Stream::Table(table.table_id()), last.tip(), bytes);
+    let next = ChainedRecord::next(&Stream::Table(table.table_id()), last.tip(), bytes);
     let mut conn = PgConnection::connect(&fleet.database.dealer_url()).await.expect("the server");
     let sql = "WITH moved AS (UPDATE tables SET seq = seq + 1, hash = $2 WHERE id::text = $1 RETURNING id, seq) \
                INSERT INTO table_records (table_id, seq, actor, request_id, hash, bytes) \

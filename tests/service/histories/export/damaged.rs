@@ -1,6 +1,6 @@
 //! Checks that an unreadable hand is reported, and does not prevent the export of other hands.
 
-use razz_dealer::client::{fact, reason};
+use razz_dealer::client::{error_info_value, reason};
 use razz_dealer::engine::{Action, Settings};
 use razz_dealer::pb::{self, ExportFormat};
 use support::command::run;
@@ -63,11 +63,11 @@ async fn export_skips_and_reports_bad_hands(db: &TestDb) {
     let (sent, status) = export_parts(&mut client, request("")).await;
     let status = status.expect("an error, so that no client takes the export for complete");
     assert_eq!((status.code(), reason(&status)), (tonic::Code::DataLoss, "RECORD_DAMAGED".to_owned()));
-    assert_eq!(fact(&status, "hand_ids"), Some(bad.map(String::as_str).join(",")));
+    assert_eq!(error_info_value(&status, "hand_ids"), Some(bad.map(String::as_str).join(",")));
     // A client that disconnected before the error gets it on resuming. Resuming from the last part does not repeat the
     // error.
     let (_, status) = export_parts(&mut client, request(&sent[0].resume_token)).await;
-    assert_eq!(fact(&status.expect("the error"), "count").as_deref(), Some("3"));
+    assert_eq!(error_info_value(&status.expect("the error"), "count").as_deref(), Some("3"));
     let (rest, status) = export_parts(&mut client, request(&sent.last().expect("a part").resume_token)).await;
     assert!(rest.is_empty() && status.is_none(), "{status:?}");
 }
@@ -103,7 +103,7 @@ async fn transfer_list_can_be_resumed_after_a_damaged_record(db: &TestDb) {
         let before = page(String::new()).await.expect("a page");
         let error = page(before.next_page_token).await.expect_err("damage");
         assert!(reason(&error) == "RECORD_DAMAGED" && error.message().contains("transfer 3 of"), "{error:?}");
-        let after = page(fact(&error, "nextPageToken").expect("a token")).await.expect("a page");
+        let after = page(error_info_value(&error, "nextPageToken").expect("a token")).await.expect("a page");
         assert!(before.transfers.iter().chain(&after.transfers).map(|transfer| transfer.seq).eq([5, 4, 2, 1]));
     }
     server.stop().await;

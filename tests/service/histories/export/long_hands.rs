@@ -5,7 +5,7 @@ use razz_dealer::dealer::TableRequest;
 use razz_dealer::engine::{Action, Event, HeadsUpCap, PlayerId, TableCommand, Viewer};
 use razz_dealer::pb::history_service_client::HistoryServiceClient;
 use razz_dealer::pb::{self, ExportFormat};
-use razz_dealer::record::{Sealed, Stream};
+use razz_dealer::record::{ChainedRecord, Stream};
 use support::command::run;
 use support::database::tamper;
 use support::test_dealer::{TestDb, act, chips, context, settings};
@@ -43,7 +43,7 @@ pub async fn play_long_hand(db: &TestDb, raises: i64) -> String {
     for (raise, &seat) in (1..=raises).zip(seats.iter().cycle()) {
         record.origin.request_id = format!("raise-{raise}");
         record.events = vec![Event::Raised { seat, to: chips(10 + 10 * raise), all_in: false }];
-        let sealed = Sealed::next(&Stream::Hand(hand.id), tip, record.encode());
+        let sealed = ChainedRecord::next(&Stream::Hand(hand.id), tip, record.encode());
         tip = sealed.tip();
         rows.push(format!(
             "({}, {}, {}, {})",

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use razz_dealer::client::Client;
-use razz_dealer::dealer::{DealerError, TablePlace};
+use razz_dealer::dealer::{DealerError, TableCursor};
 use razz_dealer::engine::{Action, TableCommand, TableSettings, Viewer};
 use razz_dealer::pb::{self, GameEventType as Type};
 use support::requests::{ONE_HOUR, STAKES, TABLE, act, add_chips, deposit, leave_seat, player, sit_out, take_seat};
@@ -169,9 +169,9 @@ async fn forged_cursor_reveals_no_hands_outside_the_players_session() {
     let table = place(&club).await.table;
     club.change(TableCommand::LeaveSeat { player, after_hand: false }).await.expect("leaves");
     club.play_hand().await;
-    let after = TablePlace { table, ..place(&club).await };
-    let without_hand = TablePlace { table, hands: after.hands, ..before };
-    for cursor in [before, TablePlace { table, ..before }, after, without_hand] {
+    let after = TableCursor { table, ..place(&club).await };
+    let without_hand = TableCursor { table, hands: after.hands, ..before };
+    for cursor in [before, TableCursor { table, ..before }, after, without_hand] {
         let refused = club.dealer.watch_table(test_dealer::TABLE, &test_dealer::viewer(3), Some(cursor)).await;
         assert!(matches!(refused, Err(DealerError::TableUnknown(_))), "{cursor:?}");
     }

@@ -1,6 +1,6 @@
 //! Tests evidence for hands that the house has rigged and then rehashed and signed.
 
-use razz_dealer::engine::{Card, CardSet, Chips, Deck, DeckOrigin, Event, Low, Seat, Showing, Viewer};
+use razz_dealer::engine::{Card, CardSet, Chips, Deck, DeckOrigin, Event, Low, Seat, ShowdownStatus, Viewer};
 use razz_dealer::fairness::{DeckSecret, SaltsKey};
 use razz_dealer::record::HandRecord;
 use support::forger::{self, ForgedHand, HAND, viewer_in_seat};
@@ -183,7 +183,7 @@ fn rigged_hand_fails_verification_despite_valid_signature() {
 /// Gives the best hand to a seat that mucked, by substituting a deck with the same visible cards. Returns that seat.
 pub(super) fn muck_the_winner(forged: &mut ForgedHand) -> Option<Seat> {
     let hand = forged.replay().filter(|hand| !hand.opening().settings.open_decks)?;
-    let (seat, player) = hand.players().find(|(_, player)| player.showing() == Showing::Mucked)?;
+    let (seat, player) = hand.players().find(|(_, player)| player.showing() == ShowdownStatus::Mucked)?;
     let mut order: [Card; 52] = *forged.secret.dealt().deck.order();
     let mut held: CardSet = hand.open_cards(seat);
     for position in player.down().map(usize::from) {
@@ -216,7 +216,8 @@ fn mucking_the_winning_hand_fails_verification() {
 fn illegal_muck_at_showdown_fails_verification() {
     let first_to_show: Rig = |it| {
         let hand = it.replay().filter(|hand| hand.players().all(|(_, player)| !player.is_all_in()))?;
-        let seat = hand.shown().next().filter(|_| hand.players().any(|(_, it)| it.showing() == Showing::Mucked))?;
+        let seat =
+            hand.shown().next().filter(|_| hand.players().any(|(_, it)| it.showing() == ShowdownStatus::Mucked))?;
         let is_shown = |event: &Event| matches!(event, Event::HandShown { .. });
         let at = it.records.iter().position(|record| record.events.iter().any(is_shown))?;
         it.records.truncate(at + 1);
