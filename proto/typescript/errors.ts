@@ -37,7 +37,10 @@ export class RazzError extends Error {
     this.turn = cause.findDetails(TurnSchema).at(0);
   }
 
-  /** Returns the message and the fields, for `JSON.stringify`. Each `bigint` in `turn` becomes a string. */
+  /**
+   * Returns the message and the fields, for `JSON.stringify`. Each `bigint` in `turn` becomes a string. Use this to
+   * pass an error to another process, because `structuredClone` drops the fields.
+   */
   toJSON(): Record<string, unknown> {
     const text = JSON.stringify(this.turn, (_, value) => (typeof value === "bigint" ? `${value}` : value));
     return Object.assign(errorFields(this), { turn: text && JSON.parse(text) });

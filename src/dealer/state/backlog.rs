@@ -18,6 +18,8 @@ pub(crate) const MAX_DELAY_MS: u32 = 60 * 60 * 1000;
 const PAGE_SIZE: u64 = 100;
 
 /// Returns how much longer a record with timestamp `at` stays hidden, in microseconds.
+///
+/// If the system clock is set back, recent records can be delayed a second time.
 pub(crate) fn remaining_delay(now: Now, at: Micros, delay_ms: u32) -> i64 {
     let delay = i64::from(delay_ms) * 1000;
     delay.saturating_sub(now.elapsed_since(at)).clamp(0, delay)

@@ -48,6 +48,8 @@ pub(crate) async fn hand_view(
 ///
 /// The clock is delayed like the actions. The real clock would run out before the spectator sees the player act, and
 /// its absence would reveal a hidden action.
+///
+/// The delayed clock can be wrong by `reconnect_time` if the player has since disconnected or left.
 pub(crate) async fn delayed_hand_view(
     state: &State,
     table: &CachedTable,

@@ -27,6 +27,7 @@ pub struct TableSettings {
     pub max_buy_in: Option<Chips>,
     /// How long after leaving a player must bring back at least their previous stack to sit down again, in
     /// milliseconds. 0 disables this rule.
+    /// If the system clock is set back, the window of a recent departure can apply a second time.
     pub return_window_ms: u32,
     /// The delay between hands when dealing automatically, in milliseconds. If `None`, the dealer waits for a `Deal`
     /// call.

@@ -5,8 +5,8 @@
 //! in which only two players remain. `signal` defines the signals that are counted in those spots, `model` predicts the
 //! counts, and `chance` computes how unlikely the actual counts are.
 //!
-//! `docs/audit/fraud.md` describes the method and its limits. After changing the method, update the rates on that page
-//! with `cargo bench -p razz-dealer-bench --bench cheaters`.
+//! `docs/audit/fraud.md` describes the limits. After changing the method, update the rates on that page with
+//! `cargo bench -p razz-dealer-bench --bench cheaters`.
 
 mod chance;
 mod conduct;
