@@ -24,6 +24,7 @@ pub fn parse() -> Cli {
     let command =
         if arguments.iter().any(|argument| argument == "-h") { help::shorten_option_help(command) } else { command };
 
+    // Parse once while ignoring errors, to find the configuration file that supplies the defaults.
     let preview = Cli::command().ignore_errors(true).try_get_matches_from(&arguments).ok();
     // `sandbox` and `init` ignore the configuration file. In a start script, `RAZZ_CONFIG` may point to a file that
     // `init` has yet to write.
@@ -40,26 +41,30 @@ pub fn parse() -> Cli {
     // `clap` stops at the first error. To find further errors, let the offending option accept any value, and parse
     // again.
     let mut lenient = command.clone();
-    let mut wrong = Vec::new();
+    let mut invalid_options = Vec::new();
     loop {
         let error = match lenient.clone().try_get_matches_from(&arguments) {
+            // Neither the file nor the arguments have an error. Every other path exits the process.
             Ok(matches) if errors.is_empty() => {
                 let cli =
                     Cli::from_arg_matches(&matches).unwrap_or_else(|error| exit_with_errors(vec![error], &[], &inputs));
                 return Cli { inputs: InputFiles::from_matches(&matches), ..cli };
             }
+            // All errors have been found.
             Ok(_) => break,
             Err(error) => error,
         };
 
         let has_bad_value = matches!(error.kind(), ErrorKind::InvalidValue | ErrorKind::ValueValidation);
         let option = invalid_option_name(&error);
-        if has_bad_value && option.as_ref().is_some_and(|name| wrong.contains(name)) {
+        let is_already_reported = has_bad_value && option.as_ref().is_some_and(|name| invalid_options.contains(name));
+        if is_already_reported {
             break;
         }
 
         errors.push(error);
-        wrong.extend(option.clone());
+        invalid_options.extend(option.clone());
+        // Parsing can only get past a bad value of a known option.
         if !has_bad_value {
             break;
         }
@@ -67,7 +72,8 @@ pub fn parse() -> Cli {
         lenient = map_options(lenient, &|arg| if arg.get_long() == Some(&name) { accept_any_value(arg) } else { arg });
     }
 
-    exit_with_errors(errors, &check_remaining_options(command, &arguments, &wrong), &inputs)
+    let startup_errors = check_remaining_options(command, &arguments, &invalid_options);
+    exit_with_errors(errors, &startup_errors, &inputs)
 }
 
 /// Prints the errors from `clap` and from the start-up checks of `serve`, and exits the process.
@@ -122,22 +128,24 @@ fn invalid_option_name(error: &clap::Error) -> Option<String> {
     text.split(' ').next()?.strip_prefix("--").map(str::to_owned)
 }
 
-/// Parses the arguments again without the options listed in `wrong`, and returns the errors from the start-up checks of
-/// `serve`.
-fn check_remaining_options(command: clap::Command, arguments: &[OsString], wrong: &[String]) -> Vec<String> {
-    let usual = Cli::command();
-    let defaults: Vec<&Arg> =
-        usual.find_subcommand("serve").into_iter().flat_map(clap::Command::get_arguments).collect();
+/// Parses the arguments again without `invalid_options`, and returns the errors from the start-up checks of `serve`.
+fn check_remaining_options(command: clap::Command, arguments: &[OsString], invalid_options: &[String]) -> Vec<String> {
+    let built_in_command = Cli::command();
+    let built_in_options: Vec<&Arg> =
+        built_in_command.find_subcommand("serve").into_iter().flat_map(clap::Command::get_arguments).collect();
     let mut command = map_options(command, &|arg| {
         // Reset the invalid options to their built-in defaults, ignoring the environment and the file.
-        let is_wrong = wrong.iter().any(|name| arg.get_long() == Some(name));
-        match defaults.iter().find(|usual| is_wrong && usual.get_id() == arg.get_id()) {
-            Some(usual) => arg.env("").default_values(usual.get_default_values().to_vec()),
+        let is_invalid = invalid_options.iter().any(|name| arg.get_long() == Some(name));
+        if !is_invalid {
+            return arg;
+        }
+        match built_in_options.iter().find(|built_in| built_in.get_id() == arg.get_id()) {
+            Some(built_in) => arg.env("").default_values(built_in.get_default_values().to_vec()),
             None => arg,
         }
     });
 
-    let mut others = Vec::new();
+    let mut kept_arguments = Vec::new();
     let mut rest = arguments.iter();
     while let Some(argument) = rest.next() {
         let text = argument.to_string_lossy();
@@ -145,21 +153,21 @@ fn check_remaining_options(command: clap::Command, arguments: &[OsString], wrong
             Some((name, _)) => (name, true),
             None => (&*text, false),
         };
-        if !wrong.iter().any(|wrong| name.strip_prefix("--") == Some(wrong)) {
-            others.push(argument);
+        if !invalid_options.iter().any(|invalid| name.strip_prefix("--") == Some(invalid)) {
+            kept_arguments.push(argument);
         } else if !has_value {
             // Also skip the option's value, which is the next argument.
             rest.next();
         }
     }
 
-    let parsed = command.try_get_matches_from_mut(others).and_then(|matches| Cli::from_arg_matches(&matches));
+    let parsed = command.try_get_matches_from_mut(kept_arguments).and_then(|matches| Cli::from_arg_matches(&matches));
     let Ok(Cli { command: Command::Serve(config), .. }) = parsed else { return Vec::new() };
     let Err(problems) = checks::run_config_checks(&config) else { return Vec::new() };
 
     // Drop errors that mention an option removed above, because the checks would wrongly report that option as missing.
     let messages = problems.into_iter().map(|problem| format_error_chain(&problem.error));
-    messages.filter(|text| !wrong.iter().any(|name| mentions_option(text, name))).collect()
+    messages.filter(|text| !invalid_options.iter().any(|name| mentions_option(text, name))).collect()
 }
 
 fn mentions_option(text: &str, name: &str) -> bool {
@@ -197,19 +205,19 @@ fn apply_config_file(
     let (options, mistakes) = read_file(&text).map_err(|problem| file_error(&mut command, problem.to_string()))?;
 
     let serve = command.find_subcommand("serve").into_iter().flat_map(clap::Command::get_arguments);
-    let known: Vec<Arg> = serve.cloned().collect();
-    let mut found: Vec<(&Arg, FileOption)> = Vec::new();
+    let serve_args: Vec<Arg> = serve.cloned().collect();
+    let mut file_defaults: Vec<(&Arg, FileOption)> = Vec::new();
     let mut errors: Vec<_> = mistakes.iter().map(|problem| file_error(&mut command, problem.to_string())).collect();
     for option in options {
-        if let Some(arg) = known.iter().find(|arg| arg.get_long() == Some(&option.name)) {
-            if option.values.len() == 1 || matches!(arg.get_action(), ArgAction::Append) {
-                found.push((arg, option));
-            } else {
-                errors.push(file_error(&mut command, format!("line {}: {} takes one value", option.line, option.name)));
-            }
-        } else {
+        let Some(arg) = serve_args.iter().find(|arg| arg.get_long() == Some(&option.name)) else {
             let message = format!("line {}: `serve` has no option {:?}", option.line, option.name);
             errors.push(file_error(&mut command, message));
+            continue;
+        };
+        if option.values.len() == 1 || matches!(arg.get_action(), ArgAction::Append) {
+            file_defaults.push((arg, option));
+        } else {
+            errors.push(file_error(&mut command, format!("line {}: {} takes one value", option.line, option.name)));
         }
     }
 
@@ -217,7 +225,7 @@ fn apply_config_file(
         // Compare the environment variable as well as the name, because `load` has an unrelated `--database` option
         // that reads no variable.
         let is_same = |known: &Arg| known.get_long() == arg.get_long() && known.get_env() == arg.get_env();
-        match found.iter().find(|(known, _)| is_same(known)) {
+        match file_defaults.iter().find(|(known, _)| is_same(known)) {
             Some((_, option)) => arg.required(false).default_values(option.values.clone()),
             None => arg,
         }

@@ -71,7 +71,7 @@ pub(crate) async fn diagnose(address: &Address, tls: &Tls) -> Option<(Diagnosis,
     timeout(PROBE_TIMEOUT, Box::pin(probes)).await.ok()?
 }
 
-async fn probe_address(address: &Address, tls: &Tls, error: &anyhow::Error) -> Option<Diagnosis> {
+async fn probe_address(address: &Address, tls: &Tls, call_error: &anyhow::Error) -> Option<Diagnosis> {
     let host = address.host.as_str();
     if lookup_host(host).await.is_err() {
         return Some(Diagnosis::UnknownHost);
@@ -83,29 +83,36 @@ async fn probe_address(address: &Address, tls: &Tls, error: &anyhow::Error) -> O
         Ok(false) => {}
     }
 
-    if let Some(TlsError::InvalidCertificate(why)) = error.chain().find_map(find_tls_error) {
+    if let Some(TlsError::InvalidCertificate(why)) = call_error.chain().find_map(find_tls_error) {
         return Some(Diagnosis::ServerCertificate(why.clone()));
     }
 
+    // Try a TLS handshake even if the address has no TLS, and then check whether a web server answers.
     let name = address.endpoint.uri().host()?.trim_matches(['[', ']']);
     let name = ServerName::try_from(name.to_owned()).ok()?;
-    let is_web = match insecure_connector(tls)?.connect(name, TcpStream::connect(host).await.ok()?).await {
+    let web_probe = match insecure_connector(tls)?.connect(name, TcpStream::connect(host).await.ok()?).await {
         Ok(_) if !address.has_tls() => return Some(Diagnosis::NeedsTls),
         // With TLS 1.3, a client learns that its certificate was rejected only at its first read.
         Ok(stream) => is_web_server(stream, host).await,
+        // An alert means that the server speaks TLS, but refused the handshake.
         Err(error) if received_alert(&error).is_some() => Err(error),
+        // The server does not seem to speak TLS, so try gRPC and then HTTP without it.
         Err(_) if ping_dealer(Address::new(host.to_owned(), false)).await.is_ok() => {
             return address.has_tls().then_some(Diagnosis::HasNoTls);
         }
         Err(_) => is_web_server(TcpStream::connect(host).await.ok()?, host).await,
     };
 
-    Some(match is_web.map_err(|error| received_alert(&error)) {
-        Ok(true) => Diagnosis::WebServer,
-        Err(Some(_)) if !address.has_tls() => Diagnosis::NeedsTls,
-        Err(Some(AlertDescription::CertificateRequired)) => Diagnosis::NeedsClientCertificate,
-        Err(Some(AlertDescription::CertificateExpired)) => Diagnosis::ClientCertificateExpired,
-        Err(Some(_)) if tls.identity.is_some() => Diagnosis::ClientCertificateRefused,
+    let tls_alert = match web_probe {
+        Ok(true) => return Some(Diagnosis::WebServer),
+        Ok(false) => None,
+        Err(error) => received_alert(&error),
+    };
+    Some(match tls_alert {
+        Some(_) if !address.has_tls() => Diagnosis::NeedsTls,
+        Some(AlertDescription::CertificateRequired) => Diagnosis::NeedsClientCertificate,
+        Some(AlertDescription::CertificateExpired) => Diagnosis::ClientCertificateExpired,
+        Some(_) if tls.identity.is_some() => Diagnosis::ClientCertificateRefused,
         _ => Diagnosis::NoGrpc,
     })
 }

@@ -100,7 +100,8 @@ fn spawn_follower<T: TableUpdate>(
                 failed = forward_updates(&mut client, &mut request, &sender) => failed,
             };
 
-            if request.resume_token != previous_token {
+            let has_made_progress = request.resume_token != previous_token;
+            if has_made_progress {
                 (backoff, is_interrupted) = (INITIAL_BACKOFF, false);
             }
 

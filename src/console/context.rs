@@ -153,9 +153,9 @@ pub(super) async fn identify_token_holder(
     token: Option<&str>,
 ) -> PageResult<pb::GetServerInfoResponse> {
     let needs_token = console.access == Access::Tokens;
-    let sign_in = || Err(Problem::new(ProblemKind::NotAuthenticated, "sign in first"));
+    let sign_in_error = || Err(Problem::new(ProblemKind::NotAuthenticated, "sign in first"));
     if needs_token && token.is_none() {
-        return sign_in();
+        return sign_in_error();
     }
 
     let mut retries = RetryBudget::default();
@@ -168,14 +168,15 @@ pub(super) async fn identify_token_holder(
 
     // Check on every request that the dealer authenticates callers, because it may have been restarted with other
     // options. If it does not, `caller_name` is empty.
-    match (caller.caller_name.is_empty(), token) {
+    let is_anonymous = caller.caller_name.is_empty();
+    match (is_anonymous, token) {
         (true, _) if needs_token => {
             let why = "the dealer does not check tokens: give it --token-keys, or restart the console on loopback";
             Err(Problem::new(ProblemKind::NotAllowed, why))
         }
         // Without a token, the name can only come from a proxy's client certificate, which does not identify the
         // visitor.
-        (false, None) => sign_in(),
+        (false, None) => sign_in_error(),
         _ => Ok(caller),
     }
 }

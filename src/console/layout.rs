@@ -99,7 +99,7 @@ fn render_navigation(page: &PageContext) -> Markup {
 
     html! {
         nav aria-label="Main" {
-            @for (path, name, _) in entries.into_iter().filter(|entry| entry.2) {
+            @for (path, name, _) in entries.into_iter().filter(|&(_, _, is_visible)| is_visible) {
                 a href=(path) aria-current=[(page.path == path).then_some("page")] { (name) }
             }
         }

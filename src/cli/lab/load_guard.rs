@@ -30,7 +30,8 @@ pub(super) enum Purpose {
 /// Warns and waits if the database may belong to a real room. This only reads, and does not migrate the database.
 pub(super) async fn check_database(url: &str, config: &PostgresConfig, purpose: Purpose) -> anyhow::Result<()> {
     let url = DatabaseUrl::parse(url)?;
-    let found = match &url {
+    // An error that is stored here, rather than returned, only causes a warning below.
+    let sign_of_real_room = match &url {
         // A database that has a writer will be refused.
         DatabaseUrl::Sqlite(path) if !path.exists() || sqlite::has_writer(path) => return Ok(()),
         DatabaseUrl::Sqlite(path) => match SqliteStore::open_reader(path).await {
@@ -41,7 +42,9 @@ pub(super) async fn check_database(url: &str, config: &PostgresConfig, purpose: 
         },
         DatabaseUrl::Postgres(servers) => match PostgresStore::open(postgres_settings(servers, config)).await {
             Ok(store) => search_and_close(&store).await,
+            // A database without a schema holds no room.
             Err(StoreError::NotMigrated { found: 0, .. }) => return Ok(()),
+            // `load` migrates a scratch database, so an old schema does not stop the test.
             Err(error @ StoreError::NotMigrated { .. }) if purpose == Purpose::Scratch => Err(error),
             Err(error) => return Err(error).with_context(|| format!("database {url}")),
         },
@@ -51,7 +54,7 @@ pub(super) async fn check_database(url: &str, config: &PostgresConfig, purpose: 
         Purpose::Play => "players, chips, and hands whose decks no key can open",
         Purpose::Scratch => "records that belong to no hand",
     };
-    match found {
+    match sign_of_real_room {
         Ok(None) => {}
         Ok(Some(sign)) => warn_and_wait(&format!("database {url} has {sign}"), damage).await,
         Err(error) => {

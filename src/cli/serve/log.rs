@@ -28,17 +28,18 @@ pub(super) async fn prepare_signing_keys(
     store: &Arc<dyn Store>,
     world: &World,
 ) -> Vec<Signer> {
+    let has_configured_keys = !keys.is_empty();
+    // Only an SQLite database has default key files.
     match DefaultKeyFiles::for_database(url) {
-        Some(default) if !keys.is_empty() => {
+        Some(default_files) if has_configured_keys => {
             // Publish the keys only if one of them signed the checkpoint, so that a wrong key never becomes trusted.
             let latest = Log::new(Arc::clone(store), Vec::new()).checkpoint(0).await;
             if latest.is_ok_and(|latest| latest.checkpoint.verify(keys.iter().map(Signer::verifier)).is_ok()) {
-                publish_verifier_keys(&default, &keys);
+                publish_verifier_keys(&default_files, &keys);
             }
         }
-        None if !keys.is_empty() => {}
-        Some(default) => match set_up_default_key(&default, store, world).await {
-            Ok(found) => keys = found,
+        Some(default_files) => match set_up_default_key(&default_files, store, world).await {
+            Ok(default_keys) => keys = default_keys,
             Err(error) => {
                 tracing::error!(
                     "this dealer does not sign the log, but play continues: {}",
@@ -46,6 +47,7 @@ pub(super) async fn prepare_signing_keys(
                 );
             }
         },
+        None if has_configured_keys => {}
         None => tracing::warn!(
             "this dealer has no log key, so it leaves the log unsigned, and hands get no evidence. To sign it, run \
              `razz-dealer tlog new-key` and `razz-dealer tlog start` once, and give every dealer --tlog-key-file"

@@ -80,7 +80,8 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
         (keys, _) => keys.context(deck_keys::NEEDS_KEY_FILE)?,
     };
     let current = keys.current().id();
-    if store.old_keys().await?.get(&current.0[..]) == Some(&true) {
+    let is_retired = store.old_keys().await?.get(&current.0[..]) == Some(&true);
+    if is_retired {
         store.close().await;
         anyhow::bail!("key {current} was retired and cannot encrypt new decks: put the new key first in --key-file");
     }
@@ -98,7 +99,7 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
 
     // Install the signal handlers before the address is logged. A script may stop the service as soon as it reads that
     // line.
-    let stop = stop_signal()?;
+    let signal_received = stop_signal()?;
     // Log the absolute path, so that it is clear which file is in use.
     let database = match &url {
         DatabaseUrl::Sqlite(path) => std::path::absolute(path)?.display().to_string(),
@@ -106,19 +107,20 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
     };
     tracing::info!(%address, database, console = console.as_ref().map(|console| console.url.as_str()), "serving");
 
-    let (closing, is_closing) = oneshot::channel();
-    let jobs = Arc::clone(&dealer).run(async move { _ = is_closing.await });
+    // A signal first stops the clock job, so that no player is timed out, then the console, and then the gRPC server.
+    let (stop_clock, clock_must_stop) = oneshot::channel();
+    let jobs = Arc::clone(&dealer).run(async move { _ = clock_must_stop.await });
     let is_stop_requested = Arc::new(AtomicBool::new(false));
     let stop_flag = Arc::clone(&is_stop_requested);
-    let stop = async move {
-        stop.await;
+    let begin_shutdown = async move {
+        signal_received.await;
         stop_flag.store(true, Ordering::Relaxed);
-        _ = closing.send(());
+        _ = stop_clock.send(());
     };
-    let stop = serve_console_until(console, house_keys, stop);
+    let console_done = serve_console_until(console, house_keys, begin_shutdown);
 
     tokio::select! {
-        served = grpc::serve_calls(incoming, Arc::clone(&dealer), Some(writable), Box::pin(stop)) => served?,
+        served = grpc::serve_calls(incoming, Arc::clone(&dealer), Some(writable), Box::pin(console_done)) => served?,
         () = jobs => {}
     }
 

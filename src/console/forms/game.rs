@@ -152,20 +152,21 @@ async fn start_game(page: &PageContext) -> PageResult {
         guests: Some(pb::Guests { player_ids: game.players.clone() }),
         ..Default::default()
     };
-    let id = create_table(page, settings).await?;
+    let table_id = create_table(page, settings).await?;
 
     for (index, player) in game.players.iter().enumerate() {
         let request = pb::DepositRequest {
             player_id: player.clone(),
             amount: game.deposit,
-            request_id: id.clone(),
+            // The table's ID is the form's request ID.
+            request_id: table_id.clone(),
             reference: "New game".to_owned(),
             ..Default::default()
         };
         call!(page, wallets.deposit(request)).map_err(|why| partial_failure_error(why, &game.players[index..]))?;
     }
 
-    Ok(redirect_to_result(page, &format!("/tables/{id}"), &[]))
+    Ok(redirect_to_result(page, &format!("/tables/{table_id}"), &[]))
 }
 
 /// Rewrites the error of a rejected deposit to say that the table was created, and to list the players who still lack

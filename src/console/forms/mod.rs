@@ -93,6 +93,7 @@ pub(super) async fn show_form(page: &PageContext, name: &str) -> PageResult {
 pub(super) async fn submit_form(page: &PageContext, name: &str) -> PageResult {
     let form = find_form(page, name)?;
     let values = &page.params;
+    // The button that the visitor pressed sets the stage. "Continue" leaves it empty.
     let stage = values.get("stage");
     let mut problem = form.validate_values(values).err();
 
@@ -101,12 +102,15 @@ pub(super) async fn submit_form(page: &PageContext, name: &str) -> PageResult {
         let details = load_subject_details(page, form).await?;
         match review::render_question(page, form, &details) {
             Ok(Some(question)) => return Ok(render::question_page(page, form, &details, values, &question)),
-            result => problem = result.err(),
+            // There is nothing to ask, so the form runs without a confirmation.
+            Ok(None) => {}
+            Err(why) => problem = Some(why),
         }
     }
 
     if problem.is_none() && (stage == "confirmed" || needs_review) {
         match (form.run)(page).await {
+            // Show a refusal in the form, so that the visitor can correct the input.
             Err(why) if matches!(why.kind, ProblemKind::Refused | ProblemKind::NotAllowed) => problem = Some(why),
             result => return result,
         }

@@ -30,30 +30,34 @@ pub fn small_bet(text: &str) -> Option<i64> {
 
 /// Parses a duration such as `30`, `2.5 s` or `1 h 30 min`.
 pub fn duration(text: &str) -> Option<Duration> {
-    let seconds = |number: &str| format!("{number}s").parse::<Duration>().ok();
+    let parse_seconds = |number: &str| format!("{number}s").parse::<Duration>().ok();
     if !text.contains(char::is_alphabetic) {
-        return seconds(text);
+        return parse_seconds(text);
     }
 
     let text = text.to_lowercase();
     let mut rest = text.as_str();
     let mut sum = std::time::Duration::ZERO;
-    let mut last_unit = u32::MAX;
+    let mut previous_unit_seconds = u32::MAX;
     while !rest.is_empty() {
-        let (number, tail) = rest.split_at(rest.find(char::is_alphabetic)?);
-        rest = tail.trim_start_matches(char::is_alphabetic);
+        let (number, after_number) = rest.split_at(rest.find(char::is_alphabetic)?);
         let number = number.trim();
-        let name = tail.strip_suffix(rest)?;
-        let &(_, unit) = UNITS.iter().find(|(names, unit)| names.contains(&name) && *unit < last_unit)?;
+        rest = after_number.trim_start_matches(char::is_alphabetic);
+        let unit_name = after_number.strip_suffix(rest)?;
+
+        // Each unit must be shorter than the one before it.
+        let &(_, unit_seconds) =
+            UNITS.iter().find(|(names, length)| names.contains(&unit_name) && *length < previous_unit_seconds)?;
 
         // Reject `1.500 min`, where the point could be a thousands separator. The console prints three decimals only
         // for seconds.
-        if unit > 1 && number.split_once('.').is_some_and(|(_, decimals)| decimals.len() == 3) {
+        if unit_seconds > 1 && number.split_once('.').is_some_and(|(_, decimals)| decimals.len() == 3) {
             return None;
         }
 
-        sum = sum.checked_add(std::time::Duration::try_from(seconds(number)?).ok()?.checked_mul(unit)?)?;
-        last_unit = unit;
+        let number_as_seconds = std::time::Duration::try_from(parse_seconds(number)?).ok()?;
+        sum = sum.checked_add(number_as_seconds.checked_mul(unit_seconds)?)?;
+        previous_unit_seconds = unit_seconds;
     }
     sum.try_into().ok()
 }

@@ -27,7 +27,9 @@ pub fn input_page(
 ) -> Response {
     let errors: Vec<_> = form.fields.iter().map(|field| field.error_message(problem?)).collect();
     let first_error = errors.iter().position(Option::is_some);
-    let placed = errors.iter().flatten().count();
+    let field_error_count = errors.iter().flatten().count();
+    // Show the problem above the form, unless the errors beside the fields cover all of it.
+    let general_problem = problem.filter(|problem| field_error_count == 0 || field_error_count < problem.fields.len());
 
     let suggestions = &subject.suggestions;
     let inputs = |is_advanced: bool| {
@@ -44,18 +46,17 @@ pub fn input_page(
         }
     };
 
-    let unplaced = problem.filter(|problem| placed < problem.fields.len().max(1));
     // Expand "More" for an existing table, so that none of its settings are hidden.
-    let is_open = subject.settings.is_some()
-        || unplaced.is_some()
+    let is_more_open = subject.settings.is_some()
+        || general_problem.is_some()
         || form.fields.iter().zip(&errors).any(|(field, error)| field.is_advanced && error.is_some());
 
     let content = html! {
-        @if let Some(problem) = unplaced { (widgets::error_notice(problem)) }
+        @if let Some(problem) = general_problem { (widgets::error_notice(problem)) }
         @if !subject.facts.is_empty() { (widgets::definition_list(&subject.facts)) }
         (inputs(false))
         @if form.fields.iter().any(|field| field.is_advanced) {
-            details open[is_open] { summary { "More" } (inputs(true)) }
+            details open[is_more_open] { summary { "More" } (inputs(true)) }
         }
         @if form.fields.iter().any(|field| field.kind == FieldKind::Player) {
             (widgets::player_datalist(&suggestions.players))
@@ -123,11 +124,13 @@ fn render_form_page(
 ) -> Response {
     let path = format!("/do/{}", form.name);
     let is_long = form.fields.len() > 6;
-    let empty = url(&path, &subject.keys.iter().map(|name| (*name, values.get(name))).collect::<Vec<_>>());
+    let empty_form_url = url(&path, &subject.keys.iter().map(|name| (*name, values.get(name))).collect::<Vec<_>>());
 
     let content = html! {
+        // After a POST, the script puts `data-url` in the history, so that "Back" does not lead to an error page.
         @if page.params.has("request_id") { script type="module" src="/assets/form.js" {} }
-        form.panel.narrow.long[is_long] id="form" method="post" action=(path) data-url=(empty) autocomplete="off" {
+        form.panel.narrow.long[is_long] id="form" method="post" action=(path) data-url=(empty_form_url)
+            autocomplete="off" {
             h1 { (heading) }
             p.muted { (form.effect) }
             @if let Some(warning) = &subject.warning { p.notice.warn { (warning) } }

@@ -22,10 +22,10 @@ pub fn applies_to(form: &Form) -> bool {
 
 /// Renders what the visitor must confirm, or returns `None` if the form can be saved at once.
 pub fn render_question(page: &PageContext, form: &Form, table: &SubjectDetails) -> PageResult<Option<Markup>> {
-    let paths = settings::list_changed_paths(&page.params);
-    let new = settings::parse_settings(&page.params)?;
-    let affects_caps = paths.contains(&"rake") || paths.contains(&"seat_count");
-    let gap = if affects_caps { caps::warn_of_gap(&new) } else { None };
+    let changed_paths = settings::list_changed_paths(&page.params);
+    let new_settings = settings::parse_settings(&page.params)?;
+    let affects_caps = changed_paths.contains(&"rake") || changed_paths.contains(&"seat_count");
+    let rake_cap_warning = if affects_caps { caps::warn_of_gap(&new_settings) } else { None };
 
     // Compare with the table as it is now, because a colleague may have changed it since the form was shown.
     let mut current = Params::default();
@@ -35,7 +35,8 @@ pub fn render_question(page: &PageContext, form: &Form, table: &SubjectDetails) 
     for field in form.fields {
         let path = settings::path_of(field);
         let [old, new] = [&current, &page.params].map(|values| describe_value(field, values.get(field.name)));
-        if table.seated == 0 || !TERMS.contains(&path) || !paths.contains(&path) {
+        let affects_seated_players = table.seated != 0 && TERMS.contains(&path) && changed_paths.contains(&path);
+        if !affects_seated_players {
             continue;
         }
 
@@ -46,13 +47,13 @@ pub fn render_question(page: &PageContext, form: &Form, table: &SubjectDetails) 
             changes.push((field.label, html! { "from " (format::text(&old)) " to " b { (format::text(&new)) } }));
         }
     }
-    if gap.is_none() && changes.is_empty() {
+    if rake_cap_warning.is_none() && changes.is_empty() {
         return Ok(None);
     }
 
     let is_cash = table.settings.as_ref().is_some_and(|settings| settings.tournament.is_none());
     Ok(Some(html! {
-        @if let Some(gap) = gap { p.notice.warn { (gap) } }
+        @if let Some(warning) = rake_cap_warning { p.notice.warn { (warning) } }
         @if !changes.is_empty() {
             p.notice.warn {
                 "This table has " (format::count_with_noun(table.seated, "player")) ". "

@@ -129,7 +129,8 @@ async fn submit_settings_change(page: &PageContext) -> PageResult {
         // Two presets would let an all-in loser muck unseen, which hides chip dumping in a tournament.
         let request = pb::GetTableRequest { table_id: page.param("table_id"), as_player: String::new() };
         let current = call!(page, tables.get_table(request))?.table.and_then(|table| table.settings);
-        rules.open_all_in_hands = current.and_then(|current| current.tournament).map(|_| true);
+        let is_tournament = current.is_some_and(|current| current.tournament.is_some());
+        rules.open_all_in_hands = is_tournament.then_some(true);
     }
 
     // An older dealer would ignore the field, and deal on the new terms.
@@ -150,31 +151,19 @@ async fn submit_settings_change(page: &PageContext) -> PageResult {
 
 pub fn parse_settings(values: &Params) -> PageResult<pb::TableSettings> {
     let chips = |name| parse_number(values, name).unwrap_or_default();
-    let Some(caps) = caps::parse_caps(values.get("settings.rake.caps")) else {
-        let why = "expected one amount, or players and amounts as in 2=10 3-4=20 5+=30";
-        return Err(validation_error(&[("settings.rake.caps", why)]));
-    };
-    let rake = pb::Rake {
-        none: false,
-        amount: chips("settings.rake.amount"),
-        step: chips("settings.rake.step"),
-        caps,
-        none_on_third_street: values.has("settings.rake.none_on_third_street"),
-    };
-    if rake.amount > 0 && rake.step == 0 {
-        return Err(validation_error(&[("settings.rake.step", "a rake needs a step, such as 20")]));
-    }
-
+    let rake = parse_rake(values)?;
     let preset = pb::RulesPreset::from_str_name(values.get("settings.rules")).unwrap_or_default().into();
+
     Ok(pb::TableSettings {
         display_name: values.get("settings.display_name").to_owned(),
         stakes: Some(pb::Stakes {
             small_bet: chips("settings.stakes.small_bet"),
+            // An empty ante stays unset, which selects the preset's default. 0 means no ante.
             ante: parse_number(values, "settings.stakes.ante"),
             bring_in: chips("settings.stakes.bring_in"),
         }),
         rules: Some(pb::HouseRules { preset, ..Default::default() }),
-        rake: Some(if rake.amount == 0 { pb::Rake { none: true, ..Default::default() } } else { rake }),
+        rake: Some(rake),
         seat_count: parse_i32(values, "settings.seat_count"),
         min_buy_in: chips("settings.min_buy_in"),
         max_buy_in: chips("settings.max_buy_in"),
@@ -189,6 +178,26 @@ pub fn parse_settings(values: &Params) -> PageResult<pb::TableSettings> {
         guests: parse_guests(values)?,
         ..Default::default()
     })
+}
+
+/// Parses the rake fields. An amount that is empty or 0 means that the table takes no rake.
+fn parse_rake(values: &Params) -> PageResult<pb::Rake> {
+    let Some(caps) = caps::parse_caps(values.get("settings.rake.caps")) else {
+        let why = "expected one amount, or players and amounts as in 2=10 3-4=20 5+=30";
+        return Err(validation_error(&[("settings.rake.caps", why)]));
+    };
+    let rake = pb::Rake {
+        none: false,
+        amount: parse_number(values, "settings.rake.amount").unwrap_or_default(),
+        step: parse_number(values, "settings.rake.step").unwrap_or_default(),
+        caps,
+        none_on_third_street: values.has("settings.rake.none_on_third_street"),
+    };
+    if rake.amount > 0 && rake.step == 0 {
+        return Err(validation_error(&[("settings.rake.step", "a rake needs a step, such as 20")]));
+    }
+
+    Ok(if rake.amount == 0 { pb::Rake { none: true, ..Default::default() } } else { rake })
 }
 
 /// Parses the space-separated guest list, and drops a comma after an ID. The IDs of existing guests are accepted

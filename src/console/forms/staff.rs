@@ -180,9 +180,9 @@ async fn suspend_player(page: &PageContext) -> PageResult {
     let [block_withdrawals, allow_no_wallet] =
         [BLOCK_WITHDRAWALS, ALLOW_NO_WALLET].map(|field| page.params.has(field.name));
 
-    let is_new = !has_case_param(page);
+    let is_new_case = !has_case_param(page);
     // Derive a new case's ID from the request ID, so that a double click opens only one case.
-    let case_id = if is_new {
+    let case_id = if is_new_case {
         format!("console-{}", hex::encode(&Sha256::digest(request_id.as_bytes())[..6]))
     } else {
         page.param("case_id")
@@ -193,15 +193,15 @@ async fn suspend_player(page: &PageContext) -> PageResult {
     let response = match call!(page, staff.suspend_player(request.clone())) {
         // Until the upgrade is finished, a case cannot have an ID, so retry without one. If the same form is submitted
         // again after the upgrade, it gets `REQUEST_ID_REUSED` and needs the same fallback.
-        Err(problem) if is_new && ["UPGRADE_NOT_FINISHED", "REQUEST_ID_REUSED"].contains(&&*problem.reason) => {
+        Err(problem) if is_new_case && ["UPGRADE_NOT_FINISHED", "REQUEST_ID_REUSED"].contains(&&*problem.reason) => {
             request.case_id.clear();
             call!(page, staff.suspend_player(request))?
         }
         response => response?,
     };
 
-    let is_shared = response.record.is_some_and(|record| record.case_id.is_empty());
-    Ok(redirect_to_player(page, if is_shared { "suspend-shared" } else { "suspend" }))
+    let is_in_shared_case = response.record.is_some_and(|record| record.case_id.is_empty());
+    Ok(redirect_to_player(page, if is_in_shared_case { "suspend-shared" } else { "suspend" }))
 }
 
 async fn reinstate_player(page: &PageContext) -> PageResult {

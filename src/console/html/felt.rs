@@ -20,23 +20,26 @@ pub fn render_table(
     button: &dyn Fn(i32) -> Option<Markup>,
 ) -> Markup {
     let hand = table.hand.as_ref();
+    let is_hand_in_progress = hand.is_some_and(|hand| hand.end_time.is_none());
     let dealt_in = hand.map_or(&[][..], |hand| &hand.players);
-    let count = table.settings.as_ref().map_or(0, |settings| settings.seat_count);
+    let seat_count = table.settings.as_ref().map_or(0, |settings| settings.seat_count);
     let shows_id = table.settings.as_ref().is_some_and(|settings| settings.self_service);
     let is_closing = table.closing || table.status() == pb::TableStatus::Closed;
 
     let mut seats = Vec::new();
     for number in 1..=8 {
-        let seated = table.players.iter().find(|player| player.seat == number);
+        let seat_holder = table.players.iter().find(|player| player.seat == number);
         // Keep a showdown on screen until the next hand, even if its players leave. But if the visitor has since taken
         // one of those seats, show the visitor there.
-        let dealt = dealt_in.iter().find(|player| player.seat == number).filter(|dealt| match seated {
+        let dealt = dealt_in.iter().find(|player| player.seat == number).filter(|dealt| match seat_holder {
             Some(seated) if seated.player_id == dealt.player_id => true,
             Some(seated) => seated.player_id != own && is_in_showdown(dealt),
-            None => is_closing || is_in_showdown(dealt) || hand.is_some_and(|hand| hand.end_time.is_none()),
+            None => is_closing || is_in_showdown(dealt) || is_hand_in_progress,
         });
-        let seated = seated.filter(|seated| dealt.is_none_or(|dealt| dealt.player_id == seated.player_id));
-        let button = if number <= count { button(number) } else { None };
+
+        // A seat shows one player, so hide a newcomer while the hand's player is still shown there.
+        let seated = seat_holder.filter(|seated| dealt.is_none_or(|dealt| dealt.player_id == seated.player_id));
+        let button = if number <= seat_count { button(number) } else { None };
         let seat = SeatView { number, seated, dealt, shows_id, is_live: true, button };
         if seat.occupant_id_name_chips().is_some() || seat.button.is_some() {
             seats.push(seat);
@@ -160,13 +163,13 @@ fn render_seat(seat: &SeatView<'_>, hand: Option<&pb::Hand>, actions: &LastActio
 
     let turn = hand.and_then(|hand| hand.turn.as_ref()).filter(|turn| turn.seat == seat.number);
     let must_cut = hand.is_some_and(|hand| hand.awaits_cut_of(seat.number));
-    let stage = hand.map(pb::Hand::status).unwrap_or_default();
-    let is_playing = stage == HandStatus::Playing;
+    let hand_status = hand.map(pb::Hand::status).unwrap_or_default();
+    let is_playing = hand_status == HandStatus::Playing;
 
-    let low = seat.dealt.and_then(cards::low_ranks).unwrap_or_default();
-    let status = seat.status_label(is_playing, &low);
-    let dealt = if stage == HandStatus::Voided { None } else { seat.dealt };
-    let won = dealt.map_or(0, |dealt| dealt.won);
+    let low_ranks = seat.dealt.and_then(cards::low_ranks).unwrap_or_default();
+    let status_label = seat.status_label(is_playing, &low_ranks);
+    let dealt_unless_voided = if hand_status == HandStatus::Voided { None } else { seat.dealt };
+    let won = dealt_unless_voided.map_or(0, |dealt| dealt.won);
     let has_folded = seat.dealt.is_some_and(|dealt| dealt.status() == Status::Folded);
     let is_out = seat.dealt.is_none_or(|dealt| matches!(dealt.status(), Status::Folded | Status::Mucked));
 
@@ -179,14 +182,15 @@ fn render_seat(seat: &SeatView<'_>, hand: Option<&pb::Hand>, actions: &LastActio
                     span.stack { @if seat.is_live && seat.seated.is_none() { "Left" } @else { (number(chips)) } }
                 }
                 div {
-                    @if status.is_empty() { span.state.number { "Seat " (seat.number) } }
-                    @else { span.state { (status) } }
+                    @if status_label.is_empty() { span.state.number { "Seat " (seat.number) } }
+                    @else { span.state { (status_label) } }
                     @if let Some(turn) = turn { span.acts { span { "To act" } (turn_timer(turn)) } }
                     @if must_cut { span.acts { "To cut" } }
                     @if won > 0 { span.wager.won { "Wins " (number(won)) } }
-                    @else if let Some(dealt) = dealt { (actions.label(dealt, is_playing)) }
+                    @else if let Some(dealt) = dealt_unless_voided { (actions.label(dealt, is_playing)) }
                 }
             }
+            // A live table hides folded cards, because players must remember them.
             @if has_folded && seat.is_live {
                 div.cards {}
             } @else if let Some((dealt, hand)) = seat.dealt.zip(hand) {
@@ -220,7 +224,9 @@ pub fn render_level(table: &pb::Table, now_us: i64) -> Markup {
     let Some(settings) = &table.settings else { return html! {} };
     let Some((level, tournament)) = table.level.as_ref().zip(settings.tournament.as_ref()) else { return html! {} };
 
-    let later = usize::try_from(level.number).ok().and_then(|done| tournament.levels.get(done..)).unwrap_or_default();
+    // `level.number` starts at 1, so it is also the index of the next level. It is 0 before the tournament starts.
+    let later_levels =
+        usize::try_from(level.number).ok().and_then(|next| tournament.levels.get(next..)).unwrap_or_default();
     let (name, verb) = match level.number {
         0 => ("Play".to_owned(), "starts"),
         _ if level.is_break => ("Break".to_owned(), "ends"),
@@ -234,11 +240,12 @@ pub fn render_level(table: &pb::Table, now_us: i64) -> Markup {
                 @if level.paused {
                     " paused" @if let Some(left) = level.time_left { " at " (format_clock(left.seconds)) }
                 } @else if let Some(end) = level.next_level_time {
-                    " " (verb) " in " (countdown(end.seconds * 1000 + i64::from(end.nanos / 1_000_000) - now_us / 1000))
+                    @let end_ms = end.seconds * 1000 + i64::from(end.nanos / 1_000_000);
+                    " " (verb) " in " (countdown(end_ms - now_us / 1000))
                 }
             }
-            @if let Some(stakes) = later.iter().find_map(|level| level.stakes) {
-                @if later[0].stakes.is_none() { " · a break, then " } @else { " · next " }
+            @if let Some(stakes) = later_levels.iter().find_map(|level| level.stakes) {
+                @if later_levels[0].stakes.is_none() { " · a break, then " } @else { " · next " }
                 (format::stakes(Some(stakes))) ", ante " (number(stakes.ante()))
             } @else { " · the stakes rise no more" }
         }

@@ -31,8 +31,11 @@ pub fn render(page: &PageContext, table: &pb::Table, settings: &pb::TableSetting
         return pre_action_buttons(hand, dealt);
     }
 
+    // A player without chips is offered a buy-in, if there is one, instead of "Sit in".
     let may_sit_in = is_open(table) && own.is_some_and(|own| own.sitting_out && (own.chips > 0 || offer.is_none()));
-    let offer = offer.filter(|offer| !may_sit_in || offer.advice.is_none());
+    // An offer has advice only if the balance is too low for it. Hide such an offer from a player who can sit in.
+    let is_unaffordable = offer.is_some_and(|offer| offer.advice.is_some());
+    let offer = if may_sit_in && is_unaffordable { None } else { offer };
     let advice = offer.and_then(|offer| offer.advice.as_deref());
     let is_deal_due = is_open(table) && hand.is_none() && has_two_players(table) && halt_reason(table).is_none();
 

@@ -75,35 +75,38 @@ async fn render_deck_openings(context: &PageContext) -> PageResult<Markup> {
 
 /// Runs `Reconcile`, and streams JSON lines with its progress and finally its outcome.
 pub async fn stream_reconciliation(page: &Arc<PageContext>) -> PageResult {
-    const LINES: &str = "application/x-ndjson";
-    let last = |outcome: Markup| format!("{}\n", json!({ "outcome": outcome.0 }));
+    const CONTENT_TYPE: &str = "application/x-ndjson";
+    let outcome_line = |outcome: Markup| format!("{}\n", json!({ "outcome": outcome.0 }));
 
     let request = pb::ReconcileRequest { check_decks: page.params.has("decks"), ..Default::default() };
     let stream = match call!(page, audits.reconcile(request)) {
         Err(problem) if problem.kind == ProblemKind::Failed => {
-            return Ok(http::file_response(LINES, last(widgets::error_notice(&problem))));
+            return Ok(http::file_response(CONTENT_TYPE, outcome_line(widgets::error_notice(&problem))));
         }
         stream => stream?,
     };
 
-    let lines = unfold(Some((Arc::clone(page), stream, Vec::new(), Vec::new())), move |state| async move {
+    // Each step yields a line and the next state. After the outcome, the state is `None`, which ends the stream.
+    let initial_state = Some((Arc::clone(page), stream, Vec::new(), Vec::new()));
+    let lines = unfold(initial_state, move |state| async move {
         let (page, mut stream, mut findings, mut warnings) = state?;
         let message = match stream.message().await {
-            Ok(message) => message?,
-            Err(status) => return Some((last(widgets::error_notice(&Problem::from(status))), None)),
+            Ok(Some(message)) => message,
+            Ok(None) => return None,
+            Err(status) => return Some((outcome_line(widgets::error_notice(&Problem::from(status))), None)),
         };
 
         findings.extend(message.findings);
         findings.truncate(MAX_FINDINGS);
         warnings.extend(message.warnings);
         if let Some(summary) = message.summary {
-            return Some((last(render_outcome(&summary, &findings, &warnings, &message.not_checked)), None));
+            return Some((outcome_line(render_outcome(&summary, &findings, &warnings, &message.not_checked)), None));
         }
 
         let progress = json!({ "checked": message.records_checked, "total": message.records_total });
         Some((format!("{progress}\n"), Some((page, stream, findings, warnings))))
     });
-    Ok(http::streaming_response(LINES, lines))
+    Ok(http::streaming_response(CONTENT_TYPE, lines))
 }
 
 fn render_outcome(

@@ -17,7 +17,8 @@ pub async fn render(page: &PageContext, fields: &[(&str, &str)], hidden_params: 
     };
 
     let has_list = |name: &str| matches!(name, "player" | "a" | "b" | "subject") && !suggestions.players.is_empty();
-    let fields: Vec<_> = fields.iter().copied().filter(|it| it.0 != "currency" || suggestions.has_currencies).collect();
+    let fields: Vec<_> =
+        fields.iter().copied().filter(|&(name, _)| name != "currency" || suggestions.has_currencies).collect();
 
     html! {
         @if !fields.is_empty() {

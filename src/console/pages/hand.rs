@@ -112,8 +112,10 @@ fn step_caption(step: &Step<'_>) -> Markup {
 fn render_replayer(page: &PageContext, hand: &pb::Hand, steps: &[Step<'_>], shows_id: bool) -> Markup {
     let current = current_step(page, steps);
     let is_street = |step: &Step<'_>| step.event.r#type() == Type::StreetDealt;
-    let streets: Vec<_> = (0..steps.len()).filter(|index| is_street(&steps[*index])).map(|at| at.to_string()).collect();
-    let first = current / LISTED_STEPS * LISTED_STEPS;
+    let street_starts: Vec<_> =
+        (0..steps.len()).filter(|index| is_street(&steps[*index])).map(|at| at.to_string()).collect();
+    // The list shows only the page of steps that contains the current step.
+    let first_listed = current / LISTED_STEPS * LISTED_STEPS;
 
     html! {
         div.stage {
@@ -123,7 +125,7 @@ fn render_replayer(page: &PageContext, hand: &pb::Hand, steps: &[Step<'_>], show
                     button data-key="ShiftArrowLeft" aria-label="Previous street" { "«" }
                     button data-key="ArrowLeft" aria-label="Previous step" { "‹" }
                     input id="slider" type="range" aria-label="Step" max=(steps.len().saturating_sub(1)) value=(current)
-                        autocomplete="off" data-streets=(streets.join(" "));
+                        autocomplete="off" data-streets=(street_starts.join(" "));
                     button.primary data-key="ArrowRight" aria-label="Next step" { "›" }
                     button data-key="ShiftArrowRight" aria-label="Next street" { "»" }
                 }
@@ -132,13 +134,13 @@ fn render_replayer(page: &PageContext, hand: &pb::Hand, steps: &[Step<'_>], show
             section.panel.story {
                 div.heading { h2 { "Steps" } small { "with thinking time" } }
                 div.lines id="steps" {
-                    @if first > 0 { a href={ "?step=" (first - 1) } { "Earlier steps" } }
-                    @for (index, step) in steps.iter().enumerate().skip(first).take(LISTED_STEPS) {
+                    @if first_listed > 0 { a href={ "?step=" (first_listed - 1) } { "Earlier steps" } }
+                    @for (index, step) in steps.iter().enumerate().skip(first_listed).take(LISTED_STEPS) {
                         a.street[is_street(step)] href={ "?step=" (index) } data-step=(index)
                             aria-current=[(index == current).then_some("step")] { (step_caption(step)) }
                     }
-                    @if steps.len() > first + LISTED_STEPS {
-                        a href={ "?step=" (first + LISTED_STEPS) } { "Later steps" }
+                    @if steps.len() > first_listed + LISTED_STEPS {
+                        a href={ "?step=" (first_listed + LISTED_STEPS) } { "Later steps" }
                     }
                 }
             }

@@ -31,27 +31,29 @@ pub(super) fn load_or_create(path: &Path, cutter: &mut Cutter) -> anyhow::Result
 pub(super) fn append(path: &Path, lines: &str) -> io::Result<()> {
     let mut file = OpenOptions::new().read(true).append(true).open(path)?;
     let size = file.metadata()?.len();
-    let mut start = [0; 2];
+    let mut bom = [0; 2];
     if size >= 2 {
         file.rewind()?;
-        file.read_exact(&mut start)?;
+        file.read_exact(&mut bom)?;
     }
 
     // Finish any incomplete last line first. Another program that shares the file may have crashed in the middle of a
     // line, or even of a UTF-16 code unit.
-    let newline = encode_to_match_bom(start, "\n");
-    let mut last = newline.clone();
-    let width = newline.len() as u64;
-    if let Some(at) = size.checked_sub(width) {
-        file.seek(SeekFrom::Start(at))?;
-        file.read_exact(&mut last)?;
+    let newline = encode_to_match_bom(bom, "\n");
+    // An empty file counts as ending with a newline.
+    let mut last_unit = newline.clone();
+    let unit_size = newline.len() as u64;
+    if let Some(offset) = size.checked_sub(unit_size) {
+        file.seek(SeekFrom::Start(offset))?;
+        file.read_exact(&mut last_unit)?;
     }
 
-    let mut bytes = vec![0; usize::from(!size.is_multiple_of(width))];
-    if last != newline || !bytes.is_empty() {
+    let has_half_code_unit = !size.is_multiple_of(unit_size);
+    let mut bytes = if has_half_code_unit { vec![0] } else { Vec::new() };
+    if last_unit != newline || has_half_code_unit {
         bytes.extend(newline);
     }
-    bytes.extend(encode_to_match_bom(start, lines));
+    bytes.extend(encode_to_match_bom(bom, lines));
     file.write_all(&bytes)?;
     file.sync_data()
 }

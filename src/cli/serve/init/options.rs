@@ -162,33 +162,38 @@ impl Options {
     /// Checks that an existing configuration file is for the same database, and that its key files exist. Warns about
     /// other options that differ from the file.
     pub fn compare_with_file(&self, folder: &Folder) -> anyhow::Result<()> {
-        let (saved, _) = read_file(&load_file(&folder.path(CONFIG))?)?;
-        let saved = |name: &str| saved.iter().find(|option| option.name == name).map_or(&[][..], |it| &it.values);
+        let (file_options, _) = read_file(&load_file(&folder.path(CONFIG))?)?;
+        let saved_values = |name: &str| {
+            file_options.iter().find(|option| option.name == name).map_or(&[][..], |option| &option.values)
+        };
 
-        let key_files = [saved("key-file"), saved("tlog-key-file")].concat();
+        let key_files = [saved_values("key-file"), saved_values("tlog-key-file")].concat();
         ensure!(
             !key_files.is_empty() || folder.has_file(VERIFIER_KEY),
             "init did not write this file: use an empty folder"
         );
-        if let Some(lost) =
-            key_files.iter().flat_map(|list| list.split(os::PATH_LIST_SEPARATOR)).find(|path| !Path::new(path).exists())
-        {
+        let mut key_paths = key_files.iter().flat_map(|list| list.split(os::PATH_LIST_SEPARATOR));
+        if let Some(lost) = key_paths.find(|path| !Path::new(path).exists()) {
             bail!("the configured key file {lost} is missing: restore it from a backup, or correct the path");
         }
 
-        let own_key = folder.path(DECK_KEY).canonicalize().ok();
-        if own_key.is_some() && !key_files.iter().any(|path| Path::new(path).canonicalize().ok() == own_key) {
+        let key_in_folder = folder.path(DECK_KEY).canonicalize().ok();
+        if key_in_folder.is_some() && !key_files.iter().any(|path| Path::new(path).canonicalize().ok() == key_in_folder)
+        {
             warn(&format!("warning: {CONFIG} does not use the {DECK_KEY} beside it. After a copy, correct its paths"));
         }
 
-        if let (Some([given]), [saved]) = (self.0.get("database").map(Vec::as_slice), saved("database")) {
+        if let Some([given]) = self.0.get("database").map(Vec::as_slice)
+            && let [saved] = saved_values("database")
+        {
             let given = DatabaseUrl::parse(given)?.to_string();
             let saved = DatabaseUrl::parse(saved)?.to_string();
             ensure!(given == saved, "the file is for the database {saved}, not {given}: use another folder");
         }
 
         for (name, values) in &self.0 {
-            let is_same = if values.is_empty() { saved(name) == ["true"] } else { saved(name) == values };
+            let is_flag = values.is_empty();
+            let is_same = if is_flag { saved_values(name) == ["true"] } else { saved_values(name) == values };
             if !is_same {
                 warn(&format!("warning: --{name} differs from {CONFIG}, and was ignored: edit that file to change it"));
             }

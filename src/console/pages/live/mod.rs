@@ -93,7 +93,6 @@ impl SentState {
 
 async fn build_update(page: &PageContext, mut message: pb::WatchTableResponse, sent: &mut SentState) -> Value {
     let table = message.table.unwrap_or_default();
-    let mut changed = Map::new();
     sent.funds.refresh_amounts(page, &table).await;
 
     // While a stream catches up, a message's events can belong to an earlier hand than the one in its table state.
@@ -109,12 +108,17 @@ async fn build_update(page: &PageContext, mut message: pb::WatchTableResponse, s
         .collect();
 
     let mut regions = render_regions(page, &table, &sent.actions, &sent.funds);
+
+    // If these events end the previous hand, fetch that hand to show its winners, because the table no longer has it.
+    // The table's hand is number `next_hand_number - 1`, and the winners are the first region.
     let [(_, outcome), ..] = &mut regions;
-    let is_previous = is_behind && message.events_hand_number + 2 == table.next_hand_number;
-    if outcome.0.is_empty() && is_previous && message.events.iter().any(ends_hand) {
+    let is_previous_hand = is_behind && message.events_hand_number + 2 == table.next_hand_number;
+    if outcome.0.is_empty() && is_previous_hand && message.events.iter().any(ends_hand) {
         *outcome = render_outcome(&table, Box::pin(backfill::fetch_hand(page, events_hand_id)).await.as_ref());
     }
 
+    // Send only the regions that changed. For an empty region, the page keeps its previous content.
+    let mut changed = Map::new();
     for (id, content) in regions {
         if !content.0.is_empty() && sent.regions.get(id) != Some(&content.0) {
             changed.insert(id.to_owned(), content.0.as_str().into());

@@ -103,35 +103,39 @@ async fn list_player_tables(page: Arc<PageContext>) -> PageResult<Vec<String>> {
 }
 
 impl SharedStream {
+    /// Waits for the next text to send. Returns `None` to end the stream if a heartbeat fails or the visitor is signed
+    /// out.
     async fn next_event(&mut self) -> Option<String> {
         loop {
             let was_listed = self.is_listed;
             let previous_seats = self.seats.clone();
-            let mut for_page = String::new();
+            let mut page_event = String::new();
             tokio::select! {
                 is_alive = self.heartbeats.next() => return is_alive?.then(|| self.status_event()),
-                tables = self.table_lists.next() => {
+                listing = self.table_lists.next() => {
                     // Ignore a failed listing, because the existing table streams can continue without it.
-                    if let Ok(tables) = tables? {
+                    if let Ok(tables) = listing? {
                         self.sync_watched_tables(&tables);
                     }
                 }
-                Some(((table, page), item)) = self.watchers.next() => {
-                    let LiveUpdate::Table { seat, update } = item else { return None };
+                Some(((table, page), live_update)) = self.watchers.next() => {
+                    // The only other update is `SignedOut`.
+                    let LiveUpdate::Table { seat, update } = live_update else { return None };
                     if let Some(seat) = seat {
                         self.seats.insert(table, seat);
                     }
                     if let Some(update) = update {
-                        for_page.push_str(&encode_sse_event(&json!({ "page": page, "update": update })));
+                        page_event.push_str(&encode_sse_event(&json!({ "page": page, "update": update })));
                     }
                 }
             }
 
-            if self.is_listed != was_listed || self.seats != previous_seats {
-                return Some(self.status_event() + &for_page);
+            let has_status_changed = self.is_listed != was_listed || self.seats != previous_seats;
+            if has_status_changed {
+                return Some(self.status_event() + &page_event);
             }
-            if !for_page.is_empty() {
-                return Some(for_page);
+            if !page_event.is_empty() {
+                return Some(page_event);
             }
         }
     }

@@ -61,6 +61,7 @@ pub fn watch_table(page: PageContext, table: &str, resume: Option<&str>) -> BoxS
         history_retries: HISTORY_RETRIES,
     };
 
+    // Each step yields an update and the watcher for the next step, or `None` in its place to end the stream.
     let updates = unfold(Some(watcher), |watcher| async {
         let mut watcher = watcher?;
         let problem = match watcher.next_update().await {
@@ -68,13 +69,14 @@ pub fn watch_table(page: PageContext, table: &str, resume: Option<&str>) -> BoxS
             Err(problem) => problem,
         };
 
-        let (update, will_retry) = match problem.kind {
+        let (notice, will_retry) = match problem.kind {
             ProblemKind::NotAuthenticated => return Some((LiveUpdate::SignedOut, None)),
             ProblemKind::Failed => (json!({ "trouble": format::text(&errors::explain(&problem)).0 }), true),
             _ => (json!({ "end": render_access_lost(&problem) }), false),
         };
+        // Until a retry succeeds, the pages cannot tell whether it is the visitor's turn at this table.
         let seat = Some(json!({ "isUnknown": will_retry }));
-        let update = watcher.has_page.then_some(update);
+        let update = watcher.has_page.then_some(notice);
         Some((LiveUpdate::Table { seat, update }, will_retry.then_some(watcher)))
     });
     updates.boxed()
@@ -136,9 +138,11 @@ impl TableWatcher {
             return Some(LiveUpdate::Table { seat, update: None });
         }
 
+        // A new page also needs the hand's earlier events.
         let is_first = self.resume.is_empty();
         if is_first && message.events.is_empty() {
             match backfill::fetch_events(&self.context, &table).await {
+                // The hand has changed since this message. Returning `None` makes the caller restart the stream.
                 None if self.history_retries > 0 => {
                     self.history_retries -= 1;
                     return None;
