@@ -35,8 +35,9 @@ pub(super) fn split_into_steps(events: &[pb::GameEvent]) -> Vec<Step<'_>> {
 
 /// Returns the state of the hand after the step at `index`. `last` is the state after the final step.
 pub(super) fn hand_after_step(last: &pb::Hand, steps: &[Step<'_>], index: usize) -> pb::Hand {
-    let Some(next) = steps.get(index + 1).map(|step| step.event) else { return last.clone() };
+    let Some(next_event) = steps.get(index + 1).map(|step| step.event) else { return last.clone() };
 
+    // Reset the hand to its start, and replay the events up to this step.
     let players = last.players.iter().map(|player| pb::HandPlayer {
         seat: player.seat,
         player_id: player.player_id.clone(),
@@ -45,21 +46,23 @@ pub(super) fn hand_after_step(last: &pb::Hand, steps: &[Step<'_>], index: usize)
         status: Status::In.into(),
         ..pb::HandPlayer::default()
     });
+    let awaits_cuts = next_event.r#type() == Type::DeckCut || !last.has_cards();
     let mut hand = pb::Hand {
         hand_number: last.hand_number,
         status: pb::HandStatus::Playing.into(),
         players: players.collect(),
-        turn: (next.r#type() == Type::Acted).then(|| pb::Turn { seat: next.seat, ..pb::Turn::default() }),
-        cut: (next.r#type() == Type::DeckCut || !last.has_cards()).then(pb::HandCut::default),
+        turn: (next_event.r#type() == Type::Acted).then(|| pb::Turn { seat: next_event.seat, ..pb::Turn::default() }),
+        cut: awaits_cuts.then(pb::HandCut::default),
         ..pb::Hand::default()
     };
 
     for event in steps[..=index].iter().flat_map(|step| step.events) {
         apply_event(&mut hand, event);
     }
+
+    // Only the final state has the best hands. They apply once a player has shown and has all their cards.
     for (player, at_end) in hand.players.iter_mut().zip(&last.players) {
-        if player.status() == Status::Shown && (&player.cards, &hand.common_card) == (&at_end.cards, &last.common_card)
-        {
+        if player.status() == Status::Shown && player.cards == at_end.cards && hand.common_card == last.common_card {
             player.best_hand.clone_from(&at_end.best_hand);
             player.low_cards.clone_from(&at_end.low_cards);
         }
@@ -75,7 +78,8 @@ pub(super) fn hand_after_step(last: &pb::Hand, steps: &[Step<'_>], index: usize)
 
 fn apply_event(hand: &mut pb::Hand, event: &pb::GameEvent) {
     let kind = event.r#type();
-    if matches!(kind, Type::StreetDealt | Type::HandShown | Type::PotWon) {
+    let ends_betting_round = matches!(kind, Type::StreetDealt | Type::HandShown | Type::PotWon);
+    if ends_betting_round {
         hand.street = hand.street.max(event.street);
         for player in &mut hand.players {
             player.bet = 0;
@@ -83,7 +87,9 @@ fn apply_event(hand: &mut pb::Hand, event: &pb::GameEvent) {
     }
 
     let Some(player) = hand.players.iter_mut().find(|player| player.seat == event.seat) else {
-        return hand.common_card.push_str(&event.cards.concat());
+        // If an event that belongs to no player has a card, it is the common card.
+        hand.common_card.push_str(&event.cards.concat());
+        return;
     };
     let paid = match kind {
         Type::AntePaid | Type::Acted => event.chips,

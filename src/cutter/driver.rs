@@ -35,9 +35,9 @@ pub(crate) async fn run_cutter(
     let world = World::system();
     let table_id = cutter.table.to_string();
     let player_id = cutter.player.as_str().to_owned();
-    let watch = || follow(&client, &table_id, &player_id);
+    let open_stream = || follow(&client, &table_id, &player_id);
 
-    let mut updates = watch();
+    let mut updates = open_stream();
     let mut has_resume_token = false;
     let mut is_connected = true;
     // Calls run concurrently with the stream, so that a hanging call cannot cause a missed hand.
@@ -46,31 +46,35 @@ pub(crate) async fn run_cutter(
     loop {
         let received = tokio::select! {
             received = timeout(SILENCE_TIMEOUT, updates.recv()) => received.ok().flatten(),
-            Some(ended) = calls.join_next() => {
-                if let Ok(Some(refusal)) = ended {
+            Some(finished_call) = calls.join_next() => {
+                if let Ok(Some(refusal)) = finished_call {
                     on_notice(refusal);
                 }
                 continue;
             }
         };
-        let message = match received {
+        let message_or_outage = match received {
             Some(Ok(message)) => Ok(message),
             Some(Err(lost)) if lost.again => Err(lost.message),
             Some(Err(refused)) if has_resume_token && UNRESUMABLE_REASONS.contains(&refused.reason.as_str()) => {
-                (updates, has_resume_token) = (watch(), false);
+                (updates, has_resume_token) = (open_stream(), false);
                 continue;
             }
             Some(Err(refused)) => return Err(refused.into()),
+            // The stream has ended or gone silent.
             None => {
-                (updates, has_resume_token) = (watch(), false);
+                (updates, has_resume_token) = (open_stream(), false);
                 Err(format!("the service has sent nothing for {SILENCE_TIMEOUT:?}"))
             }
         };
 
-        if std::mem::replace(&mut is_connected, message.is_ok()) != message.is_ok() {
-            on_notice(message.as_ref().err().cloned().map_or(Notice::Connected, Notice::Disconnected));
+        match &message_or_outage {
+            Ok(_) if !is_connected => on_notice(Notice::Connected),
+            Err(why) if is_connected => on_notice(Notice::Disconnected(why.clone())),
+            _ => {}
         }
-        let Ok(message) = message else { continue };
+        is_connected = message_or_outage.is_ok();
+        let Ok(message) = message_or_outage else { continue };
 
         let effects = cutter.handle_message(&message, Cut(world.random()?));
         has_resume_token = true;
@@ -79,7 +83,9 @@ pub(crate) async fn run_cutter(
         }
 
         if let Some(call) = effects.call {
-            let ids = [table_id.clone(), player_id.clone(), hex::encode(world.random::<16>()?)];
+            let request_id = hex::encode(world.random::<16>()?);
+            let ids = [table_id.clone(), player_id.clone(), request_id];
+            // The new call supersedes any call that is still in flight.
             calls.abort_all();
             calls.spawn(send_with_retries(client.clone(), call, ids));
         }

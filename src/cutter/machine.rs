@@ -114,10 +114,10 @@ impl Cutter {
 
         let hand = table.hand.as_ref().and_then(|hand| ShownHand::from_message(hand, &self.player));
         let shown_number = table.hand.as_ref().map_or(0, |hand| hand.hand_number);
-        let latest = shown::decode_hand_number(shown_number.max(table.next_hand_number.saturating_sub(1)));
-        let new_numbers = self.latest_hand + 1..=latest;
-        self.latest_hand = latest;
-        let is_first = !self.has_watched;
+        let latest_number = shown::decode_hand_number(shown_number.max(table.next_hand_number.saturating_sub(1)));
+        let new_numbers = self.latest_hand + 1..=latest_number;
+        self.latest_hand = latest_number;
+        let is_first_message = !self.has_watched;
         self.has_watched = true;
         let sat_out_seat = if self.session.is_sitting_out { self.session.seat } else { None };
 
@@ -139,13 +139,14 @@ impl Cutter {
             effects.call = self.cut_if_awaited(hand, fresh, &mut effects);
             self.record_shown_hand(hand, &mut effects);
         }
-        if !is_first {
+        if !is_first_message {
             self.record_hands_without_receipt(new_numbers, hand.as_ref(), sat_out_seat, &mut effects);
         }
         if table.status() == pb::TableStatus::Closed {
             return Effects { end: Some(StopReason::TableClosed), ..effects };
         }
 
+        // Tell the player why they cannot cut, but only when the reason changes.
         let obstacle =
             if has_cut_time(table) { seat.is_none().then_some(Notice::NoSeat) } else { Some(Notice::NoCutTime) };
         if obstacle != self.obstacle {
@@ -155,8 +156,8 @@ impl Cutter {
 
         // Do not pledge while our `Cut` call is pending, because it carries the next pledge. This also ensures that
         // `fresh` is used at most once.
-        let awaited = hand.and_then(|hand| hand.awaited);
-        let is_cutting = self.sent_pledge.as_ref().is_some_and(|sent| awaited == Some(&sent.bytes()[..]));
+        let awaited_pledge = hand.and_then(|hand| hand.awaited);
+        let is_cutting = self.sent_pledge.as_ref().is_some_and(|sent| awaited_pledge == Some(&sent.bytes()[..]));
         if let Some(own) = own
             && self.obstacle.is_none()
             && !is_cutting
@@ -176,8 +177,8 @@ impl Cutter {
         effects: &mut Effects,
     ) {
         let Some(seat) = self.session.seat else { return };
-        let without_player = hand.filter(|hand| hand.seat.is_none() && new_numbers.contains(&hand.number));
-        let not_dealt_in = without_player.map(|hand| Notice::NotDealtIn(hand.number));
+        let new_hand_without_player = hand.filter(|hand| hand.seat.is_none() && new_numbers.contains(&hand.number));
+        let not_dealt_in = new_hand_without_player.map(|hand| Notice::NotDealtIn(hand.number));
         if self.session.is_sitting_out {
             effects.notices.extend(not_dealt_in);
             return;
@@ -187,14 +188,15 @@ impl Cutter {
             hand.is_some_and(|shown_hand| shown_hand.number == *number) || self.saved.numbers.contains(number)
         };
         let mut missing = new_numbers.filter(|number| !is_known(number));
-        let numbers: Vec<u64> = missing.by_ref().take(MAX_NOT_SHOWN).collect();
-        effects.end = missing.next().map(|_| StopReason::TooManyNotShown);
+        let skipped: Vec<u64> = missing.by_ref().take(MAX_NOT_SHOWN).collect();
+        let exceeds_limit = missing.next().is_some();
+        effects.end = exceeds_limit.then_some(StopReason::TooManyNotShown);
 
-        let runs = numbers.chunk_by(|a, b| a + 1 == *b);
-        effects.notices.extend(runs.map(|run| Notice::NotShown(run[0], run[run.len() - 1])));
+        let consecutive_runs = skipped.chunk_by(|a, b| a + 1 == *b);
+        effects.notices.extend(consecutive_runs.map(|run| Notice::NotShown(run[0], run[run.len() - 1])));
         effects.notices.extend(not_dealt_in);
 
-        for number in numbers {
+        for number in skipped {
             self.save_receipt(number, seat, ReceiptKind::NotShown, effects);
         }
     }
@@ -249,20 +251,23 @@ impl Cutter {
         effects: &mut Effects,
     ) {
         let mut missing = new_numbers.filter(|number| !self.saved.numbers.contains(number));
-        let mut repeated = self.saved.last;
+        // The range's receipt repeats the hand number and seat of the last receipt, so that a verifier without support
+        // for ranges counts no extra hand. Until there is one to repeat, the range waits in `not_counted`.
+        let mut number_and_seat = self.saved.last;
         if let Some(first) = missing.next() {
             let last = missing.next_back().unwrap_or(first);
-            let (low, high) = self.not_counted.unwrap_or((first, last));
-            self.not_counted = Some((low.min(first), high.max(last)));
+            let (pending_first, pending_last) = self.not_counted.unwrap_or((first, last));
+            self.not_counted = Some((pending_first.min(first), pending_last.max(last)));
 
             let was_shown = first == last && hand.is_some_and(|hand| hand.number == first);
             if !was_shown && let Some(seat) = sat_out_seat {
                 effects.notices.push(Notice::NotCounted(first, last));
-                repeated = repeated.or(Some((first, seat)));
+                // Save these hands now, under their own number if there is no receipt to repeat.
+                number_and_seat = number_and_seat.or(Some((first, seat)));
             }
         }
 
-        if let Some((number, seat)) = repeated
+        if let Some((number, seat)) = number_and_seat
             && let Some((first, last)) = self.not_counted.take()
         {
             self.save_receipt(number, seat, ReceiptKind::NotCounted(first, last), effects);

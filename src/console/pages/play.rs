@@ -63,6 +63,7 @@ pub async fn handle_button_press(page: &PageContext, id: &str) -> PageResult {
         }
     };
 
+    // A plain form post gets a redirect. A post from the page's script gets only the error text, if any.
     if !page.params.has("script") {
         return result.map(|()| http::redirect(&format!("/tables/{id}")));
     }
@@ -78,8 +79,8 @@ async fn buy_in_or_rebuy(page: &PageContext, id: &str) -> PageResult<()> {
     let amount = page.params.get("amount").parse().unwrap_or_default();
     let request = pb::GetTableRequest { table_id: id.to_owned(), as_player: page.impersonated_player_id() };
     let table = call!(page, tables.get_table(request))?.table.unwrap_or_default();
-    let own = own_seat(page, &table);
-    if own.is_none() {
+    let seated = own_seat(page, &table);
+    if seated.is_none() {
         terms::check_unchanged(&page.params, table.settings.as_ref())?;
     }
 
@@ -89,16 +90,18 @@ async fn buy_in_or_rebuy(page: &PageContext, id: &str) -> PageResult<()> {
         && let Some(settings) = &table.settings
         && let Some(balance) = buy_in::fetch_balance(page, &settings.currency).await
     {
-        let too_few = Problem::new(ProblemKind::Refused, "Your wallet has too few chips. Ask the host for more.");
+        let too_few_chips = Problem::new(ProblemKind::Refused, "Your wallet has too few chips. Ask the host for more.");
         if balance == 0 {
-            return Err(too_few);
+            return Err(too_few_chips);
         }
         result = move_chips_to_table(page, id, is_rebuy, balance.min(amount)).await;
-        result = result.map_err(|problem| if problem.reason == "BUY_IN_OUT_OF_RANGE" { too_few } else { problem });
+        result =
+            result.map_err(|problem| if problem.reason == "BUY_IN_OUT_OF_RANGE" { too_few_chips } else { problem });
     }
     result?;
 
-    if is_rebuy && own.is_some_and(|own| own.sitting_out && !own.leaving) {
+    // A rebuy also brings a player who sits out back into play.
+    if is_rebuy && seated.is_some_and(|seated| seated.sitting_out && !seated.leaving) {
         let player_id = page.player().to_owned();
         let request_id = page.param("request_id") + "-in";
         call!(page, tables.sit_in(pb::SitInRequest { table_id: id.to_owned(), player_id, request_id }))?;

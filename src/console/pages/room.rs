@@ -60,12 +60,14 @@ pub async fn render_tables(context: &PageContext) -> PageResult<Markup> {
 }
 
 async fn demo_banner(page: &PageContext, tables: &[pb::TableSummary]) -> Markup {
-    let own = tables.iter().find(|table| table.player_ids.iter().any(|id| id == page.player()));
-    let mut free = None;
+    let own_table = tables.iter().find(|table| table.player_ids.iter().any(|id| id == page.player()));
+    let mut sit_down_button = None;
     let balance = buy_in::fetch_balance(page, "").await;
+    // Offer a visitor without a seat the first occupied table at which they can sit down.
     for table in tables.iter().filter(|table| !table.player_ids.is_empty()) {
-        if own.is_none() && free.is_none() && table.settings.as_ref().is_some_and(|it| it.currency.is_empty()) {
-            free = buy_in::sit_down_button(page, table, balance).await;
+        let has_default_currency = table.settings.as_ref().is_some_and(|settings| settings.currency.is_empty());
+        if own_table.is_none() && sit_down_button.is_none() && has_default_currency {
+            sit_down_button = buy_in::sit_down_button(page, table, balance).await;
         }
     }
 
@@ -82,8 +84,9 @@ async fn demo_banner(page: &PageContext, tables: &[pb::TableSummary]) -> Markup 
                     "have picked the deal."
                 }
             }
-            @if let Some(table) = own { a.button.primary href={ "/tables/" (table.table_id) } { "Back to your table" } }
-            @else if let Some(button) = free { (button) }
+            @if let Some(table) = own_table {
+                a.button.primary href={ "/tables/" (table.table_id) } { "Back to your table" }
+            } @else if let Some(button) = sit_down_button { (button) }
         }
     }
 }

@@ -24,10 +24,12 @@ pub async fn page(page: &PageContext) -> PageResult {
 
     let request = pb::ListWalletsRequest { player_id: text.to_owned(), all_currencies: true, ..Default::default() };
     let wallets = ignore_not_found(call!(page, wallets.list_wallets(request)))?.unwrap_or_default().wallets;
-    let currency = wallets.iter().map(|wallet| wallet.currency.as_str()).min();
+    // The text matches a player if they have a wallet. Link to the first of their currencies.
+    let player_currency = wallets.iter().map(|wallet| wallet.currency.as_str()).min();
     let tables = ignore_not_found(find_tables_by_name(page, &text.to_lowercase()).await)?.unwrap_or_default();
 
-    let content = match (currency, &tables[..]) {
+    // If exactly one player or table matches, go straight to its page.
+    let content = match (player_currency, &tables[..]) {
         (Some(currency), []) => {
             return Ok(http::redirect(&http::url("/player", &[("id", text), ("currency", currency)])));
         }
@@ -42,7 +44,9 @@ pub async fn page(page: &PageContext) -> PageResult {
             }
         },
         _ => html! {
-            @if let Some(currency) = currency { (widgets::panel("Player", Ok(links::player(page, text, currency)))) }
+            @if let Some(currency) = player_currency {
+                (widgets::panel("Player", Ok(links::player(page, text, currency))))
+            }
             (widgets::panel("Tables", Ok(lobby::render_list(page, &tables, ""))))
             @if tables.len() == MAX_TABLES { p.muted { "More tables may match. Enter more of the name." } }
         },

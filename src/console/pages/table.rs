@@ -23,11 +23,14 @@ pub async fn page(page: &PageContext, id: &str) -> PageResult {
     funds.refresh_amounts(page, &table).await;
     let events = backfill::fetch_events(page, &table).await.unwrap_or_default();
 
-    let [(_, mut result), others @ ..] = render_regions(page, &table, &LastActions::from_events(&events), &funds);
-    if result.0.is_empty() {
-        result = render_outcome(&table, backfill::fetch_previous_hand(page, &table).await.as_ref());
+    let [(_, mut outcome), other_regions @ ..] =
+        render_regions(page, &table, &LastActions::from_events(&events), &funds);
+    // While the latest hand has no outcome to show, show that of the previous hand.
+    if outcome.0.is_empty() {
+        outcome = render_outcome(&table, backfill::fetch_previous_hand(page, &table).await.as_ref());
     }
-    let [title, felt, actions, last, seats, terms] = others.map(|(id, content)| html! { div id=(id) { (content) } });
+    let [title, felt, actions, last_hand_link, seats, terms] =
+        other_regions.map(|(id, content)| html! { div id=(id) { (content) } });
 
     let content = html! {
         @if !page.player().is_empty() {
@@ -41,11 +44,11 @@ pub async fn page(page: &PageContext, id: &str) -> PageResult {
             div.play {
                 (rules::how_to_play())
                 (felt)
-                div id="winners" role="status" aria-label="Last result" tabindex="0" { (result) }
+                div id="winners" role="status" aria-label="Last result" tabindex="0" { (outcome) }
                 div.bar id="bar" tabindex="-1" aria-live="polite" {
                     p.error id="offline" hidden { "No connection to the dealer. Trying again." }
                     p.error id="refusal" {}
-                    (actions) (last)
+                    (actions) (last_hand_link)
                 }
             }
             section.panel.story {

@@ -72,6 +72,7 @@ impl InFlightCommit {
         state.store.announce(after.id);
         record_slow_turn_start(state, before, &after);
 
+        // This is false if an action and a table change were committed concurrently, so `after` lacks one of them.
         let is_only_change = slot.publish_committed_table(Arc::clone(&after));
         if is_deal {
             state.cache.update_entry(&after);
@@ -94,6 +95,7 @@ impl InFlightCommit {
         }
 
         hub.publish(after.id, change);
+        // Without this, dropping `self` invalidates the cached table.
         *is_committed = true;
         Ok(())
     }

@@ -75,8 +75,10 @@ async fn decide_effect(
     let table = &cached.table;
     let hand_effect = |events: Vec<Event>| (!events.is_empty()).then(|| (Effect::Hand(events), state.now()));
     Ok(match request {
-        TableRequest::Deal { hand } => Some(Box::pin(decide_deal(state, cached, *hand, false)).await?),
-        TableRequest::DealInPause { hand } => Some(Box::pin(decide_deal(state, cached, *hand, true)).await?),
+        TableRequest::Deal { hand } | TableRequest::DealInPause { hand } => {
+            let during_pause = matches!(request, TableRequest::DealInPause { .. });
+            Some(Box::pin(decide_deal(state, cached, *hand, during_pause)).await?)
+        }
         TableRequest::Act { hand, player, action, expected_seq } => {
             let latest = hand_awaiting_action(cached, *hand)?;
             if let Some(expected) = expected_seq {
@@ -87,11 +89,13 @@ async fn decide_effect(
 
             let seat = latest.seat_of(player).ok_or(DealerError::NotInHand)?;
             let command = Command::Act { seat, action: *action, to: None };
-            Some(decide_action_or_timeout(state, cached, latest, &command, arrived, false).await?)
+            let is_expired = false;
+            Some(decide_action_or_timeout(state, cached, latest, &command, arrived, is_expired).await?)
         }
         TableRequest::TimeOut { hand, seq } => {
             let latest = hand_awaiting_action(cached, *hand)?;
             check_seq_is_current(state, latest, *seq, latest.log.tip.seq)?;
+            // An absent player is timed out without waiting (R38). For anyone else, the turn's time has run out.
             let is_expired = !latest.waits_for().is_some_and(|seat| table.is_absent(seat));
             // The time-out may have been queued behind other commands. If the player acted in time meanwhile and that
             // action failed, they must get a chance to retry it.
@@ -247,9 +251,9 @@ async fn decide_action_or_timeout(
     let at = state.now();
     if cached.has_clock() {
         // Do not charge the player for the time that the action spent waiting for other commands.
-        let now = arrived.map_or(at, |arrived| arrived.max(hand.moved_at).min(at));
-        if let Some(charge) = cached.time_bank_charge(now) {
-            let is_charged = match state.turn_fairness(cached, now, state.timers.queue_wait(cached.id)) {
+        let acted_at = arrived.map_or(at, |arrived| arrived.max(hand.moved_at).min(at));
+        if let Some(charge) = cached.time_bank_charge(acted_at) {
+            let is_charged = match state.turn_fairness(cached, acted_at, state.timers.queue_wait(cached.id)) {
                 TurnFairness::Fair => true,
                 // If the turn has expired, the timer job has already found the time-out fair, so charge the time bank
                 // despite the later stall.

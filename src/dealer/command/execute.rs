@@ -73,7 +73,7 @@ pub(super) async fn execute_with_checks(
 
     // The dealer's own commands are exempt from the limits. Otherwise players could stop the clock with a flood of
     // calls.
-    let admitted = async {
+    let admission = async {
         let is_from_dealer = context.actor == DEALER;
         let permits = if is_from_dealer {
             None
@@ -83,13 +83,14 @@ pub(super) async fn execute_with_checks(
         let guard = timely_actions::lock_table(state, &slot, arrived).await?;
         check_cancelled().map(|()| (permits, guard))
     };
-    let _admitted = admitted
+    let _permits_and_guard = admission
         .await
         .inspect_err(|error| timely_actions::record_overload_delay(state, table, request, arrived, error))?;
 
     let mut was_locked = false;
     for _ in 0..MAX_ATTEMPTS {
         match command.try_execute_once(&mut was_locked).await {
+            // Try again, usually because the cached table was stale.
             Ok(None) => {}
             Ok(Some(done)) => return Ok(done),
             Err(error) => {
@@ -122,7 +123,7 @@ type AttemptResult = Result<Option<CommandResult>, DealerError>;
 /// paths, because they would otherwise enlarge the future of every command.
 impl Command<'_> {
     /// Tries once to decide and commit the command. `was_locked` records whether an earlier attempt failed because its
-    /// settlement had to wait for the table's row.
+    /// settlement had to wait for the table's row. Returns `None` if the command must be tried again.
     async fn try_execute_once(&self, was_locked: &mut bool) -> AttemptResult {
         let cached = match self.slot.latest() {
             Some(cached) => cached,
@@ -138,6 +139,7 @@ impl Command<'_> {
         if self.needs_tournament_clock(&cached)
             && Box::pin(copy_clock_to_table(self.dealer, self.slot, &cached)).await?
         {
+            // `cached` has an old copy of the clock.
             return Ok(None);
         }
 
@@ -153,11 +155,13 @@ impl Command<'_> {
             return Ok(None);
         }
 
-        let settles = timely_actions::defer_settlement(self.state, &cached, self.request, &mut effect, *was_locked);
+        let kept_deferrable_settlement =
+            timely_actions::defer_settlement(self.state, &cached, self.request, &mut effect, *was_locked);
         let event = if let Effect::Table(event) = &effect { Some(event.clone()) } else { None };
         match self.commit_effect(&cached, effect, at, span).await {
             Ok(table) => Ok(Some(CommandResult { table, is_new: true, event })),
-            Err(DealerError::Store(StoreError::Busy)) if settles => {
+            Err(DealerError::Store(StoreError::Busy)) if kept_deferrable_settlement => {
+                // The table's row is locked. The next attempt commits the action without its settlement.
                 *was_locked = true;
                 Ok(None)
             }

@@ -29,8 +29,10 @@ impl Dealer {
         let request = TableRequest::Update(update);
         let checks = Checks { rights, precondition: check_nobody_is_active };
 
+        // Each attempt sits out at most one player. The limit leaves room for a full table and the update itself.
         for _ in 0..MAX_ATTEMPTS {
             match execute_with_checks(checks, self, table, context, &request).await {
+                // `check_nobody_is_active` uses `SeatTaken` to report a player who still has to be sat out.
                 Err(DealerError::Rejected { why: Rejection::SeatTaken { .. }, .. }) => {
                     self.sit_out_one_player(table, &context.caller).await?;
                 }

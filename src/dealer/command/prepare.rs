@@ -122,18 +122,18 @@ pub(super) async fn prepare_table_commit(
     next.changed_at = origin.at;
 
     let record = TableRecord { origin, event, state: next.table.state().clone() };
-    let sealed = state.chain(&Stream::Table(cached.id), cached.tip, &record).await?;
+    let chained = state.chain(&Stream::Table(cached.id), cached.tip, &record).await?;
     let transfer = match transfer {
         Some((transfer, wallet)) => Some(prepare_transfer(state, transfer, wallet, context, record.origin).await?),
         None => None,
     };
 
-    next.tip = sealed.tip();
+    next.tip = chained.tip();
     if !record.event.is_quiet_deck_opening() {
         next.public_tip = next.tip;
     }
 
-    let change = build_table_change(next, cached, sealed, context, transfer);
+    let change = build_table_change(next, cached, chained, context, transfer);
     Ok((Commit::Table(Box::new(change)), after))
 }
 
@@ -198,11 +198,11 @@ pub(super) async fn prepare_transfer(
     // Call `chain`, which checks the record format, before checking the balance. During an upgrade, a wallet in a new
     // currency cannot be funded, so an error about its balance would mislead.
     let record = WalletRecord { origin, transfer, balance: balance.unwrap_or(Chips::ZERO) };
-    let sealed = state.chain(&stream, wallet.tip, &record).await?;
+    let chained = state.chain(&stream, wallet.tip, &record).await?;
 
     let WalletRecord { transfer, .. } = record;
     match balance {
-        Some(_) => Ok(NewTransfer { previous: wallet.tip.hash, record: sealed, transfer, request: context.key() }),
+        Some(_) => Ok(NewTransfer { previous: wallet.tip.hash, record: chained, transfer, request: context.key() }),
         None if transfer.kind.is_gain() => Err(DealerError::ChipLimit),
         None => {
             let player = wallet.player.clone();

@@ -49,7 +49,7 @@ pub(super) async fn find_original_request(
     context: &RequestContext,
     hash: RequestHash,
 ) -> Result<Option<OriginalRequest>, DealerError> {
-    let (record, origin, event) = match scope {
+    let (tip, origin, event) = match scope {
         RequestIdScope::Hand(hand) => {
             let Some(seq) = original_seq(hand, context) else { return Ok(None) };
             let records = state.store.hand(hand.log.id).await?.records;
@@ -59,9 +59,11 @@ pub(super) async fn find_original_request(
             (record.tip(), HandRecord::decode(&record.bytes)?.origin, None)
         }
         RequestIdScope::Table(table) | RequestIdScope::NewTable(table) => {
-            let record = state.store.table_request(table, &context.key()).await?;
-            let record = record.filter(|record| matches!(scope, RequestIdScope::Table(_)) || record.seq == Seq(1));
-            let Some(record) = record else { return Ok(None) };
+            let Some(record) = state.store.table_request(table, &context.key()).await? else { return Ok(None) };
+            let created_table = record.seq == Seq(1);
+            if matches!(scope, RequestIdScope::NewTable(_)) && !created_table {
+                return Ok(None);
+            }
             let TableRecord { origin, event, .. } = TableRecord::decode(&record.bytes)?;
             (record.tip(), origin, Some(event))
         }
@@ -72,7 +74,7 @@ pub(super) async fn find_original_request(
     };
 
     if origin.request_hash == hash {
-        Ok(Some(OriginalRequest { record, event }))
+        Ok(Some(OriginalRequest { record: tip, event }))
     } else {
         Err(DealerError::RequestIdReused)
     }

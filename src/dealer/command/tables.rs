@@ -64,15 +64,17 @@ impl Dealer {
         let _guard = lock_with_timeout(&slot.writer).await?;
 
         let now = self.state.now();
-        let mut new = CachedTable::new(id, Table::new(settings, now));
-        let state = new.table.state().clone();
+        let mut new_table = CachedTable::new(id, Table::new(settings, now));
+        let state = new_table.table.state().clone();
         let record = TableRecord { origin: context.build_origin(hash, now), event: TableEvent::TableCreated, state };
-        let sealed = self.state.chain(&Stream::Table(id), Tip::default(), &record).await?;
-        let change = build_table_change(&new, &new, sealed, context, None);
-        (new.tip, new.public_tip) = (change.record.tip(), change.record.tip());
+        let chained = self.state.chain(&Stream::Table(id), Tip::default(), &record).await?;
+        // A new table has no earlier state, so it serves as both the state before and the state after.
+        let change = build_table_change(&new_table, &new_table, chained, context, None);
+        (new_table.tip, new_table.public_tip) = (change.record.tip(), change.record.tip());
 
-        match self.state.store.commit(new.epoch, Commit::Table(Box::new(change))).await {
-            Ok(()) => Ok(Arc::new(new)),
+        match self.state.store.commit(new_table.epoch, Commit::Table(Box::new(change))).await {
+            Ok(()) => Ok(Arc::new(new_table)),
+            // The table already exists. Succeed only if this is a retry of the request that created it.
             Err(StoreError::Conflict | StoreError::DuplicateRequest) => {
                 let original =
                     retry::find_original_request(&self.state, RequestIdScope::NewTable(id), context, hash).await?;
@@ -122,15 +124,16 @@ impl Dealer {
         let caller = context.player().unwrap_or(Viewer::Public);
         check_command_access(&self.state, table, None, &caller, AccessCheck::GuestList).await?;
 
-        let done = execute_with_checks(Checks::for_rights(rights), self, table, context, request).await;
-        let needs_recheck = match &done {
+        let result = execute_with_checks(Checks::for_rights(rights), self, table, context, request).await;
+        // The check above may have used a stale cache, which a retry or a rejection has now refreshed.
+        let needs_recheck = match &result {
             Ok(done) => !done.is_new,
             Err(error) => guests::leaks_table_details(error),
         };
         if needs_recheck {
             check_command_access(&self.state, table, None, &caller, AccessCheck::GuestList).await?;
         }
-        let mut done = done?;
+        let mut done = result?;
 
         if request.changes_settings() {
             done.table =

@@ -65,15 +65,17 @@ impl Dealer {
 
         for _ in 0..MAX_ATTEMPTS {
             let (epoch, wallet) = state.store.wallet(wallet_key).await?;
-            let unpaid_outcome = match prepare_payment(state, transfer, expected_seq, &wallet, context).await {
-                Ok(Some(new)) => {
+            // A booked payment returns from inside this match. The match has a value only if no chips moved.
+            let result_unless_retry = match prepare_payment(state, transfer, expected_seq, &wallet, context).await {
+                Ok(Some(new_transfer)) => {
                     let balance = wallet.balance + transfer.gain();
-                    let tip = new.record.tip();
-                    match state.store.commit(epoch, Commit::Transfer(Box::new(new))).await {
+                    let tip = new_transfer.record.tip();
+                    match state.store.commit(epoch, Commit::Transfer(Box::new(new_transfer))).await {
                         Ok(()) => {
                             let wallet = WalletResponse { player: wallet.player, balance, tip };
                             return Ok(Payment { wallet, record: Some(tip) });
                         }
+                        // The wallet has changed since it was read.
                         Err(StoreError::Conflict | StoreError::BalanceTooLow) => {
                             telemetry::count_conflict();
                             continue;
@@ -85,6 +87,7 @@ impl Dealer {
                         Err(error) => return Err(error.into()),
                     }
                 }
+                // The wallet is not at `expected_seq`.
                 Ok(None) => Ok(Payment { wallet: wallet.into(), record: None }),
                 Err(
                     refusal @ (DealerError::BalanceTooLow { .. }
@@ -103,7 +106,7 @@ impl Dealer {
                     // The rejection is final only if a failover cannot undo the state that it is based on.
                     retry::confirm_durable(state, epoch).await?;
                 }
-                return unpaid_outcome;
+                return result_unless_retry;
             };
 
             let record = Some(original.record);

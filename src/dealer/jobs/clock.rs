@@ -125,9 +125,9 @@ impl Dealer {
 
         // The timer belongs to the dealer that last advanced the hand. Another dealer's table change does not transfer
         // the timer, because this dealer may have committed an action after that change.
-        if let Some(timed) = timer.cursor {
-            let is_same_hand = TableCursor { table: cursor.table, ..timed } == cursor;
-            let is_ours = timed == cursor || (is_same_hand && !tasks.is_empty());
+        if let Some(timer_cursor) = timer.cursor {
+            let is_hand_unchanged = TableCursor { table: cursor.table, ..timer_cursor } == cursor;
+            let is_ours = timer_cursor == cursor || (is_hand_unchanged && !tasks.is_empty());
             if !is_ours {
                 return Ok(());
             }
@@ -139,34 +139,37 @@ impl Dealer {
             state.timers.set_if_none(table, Micros(state.now().0.saturating_add(RECHECK_DELAY)), Some(cursor));
         }
 
-        let is_locked = |error: &DealerError| matches!(error, DealerError::Store(StoreError::Busy));
+        let is_lock_timeout = |error: &DealerError| matches!(error, DealerError::Store(StoreError::Busy));
         let mut failure = None;
         for scheduled in tasks {
             // After a lock timeout, skip the remaining automatic commands, because waiting again for each seat would
             // delay actions and time-outs. Still run the hand's task, because the lock may affect only a leaving
             // player's wallet.
-            if failure.as_ref().is_some_and(is_locked) && matches!(scheduled.task, Task::AutoCommand(_)) {
+            if failure.as_ref().is_some_and(is_lock_timeout) && matches!(scheduled.task, Task::AutoCommand(_)) {
                 continue;
             }
 
             let now = state.now();
-            if let Some(until) = cached.pending_due_time(scheduled, now) {
+            if let Some(due_at) = cached.pending_due_time(scheduled, now) {
                 // Set a timer for this task, which also retries any task that failed above. If the table has changed in
                 // the meantime, it already has a timer.
-                let at = until.min(Micros(now.0.saturating_add(RECHECK_DELAY)));
-                state.timers.set_if_none(table, at, failure.is_none().then_some(cursor));
+                let at = due_at.min(Micros(now.0.saturating_add(RECHECK_DELAY)));
+                // A timer without a cursor checks the table regardless of its state.
+                let expected_cursor = failure.is_none().then_some(cursor);
+                state.timers.set_if_none(table, at, expected_cursor);
                 continue;
             }
 
             match perform_task(self, &cached, scheduled.task, timer.queued).await {
                 Ok(TaskOutcome::Done | TaskOutcome::Obsolete) => return Ok(()),
                 Ok(TaskOutcome::NotDue) => {
-                    state.timers.schedule_retry(table, now, timer, true);
+                    let is_transient = true;
+                    state.timers.schedule_retry(table, now, timer, is_transient);
                     return Ok(());
                 }
                 // No retry is needed, because any change to the table or the script sets a new timer.
                 Err(DealerError::ScriptMismatch(why)) => tracing::debug!(%table, "the deal is postponed: {why}"),
-                Err(error) if error.is_transient() && !is_locked(&error) => return Err(error),
+                Err(error) if error.is_transient() && !is_lock_timeout(&error) => return Err(error),
                 Err(error) => failure = Some(error),
             }
         }

@@ -164,8 +164,9 @@ impl Dealer {
     pub async fn settle_overdue(&self, idle: &mut IdleHands) -> Result<SettlementRound, DealerError> {
         let now = self.state.now().0;
         let mut after = None;
-        let mut done = SettlementRound::default();
-        let round = idle.0.values().map(|idle| idle.round).max().unwrap_or(0) + 1;
+        let mut summary = SettlementRound::default();
+        // Each idle hand that is still overdue gets this round's number. The others are forgotten at the end.
+        let round = idle.0.values().map(|hand| hand.round).max().unwrap_or(0) + 1;
 
         loop {
             let page = self.state.store.overdue_hands(after, PAGE).await.map_err(DealerError::from);
@@ -182,11 +183,12 @@ impl Dealer {
                 }
 
                 match catch_panic(self.settle_or_take_over_hand(open.table, open.number)).await {
-                    Ok(IdleCheck::Settled) => done.settled += 1,
+                    Ok(IdleCheck::Settled) => summary.settled += 1,
                     Ok(IdleCheck::AlreadyEnded) => {}
                     Ok(IdleCheck::NotDue(until)) => idle.skip_hand_until(open, until, round),
                     Err(error) => {
-                        if done.add_failure(open.table, open.number, error)? {
+                        let is_permanent = summary.add_failure(open.table, open.number, error)?;
+                        if is_permanent {
                             idle.back_off(open, now, round);
                         }
                     }
@@ -194,8 +196,8 @@ impl Dealer {
             }
         }
 
-        idle.0.retain(|_, idle| idle.round == round);
-        Ok(done)
+        idle.0.retain(|_, hand| hand.round == round);
+        Ok(summary)
     }
 
     /// Settles each of the given hands if its settlement is due.
@@ -237,7 +239,7 @@ impl Dealer {
         loop {
             let page = state.store.idle_tables(after, PAGE).await.map_err(DealerError::from);
             let page = page.inspect_err(|error| state.record_if_outage(error))?;
-            let Some(last) = page.last() else { return self.correct_tournament_timers().await };
+            let Some(last) = page.last() else { break };
             after = Some(*last);
 
             for table in self.without_waiting_tables(page).await? {
@@ -246,6 +248,8 @@ impl Dealer {
                 }
             }
         }
+
+        self.correct_tournament_timers().await
     }
 
     /// Leaves out the tables that only wait for play to resume. A table that another dealer has changed is kept,

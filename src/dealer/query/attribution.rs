@@ -65,15 +65,16 @@ impl Dealer {
         let mut hand = Hand::default();
         let mut actors = HandActors::default();
         let mut start = None;
-        let mut index = 0;
+        let mut event_index = 0;
 
-        for sealed in records {
-            let record = HandRecord::decode(&sealed.bytes)?;
+        for chained in records {
+            let record = HandRecord::decode(&chained.bytes)?;
             let at = record.origin.at;
             start = start.or(record.start);
 
+            // The record's cut or first attributed event takes this value, and leaves `None` for the rest.
             let mut requester = Some(match (find_time_out(&record), start) {
-                (Some((seat, true)), Some(start)) => {
+                (Some((seat, is_away)), Some(start)) if is_away => {
                     reader.attribute_absent_action(start, seat, at, hand.has_missed_turns(seat)).await?
                 }
                 _ => Attribution::Direct(record.origin),
@@ -82,9 +83,9 @@ impl Dealer {
                 actors.cuts.extend(requester.take().map(|actor| (*seat, actor)));
             }
 
-            for event in
-                hand_game_events(&mut hand, at, &record.events).map_err(|why| DealerError::Corrupt(why.to_string()))?
-            {
+            let events =
+                hand_game_events(&mut hand, at, &record.events).map_err(|why| DealerError::Corrupt(why.to_string()))?;
+            for event in events {
                 if let GameEventKind::HandStarted(..)
                 | GameEventKind::Acted { .. }
                 | GameEventKind::HandSettled(_)
@@ -92,9 +93,9 @@ impl Dealer {
                 {
                     // The requester caused only the record's first event. Later events, such as an opponent's muck,
                     // follow from the rules.
-                    actors.events.insert(index, requester.take().unwrap_or(Attribution::Dealer));
+                    actors.events.insert(event_index, requester.take().unwrap_or(Attribution::Dealer));
                 }
-                index += 1;
+                event_index += 1;
             }
         }
 
@@ -185,15 +186,16 @@ impl TableReader<'_> {
         &mut self,
         start: HandStart,
         seat: Seat,
-        at: Micros,
+        acted_at: Micros,
         has_missed_turns: bool,
     ) -> Result<Attribution, StoreError> {
-        let first = start.table_tip.seq.0;
+        let seq_at_deal = start.table_tip.seq.0;
         let mut last_away = None;
 
-        for seq in (first..).take(SEARCH_LIMIT) {
+        // Scan the table records from the deal to the action, for the last one in which the player was away.
+        for seq in (seq_at_deal..).take(SEARCH_LIMIT) {
             match self.read_record(start.table, seq).await? {
-                Some(record) if seq == first || record.origin.at <= at => {
+                Some(record) if seq == seq_at_deal || record.origin.at <= acted_at => {
                     // Unless the player missed enough turns to count as absent, the dealer can only have acted because
                     // they were away. So keep an absence that has already ended: the player's return raced with the
                     // action.
@@ -203,7 +205,9 @@ impl TableReader<'_> {
                         last_away = None;
                     }
                 }
+                // The record is damaged.
                 None if !self.is_past_end_of_stream(start.table, seq) => break,
+                // The scan has passed the action, or reached the end of the stream.
                 _ => match last_away {
                     Some(away) => {
                         return self.find_causing_request(start.table, away, |state| state.is_away(seat)).await;

@@ -18,9 +18,10 @@ use crate::store::{HandEnd, HandQuery, StoreError};
 /// The number of hands read per page.
 const PAGE: usize = 20;
 
-/// The initial and the maximum number of results per search. The limit grows with each search so that few searches are
-/// needed, because each one may scan all hands of a player or currency.
-const SEARCH_LIMITS: (u32, u32) = (250, 32_000);
+/// The result limit of the first search. The limit grows with each search, up to `MAX_SEARCH_LIMIT`, so that few
+/// searches are needed, because each one may scan all hands of a player or currency.
+const INITIAL_SEARCH_LIMIT: u32 = 250;
+const MAX_SEARCH_LIMIT: u32 = 32_000;
 
 /// The maximum number of cached tables.
 const MAX_CACHED_TABLES: usize = 10_000;
@@ -128,7 +129,7 @@ impl Dealer {
             last_examined: from.number,
             until: None,
             found,
-            search_limit: SEARCH_LIMITS.0,
+            search_limit: INITIAL_SEARCH_LIMIT,
             tables,
             needs_table: |_| true,
             has_actors: false,
@@ -157,7 +158,7 @@ impl Dealer {
         if page.is_err() {
             // Roll back, so that the cursor does not skip hands that the caller never received.
             (export.cursor, export.found, export.is_finished) = (before, VecDeque::new(), false);
-            (export.last_examined, export.search_limit) = (before.number, SEARCH_LIMITS.0);
+            (export.last_examined, export.search_limit) = (before.number, INITIAL_SEARCH_LIMIT);
         }
         page
     }
@@ -169,6 +170,7 @@ impl Dealer {
         }
 
         let _permit = self.state.permits.acquire_list().await?;
+        // The first batch fixes the end of the export.
         let until = if let Some(until) = export.until {
             until
         } else {
@@ -178,11 +180,8 @@ impl Dealer {
 
         if export.found.is_empty() && export.search_limit > 0 {
             let found = self.state.store.ends(&export.query, export.last_examined, until, export.search_limit).await?;
-            export.search_limit = if found.len() < export.search_limit as usize {
-                0
-            } else {
-                SEARCH_LIMITS.1.min(export.search_limit * 4)
-            };
+            let is_last_search = found.len() < export.search_limit as usize;
+            export.search_limit = if is_last_search { 0 } else { MAX_SEARCH_LIMIT.min(export.search_limit * 4) };
             export.found = found.into();
         }
 
@@ -194,17 +193,19 @@ impl Dealer {
         for (end, records) in page.into_iter().zip(self.read_hand_records(&ids).await?) {
             export.last_examined = end.number;
             match self.export_hand(export, end.hand, records).await {
+                // Skip a hand of a private table that the viewer has no access to.
                 Err(DealerError::HandUnknown(_))
                     if Box::pin(self.is_private_hand(end.hand, &export.viewer)).await? =>
                 {
                     continue;
                 }
+                // The spectator delay still hides this hand. Stop before it, so that a later export includes it.
                 Err(DealerError::HandUnknown(_)) => {
                     export.is_finished = true;
                     break;
                 }
                 Err(error) if !is_hand_corruption(&error) => return Err(error),
-                hand => hands.push((end, hand)),
+                hand_or_corruption => hands.push((end, hand_or_corruption)),
             }
             export.cursor = end;
         }
@@ -236,20 +237,21 @@ impl Dealer {
         } else {
             HandActors::default()
         };
-        let first = match records.first() {
-            Some(first) if (export.needs_table)(&history) => first,
+        let first_record = match records.first() {
+            Some(first_record) if (export.needs_table)(&history) => first_record,
             _ => return Ok(ExportedHand { actors, ..history.into() }),
         };
 
-        let tables = &mut export.tables;
+        // Look up the table as it was at the deal. Its entry leaves the cache here, and goes back in at the end.
+        let table_cache = &mut export.tables;
         let table = history.hand.table;
-        let tip = HandRecord::decode(&first.bytes)?.start.map(|start| start.table_tip);
-        let at_deal = match tables.remove(&table).filter(|cached| Some(cached.tip) == tip) {
+        let tip_at_deal = HandRecord::decode(&first_record.bytes)?.start.map(|start| start.table_tip);
+        let at_deal = match table_cache.remove(&table).filter(|cached| Some(cached.tip) == tip_at_deal) {
             Some(cached) => cached,
-            None => self.load_table_at(table, tip.unwrap_or_default()).await?,
+            None => self.load_table_at(table, tip_at_deal.unwrap_or_default()).await?,
         };
-        if tables.len() >= MAX_CACHED_TABLES {
-            tables.clear();
+        if table_cache.len() >= MAX_CACHED_TABLES {
+            table_cache.clear();
         }
 
         let table_name = Arc::clone(&at_deal.name);
@@ -257,7 +259,7 @@ impl Dealer {
         let sitting_out = at_deal.sitting_out;
         let level = at_deal.tournament.as_ref().zip(history.played.opening().level);
         let level = level.map(|(tournament, number)| tournament.display_level_number(number));
-        tables.insert(table, at_deal);
+        table_cache.insert(table, at_deal);
         Ok(ExportedHand { history: HandHistory { table_name, ..history }, actors, seat_count, sitting_out, level })
     }
 

@@ -65,7 +65,7 @@ pub(crate) struct OpeningPage {
 /// The range of records to search. Cursors are sequence numbers if `table` is set, and log indexes otherwise.
 struct SearchRange {
     table: Option<TableId>,
-    number: Option<u64>,
+    hand_number: Option<u64>,
     cursors: Range<u64>,
 }
 
@@ -83,7 +83,7 @@ impl Dealer {
         before: Option<u64>,
         limit: u32,
     ) -> Result<OpeningPage, DealerError> {
-        let (SearchRange { table, number, cursors }, allows_quiet) = {
+        let (SearchRange { table, hand_number, cursors }, allows_quiet) = {
             let _permit = self.state.permits.acquire_list().await?;
             (self.resolve_search_range(filter, before).await?, self.state.allows_quiet_deck_openings().await?)
         };
@@ -106,17 +106,18 @@ impl Dealer {
             };
 
             for (cursor, table, record) in records.into_iter().rev() {
-                let decoded = record.and_then(|sealed| Some((sealed.seq, decode_table_record(table, &sealed)?)));
+                let decoded = record.and_then(|chained| Some((chained.seq, decode_table_record(table, &chained)?)));
                 let Some((seq, record)) = decoded else {
                     damaged.insert(table);
                     continue;
                 };
                 let Some(opening) = extract_opening(table, seq, record) else { continue };
-                if number.is_some_and(|wanted| wanted != opening.number) {
+                if hand_number.is_some_and(|wanted| wanted != opening.number) {
                     continue;
                 }
 
                 if openings.len() >= limit as usize {
+                    // The page is full. `before` is exclusive, so add 1 to start the next page with this opening.
                     return Ok(OpeningPage { openings, next: Some(cursor + 1), allows_quiet, damaged });
                 }
                 openings.push(DeckOpening { hand: self.state.store.hand_id(table, opening.number).await?, ..opening });
@@ -132,7 +133,7 @@ impl Dealer {
         before: Option<u64>,
     ) -> Result<SearchRange, DealerError> {
         let store = &self.state.store;
-        let (table, number, after) = match (filter.hand, filter.table) {
+        let (table, hand_number, after) = match (filter.hand, filter.table) {
             (Some(id), _) => {
                 // Decode only the first record, so that openings can be found even for a damaged hand.
                 let records = self.state.read_hand_records(id).await?.records;
@@ -142,17 +143,20 @@ impl Dealer {
             }
             (None, Some(table)) => (table, None, Seq(0)),
             (None, None) => {
+                // A search of all tables follows the signed log, so bring the log up to date for the first page.
                 if before.is_none() {
                     self.append_queued_leaves().await?;
                 }
                 let leaves = self.log().log_store()?.read_log_state().await?.leaves;
-                return Ok(SearchRange { table: None, number: None, cursors: 0..leaves });
+                return Ok(SearchRange { table: None, hand_number: None, cursors: 0..leaves });
             }
         };
 
-        let last = store.position(table, None).await?.ok_or(DealerError::TableUnknown(table))?.table.seq;
-        let last = if filter.table.is_some_and(|requested| requested != table) { after } else { last };
-        Ok(SearchRange { table: Some(table), number, cursors: after.next().0..last.next().0 })
+        let newest = store.position(table, None).await?.ok_or(DealerError::TableUnknown(table))?.table.seq;
+        // If the filter's hand was not played at the filter's table, the range is empty.
+        let is_other_table = filter.table.is_some_and(|requested| requested != table);
+        let last = if is_other_table { after } else { newest };
+        Ok(SearchRange { table: Some(table), hand_number, cursors: after.next().0..last.next().0 })
     }
 
     /// Appends all queued leaves to the log, so that an opening is listed as soon as it is committed.

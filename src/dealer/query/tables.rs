@@ -63,52 +63,54 @@ impl Dealer {
     ) -> Result<(Lobby, Vec<TableId>), DealerError> {
         let mut lobby = Lobby { tables: Vec::new(), next: before };
         let mut damaged = Vec::new();
-        let mut left = limit;
+        let mut room_left = limit;
         let mut skipped = 0;
         // The store has already filtered out other players' private tables, based on a database column. Check again
         // here, because only the record is authoritative.
         let is_visible = |table: &TableState| filter.viewer.as_ref().is_none_or(|player| table.is_visible_to(player));
 
-        while left > 0 && skipped < MAX_SKIPPED {
-            let batch = left.saturating_add(skipped).min(BATCH);
+        while room_left > 0 && skipped < MAX_SKIPPED {
+            // The more rows have been skipped, the more extra rows are read to make up for further skips.
+            let batch_size = room_left.saturating_add(skipped).min(BATCH);
             let rows = {
                 let _permit = self.state.permits.acquire_read().await?;
-                self.state.store.lobby(filter, lobby.next, batch).await?
+                self.state.store.lobby(filter, lobby.next, batch_size).await?
             };
 
             // Decoding is slow, so let other calls run first.
             yield_now().await;
-            let is_last = rows.len() < batch as usize;
-            for Row { key: (at, key), row } in rows {
-                if left == 0 {
+            let is_last_batch = rows.len() < batch_size as usize;
+            for Row { key: (at, id), row } in rows {
+                if room_left == 0 {
                     return Ok((lobby, damaged));
                 }
 
-                lobby.next = Some((at, key));
-                let read = row.map_err(DealerError::from).and_then(|listed: ListedTable| {
-                    let record = PlayedTable::read(key, &listed.record, listed.previous);
-                    let mut record = record.map_err(|why| DealerError::from_table_error(key, &why))?;
+                lobby.next = Some((at, id));
+                let decoded = row.map_err(DealerError::from).and_then(|listed: ListedTable| {
+                    let record = PlayedTable::read(id, &listed.record, listed.previous);
+                    let mut record = record.map_err(|why| DealerError::from_table_error(id, &why))?;
                     self.state.clocks.apply_pending_outage(&mut record.state, now);
                     Ok(record)
                 });
 
-                match read {
+                match decoded {
                     Ok(record) if matches_stakes(filter, &record.state, now) && is_visible(&record.state) => {
-                        lobby.tables.push((key, record.state));
+                        lobby.tables.push((id, record.state));
                     }
                     Ok(_) => {
                         skipped += 1;
                         continue;
                     }
                     Err(error) => {
-                        tracing::error!(table = %key, %error, "omitting an unreadable table from the list");
-                        damaged.push(key);
+                        tracing::error!(table = %id, %error, "omitting an unreadable table from the list");
+                        damaged.push(id);
                     }
                 }
-                left -= 1;
+                // A damaged table counts toward the limit too.
+                room_left -= 1;
             }
 
-            if is_last {
+            if is_last_batch {
                 return Ok((Lobby { next: None, ..lobby }, damaged));
             }
         }

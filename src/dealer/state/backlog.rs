@@ -53,7 +53,10 @@ pub(crate) struct SpectatorBacklog {
 #[derive(Debug)]
 struct HandSummary {
     number: u64,
-    last: (Seq, Micros),
+    /// The sequence number of the hand's last record.
+    last_seq: Seq,
+    /// The timestamp of the hand's last record.
+    last_at: Micros,
     delay_ms: u32,
     dealt_in: Vec<DealtIn>,
 }
@@ -63,11 +66,11 @@ impl HandSummary {
         let opening = hand.opening();
         let delay_ms = opening.settings.spectator_delay_ms;
         let dealt_in = opening.dealt_in.clone();
-        HandSummary { number: hand.number(), last: (hand.log.tip.seq, hand.log.at), delay_ms, dealt_in }
+        HandSummary { number: hand.number(), last_seq: hand.log.tip.seq, last_at: hand.log.at, delay_ms, dealt_in }
     }
 
     fn remaining_delay(&self, now: Now) -> i64 {
-        remaining_delay(now, self.last.1, self.delay_ms)
+        remaining_delay(now, self.last_at, self.delay_ms)
     }
 }
 
@@ -87,9 +90,9 @@ impl SpectatorBacklog {
         self.refresh_max_delay(state, table, now).await?;
 
         let before_latest = table.table.next_number().saturating_sub(2);
-        let mut new = Vec::new();
-        // Correct timestamps from a clock that was ahead, using the fact that a hand ends before the next one begins.
-        let mut next_began = table.latest_hand().map_or(Micros(i64::MAX), |latest| latest.log.began_at);
+        let mut newly_hidden = Vec::new();
+        let mut next_began_at = table.latest_hand().map_or(Micros(i64::MAX), |latest| latest.log.began_at);
+        // Go backwards through the unread hands, until one is too old for any delay to hide it.
         for number in (self.known_up_to + 1..=before_latest).rev() {
             if self.max_delay_ms == 0 {
                 break;
@@ -101,18 +104,19 @@ impl SpectatorBacklog {
             };
 
             let mut summary = HandSummary::from_hand(hand.as_borrowed());
-            if now.is_in_future(summary.last.1) {
-                summary.last.1 = summary.last.1.min(next_began);
+            // Correct a timestamp from a clock that was ahead: a hand ends before the next one begins.
+            if now.is_in_future(summary.last_at) {
+                summary.last_at = summary.last_at.min(next_began_at);
             }
-            if remaining_delay(now, summary.last.1, self.max_delay_ms) == 0 {
+            if remaining_delay(now, summary.last_at, self.max_delay_ms) == 0 {
                 break;
             }
 
-            next_began = hand.as_borrowed().log.began_at.min(summary.last.1);
-            new.push(summary);
+            next_began_at = hand.as_borrowed().log.began_at.min(summary.last_at);
+            newly_hidden.push(summary);
         }
 
-        self.hidden.extend(new.into_iter().rev());
+        self.hidden.extend(newly_hidden.into_iter().rev());
         self.known_up_to = self.known_up_to.max(before_latest);
         while self.hidden.front().is_some_and(|first| self.is_released(first, now)) {
             self.hidden.pop_front();
@@ -121,7 +125,7 @@ impl SpectatorBacklog {
     }
 
     fn is_released(&self, hand: &HandSummary, now: Now) -> bool {
-        (hand.number, hand.last.0) <= self.released || hand.remaining_delay(now) == 0
+        (hand.number, hand.last_seq) <= self.released || hand.remaining_delay(now) == 0
     }
 
     /// Updates `max_delay_ms` from the table's records. Reads backwards, and stops at records older than
@@ -167,7 +171,7 @@ impl State {
 
     /// Returns the hidden part of this snapshot, or `None` if spectators may see all of it.
     pub async fn hidden_history(&self, table: &CachedTable) -> Result<Option<HiddenHistory>, DealerError> {
-        let Some(latest) = table.latest_hand() else { return Ok(None) };
+        let Some(latest_hand) = table.latest_hand() else { return Ok(None) };
         if self.is_known_public_from_cache(table) {
             return Ok(None);
         }
@@ -175,27 +179,31 @@ impl State {
         let slot = self.cache.slot(table.id);
         let mut backlog = lock_with_timeout(&slot.backlog).await?;
         let now = self.now_for_comparison();
-        let latest = HandSummary::from_hand(latest);
+        let latest = HandSummary::from_hand(latest_hand);
         backlog.update_hidden_hands(self, table, now).await?;
 
         // The snapshot may be older than the backlog, so ignore any later hands.
-        let earlier = backlog.hidden.partition_point(|hand| hand.number < latest.number);
-        if earlier == 0 && backlog.is_released(&latest, now) {
-            backlog.released = backlog.released.max((latest.number, latest.last.0));
+        let earlier_hidden_count = backlog.hidden.partition_point(|hand| hand.number < latest.number);
+        if earlier_hidden_count == 0 && backlog.is_released(&latest, now) {
+            // Remember the release, so that the record stays visible even if the clock is set back.
+            let latest_record = (latest.number, latest.last_seq);
+            backlog.released = backlog.released.max(latest_record);
             return Ok(None);
         }
 
-        let mut hidden = HiddenHistory { hand: latest.number, chips: table.table.chips().seats };
-        // Go from the newest hand to the oldest, and match players by ID, because they may have changed seats.
-        for hand in backlog.hidden.range(..earlier).chain([&latest]).rev() {
-            hidden.hand = hand.number;
-            for dealt in &hand.dealt_in {
-                if let Some(seat) = table.table.seat_of(&dealt.player) {
-                    hidden.chips[seat] = dealt.stack;
+        // The current stacks would reveal the results of hidden hands. Rewind them hand by hand, newest first, so that
+        // each player ends up with the stack that they brought to their oldest hidden hand.
+        let mut history = HiddenHistory { hand: latest.number, chips: table.table.chips().seats };
+        for hand in backlog.hidden.range(..earlier_hidden_count).chain([&latest]).rev() {
+            history.hand = hand.number;
+            for dealt_in in &hand.dealt_in {
+                // Match players by ID, because they may have changed seats.
+                if let Some(seat) = table.table.seat_of(&dealt_in.player) {
+                    history.chips[seat] = dealt_in.stack;
                 }
             }
         }
-        Ok(Some(hidden))
+        Ok(Some(history))
     }
 
     /// Returns the time until spectators may see all hands before `hand`, in microseconds.

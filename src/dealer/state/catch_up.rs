@@ -32,7 +32,8 @@ impl State {
     pub(super) fn apply_new_records(&self, cached: &CachedTable, progress: &Progress) -> Option<CachedTable> {
         // The seats and chips are unchanged as long as the table's last record and its open hand are the same. This
         // holds only within one epoch, because a failover can lose records.
-        if progress.position != (Position { hand: progress.position.hand, ..cached.position() }) {
+        let expected_position = Position { hand: progress.position.hand, ..cached.position() };
+        if progress.position != expected_position {
             return None;
         }
 
@@ -40,8 +41,8 @@ impl State {
         let latest = cached.latest.as_ref()?;
         let mut hand = table.hand().clone();
         let mut log = latest.log.clone();
-        for sealed in &progress.added.records {
-            log.verify_and_apply_record(&mut hand, sealed).ok()?;
+        for record in &progress.added.records {
+            log.verify_and_apply_record(&mut hand, record).ok()?;
         }
         if log.tip != progress.position.hand || !hand.is_open() {
             return None;

@@ -37,6 +37,7 @@ impl State {
 
         let checks_at_arrival = slot.freshness_check_count();
         let mut last_check = lock_with_timeout(&slot.checking).await?;
+        // A check that began after this call arrived is recent enough, so share its result.
         if last_check.number > checks_at_arrival {
             if let Some(outage) = &last_check.outage {
                 return Err((**outage).clone().into());
@@ -142,22 +143,24 @@ impl State {
     pub async fn restore_table(
         &self,
         stored: &StoredTable,
-        hand: &StoredHand,
+        stored_hand: &StoredHand,
     ) -> Result<Option<CachedTable>, DealerError> {
         let table = stored.id;
         let damaged = |why: &str| DealerError::Corrupt(format!("table {table}: {why}"));
         let record = PlayedTable::read(table, &stored.record, stored.previous);
         let record = record.map_err(|why| DealerError::from_table_error(table, &why))?;
 
-        let players = record.state.seats.iter().map(|(_, occupant)| occupant.as_ref().map(|it| &it.player));
-        if !players.eq(stored.players.iter().map(|(_, player)| player.as_ref())) {
+        let recorded_players = record.state.seats.iter().map(|(_, occupant)| occupant.as_ref().map(|it| &it.player));
+        if !recorded_players.eq(stored.players.iter().map(|(_, player)| player.as_ref())) {
             return Err(damaged("its stored players do not match its last record"));
         }
 
-        let (hand, latest) = match stored.latest {
-            Some(latest) if !hand.records.is_empty() => {
-                let LoadedHand { hand, cached, .. } = self.replay_hand(latest.id, &hand.records, hand.idle)?;
+        let (hand, cached_hand) = match stored.latest {
+            Some(latest) if !stored_hand.records.is_empty() => {
+                let LoadedHand { hand, cached, .. } =
+                    self.replay_hand(latest.id, &stored_hand.records, stored_hand.idle)?;
                 if hand.is_open() != latest.is_open {
+                    // A hand can end between the two reads, but it cannot reopen.
                     return if latest.is_open { Ok(None) } else { Err(damaged("its latest hand has no final record")) };
                 }
                 (hand, Some(cached))
@@ -177,7 +180,7 @@ impl State {
             changed_at: record.origin.at,
             public_tip,
             epoch: stored.epoch,
-            latest,
+            latest: cached_hand,
             stored: stored.latest,
             last_hand: stored.last_hand,
         }))

@@ -70,6 +70,7 @@ impl State {
         let incomplete = Seat::all().filter(|seat| state.seats[*seat].is_some()).collect();
         let mut stacks = Stacks { chips: PerSeat::default(), incomplete };
 
+        // Number 0 stands for the time before the first hand.
         for number in (0..=hands).rev() {
             if stacks.incomplete.is_empty() {
                 break;
@@ -77,11 +78,12 @@ impl State {
 
             let _permit = self.permits.acquire_read().await?;
             let played = if number == 0 { None } else { Some(self.replay_hand_by_number(table, number).await?) };
-            let dealt_after = played.as_ref().map_or(Seq(0), |played| played.start.table_tip.seq);
+            let seq_at_deal = played.as_ref().map_or(Seq(0), |played| played.start.table_tip.seq);
 
-            while last > dealt_after {
-                let after = dealt_after.max(Seq(last.0.saturating_sub(PAGE_SIZE.into())));
-                let page = self.store.table_records(table, after, PAGE_SIZE).await?;
+            // Add the chips that were brought to the table since this hand was dealt, newest first.
+            while last > seq_at_deal {
+                let page_after = seq_at_deal.max(Seq(last.0.saturating_sub(PAGE_SIZE.into())));
+                let page = self.store.table_records(table, page_after, PAGE_SIZE).await?;
                 for stored in page.iter().rev().filter(|stored| stored.record.seq <= last) {
                     match TableRecord::decode(&stored.record.bytes)?.event {
                         TableEvent::ChipsAdded { seat, chips, .. } => stacks.add(seat, chips),
@@ -89,7 +91,7 @@ impl State {
                         _ => {}
                     }
                 }
-                last = after;
+                last = page_after;
             }
 
             if let Some(played) = &played {

@@ -49,13 +49,13 @@ impl State {
         until: Seq,
         wanted: impl Fn(Micros) -> bool,
     ) -> Result<(Tip, Events), DealerError> {
-        let mut tip = after;
+        let mut last_included = after;
         let mut last_read = after;
         let mut events = Events::default();
-        let mut before = None;
+        let mut previous_state = None;
 
         // A page that has only quiet deck openings does not advance the cursor, so read the next page too.
-        while tip == after && last_read.seq < until {
+        while last_included == after && last_read.seq < until {
             let page = self.store.table_records(table, last_read.seq, PAGE_SIZE).await?;
             if page.is_empty() {
                 break;
@@ -63,32 +63,32 @@ impl State {
 
             for stored in page {
                 if stored.record.seq > until {
-                    return Ok((tip, events));
+                    return Ok((last_included, events));
                 }
                 // If the record does not chain to the cursor, the cursor is no longer part of the table's history.
                 let record =
                     PlayedTable::read(table, &stored.record, last_read).map_err(|_| DealerError::PlaceUnknown)?;
                 if !wanted(record.origin.at) {
-                    return Ok((tip, events));
+                    return Ok((last_included, events));
                 }
 
-                if before.is_none()
+                if previous_state.is_none()
                     && matches!(record.event, TableEvent::SeatLeft { .. } | TableEvent::SettingsChanged(_))
                 {
                     // Only the previous state has the name of the player who left, or the old settings.
-                    before = self.read_table_state_at(table, last_read.seq).await?;
+                    previous_state = self.read_table_state_at(table, last_read.seq).await?;
                 }
 
                 last_read = stored.record.tip();
                 if !record.event.is_quiet_deck_opening() {
-                    tip = last_read;
-                    events.add_table_record(before.as_ref(), &record);
+                    last_included = last_read;
+                    events.add_table_record(previous_state.as_ref(), &record);
                 }
-                before = Some(record.state);
+                previous_state = Some(record.state);
             }
         }
 
-        Ok((tip, events))
+        Ok((last_included, events))
     }
 
     /// Reads the seats and settings of a table as of record `seq`.
@@ -138,22 +138,24 @@ impl State {
         let damaged = |why| DealerError::Corrupt(format!("hand {id}: {why}"));
 
         let stored = self.store.hand(id).await?;
-        let last = if end.hand == Some(id) { end.hand_tip.seq } else { Seq(u64::MAX) };
-        let mut records = stored.records.iter().take_while(|record| record.seq <= last);
+        let last_seq = if end.hand == Some(id) { end.hand_tip.seq } else { Seq(u64::MAX) };
+        let mut records = stored.records.iter().take_while(|record| record.seq <= last_seq);
 
         let first = records.next().ok_or(DealerError::PlaceUnknown)?;
         let (mut played, record) = PlayedHand::begin(id, first).map_err(unreadable)?;
         let mut events = Vec::new();
-        if after.seq == Seq(0) {
+        let is_from_start = after.seq == Seq(0);
+        if is_from_start {
             events.extend(hand_game_events(&mut Hand::default(), record.origin.at, &record.events).map_err(damaged)?);
         }
 
-        let mut has_found_cursor = after.seq == Seq(0) || played.log.tip == after;
-        for sealed in records {
-            let mut before = played.hand.clone();
-            let record = played.take(sealed).map_err(unreadable)?;
-            if sealed.seq > after.seq {
-                events.extend(hand_game_events(&mut before, record.origin.at, &record.events).map_err(damaged)?);
+        // Replay every record, but collect only the events after the cursor, which must match one of the records.
+        let mut has_found_cursor = is_from_start || played.log.tip == after;
+        for chained in records {
+            let mut hand_before = played.hand.clone();
+            let record = played.take(chained).map_err(unreadable)?;
+            if chained.seq > after.seq {
+                events.extend(hand_game_events(&mut hand_before, record.origin.at, &record.events).map_err(damaged)?);
             }
             has_found_cursor |= played.log.tip == after;
         }

@@ -30,24 +30,27 @@ pub(crate) async fn check_command_access(
         return Ok(());
     }
 
-    let known = state.cache.slot(table).latest();
-    let may_wait = check == AccessCheck::GuestListAndDelay
-        && known.as_ref().is_none_or(|known| delay::delays_unary_calls(known, viewer));
-    if known.is_some_and(|known| !may_wait && !guests::is_excluded(&known, viewer)) {
-        return Ok(());
+    let mut needs_delay_check = check == AccessCheck::GuestListAndDelay;
+    if let Some(cached) = state.cache.slot(table).latest() {
+        needs_delay_check = needs_delay_check && delay::delays_unary_calls(&cached, viewer);
+        let needs_fresh_table = needs_delay_check || guests::is_excluded(&cached, viewer);
+        if !needs_fresh_table {
+            return Ok(());
+        }
     }
 
     // Box this rare path, so that it does not enlarge the future of every command.
     Box::pin(async {
-        let table = state.snapshot(table).await?;
-        if may_wait && delay::hides_response(state, &table, viewer).await? {
+        let fresh = state.snapshot(table).await?;
+        if needs_delay_check && delay::hides_response(state, &fresh, viewer).await? {
             return Err(DealerError::HandUnknown(hand.unwrap_or_default()));
         }
         match hand {
-            Some(hand) if guests::is_excluded(&table, viewer) => {
-                guests::check_hand_access(&table, state.load_hand(hand).await?.as_borrowed(), viewer)
+            // A player without access to the table still has access to a hand that they were dealt into.
+            Some(hand) if guests::is_excluded(&fresh, viewer) => {
+                guests::check_hand_access(&fresh, state.load_hand(hand).await?.as_borrowed(), viewer)
             }
-            _ => guests::check_table_access(&table, viewer),
+            _ => guests::check_table_access(&fresh, viewer),
         }
     })
     .await

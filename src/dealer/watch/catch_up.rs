@@ -76,11 +76,12 @@ impl Dealer {
         let Some(channel) = self.hub.channel(table) else { return };
         let _guard = channel.catching_up.lock().await;
 
-        let read = async {
-            let mut sent = channel.cursor();
-            let goal = self.state.snapshot(table).await?;
-            while let Some(change) = read_next_change(&self.state, sent, &goal).await? {
-                sent = change.to;
+        // `return` and `?` leave only this block. The match below handles its result.
+        let publish_all = async {
+            let mut sent_up_to = channel.cursor();
+            let current = self.state.snapshot(table).await?;
+            while let Some(change) = read_next_change(&self.state, sent_up_to, &current).await? {
+                sent_up_to = change.to;
                 if !channel.send(change) {
                     // A local commit published this change first. Schedule another read in case more changes are
                     // missing.
@@ -88,11 +89,11 @@ impl Dealer {
                     return Ok(());
                 }
             }
-            *channel.caught_up.lock() = goal.tip.seq;
+            *channel.caught_up.lock() = current.tip.seq;
             Ok::<(), DealerError>(())
         };
 
-        match catch_panic(read).await {
+        match catch_panic(publish_all).await {
             Ok(()) => {}
             Err(error) if error.is_outage() => {
                 tracing::debug!(%table, %error, "cannot read a watched table's changes, retrying");

@@ -27,25 +27,33 @@ pub(super) async fn table_at_departure(
     if from.table.seq >= present.table.seq || !present.covers(&from) {
         return Ok(None);
     }
-    let Some((tip, record)) = find_departure(state, current, player, from.table).await? else { return Ok(None) };
+    let Some((departure_tip, departure)) = find_departure(state, current, player, from.table).await? else {
+        return Ok(None);
+    };
 
-    // Start one hand before the cursor, so that the loop also verifies that the cursor's hand was dealt before the
-    // player left.
+    // Advance `end` over the hands that were dealt before the player left. Start one hand before the cursor, so that
+    // the loop verifies this for the cursor's hand too.
     let hands = from.hands.saturating_sub(from.hand.is_some().into());
-    let mut end = TableCursor { table: tip, hands, ..TableCursor::default() };
+    let mut end = TableCursor { table: departure_tip, hands, ..TableCursor::default() };
     loop {
         let _permit = state.permits.acquire_read().await?;
-        match state.find_next_hand(current.id, &end, &present).await? {
-            // Reject an inconsistent cursor: it would replay a hand that was dealt before the cursor's own table
-            // record.
-            Some((_, start)) if end.hands >= from.hands && start.table_tip.seq < from.table.seq => return Ok(None),
-            Some((id, start)) if start.table_tip.seq < tip.seq => (end.hands, end.hand) = (end.hands + 1, Some(id)),
-            _ => break,
+        let Some((id, start)) = state.find_next_hand(current.id, &end, &present).await? else { break };
+        let seq_at_deal = start.table_tip.seq;
+
+        // Reject an inconsistent cursor: it would replay a hand that was dealt before the cursor's own table record.
+        let would_be_replayed = end.hands >= from.hands;
+        if would_be_replayed && seq_at_deal < from.table.seq {
+            return Ok(None);
         }
+        if seq_at_deal >= departure_tip.seq {
+            break;
+        }
+        end.hands += 1;
+        end.hand = Some(id);
     }
 
     let latest = match end.hand {
-        Some(id) => Some(load_hand_at_departure(state, id, player, record.origin.at).await?),
+        Some(id) => Some(load_hand_at_departure(state, id, player, departure.origin.at).await?),
         None => None,
     };
     end.hand_tip = latest.as_ref().map(|hand| hand.as_borrowed().log.tip).unwrap_or_default();
@@ -58,7 +66,7 @@ pub(super) async fn table_at_departure(
         return Ok(None);
     }
 
-    Ok(Some(Arc::new(state.rebuild_past_table(current, (tip, record), end.hands, latest).await?)))
+    Ok(Some(Arc::new(state.rebuild_past_table(current, (departure_tip, departure), end.hands, latest).await?)))
 }
 
 /// Finds the first record after `tip` at which the player loses access. Returns `None` unless that record is the player
