@@ -37,8 +37,8 @@ impl GameEvent {
                 format!("{}{}", words[..1].to_uppercase(), &words[1..])
             }
             GameEventKind::CardsDealt(cards) => describe_dealt_cards(cards, known, self.about.is_some()),
-            GameEventKind::Acted { action, chips, total_bet, all_in, missing } => {
-                let why = match missing {
+            GameEventKind::Acted { action, chips, total_bet, all_in, missing: auto_reason } => {
+                let why = match auto_reason {
                     None => "",
                     Some(AutoActionReason::TimedOut) => "runs out of time and ",
                     Some(AutoActionReason::Away) => "is away and ",

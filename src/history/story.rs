@@ -249,9 +249,11 @@ impl EventCollector {
             }
             Event::ShowOffered { .. } | Event::CutMade { .. } => {}
             Event::HandShown { cards, .. } => {
+                // A show counts as an action only if it was the player's choice.
                 if matches!(before.due, Due::Choice(_)) {
                     self.add_action(hand, seat, (Action::Show, Chips::ZERO, false), before);
                 }
+                // A hand that is shown early may not have the five cards of a low yet.
                 let low = seat.filter(|&seat| hand.open_cards(seat).len() >= 5).and_then(|seat| hand.shown_low(seat));
                 let cards = cards.iter().map(|&(position, card)| CardDealt { position, card: Some(card) });
                 self.push_event(hand, seat, GameEventKind::HandShown(cards.collect(), low));
@@ -273,6 +275,7 @@ impl EventCollector {
             Event::HandSettled { rake, .. } => self.push_event(hand, None, GameEventKind::HandSettled(*rake)),
             Event::HandVoided { reason } => self.push_event(hand, None, GameEventKind::HandVoided(reason.to_string())),
             Event::ExcessReturned { amount, .. } => self.push_event(hand, seat, GameEventKind::BetReturned(*amount)),
+            // Each tuple holds the action, the player's total bet in this round, and whether the action is all-in.
             Event::Folded { .. } => self.add_action(hand, seat, (Action::Fold, before.wager, false), before),
             Event::Checked { .. } => self.add_action(hand, seat, (Action::Check, before.wager, false), before),
             Event::HandMucked { .. } => self.add_action(hand, seat, (Action::Muck, Chips::ZERO, false), before),

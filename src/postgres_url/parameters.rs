@@ -27,36 +27,40 @@ pub(crate) struct Parameters {
 impl Parameters {
     /// Reads the parameters from `url`, falling back to environment variables for any that it omits.
     pub fn read(url: &str) -> Result<Parameters, String> {
-        let mut given = BTreeMap::new();
+        let mut from_url = BTreeMap::new();
         for (name, value) in UrlParts::parse(url)?.as_parameters() {
             let (name, value) = rules::canonicalize(&name, value);
             // Decode a plus sign in `options` as a space. libpq does not do this, but in that parameter a plus sign
             // cannot mean anything else.
             let value = if name == "options" { value.replace('+', " ") } else { value.to_owned() };
-            given.insert(name.to_owned(), percent_decode_str(&value).collect::<Vec<u8>>());
+            from_url.insert(name.to_owned(), percent_decode_str(&value).collect::<Vec<u8>>());
         }
 
         let mut parsed = Parameters { warnings: rules::ignored_variable_warnings().collect(), ..Parameters::default() };
         for &(name, variable, rule) in PARAMETERS {
-            let (source, value) = match given.remove(name) {
+            let (source, bytes) = match from_url.remove(name) {
                 Some(value) => (format!("the parameter {name}"), Some(value)),
+                // This parameter has no environment variable.
                 None if variable.is_empty() => continue,
                 None => (format!("the variable {variable}"), parsed.read_variable(name, variable)),
             };
             if name == "password" {
-                parsed.password = value.filter(|value| !value.is_empty());
+                parsed.password = bytes.filter(|bytes| !bytes.is_empty());
                 continue;
             }
 
-            let value = value.map(|value| String::from_utf8_lossy(&value).into_owned());
+            let Some(bytes) = bytes else { continue };
+            let mut value = String::from_utf8_lossy(&bytes).into_owned();
             // An empty value selects the default. `OneOf` parameters are the exception, because an empty `sslmode` must
             // not disable TLS checks.
-            let Some(mut value) = value.filter(|value| !value.is_empty() || matches!(rule, OneOf(_))) else { continue };
+            if value.is_empty() && !matches!(rule, OneOf(_)) {
+                continue;
+            }
 
             match rule {
                 Number if value.trim().parse::<i32>().is_err() => return Err(format!("{source} must be a number")),
-                OneOf(values) => match values.iter().find(|known| known.eq_ignore_ascii_case(&value)) {
-                    Some(&known) => known.clone_into(&mut value),
+                OneOf(values) => match values.iter().find(|canonical| canonical.eq_ignore_ascii_case(&value)) {
+                    Some(&canonical) => canonical.clone_into(&mut value),
                     None => return Err(format!("{source} must be one of {}", values.join(", "))),
                 },
                 Only(values, advice) if !values.contains(&value.as_str()) => {
@@ -68,7 +72,7 @@ impl Parameters {
             parsed.values.insert(name, value);
         }
 
-        if !given.is_empty() {
+        if !from_url.is_empty() {
             parsed.warnings.push("an unknown parameter is ignored".to_owned());
         }
         Ok(parsed)

@@ -61,13 +61,13 @@ impl HistoryService for HistoryApi {
 
         let history = self.0.hand_history(hand, &viewer).await;
         if let Some(player) = &requester.caller.player {
-            let is_own = match &history {
-                Ok(history) => history.played.seat_of(player).is_some(),
+            let is_hidden = match &history {
+                Ok(history) => history.played.seat_of(player).is_none(),
                 // Treat an unknown hand like another player's hand, so that the error does not reveal whether it
-                // exists.
-                Err(error) => !matches!(error, DealerError::HandUnknown(_)),
+                // exists. Any other error is returned below.
+                Err(error) => matches!(error, DealerError::HandUnknown(_)),
             };
-            if !is_own {
+            if is_hidden {
                 return Err(status::access::not_dealt_in_status());
             }
         }

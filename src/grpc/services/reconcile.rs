@@ -64,12 +64,13 @@ async fn stream_audit(dealer: &Dealer, scope: &Scope, sender: &mpsc::Sender<Reco
     };
     let (report, result) = audit::check(dealer.store(), scope, &mut on_progress).await;
 
+    // Every message repeats the final progress.
     let progress = convert::progress_response(&report.records.progress);
     let totals = convert::currency_totals(&report);
-    let mut totals = totals
+    let mut totals_messages = totals
         .chunks(TOTALS_PER_MESSAGE)
         .map(|chunk| pb::ReconcileResponse { currency_totals: chunk.to_vec(), ..progress.clone() });
-    let mut warnings = report.warnings.chunks(WARNINGS_PER_MESSAGE).map(<[String]>::to_vec);
+    let mut warning_chunks = report.warnings.chunks(WARNINGS_PER_MESSAGE).map(<[String]>::to_vec);
 
     let summary = convert::audit_summary(&report);
     let inputs = AuditInputs {
@@ -79,7 +80,10 @@ async fn stream_audit(dealer: &Dealer, scope: &Scope, sender: &mpsc::Sender<Reco
         is_command: false,
         has_state: false,
     };
-    let last = match (result, scope.only) {
+
+    // Build the last message first, because it takes the first chunk of warnings and the last chunk of totals. The
+    // remaining chunks are sent before it.
+    let last_message = match (result, scope.only) {
         (Err(error), _) => Err(DealerError::from(error).into()),
         // Report an unknown table as the caller's mistake only if the check of the signed log found nothing. If the log
         // has entries for the table, then the table was erased, which is reported as a finding.
@@ -89,22 +93,22 @@ async fn stream_audit(dealer: &Dealer, scope: &Scope, sender: &mpsc::Sender<Reco
         }
         (Ok(_), _) => Ok(pb::ReconcileResponse {
             summary: Some(summary),
-            warnings: warnings.next().unwrap_or_default(),
+            warnings: warning_chunks.next().unwrap_or_default(),
             not_checked: inputs.describe_skipped_checks(&summary),
-            ..totals.next_back().unwrap_or_else(|| progress.clone())
+            ..totals_messages.next_back().unwrap_or_else(|| progress.clone())
         }),
     };
 
     let findings = convert::audit_findings(&report);
-    let findings = findings
+    let finding_messages = findings
         .chunks(FINDINGS_PER_MESSAGE)
         .map(|chunk| pb::ReconcileResponse { findings: chunk.to_vec(), ..progress.clone() });
-    let warnings = warnings.map(|warnings| pb::ReconcileResponse { warnings, ..progress.clone() });
+    let warning_messages = warning_chunks.map(|warnings| pb::ReconcileResponse { warnings, ..progress.clone() });
 
-    for message in findings.chain(warnings).chain(totals).collect::<Vec<_>>() {
+    for message in finding_messages.chain(warning_messages).chain(totals_messages).collect::<Vec<_>>() {
         if sender.send(Ok(message)).await.is_err() {
             return;
         }
     }
-    _ = sender.send(last).await;
+    _ = sender.send(last_message).await;
 }

@@ -63,6 +63,8 @@ impl WalletApi {
                 _ => return Ok((Vec::new(), None)),
             }
         }
+
+        // A player has one wallet for each currency, so the query needs the key of the wallet.
         if let TransferScope::Wallet { player, .. } = &mut query.of {
             *player = player.wallet_key(&currency);
         }
@@ -121,26 +123,29 @@ impl WalletService for WalletApi {
         request: Request<pb::ListTransfersRequest>,
     ) -> Result<Response<pb::ListTransfersResponse>, Status> {
         let (requester, request, tokens) = authorise_list(&self.0, request).await?;
-        let (list, size) =
+        let (query, size) =
             (convert::parse_transfer_page(&request), convert::parse_page_size(request.page_size)).all()?;
-        let (mut stored, mut next) = self.read_transfer_page(list, size).await?;
+        let (mut stored, mut next_token) = self.read_transfer_page(query, size).await?;
 
-        // A client must never miss a transfer without noticing. So end the page before a damaged transfer, and fail the
-        // request for the next page.
-        let mut transfers = convert_in_chunks(&stored, convert::transfer_to_proto).await;
-        while let Some(at) = (0_u32..).zip(&transfers).find_map(|(at, one)| one.is_err().then_some(at))
+        // A client must never miss a transfer without noticing. So if one is damaged, read a shorter page that ends
+        // before it. If it is the first, read it alone, so that the next page token skips exactly that transfer.
+        let mut converted = convert_in_chunks(&stored, convert::transfer_to_proto).await;
+        while let Some(intact_count) = first_error_index(&converted)
             && stored.len() > 1
         {
-            (stored, next) = self.read_transfer_page(convert::parse_transfer_page(&request)?, at.max(1)).await?;
-            transfers = convert_in_chunks(&stored, convert::transfer_to_proto).await;
+            (stored, next_token) =
+                self.read_transfer_page(convert::parse_transfer_page(&request)?, intact_count.max(1)).await?;
+            converted = convert_in_chunks(&stored, convert::transfer_to_proto).await;
         }
 
-        let next_page_token = tokens.issue(next.unwrap_or_default());
-        let mut transfers: Vec<pb::Transfer> = match (transfers.into_iter().collect(), stored.first()) {
-            (Err(DealerError::Corrupt(why)), Some(first)) => {
-                return Err(damaged_transfer_status(first, &why, next_page_token));
+        // Now either all transfers are intact, or the page consists of one damaged transfer.
+        let next_page_token = tokens.issue(next_token.unwrap_or_default());
+        let mut transfers: Vec<pb::Transfer> = match (converted.into_iter().collect(), stored.first()) {
+            (Ok(transfers), _) => transfers,
+            (Err(DealerError::Corrupt(why)), Some(damaged)) => {
+                return Err(damaged_transfer_status(damaged, &why, next_page_token));
             }
-            (transfers, _) => transfers?,
+            (Err(error), _) => return Err(Status::from(error)),
         };
 
         if requester.can_see_actors() {
@@ -176,6 +181,10 @@ impl WalletService for WalletApi {
         };
         Ok(Response::new(pb::CollectRakeResponse { amount, wallet }))
     }
+}
+
+fn first_error_index<T, E>(results: &[Result<T, E>]) -> Option<u32> {
+    (0_u32..).zip(results).find_map(|(index, result)| result.is_err().then_some(index))
 }
 
 /// Returns the error for an unreadable transfer. Its metadata has a page token with which the client can skip that

@@ -119,6 +119,8 @@ async fn watch_table(dealer: Arc<Dealer>, request: Request<pb::WatchTableRequest
         (convert::parse_table_id(&request.table_id), convert::parse_viewer(&request.as_player)).all()?;
     let from = convert::decode_table_cursor(&request.resume_token, table)?;
 
+    // `NeedsSeat` means that there is no room for a spectator. A seated player may still get a slot, which the stream
+    // holds until it ends.
     let mut slot = None;
     if let Some(needs_seat) = needs_seat {
         slot = admit_if_seated(&dealer, needs_seat, &requester.caller, Some(table)).await?;
@@ -138,14 +140,13 @@ async fn watch_table(dealer: Arc<Dealer>, request: Request<pb::WatchTableRequest
         }
 
         // Watchers read a shared update at different times, so its cached encoding must not contain a stop.
-        let frame =
-            if watch.is_play_stopped() {
-                add_prefix(&encode_table_update(&update, watch.changed_settings(), true).encode_to_vec())
-            } else {
-                add_prefix(update.message.get_or_init(|| {
-                    encode_table_update(&update, watch.changed_settings(), false).encode_to_vec().into()
-                }))
-            };
+        let play_stopped = watch.is_play_stopped();
+        let encode = || encode_table_update(&update, watch.changed_settings(), play_stopped).encode_to_vec();
+        let frame = if play_stopped {
+            add_prefix(&encode())
+        } else {
+            add_prefix(update.message.get_or_init(|| encode().into()))
+        };
         Ok(Some((frame, (watch, presence, slot))))
     })))
 }

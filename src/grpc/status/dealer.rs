@@ -80,11 +80,11 @@ fn dealer_error_parts(error: &DealerError) -> StatusParts {
         DealerError::TooSlow => StatusParts::new(Code::ResourceExhausted, ErrorReason::ReaderTooSlow),
         DealerError::Closed => StatusParts::new(Code::Unavailable, ErrorReason::StreamClosed),
         DealerError::Busy => StatusParts::new(Code::Unavailable, ErrorReason::Conflict),
-        DealerError::Crowded { crowd, limit } => {
+        DealerError::Crowded { crowd: kind, limit } => {
             let parts = StatusParts::new(Code::ResourceExhausted, ErrorReason::Overloaded)
                 .with_metadata("limit", limit)
                 .retry_after(RETRY_DELAY);
-            if *crowd == LimitKind::Reconciliations { parts.with_cause("RECONCILE_RUNNING") } else { parts }
+            if *kind == LimitKind::Reconciliations { parts.with_cause("RECONCILE_RUNNING") } else { parts }
         }
         DealerError::AnswerUnread(why) => {
             let failure = match dealer_error_parts(why) {

@@ -278,6 +278,7 @@ impl<'a> Reader<'a> {
         Err(Problem::Illegal { text: normalise_action(action), reason: format!("p{} has already {done}", player + 1) })
     }
 
+    /// Reads an `sm` (show or muck) action. `shown` is the text of the cards, or `None` if the player mucks.
     fn read_show(&mut self, line: usize, action: &str, name: &str, shown: Option<&str>) -> Result<(), Problem> {
         let player = self.player_index(action, name)?;
         self.check_street_is_dealt(action)?;
@@ -291,24 +292,26 @@ impl<'a> Reader<'a> {
                 let reason = "a dash stands for the cards that were dealt";
                 Some(dealt.ok_or_else(|| Problem::UnknownCard { text: normalise_action(action), reason })?)
             }
-            Some(cards) => {
-                let written = read_cards(action, cards)?;
-                let most = held + usize::from(self.actions.common_card.is_some());
-                if written.len() > most {
+            Some(text) => {
+                let written = read_cards(action, text)?;
+                let max_shown = held + usize::from(self.actions.common_card.is_some());
+                if written.len() > max_shown {
                     let reason = format!("{name} shows {} cards", written.len());
-                    return Err(invalid_deal_error(action, reason, format!("at most the {most} that were dealt")));
+                    return Err(invalid_deal_error(action, reason, format!("at most the {max_shown} that were dealt")));
                 }
 
                 let mut known: Vec<Card> = written.iter().filter_map(|card| card.known_card()).collect();
                 let is_partial = known.len() < written.len();
+                // The file may list the common card, which is not one of the player's own cards.
                 let common = self.actions.common_card.and_then(|dealt| dealt.card.known_card());
                 known.retain(|&card| Some(card) != common);
 
-                let fits = self.fill_in_unknown_cards(line, player, &known)?;
+                // Only a partial show fails here on a mismatch. A full show is compared with the deal after the replay.
+                let matches_deal = self.fill_in_unknown_cards(line, player, &known)?;
                 if is_partial {
                     // A partial show does not affect the result, so it is not added to `shows`.
                     self.record_show_or_muck(action, player, ShowKind::Partial)?;
-                    if !fits {
+                    if !matches_deal {
                         let reason = format!("{name} does not have these cards");
                         return Err(invalid_deal_error(action, reason, "cards that were dealt"));
                     }
@@ -349,16 +352,19 @@ impl<'a> Reader<'a> {
     /// Checks that all public cards are known, and records how far the hand progressed.
     fn finish(mut self) -> LineResult<Actions<'a>> {
         let is_unknown = |dealt: &&DealtCard<'a>| dealt.card.known_card().is_none();
+        // A player's third to sixth cards are dealt face up.
         let mut up_cards = self.actions.hands.iter().flat_map(|hand| hand.iter().skip(2).take(4));
         if let Some(dealt) = up_cards.find(is_unknown) {
             return Err(dealt.unknown_card_error("up cards decide who acts first"));
         }
 
         let players: Vec<usize> = self.players_still_in().collect();
-        let is_dealt = self.street == SEVENTH_STREET_CARDS && self.check_street_is_dealt("").is_ok();
+        // The empty text would only be quoted in the error, which is discarded.
+        let is_fully_dealt = self.street == SEVENTH_STREET_CARDS && self.check_street_is_dealt("").is_ok();
         self.actions.street = self.street();
-        self.actions.lacks_cards = players.len() > 1 && !is_dealt;
-        if players.len() < 2 || !is_dealt {
+        self.actions.lacks_cards = players.len() > 1 && !is_fully_dealt;
+        let reaches_showdown = players.len() > 1 && is_fully_dealt;
+        if !reaches_showdown {
             return Ok(self.actions);
         }
 
@@ -372,7 +378,10 @@ impl<'a> Reader<'a> {
             if let Some(dealt) = unknown.clone().find(|dealt| !matches!(dealt.card, CardPattern::Unknown)) {
                 return Err(dealt.unknown_card_error(reason));
             }
-            self.actions.hidden.extend(unknown.next().map(|dealt| (player, dealt.unknown_card_error(reason))));
+            // Keep the error for later. It is reported only if the unknown cards decide a pot.
+            if let Some(dealt) = unknown.next() {
+                self.actions.hidden.push((player, dealt.unknown_card_error(reason)));
+            }
         }
         Ok(self.actions)
     }

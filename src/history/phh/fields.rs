@@ -212,20 +212,22 @@ impl<'a> Fields<'a> {
         let ante = self.read_ante(&stacks)?;
         let bring_in = self.read_amount(self.require_field("bring_in", EXPECTED_AMOUNT)?)?;
         let small_bet = self.read_amount(self.require_field("small_bet", EXPECTED_AMOUNT)?)?;
-        let big_bet = self.require_field("big_bet", EXPECTED_AMOUNT)?;
-        if self.read_amount(big_bet)? != small_bet * 2 {
-            return Err(big_bet.value_error(&format!("{}, twice small_bet (R5)", self.unit.format(small_bet * 2))));
+        let big_bet_field = self.require_field("big_bet", EXPECTED_AMOUNT)?;
+        if self.read_amount(big_bet_field)? != small_bet * 2 {
+            return Err(
+                big_bet_field.value_error(&format!("{}, twice small_bet (R5)", self.unit.format(small_bet * 2)))
+            );
         }
 
         // Replace each unknown stack with one that is too large to run out. The ante and each action raise the cost of
         // staying in the hand by at most one big bet. Also allow for one more action, which the engine may offer after
         // the last recorded one.
-        let actions = self.table.get("actions").and_then(Item::as_array).map_or(0, toml_edit::Array::len);
-        let enough = (small_bet * 2).saturating_mul(i64::try_from(actions + 3).unwrap_or(i64::MAX));
+        let action_count = self.table.get("actions").and_then(Item::as_array).map_or(0, toml_edit::Array::len);
+        let ample_stack = (small_bet * 2).saturating_mul(i64::try_from(action_count + 3).unwrap_or(i64::MAX));
 
         let seated = seats.into_iter().zip(stacks);
         let unknown_stacks = seated.clone().filter(|(_, stack)| stack.is_none()).map(|(seat, _)| seat).collect();
-        let players = seated.map(|(seat, stack)| Player { seat, stack: stack.unwrap_or(enough) }).collect();
+        let players = seated.map(|(seat, stack)| Player { seat, stack: stack.unwrap_or(ample_stack) }).collect();
         Ok(Setup { ante, bring_in, small_bet, players, file_seats, unknown_stacks, trims_antes })
     }
 

@@ -122,11 +122,11 @@ impl<R: Read> HandReader<R> {
     fn read_top_level_fields(&mut self, lines: &LineIndex<'_>, root: &Table) {
         let has_tables = root.iter().any(|(_, item)| item.is_table() || item.is_array_of_tables());
         let is_whole_file = self.parts.is_done();
-        let nested = nested::find_hand_in_table(lines, &[], root);
-        if is_hand(root) || (is_whole_file && !self.is_phhs && !has_tables && nested.is_none()) {
+        let nested_hand_error = nested::find_hand_in_table(lines, &[], root);
+        if is_hand(root) || (is_whole_file && !self.is_phhs && !has_tables && nested_hand_error.is_none()) {
             self.has_top_level_hand = true;
             self.ready.push_back((Some("1".to_owned()), ParsedEntry::from_table(lines, root, 1)));
-            self.queue_error(nested);
+            self.queue_error_if_any(nested_hand_error);
         } else if is_whole_file && root.is_empty() {
             self.ready.push_back((None, ParsedEntry::Error(1, Problem::NoHands)));
         } else {
@@ -138,36 +138,43 @@ impl<R: Read> HandReader<R> {
     /// outside any hand, or sub-tables of other hands.
     fn read_tables(&mut self, lines: &LineIndex<'_>, root: &Table) {
         for (name, item) in root {
+            // After a top-level hand, an item that is not a hand is one of its fields, and must not contain a hand.
             if self.has_top_level_hand && !item.as_table().is_some_and(is_hand) {
-                self.queue_error(nested::find_hand_in_field(lines, &[], root, name));
+                let nested_hand_error = nested::find_hand_in_field(lines, &[], root, name);
+                self.queue_error_if_any(nested_hand_error);
                 continue;
             }
 
             let line = lines.line_at_offset(root.key(name).and_then(Key::span).map_or(0, |span| span.start));
             let Some(table) = item.as_table() else {
+                // This field is outside any hand. If it contains an inline hand, prefer that more specific error.
+                let inline_hand_error =
+                    if item.is_value() { nested::find_hand_in_field(lines, &[], root, name) } else { None };
+                let error = inline_hand_error.unwrap_or_else(|| (line, Problem::NotAHand(name.to_owned())));
+                self.queue_error_if_any(Some(error));
                 // Report only the first stray field, because further ones usually have the same cause.
-                let inline = if item.is_value() { nested::find_hand_in_field(lines, &[], root, name) } else { None };
-                self.queue_error(inline.or_else(|| Some((line, Problem::NotAHand(name.to_owned())))));
                 break;
             };
 
-            let nested = nested::find_hand_in_table(lines, &[name], table);
-            if nested.is_some() && !is_hand(table) {
-                self.queue_error(nested);
+            let nested_hand_error = nested::find_hand_in_table(lines, &[name], table);
+            if nested_hand_error.is_some() && !is_hand(table) {
+                // The table only wraps a nested hand, so do not also report its own missing fields.
+                self.queue_error_if_any(nested_hand_error);
                 continue;
             }
 
-            let found = match self.names.insert(name, line) {
+            let earlier_line_with_name = self.names.insert(name, line);
+            let entry = match earlier_line_with_name {
                 Some(first) => ParsedEntry::Error(line, Problem::DuplicateHand { first }),
                 None => ParsedEntry::from_table(lines, table, line),
             };
-            self.ready.push_back((Some(name.to_owned()), found));
-            self.queue_error(nested);
+            self.ready.push_back((Some(name.to_owned()), entry));
+            self.queue_error_if_any(nested_hand_error);
         }
     }
 
     /// Queues an error that belongs to no hand.
-    fn queue_error(&mut self, error: Option<(usize, Problem)>) {
+    fn queue_error_if_any(&mut self, error: Option<(usize, Problem)>) {
         self.ready.extend(error.map(|error| (None, ParsedEntry::from_error(error))));
     }
 

@@ -70,12 +70,12 @@ struct HeaderScanner<'a> {
 }
 
 impl HeaderScanner<'_> {
-    /// Reads the next line, and returns the offset of its first token.
+    /// Reads the next line, and returns the offset of its first token, or `None` if no line is left.
     fn read_line(&mut self) -> Result<Option<usize>, ExceededLimit> {
         self.line.clear();
         let mut start = 0;
-        let mut parts = 1;
-        let mut brackets = 0_usize;
+        let mut key_parts = 1;
+        let mut bracket_depth = 0_usize;
 
         for token in self.tokens.by_ref().filter(|token| token.kind() != Whitespace) {
             self.count += 1;
@@ -83,13 +83,13 @@ impl HeaderScanner<'_> {
             match token.kind() {
                 _ if self.count > MAX_TOKENS => return Err(ExceededLimit::Tokens),
                 _ if self.keys > MAX_KEYS => return Err(ExceededLimit::Keys),
-                _ if parts > MAX_DEPTH || brackets > MAX_DEPTH => return Err(ExceededLimit::Depth),
+                _ if key_parts > MAX_DEPTH || bracket_depth > MAX_DEPTH => return Err(ExceededLimit::Depth),
                 Newline | Eof => return Ok(Some(start)),
                 Comment => continue,
-                Dot => parts += 1,
-                Equals | Comma => parts = 1,
-                LeftSquareBracket | LeftCurlyBracket => brackets += 1,
-                RightSquareBracket | RightCurlyBracket => brackets = brackets.saturating_sub(1),
+                Dot => key_parts += 1,
+                Equals | Comma => key_parts = 1,
+                LeftSquareBracket | LeftCurlyBracket => bracket_depth += 1,
+                RightSquareBracket | RightCurlyBracket => bracket_depth = bracket_depth.saturating_sub(1),
                 _ => {}
             }
 
@@ -121,7 +121,7 @@ impl HeaderScanner<'_> {
     }
 
     /// Updates the nesting depths with the brackets of the current line. If the line shows that an array was never
-    /// closed, returns `possible_header`.
+    /// closed, an earlier line in that array that looked like a header really was one. Returns its offset in that case.
     fn count_brackets(&mut self) -> Result<Option<usize>, ExceededLimit> {
         for kind in &self.line {
             match kind {

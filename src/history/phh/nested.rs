@@ -33,7 +33,8 @@ pub fn find_hand_in_field(
     };
 
     tables.into_iter().find_map(|table| {
-        if !table.contains_key("variant") && !table.contains_key("actions") {
+        let is_hand = table.contains_key("variant") || table.contains_key("actions");
+        if !is_hand {
             return find_hand_in_table(lines, &path, table);
         }
 

@@ -157,11 +157,11 @@ impl ActionWriter {
     }
 
     fn add_event(&mut self, ended: &EndedHand, event: &GameEvent) {
-        let cards = || event.cards(&ended.known).into_iter().map(format_card).collect::<String>();
+        let format_dealt_cards = || event.cards(&ended.known).into_iter().map(format_card).collect::<String>();
         let Some((seat, _)) = event.about else {
             // If cards are dealt but the event has no player, it is the common card.
             if matches!(event.what, GameEventKind::CardsDealt(_)) {
-                self.write_line(&format!("d db {}", cards()));
+                self.write_line(&format!("d db {}", format_dealt_cards()));
             }
             return;
         };
@@ -169,22 +169,23 @@ impl ActionWriter {
         let player = player_name(&ended.hand, seat);
         match &event.what {
             GameEventKind::CardsDealt(_) => {
-                let cards = cards();
+                let cards = format_dealt_cards();
                 self.write_line(&format!("d dh {player} {cards}"));
                 self.held[seat] += &cards;
             }
+            // Shows (`true`) and mucks (`false`) are written after all other actions.
             GameEventKind::HandShown(..) => self.shows.push((seat, true)),
             GameEventKind::Acted { action: Action::Muck, .. } => self.shows.push((seat, false)),
-            GameEventKind::Acted { action, total_bet, missing, .. } => {
+            GameEventKind::Acted { action, total_bet, missing: auto_reason, .. } => {
                 let act = match action {
                     Action::Fold => "f".to_owned(),
                     Action::Check | Action::Call => "cc".to_owned(),
                     Action::BringIn => "pb".to_owned(),
                     Action::Complete | Action::Bet | Action::Raise => format!("cbr {total_bet}"),
-                    // The `HandShown` event that follows produces the `sm` action.
+                    // The arms above handle a muck, and the `HandShown` event that follows a show.
                     Action::Show | Action::Muck => return,
                 };
-                let comment = match missing {
+                let comment = match auto_reason {
                     None => "",
                     Some(AutoActionReason::TimedOut) => " # time is up",
                     Some(AutoActionReason::Away) => " # away",

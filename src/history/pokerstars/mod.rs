@@ -116,7 +116,7 @@ struct HandWriter<'a> {
     /// Each player's cards that the viewer has seen, in the order dealt.
     seen: PerSeat<Vec<Card>>,
     /// The highest bet of the round.
-    highest: Chips,
+    highest_bet: Chips,
     /// Whether each player is sitting out, according to the text written so far.
     sitting_out: PerSeat<bool>,
     outcomes: PerSeat<PlayerOutcome>,
@@ -133,7 +133,7 @@ impl<'a> HandWriter<'a> {
             winnings_text: String::new(),
             street: None,
             seen: PerSeat::default(),
-            highest: Chips::ZERO,
+            highest_bet: Chips::ZERO,
             sitting_out: PerSeat::from_fn(|seat| sitting_out.contains(seat)),
             outcomes: PerSeat::default(),
             shown: Vec::new(),
@@ -147,7 +147,7 @@ impl<'a> HandWriter<'a> {
     fn write_event(&mut self, event: &GameEvent) {
         if let GameEventKind::StreetDealt(street) = event.what {
             self.street = Some(street);
-            self.highest = Chips::ZERO;
+            self.highest_bet = Chips::ZERO;
             let common = match self.ended.hand.common() {
                 Some(card) if street == Street::Seventh => format!(" [{card}]"),
                 _ => String::new(),
@@ -165,10 +165,11 @@ impl<'a> HandWriter<'a> {
                 self.write_line(&format!("{player}: posts the ante {paid}{}", all_in_suffix(*all_in)));
             }
             GameEventKind::CardsDealt(_) => self.write_dealt_cards(*seat, player, event),
-            GameEventKind::Acted { action, chips, total_bet, all_in, missing } => {
-                self.write_absence(*seat, *missing == Some(AutoActionReason::Away));
-                match (missing, action) {
+            GameEventKind::Acted { action, chips, total_bet, all_in, missing: auto_reason } => {
+                self.write_absence(*seat, *auto_reason == Some(AutoActionReason::Away));
+                match (auto_reason, action) {
                     (Some(AutoActionReason::TimedOut), Action::Show | Action::Muck) => {
+                        // The showdown is written later, and this timeout with it.
                         self.outcomes[*seat].timed_out_at_showdown = true;
                     }
                     (Some(AutoActionReason::TimedOut), _) => self.write_line(&timeout_line(player)),
@@ -176,15 +177,18 @@ impl<'a> HandWriter<'a> {
                 }
                 self.write_action(*seat, player, *action, [*chips, *total_bet], *all_in);
             }
+            // Chips that are returned before the first street are an unmatched ante, which was subtracted above.
             GameEventKind::BetReturned(chips) if self.street.is_some() => {
                 self.write_line(&format!("Uncalled bet ({}) returned to {player}", format_amount(self.ended, *chips)));
             }
+            // `true` marks a show, as opposed to a muck.
             GameEventKind::HandShown(..) => self.shown.push((*seat, true)),
             GameEventKind::PotWon { chips, pot, .. } => {
                 self.outcomes[*seat].won += *chips;
                 let pot = match pot {
                     PotPart::Only => "pot".to_owned(),
                     PotPart::Main => "main pot".to_owned(),
+                    // A single side pot has no number.
                     PotPart::Side(_) if self.ended.hand.awards().len() == 2 => "side pot".to_owned(),
                     PotPart::Side(number) => format!("side pot-{number}"),
                 };
@@ -237,7 +241,7 @@ impl<'a> HandWriter<'a> {
     }
 
     fn write_action(&mut self, seat: Seat, player: &str, action: Action, [chips, to]: [Chips; 2], all_in: bool) {
-        let raised_by = format_amount(self.ended, to.less(self.highest));
+        let raised_by = format_amount(self.ended, to.less(self.highest_bet));
         let chips_in = format_amount(self.ended, chips);
         let total = format_amount(self.ended, to);
 
@@ -249,14 +253,14 @@ impl<'a> HandWriter<'a> {
             Action::Check => "checks".to_owned(),
             Action::Call => format!("calls {chips_in}"),
             Action::BringIn => format!("brings in for {total}"),
-            Action::Complete | Action::Bet | Action::Raise if self.highest.is_zero() => format!("bets {total}"),
+            Action::Complete | Action::Bet | Action::Raise if self.highest_bet.is_zero() => format!("bets {total}"),
             Action::Complete | Action::Bet | Action::Raise => format!("raises {raised_by} to {total}"),
             Action::Muck => return self.shown.push((seat, false)),
             // The `HandShown` event that follows produces the line.
             Action::Show => return,
         };
 
-        self.highest = self.highest.max(to);
+        self.highest_bet = self.highest_bet.max(to);
         self.outcomes[seat].has_bet |= !chips.is_zero();
         self.write_line(&format!("{player}: {words}{}", all_in_suffix(all_in)));
     }

@@ -92,24 +92,30 @@ impl TableBots {
     }
 
     /// Plays until `stop` completes or the table is closed. The bots then leave with their chips. A bot that is still
-    /// in a hand forfeits the hand, and leaves when it ends. Calls `lost` whenever the connection is lost.
+    /// in a hand forfeits the hand, and leaves when it ends. Calls `on_disconnect` whenever the connection is lost.
     ///
     /// # Errors
     /// If the service rejects a request with a permanent error.
-    pub async fn play(mut self, stop: impl Future<Output = ()>, lost: fn(&FailedCall)) -> Result<(), FailedCall> {
+    pub async fn play(
+        mut self,
+        stop: impl Future<Output = ()>,
+        on_disconnect: fn(&FailedCall),
+    ) -> Result<(), FailedCall> {
         // Watch the table under the first bot's player ID, because updates to a spectator may be delayed.
         let viewer = self.players.first().copied().unwrap_or_default();
-        let mut latest = track_latest_table_state(follow(self.client.inner(), &self.plan.table_id, viewer), lost);
-        let mut cutters = None;
+        let mut latest_table =
+            track_latest_table_state(follow(self.client.inner(), &self.plan.table_id, viewer), on_disconnect);
+        // The tasks that cut the deck run until this value is dropped.
+        let mut cutter_tasks = None;
         tokio::pin!(stop);
 
         loop {
-            let table = latest.borrow_and_update().clone()?;
+            let table = latest_table.borrow_and_update().clone()?;
             if table.status() == pb::TableStatus::Closed {
                 return self.leave_table().await;
             }
-            if cutters.is_none() && has_cut_time(&table) {
-                cutters = self.spawn_deck_cutters();
+            if cutter_tasks.is_none() && has_cut_time(&table) {
+                cutter_tasks = self.spawn_deck_cutters();
             }
 
             if let Some(step) = next_step(&table, self.players) {
@@ -118,7 +124,8 @@ impl TableBots {
                     () = tokio::time::sleep(self.delay_before(&step, &table)) => {}
                 }
                 match self.execute_step(step, &table).await {
-                    // Poll during a tournament break, whose end has no table update, and if a stop has just begun.
+                    // Retry after a pause, because no table update announces the end of a tournament break. Do the same
+                    // if play was stopped after the last update.
                     Err(failed) if matches!(&*failed.reason, "TOURNAMENT_PAUSED" | "PLAY_STOPPED") => tokio::select! {
                         () = &mut stop => return self.leave_table().await,
                         () = tokio::time::sleep(BREAK_POLL_INTERVAL) => continue,
@@ -130,7 +137,7 @@ impl TableBots {
             // Wait for the next update. Either this step changed the table, or another caller changed it first.
             tokio::select! {
                 () = &mut stop => return self.leave_table().await,
-                changed = latest.changed() => if changed.is_err() { return Ok(()) },
+                changed = latest_table.changed() => if changed.is_err() { return Ok(()) },
             }
         }
     }

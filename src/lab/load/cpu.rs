@@ -32,8 +32,10 @@ impl CpuTime {
 
             let is_own = id.to_str() == Some(&own_id);
             // Skip a process that has exited since the directory was listed.
-            let Some(command) = read_task_name(&path) else { continue };
-            if !is_own && command != "postgres" && !(command == own_name && is_dealer_process(&path)) {
+            let Some(process_name) = read_task_name(&path) else { continue };
+            let is_postgres = process_name == "postgres";
+            let is_measured = is_own || is_postgres || (process_name == own_name && is_dealer_process(&path));
+            if !is_measured {
                 continue;
             }
 
@@ -42,7 +44,7 @@ impl CpuTime {
                 let (Some(time), Some(thread_name)) = (read_cpu_nanos(&thread), read_task_name(&thread)) else {
                     continue;
                 };
-                if command == "postgres" || thread_name.starts_with("sqlx-sqlite") {
+                if is_postgres || thread_name.starts_with("sqlx-sqlite") {
                     cpu.database += time;
                 } else if !is_own || thread_name == SERVICE_THREADS {
                     cpu.service += time;

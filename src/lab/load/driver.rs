@@ -125,7 +125,7 @@ impl Driver {
     /// If the services do not respond for a minute, a response cannot be decoded, or the journal cannot be written.
     pub async fn play_until(mut self, goal: StopCondition) -> anyhow::Result<Driver> {
         let run = Arc::clone(&self.run);
-        let _permit = match goal {
+        let _setup_permit = match goal {
             StopCondition::Seated => Some(run.setups.acquire().await?),
             StopCondition::Time(_) | StopCondition::Hands(_) => None,
         };
@@ -150,16 +150,16 @@ impl Driver {
                 _ => false,
             };
             let deadline = if let StopCondition::Time(end) = goal { end } else { i64::MAX };
-            if is_paced
-                && let Some(pace) = &mut self.pace
-                && !pace.wait_until_due(deadline).await
-            {
-                break;
+            if is_paced && let Some(pace) = &mut self.pace {
+                let is_due_by_deadline = pace.wait_until_due(deadline).await;
+                if !is_due_by_deadline {
+                    break;
+                }
             }
 
-            let sent = run.clock.now();
+            let sent_at = run.clock.now();
             match self.connections.send(&request, &run.metrics).await? {
-                Ok(done) => self.handle_response(&request, done, sent)?,
+                Ok(done) => self.handle_response(&request, done, sent_at)?,
                 Err(refusal) => {
                     run.metrics.count_error(&refusal.reason);
                     self.refusals += 1;

@@ -137,9 +137,8 @@ impl Players {
         let plan = &self.plan;
         let run = &self.run;
         let mut tables = mem::take(&mut self.tables);
-        let seconds = if let Length::Seconds(seconds) = plan.length { Some(seconds) } else { None };
         let clock = &run.clock;
-        let drivers = plan.tables;
+        let callers = plan.tables;
 
         let mut echoes = Vec::new();
         if plan.echo || plan.scratch.is_some() {
@@ -152,35 +151,39 @@ impl Players {
             }
         }
 
-        let warm_up = i64::from(plan.warm_up.unwrap_or_else(|| u32::from(seconds.is_some())));
-        if warm_up > 0 {
-            tables = run_drivers(tables, StopCondition::Time(clock.now() + warm_up * SECOND)).await?;
+        let (default_warm_up, echo_micros) = match plan.length {
+            Length::Seconds(seconds) => (1, i64::from(seconds) * SECOND / 4),
+            Length::Hands(_) => (0, SECOND / 4),
+        };
+        let warm_up_seconds = i64::from(plan.warm_up.unwrap_or(default_warm_up));
+        if warm_up_seconds > 0 {
+            tables = run_drivers(tables, StopCondition::Time(clock.now() + warm_up_seconds * SECOND)).await?;
         }
 
-        let micros = seconds.map(|seconds| i64::from(seconds) * SECOND);
+        // Each echo service is measured both before and after the run, and adds up the two measurements.
         for echo in &mut echoes {
-            echo.measure(drivers, micros.unwrap_or(SECOND) / 4).await?;
+            echo.measure(callers, echo_micros).await?;
         }
 
         run.metrics.start_measurement();
         let start = clock.now();
-        let cpu = CpuTime::now();
+        let cpu_before = CpuTime::now();
         let goal = match plan.length {
             Length::Seconds(seconds) => StopCondition::Time(start + i64::from(seconds) * SECOND),
             Length::Hands(hands) => StopCondition::Hands(hands),
         };
         self.tables = run_drivers(tables, goal).await?;
         let measured = clock.now() - start;
-        let cpu = CpuTime::now().zip(cpu).map(|(after, before)| after.since(before));
+        let cpu = CpuTime::now().zip(cpu_before).map(|(after, before)| after.since(before));
         let metrics = run.metrics.snapshot();
 
-        let mut results = Vec::new();
+        let mut echo_results = Vec::new();
         for mut echo in echoes {
-            echo.measure(drivers, micros.unwrap_or(SECOND) / 4).await?;
-            results.push(echo.stop().await?);
+            echo.measure(callers, echo_micros).await?;
+            echo_results.push(echo.stop().await?);
         }
 
-        Ok(Report { tables: plan.tables, start, micros: measured, metrics, cpu, echoes: results })
+        Ok(Report { tables: plan.tables, start, micros: measured, metrics, cpu, echoes: echo_results })
     }
 }
 

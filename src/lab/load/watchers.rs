@@ -116,7 +116,9 @@ impl Watchers {
         };
         let report = Arc::new(Mutex::new(report));
 
-        let (mut clients, mut streams): (Vec<Client>, _) = (Vec::new(), Vec::new());
+        // The watchers take turns among the addresses. When the current connections are full, open a new one to each.
+        let mut clients: Vec<Client> = Vec::new();
+        let mut streams = Vec::new();
         for (number, table) in (0..plan.watchers).zip(tables.iter().cycle()) {
             if number.is_multiple_of(WATCHERS_PER_CONNECTION * plan.addresses.len()) {
                 clients = plan.addresses.iter().cloned().map(Client::lazy).collect();

@@ -155,39 +155,43 @@ pub enum Cheat {
     Raise,
 }
 
+/// The bits of the ranks from ace to ten in [`CardSet::ranks`].
+const ACE_TO_TEN: u16 = 0x3ff;
+
 impl Cheat {
-    /// Returns the action that replaces the `honest` action. The partner sits at `partner` and holds `cards`.
+    /// Returns the action that replaces the `honest` action. The partner sits at `partner`.
     pub fn choose_action(
         self,
         turn: &Turn,
         honest: Action,
         partner: Seat,
-        cards: CardSet,
+        partner_cards: CardSet,
         random: &mut impl Rng,
     ) -> Action {
-        if turn.boards[partner].is_none() {
+        let partner_has_folded = turn.boards[partner].is_none();
+        if partner_has_folded {
             return honest;
         }
 
-        let alone = turn.opponent_boards().count() == 1;
-        let late = turn.street > Street::Third;
+        let heads_up = turn.opponent_boards().count() == 1;
+        let after_third = turn.street > Street::Third;
         // On third street, follow the partner only if the partner signals a good start: three different ranks, none
         // above ten.
-        let follows = late || alone || (cards.ranks() & 0x3ff).count_ones() == 3;
-        let is_ahead = turn.street >= Street::Sixth && Low::of(turn.cards) < Low::of(cards);
+        let follows_partner = after_third || heads_up || (partner_cards.ranks() & ACE_TO_TEN).count_ones() == 3;
+        let is_ahead = turn.street >= Street::Sixth && Low::of(turn.cards) < Low::of(partner_cards);
 
         match self {
-            Cheat::BuildAndFold if turn.street == Street::Seventh && alone => turn.check_or_fold(),
-            Cheat::BuildAndFold if alone && random.random_bool(0.5) => turn.bet_or_raise(),
-            Cheat::PayOff if alone && is_ahead => turn.check_or_fold(),
+            Cheat::BuildAndFold if turn.street == Street::Seventh && heads_up => turn.check_or_fold(),
+            Cheat::BuildAndFold if heads_up && random.random_bool(0.5) => turn.bet_or_raise(),
+            Cheat::PayOff if heads_up && is_ahead => turn.check_or_fold(),
             // Stay in on the streets with big bets only when alone with the partner, because a third player might win
             // those chips.
-            Cheat::BuildAndFold | Cheat::PayOff if follows && (alone || turn.street < Street::Fifth) => {
+            Cheat::BuildAndFold | Cheat::PayOff if follows_partner && (heads_up || turn.street < Street::Fifth) => {
                 turn.check_or_call()
             }
-            Cheat::Collect if alone && late && turn.legal.offer(Action::Bet).is_some() => Action::Bet,
-            Cheat::Collect if alone && late && honest == Action::Fold => turn.check_or_call(),
-            Cheat::SoftPlay if alone && honest != Action::Fold => turn.check_or_call(),
+            Cheat::Collect if heads_up && after_third && turn.legal.offer(Action::Bet).is_some() => Action::Bet,
+            Cheat::Collect if heads_up && after_third && honest == Action::Fold => turn.check_or_call(),
+            Cheat::SoftPlay if heads_up && honest != Action::Fold => turn.check_or_call(),
             Cheat::RaiseAndFold if turn.street == Street::Seventh => turn.check_or_fold(),
             Cheat::RaiseAndFold | Cheat::Raise => turn.bet_or_raise(),
             _ => honest,

@@ -44,7 +44,7 @@ pub fn examine<E: Send>(
     progress: impl Fn(u64) + Sync,
 ) -> Result<Report, E> {
     let next_block = AtomicU64::new(0);
-    let work = || {
+    let count_blocks = || {
         let mut counts = Counts::new();
         let mut block = Vec::new();
         loop {
@@ -66,13 +66,16 @@ pub fn examine<E: Send>(
     let mut total = Counts::new();
     thread::scope(|scope| {
         let cores = thread::available_parallelism().map_or(1, NonZero::get);
-        let workers: Vec<_> = (0..cores).map(|_| scope.spawn(work)).collect();
+        let workers: Vec<_> = (0..cores).map(|_| scope.spawn(count_blocks)).collect();
         for worker in workers {
-            total.merge(&worker.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?);
+            let counts = worker.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?;
+            total.merge(&counts);
         }
         Ok(())
     })?;
 
     let outcomes = FAMILIES.iter().zip(&total.0).flat_map(|(family, counts)| (family.outcomes)(counts)).collect();
-    Ok(Report::new(shuffles, outcomes, total.0.swap_remove(0)))
+    // The first family counts how often each card is at each position.
+    let position_counts = total.0.swap_remove(0);
+    Ok(Report::new(shuffles, outcomes, position_counts))
 }

@@ -35,29 +35,30 @@ fn draw_heat_map(to: &mut String, report: &Report) -> std::fmt::Result {
     writeln!(to, "<title>Position by card, {} shuffles</title>", report.shuffles)?;
     writeln!(to, "<rect width=\"{width}\" height=\"{height}\" fill=\"#ffffff\"/>")?;
 
-    let text = |to: &mut String, x: usize, y: usize, more: &str, words: &str| {
-        writeln!(to, "<text x=\"{x}\" y=\"{y}\"{more}>{words}</text>")
+    let write_text = |to: &mut String, x: usize, y: usize, attributes: &str, words: &str| {
+        writeln!(to, "<text x=\"{x}\" y=\"{y}\"{attributes}>{words}</text>")
     };
     let title = format!("Positions of the cards in {} shuffles", report.shuffles);
-    text(to, LEFT, 28, " font-size=\"18\"", &title)?;
-    let first = report.outcomes.first();
-    let result = first.map(|first| format!("chi-square {:.2}, p {:.4}; ", first.statistic, first.p));
+    write_text(to, LEFT, 28, " font-size=\"18\"", &title)?;
+    let position_test = report.outcomes.first();
+    let statistics = position_test.map(|test| format!("chi-square {:.2}, p {:.4}; ", test.statistic, test.p));
     let verdict = if report.passes() { "all tests passed" } else { "tests failed" };
     let expected = to_float(report.shuffles) / 52.0;
-    let words = format!("{}{verdict}. The expected count is {expected:.1}.", result.unwrap_or_default());
-    text(to, LEFT, 48, " font-size=\"12\"", &words)?;
+    let subtitle = format!("{}{verdict}. The expected count is {expected:.1}.", statistics.unwrap_or_default());
+    write_text(to, LEFT, 48, " font-size=\"12\"", &subtitle)?;
 
-    text(to, LEFT + MAP / 2, 68, " text-anchor=\"middle\"", "position in the deck")?;
-    for (at, card) in Card::all().enumerate() {
-        let middle = SIDE / 2 + at * SIDE;
-        text(to, LEFT + middle, TOP - 5, " text-anchor=\"middle\"", &(at + 1).to_string())?;
-        text(to, LEFT - 5, TOP + middle + 4, " text-anchor=\"end\"", &card.to_string())?;
+    write_text(to, LEFT + MAP / 2, 68, " text-anchor=\"middle\"", "position in the deck")?;
+    for (index, card) in Card::all().enumerate() {
+        let middle = SIDE / 2 + index * SIDE;
+        write_text(to, LEFT + middle, TOP - 5, " text-anchor=\"middle\"", &(index + 1).to_string())?;
+        write_text(to, LEFT - 5, TOP + middle + 4, " text-anchor=\"end\"", &card.to_string())?;
     }
 
-    let deviation = (expected * 51.0 / 52.0).sqrt();
-    for (at, &count) in report.positions.iter().enumerate() {
-        let (x, y) = (LEFT + at / Card::COUNT * SIDE, TOP + at % Card::COUNT * SIDE);
-        let colour = cell_colour((to_float(count) - expected) / deviation);
+    // In a fair shuffle, each count is binomial with p = 1/52.
+    let standard_deviation = (expected * 51.0 / 52.0).sqrt();
+    for (index, &count) in report.positions.iter().enumerate() {
+        let (x, y) = (LEFT + index / Card::COUNT * SIDE, TOP + index % Card::COUNT * SIDE);
+        let colour = cell_colour((to_float(count) - expected) / standard_deviation);
         writeln!(to, "<rect x=\"{x}\" y=\"{y}\" width=\"{SIDE}\" height=\"{SIDE}\" fill=\"{colour}\"/>")?;
     }
 

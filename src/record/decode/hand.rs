@@ -122,7 +122,9 @@ fn decode_opening(opened: &pb::HandOpened) -> Decoded<Opening> {
     if !(1..=RULES_REVISION).contains(&opened.rules_revision) {
         return Err(bad_field("hand_opened.rules_revision", "a revision that this format has"));
     }
-    if (opened.cut_time_ms == 0) != opened.dealt_in.iter().all(|dealt| dealt.cut_pledge.is_empty()) {
+    let has_cut_time = opened.cut_time_ms != 0;
+    let has_pledge = opened.dealt_in.iter().any(|dealt| !dealt.cut_pledge.is_empty());
+    if has_cut_time != has_pledge {
         return Err(bad_field("hand_opened.cut_time_ms", "set if a seat has a cut_pledge, and only then"));
     }
 

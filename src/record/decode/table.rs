@@ -99,13 +99,13 @@ fn decode_leave_cause(cause: Option<pb::seat_left::Cause>) -> Decoded<LeaveCause
 
 pub(super) fn decode_state(state: &pb::TableState) -> Decoded<TableState> {
     let mut seats: PerSeat<Option<Occupant>> = PerSeat::default();
-    let mut next = 1;
+    let mut min_seat_number = 1;
     for occupant in &state.occupants {
         let seat = decode_seat("state.occupants.seat", occupant.seat)?;
-        if seat.number() < next {
+        if seat.number() < min_seat_number {
             return Err(bad_field("state.occupants", "in the order of their seats"));
         }
-        next = seat.number() + 1;
+        min_seat_number = seat.number() + 1;
 
         let cut_pledge = decode_pledge("state.occupants.cut_pledge", &occupant.cut_pledge)?;
         if cut_pledge.is_some() != (occupant.pledged_for_hand > 0) {

@@ -25,9 +25,11 @@ pub(super) type ResponseStream = ReceiverStream<ExportItem>;
 /// until the queue has room.
 const QUEUE_CAPACITY: usize = 1;
 
-/// The maximum numbers of damaged hands that an error lists in its metadata and in its message, respectively. The lists
-/// are limited because clients accept only 8 KiB of trailers.
-const MAX_LISTED_HANDS: (usize, usize) = (80, 5);
+/// The maximum number of damaged hands that an error lists in its metadata. Clients accept only 8 KiB of trailers.
+const MAX_HANDS_IN_METADATA: usize = 80;
+
+/// The maximum number of damaged hands that an error lists in its message, which is also a trailer.
+const MAX_HANDS_IN_MESSAGE: usize = 5;
 
 /// Starts an export, which stops early if the caller disconnects.
 pub(in crate::grpc) fn start_export(
@@ -91,40 +93,42 @@ async fn stream_exported_hands(
     dealer: &Dealer,
     mut export: Export,
     format: ExportFormat,
-    mut parts: PartSplitter,
+    mut splitter: PartSplitter,
     output: &PartSender,
 ) -> Result<(), Status> {
-    let mut listed = Vec::from_iter(parts.skipped().map(|skipped| skipped.first));
-    let mut cause = None;
+    // A resumed export may have skipped hands already. Its cursor keeps only the ID of the first one.
+    let mut skipped_ids = Vec::from_iter(splitter.skipped().map(|skipped| skipped.first));
+    let mut first_error = None;
 
     while let Some(hands) = dealer.export_batch(&mut export).await? {
         for (end, hand) in hands {
             let full_parts = match hand {
                 Ok(hand) => {
-                    let legacy = format.format_legacy_hand(&hand.history, parts.partial_hand());
-                    parts.add_hand(
-                        end,
-                        legacy.or_else(|| format.format_hand(export.viewer(), export.currencies(), hand)),
-                    )
+                    // If an older release sent the beginning of this hand, the rest must be in that release's format.
+                    let text = format
+                        .format_legacy_hand(&hand.history, splitter.partial_hand())
+                        .or_else(|| format.format_hand(export.viewer(), export.currencies(), hand));
+                    splitter.add_hand(end, text)
                 }
                 Err(error) => {
                     tracing::error!(hand = %end.hand, %error, "skipping a hand that cannot be exported");
-                    if listed.len() < MAX_LISTED_HANDS.0 {
-                        listed.push(end.hand);
+                    if skipped_ids.len() < MAX_HANDS_IN_METADATA {
+                        skipped_ids.push(end.hand);
                     }
-                    cause.get_or_insert(error);
-                    parts.skip_unreadable_hand(end)
+                    first_error.get_or_insert(error);
+                    splitter.skip_unreadable_hand(end)
                 }
             };
+            // `None` means that the resume token points into a text that does not match this hand.
             output.send(full_parts.ok_or_else(invalid_export_token)?).await?;
         }
-        output.send(parts.flush()).await?;
+        output.send(splitter.flush()).await?;
     }
 
-    let skipped = parts.skipped();
-    output.send(parts.finish()).await?;
+    let skipped = splitter.skipped();
+    output.send(splitter.finish()).await?;
     match skipped {
-        Some(skipped) => Err(skipped_hands_status(skipped, &listed, cause)),
+        Some(skipped) => Err(skipped_hands_status(skipped, &skipped_ids, first_error)),
         None => Ok(()),
     }
 }
@@ -134,7 +138,7 @@ fn skipped_hands_status(skipped: SkippedHands, listed: &[HandId], cause: Option<
     let cause = cause.unwrap_or_else(|| DealerError::Corrupt("see the dealer's log for details".to_owned()));
     let cause = Status::from(cause);
     let ids: Vec<String> = listed.iter().map(ToString::to_string).collect();
-    let first = &ids[..ids.len().min(MAX_LISTED_HANDS.1)];
+    let first = &ids[..ids.len().min(MAX_HANDS_IN_MESSAGE)];
     let more = skipped.count.saturating_sub(first.len() as u64);
     let more = if more == 0 { String::new() } else { format!(" and {more} more") };
     let why: String = cause.message().chars().take(200).collect();

@@ -49,28 +49,29 @@ impl PartSplitter {
         let is_written = text.is_some();
         let text = text.unwrap_or_default();
         let length = text.len();
-        let mut rest = match self.cursor.partial {
+        let mut unsent = match self.cursor.partial {
             Some(partial) if partial.length != length => return None,
             Some(partial) => text.get(partial.sent..)?,
             None => &text,
         };
 
-        let mut full = Vec::new();
-        if !self.text.is_empty() && self.text.len() + rest.len() > PART_BYTES {
-            full.push(self.take_part());
+        let mut full_parts = Vec::new();
+        if !self.text.is_empty() && self.text.len() + unsent.len() > PART_BYTES {
+            full_parts.push(self.take_part());
         }
-        while length > MAX_UNSPLIT_BYTES && rest.len() > PART_BYTES {
-            let (chunk, later) = rest.split_at(rest.floor_char_boundary(PART_BYTES));
-            rest = later;
+        // Split a hand only if it is too long for one message.
+        while length > MAX_UNSPLIT_BYTES && unsent.len() > PART_BYTES {
+            let (chunk, later) = unsent.split_at(unsent.floor_char_boundary(PART_BYTES));
+            unsent = later;
             self.text.push_str(chunk);
-            self.cursor.partial = Some(PartialHand { sent: length - rest.len(), length });
-            full.push(self.take_part());
+            self.cursor.partial = Some(PartialHand { sent: length - unsent.len(), length });
+            full_parts.push(self.take_part());
         }
 
-        self.text.push_str(rest);
+        self.text.push_str(unsent);
         self.hand_count += i32::from(is_written);
         (self.cursor.after, self.cursor.partial) = (end, None);
-        Some(full)
+        Some(full_parts)
     }
 
     /// Skips an unreadable hand. The return value is the same as for [`PartSplitter::add_hand`].

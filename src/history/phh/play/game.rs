@@ -62,7 +62,8 @@ impl Game {
                 return Ok(game);
             };
 
-            if game.compare_legal_actions(parsed, seat) {
+            game.difference = compare::diff_legal_actions(parsed, seat, &game);
+            if game.difference.is_some() {
                 return Ok(game);
             }
             game.play_move(parsed, seat, next).map_err(|reason| illegal_move_error(next, reason))?;
@@ -72,10 +73,15 @@ impl Game {
         }
 
         game.has_played_all_moves = true;
+
+        // At the showdown, a player who has the choice mucks unless the file shows their cards.
         while let Due::Choice(seat) = game.hand.due()
             && !parsed.lacks_cards
-            && !game.compare_legal_actions(parsed, seat)
         {
+            game.difference = compare::diff_legal_actions(parsed, seat, &game);
+            if game.difference.is_some() {
+                return Ok(game);
+            }
             let shows = showdown_actions(recorded, seat).any(|show| show.cards.is_some());
             game.apply_action(seat, game.hand.legal(), if shows { Action::Show } else { Action::Muck })
                 .map_err(refused)?;
@@ -105,11 +111,6 @@ impl Game {
             .waits_for()
             .map(|seat| format!("{} (seat {})", player_name(&parsed.recorded, seat), parsed.seat_in_file(seat)));
         format!("the hand is waiting for {} on {}", seat.as_deref().unwrap_or("nobody"), self.hand.street().words())
-    }
-
-    fn compare_legal_actions(&mut self, parsed: &ParsedHand, seat: Seat) -> bool {
-        self.difference = compare::diff_legal_actions(parsed, seat, self);
-        self.difference.is_some()
     }
 
     /// Plays one recorded move, or returns the reason why it is illegal.

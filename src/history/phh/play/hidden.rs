@@ -40,23 +40,27 @@ pub(super) fn choose_hidden_cards(parsed: &ParsedHand, game: &Game, checks_order
     let mut chosen = Vec::new();
     if let Some(seat) = showdown.find_winner_with_hidden_cards()? {
         // This player wins a pot because all opponents in it have mucked. Give the winner the best cards, so that it is
-        // easiest to find losing cards for the opponents.
+        // easiest to find losing cards for the opponents. The winner must still lose any pot that a known hand claims.
         let best = showdown.list_losing_rank_sets(seat).into_iter().min_by_key(|(_, low)| *low);
         let Some((ranks, low)) = best else { return Err(showdown.unknown_cards_error(seat)) };
         showdown.lows[seat] = Some(low);
         chosen.push((seat, ranks));
     }
 
+    // Share the cards that the file never mentions, less the winner's, among the other hidden hands so that all lose.
     let losers = parsed.hidden.iter().map(|(seat, _)| *seat).filter(|&seat| showdown.lows[seat].is_none());
-    let losers: Vec<Choices> = losers.map(|seat| (seat, showdown.list_losing_rank_sets(seat))).collect();
-    let free = showdown.fillers.iter().fold(RankCounts::default(), |ranks, card| ranks.with_rank(card.rank()));
-    let free = chosen.iter().try_fold(free, |free, (_, ranks)| free.checked_sub(*ranks));
+    let choices: Vec<Choices> = losers.map(|seat| (seat, showdown.list_losing_rank_sets(seat))).collect();
+    let unmentioned = showdown.fillers.iter().fold(RankCounts::default(), |ranks, card| ranks.with_rank(card.rank()));
+    let left_for_losers = chosen.iter().try_fold(unmentioned, |free, (_, ranks)| free.checked_sub(*ranks));
 
     let mut steps_left = MAX_STEPS;
-    let assigned = free.and_then(|free| assign_ranks(&losers.iter().collect::<Vec<_>>(), free, &mut steps_left));
+    let assigned =
+        left_for_losers.and_then(|free| assign_ranks(&choices.iter().collect::<Vec<_>>(), free, &mut steps_left));
     let Some(assigned) = assigned else {
-        return match parsed.hidden.iter().find(|(seat, _)| !showdown.muckers.contains(*seat)) {
-            Some((_, error)) => Err(error.clone()),
+        // Some hidden hand may win. Unless all of them were mucked, the winner is therefore unknown.
+        let not_mucked = parsed.hidden.iter().find(|(seat, _)| !showdown.muckers.contains(*seat));
+        return match not_mucked {
+            Some((_, unknown_cards_error)) => Err(unknown_cards_error.clone()),
             None => Ok(game.deck.clone()),
         };
     };

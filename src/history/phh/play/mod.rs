@@ -50,7 +50,8 @@ pub(crate) struct Replayed {
 /// If the rules do not allow what the file says, or if unknown cards decide a pot.
 pub(crate) fn replay(parsed: &ParsedHand, fallback: FallbackRules) -> LineResult<Replayed> {
     let recorded = &parsed.recorded;
-    let checks_order = recorded.rules.is_some() || matches!(fallback, FallbackRules::Chosen(_));
+    // The order of showing depends on the house rules, so it is not checked if they are guessed.
+    let checks_show_order = recorded.rules.is_some() || matches!(fallback, FallbackRules::Chosen(_));
     let opening = opening::build_opening(parsed, fallback.preset())
         .map_err(|reason| (recorded.line, Problem::Refused(reason)))?;
 
@@ -58,10 +59,11 @@ pub(crate) fn replay(parsed: &ParsedHand, fallback: FallbackRules) -> LineResult
     let mut is_unfinished = game.is_unfinished || payout::ends_before_showdown(parsed, &game);
 
     // Down cards have no effect before the showdown, so the first replay has the right pots and showdown order even
-    // with arbitrary unknown cards.
+    // with arbitrary unknown cards. Use it to choose cards that fit the showdown, and then play again with those.
     if !parsed.hidden.is_empty() && !is_unfinished && game.has_played_all_moves {
-        match hidden::choose_hidden_cards(parsed, &game, checks_order) {
+        match hidden::choose_hidden_cards(parsed, &game, checks_show_order) {
             Ok(deck) => game = Game::play_hand(parsed, &opening, deck)?,
+            // The winner is unknown, but the file records no result either.
             Err(_) if parsed.stacks.is_none() && parsed.winnings.is_none() => is_unfinished = true,
             Err(error) => return Err(error),
         }
@@ -69,8 +71,8 @@ pub(crate) fn replay(parsed: &ParsedHand, fallback: FallbackRules) -> LineResult
 
     let payout = Payout::compute(parsed, &game, is_unfinished);
     let difference = game.difference.clone().or_else(|| {
-        let play = compare::diff_moves_and_showdown(parsed, &game, is_unfinished, checks_order);
-        play.or_else(|| payout.describe_first_difference(parsed))
+        let play_difference = compare::diff_moves_and_showdown(parsed, &game, is_unfinished, checks_show_order);
+        play_difference.or_else(|| payout.describe_first_difference(parsed))
     });
 
     Ok(Replayed {
