@@ -61,8 +61,8 @@ pub(crate) fn check_hand_actor(hand: &Hand, record: &HandRecord) -> Result<(), S
 /// Checks that the actor in a table's next record was allowed to request the record's command.
 pub(crate) fn check_table_actor(table: &TableState, record: &TableRecord) -> Result<(), String> {
     let occupant = |seat: &Seat| table.seats[*seat].as_ref();
-    let with_player_if = |seat: &Seat, may: bool| AllowedActors {
-        player: occupant(seat).filter(|_| may).map(|occupant| &occupant.player),
+    let platform_and_player_if = |seat: &Seat, is_player_allowed: bool| AllowedActors {
+        player: occupant(seat).filter(|_| is_player_allowed).map(|occupant| &occupant.player),
         ..PLATFORM
     };
     // A player cannot leave a tournament (R45), or undo their own removal (R38).
@@ -70,6 +70,7 @@ pub(crate) fn check_table_actor(table: &TableState, record: &TableRecord) -> Res
     let is_barred = |seat: &Seat| occupant(seat).is_some_and(Occupant::is_barred);
 
     let allowed = match &record.event {
+        // Only the dealer copies the stops of a tournament's clock into a table's settings (R43).
         TableEvent::SettingsChanged(new) if new.stops() != table.settings.stops() => DEALER,
         TableEvent::TableCreated
         | TableEvent::SettingsChanged(_)
@@ -90,12 +91,14 @@ pub(crate) fn check_table_actor(table: &TableState, record: &TableRecord) -> Res
         }
         TableEvent::SeatLeft { seat, cause: LeaveCause::Asked, .. } => AllowedActors {
             dealer: occupant(seat).is_some_and(|seated| seated.leaving),
-            ..with_player_if(seat, is_cash)
+            ..platform_and_player_if(seat, is_cash)
         },
-        TableEvent::LeavesAfterHand { seat } => with_player_if(seat, is_cash),
-        TableEvent::LeavesAfterPlay { seat, removed } => with_player_if(seat, is_cash && !removed && !is_barred(seat)),
-        TableEvent::SatOut { seat, sitting_out } => with_player_if(seat, *sitting_out || !is_barred(seat)),
-        TableEvent::CardKeySet { seat, .. } | TableEvent::CutPledged { seat, .. } => with_player_if(seat, true),
+        TableEvent::LeavesAfterHand { seat } => platform_and_player_if(seat, is_cash),
+        TableEvent::LeavesAfterPlay { seat, removed } => {
+            platform_and_player_if(seat, is_cash && !removed && !is_barred(seat))
+        }
+        TableEvent::SatOut { seat, sitting_out } => platform_and_player_if(seat, *sitting_out || !is_barred(seat)),
+        TableEvent::CardKeySet { seat, .. } | TableEvent::CutPledged { seat, .. } => platform_and_player_if(seat, true),
     };
 
     allowed.check_actor_is_allowed(&record.origin, record.event.name())

@@ -45,50 +45,56 @@ pub(crate) fn check_hand_follows_rules(records: &[HandRecord], known: &KnownDeck
     Ok(hand)
 }
 
+/// Checks that one record's events are those that the engine produces, and returns the hand after them.
 fn check_record_follows_rules(
     mut hand: Hand,
     events: &[Event],
     known: &KnownDeck,
     deck: &Deck,
 ) -> Result<Hand, (ViolationKind, String)> {
-    let broken = |event: &Event, why: &dyn std::fmt::Display| {
+    let violation = |event: &Event, why: &dyn std::fmt::Display| {
         (ViolationKind::Rules, format!("{}: {why}", describe_event(event)))
     };
     let command = infer_command(events).ok_or_else(|| (ViolationKind::Rules, NO_COMMAND.to_owned()))?;
 
-    let (bank, events) = split_off_time_bank_event(events);
-    if let Some(bank) = bank {
-        hand.apply(bank).map_err(|why| broken(bank, &why))?;
+    let (time_bank_event, events) = split_off_time_bank_event(events);
+    if let Some(time_bank_event) = time_bank_event {
+        hand.apply(time_bank_event).map_err(|why| violation(time_bank_event, &why))?;
     }
 
+    // A replay error is reported last, and only if the events do not differ from the engine's.
     let mut after = hand.clone();
-    let replayed = events.iter().try_for_each(|event| after.apply(event).map_err(|why| broken(event, &why)));
+    let replay_result = events.iter().try_for_each(|event| after.apply(event).map_err(|why| violation(event, &why)));
 
     // If a player is offered a muck, assume that their unknown cards are the worst possible, which gives the dealer the
     // benefit of the doubt. Play pauses at such an offer, so a record has at most one offer.
-    let worst = if let Due::Choice(seat) = after.due() { Some(known.worst_deck_for(&after, seat)) } else { None };
-    let mut due = decide(&hand, worst.as_ref().unwrap_or(deck), &command).map_err(|why| match why {
-        DecideError::Rejected(why) => broken(&events[0], &why),
+    let worst_deck = if let Due::Choice(seat) = after.due() { Some(known.worst_deck_for(&after, seat)) } else { None };
+    let mut expected = decide(&hand, worst_deck.as_ref().unwrap_or(deck), &command).map_err(|why| match why {
+        DecideError::Rejected(why) => violation(&events[0], &why),
         // `Broken` normally means a bug in the engine, but here it means that the record is invalid.
-        DecideError::Broken(why) => broken(&events[0], &why),
+        DecideError::Broken(why) => violation(&events[0], &why),
     })?;
 
     // Accept the record's `away` flag, because only the table's records show who is away.
-    if let (Some(Event::TimedOut { away, .. }), Event::TimedOut { away: claimed, .. }) = (due.first_mut(), &events[0]) {
+    if let (Some(Event::TimedOut { away, .. }), Event::TimedOut { away: claimed, .. }) =
+        (expected.first_mut(), &events[0])
+    {
         *away = *claimed;
     }
     // If the settlement is due at once, the engine settles the hand in the same step. The settlement may still be
     // stored in a separate record, so allow that.
-    if due.len() == events.len() + 1 && matches!(due.last(), Some(Event::HandSettled { .. })) {
-        due.pop();
+    if expected.len() == events.len() + 1 && matches!(expected.last(), Some(Event::HandSettled { .. })) {
+        expected.pop();
     }
 
-    match (0..due.len().max(events.len())).find(|&at| due.get(at) != events.get(at)) {
+    let first_difference = (0..expected.len().max(events.len())).find(|&at| expected.get(at) != events.get(at));
+    match first_difference {
         Some(at) => {
-            events[..at].iter().try_for_each(|event| hand.apply(event).map_err(|why| broken(event, &why)))?;
-            Err(describe_difference(&hand, due.get(at), events.get(at)))
+            // Advance the hand to the point where the events differ.
+            events[..at].iter().try_for_each(|event| hand.apply(event).map_err(|why| violation(event, &why)))?;
+            Err(describe_difference(&hand, expected.get(at), events.get(at)))
         }
-        None => replayed.map(|()| after),
+        None => replay_result.map(|()| after),
     }
 }
 
@@ -96,20 +102,23 @@ fn check_record_follows_rules(
 /// in another actor's record. This is the part of [`check_hand_follows_rules`] that needs no cards. It assumes that a
 /// replay accepts the events.
 pub(crate) fn check_is_single_command(hand: &Hand, events: &[Event]) -> Result<(), String> {
-    let is_at_rest = matches!(hand.due(), Due::Opening | Due::Cuts | Due::Bet(_) | Due::Choice(_) | Due::Settlement);
-    let command = infer_command(events).filter(|_| is_at_rest).ok_or(NO_COMMAND)?;
+    let awaits_command =
+        matches!(hand.due(), Due::Opening | Due::Cuts | Due::Bet(_) | Due::Choice(_) | Due::Settlement);
+    let command = infer_command(events).filter(|_| awaits_command).ok_or(NO_COMMAND)?;
 
     let mut events = split_off_time_bank_event(events).1;
     let mut settings = &hand.opening().settings;
     match &command {
+        // The hand has not opened yet, so its settings are in the command.
         Command::Deal(opening) => settings = &opening.settings,
+        // A time-out and the action that it forces are one command, so skip the `TimedOut` event.
         Command::TimeOut => {
             events = &events[1..];
-            let due = hand.action_on_time_out().map(|offer| offer.action);
-            if !matches!(infer_first_command(events), Some(Command::Act { action, .. }) if Some(action) == due) {
+            let forced = hand.action_on_time_out().map(|offer| offer.action);
+            if !matches!(infer_first_command(events), Some(Command::Act { action, .. }) if Some(action) == forced) {
                 return Err(format!(
                     "after this time-out, the action must be {} (R38)",
-                    due.map_or("none", Action::word)
+                    forced.map_or("none", Action::word)
                 ));
             }
         }
@@ -117,15 +126,17 @@ pub(crate) fn check_is_single_command(hand: &Hand, events: &[Event]) -> Result<(
     }
 
     let is_last_cut = |event: &Event| matches!(event, Event::CutMade { .. }) && hand.missing_cuts().len() == 1;
-    let needs_command = |pair: &&[Event]| match &pair[1] {
+    // Whether the event `pair[1]` needs its own command, instead of following automatically from `pair[0]`.
+    let starts_new_command = |pair: &&[Event]| match &pair[1] {
         Event::HandShown { .. } => matches!(pair[0], Event::ShowOffered { .. }),
         Event::HandSettled { .. } => settings.settle_after_ms > 0,
         Event::TimeBankUsed { .. } => true,
         Event::DeckCut { .. } => !is_last_cut(&pair[0]),
         _ => infer_first_command(&pair[1..]).is_some(),
     };
-    let second = events.windows(2).find(needs_command);
-    second.map_or(Ok(()), |pair| Err(format!("{}, but that needs a record of its own", describe_event(&pair[1]))))
+    let extra_command = events.windows(2).find(starts_new_command);
+    extra_command
+        .map_or(Ok(()), |pair| Err(format!("{}, but that needs a record of its own", describe_event(&pair[1]))))
 }
 
 /// Infers the command that produced a record from the record's events.

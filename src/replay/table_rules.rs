@@ -18,7 +18,7 @@ pub(crate) fn check_table_change(table: &Table, record: &TableRecord) -> Result<
     // The latest hand may be missing, because an audit skips a damaged hand and continues.
     let has_hand = hand.number() + 1 == table.next_number();
 
-    let is_closed = match record.event {
+    let is_barred_by_closure = match record.event {
         TableEvent::SettingsChanged(_)
         | TableEvent::SeatTaken { .. }
         | TableEvent::ChipsAdded { .. }
@@ -26,13 +26,13 @@ pub(crate) fn check_table_change(table: &Table, record: &TableRecord) -> Result<
         TableEvent::SatOut { sitting_out: false, .. } => state.closed,
         _ => false,
     };
-    if is_closed {
+    if is_barred_by_closure {
         return Err(format!("it has {}, but the table is closed", record.event.name()));
     }
 
     let seat_count = record.state.settings.seat_count;
-    let last_seat = record.state.seats.iter().rfind(|(_, occupant)| occupant.is_some()).map(|(seat, _)| seat);
-    match (&record.event, last_seat) {
+    let last_occupied_seat = record.state.seats.iter().rfind(|(_, occupant)| occupant.is_some()).map(|(seat, _)| seat);
+    match (&record.event, last_occupied_seat) {
         (TableEvent::SettingsChanged(_) | TableEvent::SeatTaken { .. }, Some(seat)) if seat.number() > seat_count => {
             Err(format!("somebody sits in seat {seat}, but the table has {seat_count} seats"))
         }
@@ -41,9 +41,13 @@ pub(crate) fn check_table_change(table: &Table, record: &TableRecord) -> Result<
         }
         (TableEvent::SeatTaken { player, chips, .. }, _) => check_buy_in(state, player, *chips, at),
         (TableEvent::ChipsAdded { seat, chips, .. }, _) => {
-            let before = hand.player(*seat).map(|player| player.brought).or((!has_hand).then_some(Chips::ZERO));
-            let held = table.chips().seats[*seat];
-            check_max_buy_in(before.map_or(held, |before| before.min(held)) + *chips, state.settings.max_buy_in)
+            // The chips may have been added before or after the latest hand was settled, so use the smaller stack. If
+            // that hand is missing, assume an empty stack.
+            let stack_before_hand =
+                hand.player(*seat).map(|player| player.brought).or((!has_hand).then_some(Chips::ZERO));
+            let current_stack = table.chips().seats[*seat];
+            let smallest_stack = stack_before_hand.map_or(current_stack, |before| before.min(current_stack));
+            check_max_buy_in(smallest_stack + *chips, state.settings.max_buy_in)
         }
         (TableEvent::SeatLeft { seat, cause: LeaveCause::Idle, .. }, _) => check_idle_removal(state, *seat, at),
         (
@@ -56,8 +60,9 @@ pub(crate) fn check_table_change(table: &Table, record: &TableRecord) -> Result<
         }
         (TableEvent::RakeCollected { chips }, _) if has_hand => {
             let rake = table.chips().rake;
-            let is_all = *chips == rake || *chips + hand.rake_taken() == rake;
-            if is_all { Ok(()) } else { Err(format!("it collects {chips}, but the table has a rake of {rake}")) }
+            // The rake may have been collected before the latest hand added to it.
+            let collects_all = *chips == rake || *chips + hand.rake_taken() == rake;
+            if collects_all { Ok(()) } else { Err(format!("it collects {chips}, but the table has a rake of {rake}")) }
         }
         _ => Ok(()),
     }

@@ -62,7 +62,9 @@ impl Snapshot<'_> {
     }
 
     async fn read_rake_sums(&self, currency: &Currency, period: &Period, by: &Grouping) -> Result<Sums, StoreError> {
-        let bounds @ [start, .., end] = period.rollup_bounds();
+        // `start..end` covers the whole quarter-hours in the period. The middle two bounds enclose its whole days.
+        let bounds = period.rollup_bounds();
+        let [start, .., end] = bounds;
         let (scope, bounds) = match by {
             // Use only quarter-hour sums, because UTC days do not line up with the days of other time zones.
             Grouping::Day(_) => (Scope::Room, [start, end, end, end]),
@@ -75,12 +77,13 @@ impl Snapshot<'_> {
         // The stored sums may include hands that are newer than this snapshot, so subtract those hands.
         for first in (self.coverage.entries..sums.size).step_by(HANDS_PER_READ as usize) {
             let indexes = first..sums.size.min(first + u64::from(HANDS_PER_READ));
-            let later = self.store.hands_by_index(currency, indexes).await?;
-            for row in later.iter().filter(|row| (start..end).contains(&row.stamp.at)) {
+            let newer_hands = self.store.hands_by_index(currency, indexes).await?;
+            for row in newer_hands.iter().filter(|row| (start..end).contains(&row.stamp.at)) {
                 add_hand_to_sums(&mut sums, scope, row, &decode_facts(row)?, -1);
             }
         }
 
+        // No stored sum covers just a part of a quarter-hour, so add those hands one by one.
         for edge in period.partial_quarter_hours() {
             let mut scan = self.scan_hands(currency, &edge);
             while let Some(hands) = scan.next_hands().await? {

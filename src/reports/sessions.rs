@@ -83,20 +83,22 @@ impl Snapshot<'_> {
 /// entry was unreadable.
 fn sessions_from_seat_changes(changes: impl Iterator<Item = SeatRow>) -> Vec<Session> {
     let mut sessions = Vec::<Session>::new();
-    let mut open = BTreeMap::<TableId, usize>::new();
+    let mut open_index_by_table = BTreeMap::<TableId, usize>::new();
     for SeatRow { stamp, change, chips } in changes {
-        if let Some(session) = open.get(&stamp.table).map(|index| &mut sessions[*index]) {
+        if let Some(session) = open_index_by_table.get(&stamp.table).map(|index| &mut sessions[*index]) {
             if change == SeatChange::ChipsAdded {
                 session.bought_in += i128::from(chips);
             } else {
-                (session.seqs.end, session.ended_at) = (stamp.table_seq, Some(stamp.at));
+                // `Taken` also ends an open session: its `Left` entry is missing, so the cash-out is unknown.
+                session.seqs.end = stamp.table_seq;
+                session.ended_at = Some(stamp.at);
                 session.cashed_out = if change == SeatChange::Left { chips } else { 0 };
-                open.remove(&stamp.table);
+                open_index_by_table.remove(&stamp.table);
             }
         }
 
         if change == SeatChange::Taken {
-            open.insert(stamp.table, sessions.len());
+            open_index_by_table.insert(stamp.table, sessions.len());
             sessions.push(Session {
                 table: stamp.table,
                 seqs: stamp.table_seq..OPEN_SESSION_END,

@@ -188,6 +188,7 @@ pub(super) fn init_metrics(meter: &Meter) {
         gauges,
     };
 
+    // Start these counters at zero, so that a rate query sees their first increment.
     for reason in ALERT_REASONS {
         for method in ALERT_METHODS {
             metrics.refusals.add(0, &refusal_attributes(reason, method));

@@ -46,11 +46,12 @@ impl Log {
         let mut known = self.known.lock().await;
         let mut stored = store.read_log_state().await?;
 
-        let mut queue_progress = Ok(Progress::Done);
+        let mut queue_result = Ok(Progress::Done);
         if stored.has_queued {
-            let appended = store.append_queued_leaves(BATCH).await;
+            let append_result = store.append_queued_leaves(BATCH).await;
             stored = store.read_log_state().await?;
-            queue_progress = appended.map(|appended| match appended {
+            queue_result = append_result.map(|appended| match appended {
+                // Leaves are waiting but none was appended, as when another dealer is appending.
                 0 if stored.has_queued => Progress::Blocked,
                 appended if appended == u64::from(BATCH) => Progress::Backlog,
                 _ => Progress::Done,
@@ -64,7 +65,7 @@ impl Log {
             Err(LogError::Store(StoreError::Conflict)) => Progress::Blocked,
             // Report an error from `append_queued_leaves` only after hashing, so that a dealer that cannot write still
             // picks up the heads that other dealers store.
-            Ok(Progress::Done) => queue_progress?,
+            Ok(Progress::Done) => queue_result?,
             other => other?,
         };
         Ok(StepResult { progress, signing })
@@ -83,6 +84,8 @@ impl Log {
         Ok(state)
     }
 
+    /// Verifies the stored tree, hashes one batch of new leaves, and stores the new head, signed if a signature is due.
+    /// `known` is the largest durable tree that this process has verified.
     async fn hash_and_sign(
         &self,
         store: &dyn LogStore,
@@ -91,17 +94,18 @@ impl Log {
         policy: SigningPolicy,
         known: &mut Head,
     ) -> Result<Progress, LogError> {
-        let starts = policy == SigningPolicy::Start && *signing == SigningState::NotStarted;
-        let suspect = *self.suspect.lock();
-        let is_quiet =
+        let starts_signing = policy == SigningPolicy::Start && *signing == SigningState::NotStarted;
+        // The index of a leaf that a reader failed to prove, which must be checked again.
+        let suspect_leaf = *self.suspect.lock();
+        let is_up_to_date =
             *known == stored.head && stored.leaves == stored.head.size && !signing.is_signature_due(stored.head);
-        if is_quiet && !starts && suspect.is_none() && self.fork_error().is_none() {
+        if is_up_to_date && !starts_signing && suspect_leaf.is_none() && self.fork_error().is_none() {
             self.publish_head(stored.head, stored.checkpoint.as_deref());
             return Ok(Progress::Done);
         }
 
-        let mut tree = load_and_verify_tree(store, &self.recent_tiles, stored, *known, signing, suspect).await?;
-        if starts {
+        let mut tree = load_and_verify_tree(store, &self.recent_tiles, stored, *known, signing, suspect_leaf).await?;
+        if starts_signing {
             check_all_leaves(store, stored.head).await?;
         }
 
@@ -116,14 +120,15 @@ impl Log {
         }
 
         *known = tree.head();
-        self.suspect.lock().take_if(|index| Some(*index) == suspect);
+        // The check has passed, so clear the suspect leaf, unless a reader has reported another one in the meantime.
+        self.suspect.lock().take_if(|index| Some(*index) == suspect_leaf);
         self.publish_head(stored.head, stored.checkpoint.as_deref());
 
-        let end = stored.leaves.min(tree.size() + u64::from(BATCH));
-        subtrees.extend(push_leaves(store, &mut tree, end).await?);
+        let batch_end = stored.leaves.min(tree.size() + u64::from(BATCH));
+        subtrees.extend(push_leaves(store, &mut tree, batch_end).await?);
         let head = tree.head();
-        let signs = starts || signing.is_signature_due(head);
-        if head == stored.head && !signs {
+        let should_sign = starts_signing || signing.is_signature_due(head);
+        if head == stored.head && !should_sign {
             return Ok(Progress::Done);
         }
 
@@ -132,11 +137,11 @@ impl Log {
         self.store.confirm(stored.epoch).await?;
         *known = head;
 
-        let checkpoint = if signs { Checkpoint::sign(head, &self.keys) } else { None };
-        let advance = HeadUpdate { head, checkpoint, subtrees };
-        let has_advanced = store.update_head(stored, &advance).await?;
+        let checkpoint = if should_sign { Checkpoint::sign(head, &self.keys) } else { None };
+        let update = HeadUpdate { head, checkpoint, subtrees };
+        let has_advanced = store.update_head(stored, &update).await?;
         if has_advanced {
-            self.publish_head(head, advance.checkpoint.as_deref().or(stored.checkpoint.as_deref()));
+            self.publish_head(head, update.checkpoint.as_deref().or(stored.checkpoint.as_deref()));
         }
 
         if head.size < stored.leaves {

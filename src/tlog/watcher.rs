@@ -109,6 +109,8 @@ pub fn verify_checkpoint_response(
     };
 
     let offered: Checkpoint = note.parse()?;
+    // The origin must be that of the saved checkpoint, or else the name of a trusted key. `max_by_key` picks a matching
+    // name if there is one, and otherwise the last name, which the alarm then reports.
     let key_name = keys.iter().map(Verifier::name).max_by_key(|name| *name == offered.origin());
     if let Some(expected) = saved.map(Checkpoint::origin).or(key_name)
         && expected != offered.origin()
@@ -126,8 +128,9 @@ pub fn verify_checkpoint_response(
         return Err(Alarm::Shrunk { kept: old.size, size: new.size });
     }
 
-    let proof: Option<Vec<_>> = proof.iter().map(|hash| hash.as_slice().try_into().ok().map(TreeHash)).collect();
-    if proof.is_some_and(|proof| new.extends(old, &proof)) {
+    // A hash of the wrong length makes the whole proof invalid.
+    let parsed_proof: Option<Vec<_>> = proof.iter().map(|hash| hash.as_slice().try_into().ok().map(TreeHash)).collect();
+    if parsed_proof.is_some_and(|proof| new.extends(old, &proof)) {
         Ok(Verdict::Grown(offered))
     } else {
         Err(Alarm::Fork { kept: old.size, size: new.size })

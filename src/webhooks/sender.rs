@@ -87,26 +87,27 @@ impl Sender {
 
     /// Runs until the sender of `stop` is dropped.
     pub async fn run(mut self, mut stop: watch::Receiver<()>) {
-        let mut hashed = self.log.subscribe();
+        let mut log_head = self.log.subscribe();
         while stop.has_changed().is_ok() {
-            hashed.mark_unchanged();
+            log_head.mark_unchanged();
             let result = tokio::select! {
                 result = catch_panics(self.try_deliver_next_post()) => {
                     result.unwrap_or_else(|| Err(anyhow!("the delivery task panicked")))
                 }
+                // After a stop, give the delivery in progress `SHUTDOWN_GRACE` to finish.
                 () = async { _ = stop.changed().await; sleep(SHUTDOWN_GRACE).await } => break,
             };
             self.report_problem(result.as_ref().err());
 
-            let due = async {
+            let next_attempt_due = async {
                 match result.unwrap_or(NextStep::After(POLL_INTERVAL)) {
                     NextStep::Now => {}
                     NextStep::After(pause) => sleep(pause.min(POLL_INTERVAL)).await,
-                    NextStep::WithNewEntries => _ = timeout(POLL_INTERVAL, hashed.changed()).await,
+                    NextStep::WithNewEntries => _ = timeout(POLL_INTERVAL, log_head.changed()).await,
                 }
             };
             tokio::select! {
-                () = due => {}
+                () = next_attempt_due => {}
                 _ = stop.changed() => {}
             }
         }

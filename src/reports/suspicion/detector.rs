@@ -131,14 +131,15 @@ impl Detector {
 
     /// Tests the pairs on the remaining heads-up spots. `tests` is the number of tests in the whole report.
     fn test_pairs_for_fraud(&self, min_magnitude: Option<u8>, tests: f64, found: &mut SuspicionsByPair) {
-        let all: Vec<&[HeadsUpSpot]> = self.spots_by_pair().collect();
-        let tested: Vec<&[HeadsUpSpot]> = all.iter().copied().filter(|spots| spots.len() >= MIN_SPOTS).collect();
+        let all_pairs: Vec<&[HeadsUpSpot]> = self.spots_by_pair().collect();
+        let testable_pairs: Vec<&[HeadsUpSpot]> =
+            all_pairs.iter().copied().filter(|spots| spots.len() >= MIN_SPOTS).collect();
 
         for signal in FraudSignal::ALL {
-            let model = Model::fit(signal, &all, self.ids.len());
-            for (spots, side) in
-                tested.iter().flat_map(|&spots| (0..signal.sides_to_test()).map(move |side| (spots, side)))
-            {
+            let model = Model::fit(signal, &all_pairs, self.ids.len());
+            let candidates =
+                testable_pairs.iter().flat_map(|&spots| (0..signal.sides_to_test()).map(move |side| (spots, side)));
+            for (spots, side) in candidates {
                 // Test only the net loser for chip dumping, because two reckless players may trade big pots honestly.
                 if signal.kind() == Kind::ChipDumping && !self.has_net_loss(spots, side) {
                     continue;
@@ -149,13 +150,16 @@ impl Detector {
                 let chance = comparison.chance * tests;
                 if chance <= MAX_REPORTED_CHANCE {
                     let test = PairTest { signal, side, min_magnitude };
-                    let known = found.entry(spots[0].pair()).or_default();
+                    let suspicions = found.entry(spots[0].pair()).or_default();
                     // If both players appear to dump chips, the result at the higher stakes decides who is reported as
                     // the loser.
-                    known.retain(|(old, _)| {
-                        old.min_magnitude == min_magnitude || old.side == side || old.signal.kind() != signal.kind()
+                    suspicions.retain(|(old, _)| {
+                        let is_superseded = old.min_magnitude != min_magnitude
+                            && old.side != side
+                            && old.signal.kind() == signal.kind();
+                        !is_superseded
                     });
-                    known.push((test, self.build_suspicion(test, spots, &comparison, chance)));
+                    suspicions.push((test, self.build_suspicion(test, spots, &comparison, chance)));
                 }
             }
         }
@@ -178,27 +182,31 @@ impl Detector {
     ) -> Suspicion {
         let &Comparison { hits, trials, usual, .. } = comparison;
         let ids = spots[0].pair().map(|number| &self.ids[number as usize]);
-        let value = to_float(hits) / to_float(trials);
-        let stakes =
+        let (suspect, opponent) = (ids[side], ids[1 - side]);
+        let hit_rate = to_float(hits) / to_float(trials);
+        let stakes_clause =
             min_magnitude.map(|min_magnitude| format!(" at a small bet of {} or more", power_of_ten(min_magnitude)));
         let text = format!(
             "{} in {hits} of {trials} heads-up pots ({:.0}%){}. Their play against others predicts {:.1}%.",
-            signal.describe(ids[side], ids[1 - side]),
-            100.0 * value,
-            stakes.unwrap_or_default(),
+            signal.describe(suspect, opponent),
+            100.0 * hit_rate,
+            stakes_clause.unwrap_or_default(),
             100.0 * usual,
         );
 
-        let mut shown: Vec<&HeadsUpSpot> =
+        // As examples, prefer the largest losses for chip dumping, and the pots that were heads-up earliest for soft
+        // play. Newer hands win ties.
+        let mut spots_with_signal: Vec<&HeadsUpSpot> =
             spots.iter().filter(|spot| signal.is_signal_present(spot, side) == Some(true)).collect();
-        let rough_chips = |spot: &HeadsUpSpot| u128::from(spot.sides[side].lost) * power_of_ten(spot.magnitude);
+        // `lost` counts small bets, and `magnitude` is the order of magnitude of the small bet.
+        let rough_chips_lost = |spot: &HeadsUpSpot| u128::from(spot.sides[side].lost) * power_of_ten(spot.magnitude);
         match signal.kind() {
-            Kind::ChipDumping => shown.sort_by_key(|spot| Reverse((rough_chips(spot), spot.hand))),
-            Kind::SoftPlay => shown.sort_by_key(|spot| (spot.street, Reverse(spot.hand))),
+            Kind::ChipDumping => spots_with_signal.sort_by_key(|spot| Reverse((rough_chips_lost(spot), spot.hand))),
+            Kind::SoftPlay => spots_with_signal.sort_by_key(|spot| (spot.street, Reverse(spot.hand))),
         }
-        let examples = shown.iter().take(MAX_EXAMPLES).map(|spot| spot.hand).collect();
+        let examples = spots_with_signal.iter().take(MAX_EXAMPLES).map(|spot| spot.hand).collect();
 
-        Suspicion { kind: signal.kind(), text, value, usual, hands: trials as u64, chance, examples }
+        Suspicion { kind: signal.kind(), text, value: hit_rate, usual, hands: trials as u64, chance, examples }
     }
 
     fn build_suspicious_pair(&self, pair: [u32; 2], found: Vec<(PairTest, Suspicion)>) -> SuspiciousPair {

@@ -90,30 +90,32 @@ impl<'a> Model<'a> {
     pub fn fit(signal: FraudSignal, pairs: &[&'a [HeadsUpSpot]], players: usize) -> Model<'a> {
         let factors = [SITUATIONS, players, players].map(|count| vec![1.0; count]);
         let mut model = Model { signal, factors, spots: vec![Vec::new(); players], counts: vec![0; players] };
-        let mut all = Vec::new();
+        let mut trials = Vec::new();
         for &spots in pairs {
             for (side, player) in spots[0].pair().into_iter().enumerate() {
                 model.spots[player as usize].push(spots);
                 model.counts[player as usize] += spots.len();
-                all.extend(trials_for_player(signal, spots, side));
+                trials.extend(trials_for_player(signal, spots, side));
             }
         }
 
         // Initialise each situation with its odds in the whole room, so that a factor of 1 means an average player.
-        let mut seen = [[0.5; 2]; SITUATIONS];
-        for trial in &all {
-            seen[trial.keys[SITUATION] as usize][usize::from(trial.hit)] += trial.weight;
+        // Both counts start at 0.5, so that the odds are never zero or infinite.
+        let mut misses_and_hits = [[0.5; 2]; SITUATIONS];
+        for trial in &trials {
+            misses_and_hits[trial.keys[SITUATION] as usize][usize::from(trial.hit)] += trial.weight;
         }
-        model.factors[SITUATION] = seen.map(|[misses, hits]| hits / misses).to_vec();
+        model.factors[SITUATION] = misses_and_hits.map(|[misses, hits]| hits / misses).to_vec();
 
+        // Improve the factors of one role at a time with Newton's method, while the other two roles stay fixed.
         for role in [PLAYER, OPPONENT, SITUATION].repeat(NEWTON_ROUNDS) {
-            let mut fits = vec![NewtonSums::default(); model.factors[role].len()];
-            for &trial in &all {
-                fits[trial.keys[role] as usize].add_trial(trial, model.odds(trial));
+            let mut sums_per_factor = vec![NewtonSums::default(); model.factors[role].len()];
+            for &trial in &trials {
+                sums_per_factor[trial.keys[role] as usize].add_trial(trial, model.odds(trial));
             }
-            let prior = if role == SITUATION { SITUATION_VARIANCE } else { PLAYER_VARIANCE };
-            for (factor, fit) in model.factors[role].iter_mut().zip(fits) {
-                *factor = fit.newton_step(*factor, prior);
+            let prior_variance = if role == SITUATION { SITUATION_VARIANCE } else { PLAYER_VARIANCE };
+            for (factor, sums) in model.factors[role].iter_mut().zip(sums_per_factor) {
+                *factor = sums.newton_step(*factor, prior_variance);
             }
         }
 

@@ -53,6 +53,7 @@ impl ProgressQueue {
         let (responder, mut outcome) = oneshot::channel();
         self.waiting.lock().push((request, responder));
 
+        // Wait for the permit to run a batch, unless the batch of another caller answers this request first.
         let permit = tokio::select! {
             biased;
             outcome = &mut outcome => return outcome.unwrap_or_else(|_| stopped()),
@@ -67,6 +68,7 @@ impl ProgressQueue {
             // Use a separate task, so that the other callers get their results even if this one stops waiting.
             let pool = Arc::clone(pool);
             tokio::spawn(in_current_call(async move {
+                // Hold the permit for at most `MAX_WAIT`, so that a stalled read does not delay the next batch.
                 let mut read = pin!(run_batch(&pool, batch));
                 let is_slow = timeout(MAX_WAIT, &mut read).await.is_err();
                 drop(permit);

@@ -162,29 +162,33 @@ impl Notifier {
     }
 
     async fn run_listener_session(&self, servers: &Servers, server: Primary) -> Result<(), Failure> {
-        let limit = servers.settings.statement_timeout;
+        let time_limit = servers.settings.statement_timeout;
+        let opened_in_time = tokio::time::timeout(
+            time_limit,
+            servers.endpoint(server).open_connection(Workload::Reads, connect_listener),
+        )
+        .await;
         let opened =
-            tokio::time::timeout(limit, servers.endpoint(server).open_connection(Workload::Reads, connect_listener))
-                .await;
-        let opened = opened.map_err(|_| servers.connect_timeout_error("the database does not accept connections"))?;
+            opened_in_time.map_err(|_| servers.connect_timeout_error("the database does not accept connections"))?;
         let mut listener = opened.map_err(Failure::NotExecuted)?;
-        let own_pid = servers.with_timeout(server, limit, listen(&mut listener)).await?;
+        let own_pid = servers.with_timeout(server, time_limit, listen(&mut listener)).await?;
 
         self.outgoing.lock().send_hello = true;
         loop {
             for message in self.take_messages() {
-                servers.with_timeout(server, limit, notify_or_ping(&mut listener, Some(&message))).await?;
+                servers.with_timeout(server, time_limit, notify_or_ping(&mut listener, Some(&message))).await?;
             }
 
-            let due = async {
+            // Receive until there is something to send. If nothing is sent for a while, ping to check the connection.
+            let wait_for_outgoing = async {
                 let is_idle = tokio::time::timeout(IDLE_CHECK_INTERVAL, self.to_send.notified()).await.is_err();
                 tokio::time::sleep(BATCH_DELAY).await;
                 is_idle
             };
             tokio::select! {
                 Err(error) = self.receive_notifications(&mut listener, own_pid) => return Err(error.into()),
-                is_idle = due => if is_idle {
-                    servers.with_timeout(server, limit, notify_or_ping(&mut listener, None)).await?;
+                is_idle = wait_for_outgoing => if is_idle {
+                    servers.with_timeout(server, time_limit, notify_or_ping(&mut listener, None)).await?;
                 }
             }
         }

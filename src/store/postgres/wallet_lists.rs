@@ -20,7 +20,8 @@ fn wallets_query(
     after: Option<&PlayerId>,
     limit: u32,
 ) -> TypedQuery<(String, i32, Vec<u8>, i64)> {
-    let (condition, value) = match filter {
+    // The `player` column holds the wallet's key: "OWNER" in the default currency, and otherwise "OWNER CURRENCY".
+    let (condition, condition_value) = match filter {
         WalletFilter::Key(key) => ("player = $1", key.as_str()),
         WalletFilter::Owner(owner) => (OWNER_CONDITION, owner.as_str()),
         WalletFilter::Currency(currency) if currency.is_default() => ("strpos(player, ' ') = 0", ""),
@@ -32,16 +33,17 @@ fn wallets_query(
 
     // `OFFSET 0` makes the planner find the player's few wallets first, instead of scanning all wallets in key order.
     let fence = if matches!(filter, WalletFilter::Owner(_)) { "OFFSET 0" } else { "" };
-    // `ANY` keeps the currency in the sort order, which stops the planner from scanning the wallets of all currencies.
-    let is_named = matches!(filter, WalletFilter::Currency(currency) if !currency.is_default());
-    let order = if is_named { "split_part(player, ' ', 2), player" } else { "player" };
+    // Sorting by currency stops the planner from scanning the wallets of all currencies. The condition above uses
+    // `ANY`, because with a plain `=` the planner would drop the currency from the sort order.
+    let is_named_currency = matches!(filter, WalletFilter::Currency(currency) if !currency.is_default());
+    let order = if is_named_currency { "split_part(player, ' ', 2), player" } else { "player" };
 
     let sql = format!(
         "SELECT player, seq, hash, balance FROM (SELECT * FROM wallets WHERE {condition} {fence}) AS found \
          WHERE player > $2 ORDER BY {order} LIMIT $3"
     );
     let after = after.map_or("", PlayerId::as_str).to_owned();
-    sqlx::query_as(AssertSqlSafe(sql)).bind(value.to_owned()).bind(after).bind(i64::from(limit))
+    sqlx::query_as(AssertSqlSafe(sql)).bind(condition_value.to_owned()).bind(after).bind(i64::from(limit))
 }
 
 /// Builds a query that reads a page of transfers from each of one player's wallets and merges the pages.
@@ -50,24 +52,28 @@ fn player_transfers_query(
     after: Option<&TransferCursor>,
     limit: u32,
 ) -> TypedQuery<TransferRow> {
+    // $1 is the owner, $2 and $3 are the period, $4 to $6 are the cursor's time, wallet and `seq`, and $7 is the limit.
     let (follows, direction) = if query.oldest_first { (">", "ASC") } else { ("<", "DESC") };
     let timestamp = |parameter: u8| format!("timestamptz 'epoch' + ${parameter} * interval '1 microsecond'");
-    // Use the timestamp of the row that the cursor points to, if that row exists. The page token's own timestamp may be
-    // wrong, because a token cannot represent every damaged value.
-    let stored = format!("SELECT stored_at FROM wallet_records WHERE player = $5 AND seq = $6 AND {OWNER_CONDITION}");
     let from = timestamp(2);
     let until = timestamp(3);
-    let cursor = format!("coalesce(({stored}), {})", timestamp(4));
+
+    // Use the timestamp of the row that the cursor points to, if that row exists. The page token's own timestamp may be
+    // wrong, because a token cannot represent every damaged value.
+    let stored_time =
+        format!("SELECT stored_at FROM wallet_records WHERE player = $5 AND seq = $6 AND {OWNER_CONDITION}");
+    let cursor_time = format!("coalesce(({stored_time}), {})", timestamp(4));
     let order = format!("ORDER BY stored_at {direction}, player {direction}, seq {direction} LIMIT $7");
 
+    // `at` is `stored_at` in microseconds, clamped so that even a damaged value fits a `bigint`.
     let sql = format!(
         "SELECT page.*, (least(greatest(extract(epoch FROM stored_at), -1), 1e12) * 1000000)::bigint AS at \
          FROM (SELECT player AS key FROM wallets WHERE {OWNER_CONDITION}) AS owned CROSS JOIN LATERAL ( \
              SELECT player, seq, hash, bytes, stored_at, actor, request_id, amount, table_id, table_seq, seat \
              FROM wallet_records \
              WHERE player = key AND ($2 IS NULL OR stored_at >= {from}) AND ($3 IS NULL OR stored_at < {until}) \
-                 AND ($4 IS NULL OR stored_at {follows}= {cursor} \
-                     AND (stored_at, player, seq) {follows} ({cursor}, $5, $6)) \
+                 AND ($4 IS NULL OR stored_at {follows}= {cursor_time} \
+                     AND (stored_at, player, seq) {follows} ({cursor_time}, $5, $6)) \
              {order} \
          ) AS page {order}"
     );

@@ -31,20 +31,22 @@ pub(super) async fn write_hand_commits(
         }
     }
 
-    let begun = insert_hands(conn, &deals).await?;
-    deals.retain(|deal| begun.contains(&deal.hand));
+    let inserted_hands = insert_hands(conn, &deals).await?;
+    deals.retain(|deal| inserted_hands.contains(&deal.hand));
+    // A deal may also end its hand in the same commit.
     ends.extend(deals.iter().filter_map(|deal| deal.end.as_ref()));
 
     records.extend(deals.iter().map(|deal| (deal.hand, &deal.record)));
     records.extend(ends.iter().map(|end| (end.hand, &end.record)));
     // The hashes show which records were stored. Each is unique, because the hand ID and sequence number are hashed
     // too.
-    let stored = insert_records(conn, &records, at).await?;
-    let is_stored = |record: &ChainedRecord| stored.contains(&record.hash.0);
+    let stored_hashes = insert_records(conn, &records, at).await?;
+    let is_stored = |record: &ChainedRecord| stored_hashes.contains(&record.hash.0);
 
     ends.retain(|end| is_stored(&end.record));
     end_hands(conn, &ends).await?;
 
+    // An inserted hand must not remain without its records, so fail and let the caller roll back.
     let is_fully_stored = |deal: &&Deal| is_stored(&deal.record) && deal.end.iter().all(|end| is_stored(&end.record));
     if !deals.iter().all(is_fully_stored) {
         return Err(StoreError::Conflict);
@@ -53,7 +55,7 @@ pub(super) async fn write_hand_commits(
     let is_written = |commit: &Commit| match commit {
         Commit::Act(act) => is_stored(&act.record),
         Commit::End(end) => is_stored(&end.record),
-        Commit::Deal(deal) => begun.contains(&deal.hand),
+        Commit::Deal(deal) => inserted_hands.contains(&deal.hand),
         Commit::Table(_) | Commit::Transfer(_) => false,
     };
     Ok(commits.iter().map(|commit| if is_written(commit) { Ok(()) } else { Err(StoreError::Conflict) }).collect())
@@ -121,26 +123,28 @@ async fn end_hands(conn: &mut SqliteConnection, ends: &[&End]) -> Result<(), Sto
         return Ok(());
     }
 
-    let next = sqlx::query_scalar("SELECT coalesce(max(ended), 0) + 1 FROM hand_players").fetch_one(&mut *conn);
-    let next: i64 = next.await.map_err(to_store_error)?;
-    let numbered = (next..).zip(ends);
-    let results = numbered.flat_map(|(ended, end)| end.results.iter().map(move |result| (ended, end.hand, result)));
+    // The `ended` column numbers the hands in the order in which they ended.
+    let query = sqlx::query_scalar("SELECT coalesce(max(ended), 0) + 1 FROM hand_players");
+    let next_end_number: i64 = query.fetch_one(&mut *conn).await.map_err(to_store_error)?;
+    let numbered = (next_end_number..).zip(ends);
+    let results =
+        numbered.flat_map(|(end_number, end)| end.results.iter().map(move |result| (end_number, end.hand, result)));
 
     let mut sql = QueryBuilder::new("INSERT INTO hand_players (hand, seat, player, put_in, won, rake, ended) ");
-    sql.push_values(results, |mut row, (ended, hand, result)| {
+    sql.push_values(results, |mut row, (end_number, hand, result)| {
         row.push_bind(hand)
             .push_bind(result.seat.number())
             .push_bind(result.player.as_str())
             .push_bind(result.put_in)
             .push_bind(result.won)
             .push_bind(result.rake)
-            .push_bind(ended);
+            .push_bind(end_number);
     });
     sql.push(" ON CONFLICT DO NOTHING");
     sql.build().execute(&mut *conn).await.map_err(to_store_error)?;
 
     let hands: Vec<String> = ends.iter().map(|end| end.hand.to_string()).collect();
     let query = sqlx::query(include_str!("end_hands.sql")).bind(serde_json::json!(hands).to_string());
-    let ended = query.execute(conn).await.map_err(to_store_error)?.rows_affected();
-    if ended == ends.len() as u64 { Ok(()) } else { Err(StoreError::Conflict) }
+    let ended_count = query.execute(conn).await.map_err(to_store_error)?.rows_affected();
+    if ended_count == ends.len() as u64 { Ok(()) } else { Err(StoreError::Conflict) }
 }

@@ -40,7 +40,8 @@ impl SqliteStore {
         request: &StaffRequest,
     ) -> Result<StaffRecord, StoreError> {
         let mut connection = self.connection.lock().await;
-        let added = async {
+        // Every error in this block ends up in `result`, so that an outage always drops the connection.
+        let write = async {
             let mut transaction = begin_write(connection.get_or_reconnect().await?).await.map_err(to_store_error)?;
             for statement in first {
                 if statement.execute(&mut *transaction).await.map_err(to_store_error)?.rows_affected() == 0 {
@@ -59,16 +60,17 @@ impl SqliteStore {
 
             match transaction.commit().await {
                 Ok(()) => staff::decode_record(rows.pop().ok_or(StoreError::OutcomeUnknown)?),
+                // The commit has definitely failed only if the disk rejected the write.
                 Err(error) if write_failure_cause(&error).is_some() => Err(to_store_error(error)),
                 Err(_) => Err(StoreError::OutcomeUnknown),
             }
         };
 
-        let added = added.await;
-        if added.as_ref().is_err_and(StoreError::is_outage) {
+        let result = write.await;
+        if result.as_ref().is_err_and(StoreError::is_outage) {
             connection.disconnect().await;
         }
-        added
+        result
     }
 }
 

@@ -25,11 +25,11 @@ pub(super) async fn write_table_change(
 
     // The database moves chips only for a seated player, so write a cash-out before updating the table, and a buy-in
     // afterwards.
-    let (outgoing, incoming) = match &change.transfer {
+    let (to_wallet, from_wallet) = match &change.transfer {
         Some(transfer) if transfer.transfer.kind.is_gain() => (Some(transfer), None),
         other => (None, other.as_ref()),
     };
-    if let Some(transfer) = outgoing {
+    if let Some(transfer) = to_wallet {
         self::write_transfer(conn, transfer, at).await?;
     }
 
@@ -43,7 +43,7 @@ pub(super) async fn write_table_change(
     }
     query.bind(at).execute(&mut *conn).await.map_err(to_store_error)?;
 
-    if let Some(transfer) = incoming {
+    if let Some(transfer) = from_wallet {
         self::write_transfer(conn, transfer, at).await?;
     }
     Ok(())
@@ -76,6 +76,7 @@ pub(super) async fn write_transfer(
     let kind = &new.transfer.kind;
     let (table, table_seq): (Option<TableId>, Option<Seq>) = kind.table().unzip();
 
+    // Reject a repeated deposit or withdrawal. A transfer at a table is checked with the table's record instead.
     if table.is_none() {
         let sql = "SELECT EXISTS ( \
                        SELECT 1 FROM wallet_records \

@@ -29,6 +29,7 @@ pub(super) async fn run_writer(connection: Arc<Mutex<Connection>>, mut queue: mp
         let mut connection = connection.lock().await;
         drain_queue(&mut waiting, &mut queue);
         let mut batch = take_next_batch(&mut waiting);
+        // Put the hand commits first, as `write_batch` requires.
         batch.sort_by_key(|member| !is_hand_commit(&member.commit));
 
         let measured = Batch::begin(batch.iter_mut().map(|member| &mut member.step));
@@ -87,17 +88,24 @@ async fn write_in_savepoint(
     at: Option<Micros>,
 ) -> Result<Vec<CommitResult>, StoreError> {
     let mut savepoint = conn.begin().await.map_err(to_store_error)?;
-    let admitted = if let [commit] = commits { staff::check_suspension(&mut savepoint, commit).await } else { Ok(()) };
-    let written = match commits {
-        _ if admitted.is_err() => admitted.map(|()| Vec::new()),
-        [Commit::Table(change)] => tables::write_table_change(&mut savepoint, change, at).await.map(|()| vec![Ok(())]),
-        [Commit::Transfer(transfer)] => {
-            tables::write_transfer(&mut savepoint, transfer, at).await.map(|()| vec![Ok(())])
+    // A suspension can forbid only a table change or a transfer, and those are always written alone.
+    let suspension_check =
+        if let [commit] = commits { staff::check_suspension(&mut savepoint, commit).await } else { Ok(()) };
+    let write_result = if let Err(error) = suspension_check {
+        Err(error)
+    } else {
+        match commits {
+            [Commit::Table(change)] => {
+                tables::write_table_change(&mut savepoint, change, at).await.map(|()| vec![Ok(())])
+            }
+            [Commit::Transfer(transfer)] => {
+                tables::write_transfer(&mut savepoint, transfer, at).await.map(|()| vec![Ok(())])
+            }
+            _ => hands::write_hand_commits(&mut savepoint, commits, at).await,
         }
-        _ => hands::write_hand_commits(&mut savepoint, commits, at).await,
     };
 
-    let refusal = match written {
+    let refusal = match write_result {
         Ok(outcomes) => {
             savepoint.commit().await.map_err(to_store_error)?;
             return Ok(outcomes);
@@ -110,6 +118,7 @@ async fn write_in_savepoint(
         return Ok(vec![Err(refusal)]);
     }
 
+    // The error does not say which command was rejected, so write each one separately.
     let mut outcomes = Vec::with_capacity(commits.len());
     for commit in commits {
         outcomes.extend(Box::pin(write_in_savepoint(conn, &[commit], at)).await?);

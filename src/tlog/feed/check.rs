@@ -83,6 +83,7 @@ pub(super) fn decode_hand(
         return Err(Fault::Missing.into());
     }
 
+    // Recompute the hash chain up to `last`. If the chain never reaches that hash, the records were changed.
     let mut stored = stored.iter();
     let mut records = Vec::new();
     let mut tip = Tip::default();
@@ -93,6 +94,7 @@ pub(super) fn decode_hand(
         records.push((tip, bytes));
     }
 
+    // Replay the verified records. Keep all of their events, and the origin of the last one.
     let (&(tip, bytes), rest) = records.split_first().ok_or(Fault::Invalid)?;
     let first = HandRecord::decode(bytes)?;
     let mut played = PlayedHand::from_first_record(id, tip, &first)?;

@@ -72,14 +72,16 @@ async fn read_rows(store: &dyn Store, subjects: &[Subject]) -> Result<Option<Row
 }
 
 /// Returns the content of one leaf. `page` is `None` if the page's rows could not be read together. The leaf's rows are
-/// then read separately, so that a damaged row affects only one entry.
+/// then read separately, so that a damaged row affects only one entry. The inner error concerns only this
+/// leaf, and the outer error means that the store failed.
 async fn read_single_leaf_content(
     store: &dyn Store,
     leaf: &Leaf,
     page: Option<&Rows>,
 ) -> Result<Result<Content, DecodeFailure>, StoreError> {
-    let alone = if page.is_none() { read_rows(store, slice::from_ref(&leaf.subject)).await? } else { None };
-    let Some(rows) = page.or(alone.as_ref()) else { return Ok(Err(Fault::Changed.into())) };
+    let own_rows = if page.is_none() { read_rows(store, slice::from_ref(&leaf.subject)).await? } else { None };
+    // If the leaf's rows cannot even be read separately, one of them is damaged.
+    let Some(rows) = page.or(own_rows.as_ref()) else { return Ok(Err(Fault::Changed.into())) };
 
     let stream = match &leaf.subject {
         &Subject::Hand { table, number, hand } => {
@@ -98,10 +100,11 @@ async fn read_single_leaf_content(
         return Ok(Err(Fault::Missing.into()));
     };
 
-    let follows = |previous: Hash| chain(previous, &stream, record.seq, &record.bytes) == leaf.hash;
+    let matches_leaf_after = |previous: Hash| chain(previous, &stream, record.seq, &record.bytes) == leaf.hash;
     // If the previous record was deleted or rehashed, use the hash that the log recorded for it instead.
-    let matches = follows(*previous) || previous_logged_hashes(store, &leaf.subject).await?.into_iter().any(follows);
-    Ok(if matches { check::decode_record(&stream, record, *stored_at) } else { Err(Fault::Changed.into()) })
+    let is_intact = matches_leaf_after(*previous)
+        || previous_logged_hashes(store, &leaf.subject).await?.into_iter().any(matches_leaf_after);
+    Ok(if is_intact { check::decode_record(&stream, record, *stored_at) } else { Err(Fault::Changed.into()) })
 }
 
 /// Returns the hashes that the log holds for the record preceding `subject`.

@@ -199,7 +199,7 @@ impl Pool {
 
         let settings = &self.servers.settings;
         let session = &mut borrowed.session;
-        let result = capture_warning(async {
+        let write = capture_warning(async {
             let mut transaction = session.conn.begin_with(AssertSqlSafe(begin_sql(settings))).await?;
             for statement in first {
                 if statement.persistent(!settings.pooler).execute(&mut *transaction).await?.rows_affected() == 0 {
@@ -213,7 +213,7 @@ impl Pool {
             Ok(rows)
         });
 
-        let result = self.servers.with_timeout(session.server, settings.statement_timeout, result).await;
+        let result = self.servers.with_timeout(session.server, settings.statement_timeout, write).await;
         let result = self.servers.confirm_commit_after_warning(session, result).await;
         self.return_connection(borrowed, &result);
         result.map_err(Failure::into_commit_error)
@@ -228,22 +228,25 @@ impl Pool {
     ) -> Result<Vec<PgRow>, Failure> {
         let settings = &self.servers.settings;
         let session = &mut borrowed.session;
-        let is_share = !self.limits.is_empty();
+        // Only a share of the pool has limits. The server must abort its reads if the client disconnects.
+        let aborts_on_disconnect = !self.limits.is_empty();
 
-        let result = self.servers.with_timeout(session.server, mode.timeout(settings), async {
-            if is_share && !settings.pooler && !std::mem::replace(&mut session.checks_client, true) {
+        let read = self.servers.with_timeout(session.server, mode.timeout(settings), async {
+            // Enable the check once per session. Behind a pooler, `begin_sql` enables it per transaction instead.
+            if aborts_on_disconnect && !settings.pooler && !session.checks_client {
+                session.checks_client = true;
                 sqlx::raw_sql(AssertSqlSafe(disconnect_check_sql(settings))).execute(&mut session.conn).await?;
             }
-            let Some(begin) = mode.begin_sql(settings, is_share) else {
+            let Some(begin) = mode.begin_sql(settings, aborts_on_disconnect) else {
                 return query.fetch_all(&mut session.conn).await;
             };
 
             let mut transaction = session.conn.begin_with(AssertSqlSafe(begin)).await?;
-            let result = query.persistent(!settings.pooler).fetch_all(&mut *transaction).await?;
+            let rows = query.persistent(!settings.pooler).fetch_all(&mut *transaction).await?;
             transaction.rollback().await?;
-            Ok(result)
+            Ok(rows)
         });
-        let result = result.await;
+        let result = read.await;
 
         self.return_connection(borrowed, &result);
         result

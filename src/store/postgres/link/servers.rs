@@ -126,6 +126,8 @@ impl Servers {
             let interval = if in_use.borrow_and_update().is_none() { RETRY_INTERVAL } else { PROBE_INTERVAL };
             let mut pause = pin!(tokio::time::sleep(interval));
             let mut probe_requested = pin!(self.probe_now.notified());
+            // Wait until the next probe is due. Meanwhile, poll the writes in progress whenever the server is stalled
+            // or has abandoned sessions. Polling releases the permits of the sessions that have ended.
             loop {
                 tokio::select! {
                     biased;
@@ -194,6 +196,7 @@ impl Servers {
             let server = self.wait_for_primary().await;
             let permit = tokio::select! {
                 permit = self.budgets[server.index].acquire() => permit,
+                // Start again if the primary changes during the wait.
                 () = self.wait_while_in_use(server) => continue,
             };
 
@@ -206,10 +209,8 @@ impl Servers {
                         return Ok(Session { conn, server, permit, checks_client: false });
                     }
                 }
-                Err(error) if !self.settings.needs_primary || !matches!(error, StoreError::Unreachable(_)) => {
-                    return Err(Failure::NotExecuted(error));
-                }
-                Err(_) => {}
+                Err(StoreError::Unreachable(_)) if self.settings.needs_primary => {}
+                Err(error) => return Err(Failure::NotExecuted(error)),
             }
 
             // The server may have restarted, or a failover may be under way, so probe again now.

@@ -162,9 +162,12 @@ fn prerequisite_error(error: sqlx::Error) -> StoreError {
 }
 
 async fn run_migrations(conn: &mut PgConnection) -> Result<Migrated, StoreError> {
-    let (has_versions,) = has_migrations_query().fetch_one(&mut *conn).await.map_err(migration_error)?;
-    let checksums =
-        if has_versions { checksums_query().fetch_all(&mut *conn).await.map_err(migration_error)? } else { Vec::new() };
+    let (has_migrations_table,) = has_migrations_query().fetch_one(&mut *conn).await.map_err(migration_error)?;
+    let checksums = if has_migrations_table {
+        checksums_query().fetch_all(&mut *conn).await.map_err(migration_error)?
+    } else {
+        Vec::new()
+    };
     migrations::reject_pre_release_schema(&checksums)?;
 
     // An existing installation must keep working, so check only a database that does not have the schema yet.
@@ -176,21 +179,25 @@ async fn run_migrations(conn: &mut PgConnection) -> Result<Migrated, StoreError>
     }
 
     let (from,) =
-        if has_versions { version_query().fetch_one(&mut *conn).await.map_err(migration_error)? } else { (0,) };
+        if has_migrations_table { version_query().fetch_one(&mut *conn).await.map_err(migration_error)? } else { (0,) };
     let newest = migrations::newest_version(&MIGRATIONS);
     if from > newest {
-        let (oldest,) = oldest_dealer_query().fetch_one(&mut *conn).await.map_err(migration_error)?;
-        return check_newer_schema_is_usable(from, oldest).map(|()| Migrated { from, to: from });
+        let (oldest_dealer,) = oldest_dealer_query().fetch_one(&mut *conn).await.map_err(migration_error)?;
+        return check_newer_schema_is_usable(from, oldest_dealer).map(|()| Migrated { from, to: from });
     }
 
     sqlx::raw_sql(include_str!("prerequisites.sql")).execute(&mut *conn).await.map_err(prerequisite_error)?;
-    let next = MIGRATIONS.iter().map(|migration| migration.version).find(|&version| from > 0 && version > from);
-    let to = next.unwrap_or(newest);
+
+    // A new database gets all migrations at once. An existing one gets only the next, so that its locks are released
+    // before the following one starts.
+    let next = MIGRATIONS.iter().map(|migration| migration.version).find(|&version| version > from);
+    let to = if from > 0 { next.unwrap_or(newest) } else { newest };
 
     let mut migrator = migrations::postgres_migrator(&checksums);
     // Disable the sqlx migration lock. It is tied to a session, which a pooler does not preserve.
     migrator.set_locking(false);
-    match migrator.run_direct(Some(to), conn, false).await {
+    let skips_execution = false;
+    match migrator.run_direct(Some(to), conn, skips_execution).await {
         Ok(()) => {}
         Err(MigrateError::Execute(error) | MigrateError::ExecuteMigration(error, _)) => {
             return Err(migration_error(error));

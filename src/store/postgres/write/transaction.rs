@@ -34,6 +34,8 @@ pub(super) async fn commit_in_transaction(pool: &Pool, epoch: Epoch, commit: &Co
 }
 
 /// Makes one attempt to commit. `Conflict` means that the command was based on state that has since changed.
+/// The inner error is a refusal that this function decided on and rolled back. The outer error comes from the database
+/// or the connection.
 async fn try_commit(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<CommitResult, Failure> {
     let servers = &pool.servers;
     let settings = &pool.servers.settings;
@@ -94,7 +96,7 @@ async fn write_deal_and_end(
 }
 
 /// Creates or changes a table. The database moves chips only for a seated player, so a buy-in is written after the
-/// table change, and a cash-out before it.
+/// table change, and a cash-out before it. Returns `false` on a conflict, and the caller must then roll back.
 async fn write_table_change(
     conn: &mut PgConnection,
     epoch: Epoch,
@@ -105,39 +107,43 @@ async fn write_table_change(
     let seat_count = i16::from(change.seat_count);
     let guests = change.guests.as_deref().map(encode_guests);
 
-    let (lock, update) = if is_new {
-        (include_str!("sql/new_table.sql"), None)
-    } else {
-        (include_str!("sql/lock_table.sql"), Some(include_str!("sql/change_table.sql")))
-    };
-    let query = sqlx::query(lock).bind(uuid(change.table.0));
-    let query = if is_new {
+    // Neither statement returns a row on a conflict: the ID is taken, or the table has changed since it was read.
+    let create_or_lock = if is_new {
+        let query = sqlx::query(include_str!("sql/new_table.sql")).bind(uuid(change.table.0));
         let query = query.bind(&change.record.hash.0[..]).bind(change.small_bet).bind(seat_count);
         query.bind(change.currency.as_str()).bind(change.frees_seats).bind(&guests)
     } else {
         let latest = change.latest.as_ref();
         let (hand, is_open) = (latest.map(|hand| uuid(hand.id.0)), latest.is_some_and(|hand| hand.is_open));
+        let query = sqlx::query(include_str!("sql/lock_table.sql")).bind(uuid(change.table.0));
         query.bind(&change.previous.0[..]).bind(hand).bind(is_open).bind(epoch.0)
     };
-    if query.persistent(prepared).fetch_all(&mut *conn).await?.is_empty() {
+    if create_or_lock.persistent(prepared).fetch_all(&mut *conn).await?.is_empty() {
         return Ok(false);
     }
 
-    let outgoing = change.transfer.as_ref().filter(|new_transfer| new_transfer.transfer.kind.is_gain());
-    if let Some(new_transfer) = outgoing
+    let to_wallet = change.transfer.as_ref().filter(|new_transfer| new_transfer.transfer.kind.is_gain());
+    if let Some(new_transfer) = to_wallet
         && !write_transfer(conn, epoch, new_transfer, prepared).await?
     {
         return Ok(false);
     }
 
-    if let Some(update) = update {
+    if !is_new {
         let players = change.players.iter().map(|(_, player)| player.as_ref().map(PlayerId::as_str));
-        let query = sqlx::query(update).bind(uuid(change.table.0)).bind(to_i32(change.record.seq.0));
-        let query = query.bind(&change.record.hash.0[..]).bind(players.collect::<Vec<_>>());
-        let query = query.bind(change.small_bet).bind(seat_count).bind(change.closed);
-        let query =
-            query.bind(change.deal_after_ms.map(|pause| i32::try_from(pause).unwrap_or(i32::MAX))).bind(change.leaving);
-        query.bind(change.frees_seats).bind(&guests).persistent(prepared).execute(&mut *conn).await?;
+        let query = sqlx::query(include_str!("sql/change_table.sql"))
+            .bind(uuid(change.table.0))
+            .bind(to_i32(change.record.seq.0))
+            .bind(&change.record.hash.0[..])
+            .bind(players.collect::<Vec<_>>())
+            .bind(change.small_bet)
+            .bind(seat_count)
+            .bind(change.closed)
+            .bind(change.deal_after_ms.map(|pause| i32::try_from(pause).unwrap_or(i32::MAX)))
+            .bind(change.leaving)
+            .bind(change.frees_seats)
+            .bind(&guests);
+        query.persistent(prepared).execute(&mut *conn).await?;
     }
 
     let query = sqlx::query(include_str!("sql/table_record.sql"))
@@ -150,7 +156,7 @@ async fn write_table_change(
     query.persistent(prepared).execute(&mut *conn).await?;
 
     match &change.transfer {
-        Some(new_transfer) if outgoing.is_none() => write_transfer(conn, epoch, new_transfer, prepared).await,
+        Some(buy_in) if to_wallet.is_none() => write_transfer(conn, epoch, buy_in, prepared).await,
         _ => Ok(true),
     }
 }
@@ -165,6 +171,7 @@ async fn write_transfer(
     let wallet = new_transfer.transfer.wallet();
     let kind = new_transfer.transfer.kind;
     let (table, seq) = kind.table().unzip();
+    // A collection of rake has a table but no seat, and is stored with seat number 0.
     let seat = table.map(|_| kind.seat().map_or(0, |seat| i16::from(seat.number())));
 
     let query = sqlx::query(include_str!("sql/transfer.sql"))

@@ -23,6 +23,10 @@ const PING_AFTER_IDLE: Duration = Duration::from_secs(1);
 /// The delay before retrying a batch in which every command must be retried, usually because its table was locked.
 const RETRY_INTERVAL: Duration = Duration::from_millis(1);
 
+/// Values for the `prepared` argument of a statement. A prepared statement does not work through a pooler.
+const PREPARED: bool = true;
+const UNPREPARED: bool = false;
+
 /// The kind of command that a writer handles. Actions have their own writers, because they are frequent and cheap.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum WriterKind {
@@ -60,6 +64,7 @@ pub(super) async fn run_writer(
             tokio::task::yield_now().await;
         }
 
+        // Do not wait for the lock, because an idle writer holds it while it waits for a command.
         if let Ok(mut queue) = queue.try_lock() {
             drain_queue(&mut waiting, &mut queue);
         }
@@ -72,7 +77,7 @@ pub(super) async fn run_writer(
         let outcomes = write_batch(kind, &mut connection, &batch).await;
         drop(measured);
 
-        let all_locked = outcomes.iter().all(Option::is_none);
+        let retries_all = outcomes.iter().all(Option::is_none);
         // Requeue at the front in reverse order, so that retried commands keep their order.
         for (member, outcome) in batch.into_iter().zip(outcomes).rev() {
             match outcome {
@@ -80,7 +85,7 @@ pub(super) async fn run_writer(
                 None => waiting.push_front(member),
             }
         }
-        if all_locked {
+        if retries_all {
             tokio::time::sleep(RETRY_INTERVAL).await;
         }
     }
@@ -133,47 +138,52 @@ async fn try_write_commits(
     let server = session.server;
     let conn = &mut session.conn;
 
+    // Behind a pooler, each statement needs an explicit transaction, which applies the session settings.
     let write = capture_warning(Box::pin(async {
         if !settings.pooler {
-            return run_batch_statement(kind, conn, commits, true).await;
+            return run_batch_statement(kind, conn, commits, PREPARED).await;
         }
         let mut transaction = conn.begin_with(AssertSqlSafe(begin_sql(settings))).await?;
-        let written = run_batch_statement(kind, &mut transaction, commits, false).await?;
+        let written = run_batch_statement(kind, &mut transaction, commits, UNPREPARED).await?;
         transaction.commit().await?;
         Ok(written)
     }));
-    let written = servers.with_timeout(server, settings.statement_timeout, write).await;
-    let written = servers.confirm_commit_after_warning(session, written).await?;
+    let write_result = servers.with_timeout(server, settings.statement_timeout, write).await;
+    let written = servers.confirm_commit_after_warning(session, write_result).await?;
 
     let skipped: Vec<(Epoch, &Commit)> =
         commits.iter().filter(|(_, commit)| !commit.is_among(&written)).copied().collect();
-    let reasons = if skipped.is_empty() {
+    let reasons_result = if skipped.is_empty() {
         Ok(BTreeMap::new())
     } else {
         let conn = &mut session.conn;
         let find_reasons = async {
             if !settings.pooler {
-                return statements::find_skip_reasons(conn, &skipped, true).await;
+                return statements::find_skip_reasons(conn, &skipped, PREPARED).await;
             }
             let mut transaction = conn.begin_with(AssertSqlSafe(begin_sql(settings))).await?;
-            let reasons = statements::find_skip_reasons(&mut transaction, &skipped, false).await?;
+            let reasons = statements::find_skip_reasons(&mut transaction, &skipped, UNPREPARED).await?;
             transaction.rollback().await?;
             Ok(reasons)
         };
         servers.with_timeout(server, settings.statement_timeout, find_reasons).await
     };
     // If the second query fails, the written commands are still committed, and the others are retried.
-    if reasons.is_err() {
+    if reasons_result.is_err() {
         connection.discard();
     }
 
+    // An outcome of `None` means that the command is retried.
     let outcomes = commits.iter().map(|(_, commit)| {
         if commit.is_among(&written) {
             return Some(Ok(()));
         }
-        let (Ok(reasons), Some(hand)) = (&reasons, commit.hand()) else { return None };
+        let (Ok(reasons), Some(hand)) = (&reasons_result, commit.hand()) else { return None };
         match reasons.get(&hand) {
-            Some(reason) => reason.clone().map(Err),
+            Some(Some(error)) => Some(Err(error.clone())),
+            // Another session had locked the table.
+            Some(None) => None,
+            // No reason is looked up for an action, because only a conflict causes one to be skipped.
             None => Some(Err(StoreError::Conflict)),
         }
     });

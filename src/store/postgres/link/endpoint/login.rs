@@ -18,6 +18,13 @@ const METHODS: [&str; 7] = ["none", "password", "md5", "scram-sha-256", "gss", "
 /// The maximum size of a message during login.
 const MAX_MESSAGE_BYTES: usize = 64 * 1024;
 
+/// The type bytes of the messages that the server sends during login.
+const AUTHENTICATION: u8 = b'R';
+const ERROR_RESPONSE: u8 = b'E';
+const NOTICE_RESPONSE: u8 = b'N';
+/// The type byte of the client's response to any authentication request.
+const PASSWORD_MESSAGE: &[u8] = b"p";
+
 /// The type codes of the server's authentication messages.
 const OK: u32 = 0;
 const CLEARTEXT: u32 = 3;
@@ -75,62 +82,62 @@ impl Login {
         server: &mut dyn Stream,
         certificate: Option<&CertificateDer<'_>>,
     ) -> Result<(), sqlx::Error> {
+        // Forward the startup message, which has no type byte.
         write_message(server, &[], &read_body(driver).await?).await?;
 
-        let mut has_method = false;
+        let mut has_chosen_method = false;
         let mut scram = None;
-        let mut is_proved = false;
+        let mut is_server_verified = false;
         loop {
             let kind = server.read_u8().await?;
             let body = read_body(server).await?;
             let (code, data) = match (kind, body.split_first_chunk()) {
-                (b'R', Some((code, data))) => (u32::from_be_bytes(*code), data),
-                (b'E', _) => return Ok(write_message(driver, &[kind], &body).await?),
-                (b'N', _) => continue,
+                (AUTHENTICATION, Some((code, data))) => (u32::from_be_bytes(*code), data),
+                (ERROR_RESPONSE, _) => return Ok(write_message(driver, &[kind], &body).await?),
+                (NOTICE_RESPONSE, _) => continue,
                 _ => return Err(unexpected_message()),
             };
 
-            match code {
-                OK if !has_method => self.check_method_allowed("none")?,
-                CLEARTEXT => self.check_method_allowed("password")?,
-                MD5 => self.check_method_allowed("md5")?,
-                SASL => self.check_method_allowed("scram-sha-256")?,
-                OK | SASL_CONTINUE | SASL_FINAL => {}
-                _ => return Err(login_error("the server requires an unsupported login method, such as GSSAPI")),
-            }
-            has_method = true;
+            self.check_request_allowed(code, has_chosen_method)?;
+            has_chosen_method = true;
 
+            // If sqlx can respond, forward the request to sqlx and its response to the server.
             if self.can_driver_authenticate() {
                 write_message(driver, &[kind], &body).await?;
                 match code {
                     OK => return Ok(()),
+                    // The last SCRAM message needs no response.
                     SASL_FINAL => {}
                     _ => write_message(server, &[driver.read_u8().await?], &read_body(driver).await?).await?,
                 }
                 continue;
             }
 
+            // Otherwise respond here, so that sqlx sees only the result. `scram` is `Some` during a SCRAM exchange.
             match (code, scram.take()) {
-                (OK, None) if is_proved || !self.requires_binding => {
+                (OK, None) if is_server_verified || !self.requires_binding => {
                     return Ok(write_message(driver, &[kind], &body).await?);
                 }
                 (SASL, None) => scram = Some(self.start_scram(server, data, certificate).await?),
                 (SASL_CONTINUE, Some(started)) => {
-                    let responded = respond_to_challenge(started, data.to_vec()).await?;
-                    write_message(server, b"p", scram.insert(responded).message()).await?;
+                    let responded = scram.insert(respond_to_challenge(started, data.to_vec()).await?);
+                    write_message(server, PASSWORD_MESSAGE, responded.message()).await?;
                 }
+                // An exchange must end with the server's proof. Anything else, even `OK`, fails the login.
                 (_, Some(mut responded)) => {
-                    is_proved = code == SASL_FINAL && responded.finish(data).is_ok();
-                    if !is_proved {
+                    is_server_verified = code == SASL_FINAL && responded.finish(data).is_ok();
+                    if !is_server_verified {
                         return Err(login_error("the server has not proved that it knows the password"));
                     }
                 }
                 _ if self.requires_binding => return Err(login_error(NEEDS_SCRAM)),
-                (CLEARTEXT, None) => write_message(server, b"p", &[&self.password[..], &[0]].concat()).await?,
+                (CLEARTEXT, None) => {
+                    write_message(server, PASSWORD_MESSAGE, &[&self.password[..], &[0]].concat()).await?;
+                }
                 (MD5, None) => {
                     let salt = data.try_into().map_err(|_| unexpected_message())?;
                     let hash = md5_hash(self.role.as_bytes(), &self.password, salt);
-                    write_message(server, b"p", &[hash.as_bytes(), &[0]].concat()).await?;
+                    write_message(server, PASSWORD_MESSAGE, &[hash.as_bytes(), &[0]].concat()).await?;
                 }
                 _ => return Err(unexpected_message()),
             }
@@ -156,9 +163,25 @@ impl Login {
 
         let scram = ScramSha256::new(&saslprep::scram_key(&self.password), binding);
         let length = u32::try_from(scram.message().len()).map_err(io::Error::other)?;
-        write_message(server, b"p", &[mechanism.as_bytes(), &[0], &length.to_be_bytes(), scram.message()].concat())
-            .await?;
+        write_message(
+            server,
+            PASSWORD_MESSAGE,
+            &[mechanism.as_bytes(), &[0], &length.to_be_bytes(), scram.message()].concat(),
+        )
+        .await?;
         Ok(scram)
+    }
+
+    /// Checks that an authentication message asks for a method that is both supported and allowed.
+    fn check_request_allowed(&self, code: u32, has_chosen_method: bool) -> Result<(), sqlx::Error> {
+        match code {
+            OK if !has_chosen_method => self.check_method_allowed("none"),
+            CLEARTEXT => self.check_method_allowed("password"),
+            MD5 => self.check_method_allowed("md5"),
+            SASL => self.check_method_allowed("scram-sha-256"),
+            OK | SASL_CONTINUE | SASL_FINAL => Ok(()),
+            _ => Err(login_error("the server requires an unsupported login method, such as GSSAPI")),
+        }
     }
 
     fn check_method_allowed(&self, method: &str) -> Result<(), sqlx::Error> {

@@ -46,15 +46,16 @@ impl TlsSettings {
 
     /// Parses the TLS parameters. As in libpq, a Unix socket never uses TLS.
     pub fn new(parameters: &Parameters, root_file: Option<PathBuf>, is_socket: bool) -> Result<TlsSettings, String> {
-        let is_system = parameters.has_value("sslrootcert", "system");
-        let mode = parameters.get("sslmode").unwrap_or(if is_system { "verify-full" } else { "prefer" });
-        if is_system && mode != "verify-full" {
+        let uses_system_roots = parameters.has_value("sslrootcert", "system");
+        let mode_name = parameters.get("sslmode").unwrap_or(if uses_system_roots { "verify-full" } else { "prefer" });
+        if uses_system_roots && mode_name != "verify-full" {
             return Err("sslrootcert=system needs sslmode=verify-full: anybody can get a public certificate".to_owned());
         }
-        let mode = if is_socket { PgSslMode::Disable } else { mode.parse().map_err(|_| "sslmode is not valid")? };
+        let mode =
+            if is_socket { PgSslMode::Disable } else { mode_name.parse().map_err(|_| "sslmode is not valid")? };
 
         let roots = match (mode, root_file) {
-            _ if is_system => TrustedRoots::System,
+            _ if uses_system_roots => TrustedRoots::System,
             (PgSslMode::Allow | PgSslMode::Prefer, Some(path)) if !path.exists() => TrustedRoots::Any,
             (_, Some(path)) => TrustedRoots::File(path),
             (PgSslMode::VerifyFull, None) => TrustedRoots::Public,
@@ -79,20 +80,12 @@ impl TlsSettings {
             (certificate, key) => certificate.zip(key),
         };
 
-        let mut versions = Vec::new();
-        if !parameters.has_value("ssl_max_protocol_version", "TLSv1.2") {
-            versions.push(&TLS13);
-        }
-        if !parameters.has_value("ssl_min_protocol_version", "TLSv1.3") {
-            versions.push(&TLS12);
-        }
-        if versions.is_empty() {
-            return Err("ssl_min_protocol_version is above ssl_max_protocol_version".to_owned());
-        }
-
+        let versions = allowed_versions(parameters)?;
         let has_sni = !parameters.has_value("sslsni", "0");
-        let is_usual = !has_identity && crl_file.is_none() && versions.len() == 2 && has_sni;
-        let is_supported_by_driver = is_off || (is_usual && matches!(roots, TrustedRoots::Any | TrustedRoots::Public));
+        let allows_both_versions = versions.len() == 2;
+        let has_default_options = !has_identity && crl_file.is_none() && allows_both_versions && has_sni;
+        let is_supported_by_driver =
+            is_off || (has_default_options && matches!(roots, TrustedRoots::Any | TrustedRoots::Public));
         Ok(TlsSettings { mode, roots, crl_file, identity, versions, has_sni, is_supported_by_driver })
     }
 
@@ -121,6 +114,21 @@ impl TlsSettings {
         config.enable_sni = self.has_sni;
         Ok(config)
     }
+}
+
+/// Returns the TLS versions that the parameters allow, newest first.
+fn allowed_versions(parameters: &Parameters) -> Result<Vec<&'static SupportedProtocolVersion>, String> {
+    let mut versions = Vec::new();
+    if !parameters.has_value("ssl_max_protocol_version", "TLSv1.2") {
+        versions.push(&TLS13);
+    }
+    if !parameters.has_value("ssl_min_protocol_version", "TLSv1.3") {
+        versions.push(&TLS12);
+    }
+    if versions.is_empty() {
+        return Err("ssl_min_protocol_version is above ssl_max_protocol_version".to_owned());
+    }
+    Ok(versions)
 }
 
 /// Loads the client certificate and its key. An X.509 version 1 certificate is allowed, because only the server has to
