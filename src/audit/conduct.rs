@@ -137,16 +137,22 @@ impl ActivitySinceDeal {
         check_is_single_command(hand, &record.events)?;
         check_hand_actor(hand, record)?;
 
-        let Some(moved_at) = self.last_record_at else { return Ok(()) };
-        let mistimed = |extra_ms| TimingAnomaly::detect_in_record(hand, [self.began_at, moved_at], record, extra_ms);
+        let Some(last_record_at) = self.last_record_at else { return Ok(()) };
+        let detect_anomaly =
+            |extra_ms| TimingAnomaly::detect_in_record(hand, [self.began_at, last_record_at], record, extra_ms);
 
+        // Only the table's records can justify a suspect time-out, so save it for `check_suspect_timeouts`.
         if let Some((seat, is_away)) = find_time_out(record) {
-            let early =
-                |extra_ms| mistimed(extra_ms).filter(|anomaly| matches!(anomaly, TimingAnomaly::TimeOut { .. }));
-            let kind = is_away.then_some(TimeoutKind::Away).or_else(|| early(0).map(TimeoutKind::Early));
-            let kind = kind.or_else(|| early(hand.opening().settings.clock.reconnect_ms).map(TimeoutKind::Connected));
+            let detect_early_timeout =
+                |extra_ms| detect_anomaly(extra_ms).filter(|anomaly| matches!(anomaly, TimingAnomaly::TimeOut { .. }));
+            let reconnect_ms = hand.opening().settings.clock.reconnect_ms;
+            let suspect_kind = is_away
+                .then_some(TimeoutKind::Away)
+                .or_else(|| detect_early_timeout(0).map(TimeoutKind::Early))
+                .or_else(|| detect_early_timeout(reconnect_ms).map(TimeoutKind::Connected));
+
             let has_missed_turns = hand.has_missed_turns(seat);
-            self.suspect_timeouts.extend(kind.map(|kind| SuspectTimeout {
+            self.suspect_timeouts.extend(suspect_kind.map(|kind| SuspectTimeout {
                 at: at.clone(),
                 seat,
                 has_missed_turns,
@@ -154,7 +160,7 @@ impl ActivitySinceDeal {
             }));
         }
 
-        match mistimed(0) {
+        match detect_anomaly(0) {
             Some(
                 anomaly @ (TimingAnomaly::TimeBank { .. }
                 | TimingAnomaly::Settlement { .. }

@@ -67,39 +67,45 @@ impl<'a> Audit<'a> {
     /// deck's key, checks only its envelope. Returns the number of decrypted decks whose hand has `is_in_baseline` set.
     pub(super) async fn check_decks(&mut self, table: TableId, hands: Vec<PendingDeck>) -> Result<u64, StoreError> {
         let Some(reads) = self.deck_reader().filter(|_| !hands.is_empty()) else { return Ok(0) };
-        let decks = reads.decks_of(&hands.iter().map(|hand| hand.stored.id).collect::<Vec<_>>()).await;
-        let Some(decks) = self.report_if_corrupt(&FindingLocation::table(table), decks)? else { return Ok(0) };
+        let read_result = reads.decks_of(&hands.iter().map(|hand| hand.stored.id).collect::<Vec<_>>()).await;
+        let Some(sealed_decks) = self.report_if_corrupt(&FindingLocation::table(table), read_result)? else {
+            return Ok(0);
+        };
 
         let keys = self.scope.keys.as_ref();
         let mut opened_in_baseline = 0;
         for PendingDeck { stored, bond, is_in_baseline } in hands {
             let at = FindingLocation::hand(table, stored.number, stored.id);
-            let deck = decks.iter().find(|(id, _)| *id == stored.id).ok_or_else(|| "it is missing".to_owned());
+            let is_finished = !stored.results.is_empty();
+            let is_replayable = bond.is_some();
+            let lookup = sealed_decks.iter().find(|(id, _)| *id == stored.id).ok_or_else(|| "it is missing".to_owned());
 
             // Check for reused seeds here only in a single-table audit. An audit of all tables has a separate job for
             // that.
-            if let Ok((_, deck)) = deck
+            if let Ok((_, sealed_deck)) = lookup
                 && self.scope.only.is_some()
-                && !stored.results.is_empty()
+                && is_finished
             {
-                self.check_seed_reuse(&at, deck);
+                self.check_seed_reuse(&at, sealed_deck);
             }
 
-            let opened = deck.clone().and_then(|(_, deck)| decrypt_deck(keys, &stored, bond, deck));
-            match (&opened, deck) {
+            let decrypted = lookup.clone().and_then(|(_, sealed_deck)| decrypt_deck(keys, &stored, bond, sealed_deck));
+            let lacks_key = matches!(decrypted, Ok(None));
+            match (&decrypted, lookup) {
                 (Ok(Some(_)), _) => self.note_opened_deck(table, stored.number),
-                (Ok(None), Ok((_, deck))) => self.note_deck_without_key(table, &stored, deck),
+                (Ok(None), Ok((_, sealed_deck))) => self.note_deck_without_key(table, &stored, sealed_deck),
                 _ => {}
             }
 
-            let is_opened = keys.is_some() && !matches!(opened, Ok(None));
-            self.report.coverage.opened_decks += u64::from(is_opened);
-            opened_in_baseline += u64::from(is_opened && is_in_baseline);
+            // A missing or invalid deck counts too: it is not skipped, but gets a finding below.
+            let counts_as_opened = keys.is_some() && !lacks_key;
+            self.report.coverage.opened_decks += u64::from(counts_as_opened);
+            opened_in_baseline += u64::from(counts_as_opened && is_in_baseline);
 
-            match opened {
+            match decrypted {
                 Err(what) => self.add_finding(Finding::Deck { at, what }),
                 // Skip open hands, because a finding could reveal something about hidden cards to a player.
-                Ok(Some(deck)) if bond.is_some() && !stored.results.is_empty() => {
+                Ok(Some(deck)) if is_replayable && is_finished => {
                     self.replay_hand_with_deck(at, &stored, &deck);
                 }
                 Ok(_) => {}
@@ -147,25 +153,26 @@ fn check_envelope(deck: &SealedDeck) -> Result<(), String> {
 fn decrypt_deck(
     keys: Option<&SealingKeys>,
     hand: &AuditedHand,
-    bond: Option<RecordedDeck>,
-    sealed: &SealedDeck,
+    recorded: Option<RecordedDeck>,
+    sealed_deck: &SealedDeck,
 ) -> Result<Option<SaltedDeck>, String> {
-    check_envelope(sealed)?;
+    check_envelope(sealed_deck)?;
 
     let Some(keys) = keys else { return Ok(None) };
-    let secret = match keys.open(hand.id.0, hand.number, &sealed.sealed) {
+    let secret = match keys.open(hand.id.0, hand.number, &sealed_deck.sealed) {
         Ok(secret) => secret,
         Err(SealError::WrongKey { .. }) => return Ok(None),
         Err(error) => return Err(error.to_string()),
     };
     let deck = secret.dealt();
 
-    let Some(bond) = bond else { return Ok(Some(deck)) };
-    if bond.root != deck.commit(HandRef(hand.id.0)).root().0 {
+    // A hand that cannot be replayed has no commitment to compare with.
+    let Some(recorded) = recorded else { return Ok(Some(deck)) };
+    if recorded.root != deck.commit(HandRef(hand.id.0)).root().0 {
         return Err("it was replaced by a deck that does not have the root in the first record".to_owned());
     }
 
-    match (secret, bond.origin) {
+    match (secret, recorded.origin) {
         (DeckSecret::Script { .. }, DeckOrigin::OsEntropy) => {
             Err("it is a script, but the first record calls it random".to_owned())
         }

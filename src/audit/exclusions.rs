@@ -109,13 +109,14 @@ impl Audit<'_> {
 
     /// Like `note_table_record`, for the players of a hand. A tournament keeps dealing to a suspended player.
     pub(super) fn note_deal(&mut self, at: &FindingLocation, opening: &Opening, dealt_at: Micros) {
-        let Some(staff) = self.staff.filter(|_| opening.level.is_none()) else { return };
+        let is_cash_game = opening.level.is_none();
+        let Some(staff) = self.staff.filter(|_| is_cash_game) else { return };
 
         for player in opening.dealt_in.iter().map(|dealt| &dealt.player) {
             // The dealer removes a player just after the suspension, so one more deal can come first.
-            let is_inside = |suspension: &Suspension| suspension.contains(dealt_at, CLOCK_GAP);
+            let covers_deal = |suspension: &Suspension| suspension.contains(dealt_at, CLOCK_GAP);
             let Some(suspension) =
-                staff.cases.suspensions(player.as_str(), StaffKind::is_suspension).into_iter().find(is_inside)
+                staff.cases.suspensions(player.as_str(), StaffKind::is_suspension).into_iter().find(covers_deal)
             else {
                 continue;
             };
@@ -163,6 +164,8 @@ impl Audit<'_> {
 
         for entry in std::mem::take(&mut self.deferred.suspended) {
             let Some(suspension) = entry.find_suspension(&cases) else { continue };
+            // A suspension allows a move between a tournament's tables. Also skip the record if corrupt data leaves
+            // that question open.
             let is_move = self.is_tournament_move(&entry).await;
             if self.report_if_corrupt(&entry.at, is_move)? != Some(false) {
                 continue;
@@ -238,7 +241,7 @@ impl Audit<'_> {
             return Ok(false);
         };
 
-        let checked = async {
+        let read_is_playing = async {
             // Dealers are running, so the order matters. They remove the player before they clear the pending work, and
             // the second read of the cases detects a reinstatement in between.
             let cases = staff.staff_records(StaffQuery::Cases(player.as_str()), 1).await?;
@@ -251,15 +254,15 @@ impl Audit<'_> {
                 let mut seated = state.seats.iter().filter_map(|(_, occupant)| occupant.as_ref());
                 state.settings.tournament.is_none()
                     && !state.closed
-                    && seated.any(|it| it.player == *player && !it.leaving && !it.sitting_out)
+                    && seated.any(|occupant| occupant.player == *player && !occupant.leaving && !occupant.sitting_out)
             });
             Ok(is_suspended && is_unchanged && !is_pending && is_active)
         };
 
-        match checked.await {
+        match read_is_playing.await {
             // Damage is reported elsewhere. The auditor's login may also lack the right to read the pending work.
             Err(StoreError::Corrupt(_) | StoreError::Unusable(_)) => Ok(false),
-            checked => checked,
+            result => result,
         }
     }
 }

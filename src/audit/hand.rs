@@ -19,40 +19,45 @@ impl Audit<'_> {
         table: Option<&TableState>,
         activity: &mut ActivitySinceDeal,
     ) -> Option<(PlayedHand, Vec<Event>)> {
-        let previous = self.begin_next_hand(activity, stored.number, table);
+        let previous_activity = self.begin_next_hand(activity, stored.number, table);
         let stream = Stream::Hand(stored.id);
-        let (mut played, mut cards): (Option<PlayedHand>, Option<HandCards>) = (None, None);
-        let mut cut = None;
+
+        // The hand's first record initialises `played`, `cards` and `cut_check`.
+        let mut played: Option<PlayedHand> = None;
+        let mut cards: Option<HandCards> = None;
+        let mut cut_check = None;
         let mut events = Vec::new();
 
         for row in &stored.records {
             self.count_record();
-            let before = played.as_ref().map_or(Tip::default(), |played| played.log.tip);
+            let previous_tip = played.as_ref().map_or(Tip::default(), |played| played.log.tip);
             let was_over = played.as_ref().is_some_and(|played| played.hand.is_played_out());
             let at = at.record(row.record.seq);
 
+            // An invalid record ends the replay. Misconduct in a valid record is only reported, further below.
             let applied = match &mut played {
                 Some(played) => played.inspect_and_apply_record(&row.record, |hand, record| {
                     activity.check_hand_record(&at, hand, record)
                 }),
-                None => PlayedHand::begin(stored.id, &row.record).map(|(first, record)| {
-                    played = Some(first);
-                    let is_due = table.map_or(Ok(()), |table| previous.check_deal(table, &record));
-                    let conduct = activity.check_hand_record(&at, &Hand::default(), &record).and(is_due);
-                    (record, conduct)
+                None => PlayedHand::begin(stored.id, &row.record).map(|(new_hand, record)| {
+                    played = Some(new_hand);
+                    let deal_result = table.map_or(Ok(()), |table| previous_activity.check_deal(table, &record));
+                    let conduct_result = activity.check_hand_record(&at, &Hand::default(), &record).and(deal_result);
+                    (record, conduct_result)
                 }),
             };
-            let (record, conduct) = match applied {
+            let (record, conduct_result) = match applied {
                 Ok(applied) => applied,
-                Err(wrong) => {
-                    self.report_invalid_record(&at, &stream, before, &row.record, wrong);
+                Err(invalid) => {
+                    self.report_invalid_record(&at, &stream, previous_tip, &row.record, invalid);
                     return None;
                 }
             };
 
             let hand = &played.as_ref()?.hand;
-            let cuts =
-                cut.get_or_insert_with(|| CutCheck::new(row.record.hash, hand.opening())).check_events(&record.events);
+            let cut_result = cut_check
+                .get_or_insert_with(|| CutCheck::new(row.record.hash, hand.opening()))
+                .check_events(&record.events);
             activity.observe_hand_record(hand, &record);
 
             let times = [record.origin.at, row.stored_at];
@@ -63,7 +68,8 @@ impl Audit<'_> {
                 Some(cards) => cards.take(&record),
                 None => cards = HandCards::begin(stored.id, &record),
             }
-            if let Err(what) = check_card_proof(hand, was_over, &record, cards.as_ref()).and(cuts).and(conduct) {
+            let proof_result = check_card_proof(hand, was_over, &record, cards.as_ref());
+            if let Err(what) = proof_result.and(cut_result).and(conduct_result) {
                 self.add_finding(Finding::Replay { at, what });
             }
             events.extend(record.events);
@@ -84,11 +90,9 @@ impl Audit<'_> {
         if !played.hand.is_open() {
             let expected = results(&played.hand);
             if stored.results != expected {
-                let (found, expected) = (
-                    describe_unmatched_results(&stored.results, &expected),
-                    describe_unmatched_results(&expected, &stored.results),
-                );
-                self.compare_stored_value(at, "the result", &found, &expected);
+                let only_stored = describe_unmatched_results(&stored.results, &expected);
+                let only_expected = describe_unmatched_results(&expected, &stored.results);
+                self.compare_stored_value(at, "the result", &only_stored, &only_expected);
             }
         }
 

@@ -53,23 +53,28 @@ impl Audit<'_> {
         let Some(reads) = self.reads else { return Ok(()) };
 
         let baseline_hand = i64::try_from(baseline_hand).unwrap_or(i64::MAX);
-        let mut after =
+        // The cursor is the number and ID of the previous hand. Without a baseline, start at the lowest possible
+        // number, so that invalid numbers are found too.
+        let mut cursor =
             if baseline_hand > 0 { (baseline_hand - 1, HandId([u8::MAX; 16])) } else { (i64::MIN, HandId::default()) };
-        let mut end_before = 0;
+        let mut previous_end = 0;
 
         loop {
-            let page = reads.hand_columns(table, after, PAGE).await;
+            let page = reads.hand_columns(table, cursor, PAGE).await;
             let page = self.report_if_corrupt(&FindingLocation::table(table), page)?.unwrap_or_default();
+
+            // Track the lowest new `ended`, from which an incremental audit checks that end numbers are unique.
             let new_ends = page.iter().filter(|hand| hand.number > baseline_hand).filter_map(|hand| hand.min_ended);
-            self.with_next_baselines(|reached| reached.first_end = new_ends.chain(reached.first_end).min());
+            self.with_next_baselines(|next| next.first_end = new_ends.chain(next.first_end).min());
 
             for columns in &page {
                 let id = HandId(columns.hand.into_bytes());
                 let number = u64::try_from(columns.number).unwrap_or(0);
                 let at = FindingLocation::hand(table, number, id);
 
-                if let Err(what) =
-                    check_hand_number(columns.number, after.0).and_then(|()| check_end_number(columns, end_before))
+                let (previous_number, _) = cursor;
+                if let Err(what) = check_hand_number(columns.number, previous_number)
+                    .and_then(|()| check_end_number(columns, previous_end))
                 {
                     self.add_finding(Finding::Record { at: at.clone(), what });
                 }
@@ -81,7 +86,9 @@ impl Audit<'_> {
                         &clamp_millis_to_i32(expected),
                     );
                 }
-                (after, end_before) = ((columns.number, id), columns.min_ended.unwrap_or(end_before));
+
+                cursor = (columns.number, id);
+                previous_end = columns.min_ended.unwrap_or(previous_end);
             }
 
             if page.len() < PAGE as usize {

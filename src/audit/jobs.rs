@@ -34,18 +34,21 @@ impl Audit<'_> {
     /// Checks one table, and returns its last hash.
     pub(super) async fn audit_one_table(&mut self, id: TableId) -> Result<Hash, StoreError> {
         let at = FindingLocation::table(id);
-        let row = self.store.table(id).await;
+        let read_result = self.store.table(id).await;
 
         let mut hash = Hash::default();
-        match self.report_if_corrupt(&at, row)? {
+        match self.report_if_corrupt(&at, read_result)? {
             Some(None) => {
                 self.add_finding(Finding::Record { at, what: "there is no such table".to_owned() });
+                // The log may still have leaves of the missing table.
                 for series in [LeafSeries::Table(id), LeafSeries::Hands(id)] {
                     self.finish_sequence(self.leaf_sequence(series, 0), None).await?;
                 }
             }
-            row => {
-                let row = row.flatten();
+            found_or_corrupt => {
+                // A table with a corrupt row is still replayed, without the row.
+                let row = found_or_corrupt.flatten();
+                // For the progress total: one stream for each hand, and one for the table.
                 self.unreported.streams = row.as_ref().map_or(0, |row| row.hands).saturating_add(1);
                 if let Some(row) = &row {
                     let record = TableRecord::decode(&row.record.bytes).ok();
@@ -122,7 +125,7 @@ impl Audit<'_> {
 
     /// Runs the jobs and merges their results. After an error, no new job starts, but the findings so far are kept.
     async fn run_jobs(&mut self, jobs: Vec<Job>) -> Result<(), StoreError> {
-        let workers = match (self.store.is_shared(), self.scope.shares_store) {
+        let worker_count = match (self.store.is_shared(), self.scope.shares_store) {
             (false, _) => 1,
             (true, true) => 2,
             (true, false) => 4,
@@ -130,31 +133,34 @@ impl Audit<'_> {
 
         let waiting = Mutex::new(jobs.into_iter().enumerate());
         let done = Mutex::new(Vec::new());
-        let next = || waiting.lock().next();
+        let take_next_job = || waiting.lock().next();
         let audit = &*self;
         let waiting_jobs = &waiting;
         let done_jobs = &done;
 
-        let worker = |number: u8| async move {
-            while number <= workers
-                && let Some((position, job)) = next()
+        // `join!` takes a fixed number of futures, so the workers above `worker_count` end at once.
+        let worker = |worker_number: u8| async move {
+            while worker_number <= worker_count
+                && let Some((position, job)) = take_next_job()
             {
-                let mut part = audit.new_job_state();
-                let result = Box::pin(part.run_job(job)).await;
-                part.report_progress();
+                let mut job_state = audit.new_job_state();
+                let result = Box::pin(job_state.run_job(job)).await;
+                job_state.report_progress();
                 if result.is_err() {
+                    // Empty the queue, so that no worker starts another job.
                     waiting_jobs.lock().by_ref().for_each(drop);
                 }
-                done_jobs.lock().push((position, part, result));
+                done_jobs.lock().push((position, job_state, result));
             }
         };
         tokio::join!(worker(1), worker(2), worker(3), worker(4));
 
+        // Merge in the order of `jobs`, so that the report does not depend on which job finished first.
         let mut done = done.into_inner();
         let mut first_error = Ok(());
         done.sort_unstable_by_key(|(position, ..)| *position);
-        for (_, part, result) in done {
-            self.merge(part);
+        for (_, job_state, result) in done {
+            self.merge(job_state);
             first_error = first_error.and(result);
         }
         first_error

@@ -151,10 +151,11 @@ pub async fn check_since(
 async fn run_audit(
     store: &dyn Store,
     scope: &Scope,
-    since: Option<&IncrementalAudit<'_>>,
+    incremental: Option<&IncrementalAudit<'_>>,
     on_progress: &mut (dyn FnMut(Progress) + Send),
 ) -> (Report, Result<Hash, StoreError>) {
     let listener = Mutex::new((Progress::default(), on_progress));
+    // Notify the listener only when the total grows, or when another page of records is complete.
     let add_progress = |delta: Progress| {
         let (progress, on_progress) = &mut *listener.lock();
         let pages_before = progress.records / u64::from(rows::PAGE);
@@ -165,7 +166,7 @@ async fn run_audit(
     };
 
     let mut audit = Audit::new(store, scope, &add_progress);
-    audit.incremental = since;
+    audit.incremental = incremental;
     let comparison = Mutex::new(audit.begin_report_comparison().await);
     audit.comparison = Some(&comparison);
 
@@ -174,7 +175,8 @@ async fn run_audit(
         Err(error) => return (audit.finish(), Err(error)),
     };
     if let (Some(store), Some(reads), Some(state)) = (store.log(), audit.reads, &state) {
-        (audit.log, audit.report.coverage.leaves) = (Some(LogSnapshot { store, reads, state }), state.leaves);
+        audit.log = Some(LogSnapshot { store, reads, state });
+        audit.report.coverage.leaves = state.leaves;
     }
 
     let staff = match audit.replay_staff_records().await {

@@ -56,15 +56,17 @@ impl Audit<'_> {
     ) -> Result<(), StoreError> {
         let store = self.store;
         let player = wallet.player.clone();
-        let done = wallet.tip.seq.0;
-        let all = TransferQuery::all(TransferScope::wallet(player.clone()));
-        let seq = |stored: &StoredTransfer| stored.stored.record.seq.0;
-        let mut transfers = Rows::new(done, PAGE, seq, |after, limit| store.transfers(&all, Some(Seq(after)), limit));
-        let last = row.map_or(u64::MAX, |row| row.tip.seq.0);
+        let baseline_seq = wallet.tip.seq.0;
+        let query = TransferQuery::all(TransferScope::wallet(player.clone()));
+        let seq_of = |stored: &StoredTransfer| stored.stored.record.seq.0;
+        let mut transfers =
+            Rows::new(baseline_seq, PAGE, seq_of, |after, limit| store.transfers(&query, Some(Seq(after)), limit));
+        let last_seq = row.map_or(u64::MAX, |row| row.tip.seq.0);
+        // One timeline for the signed times, and one for `stored_at`.
         let mut timelines = [LatestTimestamp(baseline.time.map(Micros)); 2];
-        let mut leaves = self.leaf_sequence(LeafSeries::Wallet(player.clone()), done);
+        let mut leaves = self.leaf_sequence(LeafSeries::Wallet(player.clone()), baseline_seq);
 
-        while let Some(next) = self.next_row(&at, &mut transfers, |next| seq(next) <= last).await? {
+        while let Some(next) = self.next_row(&at, &mut transfers, |next| seq_of(next) <= last_seq).await? {
             self.replay_transfer(&at, &mut wallet, &mut timelines, &next);
             let ChainedRecord { seq, hash, .. } = next.stored.record;
             self.compare_with_table(at.record(seq), &next).await?;
@@ -74,9 +76,10 @@ impl Audit<'_> {
             )
             .await?;
 
+            // The next audit may resume only after a transfer that is in the log.
             if leaves.is_logged(seq.0) {
-                let [signed, _] = timelines;
-                let time = signed.0.map(|time| time.0);
+                let [latest_signed, _] = timelines;
+                let time = latest_signed.0.map(|time| time.0);
                 *baseline = WalletBaseline { logged: leaves.logged, balance: wallet.balance.units(), time };
             }
         }
@@ -88,10 +91,12 @@ impl Audit<'_> {
         // Records that the wallet's row does not cover are valid only if they were stored after the row was read, so
         // read the row again.
         let highest = self.highest_row_number(&at, &mut transfers).await?;
-        if highest > last {
-            let now = store.wallet(&player).await;
-            if let Some((_, now)) = self.report_if_corrupt(&at, now)?.filter(|(_, now)| now.tip.seq.0 < highest) {
-                let what = format!("there is a record {highest}, but the last one should be {}", now.tip.seq.0);
+        if highest > last_seq {
+            let reread = store.wallet(&player).await;
+            if let Some((_, new_row)) =
+                self.report_if_corrupt(&at, reread)?.filter(|(_, new_row)| new_row.tip.seq.0 < highest)
+            {
+                let what = format!("there is a record {highest}, but the last one should be {}", new_row.tip.seq.0);
                 self.add_finding(Finding::Record { at, what });
             }
         }
@@ -101,8 +106,8 @@ impl Audit<'_> {
     /// Checks a transfer against the table record that caused it, unless the table's replay has already done so.
     /// Without this check, a forged buy-in and a forged cash-out could move chips between wallets while all totals
     /// still balance.
-    async fn compare_with_table(&mut self, at: FindingLocation, moved: &StoredTransfer) -> Result<(), StoreError> {
-        let Some((table, seq)) = moved.transfer.kind.table() else { return Ok(()) };
+    async fn compare_with_table(&mut self, at: FindingLocation, stored: &StoredTransfer) -> Result<(), StoreError> {
+        let Some((table, seq)) = stored.transfer.kind.table() else { return Ok(()) };
         let baseline_seq = self
             .starting_baselines()
             .and_then(|start| start.tables.get(&table))
@@ -113,19 +118,21 @@ impl Audit<'_> {
             return Ok(());
         }
 
-        let before = Seq(seq.0.saturating_sub(1));
-        let all = TransferQuery::all(TransferScope::Table(table));
-        let record = self.store.table_records(table, before, 1).await;
-        let record = self.report_if_corrupt(&at, record)?.unwrap_or_default().pop().filter(|row| row.record.seq == seq);
-        let is_expected = record.and_then(|row| TableRecord::decode(&row.record.bytes).ok()).is_some_and(|record| {
-            currency_transfer(&record.state.settings.currency, table, seq, &record.event).as_ref()
-                == Some(&moved.transfer)
-                && check_transfer_request_matches(&record, Some(moved)).is_ok()
+        let previous_seq = Seq(seq.0.saturating_sub(1));
+        let query = TransferQuery::all(TransferScope::Table(table));
+        let rows = self.store.table_records(table, previous_seq, 1).await;
+        let row = self.report_if_corrupt(&at, rows)?.unwrap_or_default().pop().filter(|row| row.record.seq == seq);
+        let record = row.and_then(|row| TableRecord::decode(&row.record.bytes).ok());
+        let is_expected = record.is_some_and(|record| {
+            let expected = currency_transfer(&record.state.settings.currency, table, seq, &record.event);
+            expected.as_ref() == Some(&stored.transfer) && check_transfer_request_matches(&record, Some(stored)).is_ok()
         });
 
-        let claims = self.store.transfers(&all, Some(before), 2).await;
+        // Exactly one transfer may claim the record. Reading two is enough to find a duplicate.
+        let claims = self.store.transfers(&query, Some(previous_seq), 2).await;
         let claims = self.report_if_corrupt(&at, claims)?.unwrap_or_default();
-        if !is_expected || claims.iter().filter(|row| row.transfer.kind.table() == Some((table, seq))).count() != 1 {
+        let claim_count = claims.iter().filter(|row| row.transfer.kind.table() == Some((table, seq))).count();
+        if !is_expected || claim_count != 1 {
             let what = format!("it is not the transfer of record {} of table {table}", seq.0);
             self.add_finding(Finding::Record { at, what });
         }

@@ -200,24 +200,25 @@ impl Audit<'_> {
         &mut self,
         log: LogSnapshot<'_>,
         claims: &[ClaimedHead],
-        size: u64,
+        log_size: u64,
     ) -> Result<(), StoreError> {
-        let matching = || claims.iter().filter(|claim| claim.is_valid).map(|claim| claim.head.size);
-        let covered = matching().max().unwrap_or(0);
-        (self.report.coverage.checkpoints, self.report.coverage.covered_leaves) = (claims.len() as u64, covered);
+        let matching_sizes = || claims.iter().filter(|claim| claim.is_valid).map(|claim| claim.head.size);
+        let covered_size = matching_sizes().max().unwrap_or(0);
+        self.report.coverage.checkpoints = claims.len() as u64;
+        self.report.coverage.covered_leaves = covered_size;
 
         for run in claims.chunk_by(|one, next| one.is_valid == next.is_valid) {
             let Some(first) = run.first().filter(|first| !first.is_valid) else { continue };
 
-            let mut parts = vec![describe_head_mismatch("the checkpoint", first.head, size)];
-            let intact = matching().filter(|size| *size < first.head.size).max().unwrap_or(0);
-            if covered >= first.head.size {
-                parts.push(format!("The checkpoint of size {covered} matches, so two different logs were signed"));
+            let mut parts = vec![describe_head_mismatch("the checkpoint", first.head, log_size)];
+            let intact_size = matching_sizes().filter(|size| *size < first.head.size).max().unwrap_or(0);
+            if covered_size >= first.head.size {
+                parts.push(format!("The checkpoint of size {covered_size} matches, so two different logs were signed"));
             } else {
-                if intact > 0 {
-                    parts.push(format!("The checkpoint of size {intact} matches"));
+                if intact_size > 0 {
+                    parts.push(format!("The checkpoint of size {intact_size} matches"));
                 }
-                parts.push(describe_changed_range(log, intact..first.head.size).await?);
+                parts.push(describe_changed_range(log, intact_size..first.head.size).await?);
             }
             if run.len() > 1 {
                 parts.push(format!("Later checkpoints that fail too: {}", run.len() - 1));

@@ -64,28 +64,31 @@ impl Audit<'_> {
     pub(super) async fn check_reports(&mut self) -> Result<(), StoreError> {
         let parts = self.store.parts();
         let (Some(store), Some(reads)) = (parts.reports, parts.report_audit) else { return Ok(()) };
-        if let Some(size) = self.verified_entry_count(store, reads).await {
-            self.report.coverage.report_leaves = Some(size);
+
+        // Fast path: there are no findings, and the reports match the totals from the table checks.
+        if let Some(entry_count) = self.verified_entry_count(store, reads).await {
+            self.report.coverage.report_leaves = Some(entry_count);
             return Ok(());
         }
 
-        let skip = |why: &str| format!("the reports were not compared with the records: {why}");
-        let outcome = match self.compare_reports(store, reads).await {
-            Ok((size, differences)) => {
-                self.report.coverage.report_leaves = Some(size);
+        let skip_warning = |why: &str| format!("the reports were not compared with the records: {why}");
+        let differences_or_warning = match self.compare_reports(store, reads).await {
+            Ok((entry_count, differences)) => {
+                self.report.coverage.report_leaves = Some(entry_count);
                 Ok(differences)
             }
             Err(SkipReason::Store(StoreError::Corrupt(why))) => Ok(vec![format!("the reports cannot be read: {why}")]),
-            Err(SkipReason::Store(StoreError::Unusable(why))) => Err(skip(&why)),
+            Err(SkipReason::Store(StoreError::Unusable(why))) => Err(skip_warning(&why)),
             Err(SkipReason::Store(error)) => return Err(error),
-            Err(SkipReason::Other(why)) => Err(skip(why)),
+            Err(SkipReason::Other(why)) => Err(skip_warning(why)),
         };
-        let differences = outcome.inspect_err(|why| self.warn(&FindingLocation::default(), why)).unwrap_or_default();
+        let differences =
+            differences_or_warning.inspect_err(|why| self.warn(&FindingLocation::default(), why)).unwrap_or_default();
 
         let unlisted = differences.len().saturating_sub(MAX_LISTED);
-        let rest =
+        let unlisted_note =
             (unlisted > 0).then(|| format!("further differences in the reports, which are not listed: {unlisted}"));
-        for what in differences.into_iter().take(MAX_LISTED).chain(rest) {
+        for what in differences.into_iter().take(MAX_LISTED).chain(unlisted_note) {
             self.add_finding(Finding::Record {
                 at: FindingLocation::default(),
                 what: format!("{what}. {REBUILD_REPORTS}"),

@@ -68,36 +68,44 @@ impl Audit<'_> {
         let id = replay.id;
         let at = FindingLocation::table(replay.id);
         let seq = baseline.record.number;
-        let number = baseline.hand.number;
+        let hand_number = baseline.hand.number;
 
-        let records = self.store.table_records(id, Seq(seq.saturating_sub(2)), if seq > 1 { 2 } else { 1 }).await;
+        // Read record `seq` and its predecessor, if any, whose hash is needed to verify the chain.
+        let limit = if seq > 1 { 2 } else { 1 };
+        let records = self.store.table_records(id, Seq(seq.saturating_sub(2)), limit).await;
         let mut records = self.report_if_corrupt(&at, records)?.unwrap_or_default();
         let last = records.pop();
-        let previous = records.pop().map(|stored| stored.record.tip());
-        let has_record = last.as_ref().is_some_and(|last| last.record.tip() == baseline.record.tip());
-        let state = last.and_then(|last| state_at_baseline(id, baseline, &last.record, previous.unwrap_or_default()));
+        let previous_tip = records.pop().map(|stored| stored.record.tip());
+        let record_hash_matches = last.as_ref().is_some_and(|last| last.record.tip() == baseline.record.tip());
+        let state =
+            last.and_then(|last| state_at_baseline(id, baseline, &last.record, previous_tip.unwrap_or_default()));
 
         // Load the last hand instead of using a placeholder. Otherwise the replay would accept whatever time banks and
         // missed turns the next hand claims.
-        let (has_hand, hand) =
-            if number == 0 { (true, Some(Hand::default())) } else { self.read_baseline_hand(id, baseline).await? };
+        let (hand_hash_matches, hand) = if hand_number == 0 {
+            (true, Some(Hand::default()))
+        } else {
+            self.read_baseline_hand(id, baseline).await?
+        };
 
-        let at = match (state, hand) {
+        // Resume if both are intact. Otherwise report the one that has changed.
+        let changed_at = match (state, hand) {
             (Some(state), Some(hand)) => {
                 replay.restore_from_baseline(baseline, state, hand);
+                // The baseline's hand has ended, so note if the table's row still shows it as open.
                 let as_open = Some(LatestHand { id: HandId(baseline.hand_id), is_open: true });
                 replay.has_ended = replay.row.is_some_and(|row| row.latest == as_open);
                 return Ok(());
             }
-            _ if !has_record => at.record(Seq(seq)),
-            _ if !has_hand => FindingLocation::hand(id, number, HandId(baseline.hand_id)),
+            _ if !record_hash_matches => at.record(Seq(seq)),
+            _ if !hand_hash_matches => FindingLocation::hand(id, hand_number, HandId(baseline.hand_id)),
             // The hashes match, but the record or hand is damaged. Report nothing here, because the last audit may have
             // seen the same damage, and the auditor may have acknowledged it.
             _ => return Ok(()),
         };
 
         self.add_finding(Finding::Record {
-            at,
+            at: changed_at,
             what: "the last check ended here, but it is missing or changed".to_owned(),
         });
         Ok(())

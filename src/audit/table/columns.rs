@@ -16,7 +16,8 @@ impl Audit<'_> {
         seq: Seq,
         state: &TableState,
     ) -> Result<(), StoreError> {
-        let (Some(reads), at) = (self.reads, FindingLocation::table(table)) else { return Ok(()) };
+        let Some(reads) = self.reads else { return Ok(()) };
+        let at = FindingLocation::table(table);
         let columns = reads.table_columns(table).await;
         let Some(Some(columns)) = self.report_if_corrupt(&at, columns)? else { return Ok(()) };
 

@@ -99,8 +99,9 @@ impl Audit<'_> {
     pub(super) async fn check_table(&mut self, id: TableId, row: Option<&StoredTable>) -> Result<Hash, StoreError> {
         let mut replay = TableReplay::new(id, row);
         if let Some(baseline) =
-            self.starting_baselines().and_then(|start| start.tables.get(&id)).filter(|it| it.record.number > 0)
+            self.starting_baselines().and_then(|start| start.tables.get(&id)).filter(|saved| saved.record.number > 0)
         {
+            // If the table has been idle since the baseline, only its row needs checking.
             if let Some(row) = row
                 && replay.restore_idle_table(baseline, row)
             {
@@ -113,22 +114,23 @@ impl Audit<'_> {
         let seq = replay.baseline.record.number;
         let number = replay.baseline.hand.number;
         let store = self.store;
-        let all = TransferQuery::all(TransferScope::Table(id));
+        let query = TransferQuery::all(TransferScope::Table(id));
         // In a store that is not shared, reading hands blocks commits, so use smaller pages and do not prefetch.
-        let page = if store.is_shared() { HANDS_PER_PAGE } else { HANDS_PER_PAGE / 2 };
+        let page_size = if store.is_shared() { HANDS_PER_PAGE } else { HANDS_PER_PAGE / 2 };
         let mut readers = TableReaders {
             records: Rows::new(seq, PAGE, record_seq, |after, limit| store.table_records(id, Seq(after), limit)),
-            hands: Rows::new(number, page, |hand| hand.number, |after, limit| store.hands_of(id, after, limit)),
-            transfers: Rows::new(seq, PAGE, table_seq, |after, limit| store.transfers(&all, Some(Seq(after)), limit)),
+            hands: Rows::new(number, page_size, |hand| hand.number, |after, limit| store.hands_of(id, after, limit)),
+            transfers: Rows::new(seq, PAGE, table_seq, |after, limit| store.transfers(&query, Some(Seq(after)), limit)),
         };
 
         if !store.is_shared() {
             return self.replay_table(replay, &mut readers).await;
         }
-        let reader = readers.hands.read_ahead();
+        // `prefetch` never completes. It only has to be polled while the replay runs.
+        let prefetch = readers.hands.read_ahead();
         tokio::select! {
             biased;
-            never = reader => match never {},
+            never = prefetch => match never {},
             hash = self.replay_table(replay, &mut readers) => hash,
         }
     }
@@ -144,18 +146,20 @@ impl Audit<'_> {
         let mut record_leaves = self.leaf_sequence(LeafSeries::Table(id), start.record.number);
         let mut hand_leaves = self.leaf_sequence(LeafSeries::Hands(id), start.hand.number);
 
+        // Merge the three streams: each table record comes after the hands that began before it, and with its
+        // transfers.
         while let Some(record) = self.next_row(&at, &mut readers.records, |next| record_seq(next) <= last_seq).await? {
-            let is_earlier = |hand: &AuditedHand| hand.number <= last_number && begins_before(hand, &record);
-            while let Some(hand) = self.next_row(&at, &mut readers.hands, is_earlier).await? {
+            let precedes_record = |hand: &AuditedHand| hand.number <= last_number && begins_before(hand, &record);
+            while let Some(hand) = self.next_row(&at, &mut readers.hands, precedes_record).await? {
                 self.check_hand(&mut replay, &mut hand_leaves, hand).await?;
             }
 
-            let mut moved = Vec::new();
-            let belongs = |next: &StoredTransfer| table_seq(next) <= record_seq(&record);
-            while let Some(next) = self.next_row(&at, &mut readers.transfers, belongs).await? {
-                moved.push(next);
+            let mut transfers = Vec::new();
+            let belongs_to_record = |next: &StoredTransfer| table_seq(next) <= record_seq(&record);
+            while let Some(next) = self.next_row(&at, &mut readers.transfers, belongs_to_record).await? {
+                transfers.push(next);
             }
-            let applied = self.replay_record(&mut replay, &record, &moved);
+            let applied = self.replay_record(&mut replay, &record, &transfers);
 
             let subject = Subject::Table { table: id, seq: record.record.seq };
             let index = self.compare_with_leaf(&mut record_leaves, &Leaf { subject, hash: record.record.hash }).await?;
@@ -167,10 +171,12 @@ impl Audit<'_> {
             replay.advance_baseline(record_leaves.is_logged(record_seq(&record)));
         }
 
+        // Check the hands that began after the table's last record.
         while let Some(hand) = self.next_row(&at, &mut readers.hands, |hand| hand.number <= last_number).await? {
             self.check_hand(&mut replay, &mut hand_leaves, hand).await?;
         }
 
+        // A time-out in an open hand may be justified by a table record that is newer than the row.
         if let Some(played) = replay.table.as_ref().filter(|_| replay.open.is_some()) {
             self.observe_newer_records(&mut replay.since_deal, id, played.tip.seq).await?;
         }
@@ -179,7 +185,8 @@ impl Audit<'_> {
         replay.baseline.opened_decks += self.check_decks(id, std::mem::take(&mut replay.pending_decks)).await?;
         self.compare_deck_count(id);
 
-        (replay.baseline.logged_record, replay.baseline.logged_hand) = (record_leaves.logged, hand_leaves.logged);
+        replay.baseline.logged_record = record_leaves.logged;
+        replay.baseline.logged_hand = hand_leaves.logged;
         self.finish_sequence(record_leaves, None).await?;
         self.finish_sequence(hand_leaves, replay.open).await?;
 
@@ -225,11 +232,14 @@ impl Audit<'_> {
 
         // A hand must have a leaf only if it had ended by the time the table's row was read, so let the row decide
         // whether the hand counts as open.
-        if replay.row.map_or(stored.results.is_empty(), |row| row.latest == Some(LatestHand { id, is_open: true })) {
+        let has_no_results = stored.results.is_empty();
+        let is_open = replay.row.map_or(has_no_results, |row| row.latest == Some(LatestHand { id, is_open: true }));
+        if is_open {
             replay.open = Some(number);
             self.report.coverage.open_hands += 1;
         } else if let Some(last) = stored.records.last() {
-            self.with_next_baselines(|reached| reached.first_hand = reached.first_hand.into_iter().chain([id]).min());
+            // Track the lowest ID of a finished hand, which the check for reused seeds needs.
+            self.with_next_baselines(|next| next.first_hand = next.first_hand.into_iter().chain([id]).min());
             let subject = Subject::Hand { table, number, hand: id };
             let index = self.compare_with_leaf(leaves, &Leaf { subject, hash: last.record.hash }).await?;
             if let Some((played, events)) = played.as_ref().zip(events) {
@@ -259,48 +269,49 @@ impl Audit<'_> {
         stored: &StoredRecord,
         transfers: &[StoredTransfer],
     ) -> Option<TableRecord> {
-        let moved: Vec<Transfer> = transfers.iter().map(|stored| stored.transfer.clone()).collect();
+        let found_transfers: Vec<Transfer> = transfers.iter().map(|row| row.transfer.clone()).collect();
         self.count_record();
-        let sealed = &stored.record;
+        let chained = &stored.record;
         let at = FindingLocation::table(replay.id);
-        let next = match replay.table.clone() {
-            None => PlayedTable::begin(replay.id, sealed),
-            Some(mut table) => table.take(sealed).map(|record| (table, record)),
+        let replayed = match replay.table.clone() {
+            None => PlayedTable::begin(replay.id, chained),
+            Some(mut table) => table.take(chained).map(|record| (table, record)),
         };
 
-        let applied = match next {
+        let applied = match replayed {
             Ok((table, record)) => {
-                let at = at.record(sealed.seq);
+                let at = at.record(chained.seq);
                 self.compare_origin(&at, &record.origin, stored);
 
-                let named = &record.state.settings.currency;
-                let currency = replay.currency.get_or_insert_with(|| named.clone());
-                self.compare_currency(&at, "its currency", named.as_str(), currency);
+                let record_currency = &record.state.settings.currency;
+                let currency = replay.currency.get_or_insert_with(|| record_currency.clone());
+                self.compare_currency(&at, "its currency", record_currency.as_str(), currency);
 
                 // Comparing the transfers as text also compares their currencies. A stored transfer gets its currency
                 // from its wallet's key.
-                let expected = currency_transfer(currency, replay.id, sealed.seq, &record.event);
-                self.compare_stored_value(&at, "its transfer", &format_list(&moved), &format_list(&expected));
+                let expected = currency_transfer(currency, replay.id, chained.seq, &record.event);
+                self.compare_stored_value(&at, "its transfer", &format_list(&found_transfers), &format_list(&expected));
 
                 let times = [record.origin.at, stored.stored_at];
                 self.check_order(&at, &mut replay.since_deal.order, times, |order, time| {
                     order.check_table_time(table.table.hand(), &record, time)
                 });
 
-                let before = replay.table.replace(table).map(|before| before.table);
-                let own = transfers.iter().find(|stored| Some(&stored.transfer) == expected.as_ref());
-                self.note_table_record(&at, &record, stored.stored_at, own);
+                let table_before = replay.table.replace(table).map(|played| played.table);
+                let own_transfer = transfers.iter().find(|row| Some(&row.transfer) == expected.as_ref());
+                self.note_table_record(&at, &record, stored.stored_at, own_transfer);
 
-                let conduct = replay.since_deal.check_table_record(before.as_ref(), &record);
-                if let Err(what) = conduct.and_then(|()| check_transfer_request_matches(&record, own)) {
+                let conduct_result = replay.since_deal.check_table_record(table_before.as_ref(), &record);
+                if let Err(what) = conduct_result.and_then(|()| check_transfer_request_matches(&record, own_transfer)) {
                     self.add_finding(Finding::Replay { at, what });
                 }
                 Some(record)
             }
-            Err(wrong) => {
-                let before = replay.table.as_ref().map_or(Tip::default(), |table| table.tip);
-                self.report_invalid_record(&at, &Stream::Table(replay.id), before, sealed, wrong);
-                replay.table = rebuild_table_after_bad_record(replay.id, replay.table.take(), sealed, &moved);
+            Err(invalid) => {
+                let previous_tip = replay.table.as_ref().map_or(Tip::default(), |table| table.tip);
+                self.report_invalid_record(&at, &Stream::Table(replay.id), previous_tip, chained, invalid);
+                replay.table =
+                    rebuild_table_after_bad_record(replay.id, replay.table.take(), chained, &found_transfers);
                 None
             }
         };
@@ -314,40 +325,46 @@ impl Audit<'_> {
     /// Applies the next hand's outcome to the replayed table. `played` is `None` if the hand cannot be replayed.
     fn apply_hand(&mut self, replay: &mut TableReplay<'_>, stored: &AuditedHand, played: Option<&PlayedHand>) {
         let at = FindingLocation::hand(replay.id, stored.number, stored.id);
-        let before = std::mem::replace(&mut replay.hands, stored.number);
-        let is_next = stored.number == before + 1;
+        let previous_number = std::mem::replace(&mut replay.hands, stored.number);
+        let is_next = stored.number == previous_number + 1;
         if !is_next {
-            let what = format!("it has number {}, but the hand before has {before}", stored.number);
+            let what = format!("it has number {}, but the hand before has {previous_number}", stored.number);
             self.add_finding(Finding::Record { at: at.clone(), what });
         }
 
         let hash = stored.records.last().map_or(Hash::default(), |last| last.record.hash);
-        let previous = replay.latest.replace((stored.id, hash)).map_or(Hash::default(), |latest| latest.1);
-        if is_next && played.is_some_and(|played| played.start.previous_hand != previous) {
+        let previous_hash = replay.latest.replace((stored.id, hash)).map_or(Hash::default(), |(_, hash)| hash);
+        if is_next && played.is_some_and(|played| played.start.previous_hand != previous_hash) {
             let what = "it does not continue the chain of the hand before".to_owned();
             self.add_finding(Finding::Record { at: at.record(Seq(1)), what });
         }
 
-        let is_open = played.is_some_and(|played| played.hand.is_open());
-        let was_open = replay.row.is_none_or(|row| row.latest == Some(LatestHand { id: stored.id, is_open: true }));
-        if was_open {
-            replay.has_ended = !stored.results.is_empty() || played.is_some() && !is_open;
-            replay.newer_results = if is_open { Vec::new() } else { stored.results.clone() };
-        } else if is_open {
+        // The table's row was read before the hand, so the hand may have ended in between. The reverse means that
+        // records are missing.
+        let is_open_in_replay = played.is_some_and(|played| played.hand.is_open());
+        let is_open_in_row =
+            replay.row.is_none_or(|row| row.latest == Some(LatestHand { id: stored.id, is_open: true }));
+        if is_open_in_row {
+            let has_replayed_end = played.is_some() && !is_open_in_replay;
+            replay.has_ended = !stored.results.is_empty() || has_replayed_end;
+            replay.newer_results = if is_open_in_replay { Vec::new() } else { stored.results.clone() };
+        } else if is_open_in_replay {
             self.add_finding(Finding::Record { at: at.clone(), what: "its end is missing".to_owned() });
         } else {
             replay.last_hand = hash;
         }
 
         let Some(table) = &mut replay.table else { return };
+        let can_apply = is_next && (is_open_in_row || !is_open_in_replay);
         let applied = match played {
-            Some(played) if is_next && (was_open || !is_open) => table.take_hand(played).map_err(Some),
+            Some(played) if can_apply => table.take_hand(played).map_err(Some),
+            // The table must be rebuilt, but the cause already has a finding.
             _ => Err(None),
         };
-        if let Err(wrong) = applied {
+        if let Err(unreported_error) = applied {
             table.table = rebuild_table_after_bad_hand(&table.table, stored, played);
-            if let Some(wrong) = wrong {
-                self.add_finding(Finding::Replay { at: at.record(wrong.seq), what: wrong.what });
+            if let Some(invalid) = unreported_error {
+                self.add_finding(Finding::Replay { at: at.record(invalid.seq), what: invalid.what });
             }
         }
     }

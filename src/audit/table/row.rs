@@ -18,10 +18,11 @@ impl Audit<'_> {
         readers: &mut TableReaders<'_>,
     ) -> Result<(), StoreError> {
         let at = FindingLocation::table(replay.id);
-        let record = self.highest_row_number(&at, &mut readers.records).await?;
-        let transfer = self.highest_row_number(&at, &mut readers.transfers).await?;
-        let hand = self.highest_row_number(&at, &mut readers.hands).await?;
-        if record.max(transfer) <= row.record.seq.0 && hand <= row.hands && !replay.has_ended {
+        let highest_record = self.highest_row_number(&at, &mut readers.records).await?;
+        let highest_transfer = self.highest_row_number(&at, &mut readers.transfers).await?;
+        let highest_hand = self.highest_row_number(&at, &mut readers.hands).await?;
+        let row_covers_all = highest_record.max(highest_transfer) <= row.record.seq.0 && highest_hand <= row.hands;
+        if row_covers_all && !replay.has_ended {
             return Ok(());
         }
 
@@ -29,15 +30,18 @@ impl Audit<'_> {
         let Some(Some(current)) = self.report_if_corrupt(&at, current)? else { return Ok(()) };
 
         let seq = current.record.seq.0;
-        for (kind, highest, last) in
-            [("record", record, seq), ("transfer", transfer, seq), ("hand", hand, current.hands)]
-        {
+        for (kind, highest, last) in [
+            ("record", highest_record, seq),
+            ("transfer", highest_transfer, seq),
+            ("hand", highest_hand, current.hands),
+        ] {
             if highest > last {
                 let what = format!("there is a {kind} {highest}, but the last one should be {last}");
                 self.add_finding(Finding::Record { at: at.clone(), what });
             }
         }
 
+        // The old row shows a finished hand as open. If that hand had only just ended, the new row would differ.
         if replay.has_ended && current.latest == row.latest {
             replay.newer_results.clear();
             self.add_finding(Finding::Record { at, what: "the latest hand is open, but it has an end".to_owned() });
@@ -59,14 +63,16 @@ impl Audit<'_> {
 
         self.compare_tip(&at, row.record.tip(), *tip);
         self.compare_stored_value(&at, "the number of hands", &row.hands, &replay.hands);
-        let hand = |hand: Option<HandId>| hand.map_or("nothing".to_owned(), |hand| hand.to_string());
-        let latest = row.latest.map(|latest| latest.id);
-        self.compare_stored_value(&at, "the latest hand", &hand(latest), &hand(replay.latest.map(|latest| latest.0)));
+        let describe = |hand: Option<HandId>| hand.map_or("nothing".to_owned(), |hand| hand.to_string());
+        let latest_in_row = row.latest.map(|latest| latest.id);
+        let latest_in_replay = replay.latest.map(|(id, _)| id);
+        self.compare_stored_value(&at, "the latest hand", &describe(latest_in_row), &describe(latest_in_replay));
         self.compare_stored_value(&at, "the hash of the last hand that is over", &row.last_hand, &replay.last_hand);
 
         let state = table.state();
         let chips = table.chips();
-        let since =
+        // The replay may include a hand that ended after the row was read. Subtract its results before comparing.
+        let newer_gains =
             |seat| replay.newer_results.iter().filter(move |result| result.seat == seat).map(PlayerResult::gain);
         for seat in Seat::all() {
             let player = state.seats[seat].as_ref().map(|occupant| &occupant.player);
@@ -78,7 +84,7 @@ impl Audit<'_> {
                 &name(row.players[seat].as_ref()),
                 &name(player),
             );
-            let expected = chips.seats[seat].units() - since(seat).sum::<i64>();
+            let expected = chips.seats[seat].units() - newer_gains(seat).sum::<i64>();
             self.compare_balance(&at, &format!("the balance of seat {seat}"), row.chips.seats[seat].units(), expected);
         }
 

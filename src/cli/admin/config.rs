@@ -84,12 +84,12 @@ fn render_option(arg: &Arg, matches: &ArgMatches) -> Result<String, clap::Error>
         return Err(clap::Error::raw(ErrorKind::InvalidUtf8, message));
     }
 
-    let owned = |value: &OsStr| value.to_string_lossy().into_owned();
+    let to_string = |value: &OsStr| value.to_string_lossy().into_owned();
     let (values, defaults): (Vec<String>, Vec<String>) = match arg.get_action() {
         ArgAction::SetTrue => (vec![matches.get_flag(id).to_string()], vec![false.to_string()]),
         _ => (
-            matches.get_raw(id).into_iter().flatten().map(owned).collect(),
-            arg.get_default_values().iter().map(|value| owned(value)).collect(),
+            matches.get_raw(id).into_iter().flatten().map(to_string).collect(),
+            arg.get_default_values().iter().map(|value| to_string(value)).collect(),
         ),
     };
 
@@ -98,6 +98,7 @@ fn render_option(arg: &Arg, matches: &ArgMatches) -> Result<String, clap::Error>
         Some(ValueSource::EnvVariable) => {
             format!("from {}", arg.get_env().map(|name| name.to_string_lossy()).unwrap_or_default())
         }
+        // The configuration file's values reach `clap` as defaults, which replace the built-in ones.
         Some(ValueSource::DefaultValue) if values != defaults => "from the file".to_owned(),
         _ => "default".to_owned(),
     };
@@ -117,9 +118,8 @@ fn render_option(arg: &Arg, matches: &ArgMatches) -> Result<String, clap::Error>
         return Ok(text);
     }
 
-    if arg.is_hide_env_values_set()
-        && let Some(secret) = values.iter().find(|value| without_password(value) != **value)
-    {
+    let may_hold_password = arg.is_hide_env_values_set();
+    if may_hold_password && let Some(secret) = values.iter().find(|value| without_password(value) != **value) {
         // Comment out the line, because without its password the URL could refer to a different database.
         let _ = writeln!(
             text,
@@ -131,9 +131,9 @@ fn render_option(arg: &Arg, matches: &ArgMatches) -> Result<String, clap::Error>
 
     // Omit an empty value only if the default is also empty.
     let has_default = defaults.iter().any(|default| !default.is_empty());
-    let values = values.iter().filter(|value| has_default || !value.is_empty());
-    let values: Vec<Value> = values.map(|value| to_toml_value(arg, value)).collect();
-    let _ = match (arg.get_action(), &values[..]) {
+    let shown = values.iter().filter(|value| has_default || !value.is_empty());
+    let toml_values: Vec<Value> = shown.map(|value| to_toml_value(arg, value)).collect();
+    let _ = match (arg.get_action(), &toml_values[..]) {
         (_, []) => writeln!(text, "# {name} ="),
         (ArgAction::Append, values) => {
             writeln!(text, "{name} = {} # {source}", values.iter().collect::<toml_edit::Array>())

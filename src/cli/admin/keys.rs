@@ -140,18 +140,20 @@ async fn for_each_deck(
 }
 
 async fn list_keys(store: &dyn Store, keys: Option<&SealingKeys>, as_json: bool) -> anyhow::Result<u8> {
+    // Maps each key ID to the number of its decks, and the number of those that open hands use.
     let mut counts: BTreeMap<Vec<u8>, (u64, u64)> = BTreeMap::new();
     for_each_deck(store, async |stored| {
-        let (decks, needed) = counts.entry(stored.deck.key_id.clone()).or_default();
+        let (decks, in_use) = counts.entry(stored.deck.key_id.clone()).or_default();
         *decks += 1;
-        *needed += u64::from(stored.in_use);
+        *in_use += u64::from(stored.in_use);
         Ok(())
     })
     .await?;
 
-    let old = store.old_keys().await?;
+    // Also list the keys that have no deck. `replaced_keys` maps a key ID to whether the key is retired.
+    let replaced_keys = store.old_keys().await?;
     let available: Vec<Vec<u8>> = keys.iter().flat_map(|keys| keys.ids()).map(KeyId::to_vec).collect();
-    for key in old.keys().chain(&available) {
+    for key in replaced_keys.keys().chain(&available) {
         counts.entry(key.clone()).or_default();
     }
 
@@ -159,24 +161,24 @@ async fn list_keys(store: &dyn Store, keys: Option<&SealingKeys>, as_json: bool)
     for (key, (decks, in_use)) in counts {
         let id = hex::encode(&key);
         let is_available = available.contains(&key);
-        let is_retired = old.get(&key) == Some(&true);
-        let current = available.first() == Some(&key);
-        let is_free = old.get(&key) == Some(&false) && decks == 0 && !current;
+        let is_retired = replaced_keys.get(&key) == Some(&true);
+        let is_current = available.first() == Some(&key);
+        let can_be_retired = replaced_keys.contains_key(&key) && !is_retired && decks == 0 && !is_current;
 
         if as_json {
             json_keys.push(json!({
                 "key_id": id, "decks": decks, "in_use": in_use, "at_hand": is_available,
-                "current": current, "retired": is_retired,
+                "current": is_current, "retired": is_retired,
             }));
             continue;
         }
 
         let states = [
-            (current, "current"),
-            (is_available && !current, "available"),
+            (is_current, "current"),
+            (is_available && !is_current, "available"),
             (!is_available, "not available"),
             (is_retired, "retired"),
-            (is_free, "no longer needed: it can be retired"),
+            (can_be_retired, "no longer needed: it can be retired"),
         ];
         let states: Vec<&str> = states.iter().filter(|(applies, _)| *applies).map(|(_, state)| *state).collect();
         say!("key {id}: decks: {decks}, for open hands: {in_use}; {}", states.join(", "));
@@ -238,10 +240,12 @@ async fn retire_key(store: &dyn Store, id: KeyId, is_current: bool) -> anyhow::R
         }
         Err(StoreError::KeyNeeded) => {
             let mut decks = 0_u64;
-            let mut has_newest = false;
+            let mut newest_uses_key = false;
             for_each_deck(store, async |stored| {
-                has_newest = stored.deck.key_id == id.0;
-                decks += u64::from(has_newest);
+                let uses_key = stored.deck.key_id == id.0;
+                decks += u64::from(uses_key);
+                // The decks come oldest first, so the last assignment is for the newest deck.
+                newest_uses_key = uses_key;
                 Ok(())
             })
             .await?;
@@ -249,7 +253,7 @@ async fn retire_key(store: &dyn Store, id: KeyId, is_current: bool) -> anyhow::R
             let advice = if is_current {
                 "It is the current key, so it needs a successor. Create one with `razz-dealer keys new`, put it first \
                  in --key-file of every dealer, and restart them. Then run `razz-dealer keys rewrap` with both keys."
-            } else if has_newest {
+            } else if newest_uses_key {
                 "The newest deck is among them. Check that every dealer has a newer key first in --key-file. \
                  Then run `razz-dealer keys rewrap`."
             } else {

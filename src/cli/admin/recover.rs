@@ -164,8 +164,9 @@ async fn recover_hands(dealer: &Dealer, dry_run: bool, void_before: Option<Micro
     loop {
         let (open, next) = dealer.open_hands(after).await?;
         for hand in open {
-            let place = format!("{}  table {} hand {}", hand.id, hand.table, hand.hand);
-            say!("{place}: {}", escape_for_terminal(&plan.add_hand(dealer, hand).await?));
+            let label = format!("{}  table {} hand {}", hand.id, hand.table, hand.hand);
+            let state = plan.add_hand(dealer, hand).await?;
+            say!("{label}: {}", escape_for_terminal(&state));
         }
         after = next;
         if after.is_none() {
@@ -212,7 +213,7 @@ impl Plan {
     /// Adds a hand to the plan, and returns a description of its state.
     async fn add_hand(&mut self, dealer: &Dealer, hand: OpenHand) -> Result<String, DealerError> {
         let now = dealer.time();
-        let waits = match &hand.waits {
+        let state = match &hand.waits {
             Err(error) => {
                 self.damaged += 1;
                 return Ok(format!("cannot be read: {error}"));
@@ -236,20 +237,22 @@ impl Plan {
         };
 
         self.unfinished += 1;
-        if self.void_before.is_none_or(|time| hand.id.began_at() >= time) {
+        let must_be_voided = self.void_before.is_some_and(|time| hand.id.began_at() < time);
+        if !must_be_voided {
+            // A deal in the future means that the clock is behind, so `void_before` may be too early.
             let is_in_future = hand.id.began_at().0 > now.0.saturating_add(CLOCK_TOLERANCE);
             self.dealt_in_future += usize::from(is_in_future && self.void_before.is_some());
-            return Ok(waits);
+            return Ok(state);
         }
 
         // A void without the key would work, but the hand's evidence could then never prove its cards.
         if dealer.lacks_deck_key(hand.id).await? {
             self.unvoided_without_key += 1;
-            return Ok(format!("{waits}: must be voided, but the key of its deck is missing"));
+            return Ok(format!("{state}: must be voided, but the key of its deck is missing"));
         }
 
         self.to_void.push(hand);
-        Ok(format!("{waits}: must be voided"))
+        Ok(format!("{state}: must be voided"))
     }
 
     fn print_summary(&self) {

@@ -57,7 +57,7 @@ async fn write_evidence_files(args: &EvidenceArgs, source: &mut HandSource, rece
         .chain(dealt_in);
 
     let mut counts = Counts { failed: warn_about_unknown_hands(receipts), ..Counts::default() };
-    let mut unavailable = 0;
+    let mut unavailable_in_a_row = 0;
     for ((table, number), id, player) in hands.collect::<BTreeSet<_>>() {
         let player = player.as_str();
         let path = args.out.join(format!("{id}-{}.json", utf8_percent_encode(player, ESCAPED_CHARS)));
@@ -67,7 +67,7 @@ async fn write_evidence_files(args: &EvidenceArgs, source: &mut HandSource, rece
             counts.existing += 1;
             continue;
         }
-        if unavailable == MAX_UNAVAILABLE {
+        if unavailable_in_a_row == MAX_UNAVAILABLE {
             warn_missing("not requested, because the previous hands were unavailable");
             counts.postponed += 1;
             continue;
@@ -80,7 +80,7 @@ async fn write_evidence_files(args: &EvidenceArgs, source: &mut HandSource, rece
             .flatten();
         let is_unavailable =
             response.as_ref().is_err_and(|error| error.is::<Elapsed>() || exit_code(error) == UNAVAILABLE);
-        unavailable = if is_unavailable { unavailable + 1 } else { 0 };
+        unavailable_in_a_row = if is_unavailable { unavailable_in_a_row + 1 } else { 0 };
 
         match response {
             Ok(response) => {
@@ -110,8 +110,9 @@ async fn write_evidence_files(args: &EvidenceArgs, source: &mut HandSource, rece
         warn(&format!("run this command again later to retry {postponed} of the missing hands"));
     }
 
-    let files: Vec<String> = args.receipts.iter().map(|path| format!("--receipts {}", shell_quote(path))).collect();
-    let arguments = format!("{} {}", shell_quote(&args.out), files.join(" "));
+    let receipt_options: Vec<String> =
+        args.receipts.iter().map(|path| format!("--receipts {}", shell_quote(path))).collect();
+    let arguments = format!("{} {}", shell_quote(&args.out), receipt_options.join(" "));
     // Ignore a timeout, because the message is only a hint.
     let _ = timeout(FETCH_TIMEOUT, print_verify_hint(source, &arguments)).await;
 

@@ -121,6 +121,7 @@ async fn write_evidence(
     };
     let response = wait_for_evidence(args, source, &request).await?;
 
+    // The file was created as private. Without hidden cards, it can have the default permissions.
     let is_file = matches!(output, Output::File(..));
     if is_file && !response.confidential {
         output = Output::open(&args.out, DEFAULT_MODE)?;
@@ -161,20 +162,21 @@ async fn wait_for_evidence(
     if let HandSource::Database { direct, url, .. } = source {
         let has_key = direct.0.log().verifiers().count() > 0;
         let is_sqlite = matches!(url, DatabaseUrl::Sqlite(_));
-        let is_writer = !direct.0.store().is_shared();
-        let is_alone = is_writer || matches!(url, DatabaseUrl::Sqlite(path) if !sqlite::has_writer(path));
-        if is_alone && !has_key && has_error_reason(&response, "LOG_NOT_SIGNED") {
+        let is_sole_writer = !direct.0.store().is_shared();
+        let no_dealer_runs = is_sole_writer || matches!(url, DatabaseUrl::Sqlite(path) if !sqlite::has_writer(path));
+        if no_dealer_runs && !has_key && has_error_reason(&response, "LOG_NOT_SIGNED") {
             anyhow::bail!("database {url}: its log is not signed. Run `razz-dealer serve` once to start signing it");
         }
 
         // Sign the log here if possible. With SQLite, only the one process that writes to the file can do so.
-        if has_key && (is_writer || !is_sqlite) && is_not_logged(&response) {
+        let can_sign = has_key && (is_sole_writer || !is_sqlite);
+        if can_sign && is_not_logged(&response) {
             direct.catch_up_log().await?;
             response = source.get_evidence(request.clone()).await;
         }
 
         // Fail at once, because no dealer is running that could sign the log while this command waits.
-        if is_alone && is_not_logged(&response) {
+        if no_dealer_runs && is_not_logged(&response) {
             return response.context("the log's signing key is missing: pass it with --tlog-key-file");
         }
     }

@@ -206,7 +206,8 @@ async fn export_from_database(dealer: &Dealer, url: &DatabaseUrl, args: &ExportA
             };
 
             let Some(text) = text else { continue };
-            if !output.add_hand(end.hand, &text)? {
+            let is_pipe_open = output.add_hand(end.hand, &text)?;
+            if !is_pipe_open {
                 return Ok(counts.exit_code());
             }
             counts.written += 1;
@@ -235,7 +236,8 @@ async fn export_from_service(args: &ExportArgs) -> anyhow::Result<u8> {
     let failure = loop {
         let part = match parts.message().await {
             Ok(Some(part)) => part,
-            ended => break ended.err(),
+            Ok(None) => break None,
+            Err(status) => break Some(status),
         };
         // An older service ignores the currency filter, and its hands would be mistaken for the requested ones.
         anyhow::ensure!(
@@ -244,7 +246,8 @@ async fn export_from_service(args: &ExportArgs) -> anyhow::Result<u8> {
             args.connect
         );
 
-        if !output.append(&part.text)? {
+        let is_pipe_open = output.append(&part.text)?;
+        if !is_pipe_open {
             return Ok(CLEAN);
         }
         counts.written += usize::try_from(part.hand_count).unwrap_or_default();

@@ -51,14 +51,15 @@ impl FindingHasher<'_> {
     }
 
     async fn add_hand(&mut self, table: TableId, finding: &pb::Finding) -> Result<(), StoreError> {
-        let hands = self.store.hands_of(table, finding.hand_number.unsigned_abs().saturating_sub(1), 1).await?;
+        let previous_number = finding.hand_number.unsigned_abs().saturating_sub(1);
+        let hands = self.store.hands_of(table, previous_number, 1).await?;
         let Some(hand) = hands.iter().find(|hand| hand.id.to_string() == finding.hand_id) else { return Ok(()) };
-        let sealed: Vec<ChainedRecord> = hand.records.iter().map(|row| row.record.clone()).collect();
+        let records: Vec<ChainedRecord> = hand.records.iter().map(|row| row.record.clone()).collect();
 
         // Hash all records if the finding has no `seq`, or if the hand is damaged. An audit stops at a damaged record,
         // so only this hash can detect a change to a later one. Otherwise leave out the records after the finding,
         // because an open hand may still get more records.
-        let covers_all = finding.seq == 0 || PlayedHand::replay(hand.id, &sealed).is_err();
+        let covers_all = finding.seq == 0 || PlayedHand::replay(hand.id, &records).is_err();
         for row in hand.records.iter().filter(|row| covers_all || row.record.seq.0 <= finding.seq.unsigned_abs().into())
         {
             self.add_record(row);

@@ -270,8 +270,9 @@ async fn check_database(
     let code = outcome.print_summary(args, external, scope.keys.is_some());
 
     outcome.ensure_keys_fit(scope.keys.is_some())?;
+    let is_false_success = has_lost_reports && outcome.findings.is_empty();
     anyhow::ensure!(
-        !has_lost_reports || !outcome.findings.is_empty(),
+        !is_false_success,
         "this check could not compare the reports with the records, although an earlier check compared the reports. \
          Fix the problem that the warning describes, and run the check again"
     );
@@ -288,33 +289,36 @@ async fn check_store(
     outcome: &mut CheckOutcome,
 ) -> anyhow::Result<bool> {
     let meter = ProgressMeter::new();
-    let database = || format!("database {url}");
+    let describe_database = || format!("database {url}");
     let mut on_progress = |progress: Progress| meter.set_progress(progress.records, progress.records_total());
-    let unfinished = |report: Report, source| audit::UnfinishedAudit { so_far: report.into(), source };
+    let unfinished_error = |report: Report, source| audit::UnfinishedAudit { so_far: report.into(), source };
 
     let Some(StateContext { file, mut state, extent, acknowledge, reason }) = saved else {
         let (report, result) = meter.show_during(audit::check(store, scope, &mut on_progress)).await;
         *outcome = CheckOutcome::from_report(&report);
-        return result.map(|_| false).map_err(|source| unfinished(report, source)).with_context(database);
+        result.map_err(|source| unfinished_error(report, source)).with_context(describe_database)?;
+        // Without a state file, no earlier check is known to have compared the reports.
+        return Ok(false);
     };
 
+    // Round down to a whole second.
     let began_at = rfc3339(Micros(World::system().now() / 1_000_000 * 1_000_000));
-    let house = HouseIdentity::read(store).await.with_context(database)?;
+    let house = HouseIdentity::read(store).await.with_context(describe_database)?;
     state.check_same_house(&house).with_context(|| file.name.clone())?;
 
     let check = audit::check_since(store, scope, &state.baselines, extent, &mut on_progress);
     let (report, result) = meter.show_during(check).await;
     *outcome = CheckOutcome::from_report(&report);
-    let baselines = result.map_err(|source| unfinished(report, source)).with_context(database)?;
+    let baselines = result.map_err(|source| unfinished_error(report, source)).with_context(describe_database)?;
 
     let run = CompletedRun { extent, scope, began_at, house, baselines };
     state.findings.update_from_run(&run, outcome);
-    state.findings.compute_hashes(store).await.with_context(database)?;
-    let accepted = state.findings.acknowledge(&acknowledge, &reason, &run);
+    state.findings.compute_hashes(store).await.with_context(describe_database)?;
+    let acknowledge_result = state.findings.acknowledge(&acknowledge, &reason, &run);
     // Update the outcome even if `--acknowledge` failed, so that the findings are printed with their correct IDs.
     state.record_completed_run(run, outcome);
 
-    accepted.with_context(|| format!("{} is unchanged", file.name))?;
+    acknowledge_result.with_context(|| format!("{} is unchanged", file.name))?;
     file.save(&state)?;
     Ok(state.has_lost_reports(extent, outcome))
 }
@@ -330,7 +334,7 @@ async fn check_via_service(address: &Address, options: &Options, checkpoints: &C
 
     let progress_bar = ProgressMeter::new();
     let mut outcome = CheckOutcome::default();
-    let responses = async {
+    let read_until_summary = async {
         let mut responses = client.audits.reconcile(request).await?.into_inner();
         while let Some(response) = responses.message().await? {
             progress_bar.set_progress(response.records_checked.unsigned_abs(), response.records_total.unsigned_abs());
@@ -338,6 +342,7 @@ async fn check_via_service(address: &Address, options: &Options, checkpoints: &C
             let totals = response.currency_totals.into_iter();
             outcome.currencies.extend(totals.map(|sum| (sum.currency, sum.total_chips.into())));
             if let Some(summary) = response.summary {
+                // The last message carries the first warnings, so put them in front.
                 outcome.warnings.splice(..0, response.warnings);
                 return Ok(Some((summary, response.records_checked.unsigned_abs())));
             }
@@ -345,9 +350,12 @@ async fn check_via_service(address: &Address, options: &Options, checkpoints: &C
         }
         Ok(None)
     };
-    let result =
-        progress_bar.show_during(responses).await.map_err(|status| client::explain_connection_loss(status, address));
+    let result = progress_bar
+        .show_during(read_until_summary)
+        .await
+        .map_err(|status| client::explain_connection_loss(status, address));
 
+    // Print the findings so far, even if the stream failed.
     outcome.print_findings(options.args.json);
     let (summary, records) = result?.context("the service ended the check without a summary")?;
 
@@ -359,11 +367,12 @@ async fn check_via_service(address: &Address, options: &Options, checkpoints: &C
 
     // An older service ignores unknown request fields. Detect that, because exit code 0 would otherwise claim success
     // for checks that never ran.
-    let compared = summary.coverage.map(|coverage| coverage.checkpoint_count);
-    let is_ignored = (compared.unwrap_or(0) == 0 && !checkpoints.verified.is_empty())
-        || (compared.is_none() && options.requires_deck_check());
+    let compared_checkpoints = summary.coverage.map_or(0, |coverage| coverage.checkpoint_count);
+    let has_ignored_checkpoints = compared_checkpoints == 0 && !checkpoints.verified.is_empty();
+    let has_ignored_decks = summary.coverage.is_none() && options.requires_deck_check();
+    let is_false_success = (has_ignored_checkpoints || has_ignored_decks) && outcome.findings.is_empty();
     anyhow::ensure!(
-        !is_ignored || !outcome.findings.is_empty(),
+        !is_false_success,
         "the service at {address} is too old to check checkpoints or decks: upgrade it, or use --database"
     );
     Ok(code)

@@ -188,8 +188,10 @@ impl CheckOutcome {
             has_state: self.earlier.is_some(),
             is_command: true,
         };
-        let old = self.earlier.as_ref().map(|earlier| earlier.describe_skipped_checks(has_keys)).unwrap_or_default();
-        let not_checked = [old, inputs.describe_skipped_checks(&self.summary), checkpoints.skipped.clone()].concat();
+        let not_rechecked =
+            self.earlier.as_ref().map(|earlier| earlier.describe_skipped_checks(has_keys)).unwrap_or_default();
+        let not_checked =
+            [not_rechecked, inputs.describe_skipped_checks(&self.summary), checkpoints.skipped.clone()].concat();
         let coverage = self.summary.coverage.unwrap_or_default();
 
         if args.json {
@@ -209,11 +211,11 @@ impl CheckOutcome {
                 say!("warnings: {}, of which {} are listed", coverage.warning_count, self.warnings.len());
             }
 
-            for line in self
-                .earlier
-                .as_ref()
-                .map_or_else(|| describe_completed_checks(&coverage), |it| it.describe_performed_checks(coverage))
-            {
+            let checked = match &self.earlier {
+                Some(earlier) => earlier.describe_performed_checks(coverage),
+                None => describe_completed_checks(&coverage),
+            };
+            for line in checked {
                 say!("checked: {line}");
             }
             for line in not_checked {

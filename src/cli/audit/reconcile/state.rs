@@ -76,6 +76,8 @@ impl State {
     pub fn record_completed_run(&mut self, run: CompletedRun<'_>, outcome: &mut CheckOutcome) {
         let carried_over = self.findings.apply_to(outcome);
         let CompletedRun { extent, began_at, house, baselines, .. } = run;
+        // A run has no new resume points if there is a finding about the log's hashes.
+        let has_only_grown = baselines.is_some();
 
         self.has_compared_reports |= were_reports_compared(outcome);
         let is_first = self.last_full_check.is_empty();
@@ -86,7 +88,7 @@ impl State {
         outcome.earlier = Some(EarlierRuns {
             extent,
             is_first,
-            has_only_grown: baselines.is_some(),
+            has_only_grown,
             last_full_check: self.last_full_check.clone(),
             leaves: self.baselines.log.size(),
             hands: self.baselines.hand_count(),
@@ -99,11 +101,10 @@ impl State {
             has_dropped_findings: self.findings.has_dropped_findings(),
         });
 
-        if is_first || baselines.is_some() {
+        if is_first || has_only_grown {
             self.house = house;
         }
-        // Keep the old resume points if there is a finding about the log's hashes, so that a bad log never becomes the
-        // baseline for later checks.
+        // Without new resume points, keep the old ones, so that a bad log never becomes the baseline for later checks.
         if let Some(baselines) = baselines {
             self.baselines = baselines;
         }

@@ -65,7 +65,7 @@ impl StateFile {
     /// check.
     pub async fn open(path: &Path, extent: Extent) -> anyhow::Result<(StateFile, State)> {
         let name = format!("state file {}", escape_for_terminal(&path.to_string_lossy()));
-        let opened = async {
+        let lock_and_read = async {
             // Resolve symlinks, because `replace` is not atomic for a symlink, so a killed run could leave a partial
             // file.
             let path = dunce::canonicalize(path).unwrap_or_else(|_| path.to_owned());
@@ -79,6 +79,7 @@ impl StateFile {
                 Err(error) => return Err(error.into()),
             }
 
+            // Create and discard a temporary file, to find out before the audit whether the state can be saved.
             AtomicFile::create_replacement(&path, files::DEFAULT_MODE)
                 .context("the file cannot be written (choose a path in a writable folder)")?;
             let lock = acquire_lock(&path.with_added_extension("lock"), &name)
@@ -87,12 +88,17 @@ impl StateFile {
 
             let state = match std::fs::read(&path) {
                 Err(error) if error.kind() == ErrorKind::NotFound => None,
-                bytes => Some(decode(&input::decode_text(bytes?).unwrap_or_default(), extent)?),
+                Err(error) => return Err(error.into()),
+                Ok(bytes) => {
+                    // Invalid text becomes empty, which `decode` reports as a damaged file.
+                    let text = input::decode_text(bytes).unwrap_or_default();
+                    Some(decode(&text, extent)?)
+                }
             };
             ensure!(state.is_some() || extent == Extent::Full, MISSING_FILE_ERROR);
             anyhow::Ok((StateFile { path, name: name.clone(), _lock: lock }, state.unwrap_or_default()))
         };
-        opened.await.with_context(|| name.clone())
+        lock_and_read.await.with_context(|| name.clone())
     }
 
     pub fn save(&self, state: &State) -> anyhow::Result<()> {
@@ -167,22 +173,25 @@ fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
         return Err(damaged());
     };
 
-    let is_current = (MIN_CHECKS_VERSION..=CHECKS_VERSION).contains(&checks);
+    let is_compatible = (MIN_CHECKS_VERSION..=CHECKS_VERSION).contains(&checks);
     ensure!(
-        is_current || extent == Extent::Full,
+        is_compatible || extent == Extent::Full,
         "the file cannot be used for an incremental check, because it was written by version {checks} of the checks \
          and this program has version {CHECKS_VERSION}: add --full"
     );
 
+    // A Merkle tree's frontier has one subtree for each set bit in its number of leaves.
     let subtrees: Option<Vec<TreeHash>> = subtrees.iter().map(|text| TreeHash::from_base64(text)).collect();
     let subtrees = subtrees.filter(|all| all.len() == leaves.count_ones() as usize).ok_or_else(damaged)?;
     let mut state = State { house, last_full_check, has_compared_reports, ..State::default() };
     state.baselines.log = Frontier::new(leaves, subtrees);
+
     for line in lines.map(parse) {
         match line {
             Some(Line::Finding(finding)) => state.findings.0.push(finding),
             Some(Line::Staff(number, versions)) => _ = state.baselines.staff.insert(number, versions),
-            _ if !is_current => {}
+            // Table and wallet lines can differ between versions, and a full check works without them.
+            _ if !is_compatible => {}
             Some(Line::Table(id, baseline)) => {
                 state.baselines.tables.insert(parse_table_id(&id).ok_or_else(damaged)?, *baseline);
             }
@@ -199,6 +208,7 @@ fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
             let decks = decks.into_iter().map(|(id, decks)| Some((parse_table_id(&id)?, decks)));
             decks.collect::<Option<_>>().ok_or_else(damaged)?
         }
+        // Files up to version 0.4.0 have only a count of the opened decks.
         None => tables.filter_map(|(id, baseline)| Some((*id, OpenedDecks::from_count(baseline)?))).collect(),
     };
 

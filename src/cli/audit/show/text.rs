@@ -157,6 +157,7 @@ impl HandRenderer<'_> {
     }
 
     fn write_event(&mut self, event: &pb::GameEvent) {
+        // Track the cards and chips. An arm returns early if its event gets no timed line.
         match event.r#type() {
             // Skip this event unless it says who started the hand, because the header already shows everything else.
             Type::HandStarted if event.actor.is_none() => return,
@@ -166,6 +167,7 @@ impl HandRenderer<'_> {
                 self.write_blank_line();
                 return self.write_line(&line);
             }
+            // A card without a seat is the common card.
             Type::CardsDealt if event.seat == 0 => {
                 self.common = event.cards.concat();
                 return;
@@ -190,9 +192,9 @@ impl HandRenderer<'_> {
             (Some(action), Some(name)) => format!("{name}{action}"),
             _ => event.text.clone(),
         };
-        let after = event.time.map_or(0, |time| time.seconds - self.began);
+        let seconds = event.time.map_or(0, |time| time.seconds - self.began);
         let by = actors::describe_event_actors(event).map(|actors| format!("  [by {actors}]")).unwrap_or_default();
-        self.write_line(&format!("  {:>3}:{:02}  {text}{by}", after / 60, after % 60));
+        self.write_line(&format!("  {:>3}:{:02}  {text}{by}", seconds / 60, seconds % 60));
     }
 
     fn padded_name(&self, seat: i32) -> String {

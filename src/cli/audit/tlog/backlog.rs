@@ -49,11 +49,11 @@ impl Backlog {
             Ok(checkpoint.verify(keys).map(drop)?)
         };
 
-        let before = std::mem::take(&mut self.seen);
+        let seen_before = std::mem::take(&mut self.seen);
         let mut found = Vec::new();
         for path in folder.files()? {
             let stamp = file_stamp(&path);
-            if before.get(&path) != Some(&stamp) {
+            if seen_before.get(&path) != Some(&stamp) {
                 let (saved, skipped) = checkpoint_files::read_valid_checkpoints(&path, check);
                 found.extend(saved);
                 if let Some(line) = skipped {
@@ -63,15 +63,16 @@ impl Backlog {
             self.seen.insert(path, stamp);
         }
 
+        // Keep only the trees that have not been found before.
         found.retain(|saved| self.compared.insert(tree_key(saved)));
         if !found.is_empty() {
             // The cached checkpoints are known to be consistent with each other. Compare the largest of them with the
             // log anyway, because another watcher may have written the cache.
-            let list = folder.read_compared_trees();
-            let (listed, others): (Vec<_>, _) = found.into_iter().partition(|saved| list.contains(&tree_key(saved)));
-            self.uncached += others.len();
-            self.waiting.extend(others);
-            self.waiting.extend(listed.into_iter().max_by_key(|saved| saved.checkpoint.head().size));
+            let cache = folder.read_compared_trees();
+            let (cached, uncached): (Vec<_>, _) = found.into_iter().partition(|saved| cache.contains(&tree_key(saved)));
+            self.uncached += uncached.len();
+            self.waiting.extend(uncached);
+            self.waiting.extend(cached.into_iter().max_by_key(|saved| saved.checkpoint.head().size));
             self.waiting.sort_by_key(|saved| Reverse(saved.checkpoint.head().size));
         }
         Ok(())

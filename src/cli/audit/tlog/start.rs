@@ -39,29 +39,30 @@ pub(super) async fn run(args: &StartArgs) -> anyhow::Result<u8> {
     let origin = keys.first().context(no_key)?.verifier().name().to_owned();
 
     let is_new = matches!(&url, DatabaseUrl::Sqlite(path) if !path.exists());
-    database_guard::check_database_not_lost(&url, true)?;
+    // This command does not know the deck keys, so assume that some are configured.
+    let has_configured_keys = true;
+    database_guard::check_database_not_lost(&url, has_configured_keys)?;
     let (store, _) = database_guard::open(&url, &args.postgres).await?;
     if is_new {
         warn(&format!("warning: {url} did not exist, so an empty database was created"));
     }
 
     let log = Log::new(store.clone(), keys.clone());
-    let before = log.checkpoint(0).await;
-    let mut started = log.sign_first_checkpoint().await;
-    if args.repair && matches!(started, Err(LogError::Forked(_))) {
-        started = async {
-            log.reset().await?;
-            log.sign_first_checkpoint().await
-        }
-        .await;
+    let old_checkpoint = log.checkpoint(0).await;
+    let mut newly_started = log.sign_first_checkpoint().await;
+    if args.repair && matches!(newly_started, Err(LogError::Forked(_))) {
+        newly_started = match log.reset().await {
+            Ok(()) => log.sign_first_checkpoint().await,
+            Err(error) => Err(error),
+        };
     }
     store.close().await;
 
-    match started {
+    match newly_started {
         Ok(true) => {
             say!("{url}: the log {origin} is started. Dealers with its key sign all further checkpoints.");
-            if let Ok(before) = before {
-                let old = escape_for_terminal(before.checkpoint.origin());
+            if let Ok(replaced) = old_checkpoint {
+                let old = escape_for_terminal(replaced.checkpoint.origin());
                 say!("It replaces the log {old}. Give the new key to all dealers, and tell the watchers.");
                 say!("Older evidence needs the verifier key of {old}: keep it published, also in each console.");
                 say!(
@@ -82,9 +83,9 @@ pub(super) async fn run(args: &StartArgs) -> anyhow::Result<u8> {
         Err(error) => return Err(error).context(format!("database {url}")),
     }
 
-    if let Some(default) = DefaultKeyFiles::for_database(&url) {
-        default.mark_log_started()?;
-        match default.publish_verifier_keys(&keys) {
+    if let Some(key_files) = DefaultKeyFiles::for_database(&url) {
+        key_files.mark_log_started()?;
+        match key_files.publish_verifier_keys(&keys) {
             // If the key was given with `--tlog-key-file`, this failure is only a warning, because that option must
             // also work with a read-only folder.
             Err(error) if args.keys.files().next().is_some() => {

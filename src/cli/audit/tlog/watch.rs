@@ -148,22 +148,25 @@ impl<'a> Watcher<'a> {
 
     async fn run(&mut self) -> anyhow::Result<u8> {
         let mut has_responded = false;
-        let mut waited_seconds = 0;
+        let mut grace_seconds_used = 0;
 
         loop {
             let mut delay = Duration::from_secs(self.args.interval.into());
             match self.service.fetch_checkpoint(self.newest_size()).await {
-                // If the dealer rejects the first call, the options are wrong, so give up. A later rejection is
-                // retried, because it may be due to an expired token.
-                Err(error) if self.args.once || !(has_responded || error.chain().any(is_unavailable)) => {
-                    return Err(error);
+                Err(error) => {
+                    // If the dealer rejects the first call, the options are wrong, so give up. A later rejection is
+                    // retried, because it may be due to an expired token.
+                    let is_retryable = has_responded || error.chain().any(is_unavailable);
+                    if self.args.once || !is_retryable {
+                        return Err(error);
+                    }
+                    self.warn_of_retry(&format_error_chain(&error_hints::add_hint(error).await));
                 }
-                Err(error) => self.warn_of_retry(&format_error_chain(&error_hints::add_hint(error).await)),
                 Ok(reply) => {
                     has_responded = true;
                     match self.check_log_consistency(reply).await? {
                         PollResult::Consistent if self.args.once => return Ok(CLEAN),
-                        PollResult::Consistent => waited_seconds = 0,
+                        PollResult::Consistent => grace_seconds_used = 0,
                         PollResult::Unfinished(why) if self.args.once => {
                             warn(&why);
                             return Ok(UNAVAILABLE);
@@ -172,10 +175,11 @@ impl<'a> Watcher<'a> {
                         // The grace period counts down only while the dealer responds, so that an outage during a
                         // failover does not use it up.
                         PollResult::Alarm(alarm, ..)
-                            if alarm.may_be_transient() && waited_seconds < self.args.grace =>
+                            if alarm.may_be_transient() && grace_seconds_used < self.args.grace =>
                         {
                             self.warn_of_retry(&format!("{alarm}. A failover can cause this temporarily"));
-                            (delay, waited_seconds) = (RETRY_DELAY, waited_seconds + 1);
+                            delay = RETRY_DELAY;
+                            grace_seconds_used += 1;
                         }
                         PollResult::Alarm(alarm, response, saved) => {
                             return Ok(self.raise_alarm(&alarm, response, saved.as_deref()).await);
@@ -233,30 +237,34 @@ impl<'a> Watcher<'a> {
         for attempt in 0..MAX_COMPARE_ATTEMPTS {
             // On a retry, also refresh the newest checkpoint, because the log may have grown. Send both requests
             // concurrently, so that they are likely to get the same checkpoint.
-            let newest = async {
+            let refresh = async {
                 if attempt == 0 { None } else { self.service.fetch_checkpoint(self.newest_size()).await.ok() }
             };
-            let (reply, newest) = tokio::join!(self.service.fetch_checkpoint(other.checkpoint.head().size), newest);
-            if let Some(newest) = newest
-                && let Some(alarm) = self.process_reply(&newest)?
+            let (proof_result, refreshed) =
+                tokio::join!(self.service.fetch_checkpoint(other.checkpoint.head().size), refresh);
+            if let Some(reply) = refreshed
+                && let Some(alarm) = self.process_reply(&reply)?
             {
-                return Ok(PollResult::Alarm(alarm, newest.response, self.newest.clone().map(Box::new)));
+                return Ok(PollResult::Alarm(alarm, reply.response, self.newest.clone().map(Box::new)));
             }
 
-            why = match reply.map(|reply| {
-                (verify_checkpoint_response(Some(&other.checkpoint), &self.trusted, &reply.response), reply)
-            }) {
-                Ok((Err(alarm), reply)) => return Ok(PollResult::Alarm(alarm, reply.response, Some(Box::new(other)))),
-                Ok((Ok(Verdict::Grown(offered) | Verdict::Unchanged(offered)), _)) if self.is_newest(&offered) => {
-                    return Ok(PollResult::Consistent);
-                }
-                Ok(_) => "the dealer returns different checkpoints for concurrent requests".to_owned(),
-                // Wait before retrying, because the dealer may be rate-limiting calls.
+            let response = match proof_result {
+                Ok(reply) => reply.response,
                 Err(error) => {
+                    // Wait before retrying, because the dealer may be rate-limiting calls.
                     sleep(RETRY_DELAY).await;
-                    format_error_chain(&error)
+                    why = format_error_chain(&error);
+                    continue;
                 }
             };
+
+            match verify_checkpoint_response(Some(&other.checkpoint), &self.trusted, &response) {
+                Err(alarm) => return Ok(PollResult::Alarm(alarm, response, Some(Box::new(other)))),
+                Ok(Verdict::Grown(offered) | Verdict::Unchanged(offered)) if self.is_newest(&offered) => {
+                    return Ok(PollResult::Consistent);
+                }
+                Ok(_) => why = String::from("the dealer returns different checkpoints for concurrent requests"),
+            }
         }
 
         Ok(PollResult::Unfinished(format!("{} cannot be compared with the log: {why}", describe_file(&other.path))))
@@ -264,6 +272,7 @@ impl<'a> Watcher<'a> {
 
     /// Verifies a reply, and saves its checkpoint if it is new. Returns an alarm if the reply fails verification.
     fn process_reply(&mut self, reply: &CheckpointReply) -> anyhow::Result<Option<Alarm>> {
+        // Until a key is trusted, use the keys that the dealer reports. They must fit any saved checkpoint.
         let keys = if self.trusted.is_empty() { &reply.reported_keys } else { &self.trusted };
         if self.trusted.is_empty() && matches!(reply.response, CheckpointResponse::Signed { .. }) {
             ensure!(
@@ -273,10 +282,9 @@ impl<'a> Watcher<'a> {
             self.verify_newest_checkpoint(keys)?;
         }
 
-        match (
-            verify_checkpoint_response(self.newest.as_ref().map(|saved| &saved.checkpoint), keys, &reply.response),
-            &reply.response,
-        ) {
+        let newest = self.newest.as_ref().map(|saved| &saved.checkpoint);
+        let verdict = verify_checkpoint_response(newest, keys, &reply.response);
+        match (verdict, &reply.response) {
             (Err(alarm), _) => return Ok(Some(alarm)),
             (Ok(Verdict::Grown(checkpoint)), CheckpointResponse::Signed { note, .. }) => {
                 self.save_signers(&checkpoint, &reply.reported_keys)?;
@@ -286,6 +294,7 @@ impl<'a> Watcher<'a> {
                 self.added += 1;
             }
             (Ok(Verdict::Unchanged(checkpoint)), _) => self.save_signers(&checkpoint, &reply.reported_keys)?,
+            // Only `Verdict::NotStarted` remains: the log has no checkpoint yet.
             (Ok(_), _) if self.args.once => return Err(LogError::NotSigned.into()),
             (Ok(_), _) => self.warn_of_retry(&LogError::NotSigned.to_string()),
         }

@@ -58,22 +58,23 @@ pub(super) fn run(paths: &[PathBuf], receipt_files: &[PathBuf], trusted: Trusted
         batch.verify_proof(path, file);
     }
 
-    let mut listed = BTreeSet::new();
+    let mut hands_without_receipt = BTreeSet::new();
     for path in &found.lists {
         match hand_list::read(path) {
-            Ok(hands) => listed.extend(hands),
+            Ok(hands) => hands_without_receipt.extend(hands),
             Err(error) => batch.report_unreadable(path, &error),
         }
     }
 
-    let is_many = found.files != paths || paths.len() > 1;
-    if is_many {
+    // Summarise unless the user named exactly one file. For a folder, the found files differ from `paths`.
+    let needs_summary = found.files != paths || paths.len() > 1;
+    if needs_summary {
         say!("{}", batch.counts.format_summary(found.skipped.len()));
     }
-    if is_many && (trusted.receipts.is_some() || batch.has_pledge) {
+    if needs_summary && (trusted.receipts.is_some() || batch.has_pledge) {
         let receipts = trusted.receipts.unwrap_or(Receipts::NONE);
         let hands = batch.tally.downgrade_reasons(receipts);
-        say!("{}", cuts::summarise_cuts(&hands, receipts, &listed));
+        say!("{}", cuts::summarise_cuts(&hands, receipts, &hands_without_receipt));
         let lacks_evidence = hands.iter().any(|(cause, _)| *cause == Some(DowngradeReason::WithoutEvidence));
         if lacks_evidence && !paths.iter().any(|path| path.is_dir()) {
             say!("Only the files that you named count as evidence. {NEEDS_FOLDER}");
@@ -163,23 +164,27 @@ impl<'a> Batch<'a> {
     }
 
     fn verify_proof(&mut self, path: &'a Path, mut file: ProofFile) {
-        let signed = self.deals.get(&HandId(file.hand.0));
-        let root = signed.map(|(deal, _)| deal.root).or(self.trusted.root);
-        file.root = root.unwrap_or(file.root);
+        // Prefer the deck root from the hand's evidence, and then the user's, to the one that the file claims.
+        let signed_deal = self.deals.get(&HandId(file.hand.0));
+        let trusted_root = signed_deal.map(|(deal, _)| deal.root).or(self.trusted.root);
+        file.root = trusted_root.unwrap_or(file.root);
         if let Err(error) = file.verify() {
             return self.report_failed_check(path, error.name(), &error);
         }
 
         let mut lines = explanation::describe_proof(&file);
-        match signed.map(|(deal, signers)| (describe_seats(&file, deal), signers)) {
-            Some((Ok(seats), signers)) => {
-                lines.extend(seats.into_iter().chain([explanation::describe_signers(signers)]));
+        if let Some((deal, signers)) = signed_deal {
+            match describe_seats(&file, deal) {
+                Ok(seats) => lines.extend(seats),
+                Err(failure) => return self.report_failed_check(path, failure.name(), &failure),
             }
-            Some((Err(failure), _)) => return self.report_failed_check(path, failure.name(), &failure),
-            None => lines.extend(explanation::unchecked_seat_warning(&file)),
+            lines.push(explanation::describe_signers(signers));
+        } else {
+            lines.extend(explanation::unchecked_seat_warning(&file));
         }
 
-        if root.is_none() && !self.trusted.keys.is_empty() {
+        // The user gave verifier keys, but a proof file alone has no signature to check.
+        if trusted_root.is_none() && !self.trusted.keys.is_empty() {
             self.counts.unsigned += 1;
             return say!("UNCHECKED: {}: {NEEDS_ROOT}", display_path(path));
         }
@@ -188,7 +193,7 @@ impl<'a> Batch<'a> {
         }
 
         self.counts.proved += 1;
-        if root.is_some() {
+        if trusted_root.is_some() {
             say!("PROVED: {}", display_path(path));
         } else {
             self.counts.without_root += 1;

@@ -83,26 +83,28 @@ pub(super) fn summarise_cuts(
     receipts: &Receipts,
     listed: &BTreeSet<TableHandNumber>,
 ) -> String {
-    let mut causes: BTreeMap<DowngradeReason, Vec<Option<TableHandNumber>>> = BTreeMap::new();
-    for (cause, at) in hands.iter().filter_map(|(cause, at)| Some(((*cause)?, *at))) {
-        causes.entry(cause).or_default().push(at);
+    let mut hands_by_cause: BTreeMap<DowngradeReason, Vec<Option<TableHandNumber>>> = BTreeMap::new();
+    for &(cause, at) in hands {
+        if let Some(cause) = cause {
+            hands_by_cause.entry(cause).or_default().push(at);
+        }
     }
 
-    let all = hands.len();
-    let others = causes.values().map(Vec::len).sum::<usize>();
-    let mut lines = vec![format!("Cuts: {} of {all} hands count as full.", all - others)];
-    for (cause, mut hands) in causes {
-        hands.sort_unstable();
-        let count = hands.len() as u64;
-        lines.push(format!("  {count} {}{}", cause.name(), format_hand_list(hands.into_iter().flatten(), count)));
+    let total = hands.len();
+    let downgraded = hands_by_cause.values().map(Vec::len).sum::<usize>();
+    let mut lines = vec![format!("Cuts: {} of {total} hands count as full.", total - downgraded)];
+    for (cause, mut group) in hands_by_cause {
+        group.sort_unstable();
+        let count = group.len() as u64;
+        lines.push(format!("  {count} {}{}", cause.name(), format_hand_list(group.into_iter().flatten(), count)));
     }
     lines.extend(describe_uncounted_hands(&hands.iter().filter_map(|(_, at)| *at).collect(), receipts, listed));
 
-    lines.push(if others == all {
+    lines.push(if downgraded == total {
         "No hand counts as full, so nothing limits how far the house can have moved your results.".to_owned()
     } else {
         // Round up, because the result is an upper bound.
-        let tenths = (others * 1000).div_ceil(all);
+        let tenths = (downgraded * 1000).div_ceil(total);
         format!(
             "By picking among deals, the house can have moved your expected chance in an average hand by at most \
              {}.{} percentage points.\nThat is no bound on chips. It assumes true decks, and that you saw exactly \
@@ -122,7 +124,6 @@ fn describe_uncounted_hands(
     listed: &BTreeSet<TableHandNumber>,
 ) -> Vec<String> {
     let mut lines = Vec::new();
-    let known = counted | listed;
     let count = listed.difference(counted).count() as u64;
     if count > 0 {
         lines.push(format!(
@@ -131,28 +132,32 @@ fn describe_uncounted_hands(
         ));
     }
 
-    let inner = hand_ranges_by_table(counted.iter().copied());
-    let outer = hand_ranges_by_table(counted.iter().copied().chain(receipts.not_playing_range_bounds()));
+    // At each table, the counted hands span a half-open range of numbers. The hands in which the player was shown as
+    // not playing can extend that range on both sides.
+    let counted_spans = hand_ranges_by_table(counted.iter().copied());
+    let seen_spans = hand_ranges_by_table(counted.iter().copied().chain(receipts.not_playing_range_bounds()));
     let mut between = Vec::new();
     let mut outside = Vec::new();
-    for (table, (start, end)) in outer {
-        let (low, high) = inner.get(&table).copied().unwrap_or((end, end));
-        between.push((table, low, high));
-        outside.extend([(table, start, low), (table, high, end)]);
+    for (table, (start, end)) in seen_spans {
+        // At a table without a counted hand, the whole range is outside.
+        let (counted_start, counted_end) = counted_spans.get(&table).copied().unwrap_or((end, end));
+        between.push((table, counted_start, counted_end));
+        outside.extend([(table, start, counted_start), (table, counted_end, end)]);
     }
 
-    for (ranges, place) in [
+    let known = counted | listed;
+    for (ranges, description) in [
         (between, "in between, without receipt or evidence"),
         (outside, "before or after your hands, as when you sit out or have no seat"),
     ] {
-        let sizes = ranges
+        let unknown_counts = ranges
             .iter()
             .map(|&(table, start, end)| end - start - known.range((table, start)..(table, end)).count() as u64);
-        let count = sizes.fold(0, u64::saturating_add);
+        let count = unknown_counts.fold(0, u64::saturating_add);
         let hands = ranges.iter().flat_map(|&(table, start, end)| (start..end).map(move |number| (table, number)));
         if count > 0 {
-            let hands = format_hand_list(hands.filter(|at| !known.contains(at)), count);
-            lines.push(format!("Not counted: {count} {place}{hands}. Did you play them?"));
+            let list = format_hand_list(hands.filter(|at| !known.contains(at)), count);
+            lines.push(format!("Not counted: {count} {description}{list}. Did you play them?"));
         }
     }
     lines

@@ -25,12 +25,6 @@ pub(super) fn describe_hand(checked: &CheckedHand, trusted: TrustedInputs<'_>, l
         lines.push(cuts::describe_cut_grade(checked, receipts));
     }
 
-    // A receipt with the hash of the hand's first record counts as a known deck root, because that hash covers the
-    // root.
-    let has_root =
-        trusted.root.is_some() || receipts.for_hand(checked.id).iter().any(|receipt| receipt.opening().is_some());
-    let mut limits = unprovable_claims(checked, has_root, receipts.grade_cut(checked));
-
     lines.push(describe_own_cards(checked));
     lines.extend(describe_payments(&checked.hand));
     if !has_pledge {
@@ -38,21 +32,33 @@ pub(super) fn describe_hand(checked: &CheckedHand, trusted: TrustedInputs<'_>, l
     }
 
     let owner = checked.hand.opening().dealt_in.iter().find(|dealt| Some(dealt.seat) == checked.own_seat);
-    lines.extend(owner.map(|dealt| match checked.player.as_ref().filter(|named| **named != dealt.player) {
-        None => format!("This is the file of {}.", player_name(dealt)),
-        Some(named) => format!("The file was made for {named}, but your receipts are those of {}.", player_name(dealt)),
-    }));
+    if let Some(owner) = owner {
+        let name = player_name(owner);
+        lines.push(match &checked.player {
+            Some(recipient) if *recipient != owner.player => {
+                format!("The file was made for {recipient}, but your receipts are those of {name}.")
+            }
+            _ => format!("This is the file of {name}."),
+        });
+    }
+
     lines.extend(describe_hand_header(checked));
     lines.extend(describe_currency(&checked.hand));
     lines.extend(checked.hand.opening().dealt_in.iter().filter_map(|dealt| describe_seat(checked, dealt)));
     lines.extend(checked.hand.common().map(|card| format!("  Common card: {card}")));
+
+    // A receipt with the hash of the hand's first record counts as a known deck root, because that hash covers the
+    // root.
+    let has_root =
+        trusted.root.is_some() || receipts.for_hand(checked.id).iter().any(|receipt| receipt.opening().is_some());
+    let mut unprovable = unprovable_claims(checked, has_root, receipts.grade_cut(checked));
     if lists_actions {
         lines.extend(actions::describe_actions(checked));
-        limits.push(actions::UNPROVED.to_owned());
+        unprovable.push(actions::UNPROVED.to_owned());
     }
 
     lines.push("Not proved:".to_owned());
-    lines.extend(unproved_claims(checked).into_iter().chain(limits).map(|line| format!("  - {line}")));
+    lines.extend(unproved_claims(checked).into_iter().chain(unprovable).map(|line| format!("  - {line}")));
     lines
 }
 
@@ -179,8 +185,8 @@ fn describe_seat(checked: &CheckedHand, dealt: &DealtIn) -> Option<String> {
     let seat = dealt.seat;
     let player = hand.player(seat)?;
 
-    let card = |position| checked.known.card(position).map_or_else(|| "??".to_owned(), |card| card.to_string());
-    let down: Vec<String> = player.down().map(card).collect();
+    let format_card = |position| checked.known.card(position).map_or_else(|| "??".to_owned(), |card| card.to_string());
+    let down: Vec<String> = player.down().map(format_card).collect();
 
     let end = match player.showing() {
         _ if player.folded => "; folded".to_owned(),
@@ -194,9 +200,9 @@ fn describe_seat(checked: &CheckedHand, dealt: &DealtIn) -> Option<String> {
         ShowdownStatus::Mucked => "; mucked".to_owned(),
         ShowdownStatus::Waiting | ShowdownStatus::Offered => String::new(),
     };
-    let timed_out = if checked.timed_out_seats(false).contains(seat) {
+    let timed_out = if seats_out_of_time(checked).contains(seat) {
         "; timed out"
-    } else if checked.timed_out_seats(true).contains(seat) {
+    } else if seats_timed_out_as_away(checked).contains(seat) {
         "; timed out as away"
     } else {
         ""
@@ -209,6 +215,14 @@ fn describe_seat(checked: &CheckedHand, dealt: &DealtIn) -> Option<String> {
         format!("down {}, up {}", down.join(" "), format_cards(player.board()))
     };
     Some(format!("  Seat {seat}, {}: {held}{timed_out}{end}; stack {} -> {stack}", player_name(dealt), dealt.stack))
+}
+
+fn seats_out_of_time(checked: &CheckedHand) -> SeatSet {
+    checked.timed_out_seats(false)
+}
+
+fn seats_timed_out_as_away(checked: &CheckedHand) -> SeatSet {
+    checked.timed_out_seats(true)
 }
 
 /// Lists the claims that this file does not prove, but that another file could.
@@ -252,18 +266,18 @@ fn explain_hidden_cards(sealed: &SealedCards) -> String {
 /// Lists the claims that no evidence file can prove.
 fn unprovable_claims(checked: &CheckedHand, has_root: bool, grade: CutGrade) -> Vec<String> {
     let hand = &checked.hand;
-    let random = match hand.opening().bond.origin {
+    let shuffle_claim = match hand.opening().bond.origin {
         DeckOrigin::Scripted => "That the deck was random. It was not: the record says that it was scripted.",
         DeckOrigin::OsEntropy => "That the house did not choose the deck.",
     };
     let root = "That the deck was fixed before the play. Add --root with the deck_root shown when the hand began.";
-    let voided = matches!(hand.outcome(), Some(Outcome::Voided(_)));
+    let is_voided = matches!(hand.outcome(), Some(Outcome::Voided(_)));
     let restarts =
         checked.records.iter().filter(|record| matches!(record.events[..], [Event::ClockRestarted { .. }])).count();
 
     let mut claims = Vec::new();
     if matches!(grade, CutGrade::None(_)) {
-        claims.push(random.to_owned());
+        claims.push(shuffle_claim.to_owned());
     }
     if hand.positions().is_some()
         && let Some(seats) = hand.missing_cuts().format_seat_list()
@@ -275,16 +289,16 @@ fn unprovable_claims(checked: &CheckedHand, has_root: bool, grade: CutGrade) -> 
         claims.push(root.to_owned());
     }
 
-    if voided {
+    if is_voided {
         claims.push("That the house had a good reason to void the hand.".to_owned());
     }
     if restarts > 0 {
         claims.push(format!("That an outage caused each restart of a player's clock. Restarts: {restarts}."));
     }
-    if let Some(seats) = checked.timed_out_seats(false).format_seat_list() {
+    if let Some(seats) = seats_out_of_time(checked).format_seat_list() {
         claims.push(format!("That time was really up for {seats}. The house writes the times."));
     }
-    if let Some(seats) = checked.timed_out_seats(true).format_seat_list() {
+    if let Some(seats) = seats_timed_out_as_away(checked).format_seat_list() {
         claims.push(format!("That the player was away when the dealer acted for {seats}. `reconcile` checks that."));
     }
 
