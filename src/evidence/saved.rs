@@ -86,6 +86,7 @@ pub(crate) fn find_verifier_keys(text: &str) -> Result<Vec<Verifier>, Malformed>
                 if part.starts_with('#') {
                     continue 'lines;
                 } else if part.starts_with(SECRET_PREFIX) || part.matches('+').count() >= 2 {
+                    // This looks like a key (NAME+ID+KEY), so fail if it is secret or damaged.
                     keys.push(part.parse()?);
                 } else {
                     has_other_words |= part.contains(char::is_alphanumeric);

@@ -80,30 +80,32 @@ impl Dealer {
         follower.seek(from.unwrap_or(follower.cursor), &current);
         let current = follower.check_access(current).await?;
 
-        let hidden = if from.is_none()
-            && delay::is_spectator(&current, viewer)
-            && !self.state.is_known_public_from_cache(&current)
-        {
+        let may_start_delayed =
+            from.is_none() && delay::is_spectator(&current, viewer) && !self.state.is_known_public_from_cache(&current);
+        let delayed_start = if may_start_delayed {
             let _permit = self.state.permits.acquire_read().await?;
             Box::pin(delay::cursor_before_hidden(&self.state, &current)).await?
         } else {
             None
         };
-        if let Some(cursor) = hidden {
+        if let Some(cursor) = delayed_start {
             follower.seek(cursor, &current);
         } else if follower.cursor == TableCursor::at_public_end_of(&current) {
+            // There is nothing to catch up on, so the first update is the current state.
             follower.queue_initial_state(Arc::clone(&current), None);
         }
 
         if let Some(from) = from {
             // The cursor is untrusted, so wait until the delay has passed for all earlier hands. If the cursor points
             // into a hand, the rest of that hand is delayed as usual.
-            let is_open = current.latest_hand().is_some_and(|latest| latest.number() == from.hands && latest.is_open());
-            Box::pin(follower.hold_until_hand(&current, from.hands + u64::from(!is_open))).await?;
+            let is_in_open_hand =
+                current.latest_hand().is_some_and(|latest| latest.number() == from.hands && latest.is_open());
+            let first_hand = from.hands + u64::from(!is_in_open_hand);
+            Box::pin(follower.hold_until_hand(&current, first_hand)).await?;
         }
 
         let last = Change::new(follower.cursor, follower.cursor, current, None, Events::default());
-        Ok(TableWatch { follower, last, changed_settings: Vec::new(), shows_start: hidden.is_some() })
+        Ok(TableWatch { follower, last, changed_settings: Vec::new(), shows_start: delayed_start.is_some() })
     }
 
     /// Watches a hand until it is settled or voided, starting from its current state or from the last record of an
@@ -123,21 +125,23 @@ impl Dealer {
         };
         let table = loaded.as_borrowed().table;
         let number = loaded.as_borrowed().number();
-        let tip = loaded.as_borrowed().log.tip;
+        let latest_tip = loaded.as_borrowed().log.tip;
 
         let (mut follower, current) =
             Follower::start(&self.state, &self.hub, table, Some(loaded.as_borrowed()), viewer).await?;
         let current = follower.check_access(current).await?;
 
+        // Without `from`, start after the last record that the spectator delay lets the viewer see.
         let released = Box::pin(self.load_released_part(&current, loaded.as_borrowed(), viewer, from)).await?;
         let sent = from.unwrap_or(match &released {
-            Released::All => tip,
+            Released::All => latest_tip,
             Released::Part(part) => part.as_borrowed().log.tip,
             Released::Nothing => Tip::default(),
         });
         follower.seek(TableCursor { hands: number, hand: Some(hand), hand_tip: sent, ..follower.cursor }, &current);
         Box::pin(follower.hold_until_hand(&current, number)).await?;
 
+        // Choose what heartbeats show until the first change is delivered.
         let cursor = follower.cursor;
         let (last, placeholder) = match released {
             Released::All => (None, None),
@@ -146,9 +150,11 @@ impl Dealer {
             }
             Released::Nothing => (None, Some(HandResponse::placeholder(loaded.as_borrowed()))),
         };
-        if sent == tip {
+
+        // If there is nothing to catch up on, the first update is the current state.
+        if sent == latest_tip {
             // Prefer the table's copy of the latest hand, which also has the clock.
-            let is_latest = current.latest_hand().is_some_and(|latest| latest.log.tip == tip);
+            let is_latest = current.latest_hand().is_some_and(|latest| latest.log.tip == latest_tip);
             follower.queue_initial_state(current, (!is_latest).then_some(loaded));
         }
 
@@ -231,9 +237,11 @@ impl HandWatch {
     pub async fn next(&mut self) -> Result<Option<HandUpdate>, DealerError> {
         let mut silent = Stopwatch::start();
         while !self.is_finished {
-            let next = if mem::take(&mut self.shows_start) { None } else { self.follower.next(&silent).await? };
-            let is_heartbeat = next.is_none();
-            let Some(change) = next.or_else(|| self.last.clone()) else {
+            let starts_with_heartbeat = mem::take(&mut self.shows_start);
+            let received = if starts_with_heartbeat { None } else { self.follower.next(&silent).await? };
+            let is_heartbeat = received.is_none();
+            let Some(change) = received.or_else(|| self.last.clone()) else {
+                // There is no state to repeat yet. Show the placeholder, or skip the heartbeat if there is none.
                 let Some(hand) = self.placeholder.as_deref().cloned() else {
                     silent = Stopwatch::start();
                     continue;
@@ -241,6 +249,7 @@ impl HandWatch {
                 return Ok(Some(HandUpdate { hand, events: Vec::new(), known: KnownCards::default() }));
             };
 
+            // The stream ends if the table has moved on to another hand.
             let Some(shown) = change.hand().filter(|hand| hand.log.id == self.hand) else { break };
             let Follower { state, viewer, is_released, .. } = &self.follower;
             let hand = if delay::is_spectator(&change.table, viewer) && !is_released {
@@ -253,8 +262,8 @@ impl HandWatch {
             // A change to the table alone is sent only if it moves the deadline, as a disconnect does (R38).
             let deadline = hand.clock.map(|clock| clock.deadline);
             let is_new = !self.has_delivered || (hand.tip, deadline) != (self.sent, self.deadline);
-            let events = if is_heartbeat { &[] } else { &change.events.list[..] };
-            let events = events.iter().filter(|event| event.what.is_in_hand()).cloned().collect();
+            let new_events = if is_heartbeat { &[] } else { &change.events.list[..] };
+            let events = new_events.iter().filter(|event| event.what.is_in_hand()).cloned().collect();
 
             (self.sent, self.deadline) = (hand.tip, deadline);
             self.has_delivered |= !is_heartbeat;

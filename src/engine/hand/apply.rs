@@ -70,7 +70,7 @@ impl Hand {
 
     fn apply_play_event(&mut self, event: &Event) -> Result<(), InvalidEvent> {
         let not_due = InvalidEvent::NotDue { event: event.name(), due: self.due };
-        let wrong = InvalidEvent::Wrong { event: event.name(), due: self.due };
+        let wrong_content = InvalidEvent::Wrong { event: event.name(), due: self.due };
 
         match event {
             Event::HandOpened(opening) if self.due == Due::Opening => self.apply_opening(opening)?,
@@ -78,20 +78,20 @@ impl Hand {
                 self.add_cut(*seat, *cut, next_pledge.as_ref());
             }
             Event::DeckCut { positions } if matches!(self.due, Due::Cuts | Due::DeckCut) => {
-                self.cut_deck(positions).ok_or(wrong)?;
+                self.cut_deck(positions).ok_or(wrong_content)?;
             }
             Event::AntePosted { seat, amount } if self.due == Due::Ante(*seat) => {
-                self.post_ante(*seat, *amount).ok_or(wrong)?;
+                self.post_ante(*seat, *amount).ok_or(wrong_content)?;
             }
             Event::ExcessReturned { seat, amount } => {
-                let due = self.due == Due::Return(*seat, *amount);
-                self.player_mut(*seat).filter(|_| due).ok_or(not_due)?.return_uncalled(*amount);
+                let is_due = self.due == Due::Return(*seat, *amount);
+                self.player_mut(*seat).filter(|_| is_due).ok_or(not_due)?.return_uncalled(*amount);
             }
             Event::CardDealt { seat, position, card } if self.due == Due::Card(*seat) => {
-                self.apply_dealt_card(*seat, *position, *card, wrong)?;
+                self.apply_dealt_card(*seat, *position, *card, wrong_content)?;
             }
             Event::CommonCardDealt { position, card } if self.due == Due::CommonCard => {
-                self.consume_deck_position(*position, wrong)?;
+                self.consume_deck_position(*position, wrong_content)?;
                 self.mark_card_seen(*card)?;
                 self.common = Some(*card);
             }
@@ -104,26 +104,26 @@ impl Hand {
             | Event::Raised { seat, .. }
                 if self.due == Due::Bet(*seat) =>
             {
-                self.apply_betting_action(*seat, event).ok_or(wrong)?;
+                self.apply_betting_action(*seat, event).ok_or(wrong_content)?;
             }
             Event::ShowOffered { seat } if self.due == Due::Reveal(*seat) => {
                 self.player_mut(*seat).ok_or(not_due)?.showing = ShowdownStatus::Offered;
             }
             Event::HandShown { seat, cards } if self.due.seat_due_to_show() == Some(*seat) => {
-                self.apply_shown_cards(*seat, cards, wrong)?;
+                self.apply_shown_cards(*seat, cards, wrong_content)?;
             }
             Event::HandMucked { seat } if self.due == Due::Choice(*seat) => {
                 self.player_mut(*seat).ok_or(not_due)?.showing = ShowdownStatus::Mucked;
             }
             Event::PotAwarded(award) if self.due == Due::Award(award.pot) => {
                 if self.compute_award(award.pot).as_ref() != Some(award) {
-                    return Err(wrong);
+                    return Err(wrong_content);
                 }
                 self.awards.push(award.clone());
             }
             Event::HandSettled { stacks, rake } if self.due == Due::Settlement => {
                 if *stacks != self.stacks() || *rake != self.rake_taken() {
-                    return Err(wrong);
+                    return Err(wrong_content);
                 }
                 self.outcome = Some(Outcome::Settled);
             }

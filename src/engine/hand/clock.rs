@@ -47,27 +47,28 @@ impl Hand {
         let due = self.due();
         let clock = self.opening().settings.clock;
         let name = event.name();
-        let left = self.bank_left_ms(*seat);
+        let bank_left_ms = self.bank_left_ms(*seat);
 
         // A time-out normally counts as a missed turn, with two exceptions. Without a clock, only players who are
         // leaving time out. At showdown (from rules revision 2), failing to show a losing hand is no sign of absence.
-        let is_missed = clock.is_on() && (due != Due::Choice(*seat) || self.opening().rules_revision < 2);
+        let suggests_absence = clock.is_on() && (due != Due::Choice(*seat) || self.opening().rules_revision < 2);
         // At a tournament table, the dealer acts for players who sit out (R42). Those turns must not count as missed
         // when the player returns.
-        let is_missed =
-            is_missed && !(self.opening().level.is_some() && matches!(event, Event::TimedOut { away: true, .. }));
+        let is_away_in_tournament =
+            self.opening().level.is_some() && matches!(event, Event::TimedOut { away: true, .. });
+        let is_missed = suggests_absence && !is_away_in_tournament;
 
         let Some(player) = self.player_mut(*seat).filter(|_| due.waits_for() == Some(*seat)) else {
             return Some(Err(InvalidEvent::NotDue { event: name, due }));
         };
         match event {
-            Event::TimeBankUsed { millis, .. } if clock.is_on() && (1..=left).contains(millis) => {
+            Event::TimeBankUsed { millis, .. } if clock.is_on() && (1..=bank_left_ms).contains(millis) => {
                 player.time_used.bank_ms += millis;
             }
             Event::ClockRestarted { .. } if clock.is_on() => {}
             Event::TimedOut { .. } => {
-                let missed = &mut player.time_used.missed_turns;
-                *missed = missed.saturating_add(u8::from(is_missed));
+                let missed_turns = &mut player.time_used.missed_turns;
+                *missed_turns = missed_turns.saturating_add(u8::from(is_missed));
                 self.timed_out = true;
             }
             _ => return Some(Err(InvalidEvent::Wrong { event: name, due })),

@@ -189,28 +189,28 @@ impl HandDraft<'_> {
 
     fn next_dealer_event(&self) -> Result<Option<Event>, InvalidEvent> {
         let hand = &self.hand;
-        let broken = |event| InvalidEvent::Wrong { event, due: hand.due() };
-        let position = || hand.next_card_position().ok_or(broken("CardDealt"));
-        let card = || self.deck.and_then(|deck| deck.card(hand.next_card_position()?)).ok_or(broken("CardDealt"));
+        let invalid = |event| InvalidEvent::Wrong { event, due: hand.due() };
+        let next_position = || hand.next_card_position().ok_or(invalid("CardDealt"));
+        let next_card = || self.deck.and_then(|deck| deck.card(hand.next_card_position()?)).ok_or(invalid("CardDealt"));
 
         Ok(Some(match hand.due() {
-            Due::Ante(seat) => Event::AntePosted { seat, amount: hand.ante_of(seat).ok_or(broken("AntePosted"))? },
+            Due::Ante(seat) => Event::AntePosted { seat, amount: hand.ante_of(seat).ok_or(invalid("AntePosted"))? },
             Due::Return(seat, amount) => Event::ExcessReturned { seat, amount },
             Due::Card(seat) => {
-                let card = if hand.is_next_card_face_up(seat) { Some(card()?) } else { None };
-                Event::CardDealt { seat, position: position()?, card }
+                let card = if hand.is_next_card_face_up(seat) { Some(next_card()?) } else { None };
+                Event::CardDealt { seat, position: next_position()?, card }
             }
-            Due::CommonCard => Event::CommonCardDealt { position: position()?, card: card()? },
+            Due::CommonCard => Event::CommonCardDealt { position: next_position()?, card: next_card()? },
             Due::Table(seat) => self.hand_shown_event(seat)?,
             Due::Reveal(seat) => {
-                let cards = hand.all_cards(seat, self.deck.ok_or(broken("HandShown"))?);
+                let cards = hand.all_cards(seat, self.deck.ok_or(invalid("HandShown"))?);
                 if hand.must_show(seat, Low::of(cards)) {
                     self.hand_shown_event(seat)?
                 } else {
                     Event::ShowOffered { seat }
                 }
             }
-            Due::Award(pot) => Event::PotAwarded(hand.compute_award(pot).ok_or(broken("PotAwarded"))?),
+            Due::Award(pot) => Event::PotAwarded(hand.compute_award(pot).ok_or(invalid("PotAwarded"))?),
             Due::Settlement if hand.opening().settings.settle_after_ms == 0 => {
                 Event::HandSettled { stacks: hand.stacks(), rake: hand.rake_taken() }
             }

@@ -64,13 +64,16 @@ impl Table {
         Ok(Some(match command {
             TableCommand::ChangeSettings(settings) => self.decide_settings_change(settings)?,
             TableCommand::TakeSeat { seat, player, chips } => {
-                self.decide_take_seat(*seat, player, *chips, None, false, now)?
+                let sitting_out = false;
+                self.decide_take_seat(*seat, player, *chips, None, sitting_out, now)?
             }
             TableCommand::TakeSeatAs { seat, player, chips, name } => {
-                self.decide_take_seat(*seat, player, *chips, Some(name), false, now)?
+                let sitting_out = false;
+                self.decide_take_seat(*seat, player, *chips, Some(name), sitting_out, now)?
             }
             TableCommand::TakeSeatSittingOut { seat, player, chips, name } => {
-                self.decide_take_seat(*seat, player, *chips, name.as_ref(), true, now)?
+                let sitting_out = true;
+                self.decide_take_seat(*seat, player, *chips, name.as_ref(), sitting_out, now)?
             }
             TableCommand::AddChips { player, chips } => self.decide_add_chips(seat_of(player)?, player, *chips)?,
             TableCommand::LeaveSeat { player, after_hand } => {
@@ -79,8 +82,8 @@ impl Table {
             TableCommand::LeaveAfterPlay { player } => self.decide_leave(caller, player, IfDealtIn::PlayOn)?,
             TableCommand::Suspend { player } => return self.decide_suspension(player),
             TableCommand::FreeSeat { seat } => {
-                let leaves = self.state.seats[*seat].as_ref().zip(self.reason_to_free_seat(*seat, now.at));
-                return Ok(leaves.map(|(occupant, cause)| self.seat_left_event(*seat, &occupant.player, cause)));
+                let departure = self.state.seats[*seat].as_ref().zip(self.reason_to_free_seat(*seat, now.at));
+                return Ok(departure.map(|(occupant, cause)| self.seat_left_event(*seat, &occupant.player, cause)));
             }
             TableCommand::NoteNoChips { seat } => {
                 return Ok(self.is_newly_out_of_chips(*seat).then_some(TableEvent::RanOutOfChips { seat: *seat }));
@@ -113,8 +116,8 @@ impl Table {
             }
             TableCommand::Close => return self.decide_close(),
             TableCommand::CloseAfterHand => {
-                let is_done = self.state.closed && self.occupants().next().is_none() && self.chips.rake.is_zero();
-                return Ok((!self.state.closing && !is_done).then_some(TableEvent::ClosesAfterHand));
+                let is_wound_up = self.state.closed && self.occupants().next().is_none() && self.chips.rake.is_zero();
+                return Ok((!self.state.closing && !is_wound_up).then_some(TableEvent::ClosesAfterHand));
             }
         }))
     }

@@ -169,20 +169,20 @@ impl Table {
     /// # Errors
     /// Fails if the event could not have happened. The table may then be partly updated and must be discarded.
     pub fn apply(&mut self, event: &TableEvent, at: Micros) -> Result<(), InvalidEvent> {
-        let impossible = |event| InvalidEvent::Table { event };
+        let invalid = |event| InvalidEvent::Table { event };
 
         match event {
             // `Table::new` handles creation, so this event is never valid for an existing table.
-            TableEvent::TableCreated => return Err(impossible("TableCreated")),
+            TableEvent::TableCreated => return Err(invalid("TableCreated")),
             TableEvent::SettingsChanged(settings) => {
                 if self.state.settings.changed_immutable_setting(settings).is_some() {
-                    return Err(impossible("SettingsChanged"));
+                    return Err(invalid("SettingsChanged"));
                 }
                 self.state.settings = settings.clone();
             }
             TableEvent::SeatTaken { seat, player, chips, name, sitting_out } => {
                 if self.state.seats[*seat].is_some() || self.seat_of(player).is_some() {
-                    return Err(impossible("SeatTaken"));
+                    return Err(invalid("SeatTaken"));
                 }
 
                 let new = Occupant::new(player.clone(), self.next_number());
@@ -192,13 +192,13 @@ impl Table {
             }
             TableEvent::ChipsAdded { seat, player, chips } => {
                 let occupant = self.state.seats[*seat].as_mut().filter(|occupant| occupant.player == *player);
-                occupant.ok_or(impossible("ChipsAdded"))?.apply(event, at);
+                occupant.ok_or(invalid("ChipsAdded"))?.apply(event, at);
                 self.chips.seats[*seat] += *chips;
             }
             TableEvent::SeatLeft { seat, player, chips, cause } => {
                 let can_leave = self.seat_of(player) == Some(*seat) && !self.is_dealt_in(*seat);
                 if !can_leave || self.chips.seats[*seat] != *chips || !self.is_valid_leave_cause(*seat, *cause) {
-                    return Err(impossible("SeatLeft"));
+                    return Err(invalid("SeatLeft"));
                 }
 
                 self.state.seats[*seat] = None;
@@ -206,7 +206,7 @@ impl Table {
                 self.chips.seats[*seat] = Chips::ZERO;
             }
             TableEvent::RanOutOfChips { seat } if !self.is_newly_out_of_chips(*seat) => {
-                return Err(impossible("RanOutOfChips"));
+                return Err(invalid("RanOutOfChips"));
             }
             TableEvent::SatOut { seat, .. }
             | TableEvent::LeavesAfterPlay { seat, .. }
@@ -216,28 +216,30 @@ impl Table {
             | TableEvent::Removed { seat }
             | TableEvent::ConnectionChanged { seat, .. }
             | TableEvent::CardKeySet { seat, .. } => {
-                self.state.seats[*seat].as_mut().ok_or(impossible(event.name()))?.apply(event, at);
+                self.state.seats[*seat].as_mut().ok_or(invalid(event.name()))?.apply(event, at);
             }
             TableEvent::CutPledged { seat, pledge } => {
                 let occupant = self.state.seats[*seat].as_mut().filter(|_| self.state.settings.cut_time_ms > 0);
-                occupant.ok_or(impossible("CutPledged"))?.cut_pledge = Some((pledge.clone(), self.hands + 1));
+                occupant.ok_or(invalid("CutPledged"))?.cut_pledge = Some((pledge.clone(), self.hands + 1));
             }
             TableEvent::RakeCollected { chips } => {
                 if *chips > self.chips.rake {
-                    return Err(impossible("RakeCollected"));
+                    return Err(invalid("RakeCollected"));
                 }
                 self.chips.rake -= *chips;
             }
             TableEvent::DeckOpened { hand, .. } => {
-                let over = *hand < self.hands || !self.hand.is_open();
-                if !over || self.check_hand_exists(*hand).is_err() {
-                    return Err(impossible("DeckOpened"));
+                let has_ended = *hand < self.hands || !self.hand.is_open();
+                if !has_ended || self.check_hand_exists(*hand).is_err() {
+                    return Err(invalid("DeckOpened"));
                 }
             }
             TableEvent::ClosesAfterHand => self.state.closing = true,
             TableEvent::TableClosed => (self.state.closed, self.state.closing) = (true, false),
         }
 
+        // Any event may have changed a player or the settings. Update the sit-out timers, and drop all pledges if the
+        // table has no cut.
         let TableState { settings, seats, .. } = &mut self.state;
         for occupant in seats.iter_mut().filter_map(|(_, occupant)| occupant.as_mut()) {
             occupant.track_idleness(settings.sit_out_limit_ms > 0, at);

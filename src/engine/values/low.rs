@@ -72,42 +72,43 @@ impl Low {
 
     #[cold]
     fn evaluate_paired(cards: CardSet) -> Low {
-        let mut held = [0u8; 13];
+        let mut held_by_rank = [0u8; 13];
         for suit in Suit::ALL {
-            for (rank, count) in held.iter_mut().enumerate() {
+            for (rank, count) in held_by_rank.iter_mut().enumerate() {
                 *count += u8::from(cards.ranks_of(suit) & (1 << rank) != 0);
             }
         }
 
         // Take one card of each rank. Then fill up the hand with second copies, lowest rank first, followed by third
         // and fourth copies. This gives the best possible class, and the lowest ranks within it.
-        let mut used = held.map(|count| count.min(1));
+        let mut used_by_rank = held_by_rank.map(|count| count.min(1));
         let mut missing = cards.len().min(5) - cards.ranks().count_ones();
         for copies in 2..=4 {
-            for (count, &most) in used.iter_mut().zip(&held) {
-                if missing > 0 && most >= copies && *count == copies - 1 {
+            for (count, &held) in used_by_rank.iter_mut().zip(&held_by_rank) {
+                if missing > 0 && held >= copies && *count == copies - 1 {
                     *count = copies;
                     missing -= 1;
                 }
             }
         }
 
-        let mut value = 0;
+        // Pack the ranks into four bits each, in the order of comparison: larger groups first, then higher ranks.
+        let mut packed_ranks = 0;
         for copies in [4, 3, 2, 1] {
-            for rank in (0..13u8).rev().filter(|&rank| used[usize::from(rank)] == copies) {
-                value = value << 4 | u32::from(rank + 1);
+            for rank in (0..13u8).rev().filter(|&rank| used_by_rank[usize::from(rank)] == copies) {
+                packed_ranks = packed_ranks << 4 | u32::from(rank + 1);
             }
         }
 
-        let groups = |copies: u8| used.iter().map(|&count| u8::from(count == copies)).sum::<u8>();
-        let class = match (groups(4), groups(3), groups(2)) {
+        let groups_of = |copies: u8| used_by_rank.iter().map(|&count| u8::from(count == copies)).sum::<u8>();
+        let class = match (groups_of(4), groups_of(3), groups_of(2)) {
             (1, _, _) => LowClass::Quads,
             (_, 1, 1) => LowClass::FullHouse,
             (_, 1, _) => LowClass::Trips,
             (_, _, 2) => LowClass::TwoPair,
             _ => LowClass::OnePair,
         };
-        Low((class as u32) << CLASS_SHIFT | value)
+        Low((class as u32) << CLASS_SHIFT | packed_ranks)
     }
 
     /// Returns the category of the hand.

@@ -74,26 +74,27 @@ pub(super) fn verify_card_proofs(
     records: &Records,
     deal: &Deal,
 ) -> Result<Vec<(u8, Card)>, Failure> {
-    let check_hand = |proof: &ProofFile, part: &str| {
+    let check_same_hand = |proof: &ProofFile, part: &str| {
         let is_same = (proof.hand, proof.root) == (records.hand_ref(), records.root());
         if is_same { Ok(()) } else { Err(Failure::OtherHand(part.to_owned())) }
     };
 
     let sees_all = file.player.is_none() || file.deck.is_some() || records.opening.settings.open_decks;
-    let own = find_viewing_player(file, records).map(|dealt| dealt.seat);
-    let mucked =
+    let own_seat = find_viewing_player(file, records).map(|dealt| dealt.seat);
+    let mucked_seats =
         records.seats_from_events(|event| if let Event::HandMucked { seat } = event { Some(*seat) } else { None });
 
     let mut proved = Vec::new();
     for proof in &file.cards {
         for (position, card) in proof.cards() {
             let part = format!("the proof of position {position}");
-            check_hand(proof, &part)?;
+            check_same_hand(proof, &part)?;
             proof.verify().map_err(Failure::proof_error_mapper(&part))?;
 
+            // A player's file may prove a hidden card only if it is their own or was mucked.
             let is_hidden = !sees_all && !records.cards.is_open(position);
             match deal.recipient_seat(position)? {
-                Some(seat) if is_hidden && own != Some(seat) && !mucked.contains(seat) => {
+                Some(seat) if is_hidden && own_seat != Some(seat) && !mucked_seats.contains(seat) => {
                     return Err(Failure::WrongSeat { position, seat });
                 }
                 _ => proved.push((position, card)),
@@ -102,7 +103,7 @@ pub(super) fn verify_card_proofs(
     }
 
     if let Some(proof @ ProofFile { proof: Proof::Deck(deck), .. }) = &file.deck {
-        check_hand(proof, "the deck")?;
+        check_same_hand(proof, "the deck")?;
         proved.extend(records.verify_deck(deck, "the deck")?);
     }
     Ok(proved)

@@ -29,8 +29,10 @@ pub(super) fn check_record_origins(records: &[HandRecord]) -> Result<Vec<Warning
     for (seq, record) in (1..).map(Seq).zip(records) {
         check_hand_actor(&hand, record).map_err(|why| Failure::WrongActor(InvalidRecord::new(seq, &why)))?;
 
-        let mistimed =
-            previous_at.and_then(|at| TimingAnomaly::detect_in_record(&hand, [records[0].origin.at, at], record, 0));
+        // The hand's records do not show whether a player was entitled to extra time for reconnecting.
+        let extra_ms = 0;
+        let mistimed = previous_at
+            .and_then(|at| TimingAnomaly::detect_in_record(&hand, [records[0].origin.at, at], record, extra_ms));
         previous_at = Some(record.origin.at);
         let step_back = timeline.observe_timestamp(record.origin.at);
         if let Some(anomaly) = mistimed.or(step_back) {
@@ -46,11 +48,16 @@ pub(super) fn check_record_origins(records: &[HandRecord]) -> Result<Vec<Warning
         warnings.insert(0, Warning::ScriptedDeck);
     }
     if matches!(hand.outcome(), Some(Outcome::Voided(_))) && !hand.awards().is_empty() {
-        let shares = |seat| hand.awards().iter().flat_map(|award| &award.shares).filter(move |share| share.0 == seat);
-        let winners = Seat::all().filter(|seat| shares(*seat).next().is_some());
-        warnings.push(Warning::VoidedWin(winners.map(|seat| (seat, shares(seat).map(|it| it.1).sum())).collect()));
+        warnings.push(voided_win_warning(&hand));
     }
     Ok(warnings)
+}
+
+/// Returns the warning that lists how much each seat had been awarded before the hand was voided.
+fn voided_win_warning(hand: &Hand) -> Warning {
+    let shares = |seat| hand.awards().iter().flat_map(|award| &award.shares).filter(move |share| share.0 == seat);
+    let winners = Seat::all().filter(|seat| shares(*seat).next().is_some());
+    Warning::VoidedWin(winners.map(|seat| (seat, shares(seat).map(|(_, chips)| *chips).sum())).collect())
 }
 
 impl Warning {

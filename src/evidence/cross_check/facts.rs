@@ -53,7 +53,7 @@ pub(super) fn extract_facts(checked: &CheckedHand, log: LogId) -> Vec<(FactKey, 
     let table = start.table;
     let opening = hand.opening();
     let number = hand.number();
-    let at = (table, start.table_tip.seq.0);
+    let table_record = (table, start.table_tip.seq.0);
 
     let mut facts = vec![
         (FactKey::Hand(*id), FactValue::LastRecord(logged.last_hash)),
@@ -64,23 +64,25 @@ pub(super) fn extract_facts(checked: &CheckedHand, log: LogId) -> Vec<(FactKey, 
     );
 
     // Compare the stakes separately, because in a tournament they change without a table record.
-    let settings = Settings { stakes: *Hand::default().stakes(), ..opening.settings };
+    let without_stakes = Settings { stakes: *Hand::default().stakes(), ..opening.settings };
+    let is_tournament = opening.level.is_some();
     facts.extend([
         (FactKey::Currency(table), FactValue::Currency(opening.currency.clone())),
         (
-            FactKey::TableRecord(at),
-            FactValue::TableRecord(Box::new((start.table_tip.hash, settings, opening.level.is_some()))),
+            FactKey::TableRecord(table_record),
+            FactValue::TableRecord(Box::new((start.table_tip.hash, without_stakes, is_tournament))),
         ),
-        (FactKey::Stakes(at, opening.level), FactValue::Stakes(opening.settings.stakes)),
+        (FactKey::Stakes(table_record, opening.level), FactValue::Stakes(opening.settings.stakes)),
     ]);
 
-    for (dealt, (seat, stack)) in opening.dealt_in.iter().zip(hand.stacks()) {
+    // Unless a table record came in between, a seat starts with the stack and time bank that the previous hand left.
+    for (dealt, (seat, final_stack)) in opening.dealt_in.iter().zip(hand.stacks()) {
         let player = Box::new((dealt.player.clone(), dealt.card_key.clone(), dealt.name.clone()));
-        let bank_ms = opening.time_used.iter().find(|(of, _)| *of == seat).map_or(0, |(_, used)| used.bank_ms);
+        let bank_ms_before = opening.time_used.iter().find(|(of, _)| *of == seat).map_or(0, |(_, used)| used.bank_ms);
         facts.extend([
-            (FactKey::Player(at, seat), FactValue::Player(player)),
-            (FactKey::Stack(at, seat, number - 1), FactValue::Stack(dealt.stack, bank_ms)),
-            (FactKey::Stack(at, seat, number), FactValue::Stack(stack, hand.time_used(seat).bank_ms)),
+            (FactKey::Player(table_record, seat), FactValue::Player(player)),
+            (FactKey::Stack(table_record, seat, number - 1), FactValue::Stack(dealt.stack, bank_ms_before)),
+            (FactKey::Stack(table_record, seat, number), FactValue::Stack(final_stack, hand.time_used(seat).bank_ms)),
         ]);
     }
 

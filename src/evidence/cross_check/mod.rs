@@ -50,34 +50,36 @@ impl<F: Copy> CrossCheck<F> {
     /// Adds the evidence of a hand, unless it contradicts an earlier file.
     pub(crate) fn add_hand(&mut self, file: F, checked: &CheckedHand) -> Result<(), Contradiction<F>> {
         let two_versions =
-            |other: F, of: String| Contradiction { others: vec![other], failure: Failure::TwoVersions(of) };
+            |other_file: F, of: String| Contradiction { others: vec![other_file], failure: Failure::TwoVersions(of) };
         let next_log = self.logs.len();
         let log = *self.logs.entry(checked.logged.origin.clone()).or_insert(next_log);
 
         let mut new_facts = Vec::new();
-        for (topic, value) in facts::extract_facts(checked, log) {
-            match self.facts.get(&topic) {
-                Some((known, other)) if *known != value => return Err(two_versions(*other, topic.to_string())),
+        for (key, value) in facts::extract_facts(checked, log) {
+            match self.facts.get(&key) {
+                Some((known, other_file)) if *known != value => return Err(two_versions(*other_file, key.to_string())),
                 Some(_) => {}
-                None => new_facts.push((topic, (value, file))),
+                None => new_facts.push((key, (value, file))),
             }
         }
 
+        // A hand has a position among its table's records (keyed by `None`) and one in the log. Neither may decrease as
+        // the hand number rises, so compare both with those of the nearest known hands.
         let table = checked.start.table;
         let number = checked.hand.number();
-        let places = [(None, checked.start.table_tip.seq.0), (Some(log), checked.logged.index)];
-        for (log, place) in places {
-            let hands = |from, to| self.order.range((table, log, from)..=(table, log, to)).map(|(_, hand)| hand);
-            let earlier = hands(0, number).next_back().filter(|(earlier, _)| *earlier > place);
-            let later = hands(number, u64::MAX).next().filter(|(later, _)| *later < place);
-            if let Some((_, other)) = earlier.or(later) {
-                return Err(two_versions(*other, format!("the order of the hands of table {table}")));
+        let positions = [(None, checked.start.table_tip.seq.0), (Some(log), checked.logged.index)];
+        for (log, position) in positions {
+            let known_hands = |from, to| self.order.range((table, log, from)..=(table, log, to)).map(|(_, hand)| hand);
+            let misplaced_earlier = known_hands(0, number).next_back().filter(|(earlier, _)| *earlier > position);
+            let misplaced_later = known_hands(number, u64::MAX).next().filter(|(later, _)| *later < position);
+            if let Some((_, other_file)) = misplaced_earlier.or(misplaced_later) {
+                return Err(two_versions(*other_file, format!("the order of the hands of table {table}")));
             }
         }
 
         self.add_cards(file, checked.id, checked.deal.root, checked.known.cards(), &checked.records)?;
         self.facts.extend(new_facts);
-        self.order.extend(places.map(|(log, place)| ((table, log, number), (place, file))));
+        self.order.extend(positions.map(|(log, position)| ((table, log, number), (position, file))));
         Ok(())
     }
 
@@ -107,6 +109,8 @@ impl<F: Copy> CrossCheck<F> {
             return Ok(());
         }
 
+        // New cards may prove that a player who was allowed to muck had to show. So keep the records of such a hand,
+        // and check them again whenever a file adds cards.
         if !deck.records.is_empty() {
             check_hand_follows_rules(&deck.records, &known).map_err(|why| contradiction(why.into()))?;
         } else if records.iter().any(|record| matches!(record.events.last(), Some(Event::ShowOffered { .. }))) {

@@ -51,30 +51,36 @@ impl Tally {
     /// second is the hand's table and number, if known.
     pub fn downgrade_reasons(&self, receipts: &Receipts) -> Vec<(Option<DowngradeReason>, Option<TableHandNumber>)> {
         // Two proved hands never share a table and number, because the second would fail with `TWO_VERSIONS`.
-        let proved: BTreeSet<TableHandNumber> =
-            self.0.values().filter_map(|files| Some(files.proved.as_ref()?.at)).collect();
-        let cause = |id: HandId, at: Option<TableHandNumber>| match self.0.get(&id) {
+        let proved_numbers: BTreeSet<TableHandNumber> =
+            self.0.values().filter_map(|result| Some(result.proved.as_ref()?.at)).collect();
+        let reason_for = |id: HandId, at: Option<TableHandNumber>| match self.0.get(&id) {
             Some(HandResult { is_false: true, .. }) => Some(DowngradeReason::False),
             Some(HandResult { proved: Some(proved), .. }) => proved.cause,
-            _ if at.is_some_and(|at| proved.contains(&at) || receipts.has_conflicting_id(at, id)) => {
+            _ if at.is_some_and(|at| proved_numbers.contains(&at) || receipts.has_conflicting_id(at, id)) => {
                 Some(DowngradeReason::Replaced)
             }
             _ => Some(DowngradeReason::WithoutEvidence),
         };
 
-        let mut openings: BTreeMap<(TableHandNumber, HandId), BTreeSet<[u8; 32]>> = BTreeMap::new();
+        let mut openings_by_hand: BTreeMap<(TableHandNumber, HandId), BTreeSet<[u8; 32]>> = BTreeMap::new();
         for (id, receipt) in receipts.all().filter_map(|receipt| Some((receipt.hand()?, receipt))) {
-            openings.entry(((receipt.table, receipt.number), id)).or_default().extend(receipt.opening().map(|it| it.0));
+            let openings = openings_by_hand.entry(((receipt.table, receipt.number), id)).or_default();
+            openings.extend(receipt.opening().map(|hash| hash.0));
         }
 
+        // Count the incomplete lines, and the hands that receipts name by ID.
         let mut hands = vec![(Some(DowngradeReason::WithoutEvidence), None); receipts.torn_lines];
-        for ((at, id), openings) in openings {
-            hands.extend(std::iter::repeat_n((cause(id, Some(at)), Some(at)), openings.len().max(1)));
+        for ((at, id), openings) in openings_by_hand {
+            hands.extend(std::iter::repeat_n((reason_for(id, Some(at)), Some(at)), openings.len().max(1)));
         }
-        for (id, files) in self.0.iter().filter(|(id, _)| receipts.for_hand(**id).is_empty()) {
-            hands.push((cause(*id, None), files.proved.as_ref().map(|proved| proved.at)));
+
+        // Count the hands that have evidence but no receipt.
+        for (id, result) in self.0.iter().filter(|(id, _)| receipts.for_hand(**id).is_empty()) {
+            hands.push((reason_for(*id, None), result.proved.as_ref().map(|proved| proved.at)));
         }
-        let not_shown = receipts.hands_without_id().filter(|at| !proved.contains(at));
+
+        // Count the hands that the house never showed, unless evidence has proved them.
+        let not_shown = receipts.hands_without_id().filter(|at| !proved_numbers.contains(at));
         hands.extend(not_shown.map(|at| (Some(DowngradeReason::WithoutEvidence), Some(at))));
         hands
     }

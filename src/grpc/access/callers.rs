@@ -177,11 +177,13 @@ impl Callers {
 
         let caller = Arc::clone(&accepted.verified.caller);
         // This is the only check of a token's expiry, because verification does not make one.
-        let expires_in = match caller.expires.map(|Micros(expires)| u64::try_from(expires.saturating_sub(now))) {
+        let micros_left = caller.expires.map(|Micros(expires)| expires.saturating_sub(now));
+        let expires_in = match micros_left {
             None => None,
-            Some(Ok(expires_in @ 1..)) => Some(Duration::from_micros(expires_in)),
+            Some(micros @ 1..) => Some(Duration::from_micros(micros.cast_unsigned())),
             Some(_) => return Err(NotAuthenticated::Token(TokenRejection::Expired.into())),
         };
+        // This comes last, so a token that is both expired and revoked is reported as expired.
         revocation_check?;
 
         Ok((caller, Some(CallPermit { expires_in, auth: Arc::clone(auth), accepted, changes })))

@@ -49,21 +49,22 @@ impl RevocationPoller {
             return Ok(());
         }
 
-        let mut cursor = self.cursor.lock().await;
-        let mut records = self.dealer.revocations(cursor.as_ref().map_or(0, |last| last.number)).await?;
+        let mut last_applied = self.cursor.lock().await;
+        // The result starts with the last applied record itself.
+        let mut records = self.dealer.revocations(last_applied.as_ref().map_or(0, |last| last.number)).await?;
         // Reload everything if the last applied record has changed or is gone. Restoring a backup or failing over can
         // lose records, and their numbers are then reused.
-        if cursor.is_some() && records.first() != cursor.as_ref() {
+        if last_applied.is_some() && records.first() != last_applied.as_ref() {
             records = self.dealer.revocations(0).await?;
             tracing::error!(
                 "the database has lost revocations of tokens. This dealer enforces them only until it restarts, so \
                  revoke the tokens again"
             );
-        } else if records.last() == cursor.as_ref() {
+        } else if records.last() == last_applied.as_ref() {
             return Ok(());
         }
 
-        *cursor = records.last().cloned();
+        *last_applied = records.last().cloned();
         self.callers.update_revocations(|revocations| {
             for StaffRecord { at, request, .. } in records {
                 match request.kind {

@@ -77,30 +77,34 @@ impl AuditInputs {
 
     fn skipped_main_checks(self, summary: &pb::ReconcileSummary) -> Vec<String> {
         let AuditInputs { is_one_table, checkpoints, has_keys, is_command, .. } = self;
-        let others = (is_one_table, "other tables, the wallets, and the sum of all chips".to_owned());
+        // Each pair is a condition, and the line to report if it holds.
+        let other_tables = (is_one_table, "other tables, the wallets, and the sum of all chips".to_owned());
         let Some(coverage) = summary.coverage else {
             return applicable_lines([
-                others,
+                other_tables,
                 (true, "the log, checkpoints and decks: the service is too old for that".to_owned()),
             ]);
         };
 
-        let uncovered = coverage.leaf_count - coverage.covered_leaf_count;
+        let uncovered_leaves = coverage.leaf_count - coverage.covered_leaf_count;
         let left_out = i64::try_from(checkpoints).unwrap_or(i64::MAX) - coverage.checkpoint_count;
-        let unopened = summary.hand_count - coverage.opened_deck_count;
-        let (no_keys, checkpoint) = if is_command {
+        let unopened_decks = summary.hand_count - coverage.opened_deck_count;
+        let (why_no_keys, checkpoint_option) = if is_command {
             ("no --key-file was given", "--checkpoint")
         } else {
             ("that check was not asked for", "checkpoint")
         };
-        let why_unopened = if has_keys { "sealed with a key that was not given" } else { no_keys };
+        let why_unopened = if has_keys { "sealed with a key that was not given" } else { why_no_keys };
         let rewrite = "a rewrite of the records together with the log";
 
         applicable_lines([
-            others,
+            other_tables,
             (!coverage.log_hashed, "the hashes of the log".to_owned()),
-            (checkpoints == 0, format!("{rewrite}: no {checkpoint} from outside was given")),
-            (checkpoints > 0 && uncovered > 0, format!("{} that no checkpoint confirms", pluralise(uncovered, "leaf"))),
+            (checkpoints == 0, format!("{rewrite}: no {checkpoint_option} from outside was given")),
+            (
+                checkpoints > 0 && uncovered_leaves > 0,
+                format!("{} that no checkpoint confirms", pluralise(uncovered_leaves, "leaf")),
+            ),
             (left_out > 0, format!("{left_out} of {}", pluralise(left_out + coverage.checkpoint_count, "checkpoint"))),
             (
                 coverage.queued_leaf_count > 0,
@@ -116,7 +120,7 @@ impl AuditInputs {
                     pluralise(coverage.open_hand_count, "open hand")
                 ),
             ),
-            (unopened > 0, format!("{}: {why_unopened}", pluralise(unopened, "deck"))),
+            (unopened_decks > 0, format!("{}: {why_unopened}", pluralise(unopened_decks, "deck"))),
         ])
     }
 }

@@ -119,16 +119,18 @@ pub fn rake_response(
     };
 
     query.seek_to_page_start(&report);
-    let last = query.page_rows(&mut report.rows).last().filter(|row| row.sum.hands == 0);
-    let after = last.and_then(|row| parse_table_id(&row.name).ok());
-    let next = query.next_page(report.rows.len(), counted).map(|page| ReportPage { after, ..page });
+
+    // The offset of a table without hands can change. If the page ends with one, the next page starts after its ID.
+    let last_without_hands = query.page_rows(&mut report.rows).last().filter(|row| row.sum.hands == 0);
+    let after = last_without_hands.and_then(|row| parse_table_id(&row.name).ok());
+    let next_page = query.next_page(report.rows.len(), counted).map(|page| ReportPage { after, ..page });
 
     pb::GetRakeReportResponse {
         rows: query.page_rows(&mut report.rows).iter().map(row_to_proto).collect(),
         total_rake: saturating_i64(report.total.rake),
         hand_count: report.total.hands,
         uncollected_rake: saturating_i64(report.uncollected),
-        next_page_token: encode_page_token(next),
+        next_page_token: encode_page_token(next_page),
         coverage: Some(coverage_to_proto(counted)),
     }
 }

@@ -33,11 +33,13 @@ pub fn parse_script(request: &pb::ScriptHandRequest) -> Result<Script, BadReques
     };
     let hands = parser.finish()?;
 
+    // Stack the top of the deck in dealing order: every seat's first card, then every seat's second, and so on.
     let cards_in_round = |round| hands.values().filter_map(move |cards: &Vec<_>| cards.get::<usize>(round).copied());
     let mut top: Vec<Option<Card>> = (0..MAX_CARDS).flat_map(cards_in_round).collect();
     if let Some(card) = common {
-        let [sixth, seventh] = [MAX_CARDS - 2, MAX_CARDS - 1].map(|index| cards_in_round(index).count());
-        if seventh > 0 || top.len() + sixth <= Card::COUNT {
+        let [sixth_cards, seventh_cards] = [MAX_CARDS - 2, MAX_CARDS - 1].map(|index| cards_in_round(index).count());
+        let deck_lasts_for_seventh = top.len() + sixth_cards <= Card::COUNT;
+        if seventh_cards > 0 || deck_lasts_for_seventh {
             let when = "a common card is dealt only if the deck has no seventh card for every seat that lists six";
             return Err(invalid_field("common_card", format!("no value, not {card}: {when}, and no seat lists seven")));
         }

@@ -26,40 +26,43 @@ pub fn parse_settings(given: Option<&pb::TableSettings>) -> Result<TableSettings
     let preset = parse_preset(given.rules.as_ref());
     // If the preset is invalid, continue with a preset that has default stakes, so that the other fields are still
     // validated.
-    let fallback = preset.clone().unwrap_or(Preset::FullTilt);
+    let usable_preset = preset.clone().unwrap_or(Preset::FullTilt);
 
-    let parsed = (
-        (parse_table_name(&given.display_name), given.guests.as_ref().map(parse_guests).transpose()).all(),
-        parse_seat_count(given.seat_count, given.cut_time.is_some_and(|time| time != prost_types::Duration::default())),
-        (
-            parse_chips("settings.min_buy_in", given.min_buy_in, 0),
-            parse_chips("settings.max_buy_in", given.max_buy_in, 0),
-        )
-            .all(),
-        (
-            parse_duration("settings.return_window", given.return_window),
-            parse_duration("settings.sit_out_limit", given.sit_out_limit),
-        )
-            .all(),
+    let has_cut = given.cut_time.is_some_and(|time| time != prost_types::Duration::default());
+    let is_tournament = given.tournament.is_some();
+
+    // Parse every field before failing, so that one error lists all invalid fields, in this order.
+    let general = (
+        parse_table_name(&given.display_name),
+        given.guests.as_ref().map(parse_guests).transpose(),
+        parse_seat_count(given.seat_count, has_cut),
+        parse_chips("settings.min_buy_in", given.min_buy_in, 0),
+        parse_chips("settings.max_buy_in", given.max_buy_in, 0),
+    );
+    let timing = (
+        parse_duration("settings.return_window", given.return_window),
+        parse_duration("settings.sit_out_limit", given.sit_out_limit),
         parse_duration("settings.settle_after", given.settle_after),
         parse_time_settings(given),
-        parse_stakes_and_schedule(given, fallback),
-        if given.tournament.is_some() && given.rake.is_none() { Ok(None) } else { parse_rake(given.rake.as_ref()) },
+    );
+    let game = (
+        parse_stakes_and_schedule(given, usable_preset),
+        if is_tournament && given.rake.is_none() { Ok(None) } else { parse_rake(given.rake.as_ref()) },
         preset,
-        parse_rules(given.rules.as_ref().unwrap_or(&pb::HouseRules::default()), fallback, given.tournament.is_some()),
+        parse_rules(given.rules.as_ref().unwrap_or(&pb::HouseRules::default()), usable_preset, is_tournament),
         parse_currency("settings.currency", &given.currency),
     );
-
-    let (names, seat_count, (min, max), limits, settle_after_ms, times, game, rake, _, rules, currency) =
-        parsed.all()?;
-    let (display_name, guests) = names;
-    let (return_window_ms, sit_out_limit_ms) = limits;
-    let (stakes, tournament) = game;
+    let (
+        (display_name, guests, seat_count, min_buy_in, max_buy_in),
+        (return_window_ms, sit_out_limit_ms, settle_after_ms, times),
+        ((stakes, tournament), rake, _preset, rules, currency),
+    ) = (general.all(), timing.all(), game.all()).all()?;
     let TimeSettings { clock, deal_after: deal_after_ms, spectator_delay: spectator_delay_ms, cut: cut_time_ms } =
         times;
 
-    let min_buy_in = min.max(Chips::ONE);
-    let max_buy_in = Some(max).filter(|max| !max.is_zero());
+    // A buy-in limit of zero is unset.
+    let min_buy_in = min_buy_in.max(Chips::ONE);
+    let max_buy_in = Some(max_buy_in).filter(|max| !max.is_zero());
     if max_buy_in.is_some_and(|max| max < min_buy_in) {
         return Err(invalid_field(
             "settings.max_buy_in",
@@ -163,28 +166,20 @@ pub(super) fn parse_stakes(path: &str, given: Option<&pb::Stakes>, preset: Prese
         &["small_bet", "ante", "bring_in"].map(|field| format!("{path}.{field}"));
 
     // Some presets have no default for the ante or the bring-in, so the request must specify the amount.
-    let required = |field: &str, is_missing: bool, chips| {
-        if is_missing {
-            Err(invalid_field(field, "an amount, because these house rules have no default"))
-        } else {
-            chips
-        }
-    };
+    let no_default_error = |field: &str| invalid_field(field, "an amount, because these house rules have no default");
 
-    let (small_bet, ante, bring_in) = (
-        parse_chips(small_bet_path, given.small_bet, 2),
-        required(
-            ante_path,
-            given.ante.is_none() && preset.ante_divisor().is_none(),
-            given.ante.map(|ante| parse_chips(ante_path, ante, 0)).transpose(),
-        ),
-        required(
-            bring_in_path,
-            given.bring_in == 0 && preset.bring_in_divisor().is_none(),
-            parse_chips(bring_in_path, given.bring_in, 0).map(|chips| Some(chips).filter(|amount| !amount.is_zero())),
-        ),
-    )
-        .all()?;
+    let small_bet = parse_chips(small_bet_path, given.small_bet, 2);
+    let ante = match given.ante {
+        None if preset.ante_divisor().is_none() => Err(no_default_error(ante_path)),
+        None => Ok(None),
+        Some(amount) => parse_chips(ante_path, amount, 0).map(Some),
+    };
+    let bring_in = match given.bring_in {
+        0 if preset.bring_in_divisor().is_none() => Err(no_default_error(bring_in_path)),
+        0 => Ok(None),
+        amount => parse_chips(bring_in_path, amount, 0).map(Some),
+    };
+    let (small_bet, ante, bring_in) = (small_bet, ante, bring_in).all()?;
 
     Stakes::with_shares(Some(preset), ante, bring_in, small_bet).map_err(|error| {
         let (field, min) = match error {

@@ -65,6 +65,7 @@ pub fn open_cases_to_proto(open: Vec<StaffRecord>) -> Vec<pb::OpenCase> {
 }
 
 pub fn staff_record_to_proto(StaffRecord { number, at, request, effective_kind }: StaffRecord) -> pb::StaffRecord {
+    // The request gives the status of its own case. The kind in effect differs if another open case is stricter.
     let case_status = match request.kind {
         StaffKind::Suspend => pb::CaseStatus::Open,
         StaffKind::Freeze => pb::CaseStatus::Blocking,

@@ -11,7 +11,7 @@ use super::settings::parse_settings;
 use super::table_changes::SETTINGS_DESCRIPTOR;
 use super::tournament::stakes_not_allowed_error;
 use crate::dealer::SettingsUpdate;
-use crate::engine::HouseRules;
+use crate::engine::{HouseRules, TableSettings};
 use crate::pb::{self, Coded};
 
 pub fn parse_update(request: &pb::UpdateTableRequest) -> Result<SettingsUpdate, BadRequest> {
@@ -37,39 +37,46 @@ pub fn parse_update(request: &pb::UpdateTableRequest) -> Result<SettingsUpdate, 
         bytes.extend(b"\nsit_players_out");
     }
 
-    let apply = move |current: &crate::engine::TableSettings| {
-        let mut after = pb::table_settings(current);
-        for path in &paths {
-            replace_setting(&mut after, &new, path);
-        }
-
-        if after.currency != current.currency.as_str() {
-            return Err(invalid_field("settings.currency", "the table's current currency, which cannot be changed"));
-        }
-        if after.tournament.is_some() != current.tournament.is_some() {
-            let expected = "the same kind of table: a cash table never becomes a tournament table, nor the reverse";
-            return Err(invalid_field("settings.tournament", expected));
-        }
-
-        if current.tournament.is_some() {
-            if paths.iter().any(|path| path.split('.').next() == Some("stakes")) {
-                return Err(stakes_not_allowed_error());
-            }
-            // Clear the stakes, because they are derived from the first level, which may have changed.
-            after.stakes = None;
-            if !paths.iter().any(|path| path == "rules.heads_up_cap") {
-                preserve_heads_up_cap(after.rules.as_mut(), &current.hand.rules);
-            }
-        }
-
-        let after = parse_settings(Some(&after))?;
-        if current.changes_locked_start_time(&after) {
-            let expected = "the current start time, which is fixed once a pause or an outage has stopped the clock";
-            return Err(invalid_field("settings.tournament.start_time", expected));
-        }
-        Ok(after)
-    };
+    let apply = move |current: &TableSettings| apply_update(current, &new, &paths);
     Ok(SettingsUpdate { bytes, apply: Arc::new(apply) })
+}
+
+/// Returns `current` with the settings at `paths` taken from `new`. Fails if the table does not allow that change.
+fn apply_update(
+    current: &TableSettings,
+    new: &pb::TableSettings,
+    paths: &[String],
+) -> Result<TableSettings, BadRequest> {
+    let mut after = pb::table_settings(current);
+    for path in paths {
+        replace_setting(&mut after, new, path);
+    }
+
+    if after.currency != current.currency.as_str() {
+        return Err(invalid_field("settings.currency", "the table's current currency, which cannot be changed"));
+    }
+    if after.tournament.is_some() != current.tournament.is_some() {
+        let expected = "the same kind of table: a cash table never becomes a tournament table, nor the reverse";
+        return Err(invalid_field("settings.tournament", expected));
+    }
+
+    if current.tournament.is_some() {
+        if paths.iter().any(|path| path.split('.').next() == Some("stakes")) {
+            return Err(stakes_not_allowed_error());
+        }
+        // Clear the stakes, because they are derived from the first level, which may have changed.
+        after.stakes = None;
+        if !paths.iter().any(|path| path == "rules.heads_up_cap") {
+            preserve_heads_up_cap(after.rules.as_mut(), &current.hand.rules);
+        }
+    }
+
+    let updated = parse_settings(Some(&after))?;
+    if current.changes_locked_start_time(&updated) {
+        let expected = "the current start time, which is fixed once a pause or an outage has stopped the clock";
+        return Err(invalid_field("settings.tournament.start_time", expected));
+    }
+    Ok(updated)
 }
 
 fn is_setting(path: &str) -> bool {

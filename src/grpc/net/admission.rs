@@ -217,9 +217,11 @@ impl Admission {
 
         let newcomer = Holder::One(caller.clone());
         let mut victim = None;
+        // The limit on streams applies to a connection's first stream, and a `SeatedStream` is exempt from it.
         if kind == CallKind::Stream && streams.is_none() {
             victim = self.find_room_for_stream(address, &newcomer)?;
         }
+        // A connection needs room at its first call, unless the eviction for its stream already makes that room.
         if holder.is_none() && victim.is_none() {
             victim = self.find_room_for_connection(id, address, &newcomer, kind)?;
         }
@@ -233,9 +235,9 @@ impl Admission {
         let holder = Holder::after_call(holder, caller, address);
         self.set_state(id, State::Owned { holder, streams });
 
-        let Some((id, limit)) = victim else { return Ok(None) };
-        self.set_state(id, State::Closing);
-        Ok(Some(Eviction { id, limit, is_graceful: true }))
+        let Some((victim_id, limit)) = victim else { return Ok(None) };
+        self.set_state(victim_id, State::Closing);
+        Ok(Some(Eviction { id: victim_id, limit, is_graceful: true }))
     }
 
     /// Records that one of the connection's streams has ended.
@@ -280,42 +282,49 @@ impl Admission {
         Ok(None)
     }
 
-    /// Finds room for the connection `id` at its first call.
+    /// Finds room for the connection `id` at its first call. Returns the connection to evict, if one must close. Fails
+    /// if a limit is reached and none can be evicted.
     fn find_room_for_connection(&self, id: Id, address: IpAddr, newcomer: &Holder, kind: CallKind) -> Room {
         let Limits { total, per_address, per_player } = self.limits;
-        let local = self.by_network.get(&client_network(address)).unwrap_or(&self.all);
+        let same_address = self.by_network.get(&client_network(address)).unwrap_or(&self.all);
 
         // A player at their limit loses their oldest connection. That one may be dead anyway, because a phone does not
         // close its connections when it switches networks.
         if newcomer.is_player() && self.all.owned.count(newcomer) >= per_player as usize {
-            let group = if local.owned.len() >= per_address as usize { local } else { &self.all };
+            // If the address is full too, only an eviction there makes room.
+            let group = if same_address.owned.len() >= per_address as usize { same_address } else { &self.all };
             let victim = if kind == CallKind::UnaryOverHttp1 { Some(id) } else { group.owned.oldest(newcomer) };
             return Ok(Some((victim.ok_or(Limit::Player(per_player))?, Limit::Player(per_player))));
         }
 
         let is_loopback =
             [IpAddr::from(Ipv4Addr::LOCALHOST), Ipv6Addr::LOCALHOST.into()].contains(&address.to_canonical());
-        let extra = if is_loopback && !newcomer.is_player() { LOOPBACK_SLOTS } else { 0 };
+        let loopback_slots = if is_loopback && !newcomer.is_player() { LOOPBACK_SLOTS } else { 0 };
 
         // Check the address limit first, because an eviction at the same address makes room under both limits.
-        let groups = [(local, per_address, Limit::Address(per_address)), (&self.all, total, Limit::Total(total))];
+        let groups =
+            [(same_address, per_address, Limit::Address(per_address)), (&self.all, total, Limit::Total(total))];
         for (group, capacity, limit) in groups {
             if group.owned.len() < capacity as usize {
                 continue;
             }
 
+            // While streams take some of the room, a unary call may run and then close its own connection. HTTP/1.1
+            // prefers that, because only a response can announce the close.
             let itself = (!group.streaming.is_empty()).then_some(id);
-            let idle = group.owned.pick_victim(newcomer, |id| self.find_stream_holder(id).is_none());
+            let idle = group.owned.pick_victim(newcomer, |other| self.find_stream_holder(other).is_none());
             let victim = match kind {
                 CallKind::UnaryOverHttp1 => itself.or(idle),
                 CallKind::Unary => idle.or(itself),
                 CallKind::Stream | CallKind::SeatedStream => {
-                    idle.or_else(|| group.owned.pick_victim(newcomer, |id| self.can_end_streams(id, newcomer)))
+                    idle.or_else(|| group.owned.pick_victim(newcomer, |other| self.can_end_streams(other, newcomer)))
                 }
             };
 
-            let has_loopback_slot = group.owned.len() < capacity as usize + extra;
-            if victim.is_some_and(|victim| victim != id) || !has_loopback_slot {
+            // A free loopback slot is used only if no other connection can be evicted.
+            let has_loopback_slot = group.owned.len() < capacity as usize + loopback_slots;
+            let evicts_another = victim.is_some_and(|victim| victim != id);
+            if evicts_another || !has_loopback_slot {
                 return Ok(Some((victim.ok_or(limit)?, limit)));
             }
         }

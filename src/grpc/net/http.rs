@@ -26,6 +26,7 @@ use super::memory::{Budget, MAX_CALLS, SEND_BUFFER_BYTES};
 use super::peer::{CloseSignal, Peer};
 use super::readers::CallExecutor;
 use super::socket::Connection;
+use super::ticket::Ticket;
 
 /// How often an idle client is pinged.
 const PING_INTERVAL: Duration = Duration::from_secs(30);
@@ -111,21 +112,15 @@ impl Transport {
         let service = service_fn(|request: Request<hyper::body::Incoming>| {
             let mut request = charge_for_chunks(request.map(Body::new), &peer.budget);
             peer.budget.forwarded.record_call(request.headers());
-            let mut peer = Peer { is_http1: request.version() < Version::HTTP_2, ..peer.clone() };
-            if !peer.is_http1 {
-                peer.is_silent = Some(Arc::clone(&is_silent));
-            } else if let Some(age) = max_age {
-                peer.closing.limit_age(age);
-            }
-            let notice = peer.is_http1.then(|| (Arc::clone(&sends_notice), peer.ticket.clone()));
-            request.extensions_mut().insert(peer);
+            let call_peer = peer_for_call(&peer, request.version(), &is_silent, max_age);
+            let close_notice = call_peer
+                .is_http1
+                .then(|| CloseNotice { is_requested: Arc::clone(&sends_notice), ticket: call_peer.ticket.clone() });
+            request.extensions_mut().insert(call_peer);
 
             let readers = Arc::clone(&readers);
             self.service.clone().oneshot(request).map_ok(move |mut response| {
-                // Ask the ticket too, because a call can evict its own connection and respond before `end` is polled.
-                if let Some((flag, ticket)) = notice
-                    && (flag.load(Ordering::Relaxed) || ticket.is_some_and(|ticket| ticket.eviction_limit().is_some()))
-                {
+                if close_notice.is_some_and(CloseNotice::must_send) {
                     response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
                 }
                 response.map(|body| readers.track(body))
@@ -137,43 +132,74 @@ impl Transport {
             sleep(age).await;
             if is_http1.load(Ordering::Relaxed) {
                 sends_notice.store(true, Ordering::Relaxed);
+                // Never complete: the next response closes the connection instead.
                 pending::<()>().await;
             }
+            // If the client is a proxy, send the GOAWAY in a pause between its calls.
             peer.budget.forwarded.wait_for_pause().await;
         };
 
         let mut serving = pin!(self.http.serve_connection(TokioIo::new(connection), service));
         let (end, reach_max_age) = (pin!(end), pin!(reach_max_age));
         let mut must_close = select(end, reach_max_age);
-        let ended = 'served: {
+        let result = 'served: {
+            // Serve until the connection must close.
             tokio::select! {
-                ended = &mut serving => break 'served ended,
-                // Only the first GOAWAY comes with a ping, so a full connection never counts as silent.
+                result = &mut serving => break 'served result,
+                // The client counts as silent until it sends something, such as its reply to the GOAWAY's ping.
                 _ = &mut must_close => is_silent.store(true, Ordering::Relaxed),
                 () = peer.budget.wait_until_full() => {
+                    // Send a GOAWAY, but keep serving the open streams. Only the first GOAWAY comes with a ping, so a
+                    // full connection never counts as silent.
                     serving.as_mut().graceful_shutdown();
-                    if let Either::Left((ended, _)) = select(&mut serving, must_close).await {
-                        break 'served ended;
+                    if let Either::Left((result, _)) = select(&mut serving, must_close).await {
+                        break 'served result;
                     }
                 }
             }
 
+            // End the endless streams, and give an HTTP/1.1 client time to get the notice in a response.
             sends_notice.store(true, Ordering::Relaxed);
             is_closing.send_replace(true);
             if is_http1.load(Ordering::Relaxed)
-                && let Ok(ended) = timeout(NOTICE_PERIOD, &mut serving).await
+                && let Ok(result) = timeout(NOTICE_PERIOD, &mut serving).await
             {
-                break 'served ended;
+                break 'served result;
             }
 
+            // Accept no more calls, and let those in progress finish.
             serving.as_mut().graceful_shutdown();
-            let Ok(ended) = timeout(DRAIN_TIMEOUT, serving).await else { return };
-            ended
+            let Ok(result) = timeout(DRAIN_TIMEOUT, serving).await else { return };
+            result
         };
-        if let Err(error) = ended {
+        if let Err(error) = result {
             tracing::debug!(error, "a connection failed");
         }
     }
+}
+
+/// Decides whether an HTTP/1.1 response must tell the client that its connection closes.
+struct CloseNotice {
+    is_requested: Arc<AtomicBool>,
+    ticket: Option<Arc<Ticket>>,
+}
+
+impl CloseNotice {
+    fn must_send(self) -> bool {
+        // Ask the ticket too, because a call can evict its own connection and respond before the transport notices.
+        self.is_requested.load(Ordering::Relaxed) || self.ticket.is_some_and(|ticket| ticket.eviction_limit().is_some())
+    }
+}
+
+/// Returns a call's copy of its connection's `Peer`, with the fields that depend on the HTTP version.
+fn peer_for_call(peer: &Peer, version: Version, is_silent: &Arc<AtomicBool>, max_age: Option<Duration>) -> Peer {
+    let mut peer = Peer { is_http1: version < Version::HTTP_2, ..peer.clone() };
+    if !peer.is_http1 {
+        peer.is_silent = Some(Arc::clone(is_silent));
+    } else if let Some(age) = max_age {
+        peer.closing.limit_age(age);
+    }
+    peer
 }
 
 fn charge_for_chunks(request: Request<Body>, budget: &Arc<Budget>) -> Request<Body> {

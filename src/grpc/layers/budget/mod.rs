@@ -28,7 +28,7 @@ use crate::grpc::methods::{self, Kind};
 use crate::grpc::net::BoxFuture;
 use crate::grpc::net::memory::{Budget, CancelGuard, Reservation};
 use crate::grpc::net::peer::Peer;
-use crate::grpc::net::ticket::StreamSlot;
+use crate::grpc::net::ticket::{StreamSlot, Ticket};
 use crate::grpc::status;
 use crate::identity::Caller;
 
@@ -84,55 +84,33 @@ where
     fn call(&mut self, mut request: Request<Body>) -> Self::Future {
         let peer: Peer = request.extensions().get().cloned().unwrap_or_default();
         let kind = methods::lookup_method(request.uri().path()).kind;
-        let counted = self.count_call(&request, &peer, kind);
-        let slot = request.extensions_mut().remove::<Arc<StreamSlot>>();
+        let limit_check = self.count_call(&request, &peer, kind);
+        let stream_slot = request.extensions_mut().remove::<Arc<StreamSlot>>();
 
         // Use the service on which `poll_ready` was called, and leave the clone in its place.
         let clone = self.inner.clone();
-        let mut inner = mem::replace(&mut self.inner, clone);
+        let inner = mem::replace(&mut self.inner, clone);
 
         let Peer { budget, closing, ticket, .. } = peer;
+
+        // These two apply to `respond` as a whole, which takes ownership of `request` and `budget`.
         let time_limit = deadline::parse_timeout(request.headers());
-        let call = CancelGuard::new(&budget);
+        let cancel_guard = CancelGuard::new(&budget);
 
         let respond = async move {
-            let counted = match counted {
-                Ok(counted) => counted,
+            let call_guard = match limit_check {
+                Ok(guard) => guard,
                 Err(LimitExceeded { what, limit, retry_after }) => {
                     return Ok(status::rate_limited(what, limit, retry_after).into_http());
                 }
             };
 
             let permit = budget.begin_call(kind).await;
-            let final_status = move |()| {
-                // A health stream has already reported the shutdown in a message, so it ends with `OK`.
-                if kind.is_health() {
-                    Status::ok("")
-                } else {
-                    status::stream_closed(ticket.and_then(|it| it.eviction_limit()))
-                }
-            };
+            // The body of an endless stream ends with this status when the connection begins to close.
+            let final_status = move |()| closed_stream_status(kind, ticket);
             let end = kind.is_endless().then(|| Box::pin(closing.wait().map(final_status)) as BoxFuture<Status>);
 
-            let response = async {
-                // A reflection call may keep its request stream open, so `REQUEST_TIMEOUT` does not apply. The size
-                // limit applies to the total of its messages.
-                let (head, body) = request.into_parts();
-                let mut body = RequestBody::wrap_with_limits(body, &budget, kind != Kind::Reflection);
-                if kind != Kind::Reflection {
-                    // Read the whole request first. Otherwise a slow client could make the service hold a decoded
-                    // message, which can be far larger than its bytes, or a permit that other clients share.
-                    let bytes = Full::<Bytes>::from(read_to_end(body).await?);
-                    if kind.has_large_response() {
-                        let request = Request::from_parts(head, bytes);
-                        return Box::pin(run_large_read(inner, request, kind, &budget, counted.as_ref())).await;
-                    }
-                    body = Body::new(bytes);
-                }
-                Ok((run_call(kind, inner.call(Request::from_parts(head, body))).await?, Reservation::default()))
-            };
-
-            let (response, reserved) = match response.await {
+            let (response, reserved) = match read_and_run(inner, request, kind, &budget, call_guard.as_ref()).await {
                 Ok(response) => response,
                 Err(status) => return Ok(status::add_error_reason(status.into_http())),
             };
@@ -140,7 +118,7 @@ where
             // A list has reserved its memory by now. If it kept its permits, a slow reader would delay other lists.
             let permit = if kind.is_stream() { permit } else { None };
             Ok(response.map(|body| {
-                let guards = (counted, slot);
+                let guards = (call_guard, stream_slot);
                 Body::new(ResponseBody { body, kind, budget, permit, reserved, unread: None, end, _guards: guards })
             }))
         };
@@ -150,9 +128,50 @@ where
         Box::pin(async move {
             // The deadline includes the wait for permits, so a call that has waited too long never starts.
             let response = deadline::with_timeout(time_limit, respond).await;
-            call.mark_completed();
+            cancel_guard.mark_completed();
             response.unwrap_or_else(|| Ok(status::deadline_exceeded().into_http()))
         })
+    }
+}
+
+/// Returns the final status of an endless stream whose connection is closing.
+fn closed_stream_status(kind: Kind, ticket: Option<Arc<Ticket>>) -> Status {
+    // A health stream has already reported the shutdown in a message, so it ends with `OK`.
+    if kind.is_health() { Status::ok("") } else { status::stream_closed(ticket.and_then(|it| it.eviction_limit())) }
+}
+
+/// Reads the request within its limits and runs the call. Returns the response and the memory reserved for it.
+///
+/// This is not an `async fn`, whose future would hold a second copy of the arguments.
+fn read_and_run<S, B>(
+    mut service: S,
+    request: Request<Body>,
+    kind: Kind,
+    budget: &Arc<Budget>,
+    call_guard: Option<&CallGuard>,
+) -> impl Future<Output = Result<(Response<Body>, Reservation), Status>>
+where
+    S: Service<Request<Body>, Response = Response<B>, Error = Infallible, Future: Send + 'static>,
+    B: HttpBody<Data = Bytes, Error: Into<StdError>> + Send + 'static,
+{
+    // A reflection call may keep its request stream open, so `REQUEST_TIMEOUT` does not apply. The size limit applies
+    // to the total of its messages.
+    let has_timeout = kind != Kind::Reflection;
+
+    async move {
+        let (head, body) = request.into_parts();
+        let mut body = RequestBody::wrap_with_limits(body, budget, has_timeout);
+        if kind != Kind::Reflection {
+            // Read the whole request first. Otherwise a slow client could make the service hold a decoded message,
+            // which can be far larger than its bytes, or a permit that other clients share.
+            let bytes = Full::<Bytes>::from(read_to_end(body).await?);
+            if kind.has_large_response() {
+                let request = Request::from_parts(head, bytes);
+                return Box::pin(run_large_read(service, request, kind, budget, call_guard)).await;
+            }
+            body = Body::new(bytes);
+        }
+        Ok((run_call(kind, service.call(Request::from_parts(head, body))).await?, Reservation::default()))
     }
 }
 
@@ -184,7 +203,7 @@ async fn run_large_read<S, B>(
     request: Request<Full<Bytes>>,
     kind: Kind,
     budget: &Budget,
-    counted: Option<&CallGuard>,
+    call_guard: Option<&CallGuard>,
 ) -> Result<(Response<Body>, Reservation), Status>
 where
     S: Service<Request<Body>, Response = Response<B>, Error = Infallible, Future: Send + 'static>,
@@ -192,11 +211,13 @@ where
 {
     let mut reserved = Reservation::default();
     loop {
-        let permit = match counted {
-            Some(counted) if kind != Kind::History => Some(counted.acquire_list_permit(kind).await),
+        // A history reads only one hand, so it does not count as one of the caller's lists.
+        let permit = match call_guard {
+            Some(call_guard) if kind != Kind::History => Some(call_guard.acquire_list_permit(kind).await),
             _ => None,
         };
         let Ok(ready) = service.ready().await;
+        // The call owns the permit, because it may keep running after the client cancels.
         let call = ready.call(request.clone().map(Body::new)).inspect(move |_| drop(permit));
         let (head, body) = run_call(kind, call).await?.into_parts();
 

@@ -126,7 +126,8 @@ pub(super) async fn handle_connect_request(
     let is_resumable = format == Format::Events && kind == Kind::Watch;
     let has_event_id = is_resumable && request.headers().get(LAST_EVENT_ID).is_some_and(|id| !id.is_empty());
 
-    let outcome = async {
+    // This block yields the body of the response, or the status of a call that fails before it has one.
+    let run_call = async {
         if let Err(why) = translate_request(&mut request, format, is_resumable) {
             return Err(observe::record_rejection(&request, || status::unreadable_request(Code::InvalidArgument, why)));
         }
@@ -138,13 +139,15 @@ pub(super) async fn handle_connect_request(
         }
     };
 
-    let mut response = match outcome.await {
+    let mut response = match run_call.await {
         Ok(body) => format.build_response(body),
         Err(error) => {
             let error = if has_event_id { error::mention_event_id(error) } else { error };
             let mut response = error::build_error_response(&error, format, &responder.budget);
             if error.code() == Code::Unimplemented {
-                response.headers_mut().insert(format.encoding_headers().1, HeaderValue::from_static("gzip"));
+                // The cause may be an unsupported compression, so name the supported one.
+                let (_, accept_encoding) = format.encoding_headers();
+                response.headers_mut().insert(accept_encoding, HeaderValue::from_static("gzip"));
             }
             responder.respond(response).await
         }

@@ -185,15 +185,20 @@ impl Translator {
     /// The events of a watch stream have their resume tokens as IDs. Such a stream has its own heartbeat, and must not
     /// send comments: if the client left one unread, the stream would stall in the middle of a read from the store.
     pub async fn into_events(self, mut messages: Messages, is_watch: bool) -> Result<Body, Status> {
+        // An `Err` item is the final status of the call, which may be `OK`.
         let first = match timeout(KEEP_ALIVE_INTERVAL, messages.next()).await {
             Ok(Err(error)) if error.code() != Code::Ok => return Err(error),
-            first => first.ok(),
+            Ok(item) => Some(item),
+            Err(_elapsed) => None,
         };
         let layout = self.layout.ok_or_else(status::no_such_method)?;
 
-        // Some proxies forward the headers only with the first bytes of the body.
-        let silence = (first.is_none() && !is_watch).then_some(None);
-        let items = stream::iter(silence).chain(messages.into_stream(first, !is_watch)).map(move |item| match item {
+        // A `None` item stands for silence, and becomes a keep-alive comment. Start with one if the first message is
+        // late, because some proxies forward the headers only with the first bytes of the body.
+        let reports_silence = !is_watch;
+        let initial_silence = (first.is_none() && reports_silence).then_some(None);
+        let items = stream::iter(initial_silence).chain(messages.into_stream(first, reports_silence));
+        let events = items.map(move |item| match item {
             None => Pieces::raw(KEEP_ALIVE),
             Some(Ok(frame)) => {
                 // A resume token is base64, so it cannot contain a line break.
@@ -210,7 +215,7 @@ impl Translator {
         });
 
         let retry = is_watch.then(|| Pieces::raw(RETRY));
-        Ok(self.build_body(stream::iter(retry).chain(items)))
+        Ok(self.build_body(stream::iter(retry).chain(events)))
     }
 
     /// If a piece cannot be written, the body fails. The client then sees a broken response, never a complete one.

@@ -66,14 +66,14 @@ impl Tls {
     /// old ones stay in use.
     pub async fn watch_files(&self) {
         let (mut validity, digest) = self.initial;
-        let mut used = Some(digest);
-        let mut seen = Some(digest);
-        let mut reminded = Stopwatch::start();
+        let mut last_tried = Some(digest);
+        let mut last_read = Some(digest);
+        let mut since_expiry_report = Stopwatch::start();
 
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;
-            if reminded.elapsed() > EXPIRY_WARNING_INTERVAL {
-                reminded = Stopwatch::start();
+            if since_expiry_report.elapsed() > EXPIRY_WARNING_INTERVAL {
+                since_expiry_report = Stopwatch::start();
                 report_expiry(validity);
             }
 
@@ -82,11 +82,11 @@ impl Tls {
             let contents = read.context("the files could not be read").flatten();
             let digest = contents.as_ref().ok().map(files::Contents::digest);
             // The files may be replaced one at a time, so wait until two consecutive reads agree.
-            let previous = mem::replace(&mut seen, digest);
-            if digest != previous || digest == used {
+            let previous = mem::replace(&mut last_read, digest);
+            if digest != previous || digest == last_tried {
                 continue;
             }
-            used = digest;
+            last_tried = digest;
 
             match contents.and_then(|contents| self.files.build_config(&contents)) {
                 Ok((config, renewed)) => {

@@ -111,6 +111,7 @@ fn read_field(field: &FieldDescriptor, value: &RawValue, path: &str) -> Result<V
         let array = if field.is_list() { "an array in which each item is " } else { "" };
         invalid_field(path, &format!("{array}{}", describe_type(&kind)))
     };
+    // Treat a single value as a list of one item.
     let items =
         if field.is_list() { serde_json::from_str(value.get()).map_err(|_| type_error())? } else { vec![value] };
 
@@ -136,13 +137,15 @@ fn read_field(field: &FieldDescriptor, value: &RawValue, path: &str) -> Result<V
         _ if kind == Kind::Bytes && is_hex_of_32_bytes(value.get().trim_matches('"')) => {
             Err(invalid_field(path, "a string in base64, not in hex"))
         }
+        // Only a floating-point field may take a number that has a fraction or could be rounded.
         _ if !matches!(kind, Kind::Double | Kind::Float) && items.iter().any(|item| is_inexact_number(item.get())) => {
             Err(type_error())
         }
         _ => {
-            let alone = MapDeserializer::<_, serde_json::Error>::new(once((field.json_name(), value)));
-            let parent =
-                DynamicMessage::deserialize(field.parent_message().clone(), alone).map_err(|_| type_error())?;
+            // Leave the rest to `prost_reflect`. It parses whole messages, so give it one with only this field.
+            let object_with_field = MapDeserializer::<_, serde_json::Error>::new(once((field.json_name(), value)));
+            let parent = DynamicMessage::deserialize(field.parent_message().clone(), object_with_field)
+                .map_err(|_| type_error())?;
             Ok(parent.get_field(field).into_owned())
         }
     }
