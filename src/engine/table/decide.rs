@@ -116,8 +116,9 @@ impl Table {
             }
             TableCommand::Close => return self.decide_close(),
             TableCommand::CloseAfterHand => {
-                let is_wound_up = self.state.closed && self.occupants().next().is_none() && self.chips.rake.is_zero();
-                return Ok((!self.state.closing && !is_wound_up).then_some(TableEvent::ClosesAfterHand));
+                let is_closed_and_empty =
+                    self.state.closed && self.occupants().next().is_none() && self.chips.rake.is_zero();
+                return Ok((!self.state.closing && !is_closed_and_empty).then_some(TableEvent::ClosesAfterHand));
             }
         }))
     }

@@ -25,7 +25,7 @@ pub fn event_to_proto(event: &GameEvent, known: &KnownCards) -> pb::GameEvent {
     match &event.what {
         GameEventKind::StreetDealt(street) => message.street = street.code(),
         GameEventKind::AntePaid { chips: paid, all_in } => {
-            (message.chips, message.all_in) = (chips_to_i64(*paid), *all_in)
+            (message.chips, message.all_in) = (chips_to_i64(*paid), *all_in);
         }
         GameEventKind::Acted { action, chips: moved, total_bet, all_in, missing } => {
             message.action = action.code();
