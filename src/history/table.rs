@@ -33,7 +33,7 @@ pub fn table_game_event(record: &TableRecord) -> Option<GameEvent> {
 /// Like [`table_game_event`], but includes the display name of a player who leaves. The name comes from `before`, the
 /// table's state before the record.
 fn table_record_to_event(before: Option<&TableState>, record: &TableRecord) -> Option<GameEvent> {
-    let player = |seat| Some((seat, record.state.seats[seat].as_ref()?.player.clone()));
+    let seat_and_player = |seat| Some((seat, record.state.seats[seat].as_ref()?.player.clone()));
     let (about, what) = match &record.event {
         TableEvent::SettingsChanged(_) => (None, GameEventKind::SettingsChanged),
         TableEvent::SeatTaken { seat, player, chips, .. } => {
@@ -50,17 +50,17 @@ fn table_record_to_event(before: Option<&TableState>, record: &TableRecord) -> O
             };
             (Some((*seat, player.clone())), what)
         }
-        TableEvent::SatOut { seat, sitting_out: false } => (player(*seat), GameEventKind::SatIn),
+        TableEvent::SatOut { seat, sitting_out: false } => (seat_and_player(*seat), GameEventKind::SatIn),
         TableEvent::SatOut { seat, .. } | TableEvent::FoundAbsent { seat, .. } => {
-            (player(*seat), GameEventKind::SatOut)
+            (seat_and_player(*seat), GameEventKind::SatOut)
         }
         TableEvent::LeavesAfterHand { seat } | TableEvent::Removed { seat } => {
-            (player(*seat), GameEventKind::LeavesAfterHand)
+            (seat_and_player(*seat), GameEventKind::LeavesAfterHand)
         }
-        TableEvent::LeavesAfterPlay { seat, .. } => (player(*seat), GameEventKind::LeavesAfterPlay),
-        TableEvent::RanOutOfChips { seat } => (player(*seat), GameEventKind::RanOutOfChips),
+        TableEvent::LeavesAfterPlay { seat, .. } => (seat_and_player(*seat), GameEventKind::LeavesAfterPlay),
+        TableEvent::RanOutOfChips { seat } => (seat_and_player(*seat), GameEventKind::RanOutOfChips),
         TableEvent::ConnectionChanged { seat, connected } => {
-            (player(*seat), GameEventKind::ConnectionChanged { connected: *connected })
+            (seat_and_player(*seat), GameEventKind::ConnectionChanged { connected: *connected })
         }
         TableEvent::DeckOpened { hand, quiet: false, .. } => (None, GameEventKind::DeckOpened(*hand)),
         TableEvent::ClosesAfterHand => (None, GameEventKind::ClosesAfterHand),
@@ -72,8 +72,9 @@ fn table_record_to_event(before: Option<&TableState>, record: &TableRecord) -> O
         | TableEvent::DeckOpened { quiet: true, .. } => return None,
     };
 
-    let occupant = about
-        .as_ref()
-        .and_then(|(seat, _)| record.state.seats[*seat].as_ref().or_else(|| before?.seats[*seat].as_ref()));
-    Some(GameEvent { at: record.origin.at, about, name: occupant.and_then(|occupant| occupant.name.clone()), what })
+    let name = about.as_ref().and_then(|&(seat, _)| {
+        let occupant = record.state.seats[seat].as_ref().or_else(|| before?.seats[seat].as_ref())?;
+        occupant.name.clone()
+    });
+    Some(GameEvent { at: record.origin.at, about, name, what })
 }

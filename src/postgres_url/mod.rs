@@ -152,11 +152,8 @@ impl<'a> UrlParts<'a> {
             self.parameters().filter(|(name, _)| !SERVER_PARAMETERS.contains(&name.as_str())).collect();
         query.extend(others.iter().map(|(name, value)| (name.as_str(), *value)));
 
-        let pairs = query.iter().map(|(name, value)| {
-            format!("{name}={}", value.replace('@', "%40").replace('#', "%23").replace('&', "%26"))
-        });
-        let query = pairs.collect::<Vec<_>>().join("&");
-        Ok(format!("{}://{authority}{}{}{query}", self.scheme, self.path, if query.is_empty() { "" } else { "?" }))
+        let separator = if query.is_empty() { "" } else { "?" };
+        Ok(format!("{}://{authority}{}{separator}{}", self.scheme, self.path, format_query(&query)))
     }
 }
 
@@ -231,6 +228,15 @@ fn encode_host(host: &str) -> Result<String, &'static str> {
         return Ok(percent_encode(host));
     }
     Err("a host is not a valid name, IP address or socket folder")
+}
+
+/// Joins parameters into the query of a URL, escaping `@`, `#` and `&` in their values.
+fn format_query(parameters: &[(&str, &str)]) -> String {
+    let pairs = parameters.iter().map(|(name, value)| {
+        let escaped = value.replace('@', "%40").replace('#', "%23").replace('&', "%26");
+        format!("{name}={escaped}")
+    });
+    pairs.collect::<Vec<_>>().join("&")
 }
 
 fn percent_encode(text: &str) -> String {

@@ -11,7 +11,7 @@ use percent_encoding::percent_decode_str;
 
 use super::UrlParts;
 use super::rules::Rule::{Ignored, NoEffect, Number, OneOf, Only, Text};
-use super::rules::{self, PARAMETERS};
+use super::rules::{self, PARAMETERS, Rule};
 use crate::os;
 
 /// The validated values of the supported connection parameters.
@@ -27,15 +27,7 @@ pub(crate) struct Parameters {
 impl Parameters {
     /// Reads the parameters from `url`, falling back to environment variables for any that it omits.
     pub fn read(url: &str) -> Result<Parameters, String> {
-        let mut from_url = BTreeMap::new();
-        for (name, value) in UrlParts::parse(url)?.as_parameters() {
-            let (name, value) = rules::canonicalize(&name, value);
-            // Decode a plus sign in `options` as a space. libpq does not do this, but in that parameter a plus sign
-            // cannot mean anything else.
-            let value = if name == "options" { value.replace('+', " ") } else { value.to_owned() };
-            from_url.insert(name.to_owned(), percent_decode_str(&value).collect::<Vec<u8>>());
-        }
-
+        let mut from_url = decode_url_parameters(url)?;
         let mut parsed = Parameters { warnings: rules::ignored_variable_warnings().collect(), ..Parameters::default() };
         for &(name, variable, rule) in PARAMETERS {
             let (source, bytes) = match from_url.remove(name) {
@@ -46,36 +38,40 @@ impl Parameters {
             };
             if name == "password" {
                 parsed.password = bytes.filter(|bytes| !bytes.is_empty());
-                continue;
+            } else if let Some(bytes) = bytes {
+                parsed.check_and_insert(name, &bytes, rule, &source)?;
             }
-
-            let Some(bytes) = bytes else { continue };
-            let mut value = String::from_utf8_lossy(&bytes).into_owned();
-            // An empty value selects the default. `OneOf` parameters are the exception, because an empty `sslmode` must
-            // not disable TLS checks.
-            if value.is_empty() && !matches!(rule, OneOf(_)) {
-                continue;
-            }
-
-            match rule {
-                Number if value.trim().parse::<i32>().is_err() => return Err(format!("{source} must be a number")),
-                OneOf(values) => match values.iter().find(|canonical| canonical.eq_ignore_ascii_case(&value)) {
-                    Some(&canonical) => canonical.clone_into(&mut value),
-                    None => return Err(format!("{source} must be one of {}", values.join(", "))),
-                },
-                Only(values, advice) if !values.contains(&value.as_str()) => {
-                    return Err(format!("{source} cannot be honoured: {advice}"));
-                }
-                Ignored(why) => parsed.warnings.push(format!("{source} is ignored: {why}")),
-                Text | Number | NoEffect | Only(..) => {}
-            }
-            parsed.values.insert(name, value);
         }
 
         if !from_url.is_empty() {
             parsed.warnings.push("an unknown parameter is ignored".to_owned());
         }
         Ok(parsed)
+    }
+
+    /// Checks a value against its `rule`, and stores it. `source` names the value's origin in errors and warnings.
+    fn check_and_insert(&mut self, name: &'static str, bytes: &[u8], rule: Rule, source: &str) -> Result<(), String> {
+        let mut value = String::from_utf8_lossy(bytes).into_owned();
+        // An empty value selects the default. `OneOf` parameters are the exception, because an empty `sslmode` must
+        // not disable TLS checks.
+        if value.is_empty() && !matches!(rule, OneOf(_)) {
+            return Ok(());
+        }
+
+        match rule {
+            Number if value.trim().parse::<i32>().is_err() => return Err(format!("{source} must be a number")),
+            OneOf(values) => match values.iter().find(|canonical| canonical.eq_ignore_ascii_case(&value)) {
+                Some(&canonical) => canonical.clone_into(&mut value),
+                None => return Err(format!("{source} must be one of {}", values.join(", "))),
+            },
+            Only(values, advice) if !values.contains(&value.as_str()) => {
+                return Err(format!("{source} cannot be honoured: {advice}"));
+            }
+            Ignored(why) => self.warnings.push(format!("{source} is ignored: {why}")),
+            Text | Number | NoEffect | Only(..) => {}
+        }
+        self.values.insert(name, value);
+        Ok(())
     }
 
     fn read_variable(&mut self, name: &str, variable: &str) -> Option<Vec<u8>> {
@@ -117,4 +113,17 @@ impl Parameters {
         let path = os::libpq_folder()?.join(default);
         path.exists().then_some(path)
     }
+}
+
+/// Returns the percent-decoded values of the parameters in `url`, by canonical name.
+fn decode_url_parameters(url: &str) -> Result<BTreeMap<String, Vec<u8>>, String> {
+    let mut values = BTreeMap::new();
+    for (name, value) in UrlParts::parse(url)?.as_parameters() {
+        let (name, value) = rules::canonicalize(&name, value);
+        // Decode a plus sign in `options` as a space. libpq does not do this, but in that parameter a plus sign
+        // cannot mean anything else.
+        let value = if name == "options" { value.replace('+', " ") } else { value.to_owned() };
+        values.insert(name.to_owned(), percent_decode_str(&value).collect::<Vec<u8>>());
+    }
+    Ok(values)
 }

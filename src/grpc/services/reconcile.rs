@@ -1,12 +1,13 @@
 //! Runs a reconciliation and streams the responses of `Reconcile`.
 
+use std::slice::Chunks;
 use std::sync::Arc;
 
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
-use crate::audit::{self, Progress, Scope};
+use crate::audit::{self, Progress, Report, Scope};
 use crate::dealer::{Dealer, DealerError};
 use crate::grpc::convert::audit_coverage::AuditInputs;
 use crate::grpc::{convert, status};
@@ -64,15 +65,42 @@ async fn stream_audit(dealer: &Dealer, scope: &Scope, sender: &mpsc::Sender<Reco
     };
     let (report, result) = audit::check(dealer.store(), scope, &mut on_progress).await;
 
-    // Every message repeats the final progress.
-    let progress = convert::progress_response(&report.records.progress);
-    let totals = convert::currency_totals(&report);
-    let mut totals_messages = totals
-        .chunks(TOTALS_PER_MESSAGE)
-        .map(|chunk| pb::ReconcileResponse { currency_totals: chunk.to_vec(), ..progress.clone() });
-    let mut warning_chunks = report.warnings.chunks(WARNINGS_PER_MESSAGE).map(<[String]>::to_vec);
+    // Report an unknown table as the caller's mistake only if the check of the signed log found nothing. If the log
+    // has entries for the table, then the table was erased, which is reported as a finding.
+    let found_nothing = result.is_ok() && report.records.progress.tables == 0 && report.log.is_empty();
+    if found_nothing && let Some(table) = scope.only {
+        _ = sender.send(Err(DealerError::TableUnknown(table).into())).await;
+        return;
+    }
 
-    let summary = convert::audit_summary(&report);
+    let totals = convert::currency_totals(&report);
+    let mut unsent = UnsentChunks {
+        warnings: report.warnings.chunks(WARNINGS_PER_MESSAGE),
+        totals: totals.chunks(TOTALS_PER_MESSAGE),
+    };
+    // Build the last message first, because the details carry only the chunks that it leaves.
+    let last_message = match result {
+        Ok(_) => Ok(build_summary_message(&report, scope, &mut unsent)),
+        Err(error) => Err(DealerError::from(error).into()),
+    };
+
+    for message in build_detail_messages(&report, unsent) {
+        if sender.send(Ok(message)).await.is_err() {
+            return;
+        }
+    }
+    _ = sender.send(last_message).await;
+}
+
+/// The warnings and currency totals that are not in a message yet. Each chunk fits in one message.
+struct UnsentChunks<'a> {
+    warnings: Chunks<'a, String>,
+    totals: Chunks<'a, pb::CurrencyTotal>,
+}
+
+/// Builds the last message of a completed audit. It takes the first chunk of warnings and the last chunk of totals.
+fn build_summary_message(report: &Report, scope: &Scope, unsent: &mut UnsentChunks<'_>) -> pb::ReconcileResponse {
+    let summary = convert::audit_summary(report);
     let inputs = AuditInputs {
         is_one_table: scope.only.is_some(),
         checkpoints: scope.checkpoints.len(),
@@ -81,34 +109,27 @@ async fn stream_audit(dealer: &Dealer, scope: &Scope, sender: &mpsc::Sender<Reco
         has_state: false,
     };
 
-    // Build the last message first, because it takes the first chunk of warnings and the last chunk of totals. The
-    // remaining chunks are sent before it.
-    let last_message = match (result, scope.only) {
-        (Err(error), _) => Err(DealerError::from(error).into()),
-        // Report an unknown table as the caller's mistake only if the check of the signed log found nothing. If the log
-        // has entries for the table, then the table was erased, which is reported as a finding.
-        (Ok(_), Some(table)) if report.records.progress.tables == 0 && report.log.is_empty() => {
-            _ = sender.send(Err(DealerError::TableUnknown(table).into())).await;
-            return;
-        }
-        (Ok(_), _) => Ok(pb::ReconcileResponse {
-            summary: Some(summary),
-            warnings: warning_chunks.next().unwrap_or_default(),
-            not_checked: inputs.describe_skipped_checks(&summary),
-            ..totals_messages.next_back().unwrap_or_else(|| progress.clone())
-        }),
-    };
-
-    let findings = convert::audit_findings(&report);
-    let finding_messages = findings
-        .chunks(FINDINGS_PER_MESSAGE)
-        .map(|chunk| pb::ReconcileResponse { findings: chunk.to_vec(), ..progress.clone() });
-    let warning_messages = warning_chunks.map(|warnings| pb::ReconcileResponse { warnings, ..progress.clone() });
-
-    for message in finding_messages.chain(warning_messages).chain(totals_messages).collect::<Vec<_>>() {
-        if sender.send(Ok(message)).await.is_err() {
-            return;
-        }
+    pb::ReconcileResponse {
+        summary: Some(summary),
+        warnings: unsent.warnings.next().unwrap_or_default().to_vec(),
+        not_checked: inputs.describe_skipped_checks(&summary),
+        currency_totals: unsent.totals.next_back().unwrap_or_default().to_vec(),
+        ..convert::progress_response(&report.records.progress)
     }
-    _ = sender.send(last_message).await;
+}
+
+/// Builds the messages for the findings and the unsent chunks. Every message repeats the final progress.
+fn build_detail_messages(report: &Report, unsent: UnsentChunks<'_>) -> Vec<pb::ReconcileResponse> {
+    let progress = convert::progress_response(&report.records.progress);
+    let mut messages = Vec::new();
+    for chunk in convert::audit_findings(report).chunks(FINDINGS_PER_MESSAGE) {
+        messages.push(pb::ReconcileResponse { findings: chunk.to_vec(), ..progress.clone() });
+    }
+    for chunk in unsent.warnings {
+        messages.push(pb::ReconcileResponse { warnings: chunk.to_vec(), ..progress.clone() });
+    }
+    for chunk in unsent.totals {
+        messages.push(pb::ReconcileResponse { currency_totals: chunk.to_vec(), ..progress.clone() });
+    }
+    messages
 }

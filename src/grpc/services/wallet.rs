@@ -8,16 +8,23 @@ use tonic_types::{ErrorDetails, StatusExt};
 
 use super::lists::{authorise_list, convert_in_chunks};
 use crate::dealer::{Dealer, DealerError, Payment, RequestContext, WalletResponse, run_to_completion};
-use crate::engine::{PlayerId, TableCommand, TableEvent};
+use crate::engine::{Currency, PlayerId, TableCommand, TableEvent};
 use crate::grpc::access;
 use crate::grpc::convert::{self, TransferPageQuery, ValidateAll};
 use crate::grpc::status::{DOMAIN, wallet_changed};
 use crate::ledger::{HOUSE, Seq, Transfer};
 use crate::pb;
 use crate::pb::wallet_service_server::WalletService;
-use crate::store::{StoredTransfer, TransferScope};
+use crate::store::{StoredTransfer, TransferQuery, TransferScope};
 
 pub(super) struct WalletApi(pub Arc<Dealer>);
+
+/// A page of transfers, with the result of converting each one to an API message.
+struct ConvertedPage {
+    stored: Vec<StoredTransfer>,
+    converted: Vec<Result<pb::Transfer, DealerError>>,
+    next_token: Option<String>,
+}
 
 impl WalletApi {
     /// Executes a deposit or withdrawal, and returns the wallet and the payment's own transfer.
@@ -35,24 +42,57 @@ impl WalletApi {
         Ok((convert::wallet_to_proto(&wallet), booked.map_err(DealerError::after_commit)?))
     }
 
+    /// Reads a page that ends before the first damaged transfer, so that a client never misses one without noticing.
+    /// If the page begins with a damaged transfer, reads it alone, so that the next page token skips exactly that one.
+    async fn read_page_up_to_damage(
+        &self,
+        request: &pb::ListTransfersRequest,
+        mut query: TransferPageQuery,
+        mut size: u32,
+    ) -> Result<ConvertedPage, Status> {
+        loop {
+            let (stored, next_token) = self.read_transfer_page(query, size).await?;
+            let converted = convert_in_chunks(&stored, convert::transfer_to_proto).await;
+            match first_error_index(&converted) {
+                Some(intact_count) if stored.len() > 1 => {
+                    query = convert::parse_transfer_page(request)?;
+                    size = intact_count.max(1);
+                }
+                _ => return Ok(ConvertedPage { stored, converted, next_token }),
+            }
+        }
+    }
+
     /// Returns a page of transfers and the token of the next page.
     async fn read_transfer_page(
         &self,
         list: TransferPageQuery,
         size: u32,
     ) -> Result<(Vec<StoredTransfer>, Option<String>), DealerError> {
-        let (mut query, mut currency, after) = match list {
-            TransferPageQuery::InCurrency { query, currency, after } => (query, currency, after),
+        match list {
+            TransferPageQuery::InCurrency { query, currency, after } => {
+                self.read_page_in_currency(query, currency, after, size).await
+            }
             TransferPageQuery::OfOwner { query, after } => {
                 let (transfers, next) = self.0.transfers_in_all_currencies(&query, after.as_ref(), size).await?;
-                return Ok((transfers, next.as_ref().map(convert::encode_transfer_cursor)));
+                Ok((transfers, next.as_ref().map(convert::encode_transfer_cursor)))
             }
             TransferPageQuery::Payment { wallet, id, period } => {
                 let found = self.0.find_payment(&wallet, id.as_str()).await?;
-                return Ok((Vec::from_iter(found.filter(|found| period.contains(&found.stored.stored_at))), None));
+                let in_period = found.filter(|found| period.contains(&found.stored.stored_at));
+                Ok((Vec::from_iter(in_period), None))
             }
-        };
+        }
+    }
 
+    /// Returns a page of the transfers in one currency, and the token of the next page.
+    async fn read_page_in_currency(
+        &self,
+        mut query: TransferQuery,
+        mut currency: Currency,
+        after: Option<Seq>,
+        size: u32,
+    ) -> Result<(Vec<StoredTransfer>, Option<String>), DealerError> {
         // When filtering by table, use the table's currency. If the request specifies a different currency, no
         // transfers match.
         if let TransferScope::Table(table) | TransferScope::Wallet { table: Some(table), .. } = query.of {
@@ -125,20 +165,10 @@ impl WalletService for WalletApi {
         let (requester, request, tokens) = authorise_list(&self.0, request).await?;
         let (query, size) =
             (convert::parse_transfer_page(&request), convert::parse_page_size(request.page_size)).all()?;
-        let (mut stored, mut next_token) = self.read_transfer_page(query, size).await?;
+        let ConvertedPage { stored, converted, next_token } =
+            self.read_page_up_to_damage(&request, query, size).await?;
 
-        // A client must never miss a transfer without noticing. So if one is damaged, read a shorter page that ends
-        // before it. If it is the first, read it alone, so that the next page token skips exactly that transfer.
-        let mut converted = convert_in_chunks(&stored, convert::transfer_to_proto).await;
-        while let Some(intact_count) = first_error_index(&converted)
-            && stored.len() > 1
-        {
-            (stored, next_token) =
-                self.read_transfer_page(convert::parse_transfer_page(&request)?, intact_count.max(1)).await?;
-            converted = convert_in_chunks(&stored, convert::transfer_to_proto).await;
-        }
-
-        // Now either all transfers are intact, or the page consists of one damaged transfer.
+        // Either all transfers are intact, or the page consists of one damaged transfer.
         let next_page_token = tokens.issue(next_token.unwrap_or_default());
         let mut transfers: Vec<pb::Transfer> = match (converted.into_iter().collect(), stored.first()) {
             (Ok(transfers), _) => transfers,

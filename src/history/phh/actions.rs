@@ -19,6 +19,10 @@ pub struct DealtCard<'a> {
 }
 
 impl DealtCard<'_> {
+    fn is_unknown(&self) -> bool {
+        self.card.known_card().is_none()
+    }
+
     /// Returns the error to report if this card is unknown but the replay needs it. `reason` says why it is needed.
     fn unknown_card_error(&self, reason: &'static str) -> (usize, Problem) {
         (self.line, Problem::UnknownCard { text: normalise_action(self.action), reason })
@@ -283,44 +287,65 @@ impl<'a> Reader<'a> {
         let player = self.player_index(action, name)?;
         self.check_street_is_dealt(action)?;
 
-        let hand = &self.actions.hands[player];
-        let held = hand.len();
-        let cards = match shown {
-            None => None,
+        match shown {
+            None => self.add_show_or_muck(line, action, player, None),
             Some("-") => {
+                let hand = &self.actions.hands[player];
                 let dealt: Option<Vec<Card>> = hand.iter().map(|dealt| dealt.card.known_card()).collect();
                 let reason = "a dash stands for the cards that were dealt";
-                Some(dealt.ok_or_else(|| Problem::UnknownCard { text: normalise_action(action), reason })?)
+                let cards = dealt.ok_or_else(|| Problem::UnknownCard { text: normalise_action(action), reason })?;
+                self.add_show_or_muck(line, action, player, Some(cards))
             }
-            Some(text) => {
-                let written = read_cards(action, text)?;
-                let max_shown = held + usize::from(self.actions.common_card.is_some());
-                if written.len() > max_shown {
-                    let reason = format!("{name} shows {} cards", written.len());
-                    return Err(invalid_deal_error(action, reason, format!("at most the {max_shown} that were dealt")));
-                }
+            Some(text) => self.read_shown_cards(line, action, name, player, text),
+        }
+    }
 
-                let mut known: Vec<Card> = written.iter().filter_map(|card| card.known_card()).collect();
-                let is_partial = known.len() < written.len();
-                // The file may list the common card, which is not one of the player's own cards.
-                let common = self.actions.common_card.and_then(|dealt| dealt.card.known_card());
-                known.retain(|&card| Some(card) != common);
+    /// Reads a show that lists its cards in `text`. The show is partial if some of them are unknown.
+    fn read_shown_cards(
+        &mut self,
+        line: usize,
+        action: &str,
+        name: &str,
+        player: usize,
+        text: &str,
+    ) -> Result<(), Problem> {
+        let written = read_cards(action, text)?;
+        let max_shown = self.actions.hands[player].len() + usize::from(self.actions.common_card.is_some());
+        if written.len() > max_shown {
+            let reason = format!("{name} shows {} cards", written.len());
+            return Err(invalid_deal_error(action, reason, format!("at most the {max_shown} that were dealt")));
+        }
 
-                // Only a partial show fails here on a mismatch. A full show is compared with the deal after the replay.
-                let matches_deal = self.fill_in_unknown_cards(line, player, &known)?;
-                if is_partial {
-                    // A partial show does not affect the result, so it is not added to `shows`.
-                    self.record_show_or_muck(action, player, ShowKind::Partial)?;
-                    if !matches_deal {
-                        let reason = format!("{name} does not have these cards");
-                        return Err(invalid_deal_error(action, reason, "cards that were dealt"));
-                    }
-                    return Ok(());
-                }
-                Some(known)
-            }
-        };
+        let mut known: Vec<Card> = written.iter().filter_map(|card| card.known_card()).collect();
+        let is_full_show = known.len() == written.len();
+        // The file may list the common card, which is not one of the player's own cards.
+        let common = self.actions.common_card.and_then(|dealt| dealt.card.known_card());
+        known.retain(|&card| Some(card) != common);
 
+        let matches_deal = self.fill_in_unknown_cards(line, player, &known)?;
+        if is_full_show {
+            // A mismatch is not reported here, because a full show is compared with the deal after the replay.
+            return self.add_show_or_muck(line, action, player, Some(known));
+        }
+
+        // A partial show does not affect the result, so it is not added to `shows`.
+        self.record_show_or_muck(action, player, ShowKind::Partial)?;
+        if !matches_deal {
+            let reason = format!("{name} does not have these cards");
+            return Err(invalid_deal_error(action, reason, "cards that were dealt"));
+        }
+        Ok(())
+    }
+
+    /// Adds a full show to `shows`, or a muck if `cards` is `None`.
+    fn add_show_or_muck(
+        &mut self,
+        line: usize,
+        action: &str,
+        player: usize,
+        cards: Option<Vec<Card>>,
+    ) -> Result<(), Problem> {
+        let held = self.actions.hands[player].len();
         self.record_show_or_muck(action, player, if cards.is_some() { ShowKind::Full } else { ShowKind::Muck })?;
         self.actions.shows.push(Show { line, player, cards, held });
         Ok(())
@@ -335,7 +360,7 @@ impl<'a> Reader<'a> {
 
         for &card in &new {
             // Match partly known cards such as `K?` first, so that each gets the first shown card that fits.
-            let unknown = hand.iter_mut().filter(|dealt| dealt.card.known_card().is_none() && dealt.card.matches(card));
+            let unknown = hand.iter_mut().filter(|dealt| dealt.is_unknown() && dealt.card.matches(card));
             let Some(dealt) = unknown.min_by_key(|dealt| matches!(dealt.card, CardPattern::Unknown)) else {
                 return Ok(false);
             };
@@ -351,10 +376,9 @@ impl<'a> Reader<'a> {
 
     /// Checks that all public cards are known, and records how far the hand progressed.
     fn finish(mut self) -> LineResult<Actions<'a>> {
-        let is_unknown = |dealt: &&DealtCard<'a>| dealt.card.known_card().is_none();
         // A player's third to sixth cards are dealt face up.
         let mut up_cards = self.actions.hands.iter().flat_map(|hand| hand.iter().skip(2).take(4));
-        if let Some(dealt) = up_cards.find(is_unknown) {
+        if let Some(dealt) = up_cards.find(|dealt| dealt.is_unknown()) {
             return Err(dealt.unknown_card_error("up cards decide who acts first"));
         }
 
@@ -364,16 +388,21 @@ impl<'a> Reader<'a> {
         self.actions.street = self.street();
         self.actions.lacks_cards = players.len() > 1 && !is_fully_dealt;
         let reaches_showdown = players.len() > 1 && is_fully_dealt;
-        if !reaches_showdown {
-            return Ok(self.actions);
+        if reaches_showdown {
+            self.check_showdown_cards(&players)?;
         }
+        Ok(self.actions)
+    }
 
+    /// Checks that the replay can substitute every unknown card of `players`, and adds their holders to `hidden`.
+    fn check_showdown_cards(&mut self, players: &[usize]) -> LineResult<()> {
         let reason = "the hand goes to showdown";
-        if let Some(dealt) = self.actions.common_card.iter().find(is_unknown) {
+        if let Some(dealt) = self.actions.common_card.iter().find(|dealt| dealt.is_unknown()) {
             return Err(dealt.unknown_card_error(reason));
         }
-        for player in players {
-            let mut unknown = self.actions.hands[player].iter().filter(is_unknown);
+
+        for &player in players {
+            let mut unknown = self.actions.hands[player].iter().filter(|dealt| dealt.is_unknown());
             // The replay can substitute any card for `??`, but not for a partly known card.
             if let Some(dealt) = unknown.clone().find(|dealt| !matches!(dealt.card, CardPattern::Unknown)) {
                 return Err(dealt.unknown_card_error(reason));
@@ -383,6 +412,6 @@ impl<'a> Reader<'a> {
                 self.actions.hidden.push((player, dealt.unknown_card_error(reason)));
             }
         }
-        Ok(self.actions)
+        Ok(())
     }
 }

@@ -156,21 +156,26 @@ impl<R: Read> HandReader<R> {
                 break;
             };
 
-            let nested_hand_error = nested::find_hand_in_table(lines, &[name], table);
-            if nested_hand_error.is_some() && !is_hand(table) {
-                // The table only wraps a nested hand, so do not also report its own missing fields.
-                self.queue_error_if_any(nested_hand_error);
-                continue;
-            }
-
-            let earlier_line_with_name = self.names.insert(name, line);
-            let entry = match earlier_line_with_name {
-                Some(first) => ParsedEntry::Error(line, Problem::DuplicateHand { first }),
-                None => ParsedEntry::from_table(lines, table, line),
-            };
-            self.ready.push_back((Some(name.to_owned()), entry));
-            self.queue_error_if_any(nested_hand_error);
+            self.read_hand_table(lines, name, table, line);
         }
+    }
+
+    /// Queues the hand in the table `name`, which begins on `line`, and an error if another hand is nested in it.
+    fn read_hand_table(&mut self, lines: &LineIndex<'_>, name: &str, table: &Table, line: usize) {
+        let nested_hand_error = nested::find_hand_in_table(lines, &[name], table);
+        if nested_hand_error.is_some() && !is_hand(table) {
+            // The table only wraps a nested hand, so do not also report its own missing fields.
+            self.queue_error_if_any(nested_hand_error);
+            return;
+        }
+
+        let earlier_line_with_name = self.names.insert(name, line);
+        let entry = match earlier_line_with_name {
+            Some(first) => ParsedEntry::Error(line, Problem::DuplicateHand { first }),
+            None => ParsedEntry::from_table(lines, table, line),
+        };
+        self.ready.push_back((Some(name.to_owned()), entry));
+        self.queue_error_if_any(nested_hand_error);
     }
 
     /// Queues an error that belongs to no hand.

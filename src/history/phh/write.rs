@@ -27,17 +27,10 @@ pub(crate) fn write_with_level(ended: &EndedHand, level: Option<u32>) -> Option<
     let EndedHand { id, table, hand, .. } = ended;
     let stakes = hand.stakes();
     let players = ended.players();
-    let antes = players.clone().map(|_| stakes.ante().units());
-
     let began = to_utc(ended.began_at);
-    let year = began.year();
-    let month = began.month();
-    let day = began.day();
-    let time = began.strftime("%H:%M:%S");
-
     let (actions, show_order) = ActionWriter::format_actions_and_show_order(ended);
     let ids = format_array(players.clone().map(|(_, player)| player.as_str()));
-    let names = format_display_names(ended);
+    let display_names = format_display_names(ended);
 
     let mut text = format!(
         "variant = 'FR'\n\
@@ -58,14 +51,18 @@ pub(crate) fn write_with_level(ended: &EndedHand, level: Option<u32>) -> Option<
          day = {day}\n\
          time = {time}\n\
          time_zone = 'UTC'\n",
-        antes = format_array(antes),
+        antes = format_array(players.clone().map(|_| stakes.ante().units())),
         bring_in = stakes.bring_in(),
         small_bet = stakes.small_bet(),
         big_bet = stakes.big_bet(),
         brought = format_array(hand.players().map(|(_, player)| player.brought.units())),
         seats = format_array(players.map(|(seat, _)| i64::from(seat.number()))),
-        names = names.as_ref().unwrap_or(&ids),
+        names = display_names.as_ref().unwrap_or(&ids),
         stacks = format_array(hand.stacks().into_iter().map(|(_, stack)| stack.units())),
+        year = began.year(),
+        month = began.month(),
+        day = began.day(),
+        time = began.strftime("%H:%M:%S"),
     );
 
     let opening = hand.opening();
@@ -77,7 +74,7 @@ pub(crate) fn write_with_level(ended: &EndedHand, level: Option<u32>) -> Option<
     if !opening.currency.is_default() {
         let _ = writeln!(text, "_currency = '{}'", opening.currency.as_str());
     }
-    if names.is_some() {
+    if display_names.is_some() {
         let _ = writeln!(text, "_player_ids = {ids}");
     }
 

@@ -146,13 +146,7 @@ impl<'a> HandWriter<'a> {
 
     fn write_event(&mut self, event: &GameEvent) {
         if let GameEventKind::StreetDealt(street) = event.what {
-            self.street = Some(street);
-            self.highest_bet = Chips::ZERO;
-            let common = match self.ended.hand.common() {
-                Some(card) if street == Street::Seventh => format!(" [{card}]"),
-                _ => String::new(),
-            };
-            self.write_line(&format!("*** {} ***{common}", street_heading(street)));
+            self.begin_street(street);
         }
 
         let Some((seat, _)) = &event.about else { return };
@@ -167,13 +161,8 @@ impl<'a> HandWriter<'a> {
             GameEventKind::CardsDealt(_) => self.write_dealt_cards(*seat, player, event),
             GameEventKind::Acted { action, chips, total_bet, all_in, missing: auto_reason } => {
                 self.write_absence(*seat, *auto_reason == Some(AutoActionReason::Away));
-                match (auto_reason, action) {
-                    (Some(AutoActionReason::TimedOut), Action::Show | Action::Muck) => {
-                        // The showdown is written later, and this timeout with it.
-                        self.outcomes[*seat].timed_out_at_showdown = true;
-                    }
-                    (Some(AutoActionReason::TimedOut), _) => self.write_line(&timeout_line(player)),
-                    _ => {}
+                if *auto_reason == Some(AutoActionReason::TimedOut) {
+                    self.record_timeout(*seat, player, *action);
                 }
                 self.write_action(*seat, player, *action, [*chips, *total_bet], *all_in);
             }
@@ -183,21 +172,41 @@ impl<'a> HandWriter<'a> {
             }
             // `true` marks a show, as opposed to a muck.
             GameEventKind::HandShown(..) => self.shown.push((*seat, true)),
-            GameEventKind::PotWon { chips, pot, .. } => {
-                self.outcomes[*seat].won += *chips;
-                let pot = match pot {
-                    PotPart::Only => "pot".to_owned(),
-                    PotPart::Main => "main pot".to_owned(),
-                    // A single side pot has no number.
-                    PotPart::Side(_) if self.ended.hand.awards().len() == 2 => "side pot".to_owned(),
-                    PotPart::Side(number) => format!("side pot-{number}"),
-                };
-                // Writing to a string cannot fail.
-                let _ =
-                    writeln!(self.winnings_text, "{player} collected {} from {pot}", format_amount(self.ended, *chips));
-            }
+            GameEventKind::PotWon { chips, pot, .. } => self.record_win(*seat, player, *chips, *pot),
             _ => {}
         }
+    }
+
+    fn begin_street(&mut self, street: Street) {
+        self.street = Some(street);
+        self.highest_bet = Chips::ZERO;
+        let common = match self.ended.hand.common() {
+            Some(card) if street == Street::Seventh => format!(" [{card}]"),
+            _ => String::new(),
+        };
+        self.write_line(&format!("*** {} ***{common}", street_heading(street)));
+    }
+
+    /// Writes that a player timed out. A timeout at the showdown is kept for later, when the showdown is written.
+    fn record_timeout(&mut self, seat: Seat, player: &str, action: Action) {
+        if matches!(action, Action::Show | Action::Muck) {
+            self.outcomes[seat].timed_out_at_showdown = true;
+        } else {
+            self.write_line(&timeout_line(player));
+        }
+    }
+
+    fn record_win(&mut self, seat: Seat, player: &str, chips: Chips, pot: PotPart) {
+        self.outcomes[seat].won += chips;
+        let pot = match pot {
+            PotPart::Only => "pot".to_owned(),
+            PotPart::Main => "main pot".to_owned(),
+            // A single side pot has no number.
+            PotPart::Side(_) if self.ended.hand.awards().len() == 2 => "side pot".to_owned(),
+            PotPart::Side(number) => format!("side pot-{number}"),
+        };
+        // Writing to a string cannot fail.
+        let _ = writeln!(self.winnings_text, "{player} collected {} from {pot}", format_amount(self.ended, chips));
     }
 
     /// Writes a line if the player has started or stopped sitting out. The line appears at the player's turn, because

@@ -123,15 +123,15 @@ impl TableBots {
                     () = &mut stop => return self.leave_table().await,
                     () = tokio::time::sleep(self.delay_before(&step, &table)) => {}
                 }
-                match self.execute_step(step, &table).await {
-                    // Retry after a pause, because no table update announces the end of a tournament break. Do the same
-                    // if play was stopped after the last update.
-                    Err(failed) if matches!(&*failed.reason, "TOURNAMENT_PAUSED" | "PLAY_STOPPED") => tokio::select! {
+                let result = self.execute_step(step, &table).await;
+                if result.as_ref().is_err_and(is_play_suspended) {
+                    // Retry after a pause, because no table update announces the end of a tournament break.
+                    tokio::select! {
                         () = &mut stop => return self.leave_table().await,
                         () = tokio::time::sleep(BREAK_POLL_INTERVAL) => continue,
-                    },
-                    result => result?,
+                    }
                 }
+                result?;
             }
 
             // Wait for the next update. Either this step changed the table, or another caller changed it first.
@@ -190,37 +190,32 @@ impl TableBots {
         let buy_in = self.plan.buy_in.unwrap_or_else(|| default_buy_in(table));
         let currency = table.settings.as_ref().map_or("", |settings| &settings.currency);
 
-        let request = match step {
+        let result = match step {
             Step::Sit(player) => {
                 let player_id = player.to_owned();
-                let sit = pb::TakeSeatRequest {
-                    table_id,
-                    player_id,
-                    request_id,
-                    buy_in: 0,
-                    seat: 0,
-                    ..pb::TakeSeatRequest::default()
-                };
+                let sit = pb::TakeSeatRequest { table_id, player_id, request_id, ..pb::TakeSeatRequest::default() };
                 let build_request = |buy_in| Request::TakeSeat(pb::TakeSeatRequest { buy_in, ..sit.clone() });
-                return ignore_lost_race(self.client.buy_chips(player, currency, buy_in, build_request).await);
+                self.client.buy_chips(player, currency, buy_in, build_request).await
             }
             Step::Refill(player, hand) => {
                 // Use one request ID per player and hand, so that a stale table update cannot cause a second rebuy.
                 let request_id = self.client.fixed_request_id(&format!("{player}-{hand}"));
                 let add = pb::AddChipsRequest { table_id, player_id: player.to_owned(), amount: 0, request_id };
                 let build_request = |amount| Request::AddChips(pb::AddChipsRequest { amount, ..add.clone() });
-                return ignore_lost_race(self.client.buy_chips(player, currency, buy_in, build_request).await);
+                self.client.buy_chips(player, currency, buy_in, build_request).await
             }
-            Step::Act(player, hand_id) => return ignore_lost_race(self.act(player, hand_id).await),
+            Step::Act(player, hand_id) => self.act(player, hand_id).await,
             Step::SitIn(player) => {
-                Request::SitIn(pb::SitInRequest { table_id, player_id: player.to_owned(), request_id })
+                let sit_in = pb::SitInRequest { table_id, player_id: player.to_owned(), request_id };
+                self.client.send(&Request::SitIn(sit_in)).await
             }
             Step::Deal(hand_number) => {
-                Request::Deal(pb::DealRequest { table_id, hand_number, request_id, during_pause: false })
+                let deal = pb::DealRequest { table_id, hand_number, request_id, during_pause: false };
+                self.client.send(&Request::Deal(deal)).await
             }
         };
 
-        ignore_lost_race(self.client.send(&request).await)
+        ignore_lost_race(result)
     }
 
     /// Fetches the player's view of the hand, and acts if it is their turn.
@@ -245,6 +240,11 @@ fn default_buy_in(table: &pb::Table) -> i64 {
     let settings = table.settings.clone().unwrap_or_default();
     let most = if settings.max_buy_in > 0 { settings.max_buy_in } else { i64::MAX };
     settings.stakes.unwrap_or_default().small_bet.saturating_mul(100).min(most).max(settings.min_buy_in)
+}
+
+/// Whether a call failed because of a tournament break, or because play was stopped after the last table update.
+fn is_play_suspended(failed: &FailedCall) -> bool {
+    matches!(&*failed.reason, "TOURNAMENT_PAUSED" | "PLAY_STOPPED")
 }
 
 /// Returns the error of a failed call, unless the call only lost a race with another caller.

@@ -13,6 +13,15 @@ pub(super) struct CpuTime {
     pub database: u64,
 }
 
+/// The kinds of process whose CPU time is measured.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ProcessKind {
+    Postgres,
+    /// This process, which also runs the callers. Their threads are not counted.
+    Own,
+    OtherDealer,
+}
+
 impl CpuTime {
     /// Sums the CPU time of all services and databases on this machine. Services are the service threads of this
     /// process and other `razz-dealer serve` processes. Databases are SQLite's threads and Postgres servers. Returns
@@ -30,28 +39,31 @@ impl CpuTime {
                 continue;
             }
 
-            let is_own = id.to_str() == Some(&own_id);
             // Skip a process that has exited since the directory was listed.
             let Some(process_name) = read_task_name(&path) else { continue };
-            let is_postgres = process_name == "postgres";
-            let is_measured = is_own || is_postgres || (process_name == own_name && is_dealer_process(&path));
-            if !is_measured {
-                continue;
-            }
-
-            for thread in fs::read_dir(path.join("task")).into_iter().flatten().flatten() {
-                let thread = thread.path();
-                let (Some(time), Some(thread_name)) = (read_cpu_nanos(&thread), read_task_name(&thread)) else {
-                    continue;
-                };
-                if is_postgres || thread_name.starts_with("sqlx-sqlite") {
-                    cpu.database += time;
-                } else if !is_own || thread_name == SERVICE_THREADS {
-                    cpu.service += time;
-                }
+            if process_name == "postgres" {
+                cpu.add_threads(&path, ProcessKind::Postgres);
+            } else if id.to_str() == Some(&own_id) {
+                cpu.add_threads(&path, ProcessKind::Own);
+            } else if process_name == own_name && is_dealer_process(&path) {
+                cpu.add_threads(&path, ProcessKind::OtherDealer);
             }
         }
         Some(cpu)
+    }
+
+    /// Adds the CPU time of the service and database threads of one process.
+    fn add_threads(&mut self, process: &Path, kind: ProcessKind) {
+        let Ok(threads) = fs::read_dir(process.join("task")) else { return };
+        for thread in threads.flatten() {
+            let path = thread.path();
+            let (Some(time), Some(name)) = (read_cpu_nanos(&path), read_task_name(&path)) else { continue };
+            if kind == ProcessKind::Postgres || name.starts_with("sqlx-sqlite") {
+                self.database += time;
+            } else if kind == ProcessKind::OtherDealer || name == SERVICE_THREADS {
+                self.service += time;
+            }
+        }
     }
 
     /// Returns the CPU time used since `before`.

@@ -131,26 +131,12 @@ impl Driver {
         };
 
         let hands_before = self.finished_hands;
-        while self.refusals < MAX_REFUSALS {
-            let reached = match goal {
-                StopCondition::Seated => self.queue.is_empty(),
-                StopCondition::Time(end) => run.clock.now() >= end,
-                StopCondition::Hands(hands) => self.finished_hands - hands_before >= hands,
-            };
-            if reached {
-                break;
-            }
-
+        while self.refusals < MAX_REFUSALS && !self.has_reached(goal, hands_before) {
             let request = self.next_request();
-            let is_paced = match request {
-                Request::Act(_) => true,
-                // Wait for the schedule before the first deal too, because real tables do not all start at the same
-                // moment.
-                Request::Deal(_) => self.hand.is_none(),
-                _ => false,
-            };
-            let deadline = if let StopCondition::Time(end) = goal { end } else { i64::MAX };
-            if is_paced && let Some(pace) = &mut self.pace {
+            if self.is_paced(&request)
+                && let Some(pace) = &mut self.pace
+            {
+                let deadline = if let StopCondition::Time(end) = goal { end } else { i64::MAX };
                 let is_due_by_deadline = pace.wait_until_due(deadline).await;
                 if !is_due_by_deadline {
                     break;
@@ -172,6 +158,25 @@ impl Driver {
             pace.suspend();
         }
         Ok(self)
+    }
+
+    /// Whether `goal` is reached. The first `hands_before` hands do not count towards it.
+    fn has_reached(&self, goal: StopCondition, hands_before: u64) -> bool {
+        match goal {
+            StopCondition::Seated => self.queue.is_empty(),
+            StopCondition::Time(end) => self.run.clock.now() >= end,
+            StopCondition::Hands(hands) => self.finished_hands - hands_before >= hands,
+        }
+    }
+
+    /// Whether `request` waits for the schedule, if the run has one.
+    fn is_paced(&self, request: &Request) -> bool {
+        match request {
+            Request::Act(_) => true,
+            // The first deal waits too, because real tables do not all start at the same moment.
+            Request::Deal(_) => self.hand.is_none(),
+            _ => false,
+        }
     }
 
     fn handle_response(&mut self, request: &Request, done: SuccessfulCall, sent: i64) -> anyhow::Result<()> {

@@ -63,6 +63,23 @@ pub enum Length {
     Hands(u64),
 }
 
+impl Length {
+    const fn default_warm_up_seconds(self) -> u32 {
+        match self {
+            Length::Seconds(_) => 1,
+            Length::Hands(_) => 0,
+        }
+    }
+
+    /// Returns the duration of one measurement of an echo service.
+    fn echo_micros(self) -> i64 {
+        match self {
+            Length::Seconds(seconds) => i64::from(seconds) * SECOND / 4,
+            Length::Hands(_) => SECOND / 4,
+        }
+    }
+}
+
 const SECOND: i64 = 1_000_000;
 /// How long to wait for a service's threads to shut down.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(1);
@@ -138,31 +155,16 @@ impl Players {
         let run = &self.run;
         let mut tables = mem::take(&mut self.tables);
         let clock = &run.clock;
-        let callers = plan.tables;
 
-        let mut echoes = Vec::new();
-        if plan.echo || plan.scratch.is_some() {
-            let responses = sample_responses(&mut tables).await?;
-            if plan.echo {
-                echoes.push(EchoService::start(responses.clone(), None, clock.clone()).await?);
-            }
-            if let Some(scratch) = &plan.scratch {
-                echoes.push(EchoService::start(responses, Some(Arc::clone(scratch)), clock.clone()).await?);
-            }
-        }
-
-        let (default_warm_up, echo_micros) = match plan.length {
-            Length::Seconds(seconds) => (1, i64::from(seconds) * SECOND / 4),
-            Length::Hands(_) => (0, SECOND / 4),
-        };
-        let warm_up_seconds = i64::from(plan.warm_up.unwrap_or(default_warm_up));
+        let mut echoes = start_echo_services(plan, &mut tables, clock).await?;
+        let warm_up_seconds = i64::from(plan.warm_up.unwrap_or(plan.length.default_warm_up_seconds()));
         if warm_up_seconds > 0 {
             tables = run_drivers(tables, StopCondition::Time(clock.now() + warm_up_seconds * SECOND)).await?;
         }
 
         // Each echo service is measured both before and after the run, and adds up the two measurements.
         for echo in &mut echoes {
-            echo.measure(callers, echo_micros).await?;
+            echo.measure(plan.tables, plan.length.echo_micros()).await?;
         }
 
         run.metrics.start_measurement();
@@ -179,7 +181,7 @@ impl Players {
 
         let mut echo_results = Vec::new();
         for mut echo in echoes {
-            echo.measure(callers, echo_micros).await?;
+            echo.measure(plan.tables, plan.length.echo_micros()).await?;
             echo_results.push(echo.stop().await?);
         }
 
@@ -200,6 +202,21 @@ async fn run_drivers(drivers: Vec<Driver>, goal: StopCondition) -> anyhow::Resul
     }
     drivers.sort_by_key(|driver| driver.number);
     Ok(drivers)
+}
+
+/// Starts the echo services that the plan asks for, after playing a few hands to sample responses for them.
+async fn start_echo_services(plan: &Plan, tables: &mut Vec<Driver>, clock: &World) -> anyhow::Result<Vec<EchoService>> {
+    let mut echoes = Vec::new();
+    if plan.echo || plan.scratch.is_some() {
+        let responses = sample_responses(tables).await?;
+        if plan.echo {
+            echoes.push(EchoService::start(responses.clone(), None, clock.clone()).await?);
+        }
+        if let Some(scratch) = &plan.scratch {
+            echoes.push(EchoService::start(responses, Some(Arc::clone(scratch)), clock.clone()).await?);
+        }
+    }
+    Ok(echoes)
 }
 
 /// Plays a few hands at one table, and returns the responses to its `Act` calls.

@@ -49,6 +49,11 @@ impl Turn {
         self.boards.iter().filter_map(|(_, board)| *board)
     }
 
+    /// Whether it is sixth or seventh street, and the player has a better low than `other_cards`.
+    fn is_ahead_late(&self, other_cards: CardSet) -> bool {
+        self.street >= Street::Sixth && Low::of(self.cards) < Low::of(other_cards)
+    }
+
     /// Returns the first of `actions` that is legal.
     fn first_legal_action(&self, actions: &[Action]) -> Option<Action> {
         actions.iter().copied().find(|&action| self.legal.offer(action).is_some())
@@ -158,6 +163,17 @@ pub enum Cheat {
 /// The bits of the ranks from ace to ten in [`CardSet::ranks`].
 const ACE_TO_TEN: u16 = 0x3ff;
 
+/// Whether a cheater stays in with the partner while a third player is also in the pot.
+fn follows_into_multiway_pot(street: Street, partner_cards: CardSet) -> bool {
+    match street {
+        // The partner signals a good start: three different ranks, none above ten.
+        Street::Third => (partner_cards.ranks() & ACE_TO_TEN).count_ones() == 3,
+        Street::Fourth => true,
+        // These streets have big bets, which the third player might win.
+        Street::Fifth | Street::Sixth | Street::Seventh => false,
+    }
+}
+
 impl Cheat {
     /// Returns the action that replaces the `honest` action. The partner sits at `partner`.
     pub fn choose_action(
@@ -175,18 +191,14 @@ impl Cheat {
 
         let heads_up = turn.opponent_boards().count() == 1;
         let after_third = turn.street > Street::Third;
-        // On third street, follow the partner only if the partner signals a good start: three different ranks, none
-        // above ten.
-        let follows_partner = after_third || heads_up || (partner_cards.ranks() & ACE_TO_TEN).count_ones() == 3;
-        let is_ahead = turn.street >= Street::Sixth && Low::of(turn.cards) < Low::of(partner_cards);
 
         match self {
-            Cheat::BuildAndFold if turn.street == Street::Seventh && heads_up => turn.check_or_fold(),
+            Cheat::BuildAndFold if heads_up && turn.street == Street::Seventh => turn.check_or_fold(),
             Cheat::BuildAndFold if heads_up && random.random_bool(0.5) => turn.bet_or_raise(),
-            Cheat::PayOff if heads_up && is_ahead => turn.check_or_fold(),
-            // Stay in on the streets with big bets only when alone with the partner, because a third player might win
-            // those chips.
-            Cheat::BuildAndFold | Cheat::PayOff if follows_partner && (heads_up || turn.street < Street::Fifth) => {
+            Cheat::PayOff if heads_up && turn.is_ahead_late(partner_cards) => turn.check_or_fold(),
+            Cheat::BuildAndFold | Cheat::PayOff
+                if heads_up || follows_into_multiway_pot(turn.street, partner_cards) =>
+            {
                 turn.check_or_call()
             }
             Cheat::Collect if heads_up && after_third && turn.legal.offer(Action::Bet).is_some() => Action::Bet,

@@ -40,6 +40,17 @@ impl SeatedPlayer {
             chase_rank: None,
         }
     }
+
+    /// Returns the action that the player takes when not cheating. `style` is their style against these opponents.
+    fn choose_honest_action(&self, style: Style, turn: &Turn, random: &mut ChaCha8Rng) -> Action {
+        let action = match self.chase_rank {
+            Some(rank) => turn.call_unless_draw_missed(rank),
+            None => style.choose_action(turn, random),
+        };
+        let calls_anyway =
+            action == Action::Fold && self.loose_call_rate > 0.0 && random.random_bool(self.loose_call_rate);
+        if calls_anyway { turn.check_or_call() } else { action }
+    }
 }
 
 /// An endless iterator over the hands of one table.
@@ -64,15 +75,15 @@ impl Session {
     /// Tops up short stacks, and returns the `Opening` of the next hand.
     fn open_hand(&mut self) -> Opening {
         let small_bet = self.settings.stakes.small_bet();
-        for guest in self.players.iter_mut().filter(|guest| guest.stack < small_bet.times(SHORT_STACK)) {
-            guest.stack += small_bet.times(self.random.random_range(20..80));
+        for player in self.players.iter_mut().filter(|player| player.stack < small_bet.times(SHORT_STACK)) {
+            player.stack += small_bet.times(self.random.random_range(20..80));
         }
 
         self.hands += 1;
-        let dealt_in = Seat::all().zip(&self.players).map(|(seat, guest)| DealtIn {
+        let dealt_in = Seat::all().zip(&self.players).map(|(seat, player)| DealtIn {
             seat,
-            player: guest.id.clone(),
-            stack: guest.stack,
+            player: player.id.clone(),
+            stack: player.stack,
             card_key: None,
             cut_pledge: None,
             name: None,
@@ -97,29 +108,19 @@ impl Session {
             return Some(Command::TimeOut);
         }
 
-        let guest = |seat: Seat| &self.players[usize::from(seat.number() - 1)];
+        let player_at = |seat: Seat| &self.players[usize::from(seat.number() - 1)];
         let turn = Turn::from_hand(hand, player_cards(hand, deck, seat))?;
         let live = hand.live();
         let opponents = || live.iter().filter(|&other| other != seat);
-        let mut style = guest(seat).style;
+        let mut style = player_at(seat).style;
         if live.len() == 2 {
-            style = style.adapt_to(guest(opponents().next()?).style);
+            style = style.adapt_to(player_at(opponents().next()?).style);
         }
 
-        let mut action = match guest(seat).chase_rank {
-            Some(rank) => turn.call_unless_draw_missed(rank),
-            None => style.choose_action(&turn, &mut self.random),
-        };
-        if action == Action::Fold
-            && guest(seat).loose_call_rate > 0.0
-            && self.random.random_bool(guest(seat).loose_call_rate)
-        {
-            action = turn.check_or_call();
-        }
-
+        let mut action = player_at(seat).choose_honest_action(style, &turn, &mut self.random);
         if cheats
-            && let Some(cheat) = guest(seat).cheat
-            && let Some(partner) = opponents().find(|&other| guest(other).cheat.is_some())
+            && let Some(cheat) = player_at(seat).cheat
+            && let Some(partner) = opponents().find(|&other| player_at(other).cheat.is_some())
         {
             action = cheat.choose_action(&turn, action, partner, player_cards(hand, deck, partner), &mut self.random);
         }
@@ -147,8 +148,8 @@ impl Iterator for Session {
             next = self.next_command(&hand, &deck, cheats);
         }
 
-        for (guest, (_, stack)) in self.players.iter_mut().zip(hand.stacks()) {
-            guest.stack = stack;
+        for (player, (_, stack)) in self.players.iter_mut().zip(hand.stacks()) {
+            player.stack = stack;
         }
         Some((hand, events))
     }

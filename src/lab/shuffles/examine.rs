@@ -44,7 +44,7 @@ pub fn examine<E: Send>(
     progress: impl Fn(u64) + Sync,
 ) -> Result<Report, E> {
     let next_block = AtomicU64::new(0);
-    let count_blocks = || {
+    let count_blocks = || -> Result<Counts, E> {
         let mut counts = Counts::new();
         let mut block = Vec::new();
         loop {
@@ -63,19 +63,23 @@ pub fn examine<E: Send>(
         }
     };
 
-    let mut total = Counts::new();
-    thread::scope(|scope| {
-        let cores = thread::available_parallelism().map_or(1, NonZero::get);
-        let workers: Vec<_> = (0..cores).map(|_| scope.spawn(count_blocks)).collect();
-        for worker in workers {
-            let counts = worker.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?;
-            total.merge(&counts);
-        }
-        Ok(())
-    })?;
-
+    let mut total = count_on_all_cores(count_blocks)?;
     let outcomes = FAMILIES.iter().zip(&total.0).flat_map(|(family, counts)| (family.outcomes)(counts)).collect();
     // The first family counts how often each card is at each position.
     let position_counts = total.0.swap_remove(0);
     Ok(Report::new(shuffles, outcomes, position_counts))
+}
+
+/// Runs `count` on one thread for each core, and adds up the results.
+fn count_on_all_cores<E: Send>(count: impl Fn() -> Result<Counts, E> + Copy + Send) -> Result<Counts, E> {
+    thread::scope(|scope| {
+        let cores = thread::available_parallelism().map_or(1, NonZero::get);
+        let workers: Vec<_> = (0..cores).map(|_| scope.spawn(count)).collect();
+        let mut total = Counts::new();
+        for worker in workers {
+            let counts = worker.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?;
+            total.merge(&counts);
+        }
+        Ok(total)
+    })
 }

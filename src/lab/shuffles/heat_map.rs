@@ -35,25 +35,36 @@ fn draw_heat_map(to: &mut String, report: &Report) -> std::fmt::Result {
     writeln!(to, "<title>Position by card, {} shuffles</title>", report.shuffles)?;
     writeln!(to, "<rect width=\"{width}\" height=\"{height}\" fill=\"#ffffff\"/>")?;
 
-    let write_text = |to: &mut String, x: usize, y: usize, attributes: &str, words: &str| {
-        writeln!(to, "<text x=\"{x}\" y=\"{y}\"{attributes}>{words}</text>")
-    };
+    let expected = to_float(report.shuffles) / 52.0;
+    draw_titles(to, report, expected)?;
+    draw_axes(to)?;
+    draw_cells(to, report, expected)?;
+    draw_legend(to)?;
+    writeln!(to, "</svg>")
+}
+
+fn draw_titles(to: &mut String, report: &Report, expected: f64) -> std::fmt::Result {
     let title = format!("Positions of the cards in {} shuffles", report.shuffles);
     write_text(to, LEFT, 28, " font-size=\"18\"", &title)?;
+
     let position_test = report.outcomes.first();
     let statistics = position_test.map(|test| format!("chi-square {:.2}, p {:.4}; ", test.statistic, test.p));
     let verdict = if report.passes() { "all tests passed" } else { "tests failed" };
-    let expected = to_float(report.shuffles) / 52.0;
     let subtitle = format!("{}{verdict}. The expected count is {expected:.1}.", statistics.unwrap_or_default());
-    write_text(to, LEFT, 48, " font-size=\"12\"", &subtitle)?;
+    write_text(to, LEFT, 48, " font-size=\"12\"", &subtitle)
+}
 
+fn draw_axes(to: &mut String) -> std::fmt::Result {
     write_text(to, LEFT + MAP / 2, 68, " text-anchor=\"middle\"", "position in the deck")?;
     for (index, card) in Card::all().enumerate() {
         let middle = SIDE / 2 + index * SIDE;
         write_text(to, LEFT + middle, TOP - 5, " text-anchor=\"middle\"", &(index + 1).to_string())?;
         write_text(to, LEFT - 5, TOP + middle + 4, " text-anchor=\"end\"", &card.to_string())?;
     }
+    Ok(())
+}
 
+fn draw_cells(to: &mut String, report: &Report, expected: f64) -> std::fmt::Result {
     // In a fair shuffle, each count is binomial with p = 1/52.
     let standard_deviation = (expected * 51.0 / 52.0).sqrt();
     for (index, &count) in report.positions.iter().enumerate() {
@@ -61,9 +72,11 @@ fn draw_heat_map(to: &mut String, report: &Report) -> std::fmt::Result {
         let colour = cell_colour((to_float(count) - expected) / standard_deviation);
         writeln!(to, "<rect x=\"{x}\" y=\"{y}\" width=\"{SIDE}\" height=\"{SIDE}\" fill=\"{colour}\"/>")?;
     }
+    Ok(())
+}
 
-    draw_legend(to)?;
-    writeln!(to, "</svg>")
+fn write_text(to: &mut String, x: usize, y: usize, attributes: &str, words: &str) -> std::fmt::Result {
+    writeln!(to, "<text x=\"{x}\" y=\"{y}\"{attributes}>{words}</text>")
 }
 
 /// Draws the scale below the map, in steps of half a standard deviation.

@@ -73,20 +73,24 @@ impl Game {
         }
 
         game.has_played_all_moves = true;
-
-        // At the showdown, a player who has the choice mucks unless the file shows their cards.
-        while let Due::Choice(seat) = game.hand.due()
-            && !parsed.lacks_cards
-        {
-            game.difference = compare::diff_legal_actions(parsed, seat, &game);
-            if game.difference.is_some() {
-                return Ok(game);
-            }
-            let shows = showdown_actions(recorded, seat).any(|show| show.cards.is_some());
-            game.apply_action(seat, game.hand.legal(), if shows { Action::Show } else { Action::Muck })
-                .map_err(refused)?;
+        if !parsed.lacks_cards {
+            game.play_showdown(parsed).map_err(refused)?;
         }
         Ok(game)
+    }
+
+    /// Plays the showdown, in which a player who has the choice mucks unless the file shows their cards. Stops at the
+    /// first difference in the legal actions.
+    fn play_showdown(&mut self, parsed: &ParsedHand) -> Result<(), DecideError> {
+        while let Due::Choice(seat) = self.hand.due() {
+            self.difference = compare::diff_legal_actions(parsed, seat, self);
+            if self.difference.is_some() {
+                break;
+            }
+            let shows = showdown_actions(&parsed.recorded, seat).any(|show| show.cards.is_some());
+            self.apply_action(seat, self.hand.legal(), if shows { Action::Show } else { Action::Muck })?;
+        }
+        Ok(())
     }
 
     /// Returns the error for a file that ends while the engine is waiting for a player.

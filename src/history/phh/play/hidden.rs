@@ -47,16 +47,7 @@ pub(super) fn choose_hidden_cards(parsed: &ParsedHand, game: &Game, checks_order
         chosen.push((seat, ranks));
     }
 
-    // Share the cards that the file never mentions, less the winner's, among the other hidden hands so that all lose.
-    let losers = parsed.hidden.iter().map(|(seat, _)| *seat).filter(|&seat| showdown.lows[seat].is_none());
-    let choices: Vec<Choices> = losers.map(|seat| (seat, showdown.list_losing_rank_sets(seat))).collect();
-    let unmentioned = showdown.fillers.iter().fold(RankCounts::default(), |ranks, card| ranks.with_rank(card.rank()));
-    let left_for_losers = chosen.iter().try_fold(unmentioned, |free, (_, ranks)| free.checked_sub(*ranks));
-
-    let mut steps_left = MAX_STEPS;
-    let assigned =
-        left_for_losers.and_then(|free| assign_ranks(&choices.iter().collect::<Vec<_>>(), free, &mut steps_left));
-    let Some(assigned) = assigned else {
+    let Some(losers) = showdown.choose_losing_ranks(&chosen) else {
         // Some hidden hand may win. Unless all of them were mucked, the winner is therefore unknown.
         let not_mucked = parsed.hidden.iter().find(|(seat, _)| !showdown.muckers.contains(*seat));
         return match not_mucked {
@@ -65,7 +56,7 @@ pub(super) fn choose_hidden_cards(parsed: &ParsedHand, game: &Game, checks_order
         };
     };
 
-    chosen.extend(assigned);
+    chosen.extend(losers);
     Ok(showdown.deck_with_ranks(&chosen).unwrap_or_else(|| game.deck.clone()))
 }
 
@@ -155,6 +146,19 @@ impl<'a> Showdown<'a> {
             }
         }
         Ok(winner)
+    }
+
+    /// Shares the cards that the file never mentions, less those already `taken`, among the remaining hidden hands so
+    /// that all of them lose. Returns `None` if the search finds no way to do so.
+    fn choose_losing_ranks(&self, taken: &[(Seat, RankCounts)]) -> Option<Vec<(Seat, RankCounts)>> {
+        let losers = self.parsed.hidden.iter().map(|(seat, _)| *seat).filter(|&seat| self.lows[seat].is_none());
+        let choices: Vec<Choices> = losers.map(|seat| (seat, self.list_losing_rank_sets(seat))).collect();
+
+        let unmentioned = self.fillers.iter().fold(RankCounts::default(), |ranks, card| ranks.with_rank(card.rank()));
+        let free = taken.iter().try_fold(unmentioned, |free, (_, ranks)| free.checked_sub(*ranks))?;
+
+        let mut steps_left = MAX_STEPS;
+        assign_ranks(&choices.iter().collect::<Vec<_>>(), free, &mut steps_left)
     }
 
     /// Returns the low that the hand of `seat` must lose to. Any worse hand loses every pot that is claimed by a known
