@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Result, bail};
+use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
@@ -35,17 +36,14 @@ pub(crate) async fn run_cutter(
     let world = World::system();
     let table_id = cutter.table.to_string();
     let player_id = cutter.player.as_str().to_owned();
-    let open_stream = || follow(&client, &table_id, &player_id);
 
-    let mut updates = open_stream();
-    let mut has_resume_token = false;
-    let mut is_connected = true;
+    let mut stream = TableStream::open(&client, &table_id, &player_id);
     // Calls run concurrently with the stream, so that a hanging call cannot cause a missed hand.
     let mut calls: JoinSet<Option<Notice>> = JoinSet::new();
 
     loop {
-        let received = tokio::select! {
-            received = timeout(SILENCE_TIMEOUT, updates.recv()) => received.ok().flatten(),
+        let message = tokio::select! {
+            message = stream.next_message(&mut on_notice) => message?,
             Some(finished_call) = calls.join_next() => {
                 if let Ok(Some(refusal)) = finished_call {
                     on_notice(refusal);
@@ -53,31 +51,8 @@ pub(crate) async fn run_cutter(
                 continue;
             }
         };
-        let message_or_outage = match received {
-            Some(Ok(message)) => Ok(message),
-            Some(Err(lost)) if lost.again => Err(lost.message),
-            Some(Err(refused)) if has_resume_token && UNRESUMABLE_REASONS.contains(&refused.reason.as_str()) => {
-                (updates, has_resume_token) = (open_stream(), false);
-                continue;
-            }
-            Some(Err(refused)) => return Err(refused.into()),
-            // The stream has ended or gone silent.
-            None => {
-                (updates, has_resume_token) = (open_stream(), false);
-                Err(format!("the service has sent nothing for {SILENCE_TIMEOUT:?}"))
-            }
-        };
-
-        match &message_or_outage {
-            Ok(_) if !is_connected => on_notice(Notice::Connected),
-            Err(why) if is_connected => on_notice(Notice::Disconnected(why.clone())),
-            _ => {}
-        }
-        is_connected = message_or_outage.is_ok();
-        let Ok(message) = message_or_outage else { continue };
 
         let effects = cutter.handle_message(&message, Cut(world.random()?));
-        has_resume_token = true;
         if !effects.lines.is_empty() {
             save(&effects.lines)?;
         }
@@ -97,6 +72,68 @@ pub(crate) async fn run_cutter(
                 bail!("the house has skipped more than {MAX_NOT_SHOWN} hand numbers at once")
             }
             None => {}
+        }
+    }
+}
+
+/// A table's stream, which restarts itself if it ends, goes silent or cannot be resumed.
+struct TableStream<'a> {
+    client: &'a Client,
+    table_id: &'a str,
+    player_id: &'a str,
+    updates: mpsc::Receiver<Result<pb::WatchTableResponse, FailedCall>>,
+    has_resume_token: bool,
+    is_connected: bool,
+}
+
+impl<'a> TableStream<'a> {
+    fn open(client: &'a Client, table_id: &'a str, player_id: &'a str) -> Self {
+        let updates = follow(client, table_id, player_id);
+        TableStream { client, table_id, player_id, updates, has_resume_token: false, is_connected: true }
+    }
+
+    /// Waits for the next message, and reports when the connection is lost or regained. Cancelling loses no message.
+    async fn next_message(&mut self, on_notice: &mut impl FnMut(Notice)) -> Result<pb::WatchTableResponse> {
+        loop {
+            let received = timeout(SILENCE_TIMEOUT, self.updates.recv()).await;
+            let Ok(Some(update)) = received else {
+                // The stream has ended or gone silent.
+                self.restart();
+                self.mark_disconnected(format!("the service has sent nothing for {SILENCE_TIMEOUT:?}"), on_notice);
+                continue;
+            };
+
+            match update {
+                Ok(message) => {
+                    self.has_resume_token = true;
+                    self.mark_connected(on_notice);
+                    return Ok(message);
+                }
+                Err(lost) if lost.again => self.mark_disconnected(lost.message, on_notice),
+                Err(refused) if self.has_resume_token && UNRESUMABLE_REASONS.contains(&refused.reason.as_str()) => {
+                    self.restart();
+                }
+                Err(refused) => return Err(refused.into()),
+            }
+        }
+    }
+
+    fn restart(&mut self) {
+        self.updates = follow(self.client, self.table_id, self.player_id);
+        self.has_resume_token = false;
+    }
+
+    fn mark_connected(&mut self, on_notice: &mut impl FnMut(Notice)) {
+        if !self.is_connected {
+            self.is_connected = true;
+            on_notice(Notice::Connected);
+        }
+    }
+
+    fn mark_disconnected(&mut self, why: String, on_notice: &mut impl FnMut(Notice)) {
+        if self.is_connected {
+            self.is_connected = false;
+            on_notice(Notice::Disconnected(why));
         }
     }
 }

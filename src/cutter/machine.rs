@@ -113,13 +113,9 @@ impl Cutter {
         let Some(table) = &message.table else { return effects };
 
         let hand = table.hand.as_ref().and_then(|hand| ShownHand::from_message(hand, &self.player));
-        let shown_number = table.hand.as_ref().map_or(0, |hand| hand.hand_number);
-        let latest_number = shown::decode_hand_number(shown_number.max(table.next_hand_number.saturating_sub(1)));
-        let new_numbers = self.latest_hand + 1..=latest_number;
-        self.latest_hand = latest_number;
+        let new_numbers = self.advance_latest_hand(table);
         let is_first_message = !self.has_watched;
         self.has_watched = true;
-        let sat_out_seat = if self.session.is_sitting_out { self.session.seat } else { None };
 
         self.record_skipped_hands(new_numbers.clone(), hand.as_ref(), &mut effects);
         if effects.end.is_some() {
@@ -127,37 +123,25 @@ impl Cutter {
         }
 
         let own = table.players.iter().find(|seated| seated.player_id == self.player.as_str());
-        let seat = own.and_then(|own| shown::decode_seat(own.seat));
-        // A single message can cover the player both leaving and sitting down again.
-        let mut own_events = message.events.iter().filter(|event| event.player_id == self.player.as_str());
-        if seat != self.session.seat || own_events.any(|event| event.r#type() == pb::GameEventType::SeatLeft) {
-            self.session = SeatSession { seat, ..SeatSession::default() };
-        }
-        self.session.is_sitting_out = own.is_some_and(|own| own.sitting_out) && shown::is_cash_table(table);
+        let seat_sat_out_before = if self.session.is_sitting_out { self.session.seat } else { None };
+        self.update_session(table, own, &message.events);
 
         if let Some(hand) = &hand {
             effects.call = self.cut_if_awaited(hand, fresh, &mut effects);
             self.record_shown_hand(hand, &mut effects);
         }
         if !is_first_message {
-            self.record_hands_without_receipt(new_numbers, hand.as_ref(), sat_out_seat, &mut effects);
+            self.record_hands_without_receipt(new_numbers, hand.as_ref(), seat_sat_out_before, &mut effects);
         }
         if table.status() == pb::TableStatus::Closed {
             return Effects { end: Some(StopReason::TableClosed), ..effects };
         }
 
-        // Tell the player why they cannot cut, but only when the reason changes.
-        let obstacle =
-            if has_cut_time(table) { seat.is_none().then_some(Notice::NoSeat) } else { Some(Notice::NoCutTime) };
-        if obstacle != self.obstacle {
-            effects.notices.extend(obstacle.clone());
-            self.obstacle = obstacle;
-        }
+        self.update_obstacle(table, &mut effects);
 
         // Do not pledge while our `Cut` call is pending, because it carries the next pledge. This also ensures that
         // `fresh` is used at most once.
-        let awaited_pledge = hand.and_then(|hand| hand.awaited);
-        let is_cutting = self.sent_pledge.as_ref().is_some_and(|sent| awaited_pledge == Some(&sent.bytes()[..]));
+        let is_cutting = hand.is_some_and(|hand| self.is_sent_cut_awaited(&hand));
         if let Some(own) = own
             && self.obstacle.is_none()
             && !is_cutting
@@ -167,6 +151,43 @@ impl Cutter {
         }
 
         effects
+    }
+
+    /// Updates `latest_hand`, and returns the numbers of the hands that were dealt since the previous message.
+    fn advance_latest_hand(&mut self, table: &pb::Table) -> RangeInclusive<u64> {
+        let shown_number = table.hand.as_ref().map_or(0, |hand| hand.hand_number);
+        let latest_number = shown::decode_hand_number(shown_number.max(table.next_hand_number.saturating_sub(1)));
+        let new_numbers = self.latest_hand + 1..=latest_number;
+        self.latest_hand = latest_number;
+        new_numbers
+    }
+
+    /// Starts a new session if the player's seat has changed, and records whether they are sitting out.
+    fn update_session(&mut self, table: &pb::Table, own: Option<&pb::TablePlayer>, events: &[pb::GameEvent]) {
+        let seat = own.and_then(|own| shown::decode_seat(own.seat));
+        // A single message can cover the player both leaving and sitting down again.
+        let mut own_events = events.iter().filter(|event| event.player_id == self.player.as_str());
+        if seat != self.session.seat || own_events.any(|event| event.r#type() == pb::GameEventType::SeatLeft) {
+            self.session = SeatSession { seat, ..SeatSession::default() };
+        }
+        self.session.is_sitting_out = own.is_some_and(|own| own.sitting_out) && shown::is_cash_table(table);
+    }
+
+    /// Tells the player why they cannot cut, but only when the reason changes.
+    fn update_obstacle(&mut self, table: &pb::Table, effects: &mut Effects) {
+        let obstacle = if has_cut_time(table) {
+            self.session.seat.is_none().then_some(Notice::NoSeat)
+        } else {
+            Some(Notice::NoCutTime)
+        };
+        if obstacle != self.obstacle {
+            effects.notices.extend(obstacle.clone());
+            self.obstacle = obstacle;
+        }
+    }
+
+    fn is_sent_cut_awaited(&self, hand: &ShownHand<'_>) -> bool {
+        self.sent_pledge.as_ref().is_some_and(|sent| hand.awaited == Some(&sent.bytes()[..]))
     }
 
     /// Saves a receipt for each hand that the house skipped while the player was seated and not sitting out (step 1).
@@ -251,25 +272,35 @@ impl Cutter {
         effects: &mut Effects,
     ) {
         let mut missing = new_numbers.filter(|number| !self.saved.numbers.contains(number));
-        // The range's receipt repeats the hand number and seat of the last receipt, so that a verifier without support
-        // for ranges counts no extra hand. Until there is one to repeat, the range waits in `not_counted`.
-        let mut number_and_seat = self.saved.last;
         if let Some(first) = missing.next() {
             let last = missing.next_back().unwrap_or(first);
-            let (pending_first, pending_last) = self.not_counted.unwrap_or((first, last));
-            self.not_counted = Some((pending_first.min(first), pending_last.max(last)));
+            self.extend_pending_range(first, last);
 
             let was_shown = first == last && hand.is_some_and(|hand| hand.number == first);
             if !was_shown && let Some(seat) = sat_out_seat {
                 effects.notices.push(Notice::NotCounted(first, last));
-                // Save these hands now, under their own number if there is no receipt to repeat.
-                number_and_seat = number_and_seat.or(Some((first, seat)));
+                if self.saved.last.is_none() {
+                    // These hands must not wait for the file's first receipt, so save them under their own number.
+                    self.save_pending_range(first, seat, effects);
+                    return;
+                }
             }
         }
 
-        if let Some((number, seat)) = number_and_seat
-            && let Some((first, last)) = self.not_counted.take()
-        {
+        // The range's receipt repeats the hand number and seat of the last receipt, so that a verifier without support
+        // for ranges counts no extra hand. Until there is one to repeat, the range waits in `not_counted`.
+        if let Some((number, seat)) = self.saved.last {
+            self.save_pending_range(number, seat, effects);
+        }
+    }
+
+    fn extend_pending_range(&mut self, first: u64, last: u64) {
+        let (pending_first, pending_last) = self.not_counted.unwrap_or((first, last));
+        self.not_counted = Some((pending_first.min(first), pending_last.max(last)));
+    }
+
+    fn save_pending_range(&mut self, number: u64, seat: Seat, effects: &mut Effects) {
+        if let Some((first, last)) = self.not_counted.take() {
             self.save_receipt(number, seat, ReceiptKind::NotCounted(first, last), effects);
         }
     }

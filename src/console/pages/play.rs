@@ -85,20 +85,16 @@ async fn buy_in_or_rebuy(page: &PageContext, id: &str) -> PageResult<()> {
     }
 
     let is_rebuy = page.params.get("move") == "rebuy";
-    let mut result = move_chips_to_table(page, id, is_rebuy, amount).await;
-    if result.as_ref().is_err_and(|problem| problem.reason == "BALANCE_TOO_LOW")
-        && let Some(settings) = &table.settings
-        && let Some(balance) = buy_in::fetch_balance(page, &settings.currency).await
-    {
-        let too_few_chips = Problem::new(ProblemKind::Refused, "Your wallet has too few chips. Ask the host for more.");
-        if balance == 0 {
-            return Err(too_few_chips);
+    if let Err(problem) = move_chips_to_table(page, id, is_rebuy, amount).await {
+        if problem.reason == "BALANCE_TOO_LOW"
+            && let Some(settings) = &table.settings
+            && let Some(balance) = buy_in::fetch_balance(page, &settings.currency).await
+        {
+            move_chips_up_to_balance(page, id, is_rebuy, amount, balance).await?;
+        } else {
+            return Err(problem);
         }
-        result = move_chips_to_table(page, id, is_rebuy, balance.min(amount)).await;
-        result =
-            result.map_err(|problem| if problem.reason == "BUY_IN_OUT_OF_RANGE" { too_few_chips } else { problem });
     }
-    result?;
 
     // A rebuy also brings a player who sits out back into play.
     if is_rebuy && seated.is_some_and(|seated| seated.sitting_out && !seated.leaving) {
@@ -107,6 +103,23 @@ async fn buy_in_or_rebuy(page: &PageContext, id: &str) -> PageResult<()> {
         call!(page, tables.sit_in(pb::SitInRequest { table_id: id.to_owned(), player_id, request_id }))?;
     }
     Ok(())
+}
+
+async fn move_chips_up_to_balance(
+    page: &PageContext,
+    id: &str,
+    is_rebuy: bool,
+    amount: i64,
+    balance: i64,
+) -> PageResult<()> {
+    let too_few_chips = Problem::new(ProblemKind::Refused, "Your wallet has too few chips. Ask the host for more.");
+    if balance == 0 {
+        return Err(too_few_chips);
+    }
+    match move_chips_to_table(page, id, is_rebuy, balance.min(amount)).await {
+        Err(problem) if problem.reason == "BUY_IN_OUT_OF_RANGE" => Err(too_few_chips),
+        result => result,
+    }
 }
 
 async fn move_chips_to_table(page: &PageContext, id: &str, is_rebuy: bool, amount: i64) -> PageResult<()> {

@@ -61,15 +61,8 @@ pub async fn render_tables(context: &PageContext) -> PageResult<Markup> {
 
 async fn demo_banner(page: &PageContext, tables: &[pb::TableSummary]) -> Markup {
     let own_table = tables.iter().find(|table| table.player_ids.iter().any(|id| id == page.player()));
-    let mut sit_down_button = None;
     let balance = buy_in::fetch_balance(page, "").await;
-    // Offer a visitor without a seat the first occupied table at which they can sit down.
-    for table in tables.iter().filter(|table| !table.player_ids.is_empty()) {
-        let has_default_currency = table.settings.as_ref().is_some_and(|settings| settings.currency.is_empty());
-        if own_table.is_none() && sit_down_button.is_none() && has_default_currency {
-            sit_down_button = buy_in::sit_down_button(page, table, balance).await;
-        }
-    }
+    let sit_down_button = if own_table.is_none() { first_sit_down_button(page, tables, balance).await } else { None };
 
     html! {
         section.welcome {
@@ -89,6 +82,21 @@ async fn demo_banner(page: &PageContext, tables: &[pb::TableSummary]) -> Markup 
             } @else if let Some(button) = sit_down_button { (button) }
         }
     }
+}
+
+/// Renders the button for the first occupied table in the default currency at which the visitor can sit down.
+async fn first_sit_down_button(
+    page: &PageContext,
+    tables: &[pb::TableSummary],
+    balance: Option<i64>,
+) -> Option<Markup> {
+    for table in tables.iter().filter(|table| !table.player_ids.is_empty()) {
+        let has_default_currency = table.settings.as_ref().is_some_and(|settings| settings.currency.is_empty());
+        if has_default_currency && let Some(button) = buy_in::sit_down_button(page, table, balance).await {
+            return Some(button);
+        }
+    }
+    None
 }
 
 /// Builds the request for the daily rake report, with no limit on the period.

@@ -16,7 +16,7 @@ use crate::dealer::view::WalletResponse;
 use crate::engine::{Chips, PlayerId};
 use crate::ledger::{Seq, Transfer, TransferKind};
 use crate::record::{RequestHash, Tip};
-use crate::store::{Commit, NewTransfer, StoreError, StoredWallet};
+use crate::store::{Commit, Epoch, NewTransfer, StoreError, StoredWallet};
 use crate::telemetry;
 
 impl Dealer {
@@ -65,55 +65,22 @@ impl Dealer {
 
         for _ in 0..MAX_ATTEMPTS {
             let (epoch, wallet) = state.store.wallet(wallet_key).await?;
-            // A booked payment returns from inside this match. The match has a value only if no chips moved.
-            let result_unless_retry = match prepare_payment(state, transfer, expected_seq, &wallet, context).await {
-                Ok(Some(new_transfer)) => {
-                    let balance = wallet.balance + transfer.gain();
-                    let tip = new_transfer.record.tip();
-                    match state.store.commit(epoch, Commit::Transfer(Box::new(new_transfer))).await {
-                        Ok(()) => {
-                            let wallet = WalletResponse { player: wallet.player, balance, tip };
-                            return Ok(Payment { wallet, record: Some(tip) });
-                        }
-                        // The wallet has changed since it was read.
-                        Err(StoreError::Conflict | StoreError::BalanceTooLow) => {
-                            telemetry::count_conflict();
-                            continue;
-                        }
-                        Err(StoreError::ChipLimit) => Err(DealerError::ChipLimit),
-                        // The search below finds the original, unless a failover has just removed it.
-                        Err(StoreError::DuplicateRequest) => Err(DealerError::Busy),
-                        Err(refusal @ StoreError::Suspended) => Err(refusal.into()),
-                        Err(error) => return Err(error.into()),
+            match try_book_payment(state, transfer, expected_seq, epoch, wallet, context).await? {
+                PaymentAttempt::Booked(payment) => return Ok(payment),
+                PaymentAttempt::Conflict => telemetry::count_conflict(),
+                PaymentAttempt::NotBooked { response } => {
+                    // The request may be a retry of one that already moved the chips. This search must come after the
+                    // read of the wallet, so that it finds the payment if that is what changed the wallet.
+                    if let Some(original) = find_original_payment(state, wallet_key, epoch, context, hash).await? {
+                        return Ok(original);
                     }
+                    if expected_seq.is_some() {
+                        // The rejection is final only if a failover cannot undo the state that it is based on.
+                        retry::confirm_durable(state, epoch).await?;
+                    }
+                    return response;
                 }
-                // The wallet is not at `expected_seq`.
-                Ok(None) => Ok(Payment { wallet: wallet.into(), record: None }),
-                Err(
-                    refusal @ (DealerError::BalanceTooLow { .. }
-                    | DealerError::ChipLimit
-                    | DealerError::UpgradeNotFinished(_)),
-                ) => Err(refusal),
-                Err(error) => return Err(error),
-            };
-
-            // The request may be a retry of one that already moved the chips. This search must come after the read of
-            // the wallet, so that it finds the payment if that is what changed the wallet.
-            let Some(original) =
-                retry::find_original_request(state, RequestIdScope::Wallet(wallet_key), context, hash).await?
-            else {
-                if expected_seq.is_some() {
-                    // The rejection is final only if a failover cannot undo the state that it is based on.
-                    retry::confirm_durable(state, epoch).await?;
-                }
-                return result_unless_retry;
-            };
-
-            let record = Some(original.record);
-            original.confirm_durable(state, epoch).await?;
-            let (_, current) =
-                state.store.wallet(wallet_key).await.map_err(|error| DealerError::from(error).after_commit())?;
-            return Ok(Payment { wallet: current.into(), record });
+            }
         }
 
         Err(DealerError::Busy)
@@ -127,6 +94,71 @@ pub struct Payment {
     pub wallet: WalletResponse,
     /// The payment's record in the wallet. `None` if nothing was booked, because the wallet is not at `expected_seq`.
     pub record: Option<Tip>,
+}
+
+enum PaymentAttempt {
+    Booked(Payment),
+    /// The wallet has changed since it was read.
+    Conflict,
+    /// No chips moved. The response applies unless the request is a retry of a booked payment.
+    NotBooked {
+        response: Result<Payment, DealerError>,
+    },
+}
+
+/// Tries once to book a payment on the wallet as it was read in `epoch`.
+async fn try_book_payment(
+    state: &State,
+    transfer: &Transfer,
+    expected_seq: Option<Seq>,
+    epoch: Epoch,
+    wallet: StoredWallet,
+    context: &RequestContext,
+) -> Result<PaymentAttempt, DealerError> {
+    let refused = |refusal: DealerError| PaymentAttempt::NotBooked { response: Err(refusal) };
+
+    let prepared = match prepare_payment(state, transfer, expected_seq, &wallet, context).await {
+        Err(
+            refusal @ (DealerError::BalanceTooLow { .. } | DealerError::ChipLimit | DealerError::UpgradeNotFinished(_)),
+        ) => return Ok(refused(refusal)),
+        prepared => prepared?,
+    };
+    let Some(new_transfer) = prepared else {
+        // The wallet is not at `expected_seq`.
+        return Ok(PaymentAttempt::NotBooked { response: Ok(Payment { wallet: wallet.into(), record: None }) });
+    };
+
+    let balance = wallet.balance + transfer.gain();
+    let tip = new_transfer.record.tip();
+    match state.store.commit(epoch, Commit::Transfer(Box::new(new_transfer))).await {
+        Ok(()) => {
+            let wallet = WalletResponse { player: wallet.player, balance, tip };
+            Ok(PaymentAttempt::Booked(Payment { wallet, record: Some(tip) }))
+        }
+        Err(StoreError::Conflict | StoreError::BalanceTooLow) => Ok(PaymentAttempt::Conflict),
+        Err(StoreError::ChipLimit) => Ok(refused(DealerError::ChipLimit)),
+        // `pay` responds with the original payment instead, unless a failover has just removed it.
+        Err(StoreError::DuplicateRequest) => Ok(refused(DealerError::Busy)),
+        Err(refusal @ StoreError::Suspended) => Ok(refused(refusal.into())),
+        Err(error) => Err(error.into()),
+    }
+}
+
+/// Returns the payment that was already booked under this request ID, after confirming that it is durable.
+async fn find_original_payment(
+    state: &State,
+    wallet_key: &PlayerId,
+    epoch: Epoch,
+    context: &RequestContext,
+    hash: RequestHash,
+) -> Result<Option<Payment>, DealerError> {
+    let scope = RequestIdScope::Wallet(wallet_key);
+    let Some(original) = retry::find_original_request(state, scope, context, hash).await? else { return Ok(None) };
+
+    let record = Some(original.record);
+    original.confirm_durable(state, epoch).await?;
+    let (_, current) = state.store.wallet(wallet_key).await.map_err(|error| DealerError::from(error).after_commit())?;
+    Ok(Some(Payment { wallet: current.into(), record }))
 }
 
 /// Builds the record of a payment, or returns `None` if the wallet is not at `expected_seq`.

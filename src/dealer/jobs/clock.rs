@@ -123,23 +123,19 @@ impl Dealer {
         let play = state.play.last_read();
         let tasks = cached.scheduled_tasks(play);
 
-        // The timer belongs to the dealer that last advanced the hand. Another dealer's table change does not transfer
-        // the timer, because this dealer may have committed an action after that change.
-        if let Some(timer_cursor) = timer.cursor {
-            let is_hand_unchanged = TableCursor { table: cursor.table, ..timer_cursor } == cursor;
-            let is_ours = timer_cursor == cursor || (is_hand_unchanged && !tasks.is_empty());
-            if !is_ours {
-                return Ok(());
+        let has_tasks = !tasks.is_empty();
+        if !is_timer_ours(&timer, &cursor, has_tasks) {
+            return Ok(());
+        }
+        if !has_tasks {
+            if play.is_stopped() {
+                state.timers.wait_for_play(&cached);
+            } else {
+                state.timers.set_if_none(table, recheck_time(state.now()), Some(cursor));
             }
+            return Ok(());
         }
 
-        if tasks.is_empty() && play.is_stopped() {
-            state.timers.wait_for_play(&cached);
-        } else if tasks.is_empty() {
-            state.timers.set_if_none(table, Micros(state.now().0.saturating_add(RECHECK_DELAY)), Some(cursor));
-        }
-
-        let is_lock_timeout = |error: &DealerError| matches!(error, DealerError::Store(StoreError::Busy));
         let mut failure = None;
         for scheduled in tasks {
             // After a lock timeout, skip the remaining automatic commands, because waiting again for each seat would
@@ -153,7 +149,7 @@ impl Dealer {
             if let Some(due_at) = cached.pending_due_time(scheduled, now) {
                 // Set a timer for this task, which also retries any task that failed above. If the table has changed in
                 // the meantime, it already has a timer.
-                let at = due_at.min(Micros(now.0.saturating_add(RECHECK_DELAY)));
+                let at = due_at.min(recheck_time(now));
                 // A timer without a cursor checks the table regardless of its state.
                 let expected_cursor = failure.is_none().then_some(cursor);
                 state.timers.set_if_none(table, at, expected_cursor);
@@ -176,4 +172,23 @@ impl Dealer {
 
         failure.map_or(Ok(()), Err)
     }
+}
+
+/// Returns whether this dealer still owns the timer, now that the table is at `current`.
+///
+/// The timer belongs to the dealer that last advanced the hand. Another dealer's table change does not transfer the
+/// timer, because this dealer may have committed an action after that change.
+fn is_timer_ours(timer: &Timer, current: &TableCursor, has_tasks: bool) -> bool {
+    let Some(when_set) = timer.cursor else { return true };
+    let is_table_unchanged = when_set.table == current.table;
+    let is_hand_unchanged = TableCursor { table: current.table, ..when_set } == *current;
+    is_hand_unchanged && (is_table_unchanged || has_tasks)
+}
+
+fn recheck_time(now: Micros) -> Micros {
+    Micros(now.0.saturating_add(RECHECK_DELAY))
+}
+
+fn is_lock_timeout(error: &DealerError) -> bool {
+    matches!(error, DealerError::Store(StoreError::Busy))
 }

@@ -10,7 +10,7 @@ use super::table_reader::TableReader;
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
 use crate::engine::{Event, Hand, LeaveCause, Micros, Seat, TableEvent, TableState};
-use crate::history::{GameEventKind, hand_game_events};
+use crate::history::{GameEvent, GameEventKind, hand_game_events};
 use crate::ledger::{Seq, TableId};
 use crate::record::{Actor, ChainedRecord, HandRecord, HandStart, Origin, TableRecord, WalletRecord};
 use crate::replay::find_time_out;
@@ -41,6 +41,33 @@ pub(crate) struct HandActors {
     pub cuts: BTreeMap<Seat, Attribution>,
 }
 
+impl HandActors {
+    /// Adds the actors of one record's events, which begin at `first_index` in the history. The requester caused only
+    /// the first event that has an actor. Later events, such as an opponent's muck, follow from the rules.
+    fn add_events(&mut self, first_index: usize, events: &[GameEvent], requester: Attribution) {
+        let mut actor = requester;
+        for (index, event) in (first_index..).zip(events) {
+            if let GameEventKind::HandStarted(..)
+            | GameEventKind::Acted { .. }
+            | GameEventKind::HandSettled(_)
+            | GameEventKind::HandVoided(_) = event.what
+            {
+                self.events.insert(index, actor);
+                actor = Attribution::Dealer;
+            }
+        }
+    }
+}
+
+/// The result of searching a table's records for a player's absence.
+enum Absence {
+    /// The sequence number of the last record in which the player was away.
+    LastAt(u64),
+    NotFound,
+    /// The search hit a damaged record or `SEARCH_LIMIT`.
+    Unknown,
+}
+
 impl Attribution {
     /// Returns who voided the hand, or `None` if `last` is not a record that voids it.
     pub(super) fn from_void_record(last: &ChainedRecord) -> Option<Attribution> {
@@ -65,38 +92,29 @@ impl Dealer {
         let mut hand = Hand::default();
         let mut actors = HandActors::default();
         let mut start = None;
-        let mut event_index = 0;
+        let mut event_count = 0;
 
         for chained in records {
             let record = HandRecord::decode(&chained.bytes)?;
             let at = record.origin.at;
             start = start.or(record.start);
 
-            // The record's cut or first attributed event takes this value, and leaves `None` for the rest.
-            let mut requester = Some(match (find_time_out(&record), start) {
+            let requester = match (find_time_out(&record), start) {
                 (Some((seat, is_away)), Some(start)) if is_away => {
                     reader.attribute_absent_action(start, seat, at, hand.has_missed_turns(seat)).await?
                 }
                 _ => Attribution::Direct(record.origin),
-            });
-            if let Some(Event::CutMade { seat, .. }) = record.events.first() {
-                actors.cuts.extend(requester.take().map(|actor| (*seat, actor)));
-            }
-
+            };
             let events =
                 hand_game_events(&mut hand, at, &record.events).map_err(|why| DealerError::Corrupt(why.to_string()))?;
-            for event in events {
-                if let GameEventKind::HandStarted(..)
-                | GameEventKind::Acted { .. }
-                | GameEventKind::HandSettled(_)
-                | GameEventKind::HandVoided(_) = event.what
-                {
-                    // The requester caused only the record's first event. Later events, such as an opponent's muck,
-                    // follow from the rules.
-                    actors.events.insert(event_index, requester.take().unwrap_or(Attribution::Dealer));
-                }
-                event_index += 1;
+
+            if let Some(Event::CutMade { seat, .. }) = record.events.first() {
+                actors.cuts.insert(*seat, requester);
+                actors.add_events(event_count, &events, Attribution::Dealer);
+            } else {
+                actors.add_events(event_count, &events, requester);
             }
+            event_count += events.len();
         }
 
         Ok(actors)
@@ -180,8 +198,7 @@ impl TableReader<'_> {
         self.attribute_table_change(table, seq, &change).await
     }
 
-    /// Finds the request that caused the dealer to act for an absent player. A hand and its table are separate streams,
-    /// so only timestamps show which table records preceded the action.
+    /// Finds the request that caused the dealer to act for an absent player.
     async fn attribute_absent_action(
         &mut self,
         start: HandStart,
@@ -189,36 +206,45 @@ impl TableReader<'_> {
         acted_at: Micros,
         has_missed_turns: bool,
     ) -> Result<Attribution, StoreError> {
-        let seq_at_deal = start.table_tip.seq.0;
-        let mut last_away = None;
+        match self.find_last_absence(start, seat, acted_at, has_missed_turns).await? {
+            Absence::LastAt(seq) => self.find_causing_request(start.table, seq, |state| state.is_away(seat)).await,
+            Absence::NotFound if has_missed_turns => Ok(Attribution::Dealer),
+            Absence::NotFound | Absence::Unknown => Ok(Attribution::CauseUnknown),
+        }
+    }
 
-        // Scan the table records from the deal to the action, for the last one in which the player was away.
+    /// Scans the table records from the deal to the action. A hand and its table are separate streams, so only
+    /// timestamps show which table records preceded the action.
+    async fn find_last_absence(
+        &mut self,
+        start: HandStart,
+        seat: Seat,
+        acted_at: Micros,
+        has_missed_turns: bool,
+    ) -> Result<Absence, StoreError> {
+        let seq_at_deal = start.table_tip.seq.0;
+        let mut absence = Absence::NotFound;
+
         for seq in (seq_at_deal..).take(SEARCH_LIMIT) {
-            match self.read_record(start.table, seq).await? {
-                Some(record) if seq == seq_at_deal || record.origin.at <= acted_at => {
-                    // Unless the player missed enough turns to count as absent, the dealer can only have acted because
-                    // they were away. So keep an absence that has already ended: the player's return raced with the
-                    // action.
-                    if record.state.is_away(seat) {
-                        last_away = Some(seq);
-                    } else if has_missed_turns {
-                        last_away = None;
-                    }
-                }
-                // The record is damaged.
-                None if !self.is_past_end_of_stream(start.table, seq) => break,
-                // The scan has passed the action, or reached the end of the stream.
-                _ => match last_away {
-                    Some(away) => {
-                        return self.find_causing_request(start.table, away, |state| state.is_away(seat)).await;
-                    }
-                    None if has_missed_turns => return Ok(Attribution::Dealer),
-                    None => break,
-                },
+            let Some(record) = self.read_record(start.table, seq).await? else {
+                let is_damaged = !self.is_past_end_of_stream(start.table, seq);
+                return Ok(if is_damaged { Absence::Unknown } else { absence });
+            };
+            let is_after_action = seq > seq_at_deal && record.origin.at > acted_at;
+            if is_after_action {
+                return Ok(absence);
+            }
+
+            if record.state.is_away(seat) {
+                absence = Absence::LastAt(seq);
+            } else if has_missed_turns {
+                // The player is back, and their missed turns explain the action. Without missed turns, only the absence
+                // can explain it, so the absence is kept: the player's return raced with the action.
+                absence = Absence::NotFound;
             }
         }
 
-        Ok(Attribution::CauseUnknown)
+        Ok(Absence::Unknown)
     }
 
     /// Finds the request that most recently made `holds` true, by searching backwards from record `last`.

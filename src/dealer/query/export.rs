@@ -170,6 +170,35 @@ impl Dealer {
         }
 
         let _permit = self.state.permits.acquire_list().await?;
+        let page = self.take_next_hand_ends(export).await?;
+        export.is_finished = page.is_empty();
+        let ids: Vec<HandId> = page.iter().map(|end| end.hand).collect();
+
+        let mut hands = Vec::with_capacity(page.len());
+        for (end, records) in page.into_iter().zip(self.read_hand_records(&ids).await?) {
+            export.last_examined = end.number;
+            match self.export_hand(export, end.hand, records).await {
+                Err(DealerError::HandUnknown(_)) => {
+                    if Box::pin(self.is_private_hand(end.hand, &export.viewer)).await? {
+                        continue;
+                    }
+                    // The spectator delay still hides this hand. Stop before it, so that a later export includes it.
+                    export.is_finished = true;
+                    break;
+                }
+                Err(error) if !is_hand_corruption(&error) => return Err(error),
+                hand_or_corruption => {
+                    hands.push((end, hand_or_corruption));
+                    export.cursor = end;
+                }
+            }
+        }
+
+        Ok(Some(hands))
+    }
+
+    /// Takes the next page of hands from `export.found`, and first searches for more if none are left.
+    async fn take_next_hand_ends(&self, export: &mut Export) -> Result<Vec<HandEnd>, DealerError> {
         // The first batch fixes the end of the export.
         let until = if let Some(until) = export.until {
             until
@@ -185,32 +214,7 @@ impl Dealer {
             export.found = found.into();
         }
 
-        let page: Vec<HandEnd> = export.found.drain(..export.found.len().min(PAGE)).collect();
-        export.is_finished = page.is_empty();
-        let ids: Vec<HandId> = page.iter().map(|end| end.hand).collect();
-
-        let mut hands = Vec::with_capacity(page.len());
-        for (end, records) in page.into_iter().zip(self.read_hand_records(&ids).await?) {
-            export.last_examined = end.number;
-            match self.export_hand(export, end.hand, records).await {
-                // Skip a hand of a private table that the viewer has no access to.
-                Err(DealerError::HandUnknown(_))
-                    if Box::pin(self.is_private_hand(end.hand, &export.viewer)).await? =>
-                {
-                    continue;
-                }
-                // The spectator delay still hides this hand. Stop before it, so that a later export includes it.
-                Err(DealerError::HandUnknown(_)) => {
-                    export.is_finished = true;
-                    break;
-                }
-                Err(error) if !is_hand_corruption(&error) => return Err(error),
-                hand_or_corruption => hands.push((end, hand_or_corruption)),
-            }
-            export.cursor = end;
-        }
-
-        Ok(Some(hands))
+        Ok(export.found.drain(..export.found.len().min(PAGE)).collect())
     }
 
     /// Returns whether the hand was played at a private table that the viewer has no access to.
@@ -242,25 +246,32 @@ impl Dealer {
             _ => return Ok(ExportedHand { actors, ..history.into() }),
         };
 
-        // Look up the table as it was at the deal. Its entry leaves the cache here, and goes back in at the end.
-        let table_cache = &mut export.tables;
-        let table = history.hand.table;
+        let at_deal = self.table_at_deal(&mut export.tables, history.hand.table, first_record).await?;
+        let level = match (&at_deal.tournament, history.played.opening().level) {
+            (Some(tournament), Some(number)) => Some(tournament.display_level_number(number)),
+            _ => None,
+        };
+        let history = HandHistory { table_name: Arc::clone(&at_deal.name), ..history };
+        Ok(ExportedHand { history, actors, seat_count: at_deal.seat_count, sitting_out: at_deal.sitting_out, level })
+    }
+
+    /// Returns the table as it was when the hand with this first record was dealt, and caches it.
+    async fn table_at_deal<'a>(
+        &self,
+        cache: &'a mut BTreeMap<TableId, TableAtDeal>,
+        table: TableId,
+        first_record: &ChainedRecord,
+    ) -> Result<&'a TableAtDeal, DealerError> {
         let tip_at_deal = HandRecord::decode(&first_record.bytes)?.start.map(|start| start.table_tip);
-        let at_deal = match table_cache.remove(&table).filter(|cached| Some(cached.tip) == tip_at_deal) {
+        let at_deal = match cache.remove(&table).filter(|cached| Some(cached.tip) == tip_at_deal) {
             Some(cached) => cached,
             None => self.load_table_at(table, tip_at_deal.unwrap_or_default()).await?,
         };
-        if table_cache.len() >= MAX_CACHED_TABLES {
-            table_cache.clear();
-        }
 
-        let table_name = Arc::clone(&at_deal.name);
-        let seat_count = at_deal.seat_count;
-        let sitting_out = at_deal.sitting_out;
-        let level = at_deal.tournament.as_ref().zip(history.played.opening().level);
-        let level = level.map(|(tournament, number)| tournament.display_level_number(number));
-        table_cache.insert(table, at_deal);
-        Ok(ExportedHand { history: HandHistory { table_name, ..history }, actors, seat_count, sitting_out, level })
+        if cache.len() >= MAX_CACHED_TABLES {
+            cache.clear();
+        }
+        Ok(&*cache.entry(table).or_insert(at_deal))
     }
 
     /// Loads the state of a table as of the record `tip`.

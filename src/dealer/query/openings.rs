@@ -83,36 +83,26 @@ impl Dealer {
         before: Option<u64>,
         limit: u32,
     ) -> Result<OpeningPage, DealerError> {
-        let (SearchRange { table, hand_number, cursors }, allows_quiet) = {
+        let (search, allows_quiet) = {
             let _permit = self.state.permits.acquire_list().await?;
             (self.resolve_search_range(filter, before).await?, self.state.allows_quiet_deck_openings().await?)
         };
 
         let mut openings = Vec::new();
-        let mut end = cursors.end.min(before.unwrap_or(u64::MAX));
         let mut damaged = BTreeSet::new();
+        let mut unread = search.cursors.start..search.cursors.end.min(before.unwrap_or(u64::MAX));
         for _ in 0..MAX_BATCHES {
-            if end <= cursors.start {
-                break;
-            }
-
+            let Some(batch) = take_newest_batch(&mut unread) else { break };
             yield_now().await;
             let _permit = self.state.permits.acquire_list().await?;
-            let batch = cursors.start.max(end.saturating_sub(BATCH.into()))..end;
-            end = batch.start;
-            let records = match table {
+            let records = match search.table {
                 Some(table) => self.scan_table_records(table, batch).await?,
                 None => self.scan_log_records(batch).await?,
             };
 
             for (cursor, table, record) in records.into_iter().rev() {
-                let decoded = record.and_then(|chained| Some((chained.seq, decode_table_record(table, &chained)?)));
-                let Some((seq, record)) = decoded else {
-                    damaged.insert(table);
-                    continue;
-                };
-                let Some(opening) = extract_opening(table, seq, record) else { continue };
-                if hand_number.is_some_and(|wanted| wanted != opening.number) {
+                let Some(opening) = decode_opening(table, record, &mut damaged) else { continue };
+                if search.hand_number.is_some_and(|wanted| wanted != opening.number) {
                     continue;
                 }
 
@@ -124,7 +114,8 @@ impl Dealer {
             }
         }
 
-        Ok(OpeningPage { openings, next: (end > cursors.start).then_some(end), allows_quiet, damaged })
+        let next = if unread.is_empty() { None } else { Some(unread.end) };
+        Ok(OpeningPage { openings, next, allows_quiet, damaged })
     }
 
     async fn resolve_search_range(
@@ -133,7 +124,7 @@ impl Dealer {
         before: Option<u64>,
     ) -> Result<SearchRange, DealerError> {
         let store = &self.state.store;
-        let (table, hand_number, after) = match (filter.hand, filter.table) {
+        let (table, hand_number, start_after) = match (filter.hand, filter.table) {
             (Some(id), _) => {
                 // Decode only the first record, so that openings can be found even for a damaged hand.
                 let records = self.state.read_hand_records(id).await?.records;
@@ -155,8 +146,8 @@ impl Dealer {
         let newest = store.position(table, None).await?.ok_or(DealerError::TableUnknown(table))?.table.seq;
         // If the filter's hand was not played at the filter's table, the range is empty.
         let is_other_table = filter.table.is_some_and(|requested| requested != table);
-        let last = if is_other_table { after } else { newest };
-        Ok(SearchRange { table: Some(table), hand_number, cursors: after.next().0..last.next().0 })
+        let last = if is_other_table { start_after } else { newest };
+        Ok(SearchRange { table: Some(table), hand_number, cursors: start_after.next().0..last.next().0 })
     }
 
     /// Appends all queued leaves to the log, so that an opening is listed as soon as it is committed.
@@ -185,30 +176,51 @@ impl Dealer {
 
     async fn scan_log_records(&self, indexes: Range<u64>) -> Result<Vec<ScannedRecord>, DealerError> {
         let log = self.log().log_store()?;
-        let mut places = Vec::new();
+        let mut indexed_tables = Vec::new();
         let mut subjects = Vec::new();
         for leaf in log.leaves(indexes).await? {
             if let Ok(Leaf { subject: subject @ Subject::Table { table, .. }, .. }) = Leaf::decode(&leaf.bytes) {
-                places.push((leaf.index, table));
+                indexed_tables.push((leaf.index, table));
                 subjects.push(subject);
             }
         }
-        let records = places.into_iter().zip(log.load_subject_records(&subjects).await?);
+        let records = indexed_tables.into_iter().zip(log.load_subject_records(&subjects).await?);
         Ok(records.map(|((index, table), linked)| (index, table, linked.map(|linked| linked.record))).collect())
     }
 }
 
-fn decode_table_record(table: TableId, sealed: &ChainedRecord) -> Option<TableRecord> {
-    let seq = sealed.seq.0;
-    TableRecord::decode(&sealed.bytes)
+/// Splits up to `BATCH` cursors off the end of `unread`. Returns `None` if none are left.
+fn take_newest_batch(unread: &mut Range<u64>) -> Option<Range<u64>> {
+    if unread.end <= unread.start {
+        return None;
+    }
+    let batch = unread.start.max(unread.end.saturating_sub(BATCH.into()))..unread.end;
+    unread.end = batch.start;
+    Some(batch)
+}
+
+fn decode_table_record(table: TableId, chained: &ChainedRecord) -> Option<TableRecord> {
+    let seq = chained.seq.0;
+    TableRecord::decode(&chained.bytes)
         .inspect_err(
             |error| tracing::error!(%table, seq, %error, "skipping an unreadable record while listing openings"),
         )
         .ok()
 }
 
-/// Extracts the deck opening from a record, if it has one. The hand ID is left unset.
-fn extract_opening(table: TableId, seq: Seq, TableRecord { origin, event, .. }: TableRecord) -> Option<DeckOpening> {
+/// Returns the record's deck opening, if it has one, with the hand ID unset. Adds the table to `damaged` if the record
+/// is missing or unreadable.
+fn decode_opening(
+    table: TableId,
+    record: Option<ChainedRecord>,
+    damaged: &mut BTreeSet<TableId>,
+) -> Option<DeckOpening> {
+    let decoded = record.and_then(|chained| Some((chained.seq, decode_table_record(table, &chained)?)));
+    let Some((seq, TableRecord { origin, event, .. })) = decoded else {
+        damaged.insert(table);
+        return None;
+    };
+
     let TableEvent::DeckOpened { hand, auditor, reason, quiet } = event else { return None };
     Some(DeckOpening { table, seq, number: hand, hand: None, auditor, reason, quiet, origin })
 }

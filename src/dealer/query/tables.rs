@@ -65,9 +65,6 @@ impl Dealer {
         let mut damaged = Vec::new();
         let mut room_left = limit;
         let mut skipped = 0;
-        // The store has already filtered out other players' private tables, based on a database column. Check again
-        // here, because only the record is authoritative.
-        let is_visible = |table: &TableState| filter.viewer.as_ref().is_none_or(|player| table.is_visible_to(player));
 
         while room_left > 0 && skipped < MAX_SKIPPED {
             // The more rows have been skipped, the more extra rows are read to make up for further skips.
@@ -86,28 +83,18 @@ impl Dealer {
                 }
 
                 lobby.next = Some((at, id));
-                let decoded = row.map_err(DealerError::from).and_then(|listed: ListedTable| {
-                    let record = PlayedTable::read(id, &listed.record, listed.previous);
-                    let mut record = record.map_err(|why| DealerError::from_table_error(id, &why))?;
-                    self.state.clocks.apply_pending_outage(&mut record.state, now);
-                    Ok(record)
-                });
-
-                match decoded {
-                    Ok(record) if matches_stakes(filter, &record.state, now) && is_visible(&record.state) => {
-                        lobby.tables.push((id, record.state));
+                match row.map_err(DealerError::from).and_then(|listed| self.decode_listed_table(id, &listed, now)) {
+                    Ok(table) if matches_stakes(filter, &table, now) && is_visible(filter, &table) => {
+                        lobby.tables.push((id, table));
+                        room_left -= 1;
                     }
-                    Ok(_) => {
-                        skipped += 1;
-                        continue;
-                    }
+                    Ok(_) => skipped += 1,
                     Err(error) => {
                         tracing::error!(table = %id, %error, "omitting an unreadable table from the list");
                         damaged.push(id);
+                        room_left -= 1;
                     }
                 }
-                // A damaged table counts toward the limit too.
-                room_left -= 1;
             }
 
             if is_last_batch {
@@ -117,6 +104,13 @@ impl Dealer {
 
         Ok((lobby, damaged))
     }
+
+    fn decode_listed_table(&self, id: TableId, listed: &ListedTable, now: Micros) -> Result<TableState, DealerError> {
+        let record = PlayedTable::read(id, &listed.record, listed.previous);
+        let mut table = record.map_err(|why| DealerError::from_table_error(id, &why))?.state;
+        self.state.clocks.apply_pending_outage(&mut table, now);
+        Ok(table)
+    }
 }
 
 /// Returns whether the small bet of the table's next hand is within the filter's range.
@@ -124,6 +118,12 @@ fn matches_stakes(filter: &LobbyFilter, table: &TableState, now: Micros) -> bool
     let of_level = table.settings.tournament.as_ref().and_then(|it| it.next_stakes(now));
     let bet = of_level.unwrap_or(table.settings.hand.stakes).small_bet();
     filter.min_small_bet.is_none_or(|least| bet >= least) && filter.max_small_bet.is_none_or(|most| bet <= most)
+}
+
+/// Returns whether the filter's viewer may see the table. The store has already filtered out other players' private
+/// tables, based on a database column, but only the record is authoritative.
+fn is_visible(filter: &LobbyFilter, table: &TableState) -> bool {
+    filter.viewer.as_ref().is_none_or(|player| table.is_visible_to(player))
 }
 
 /// The sort key of a table in the lobby: the time it was stored, and its ID.

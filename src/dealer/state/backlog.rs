@@ -69,6 +69,15 @@ impl HandSummary {
         HandSummary { number: hand.number(), last_seq: hand.log.tip.seq, last_at: hand.log.at, delay_ms, dealt_in }
     }
 
+    /// Corrects `last_at` if it comes from a clock that was ahead.
+    fn cap_future_timestamp(&mut self, now: Now, ended_by: Option<Micros>) {
+        if now.is_in_future(self.last_at)
+            && let Some(ended_by) = ended_by
+        {
+            self.last_at = self.last_at.min(ended_by);
+        }
+    }
+
     fn remaining_delay(&self, now: Now) -> i64 {
         remaining_delay(now, self.last_at, self.delay_ms)
     }
@@ -89,39 +98,49 @@ impl SpectatorBacklog {
         }
         self.refresh_max_delay(state, table, now).await?;
 
-        let before_latest = table.table.next_number().saturating_sub(2);
-        let mut newly_hidden = Vec::new();
-        let mut next_began_at = table.latest_hand().map_or(Micros(i64::MAX), |latest| latest.log.began_at);
-        // Go backwards through the unread hands, until one is too old for any delay to hide it.
-        for number in (self.known_up_to + 1..=before_latest).rev() {
-            if self.max_delay_ms == 0 {
-                break;
-            }
+        let latest_number = table.table.next_number().saturating_sub(1);
+        let before_latest = latest_number.saturating_sub(1);
+        if self.max_delay_ms > 0 {
+            let newest_first = self.read_recent_hands(state, table, before_latest, now).await?;
+            self.hidden.extend(newest_first.into_iter().rev());
+        }
+        self.known_up_to = self.known_up_to.max(before_latest);
 
+        while self.hidden.front().is_some_and(|first| self.is_released(first, now)) {
+            self.hidden.pop_front();
+        }
+        Ok(())
+    }
+
+    /// Reads the unknown hands backwards from `before_latest`, until one is too old for any delay to hide it.
+    async fn read_recent_hands(
+        &self,
+        state: &State,
+        table: &CachedTable,
+        before_latest: u64,
+        now: Now,
+    ) -> Result<Vec<HandSummary>, DealerError> {
+        let mut newest_first = Vec::new();
+        // Each hand must have ended by the time that the hand after it began.
+        let mut ended_by = table.latest_hand().map(|latest| latest.log.began_at);
+
+        for number in (self.known_up_to + 1..=before_latest).rev() {
             let hand = match state.load_hand_by_number(table.id, number).await {
                 Err(DealerError::HandArchived { .. }) => break,
                 hand => hand?,
             };
 
             let mut summary = HandSummary::from_hand(hand.as_borrowed());
-            // Correct a timestamp from a clock that was ahead: a hand ends before the next one begins.
-            if now.is_in_future(summary.last_at) {
-                summary.last_at = summary.last_at.min(next_began_at);
-            }
+            summary.cap_future_timestamp(now, ended_by);
             if remaining_delay(now, summary.last_at, self.max_delay_ms) == 0 {
                 break;
             }
 
-            next_began_at = hand.as_borrowed().log.began_at.min(summary.last_at);
-            newly_hidden.push(summary);
+            let began_at = hand.as_borrowed().log.began_at.min(summary.last_at);
+            ended_by = Some(began_at);
+            newest_first.push(summary);
         }
-
-        self.hidden.extend(newly_hidden.into_iter().rev());
-        self.known_up_to = self.known_up_to.max(before_latest);
-        while self.hidden.front().is_some_and(|first| self.is_released(first, now)) {
-            self.hidden.pop_front();
-        }
-        Ok(())
+        Ok(newest_first)
     }
 
     fn is_released(&self, hand: &HandSummary, now: Now) -> bool {

@@ -159,9 +159,12 @@ impl State {
             Some(latest) if !stored_hand.records.is_empty() => {
                 let LoadedHand { hand, cached, .. } =
                     self.replay_hand(latest.id, &stored_hand.records, stored_hand.idle)?;
-                if hand.is_open() != latest.is_open {
-                    // A hand can end between the two reads, but it cannot reopen.
-                    return if latest.is_open { Ok(None) } else { Err(damaged("its latest hand has no final record")) };
+                // A hand can end between the two reads, but it cannot reopen.
+                if latest.is_open && !hand.is_open() {
+                    return Ok(None);
+                }
+                if !latest.is_open && hand.is_open() {
+                    return Err(damaged("its latest hand has no final record"));
                 }
                 (hand, Some(cached))
             }

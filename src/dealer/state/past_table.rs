@@ -70,36 +70,48 @@ impl State {
         let incomplete = Seat::all().filter(|seat| state.seats[*seat].is_some()).collect();
         let mut stacks = Stacks { chips: PerSeat::default(), incomplete };
 
-        // Number 0 stands for the time before the first hand.
-        for number in (0..=hands).rev() {
+        for number in (1..=hands).rev() {
             if stacks.incomplete.is_empty() {
                 break;
             }
 
             let _permit = self.permits.acquire_read().await?;
-            let played = if number == 0 { None } else { Some(self.replay_hand_by_number(table, number).await?) };
-            let seq_at_deal = played.as_ref().map_or(Seq(0), |played| played.start.table_tip.seq);
-
-            // Add the chips that were brought to the table since this hand was dealt, newest first.
-            while last > seq_at_deal {
-                let page_after = seq_at_deal.max(Seq(last.0.saturating_sub(PAGE_SIZE.into())));
-                let page = self.store.table_records(table, page_after, PAGE_SIZE).await?;
-                for stored in page.iter().rev().filter(|stored| stored.record.seq <= last) {
-                    match TableRecord::decode(&stored.record.bytes)?.event {
-                        TableEvent::ChipsAdded { seat, chips, .. } => stacks.add(seat, chips),
-                        TableEvent::SeatTaken { seat, chips, .. } => stacks.add_starting_stack(seat, chips),
-                        _ => {}
-                    }
-                }
-                last = page_after;
-            }
-
-            if let Some(played) = &played {
-                stacks.add_hand(if number == latest.number() { latest } else { &played.hand });
-            }
+            let played = self.replay_hand_by_number(table, number).await?;
+            let seq_at_deal = played.start.table_tip.seq;
+            self.add_buy_ins_between(table, seq_at_deal, last, &mut stacks).await?;
+            stacks.add_hand(if number == latest.number() { latest } else { &played.hand });
+            last = last.min(seq_at_deal);
         }
 
+        // Any remaining players sat down before the first hand.
+        if !stacks.incomplete.is_empty() {
+            let _permit = self.permits.acquire_read().await?;
+            self.add_buy_ins_between(table, Seq(0), last, &mut stacks).await?;
+        }
         Ok(stacks.chips)
+    }
+
+    /// Adds the chips that were brought to the table after record `after` and up to record `last`, newest first.
+    async fn add_buy_ins_between(
+        &self,
+        table: TableId,
+        after: Seq,
+        mut last: Seq,
+        stacks: &mut Stacks,
+    ) -> Result<(), DealerError> {
+        while last > after {
+            let page_after = after.max(Seq(last.0.saturating_sub(PAGE_SIZE.into())));
+            let page = self.store.table_records(table, page_after, PAGE_SIZE).await?;
+            for stored in page.iter().rev().filter(|stored| stored.record.seq <= last) {
+                match TableRecord::decode(&stored.record.bytes)?.event {
+                    TableEvent::ChipsAdded { seat, chips, .. } => stacks.add(seat, chips),
+                    TableEvent::SeatTaken { seat, chips, .. } => stacks.add_starting_stack(seat, chips),
+                    _ => {}
+                }
+            }
+            last = page_after;
+        }
+        Ok(())
     }
 
     async fn replay_hand_by_number(&self, table: TableId, number: u64) -> Result<PlayedHand, DealerError> {

@@ -99,8 +99,8 @@ impl State {
 
     /// Finds the table's last record at or before `tip`, skipping quiet deck openings.
     pub async fn find_public_tip(&self, table: TableId, tip: Tip) -> Result<Tip, DealerError> {
-        let is_quiet = |sealed: &ChainedRecord| {
-            TableRecord::decode(&sealed.bytes).is_ok_and(|record| record.event.is_quiet_deck_opening())
+        let is_quiet = |chained: &ChainedRecord| {
+            TableRecord::decode(&chained.bytes).is_ok_and(|record| record.event.is_quiet_deck_opening())
         };
 
         // Start with a short page, because quiet deck openings are rare.
@@ -110,7 +110,7 @@ impl State {
             let after = Seq(last.0.saturating_sub(limit.into()));
             let page = self.store.table_records(table, after, limit).await?;
             let mut newest_first = page.iter().rev().map(|stored| &stored.record);
-            if let Some(public) = newest_first.find(|sealed| sealed.seq <= last && !is_quiet(sealed)) {
+            if let Some(public) = newest_first.find(|chained| chained.seq <= last && !is_quiet(chained)) {
                 return Ok(public.tip());
             }
             (last, limit) = (after, PAGE_SIZE);

@@ -7,7 +7,7 @@ use std::time::Duration;
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{CachedTable, LoadedHand, State, TableCursor};
 use crate::engine::{Micros, PlayerId, TableEvent};
-use crate::ledger::{HandId, Seq};
+use crate::ledger::{HandId, Seq, TableId};
 use crate::record::{ChainedRecord, HandRecord, TableRecord, Tip};
 use crate::replay::PlayedTable;
 
@@ -31,13 +31,41 @@ pub(super) async fn table_at_departure(
         return Ok(None);
     };
 
-    // Advance `end` over the hands that were dealt before the player left. Start one hand before the cursor, so that
-    // the loop verifies this for the cursor's hand too.
-    let hands = from.hands.saturating_sub(from.hand.is_some().into());
+    let Some(mut end) = find_cursor_at_departure(state, current.id, &from, &present, departure_tip).await? else {
+        return Ok(None);
+    };
+    let latest = match end.hand {
+        Some(id) => Some(load_hand_at_departure(state, id, player, departure.origin.at).await?),
+        None => None,
+    };
+    end.hand_tip = latest.as_ref().map(|hand| hand.as_borrowed().log.tip).unwrap_or_default();
+
+    if end == present {
+        return Ok(Some(Arc::clone(current)));
+    }
+    // Reject `from` if its hand count is not backed by a stored hand.
+    if end.hands < from.hands || (end.hand.is_none() && end.hands > 0) {
+        return Ok(None);
+    }
+
+    Ok(Some(Arc::new(state.rebuild_past_table(current, (departure_tip, departure), end.hands, latest).await?)))
+}
+
+/// Advances over the hands that were dealt before the player left, and returns the cursor without its `hand_tip`.
+/// Returns `None` if `from` is inconsistent.
+async fn find_cursor_at_departure(
+    state: &State,
+    table: TableId,
+    from: &TableCursor,
+    present: &TableCursor,
+    departure_tip: Tip,
+) -> Result<Option<TableCursor>, DealerError> {
+    // Start before the hand of `from`, to verify that it too was dealt before the player left.
+    let hands = if from.hand.is_some() { from.hands.saturating_sub(1) } else { from.hands };
     let mut end = TableCursor { table: departure_tip, hands, ..TableCursor::default() };
     loop {
         let _permit = state.permits.acquire_read().await?;
-        let Some((id, start)) = state.find_next_hand(current.id, &end, &present).await? else { break };
+        let Some((id, start)) = state.find_next_hand(table, &end, present).await? else { break };
         let seq_at_deal = start.table_tip.seq;
 
         // Reject an inconsistent cursor: it would replay a hand that was dealt before the cursor's own table record.
@@ -52,21 +80,7 @@ pub(super) async fn table_at_departure(
         end.hand = Some(id);
     }
 
-    let latest = match end.hand {
-        Some(id) => Some(load_hand_at_departure(state, id, player, departure.origin.at).await?),
-        None => None,
-    };
-    end.hand_tip = latest.as_ref().map(|hand| hand.as_borrowed().log.tip).unwrap_or_default();
-
-    if end == present {
-        return Ok(Some(Arc::clone(current)));
-    }
-    // Reject the cursor if its hand count is not backed by a stored hand.
-    if end.hands < from.hands || (end.hand.is_none() && end.hands > 0) {
-        return Ok(None);
-    }
-
-    Ok(Some(Arc::new(state.rebuild_past_table(current, (departure_tip, departure), end.hands, latest).await?)))
+    Ok(Some(end))
 }
 
 /// Finds the first record after `tip` at which the player loses access. Returns `None` unless that record is the player
@@ -110,8 +124,8 @@ async fn load_hand_at_departure(
         return Ok(whole);
     }
 
-    let is_earlier = |sealed: &&ChainedRecord| {
-        sealed.seq == Seq(1) || HandRecord::decode(&sealed.bytes).is_ok_and(|record| record.origin.at <= left_at)
+    let is_earlier = |chained: &&ChainedRecord| {
+        chained.seq == Seq(1) || HandRecord::decode(&chained.bytes).is_ok_and(|record| record.origin.at <= left_at)
     };
     records.truncate(records.iter().take_while(is_earlier).count());
     state.replay_hand(id, &records, Duration::ZERO)

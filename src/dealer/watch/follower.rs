@@ -233,22 +233,24 @@ impl Follower {
         // If the viewer has left, they were still seated during all remaining changes, so no delay applies.
         let is_seated = has_left || newest.is_some_and(|newest| !is_spectator(newest, &self.viewer));
         let hold_left = self.remaining_hold_time();
-        let until_delivery = match self.pending.front() {
-            Some(_) if is_seated => Some(Duration::ZERO),
-            Some(first) => Some(first.time_until_released(&self.state).max(hold_left)),
-            None => None,
+        let can_read_missed = self.goal.is_some() && self.pending.len() < MAX_PENDING;
+        let Some(first) = self.pending.front() else {
+            return if can_read_missed { Step::ReadMissed } else { Step::Wait(Duration::MAX) };
         };
 
-        match until_delivery {
-            Some(Duration::ZERO) => Step::Deliver { is_seated },
-            // Nothing can be delivered yet, so use the time to catch up with `goal`.
-            _ if self.goal.is_some() && self.pending.len() < MAX_PENDING => Step::ReadMissed,
-            Some(delay) => match self.time_until_split(delay, hold_left) {
-                Some(Duration::ZERO) => Step::Split,
-                Some(until_split) => Step::Wait(until_split),
-                None => Step::Wait(delay),
-            },
-            None => Step::Wait(Duration::MAX),
+        let delay = if is_seated { Duration::ZERO } else { first.time_until_released(&self.state).max(hold_left) };
+        if delay.is_zero() {
+            return Step::Deliver { is_seated };
+        }
+
+        // Nothing can be delivered yet, so use the time to catch up with `goal`.
+        if can_read_missed {
+            return Step::ReadMissed;
+        }
+        match self.time_until_split(delay, hold_left) {
+            Some(Duration::ZERO) => Step::Split,
+            Some(until_split) => Step::Wait(until_split),
+            None => Step::Wait(delay),
         }
     }
 
