@@ -38,42 +38,47 @@ pub fn parse() -> Cli {
         None => (command, Vec::new()),
     };
 
-    // `clap` stops at the first error. To find further errors, let the offending option accept any value, and parse
-    // again.
-    let mut lenient = command.clone();
-    let mut invalid_options = Vec::new();
-    loop {
-        let error = match lenient.clone().try_get_matches_from(&arguments) {
-            // Neither the file nor the arguments have an error. Every other path exits the process.
-            Ok(matches) if errors.is_empty() => {
-                let cli =
-                    Cli::from_arg_matches(&matches).unwrap_or_else(|error| exit_with_errors(vec![error], &[], &inputs));
-                return Cli { inputs: InputFiles::from_matches(&matches), ..cli };
-            }
-            // All errors have been found.
-            Ok(_) => break,
-            Err(error) => error,
-        };
+    let parsed = command.clone().try_get_matches_from(&arguments);
+    if errors.is_empty()
+        && let Ok(matches) = &parsed
+    {
+        let cli = Cli::from_arg_matches(matches).unwrap_or_else(|error| exit_with_errors(vec![error], &[], &inputs));
+        return Cli { inputs: InputFiles::from_matches(matches), ..cli };
+    }
 
+    let invalid_options = collect_argument_errors(command.clone(), &arguments, parsed, &mut errors);
+    let startup_errors = check_remaining_options(command, &arguments, &invalid_options);
+    exit_with_errors(errors, &startup_errors, &inputs)
+}
+
+/// Adds the error in `parsed` and all further ones to `errors`, and returns the names of the invalid options. `clap`
+/// stops at the first error, so this lets the offending option accept any value, and parses again.
+fn collect_argument_errors(
+    mut command: clap::Command,
+    arguments: &[OsString],
+    mut parsed: Result<ArgMatches, clap::Error>,
+    errors: &mut Vec<clap::Error>,
+) -> Vec<String> {
+    let mut invalid_options = Vec::new();
+    while let Err(error) = parsed {
         let has_bad_value = matches!(error.kind(), ErrorKind::InvalidValue | ErrorKind::ValueValidation);
         let option = invalid_option_name(&error);
         let is_already_reported = has_bad_value && option.as_ref().is_some_and(|name| invalid_options.contains(name));
         if is_already_reported {
             break;
         }
-
         errors.push(error);
         invalid_options.extend(option.clone());
+
         // Parsing can only get past a bad value of a known option.
         if !has_bad_value {
             break;
         }
         let Some(name) = option else { break };
-        lenient = map_options(lenient, &|arg| if arg.get_long() == Some(&name) { accept_any_value(arg) } else { arg });
+        command = map_options(command, &|arg| if arg.get_long() == Some(&name) { accept_any_value(arg) } else { arg });
+        parsed = command.clone().try_get_matches_from(arguments);
     }
-
-    let startup_errors = check_remaining_options(command, &arguments, &invalid_options);
-    exit_with_errors(errors, &startup_errors, &inputs)
+    invalid_options
 }
 
 /// Prints the errors from `clap` and from the start-up checks of `serve`, and exits the process.
@@ -130,11 +135,24 @@ fn invalid_option_name(error: &clap::Error) -> Option<String> {
 
 /// Parses the arguments again without `invalid_options`, and returns the errors from the start-up checks of `serve`.
 fn check_remaining_options(command: clap::Command, arguments: &[OsString], invalid_options: &[String]) -> Vec<String> {
+    let mut command = reset_to_built_in_defaults(command, invalid_options);
+    let kept_arguments = remove_options(arguments, invalid_options);
+
+    let parsed = command.try_get_matches_from_mut(kept_arguments).and_then(|matches| Cli::from_arg_matches(&matches));
+    let Ok(Cli { command: Command::Serve(config), .. }) = parsed else { return Vec::new() };
+    let Err(problems) = checks::run_config_checks(&config) else { return Vec::new() };
+
+    // Drop errors that mention an option removed above, because the checks would wrongly report that option as missing.
+    let messages = problems.into_iter().map(|problem| format_error_chain(&problem.error));
+    messages.filter(|text| !invalid_options.iter().any(|name| mentions_option(text, name))).collect()
+}
+
+/// Makes `invalid_options` ignore the environment and the configuration file.
+fn reset_to_built_in_defaults(command: clap::Command, invalid_options: &[String]) -> clap::Command {
     let built_in_command = Cli::command();
     let built_in_options: Vec<&Arg> =
         built_in_command.find_subcommand("serve").into_iter().flat_map(clap::Command::get_arguments).collect();
-    let mut command = map_options(command, &|arg| {
-        // Reset the invalid options to their built-in defaults, ignoring the environment and the file.
+    map_options(command, &|arg| {
         let is_invalid = invalid_options.iter().any(|name| arg.get_long() == Some(name));
         if !is_invalid {
             return arg;
@@ -143,8 +161,11 @@ fn check_remaining_options(command: clap::Command, arguments: &[OsString], inval
             Some(built_in) => arg.env("").default_values(built_in.get_default_values().to_vec()),
             None => arg,
         }
-    });
+    })
+}
 
+/// Returns the arguments without `invalid_options` and their values.
+fn remove_options<'a>(arguments: &'a [OsString], invalid_options: &[String]) -> Vec<&'a OsString> {
     let mut kept_arguments = Vec::new();
     let mut rest = arguments.iter();
     while let Some(argument) = rest.next() {
@@ -160,14 +181,7 @@ fn check_remaining_options(command: clap::Command, arguments: &[OsString], inval
             rest.next();
         }
     }
-
-    let parsed = command.try_get_matches_from_mut(kept_arguments).and_then(|matches| Cli::from_arg_matches(&matches));
-    let Ok(Cli { command: Command::Serve(config), .. }) = parsed else { return Vec::new() };
-    let Err(problems) = checks::run_config_checks(&config) else { return Vec::new() };
-
-    // Drop errors that mention an option removed above, because the checks would wrongly report that option as missing.
-    let messages = problems.into_iter().map(|problem| format_error_chain(&problem.error));
-    messages.filter(|text| !invalid_options.iter().any(|name| mentions_option(text, name))).collect()
+    kept_arguments
 }
 
 fn mentions_option(text: &str, name: &str) -> bool {
@@ -221,7 +235,12 @@ fn apply_config_file(
         }
     }
 
-    let command = map_options(command, &|arg| {
+    Ok((set_defaults(command, &file_defaults), errors))
+}
+
+/// Sets the default of each given option of `serve`, in every command that has the option.
+fn set_defaults(command: clap::Command, file_defaults: &[(&Arg, FileOption)]) -> clap::Command {
+    map_options(command, &|arg| {
         // Compare the environment variable as well as the name, because `load` has an unrelated `--database` option
         // that reads no variable.
         let is_same = |known: &Arg| known.get_long() == arg.get_long() && known.get_env() == arg.get_env();
@@ -229,6 +248,5 @@ fn apply_config_file(
             Some((_, option)) => arg.required(false).default_values(option.values.clone()),
             None => arg,
         }
-    });
-    Ok((command, errors))
+    })
 }

@@ -90,31 +90,42 @@ async fn probe_address(address: &Address, tls: &Tls, call_error: &anyhow::Error)
     // Try a TLS handshake even if the address has no TLS, and then check whether a web server answers.
     let name = address.endpoint.uri().host()?.trim_matches(['[', ']']);
     let name = ServerName::try_from(name.to_owned()).ok()?;
-    let web_probe = match insecure_connector(tls)?.connect(name, TcpStream::connect(host).await.ok()?).await {
-        Ok(_) if !address.has_tls() => return Some(Diagnosis::NeedsTls),
+    match insecure_connector(tls)?.connect(name, TcpStream::connect(host).await.ok()?).await {
+        Ok(_) if !address.has_tls() => Some(Diagnosis::NeedsTls),
         // With TLS 1.3, a client learns that its certificate was rejected only at its first read.
-        Ok(stream) => is_web_server(stream, host).await,
+        Ok(stream) => Some(probe_http(stream, address, tls).await),
         // An alert means that the server speaks TLS, but refused the handshake.
-        Err(error) if received_alert(&error).is_some() => Err(error),
-        // The server does not seem to speak TLS, so try gRPC and then HTTP without it.
-        Err(_) if ping_dealer(Address::new(host.to_owned(), false)).await.is_ok() => {
-            return address.has_tls().then_some(Diagnosis::HasNoTls);
-        }
-        Err(_) => is_web_server(TcpStream::connect(host).await.ok()?, host).await,
-    };
+        Err(error) if received_alert(&error).is_some() => Some(diagnose_probe_error(&error, address, tls)),
+        Err(_) => probe_without_tls(address, tls).await,
+    }
+}
 
-    let tls_alert = match web_probe {
-        Ok(true) => return Some(Diagnosis::WebServer),
-        Ok(false) => None,
-        Err(error) => received_alert(&error),
-    };
-    Some(match tls_alert {
+/// Tries gRPC and then HTTP on a server that does not seem to speak TLS.
+async fn probe_without_tls(address: &Address, tls: &Tls) -> Option<Diagnosis> {
+    let host = address.host.as_str();
+    if ping_dealer(Address::new(host.to_owned(), false)).await.is_ok() {
+        return address.has_tls().then_some(Diagnosis::HasNoTls);
+    }
+    let stream = TcpStream::connect(host).await.ok()?;
+    Some(probe_http(stream, address, tls).await)
+}
+
+async fn probe_http(stream: impl AsyncRead + AsyncWrite + Unpin, address: &Address, tls: &Tls) -> Diagnosis {
+    match is_web_server(stream, address.host.as_str()).await {
+        Ok(true) => Diagnosis::WebServer,
+        Ok(false) => Diagnosis::NoGrpc,
+        Err(error) => diagnose_probe_error(&error, address, tls),
+    }
+}
+
+fn diagnose_probe_error(error: &io::Error, address: &Address, tls: &Tls) -> Diagnosis {
+    match received_alert(error) {
         Some(_) if !address.has_tls() => Diagnosis::NeedsTls,
         Some(AlertDescription::CertificateRequired) => Diagnosis::NeedsClientCertificate,
         Some(AlertDescription::CertificateExpired) => Diagnosis::ClientCertificateExpired,
         Some(_) if tls.identity.is_some() => Diagnosis::ClientCertificateRefused,
         _ => Diagnosis::NoGrpc,
-    })
+    }
 }
 
 /// Calls `GetServerInfo`, and succeeds if a dealer or its proxy responds, even with an error.

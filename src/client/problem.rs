@@ -75,14 +75,16 @@ impl Problem {
 
 impl From<Status> for Problem {
     fn from(status: Status) -> Problem {
+        // Only transport errors have a source. Retry soon, since the connection may just have reached its maximum age.
+        if status.source().is_some() {
+            let lost = Problem::new(ProblemKind::Failed, "the dealer cannot be reached");
+            return Problem { retry_after: Some(Duration::from_millis(100)), ..lost };
+        }
+        if status.code() == Code::Unimplemented {
+            return Problem::new(ProblemKind::Refused, "this feature needs a newer dealer");
+        }
+
         let kind = match status.code() {
-            // Only transport errors have a source. Retry soon, since the connection may just have reached its maximum
-            // age.
-            _ if status.source().is_some() => {
-                let lost = Problem::new(ProblemKind::Failed, "the dealer cannot be reached");
-                return Problem { retry_after: Some(Duration::from_millis(100)), ..lost };
-            }
-            Code::Unimplemented => return Problem::new(ProblemKind::Refused, "this feature needs a newer dealer"),
             Code::Unauthenticated => ProblemKind::NotAuthenticated,
             Code::PermissionDenied => ProblemKind::NotAllowed,
             Code::NotFound => ProblemKind::NotFound,

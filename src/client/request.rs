@@ -77,38 +77,44 @@ impl Request {
     }
 
     async fn dispatch(&self, client: &mut Client, within: Duration) -> Result<Option<SuccessfulCall>, Status> {
-        let (table, hand) = match self {
+        let seq_only = |table: pb::Table| SuccessfulCall { seq: table.seq, hand: None };
+        let with_hand = |hand: pb::Hand| SuccessfulCall { seq: hand.seq, hand: Some(hand) };
+
+        Ok(match self {
             Request::CreateTable(body) => {
-                (client.tables.create_table(with_timeout(body, within)).await?.into_inner().table, None)
+                client.tables.create_table(with_timeout(body, within)).await?.into_inner().table.map(seq_only)
             }
             Request::TakeSeat(body) => {
-                (client.tables.take_seat(with_timeout(body, within)).await?.into_inner().table, None)
+                client.tables.take_seat(with_timeout(body, within)).await?.into_inner().table.map(seq_only)
             }
             Request::AddChips(body) => {
-                (client.tables.add_chips(with_timeout(body, within)).await?.into_inner().table, None)
+                client.tables.add_chips(with_timeout(body, within)).await?.into_inner().table.map(seq_only)
             }
             Request::LeaveSeat(body) => {
-                (client.tables.leave_seat(with_timeout(body, within)).await?.into_inner().table, None)
+                client.tables.leave_seat(with_timeout(body, within)).await?.into_inner().table.map(seq_only)
             }
-            Request::SitIn(body) => (client.tables.sit_in(with_timeout(body, within)).await?.into_inner().table, None),
-            Request::Deal(body) => (None, client.dealer.deal(with_timeout(body, within)).await?.into_inner().hand),
-            Request::Act(body) => (None, client.dealer.act(with_timeout(body, within)).await?.into_inner().hand),
-            Request::Settle(body) => (None, client.dealer.settle(with_timeout(body, within)).await?.into_inner().hand),
+            Request::SitIn(body) => {
+                client.tables.sit_in(with_timeout(body, within)).await?.into_inner().table.map(seq_only)
+            }
+            Request::Deal(body) => {
+                client.dealer.deal(with_timeout(body, within)).await?.into_inner().hand.map(with_hand)
+            }
+            Request::Act(body) => client.dealer.act(with_timeout(body, within)).await?.into_inner().hand.map(with_hand),
+            Request::Settle(body) => {
+                client.dealer.settle(with_timeout(body, within)).await?.into_inner().hand.map(with_hand)
+            }
             Request::GetHand(body) => {
-                (None, client.dealer.get_hand(with_timeout(body, within)).await?.into_inner().hand)
+                client.dealer.get_hand(with_timeout(body, within)).await?.into_inner().hand.map(with_hand)
             }
             Request::GetTable(body) => {
                 let table = client.tables.get_table(with_timeout(body, within)).await?.into_inner().table;
-                return Ok(table.map(|table| SuccessfulCall { seq: table.seq, hand: table.hand }));
+                table.map(|table| SuccessfulCall { seq: table.seq, hand: table.hand })
             }
             Request::Deposit(body) => {
                 let wallet = client.wallets.deposit(with_timeout(body, within)).await?.into_inner().wallet;
-                return Ok(wallet.map(|wallet| SuccessfulCall { seq: wallet.seq, hand: None }));
+                wallet.map(|wallet| SuccessfulCall { seq: wallet.seq, hand: None })
             }
-        };
-
-        let seq = hand.as_ref().map(|hand| hand.seq).or(table.map(|table| table.seq));
-        Ok(seq.map(|seq| SuccessfulCall { seq, hand }))
+        })
     }
 
     /// Returns the `request_id`, or an empty string for a read-only request.

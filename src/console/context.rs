@@ -169,16 +169,15 @@ pub(super) async fn identify_token_holder(
     // Check on every request that the dealer authenticates callers, because it may have been restarted with other
     // options. If it does not, `caller_name` is empty.
     let is_anonymous = caller.caller_name.is_empty();
-    match (is_anonymous, token) {
-        (true, _) if needs_token => {
-            let why = "the dealer does not check tokens: give it --token-keys, or restart the console on loopback";
-            Err(Problem::new(ProblemKind::NotAllowed, why))
-        }
-        // Without a token, the name can only come from a proxy's client certificate, which does not identify the
-        // visitor.
-        (false, None) => sign_in_error(),
-        _ => Ok(caller),
+    if is_anonymous && needs_token {
+        let why = "the dealer does not check tokens: give it --token-keys, or restart the console on loopback";
+        return Err(Problem::new(ProblemKind::NotAllowed, why));
     }
+    // Without a token, the name can only come from a proxy's client certificate, which does not identify the visitor.
+    if !is_anonymous && token.is_none() {
+        return sign_in_error();
+    }
+    Ok(caller)
 }
 
 pub(super) async fn with_timeout<T, E: Into<Problem>>(

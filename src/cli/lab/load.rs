@@ -143,10 +143,6 @@ pub async fn run(args: LoadArgs) -> anyhow::Result<u8> {
         None => None,
     };
 
-    let length = match (args.seconds, args.hands) {
-        (Some(seconds), _) => Length::Seconds(seconds),
-        (None, hands) => Length::Hands(hands.unwrap_or_default()),
-    };
     let addresses = match &service {
         Some(service) => vec![service.addr().into()],
         None => resolve_addresses(&args).await?,
@@ -155,18 +151,7 @@ pub async fn run(args: LoadArgs) -> anyhow::Result<u8> {
         load_guard::check_services(&addresses).await;
     }
 
-    let plan = Plan {
-        addresses,
-        tables: args.tables,
-        timed: args.timed,
-        rate: args.rate,
-        length,
-        seed: args.seed,
-        warm_up: args.warm_up,
-        journal: args.journal.clone(),
-        echo: args.echo,
-        scratch: scratch.clone(),
-    };
+    let plan = build_plan(&args, addresses, scratch.clone());
     let code = run_players(&args, plan, clock).await;
 
     let stopped = match service {
@@ -178,6 +163,25 @@ pub async fn run(args: LoadArgs) -> anyhow::Result<u8> {
     }
     // If both the run and the shutdown failed, return the run's error, which is the cause.
     code.and_then(|code| stopped.map(|()| code))
+}
+
+fn build_plan(args: &LoadArgs, addresses: Vec<Address>, scratch: Option<Arc<dyn Store>>) -> Plan {
+    let length = match (args.seconds, args.hands) {
+        (Some(seconds), _) => Length::Seconds(seconds),
+        (None, hands) => Length::Hands(hands.unwrap_or_default()),
+    };
+    Plan {
+        addresses,
+        tables: args.tables,
+        timed: args.timed,
+        rate: args.rate,
+        length,
+        seed: args.seed,
+        warm_up: args.warm_up,
+        journal: args.journal.clone(),
+        echo: args.echo,
+        scratch,
+    }
 }
 
 async fn run_players(args: &LoadArgs, plan: Plan, clock: World) -> anyhow::Result<u8> {

@@ -27,41 +27,57 @@ pub(super) enum Purpose {
     Scratch,
 }
 
+/// The result of searching a database for a real room.
+enum Inspection {
+    NoRisk,
+    SignOfRealRoom(String),
+    Unreadable(StoreError),
+}
+
 /// Warns and waits if the database may belong to a real room. This only reads, and does not migrate the database.
 pub(super) async fn check_database(url: &str, config: &PostgresConfig, purpose: Purpose) -> anyhow::Result<()> {
     let url = DatabaseUrl::parse(url)?;
-    // An error that is stored here, rather than returned, only causes a warning below.
-    let sign_of_real_room = match &url {
-        // A database that has a writer will be refused.
-        DatabaseUrl::Sqlite(path) if !path.exists() || sqlite::has_writer(path) => return Ok(()),
-        DatabaseUrl::Sqlite(path) => match SqliteStore::open_reader(path).await {
-            Ok(store) => search_and_close(&store).await,
-            Err(error @ StoreError::Unreachable(_)) => Err(error),
-            // The file is blank, or opening it for writing will report the same problem.
-            Err(_) => return Ok(()),
-        },
-        DatabaseUrl::Postgres(servers) => match PostgresStore::open(postgres_settings(servers, config)).await {
-            Ok(store) => search_and_close(&store).await,
-            // A database without a schema holds no room.
-            Err(StoreError::NotMigrated { found: 0, .. }) => return Ok(()),
-            // `load` migrates a scratch database, so an old schema does not stop the test.
-            Err(error @ StoreError::NotMigrated { .. }) if purpose == Purpose::Scratch => Err(error),
-            Err(error) => return Err(error).with_context(|| format!("database {url}")),
-        },
-    };
-
     let damage = match purpose {
         Purpose::Play => "players, chips, and hands whose decks no key can open",
         Purpose::Scratch => "records that belong to no hand",
     };
-    match sign_of_real_room {
-        Ok(None) => {}
-        Ok(Some(sign)) => warn_and_wait(&format!("database {url} has {sign}"), damage).await,
-        Err(error) => {
+
+    match inspect_database(&url, config, purpose).await.with_context(|| format!("database {url}"))? {
+        Inspection::NoRisk => {}
+        Inspection::SignOfRealRoom(sign) => warn_and_wait(&format!("database {url} has {sign}"), damage).await,
+        Inspection::Unreadable(error) => {
             warn_and_wait(&format!("the wallets of database {url} cannot be checked ({error})"), damage).await;
         }
     }
     Ok(())
+}
+
+/// Looks for a sign of a real room. Fails only with an error that must stop the load test.
+async fn inspect_database(
+    url: &DatabaseUrl,
+    config: &PostgresConfig,
+    purpose: Purpose,
+) -> Result<Inspection, StoreError> {
+    match url {
+        // A database that has a writer will be refused.
+        DatabaseUrl::Sqlite(path) if !path.exists() || sqlite::has_writer(path) => Ok(Inspection::NoRisk),
+        DatabaseUrl::Sqlite(path) => match SqliteStore::open_reader(path).await {
+            Ok(store) => Ok(search_and_close(&store).await),
+            Err(error @ StoreError::Unreachable(_)) => Ok(Inspection::Unreadable(error)),
+            // The file is blank, or opening it for writing will report the same problem.
+            Err(_) => Ok(Inspection::NoRisk),
+        },
+        DatabaseUrl::Postgres(servers) => match PostgresStore::open(postgres_settings(servers, config)).await {
+            Ok(store) => Ok(search_and_close(&store).await),
+            // A database without a schema holds no room.
+            Err(StoreError::NotMigrated { found: 0, .. }) => Ok(Inspection::NoRisk),
+            // `load` migrates a scratch database, so an old schema does not stop the test.
+            Err(error @ StoreError::NotMigrated { .. }) if purpose == Purpose::Scratch => {
+                Ok(Inspection::Unreadable(error))
+            }
+            Err(error) => Err(error),
+        },
+    }
 }
 
 /// Warns and waits if the services' database may belong to a real room. They share it, so one answer is enough.
@@ -93,10 +109,14 @@ async fn warn_and_wait(sign: &str, damage: &str) {
     tokio::time::sleep(DELAY).await;
 }
 
-async fn search_and_close(store: &dyn Store) -> Result<Option<String>, StoreError> {
+async fn search_and_close(store: &dyn Store) -> Inspection {
     let found = search_store(store).await;
     store.close().await;
-    found
+    match found {
+        Ok(None) => Inspection::NoRisk,
+        Ok(Some(sign)) => Inspection::SignOfRealRoom(sign),
+        Err(error) => Inspection::Unreadable(error),
+    }
 }
 
 /// Describes the first sign of a real room.

@@ -12,6 +12,7 @@ pub(super) mod sandbox;
 mod webhooks;
 
 use std::net::SocketAddr;
+use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -25,8 +26,10 @@ use super::signals::stop_signal;
 use crate::config::{DatabaseUrl, ServeConfig};
 use crate::dealer::{Dealer, Decks, Limits};
 use crate::evidence::Verifier;
+use crate::fairness::SealingKeys;
 use crate::grpc::{self, Callers, Incoming};
 use crate::os;
+use crate::store::Store;
 use crate::telemetry::{self, Telemetry};
 use crate::world::World;
 use checks::ValidatedConfig;
@@ -71,20 +74,7 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
         tracing::info!(from = migrated.from, to = migrated.to, "the schema is up to date");
     }
     let (store, writable) = database_guard::open(&url, &config.postgres).await?;
-
-    let keys = match (keys, url.key_path()) {
-        (None, Some(path)) => {
-            let is_new = !path.exists() && store.decks(None, 1).await.is_ok_and(|decks| decks.is_empty());
-            deck_keys::load_or_create_keys(&path, is_new, &world)?
-        }
-        (keys, _) => keys.context(deck_keys::NEEDS_KEY_FILE)?,
-    };
-    let current = keys.current().id();
-    let is_retired = store.old_keys().await?.get(&current.0[..]) == Some(&true);
-    if is_retired {
-        store.close().await;
-        anyhow::bail!("key {current} was retired and cannot encrypt new decks: put the new key first in --key-file");
-    }
+    let keys = prepare_deck_keys(&url, keys, &*store, &world).await?;
 
     let limits = Limits {
         cache_bytes: config.cache_mib as usize * 1024 * 1024,
@@ -99,7 +89,7 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
 
     // Install the signal handlers before the address is logged. A script may stop the service as soon as it reads that
     // line.
-    let signal_received = stop_signal()?;
+    let signal = stop_signal()?;
     // Log the absolute path, so that it is clear which file is in use.
     let database = match &url {
         DatabaseUrl::Sqlite(path) => std::path::absolute(path)?.display().to_string(),
@@ -107,32 +97,48 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
     };
     tracing::info!(%address, database, console = console.as_ref().map(|console| console.url.as_str()), "serving");
 
-    // A signal first stops the clock job, so that no player is timed out, then the console, and then the gRPC server.
-    let (stop_clock, clock_must_stop) = oneshot::channel();
-    let jobs = Arc::clone(&dealer).run(async move { _ = clock_must_stop.await });
-    let is_stop_requested = Arc::new(AtomicBool::new(false));
-    let stop_flag = Arc::clone(&is_stop_requested);
-    let begin_shutdown = async move {
-        signal_received.await;
-        stop_flag.store(true, Ordering::Relaxed);
-        _ = stop_clock.send(());
-    };
-    let console_done = serve_console_until(console, house_keys, begin_shutdown);
-
+    let shutdown = prepare_console_and_shutdown(signal, console, house_keys);
+    let background_jobs = Arc::clone(&dealer).run(async move { _ = shutdown.stop_clock.await });
     tokio::select! {
-        served = grpc::serve_calls(incoming, Arc::clone(&dealer), Some(writable), Box::pin(console_done)) => served?,
-        () = jobs => {}
+        served = grpc::serve_calls(incoming, Arc::clone(&dealer), Some(writable), shutdown.stop_grpc) => served?,
+        // The jobs run until they are dropped, which happens here when the gRPC server has stopped.
+        () = background_jobs => {}
     }
 
     tokio::join!(log::flush_on_shutdown(dealer.log()), webhooks.stop());
     store.close().await;
 
-    if !is_stop_requested.load(Ordering::Relaxed) {
+    if !shutdown.was_requested.load(Ordering::Relaxed) {
         tracing::error!("a server task stopped unexpectedly, so the dealer is exiting");
         return Ok(UNAVAILABLE);
     }
     tracing::info!("stopped");
     Ok(CLEAN)
+}
+
+/// Returns the configured deck keys, or else those next to an SQLite database. If the current key was retired, closes
+/// the store and fails.
+async fn prepare_deck_keys(
+    url: &DatabaseUrl,
+    configured: Option<SealingKeys>,
+    store: &dyn Store,
+    world: &World,
+) -> anyhow::Result<SealingKeys> {
+    let keys = match (configured, url.key_path()) {
+        (None, Some(path)) => {
+            let is_new = !path.exists() && store.decks(None, 1).await.is_ok_and(|decks| decks.is_empty());
+            deck_keys::load_or_create_keys(&path, is_new, world)?
+        }
+        (configured, _) => configured.context(deck_keys::NEEDS_KEY_FILE)?,
+    };
+
+    let current = keys.current().id();
+    let is_retired = store.old_keys().await?.get(&current.0[..]) == Some(&true);
+    if is_retired {
+        store.close().await;
+        anyhow::bail!("key {current} was retired and cannot encrypt new decks: put the new key first in --key-file");
+    }
+    Ok(keys)
 }
 
 /// Binds the listeners of the service and its console.
@@ -149,6 +155,37 @@ async fn bind_listeners(
     let incoming = incoming.with_callers(callers).with_http_json(config.http_json);
     let console = console::bind(config, address, max_connections).await?;
     Ok((incoming, address, console))
+}
+
+/// Tells each part of the service when to stop.
+struct Shutdown {
+    /// Whether the signal has arrived.
+    was_requested: Arc<AtomicBool>,
+    /// Completes when the signal arrives.
+    stop_clock: oneshot::Receiver<()>,
+    /// Completes when the console has stopped. Polling this future runs the console and waits for the signal.
+    stop_grpc: Pin<Box<dyn Future<Output = ()> + Send>>,
+}
+
+/// Arranges that `signal` first stops the clock job, so that no player is timed out, then the console, and then the
+/// gRPC server.
+fn prepare_console_and_shutdown(
+    signal: impl Future<Output = ()> + Send + 'static,
+    console: Option<console::BoundConsole>,
+    keys: Vec<Verifier>,
+) -> Shutdown {
+    let was_requested = Arc::new(AtomicBool::new(false));
+    let (clock_sender, stop_clock) = oneshot::channel();
+    let stop_console = {
+        let was_requested = Arc::clone(&was_requested);
+        async move {
+            signal.await;
+            was_requested.store(true, Ordering::Relaxed);
+            _ = clock_sender.send(());
+        }
+    };
+    let stop_grpc = Box::pin(serve_console_until(console, keys, stop_console));
+    Shutdown { was_requested, stop_clock, stop_grpc }
 }
 
 /// Serves the console, if any, until `stop` completes. The dealer stops only afterwards, so that it can respond to the

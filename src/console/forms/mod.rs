@@ -19,7 +19,7 @@ use form::{Form, Subject};
 use super::context::PageContext;
 use super::html::widgets;
 use super::http::{self, PageResult};
-use crate::client::ProblemKind;
+use crate::client::{Problem, ProblemKind};
 
 const FORMS: [&Form; 20] = [
     &game::START,
@@ -93,32 +93,45 @@ pub(super) async fn show_form(page: &PageContext, name: &str) -> PageResult {
 pub(super) async fn submit_form(page: &PageContext, name: &str) -> PageResult {
     let form = find_form(page, name)?;
     let values = &page.params;
+    if let Err(problem) = form.validate_values(values) {
+        return show_problem(page, form, &problem).await;
+    }
+
     // The button that the visitor pressed sets the stage. "Continue" leaves it empty.
-    let stage = values.get("stage");
-    let mut problem = form.validate_values(values).err();
-
-    let needs_review = stage == review::STAGE && review::applies_to(form);
-    if problem.is_none() && needs_review {
-        let details = load_subject_details(page, form).await?;
-        match review::render_question(page, form, &details) {
-            Ok(Some(question)) => return Ok(render::question_page(page, form, &details, values, &question)),
-            // There is nothing to ask, so the form runs without a confirmation.
-            Ok(None) => {}
-            Err(why) => problem = Some(why),
+    match values.get("stage") {
+        "confirmed" => run_form(page, form).await,
+        review::STAGE if review::applies_to(form) => ask_or_run_form(page, form).await,
+        stage => {
+            let details = load_subject_details(page, form).await?;
+            if stage == "edit" || details.problem.is_some() {
+                return Ok(render::input_page(page, form, &details, values, details.problem.as_ref()));
+            }
+            Ok(render::confirmation_page(page, form, &details, values))
         }
     }
+}
 
-    if problem.is_none() && (stage == "confirmed" || needs_review) {
-        match (form.run)(page).await {
-            // Show a refusal in the form, so that the visitor can correct the input.
-            Err(why) if matches!(why.kind, ProblemKind::Refused | ProblemKind::NotAllowed) => problem = Some(why),
-            result => return result,
-        }
-    }
-
+/// Shows the review's question, or runs the form at once if there is nothing to ask.
+async fn ask_or_run_form(page: &PageContext, form: &Form) -> PageResult {
     let details = load_subject_details(page, form).await?;
-    Ok(match problem.as_ref().or(details.problem.as_ref()) {
-        None if stage != "edit" => render::confirmation_page(page, form, &details, values),
-        problem => render::input_page(page, form, &details, values, problem),
-    })
+    match review::render_question(page, form, &details) {
+        Ok(Some(question)) => Ok(render::question_page(page, form, &details, &page.params, &question)),
+        Ok(None) => run_form(page, form).await,
+        Err(problem) => show_problem(page, form, &problem).await,
+    }
+}
+
+async fn run_form(page: &PageContext, form: &Form) -> PageResult {
+    match (form.run)(page).await {
+        Err(problem) if matches!(problem.kind, ProblemKind::Refused | ProblemKind::NotAllowed) => {
+            show_problem(page, form, &problem).await
+        }
+        result => result,
+    }
+}
+
+/// Shows the form again with `problem`, so that the visitor can correct the input.
+async fn show_problem(page: &PageContext, form: &Form, problem: &Problem) -> PageResult {
+    let details = load_subject_details(page, form).await?;
+    Ok(render::input_page(page, form, &details, &page.params, Some(problem)))
 }

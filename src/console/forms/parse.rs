@@ -40,10 +40,7 @@ pub fn duration(text: &str) -> Option<Duration> {
     let mut sum = std::time::Duration::ZERO;
     let mut previous_unit_seconds = u32::MAX;
     while !rest.is_empty() {
-        let (number, after_number) = rest.split_at(rest.find(char::is_alphabetic)?);
-        let number = number.trim();
-        rest = after_number.trim_start_matches(char::is_alphabetic);
-        let unit_name = after_number.strip_suffix(rest)?;
+        let (number, unit_name) = take_number_and_unit(&mut rest)?;
 
         // Each unit must be shorter than the one before it.
         let &(_, unit_seconds) =
@@ -60,4 +57,12 @@ pub fn duration(text: &str) -> Option<Duration> {
         previous_unit_seconds = unit_seconds;
     }
     sum.try_into().ok()
+}
+
+/// Removes the first number and its unit from `text`. For `1 h 30 min`, returns `("1", "h")`.
+fn take_number_and_unit<'a>(text: &mut &'a str) -> Option<(&'a str, &'a str)> {
+    let (number, after_number) = text.split_at(text.find(char::is_alphabetic)?);
+    let after_unit = after_number.trim_start_matches(char::is_alphabetic);
+    *text = after_unit;
+    Some((number.trim(), after_number.strip_suffix(after_unit)?))
 }

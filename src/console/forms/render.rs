@@ -26,25 +26,9 @@ pub fn input_page(
     problem: Option<&Problem>,
 ) -> Response {
     let errors: Vec<_> = form.fields.iter().map(|field| field.error_message(problem?)).collect();
-    let first_error = errors.iter().position(Option::is_some);
     let field_error_count = errors.iter().flatten().count();
     // Show the problem above the form, unless the errors beside the fields cover all of it.
     let general_problem = problem.filter(|problem| field_error_count == 0 || field_error_count < problem.fields.len());
-
-    let suggestions = &subject.suggestions;
-    let inputs = |is_advanced: bool| {
-        html! {
-            div.fields {
-                @for (index, (field, error)) in form.fields.iter().zip(&errors).enumerate() {
-                    @let is_offered = field.kind != FieldKind::Currency || suggestions.has_currencies;
-                    @if field.is_advanced == is_advanced && is_offered {
-                        @let is_first_error = first_error == Some(index);
-                        (render_field(field, values.get(field.name), error.as_deref(), is_first_error, suggestions))
-                    }
-                }
-            }
-        }
-    };
 
     // Expand "More" for an existing table, so that none of its settings are hidden.
     let is_more_open = subject.settings.is_some()
@@ -54,12 +38,15 @@ pub fn input_page(
     let content = html! {
         @if let Some(problem) = general_problem { (widgets::error_notice(problem)) }
         @if !subject.facts.is_empty() { (widgets::definition_list(&subject.facts)) }
-        (inputs(false))
+        (render_fields(form, values, &errors, &subject.suggestions, |field| !field.is_advanced))
         @if form.fields.iter().any(|field| field.is_advanced) {
-            details open[is_more_open] { summary { "More" } (inputs(true)) }
+            details open[is_more_open] {
+                summary { "More" }
+                (render_fields(form, values, &errors, &subject.suggestions, |field| field.is_advanced))
+            }
         }
         @if form.fields.iter().any(|field| field.kind == FieldKind::Player) {
-            (widgets::player_datalist(&suggestions.players))
+            (widgets::player_datalist(&subject.suggestions.players))
         }
         p.buttons {
             @if form.needs_confirmation && !form.fields.is_empty() {
@@ -73,6 +60,28 @@ pub fn input_page(
         }
     };
     render_form_page(page, form, subject, values, subject.heading.unwrap_or(form.title), &content)
+}
+
+/// Renders the fields that `is_included` selects. `errors` has one entry for each field of the form.
+fn render_fields(
+    form: &Form,
+    values: &Params,
+    errors: &[Option<String>],
+    suggestions: &Suggestions,
+    is_included: fn(&Field) -> bool,
+) -> Markup {
+    let first_error = errors.iter().position(Option::is_some);
+    html! {
+        div.fields {
+            @for (index, (field, error)) in form.fields.iter().zip(errors).enumerate() {
+                @let is_offered = field.kind != FieldKind::Currency || suggestions.has_currencies;
+                @if is_included(field) && is_offered {
+                    @let is_first_error = first_error == Some(index);
+                    (render_field(field, values.get(field.name), error.as_deref(), is_first_error, suggestions))
+                }
+            }
+        }
+    }
 }
 
 pub fn confirmation_page(page: &PageContext, form: &Form, subject: &SubjectDetails, values: &Params) -> Response {

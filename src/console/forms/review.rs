@@ -27,6 +27,32 @@ pub fn render_question(page: &PageContext, form: &Form, table: &SubjectDetails) 
     let affects_caps = changed_paths.contains(&"rake") || changed_paths.contains(&"seat_count");
     let rake_cap_warning = if affects_caps { caps::warn_of_gap(&new_settings) } else { None };
 
+    let changes = describe_changed_terms(page, form, table, &changed_paths);
+    if rake_cap_warning.is_none() && changes.is_empty() {
+        return Ok(None);
+    }
+
+    let is_cash = table.settings.as_ref().is_some_and(|settings| settings.tournament.is_none());
+    Ok(Some(html! {
+        @if let Some(warning) = rake_cap_warning { p.notice.warn { (warning) } }
+        @if !changes.is_empty() {
+            p.notice.warn {
+                "This table has " (format::count_with_noun(table.seated, "player")) ". "
+                "The new terms apply from the next hand, which can begin at once."
+            }
+            (widgets::definition_list(&[&table.facts[..], &changes].concat()))
+            @if is_cash { (render_sit_out_offer()) }
+        }
+    }))
+}
+
+/// Returns a label and a description for each field of the terms that change for seated players.
+fn describe_changed_terms(
+    page: &PageContext,
+    form: &Form,
+    table: &SubjectDetails,
+    changed_paths: &[&str],
+) -> Vec<(&'static str, Markup)> {
     // Compare with the table as it is now, because a colleague may have changed it since the form was shown.
     let mut current = Params::default();
     settings::fill_settings(&mut current, table.settings.as_ref());
@@ -47,22 +73,7 @@ pub fn render_question(page: &PageContext, form: &Form, table: &SubjectDetails) 
             changes.push((field.label, html! { "from " (format::text(&old)) " to " b { (format::text(&new)) } }));
         }
     }
-    if rake_cap_warning.is_none() && changes.is_empty() {
-        return Ok(None);
-    }
-
-    let is_cash = table.settings.as_ref().is_some_and(|settings| settings.tournament.is_none());
-    Ok(Some(html! {
-        @if let Some(warning) = rake_cap_warning { p.notice.warn { (warning) } }
-        @if !changes.is_empty() {
-            p.notice.warn {
-                "This table has " (format::count_with_noun(table.seated, "player")) ". "
-                "The new terms apply from the next hand, which can begin at once."
-            }
-            (widgets::definition_list(&[&table.facts[..], &changes].concat()))
-            @if is_cash { (render_sit_out_offer()) }
-        }
-    }))
+    changes
 }
 
 fn render_sit_out_offer() -> Markup {

@@ -150,21 +150,27 @@ fn explain_with_metadata(problem: &Problem) -> Option<String> {
             let month = problem.metadata_value("missingMonth")?;
             format!("The hands of {month} are missing. An operator must attach or restore that month.")
         }
-        "BUY_IN_OUT_OF_RANGE" => match (number("min")?, number("max"), number("maxAmount")) {
-            (_, Some(max), Some(room)) => {
-                let advice = if room == 0 {
-                    "Nothing can be added now".to_owned()
-                } else {
-                    format!("Add at most {}", format::number(room))
-                };
-                format!("{advice}: the limit here is {}, including the player's chips in the pot.", chips(max))
-            }
-            (min, Some(max), None) if min == max => format!("Bring exactly {}.", chips(min)),
-            (min, Some(max), None) => format!("Bring from {} to {}.", format::number(min), chips(max)),
-            (min, None, _) => format!("Bring at least {}.", chips(min)),
-        },
+        "BUY_IN_OUT_OF_RANGE" => explain_buy_in_range(number("min")?, number("max"), number("maxAmount")),
         _ => return None,
     })
+}
+
+fn explain_buy_in_range(min: i64, max: Option<i64>, max_to_add: Option<i64>) -> String {
+    let chips = |amount| format::count_with_noun(amount, "chip");
+    let Some(max) = max else { return format!("Bring at least {}.", chips(min)) };
+
+    match max_to_add {
+        Some(amount) => {
+            let advice = if amount == 0 {
+                "Nothing can be added now".to_owned()
+            } else {
+                format!("Add at most {}", format::number(amount))
+            };
+            format!("{advice}: the limit here is {}, including the player's chips in the pot.", chips(max))
+        }
+        None if min == max => format!("Bring exactly {}.", chips(min)),
+        None => format!("Bring from {} to {}.", format::number(min), chips(max)),
+    }
 }
 
 /// Returns the message for one invalid field, to be shown below its label.

@@ -20,22 +20,17 @@ pub fn render_table(
     button: &dyn Fn(i32) -> Option<Markup>,
 ) -> Markup {
     let hand = table.hand.as_ref();
-    let is_hand_in_progress = hand.is_some_and(|hand| hand.end_time.is_none());
     let dealt_in = hand.map_or(&[][..], |hand| &hand.players);
     let seat_count = table.settings.as_ref().map_or(0, |settings| settings.seat_count);
     let shows_id = table.settings.as_ref().is_some_and(|settings| settings.self_service);
-    let is_closing = table.closing || table.status() == pb::TableStatus::Closed;
 
     let mut seats = Vec::new();
     for number in 1..=8 {
         let seat_holder = table.players.iter().find(|player| player.seat == number);
-        // Keep a showdown on screen until the next hand, even if its players leave. But if the visitor has since taken
-        // one of those seats, show the visitor there.
-        let dealt = dealt_in.iter().find(|player| player.seat == number).filter(|dealt| match seat_holder {
-            Some(seated) if seated.player_id == dealt.player_id => true,
-            Some(seated) => seated.player_id != own && is_in_showdown(dealt),
-            None => is_closing || is_in_showdown(dealt) || is_hand_in_progress,
-        });
+        let dealt = dealt_in
+            .iter()
+            .find(|dealt| dealt.seat == number)
+            .filter(|dealt| stays_on_screen(table, dealt, seat_holder, own));
 
         // A seat shows one player, so hide a newcomer while the hand's player is still shown there.
         let seated = seat_holder.filter(|seated| dealt.is_none_or(|dealt| dealt.player_id == seated.player_id));
@@ -49,6 +44,23 @@ pub fn render_table(
     let no_hand = if table.next_hand_number > 1 { "The last hand is not available" } else { "No hand yet" };
     let middle = hand.map_or_else(|| html! { p { (no_hand) } }, |hand| render_table_centre(hand, own));
     render_felt(&seats, hand, actions, own, &middle)
+}
+
+/// Returns whether a player of the latest hand is still shown in their seat. A showdown stays on screen until the next
+/// hand, even if its players leave. But if the visitor has since taken one of those seats, the visitor is shown there.
+fn stays_on_screen(
+    table: &pb::Table,
+    dealt: &pb::HandPlayer,
+    seat_holder: Option<&pb::TablePlayer>,
+    own: &str,
+) -> bool {
+    let is_hand_in_progress = table.hand.as_ref().is_some_and(|hand| hand.end_time.is_none());
+    let is_closing = table.closing || table.status() == pb::TableStatus::Closed;
+    match seat_holder {
+        Some(seated) if seated.player_id == dealt.player_id => true,
+        Some(seated) => seated.player_id != own && is_in_showdown(dealt),
+        None => is_closing || is_in_showdown(dealt) || is_hand_in_progress,
+    }
 }
 
 /// Renders a hand with only the players who were dealt in.
@@ -170,7 +182,6 @@ fn render_seat(seat: &SeatView<'_>, hand: Option<&pb::Hand>, actions: &LastActio
     let status_label = seat.status_label(is_playing, &low_ranks);
     let dealt_unless_voided = if hand_status == HandStatus::Voided { None } else { seat.dealt };
     let won = dealt_unless_voided.map_or(0, |dealt| dealt.won);
-    let has_folded = seat.dealt.is_some_and(|dealt| dealt.status() == Status::Folded);
     let is_out = seat.dealt.is_none_or(|dealt| matches!(dealt.status(), Status::Folded | Status::Mucked));
 
     html! {
@@ -190,14 +201,18 @@ fn render_seat(seat: &SeatView<'_>, hand: Option<&pb::Hand>, actions: &LastActio
                     @else if let Some(dealt) = dealt_unless_voided { (actions.label(dealt, is_playing)) }
                 }
             }
-            // A live table hides folded cards, because players must remember them.
-            @if has_folded && seat.is_live {
-                div.cards {}
-            } @else if let Some((dealt, hand)) = seat.dealt.zip(hand) {
-                (cards::render_hand(dealt, &hand.common_card))
-            } @else { div.cards {} }
+            @if let Some(cards) = render_visible_cards(seat, hand) { (cards) } @else { div.cards {} }
         }
     }
+}
+
+fn render_visible_cards(seat: &SeatView<'_>, hand: Option<&pb::Hand>) -> Option<Markup> {
+    let dealt = seat.dealt?;
+    // A live table hides folded cards, because players must remember them.
+    if seat.is_live && dealt.status() == Status::Folded {
+        return None;
+    }
+    Some(cards::render_hand(dealt, &hand?.common_card))
 }
 
 fn turn_timer(turn: &pb::Turn) -> Markup {

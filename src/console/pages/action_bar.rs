@@ -31,15 +31,28 @@ pub fn render(page: &PageContext, table: &pb::Table, settings: &pb::TableSetting
         return pre_action_buttons(hand, dealt);
     }
 
+    play::render_action_form(page, table, &status_and_table_buttons(page, table, settings, offer))
+}
+
+/// Renders the bar's content for a visitor who has no action to choose in a hand.
+fn status_and_table_buttons(
+    page: &PageContext,
+    table: &pb::Table,
+    settings: &pb::TableSettings,
+    offer: Option<&Offer>,
+) -> Markup {
+    let own = own_seat(page, table);
     // A player without chips is offered a buy-in, if there is one, instead of "Sit in".
     let may_sit_in = is_open(table) && own.is_some_and(|own| own.sitting_out && (own.chips > 0 || offer.is_none()));
     // An offer has advice only if the balance is too low for it. Hide such an offer from a player who can sit in.
     let is_unaffordable = offer.is_some_and(|offer| offer.advice.is_some());
     let offer = if may_sit_in && is_unaffordable { None } else { offer };
     let advice = offer.and_then(|offer| offer.advice.as_deref());
+
+    let hand = hand_in_progress(table);
     let is_deal_due = is_open(table) && hand.is_none() && has_two_players(table) && halt_reason(table).is_none();
 
-    let content = html! {
+    html! {
         span.prompt.urgent[may_sit_in || advice.is_some()] {
             @if let Some(advice) = advice { (advice) } @else { (status_text(page, table, settings)) }
         }
@@ -68,8 +81,7 @@ pub fn render(page: &PageContext, table: &pb::Table, settings: &pb::TableSetting
                 }
             }
         }
-    };
-    play::render_action_form(page, table, &content)
+    }
 }
 
 /// Renders the buttons for the visitor's turn. Each kind of action has a fixed position, regardless of which other
@@ -80,11 +92,15 @@ fn turn_buttons(hand: &pb::Hand, turn: &pb::Turn) -> Markup {
         _ if format::increases_wager(action) => "primary raise",
         _ => "primary stay",
     };
-    let why = match (rules::is_legal(turn, ActionType::BringIn), felt::has_showdown(hand)) {
-        (true, _) if rules::is_legal(turn, ActionType::Fold) => ": open the betting, or fold",
-        (true, _) => ": you must open the betting",
-        (_, true) => ": show, or muck to hide your cards",
-        _ => "",
+    let is_bring_in = rules::is_legal(turn, ActionType::BringIn);
+    let why = if is_bring_in && rules::is_legal(turn, ActionType::Fold) {
+        ": open the betting, or fold"
+    } else if is_bring_in {
+        ": you must open the betting"
+    } else if felt::has_showdown(hand) {
+        ": show, or muck to hide your cards"
+    } else {
+        ""
     };
 
     html! {

@@ -1,6 +1,6 @@
 //! Reads and writes the receipts file. It is append-only, so cutting programs for several tables can share it.
 
-use std::fs::OpenOptions;
+use std::fs::{File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::path::Path;
 
@@ -37,25 +37,29 @@ pub(super) fn append(path: &Path, lines: &str) -> io::Result<()> {
         file.read_exact(&mut bom)?;
     }
 
-    // Finish any incomplete last line first. Another program that shares the file may have crashed in the middle of a
-    // line, or even of a UTF-16 code unit.
+    let mut bytes = bytes_to_finish_last_line(&mut file, size, bom)?;
+    bytes.extend(encode_to_match_bom(bom, lines));
+    file.write_all(&bytes)?;
+    file.sync_data()
+}
+
+/// Returns the bytes that end the file's last line, if it is incomplete. Another program that shares the file may have
+/// crashed in the middle of a line, or even of a UTF-16 code unit.
+fn bytes_to_finish_last_line(file: &mut File, size: u64, bom: [u8; 2]) -> io::Result<Vec<u8>> {
     let newline = encode_to_match_bom(bom, "\n");
-    // An empty file counts as ending with a newline.
-    let mut last_unit = newline.clone();
     let unit_size = newline.len() as u64;
-    if let Some(offset) = size.checked_sub(unit_size) {
-        file.seek(SeekFrom::Start(offset))?;
-        file.read_exact(&mut last_unit)?;
-    }
+    let Some(last_unit_offset) = size.checked_sub(unit_size) else { return Ok(Vec::new()) };
+
+    let mut last_unit = vec![0; newline.len()];
+    file.seek(SeekFrom::Start(last_unit_offset))?;
+    file.read_exact(&mut last_unit)?;
 
     let has_half_code_unit = !size.is_multiple_of(unit_size);
     let mut bytes = if has_half_code_unit { vec![0] } else { Vec::new() };
     if last_unit != newline || has_half_code_unit {
         bytes.extend(newline);
     }
-    bytes.extend(encode_to_match_bom(bom, lines));
-    file.write_all(&bytes)?;
-    file.sync_data()
+    Ok(bytes)
 }
 
 /// Encodes `text` in the encoding indicated by `start`, the first two bytes of the file.

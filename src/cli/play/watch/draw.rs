@@ -104,22 +104,7 @@ fn draw_pots(hand: &pb::Hand) -> Line {
 /// Renders the hand's status: the player to act, the players who have yet to cut, or the result.
 fn draw_hand_status(table: &pb::Table, hand: &pb::Hand, age: Duration, width: usize) -> Vec<Line> {
     if let Some(turn) = &hand.turn {
-        let player = hand.players.iter().map(PlayerLabel::from).find(|player| player.id == turn.player_id);
-        let name = player.map_or_else(|| turn.player_id.clone(), |player| player_label(table, player));
-        let name = isolate_rtl(truncate(&name, name_width(width), display_width));
-
-        let buttons =
-            turn.legal_actions.iter().map(|legal| (" ", Line::new(Style::Bold, &format!("[{}]", button_label(legal)))));
-        let clock = draw_clock(turn, age).map(|clock| ("  ", clock));
-        let mut lines = vec![Line::new(Style::Bold, &name).add(Style::Plain, ":")];
-        for (gap, piece) in buttons.chain(clock) {
-            // Start a new line if this button or the clock does not fit on the current one.
-            match lines.pop_if(|line| line.width() + gap.len() + piece.width() <= width) {
-                Some(line) => lines.push(line.add(Style::Plain, gap).join(piece)),
-                None => lines.push(piece),
-            }
-        }
-        return lines;
+        return draw_turn(table, hand, turn, age, width);
     }
 
     let (style, text) = match hand.status() {
@@ -129,6 +114,26 @@ fn draw_hand_status(table: &pb::Table, hand: &pb::Hand, age: Duration, width: us
         _ => (Style::Good, hand.result.clone()),
     };
     wrap(&text, width).iter().map(|line| Line::new(style, line)).collect()
+}
+
+/// Draws the player to act, their legal actions and their clock.
+fn draw_turn(table: &pb::Table, hand: &pb::Hand, turn: &pb::Turn, age: Duration, width: usize) -> Vec<Line> {
+    let player = hand.players.iter().map(PlayerLabel::from).find(|player| player.id == turn.player_id);
+    let name = player.map_or_else(|| turn.player_id.clone(), |player| player_label(table, player));
+    let name = isolate_rtl(truncate(&name, name_width(width), display_width));
+
+    let buttons =
+        turn.legal_actions.iter().map(|legal| (" ", Line::new(Style::Bold, &format!("[{}]", button_label(legal)))));
+    let clock = draw_clock(turn, age).map(|clock| ("  ", clock));
+    let mut lines = vec![Line::new(Style::Bold, &name).add(Style::Plain, ":")];
+    for (gap, piece) in buttons.chain(clock) {
+        // Start a new line if this button or the clock does not fit on the current one.
+        match lines.pop_if(|line| line.width() + gap.len() + piece.width() <= width) {
+            Some(line) => lines.push(line.add(Style::Plain, gap).join(piece)),
+            None => lines.push(piece),
+        }
+    }
+    lines
 }
 
 fn describe_pending_cuts(table: &pb::Table, hand: &pb::Hand) -> String {

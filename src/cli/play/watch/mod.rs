@@ -125,30 +125,13 @@ async fn draw_updates(mut updates: Updates, mut screen: Screen) -> anyhow::Resul
 /// Prints one line per event, and prints the currency, level and seats whenever they change. Returns when the reader
 /// closes the pipe, as with `| head`.
 async fn print_updates(mut updates: Updates) -> anyhow::Result<u8> {
-    let mut previous_facts = Vec::new();
-    let mut was_stopped = false;
+    let mut printed = PrintedStatus::default();
     let mut output = std::io::stdout();
 
     while let Some(received) = updates.recv().await {
         match received {
             Ok(update) => {
-                let facts = update.table.as_ref().map(descriptions::describe_table).unwrap_or_default();
-                let new_facts = facts.iter().filter(|fact| !previous_facts.contains(*fact));
-                let mut status_lines: Vec<String> =
-                    new_facts.map(|fact| format!("{}\n", escape_for_terminal(fact))).collect();
-                previous_facts = facts;
-
-                let is_stopped = update.table.as_ref().is_some_and(|table| table.play_stopped);
-                if is_stopped != was_stopped {
-                    status_lines.push(format!("{}\n", descriptions::describe_play(is_stopped)));
-                }
-                was_stopped = is_stopped;
-
-                let event_lines = update.events.iter().map(|event| {
-                    let description = descriptions::describe_event(event);
-                    format!("{} {}\n", event.time.unwrap_or_default(), escape_for_terminal(&description))
-                });
-                let text: String = status_lines.into_iter().chain(event_lines).collect();
+                let text = describe_update(&update, &mut printed);
                 match output.write_all(text.as_bytes()) {
                     Err(error) if error.kind() == ErrorKind::BrokenPipe => return Ok(CLEAN),
                     written => written.context("the output cannot be written")?,
@@ -159,4 +142,31 @@ async fn print_updates(mut updates: Updates) -> anyhow::Result<u8> {
         }
     }
     Ok(CLEAN)
+}
+
+/// The table's status as of the last printed update.
+#[derive(Default)]
+struct PrintedStatus {
+    facts: Vec<String>,
+    is_stopped: bool,
+}
+
+/// Returns a line for each change from `printed` and for each event, and brings `printed` up to date.
+fn describe_update(update: &pb::WatchTableResponse, printed: &mut PrintedStatus) -> String {
+    let facts = update.table.as_ref().map(descriptions::describe_table).unwrap_or_default();
+    let new_facts = facts.iter().filter(|fact| !printed.facts.contains(*fact));
+    let mut status_lines: Vec<String> = new_facts.map(|fact| format!("{}\n", escape_for_terminal(fact))).collect();
+    printed.facts = facts;
+
+    let is_stopped = update.table.as_ref().is_some_and(|table| table.play_stopped);
+    if is_stopped != printed.is_stopped {
+        status_lines.push(format!("{}\n", descriptions::describe_play(is_stopped)));
+    }
+    printed.is_stopped = is_stopped;
+
+    let event_lines = update.events.iter().map(|event| {
+        let description = descriptions::describe_event(event);
+        format!("{} {}\n", event.time.unwrap_or_default(), escape_for_terminal(&description))
+    });
+    status_lines.into_iter().chain(event_lines).collect()
 }

@@ -168,20 +168,7 @@ impl Options {
         };
 
         let key_files = [saved_values("key-file"), saved_values("tlog-key-file")].concat();
-        ensure!(
-            !key_files.is_empty() || folder.has_file(VERIFIER_KEY),
-            "init did not write this file: use an empty folder"
-        );
-        let mut key_paths = key_files.iter().flat_map(|list| list.split(os::PATH_LIST_SEPARATOR));
-        if let Some(lost) = key_paths.find(|path| !Path::new(path).exists()) {
-            bail!("the configured key file {lost} is missing: restore it from a backup, or correct the path");
-        }
-
-        let key_in_folder = folder.path(DECK_KEY).canonicalize().ok();
-        if key_in_folder.is_some() && !key_files.iter().any(|path| Path::new(path).canonicalize().ok() == key_in_folder)
-        {
-            warn(&format!("warning: {CONFIG} does not use the {DECK_KEY} beside it. After a copy, correct its paths"));
-        }
+        check_key_files(folder, &key_files)?;
 
         if let Some([given]) = self.0.get("database").map(Vec::as_slice)
             && let [saved] = saved_values("database")
@@ -200,6 +187,24 @@ impl Options {
         }
         Ok(())
     }
+}
+
+/// Checks that the configured key files exist, and warns if the deck key in `folder` is not among them.
+fn check_key_files(folder: &Folder, key_files: &[String]) -> anyhow::Result<()> {
+    ensure!(
+        !key_files.is_empty() || folder.has_file(VERIFIER_KEY),
+        "init did not write this file: use an empty folder"
+    );
+    let mut key_paths = key_files.iter().flat_map(|list| list.split(os::PATH_LIST_SEPARATOR));
+    if let Some(lost) = key_paths.find(|path| !Path::new(path).exists()) {
+        bail!("the configured key file {lost} is missing: restore it from a backup, or correct the path");
+    }
+
+    let key_in_folder = folder.path(DECK_KEY).canonicalize().ok();
+    if key_in_folder.is_some() && !key_files.iter().any(|path| Path::new(path).canonicalize().ok() == key_in_folder) {
+        warn(&format!("warning: {CONFIG} does not use the {DECK_KEY} beside it. After a copy, correct its paths"));
+    }
+    Ok(())
 }
 
 fn make_value_absolute(option: &str, value: &str) -> anyhow::Result<String> {

@@ -89,6 +89,22 @@ impl SentState {
             self.actions.apply_events(&backfill::fetch_events(page, table).await.unwrap_or_default());
         }
     }
+
+    /// Returns the regions that changed, and records them as sent. An empty region is left out, so the page keeps its
+    /// previous content.
+    fn record_changed_regions(
+        &mut self,
+        regions: impl IntoIterator<Item = (&'static str, Markup)>,
+    ) -> Map<String, Value> {
+        let mut changed = Map::new();
+        for (id, content) in regions {
+            if !content.0.is_empty() && self.regions.get(id) != Some(&content.0) {
+                changed.insert(id.to_owned(), content.0.as_str().into());
+                self.regions.insert(id, content.0);
+            }
+        }
+        changed
+    }
 }
 
 async fn build_update(page: &PageContext, mut message: pb::WatchTableResponse, sent: &mut SentState) -> Value {
@@ -110,21 +126,11 @@ async fn build_update(page: &PageContext, mut message: pb::WatchTableResponse, s
     let mut regions = render_regions(page, &table, &sent.actions, &sent.funds);
 
     // If these events end the previous hand, fetch that hand to show its winners, because the table no longer has it.
-    // The table's hand is number `next_hand_number - 1`, and the winners are the first region.
-    let [(_, outcome), ..] = &mut regions;
-    let is_previous_hand = is_behind && message.events_hand_number + 2 == table.next_hand_number;
-    if outcome.0.is_empty() && is_previous_hand && message.events.iter().any(ends_hand) {
-        *outcome = render_outcome(&table, Box::pin(backfill::fetch_hand(page, events_hand_id)).await.as_ref());
+    let [(_, winners), ..] = &mut regions;
+    if winners.0.is_empty() && is_behind && ends_previous_hand(&table, message.events_hand_number, &message.events) {
+        *winners = render_outcome(&table, Box::pin(backfill::fetch_hand(page, events_hand_id)).await.as_ref());
     }
-
-    // Send only the regions that changed. For an empty region, the page keeps its previous content.
-    let mut changed = Map::new();
-    for (id, content) in regions {
-        if !content.0.is_empty() && sent.regions.get(id) != Some(&content.0) {
-            changed.insert(id.to_owned(), content.0.as_str().into());
-            sent.regions.insert(id, content.0);
-        }
-    }
+    let changed = sent.record_changed_regions(regions);
 
     if table.settings.as_ref().is_some_and(|settings| settings.self_service) {
         format::append_player_ids(&mut message.events);
@@ -134,6 +140,11 @@ async fn build_update(page: &PageContext, mut message: pb::WatchTableResponse, s
     let hand = table.hand.map(|hand| hand.hand_number);
     let resume = message.resume_token;
     json!({ "regions": changed, "events": events.0, "resume": resume, "hand": hand, "runout": runout })
+}
+
+/// Returns whether `events` end the hand before the table's own, which is number `next_hand_number - 1`.
+fn ends_previous_hand(table: &pb::Table, events_hand_number: i32, events: &[pb::GameEvent]) -> bool {
+    events_hand_number + 2 == table.next_hand_number && events.iter().any(ends_hand)
 }
 
 fn ends_hand(event: &pb::GameEvent) -> bool {

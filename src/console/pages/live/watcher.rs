@@ -64,20 +64,14 @@ pub fn watch_table(page: PageContext, table: &str, resume: Option<&str>) -> BoxS
     // Each step yields an update and the watcher for the next step, or `None` in its place to end the stream.
     let updates = unfold(Some(watcher), |watcher| async {
         let mut watcher = watcher?;
-        let problem = match watcher.next_update().await {
-            Ok(update) => return Some((update, Some(watcher))),
-            Err(problem) => problem,
-        };
-
-        let (notice, will_retry) = match problem.kind {
-            ProblemKind::NotAuthenticated => return Some((LiveUpdate::SignedOut, None)),
-            ProblemKind::Failed => (json!({ "trouble": format::text(&errors::explain(&problem)).0 }), true),
-            _ => (json!({ "end": render_access_lost(&problem) }), false),
-        };
-        // Until a retry succeeds, the pages cannot tell whether it is the visitor's turn at this table.
-        let seat = Some(json!({ "isUnknown": will_retry }));
-        let update = watcher.has_page.then_some(notice);
-        Some((LiveUpdate::Table { seat, update }, will_retry.then_some(watcher)))
+        match watcher.next_update().await {
+            Ok(update) => Some((update, Some(watcher))),
+            Err(problem) if problem.kind == ProblemKind::NotAuthenticated => Some((LiveUpdate::SignedOut, None)),
+            Err(problem) => {
+                let will_retry = problem.kind == ProblemKind::Failed;
+                Some((watcher.problem_update(&problem, will_retry), will_retry.then_some(watcher)))
+            }
+        }
     });
     updates.boxed()
 }
@@ -102,6 +96,17 @@ impl TableWatcher {
                 _ => return Err(problem),
             }
         }
+    }
+
+    fn problem_update(&self, problem: &Problem, will_retry: bool) -> LiveUpdate {
+        let notice = if will_retry {
+            json!({ "trouble": format::text(&errors::explain(problem)).0 })
+        } else {
+            json!({ "end": render_access_lost(problem) })
+        };
+        // Until a retry succeeds, the pages cannot tell whether it is the visitor's turn at this table.
+        let seat = Some(json!({ "isUnknown": will_retry }));
+        LiveUpdate::Table { seat, update: self.has_page.then_some(notice) }
     }
 
     /// Reads one message from the dealer. If that yields no update, drops the stream so that the next call reconnects.
@@ -141,20 +146,16 @@ impl TableWatcher {
         // A new page also needs the hand's earlier events.
         let is_first = self.resume.is_empty();
         if is_first && message.events.is_empty() {
-            match backfill::fetch_events(&self.context, &table).await {
+            let earlier_events = backfill::fetch_events(&self.context, &table).await;
+            if earlier_events.is_none() && self.history_retries > 0 {
                 // The hand has changed since this message. Returning `None` makes the caller restart the stream.
-                None if self.history_retries > 0 => {
-                    self.history_retries -= 1;
-                    return None;
-                }
-                events => message.events = events.unwrap_or_default(),
+                self.history_retries -= 1;
+                return None;
             }
+            message.events = earlier_events.unwrap_or_default();
         }
 
-        // `rewind` is the resume token from which a reloaded page receives this hand's events again.
-        let starts_hand = message.events.iter().any(|event| event.r#type() == Type::HandStarted);
-        let rewind =
-            if starts_hand { Some(self.resume.clone()) } else { is_first.then(|| message.resume_token.clone()) };
+        let rewind = self.rewind_token(&message, is_first);
         self.resume.clone_from(&message.resume_token);
         self.next_level = table.level.as_ref().and_then(|level| level.next_level_time);
 
@@ -166,6 +167,12 @@ impl TableWatcher {
             update["regions"]["deck-root"] = root.0.into();
         }
         Some(LiveUpdate::Table { seat, update: Some(update) })
+    }
+
+    /// Returns the resume token from which a reloaded page receives this hand's events again, if `message` changes it.
+    fn rewind_token(&self, message: &pb::WatchTableResponse, is_first: bool) -> Option<String> {
+        let starts_hand = message.events.iter().any(|event| event.r#type() == Type::HandStarted);
+        if starts_hand { Some(self.resume.clone()) } else { is_first.then(|| message.resume_token.clone()) }
     }
 }
 
