@@ -7,6 +7,7 @@ use crate::dealer::error::DealerError;
 use crate::dealer::state::{CachedTable, State, TableCursor, remaining_delay};
 use crate::dealer::view::delay;
 use crate::history::{Events, GameEvent};
+use crate::ledger::HandId;
 use crate::record::Tip;
 
 /// Reads the next change between the cursor `from` and the later snapshot `goal`. Returns `None` if the cursor has
@@ -29,33 +30,46 @@ pub(super) async fn read_next_change(
         return Err(DealerError::PlaceUnknown);
     }
 
-    // First, return the rest of the cursor's hand, with all table records up to the start of the next hand.
+    // Read the rest of the cursor's hand, with all table records up to the start of the next hand.
     let next_hand = state.find_next_hand(table, &from, &end).await?;
     let until = next_hand.map_or(end.table.seq, |(_, start)| start.table_tip.seq);
     let (table_tip, table_events) = state.read_table_events(table, from.table, until, |_| true).await?;
     let tail = if from.hand.is_some() { Some(state.load_hand_tail_at_cursor(table, &from, &end).await?) } else { None };
     let to = TableCursor { table: table_tip, hand_tip: tail.as_ref().map_or(from.hand_tip, |tail| tail.tip), ..from };
 
-    if to != from {
-        let (hand_events, cursor_hand) = tail.map_or((Vec::new(), None), |tail| (tail.events, Some(tail.hand)));
-        // A change carries its own hand only if that is not the latest hand of `goal`.
-        let earlier_hand = if from.hand == end.hand { None } else { cursor_hand };
-        let events = merge_by_time(hand_events, table_events);
-        return Ok(Some(Change::new(from, to, Arc::clone(goal), earlier_hand, events)));
+    if to == from {
+        // The cursor's hand has nothing left.
+        let Some((hand, _)) = next_hand else { return Err(DealerError::PlaceUnknown) };
+        return read_whole_hand(state, hand, &from, &end, goal).await.map(Some);
     }
 
-    // Otherwise, return the next hand, with the table events that happened during it.
-    let Some((hand, _)) = next_hand else { return Err(DealerError::PlaceUnknown) };
-    let tail = state.load_hand_tail(hand, Tip::default(), &end).await?;
-    let to = TableCursor { hands: from.hands + 1, hand: Some(hand), hand_tip: tail.tip, ..from };
-    let hand_after_next = state.find_next_hand(table, &to, &end).await?;
-    let until = hand_after_next.map_or(end.table.seq, |(_, start)| start.table_tip.seq);
-    let (table_tip, table_events) = state.read_table_events(table, from.table, until, |_| true).await?;
+    let (hand_events, cursor_hand) = tail.map_or((Vec::new(), None), |tail| (tail.events, Some(tail.hand)));
+    // A change carries its own hand only if that is not the latest hand of `goal`.
+    let earlier_hand = if from.hand == end.hand { None } else { cursor_hand };
+    let events = merge_by_time(hand_events, table_events);
+    Ok(Some(Change::new(from, to, Arc::clone(goal), earlier_hand, events)))
+}
+
+/// Reads `hand`, which starts right after `from`, with all table records up to the start of the next hand. Reads no
+/// further than `end`, the public end of `goal`.
+async fn read_whole_hand(
+    state: &State,
+    hand: HandId,
+    from: &TableCursor,
+    end: &TableCursor,
+    goal: &Arc<CachedTable>,
+) -> Result<Change, DealerError> {
+    let tail = state.load_hand_tail(hand, Tip::default(), end).await?;
+    let after_hand = TableCursor { hands: from.hands + 1, hand: Some(hand), hand_tip: tail.tip, ..*from };
+
+    let next_hand = state.find_next_hand(goal.id, &after_hand, end).await?;
+    let until = next_hand.map_or(end.table.seq, |(_, start)| start.table_tip.seq);
+    let (table_tip, table_events) = state.read_table_events(goal.id, from.table, until, |_| true).await?;
+    let to = TableCursor { table: table_tip, ..after_hand };
 
     let earlier_hand = (Some(hand) != end.hand).then_some(tail.hand);
-    let to = TableCursor { table: table_tip, ..to };
     let events = merge_by_time(tail.events, table_events);
-    Ok(Some(Change::new(from, to, Arc::clone(goal), earlier_hand, events)))
+    Ok(Change::new(*from, to, Arc::clone(goal), earlier_hand, events))
 }
 
 /// Splits a change into two: the part whose delay has passed, and the remainder. Returns `None` if either would be

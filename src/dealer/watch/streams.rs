@@ -142,33 +142,25 @@ impl Dealer {
         Box::pin(follower.hold_until_hand(&current, number)).await?;
 
         // Choose what heartbeats show until the first change is delivered.
-        let cursor = follower.cursor;
-        let (last, placeholder) = match released {
-            Released::All => (None, None),
+        let mut watch = HandWatch::new(follower, hand, sent);
+        match released {
+            Released::All => {}
             Released::Part(part) => {
-                (Some(Change::new(cursor, cursor, Arc::clone(&current), Some(*part), Events::default())), None)
+                let cursor = watch.follower.cursor;
+                let empty_change = Change::new(cursor, cursor, Arc::clone(&current), Some(*part), Events::default());
+                watch.last = Some(Arc::new(empty_change));
+                watch.shows_start = from.is_none();
             }
-            Released::Nothing => (None, Some(HandResponse::placeholder(loaded.as_borrowed()))),
-        };
+            Released::Nothing => watch.placeholder = Some(Box::new(HandResponse::placeholder(loaded.as_borrowed()))),
+        }
 
         // If there is nothing to catch up on, the first update is the current state.
         if sent == latest_tip {
             // Prefer the table's copy of the latest hand, which also has the clock.
             let is_latest = current.latest_hand().is_some_and(|latest| latest.log.tip == latest_tip);
-            follower.queue_initial_state(current, (!is_latest).then_some(loaded));
+            watch.follower.queue_initial_state(current, (!is_latest).then_some(loaded));
         }
-
-        Ok(HandWatch {
-            follower,
-            hand,
-            sent,
-            deadline: None,
-            shows_start: from.is_none() && last.is_some(),
-            last: last.map(Arc::new),
-            placeholder: placeholder.map(Box::new),
-            has_delivered: false,
-            is_finished: false,
-        })
+        Ok(watch)
     }
 
     /// Returns the part of a hand whose spectator delay has passed, up to the cursor `from`.
@@ -229,6 +221,20 @@ impl TableWatch {
 }
 
 impl HandWatch {
+    fn new(follower: Follower, hand: HandId, sent: Tip) -> HandWatch {
+        HandWatch {
+            follower,
+            hand,
+            sent,
+            deadline: None,
+            last: None,
+            placeholder: None,
+            has_delivered: false,
+            shows_start: false,
+            is_finished: false,
+        }
+    }
+
     /// Waits for the next update. If the hand is idle for a while, returns the last state without events as a
     /// heartbeat. It does so at once if the deadline changes. Returns `None` after the hand has ended.
     ///
@@ -258,22 +264,29 @@ impl HandWatch {
                 show::hand_view(state, shown, viewer).await?
             };
             let known = show::known_cards(shown, viewer);
-
-            // A change to the table alone is sent only if it moves the deadline, as a disconnect does (R38).
-            let deadline = hand.clock.map(|clock| clock.deadline);
-            let is_new = !self.has_delivered || (hand.tip, deadline) != (self.sent, self.deadline);
             let new_events = if is_heartbeat { &[] } else { &change.events.list[..] };
             let events = new_events.iter().filter(|event| event.what.is_in_hand()).cloned().collect();
 
-            (self.sent, self.deadline) = (hand.tip, deadline);
-            self.has_delivered |= !is_heartbeat;
-            self.is_finished = hand.ended_at.is_some();
-            // Free a finished hand now, because a slow client may take long to read its last update.
-            self.last = (!self.is_finished).then_some(change);
-            if is_new || is_heartbeat {
+            let must_send = is_heartbeat || self.differs_from_last_sent(&hand);
+            self.record_as_sent(change, &hand, is_heartbeat);
+            if must_send {
                 return Ok(Some(HandUpdate { hand, events, known }));
             }
         }
         Ok(None)
+    }
+
+    /// A change to the table alone counts only if it moves the deadline, as a disconnect does (R38).
+    fn differs_from_last_sent(&self, hand: &HandResponse) -> bool {
+        !self.has_delivered || hand.tip != self.sent || hand.clock.map(|clock| clock.deadline) != self.deadline
+    }
+
+    fn record_as_sent(&mut self, change: Arc<Change>, hand: &HandResponse, is_heartbeat: bool) {
+        self.sent = hand.tip;
+        self.deadline = hand.clock.map(|clock| clock.deadline);
+        self.has_delivered |= !is_heartbeat;
+        self.is_finished = hand.ended_at.is_some();
+        // Free a finished hand now, because a slow client may take long to read its last update.
+        self.last = (!self.is_finished).then_some(change);
     }
 }

@@ -48,15 +48,7 @@ impl Hand {
         let clock = self.opening().settings.clock;
         let name = event.name();
         let bank_left_ms = self.bank_left_ms(*seat);
-
-        // A time-out normally counts as a missed turn, with two exceptions. Without a clock, only players who are
-        // leaving time out. At showdown (from rules revision 2), failing to show a losing hand is no sign of absence.
-        let suggests_absence = clock.is_on() && (due != Due::Choice(*seat) || self.opening().rules_revision < 2);
-        // At a tournament table, the dealer acts for players who sit out (R42). Those turns must not count as missed
-        // when the player returns.
-        let is_away_in_tournament =
-            self.opening().level.is_some() && matches!(event, Event::TimedOut { away: true, .. });
-        let is_missed = suggests_absence && !is_away_in_tournament;
+        let is_missed = self.counts_as_missed_turn(*seat, event);
 
         let Some(player) = self.player_mut(*seat).filter(|_| due.waits_for() == Some(*seat)) else {
             return Some(Err(InvalidEvent::NotDue { event: name, due }));
@@ -74,6 +66,21 @@ impl Hand {
             _ => return Some(Err(InvalidEvent::Wrong { event: name, due })),
         }
         Some(Ok(()))
+    }
+
+    /// Whether `event`, if it is a time-out of `seat`, counts as a missed turn.
+    fn counts_as_missed_turn(&self, seat: Seat, event: &Event) -> bool {
+        let due = self.due();
+        let clock = self.opening().settings.clock;
+
+        // A time-out normally counts as a missed turn, with two exceptions. Without a clock, only players who are
+        // leaving time out. At showdown (from rules revision 2), failing to show a losing hand is no sign of absence.
+        let suggests_absence = clock.is_on() && (due != Due::Choice(seat) || self.opening().rules_revision < 2);
+        // At a tournament table, the dealer acts for players who sit out (R42). Those turns must not count as missed
+        // when the player returns.
+        let is_away_in_tournament =
+            self.opening().level.is_some() && matches!(event, Event::TimedOut { away: true, .. });
+        suggests_absence && !is_away_in_tournament
     }
 
     /// Ends the player's turn, and resets their count of missed turns unless the dealer acted for them.

@@ -72,6 +72,29 @@ impl Low {
 
     #[cold]
     fn evaluate_paired(cards: CardSet) -> Low {
+        let used_by_rank = Low::choose_paired_cards(cards);
+
+        // Pack the ranks into four bits each, in the order of comparison: larger groups first, then higher ranks.
+        let mut packed_ranks = 0;
+        for copies in [4, 3, 2, 1] {
+            for rank in (0..13u8).rev().filter(|&rank| used_by_rank[usize::from(rank)] == copies) {
+                packed_ranks = packed_ranks << 4 | u32::from(rank + 1);
+            }
+        }
+
+        let groups_of = |copies: u8| used_by_rank.iter().map(|&count| u8::from(count == copies)).sum::<u8>();
+        let class = match (groups_of(4), groups_of(3), groups_of(2)) {
+            (1, _, _) => LowClass::Quads,
+            (_, 1, 1) => LowClass::FullHouse,
+            (_, 1, _) => LowClass::Trips,
+            (_, _, 2) => LowClass::TwoPair,
+            _ => LowClass::OnePair,
+        };
+        Low((class as u32) << CLASS_SHIFT | packed_ranks)
+    }
+
+    /// Returns how many cards of each rank the best low of a paired hand uses.
+    fn choose_paired_cards(cards: CardSet) -> [u8; 13] {
         let mut held_by_rank = [0u8; 13];
         for suit in Suit::ALL {
             for (rank, count) in held_by_rank.iter_mut().enumerate() {
@@ -91,24 +114,7 @@ impl Low {
                 }
             }
         }
-
-        // Pack the ranks into four bits each, in the order of comparison: larger groups first, then higher ranks.
-        let mut packed_ranks = 0;
-        for copies in [4, 3, 2, 1] {
-            for rank in (0..13u8).rev().filter(|&rank| used_by_rank[usize::from(rank)] == copies) {
-                packed_ranks = packed_ranks << 4 | u32::from(rank + 1);
-            }
-        }
-
-        let groups_of = |copies: u8| used_by_rank.iter().map(|&count| u8::from(count == copies)).sum::<u8>();
-        let class = match (groups_of(4), groups_of(3), groups_of(2)) {
-            (1, _, _) => LowClass::Quads,
-            (_, 1, 1) => LowClass::FullHouse,
-            (_, 1, _) => LowClass::Trips,
-            (_, _, 2) => LowClass::TwoPair,
-            _ => LowClass::OnePair,
-        };
-        Low((class as u32) << CLASS_SHIFT | packed_ranks)
+        used_by_rank
     }
 
     /// Returns the category of the hand.

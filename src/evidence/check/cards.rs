@@ -74,39 +74,41 @@ pub(super) fn verify_card_proofs(
     records: &Records,
     deal: &Deal,
 ) -> Result<Vec<(u8, Card)>, Failure> {
-    let check_same_hand = |proof: &ProofFile, part: &str| {
-        let is_same = (proof.hand, proof.root) == (records.hand_ref(), records.root());
-        if is_same { Ok(()) } else { Err(Failure::OtherHand(part.to_owned())) }
-    };
-
+    // A player's file may prove a hidden card only if it is their own or was mucked.
     let sees_all = file.player.is_none() || file.deck.is_some() || records.opening.settings.open_decks;
     let own_seat = find_viewing_player(file, records).map(|dealt| dealt.seat);
     let mucked_seats =
         records.seats_from_events(|event| if let Event::HandMucked { seat } = event { Some(*seat) } else { None });
+    let may_prove = |position: u8, seat: Seat| {
+        sees_all || records.cards.is_open(position) || own_seat == Some(seat) || mucked_seats.contains(seat)
+    };
 
     let mut proved = Vec::new();
     for proof in &file.cards {
         for (position, card) in proof.cards() {
             let part = format!("the proof of position {position}");
-            check_same_hand(proof, &part)?;
+            check_same_hand(proof, records, &part)?;
             proof.verify().map_err(Failure::proof_error_mapper(&part))?;
 
-            // A player's file may prove a hidden card only if it is their own or was mucked.
-            let is_hidden = !sees_all && !records.cards.is_open(position);
-            match deal.recipient_seat(position)? {
-                Some(seat) if is_hidden && own_seat != Some(seat) && !mucked_seats.contains(seat) => {
-                    return Err(Failure::WrongSeat { position, seat });
-                }
-                _ => proved.push((position, card)),
+            if let Some(seat) = deal.recipient_seat(position)?
+                && !may_prove(position, seat)
+            {
+                return Err(Failure::WrongSeat { position, seat });
             }
+            proved.push((position, card));
         }
     }
 
     if let Some(proof @ ProofFile { proof: Proof::Deck(deck), .. }) = &file.deck {
-        check_same_hand(proof, "the deck")?;
+        check_same_hand(proof, records, "the deck")?;
         proved.extend(records.verify_deck(deck, "the deck")?);
     }
     Ok(proved)
+}
+
+fn check_same_hand(proof: &ProofFile, records: &Records, part: &str) -> Result<(), Failure> {
+    let is_same = (proof.hand, proof.root) == (records.hand_ref(), records.root());
+    if is_same { Ok(()) } else { Err(Failure::OtherHand(part.to_owned())) }
 }
 
 /// Decrypts the sealed cards. If the file has their Merkle paths, also verifies the cards and adds them to `proved`.

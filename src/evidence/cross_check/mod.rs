@@ -16,12 +16,33 @@ use crate::replay::{KnownDeck, check_hand_follows_rules};
 /// The combined claims of all files accepted so far. `F` identifies a file.
 pub(crate) struct CrossCheck<F> {
     logs: BTreeMap<String, LogId>,
-    facts: BTreeMap<FactKey, (FactValue, F)>,
-    /// Used to check the order of each table's hands. The key is a table, a log and a hand number. The value is the
-    /// hand's index in that log, or its `table_seq` if the log is `None`. It must not decrease as the hand number
-    /// rises.
-    order: BTreeMap<(TableId, Option<LogId>, u64), (u64, F)>,
+    facts: BTreeMap<FactKey, Claim<FactValue, F>>,
+    /// The position of each hand in each sequence. It must not decrease as a table's hand number rises.
+    order: BTreeMap<OrderKey, Claim<u64, F>>,
     decks: BTreeMap<(HandId, [u8; 32]), DeckClaims<F>>,
+}
+
+/// A value, and the file that states it.
+struct Claim<T, F> {
+    value: T,
+    file: F,
+}
+
+/// A hand in a sequence. The order of the fields keeps a table's hands in one sequence together, sorted by number.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct OrderKey {
+    table: TableId,
+    sequence: Sequence,
+    number: u64,
+}
+
+/// A sequence in which a hand has a position.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Sequence {
+    /// The position is the hand's `table_seq`.
+    TableRecords,
+    /// The position is the hand's index in this log.
+    Log(LogId),
 }
 
 /// The known cards of one deck.
@@ -40,6 +61,12 @@ pub(crate) struct Contradiction<F> {
     pub(crate) failure: Failure,
 }
 
+impl<F> Contradiction<F> {
+    fn two_versions(other_file: F, of: String) -> Contradiction<F> {
+        Contradiction { others: vec![other_file], failure: Failure::TwoVersions(of) }
+    }
+}
+
 impl<F> Default for CrossCheck<F> {
     fn default() -> CrossCheck<F> {
         CrossCheck { logs: BTreeMap::new(), facts: BTreeMap::new(), order: BTreeMap::new(), decks: BTreeMap::new() }
@@ -49,38 +76,45 @@ impl<F> Default for CrossCheck<F> {
 impl<F: Copy> CrossCheck<F> {
     /// Adds the evidence of a hand, unless it contradicts an earlier file.
     pub(crate) fn add_hand(&mut self, file: F, checked: &CheckedHand) -> Result<(), Contradiction<F>> {
-        let two_versions =
-            |other_file: F, of: String| Contradiction { others: vec![other_file], failure: Failure::TwoVersions(of) };
         let next_log = self.logs.len();
         let log = *self.logs.entry(checked.logged.origin.clone()).or_insert(next_log);
 
         let mut new_facts = Vec::new();
         for (key, value) in facts::extract_facts(checked, log) {
             match self.facts.get(&key) {
-                Some((known, other_file)) if *known != value => return Err(two_versions(*other_file, key.to_string())),
+                Some(known) if known.value != value => {
+                    return Err(Contradiction::two_versions(known.file, key.to_string()));
+                }
                 Some(_) => {}
-                None => new_facts.push((key, (value, file))),
+                None => new_facts.push((key, Claim { value, file })),
             }
         }
 
-        // A hand has a position among its table's records (keyed by `None`) and one in the log. Neither may decrease as
-        // the hand number rises, so compare both with those of the nearest known hands.
         let table = checked.start.table;
         let number = checked.hand.number();
-        let positions = [(None, checked.start.table_tip.seq.0), (Some(log), checked.logged.index)];
-        for (log, position) in positions {
-            let known_hands = |from, to| self.order.range((table, log, from)..=(table, log, to)).map(|(_, hand)| hand);
-            let misplaced_earlier = known_hands(0, number).next_back().filter(|(earlier, _)| *earlier > position);
-            let misplaced_later = known_hands(number, u64::MAX).next().filter(|(later, _)| *later < position);
-            if let Some((_, other_file)) = misplaced_earlier.or(misplaced_later) {
-                return Err(two_versions(*other_file, format!("the order of the hands of table {table}")));
-            }
+        let positions = [
+            (OrderKey { table, sequence: Sequence::TableRecords, number }, checked.start.table_tip.seq.0),
+            (OrderKey { table, sequence: Sequence::Log(log), number }, checked.logged.index),
+        ];
+        for (key, position) in positions {
+            self.check_order(key, position)?;
         }
 
         self.add_cards(file, checked.id, checked.deal.root, checked.known.cards(), &checked.records)?;
         self.facts.extend(new_facts);
-        self.order.extend(positions.map(|(log, position)| ((table, log, number), (position, file))));
+        self.order.extend(positions.map(|(key, position)| (key, Claim { value: position, file })));
         Ok(())
+    }
+
+    /// Checks that a hand's position lies between those of the nearest known hands of its table.
+    fn check_order(&self, key: OrderKey, position: u64) -> Result<(), Contradiction<F>> {
+        let first = OrderKey { number: 0, ..key };
+        let last = OrderKey { number: u64::MAX, ..key };
+        let misplaced_earlier = self.order.range(first..=key).next_back().filter(|(_, known)| known.value > position);
+        let misplaced_later = self.order.range(key..=last).next().filter(|(_, known)| known.value < position);
+
+        let Some((_, misplaced)) = misplaced_earlier.or(misplaced_later) else { return Ok(()) };
+        Err(Contradiction::two_versions(misplaced.file, format!("the order of the hands of table {}", key.table)))
     }
 
     /// Adds a valid proof file, unless it contradicts an earlier file. If there is evidence for the same hand, the

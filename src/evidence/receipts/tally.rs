@@ -22,6 +22,21 @@ struct HandResult {
     proved: Option<ProvedHand>,
 }
 
+impl HandResult {
+    /// Whether a file has proved the hand or was found to be false.
+    fn is_conclusive(&self) -> bool {
+        self.is_false || self.proved.is_some()
+    }
+
+    fn downgrade_reason(&self) -> Option<DowngradeReason> {
+        match self {
+            HandResult { is_false: true, .. } => Some(DowngradeReason::False),
+            HandResult { proved: Some(proved), .. } => proved.cause,
+            _ => Some(DowngradeReason::WithoutEvidence),
+        }
+    }
+}
+
 struct ProvedHand {
     at: TableHandNumber,
     cause: Option<DowngradeReason>,
@@ -53,30 +68,22 @@ impl Tally {
         // Two proved hands never share a table and number, because the second would fail with `TWO_VERSIONS`.
         let proved_numbers: BTreeSet<TableHandNumber> =
             self.0.values().filter_map(|result| Some(result.proved.as_ref()?.at)).collect();
-        let reason_for = |id: HandId, at: Option<TableHandNumber>| match self.0.get(&id) {
-            Some(HandResult { is_false: true, .. }) => Some(DowngradeReason::False),
-            Some(HandResult { proved: Some(proved), .. }) => proved.cause,
-            _ if at.is_some_and(|at| proved_numbers.contains(&at) || receipts.has_conflicting_id(at, id)) => {
-                Some(DowngradeReason::Replaced)
-            }
-            _ => Some(DowngradeReason::WithoutEvidence),
-        };
-
-        let mut openings_by_hand: BTreeMap<(TableHandNumber, HandId), BTreeSet<[u8; 32]>> = BTreeMap::new();
-        for (id, receipt) in receipts.all().filter_map(|receipt| Some((receipt.hand()?, receipt))) {
-            let openings = openings_by_hand.entry(((receipt.table, receipt.number), id)).or_default();
-            openings.extend(receipt.opening().map(|hash| hash.0));
-        }
 
         // Count the incomplete lines, and the hands that receipts name by ID.
         let mut hands = vec![(Some(DowngradeReason::WithoutEvidence), None); receipts.torn_lines];
-        for ((at, id), openings) in openings_by_hand {
-            hands.extend(std::iter::repeat_n((reason_for(id, Some(at)), Some(at)), openings.len().max(1)));
+        for ((at, id), openings) in group_openings_by_hand(receipts) {
+            let is_replaced = || proved_numbers.contains(&at) || receipts.has_conflicting_id(at, id);
+            let reason = match self.0.get(&id) {
+                Some(result) if result.is_conclusive() => result.downgrade_reason(),
+                _ if is_replaced() => Some(DowngradeReason::Replaced),
+                _ => Some(DowngradeReason::WithoutEvidence),
+            };
+            hands.extend(std::iter::repeat_n((reason, Some(at)), openings.len().max(1)));
         }
 
         // Count the hands that have evidence but no receipt.
-        for (id, result) in self.0.iter().filter(|(id, _)| receipts.for_hand(**id).is_empty()) {
-            hands.push((reason_for(*id, None), result.proved.as_ref().map(|proved| proved.at)));
+        for (_, result) in self.0.iter().filter(|(id, _)| receipts.for_hand(**id).is_empty()) {
+            hands.push((result.downgrade_reason(), result.proved.as_ref().map(|proved| proved.at)));
         }
 
         // Count the hands that the house never showed, unless evidence has proved them.
@@ -84,4 +91,14 @@ impl Tally {
         hands.extend(not_shown.map(|at| (Some(DowngradeReason::WithoutEvidence), Some(at))));
         hands
     }
+}
+
+/// Returns each hand that a receipt names by ID, with the hashes that the house showed for its first record.
+fn group_openings_by_hand(receipts: &Receipts) -> BTreeMap<(TableHandNumber, HandId), BTreeSet<[u8; 32]>> {
+    let mut openings_by_hand: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
+    for (id, receipt) in receipts.all().filter_map(|receipt| Some((receipt.hand()?, receipt))) {
+        let openings = openings_by_hand.entry(((receipt.table, receipt.number), id)).or_default();
+        openings.extend(receipt.opening().map(|hash| hash.0));
+    }
+    openings_by_hand
 }

@@ -177,12 +177,7 @@ impl Callers {
 
         let caller = Arc::clone(&accepted.verified.caller);
         // This is the only check of a token's expiry, because verification does not make one.
-        let micros_left = caller.expires.map(|Micros(expires)| expires.saturating_sub(now));
-        let expires_in = match micros_left {
-            None => None,
-            Some(micros @ 1..) => Some(Duration::from_micros(micros.cast_unsigned())),
-            Some(_) => return Err(NotAuthenticated::Token(TokenRejection::Expired.into())),
-        };
+        let expires_in = check_expiry(&caller, now)?;
         // This comes last, so a token that is both expired and revoked is reported as expired.
         revocation_check?;
 
@@ -244,6 +239,16 @@ impl Callers {
         };
         tokens.source.reload_forever(update).await;
     }
+}
+
+/// Returns how long the caller's credential remains valid, or `None` if it never expires. Fails if it has expired.
+fn check_expiry(caller: &Caller, now: i64) -> Result<Option<Duration>, NotAuthenticated> {
+    let Some(Micros(expires)) = caller.expires else { return Ok(None) };
+    let micros_left = expires.saturating_sub(now);
+    if micros_left <= 0 {
+        return Err(NotAuthenticated::Token(TokenRejection::Expired.into()));
+    }
+    Ok(Some(Duration::from_micros(micros_left.cast_unsigned())))
 }
 
 impl AuthMode {

@@ -76,7 +76,7 @@ impl AuditInputs {
     }
 
     fn skipped_main_checks(self, summary: &pb::ReconcileSummary) -> Vec<String> {
-        let AuditInputs { is_one_table, checkpoints, has_keys, is_command, .. } = self;
+        let AuditInputs { is_one_table, checkpoints, is_command, .. } = self;
         // Each pair is a condition, and the line to report if it holds.
         let other_tables = (is_one_table, "other tables, the wallets, and the sum of all chips".to_owned());
         let Some(coverage) = summary.coverage else {
@@ -87,14 +87,10 @@ impl AuditInputs {
         };
 
         let uncovered_leaves = coverage.leaf_count - coverage.covered_leaf_count;
-        let left_out = i64::try_from(checkpoints).unwrap_or(i64::MAX) - coverage.checkpoint_count;
+        let given_checkpoints = i64::try_from(checkpoints).unwrap_or(i64::MAX);
+        let unused_checkpoints = given_checkpoints - coverage.checkpoint_count;
         let unopened_decks = summary.hand_count - coverage.opened_deck_count;
-        let (why_no_keys, checkpoint_option) = if is_command {
-            ("no --key-file was given", "--checkpoint")
-        } else {
-            ("that check was not asked for", "checkpoint")
-        };
-        let why_unopened = if has_keys { "sealed with a key that was not given" } else { why_no_keys };
+        let checkpoint_option = if is_command { "--checkpoint" } else { "checkpoint" };
         let rewrite = "a rewrite of the records together with the log";
 
         applicable_lines([
@@ -105,7 +101,7 @@ impl AuditInputs {
                 checkpoints > 0 && uncovered_leaves > 0,
                 format!("{} that no checkpoint confirms", pluralise(uncovered_leaves, "leaf")),
             ),
-            (left_out > 0, format!("{left_out} of {}", pluralise(left_out + coverage.checkpoint_count, "checkpoint"))),
+            (unused_checkpoints > 0, format!("{unused_checkpoints} of {}", pluralise(given_checkpoints, "checkpoint"))),
             (
                 coverage.queued_leaf_count > 0,
                 format!(
@@ -120,8 +116,18 @@ impl AuditInputs {
                     pluralise(coverage.open_hand_count, "open hand")
                 ),
             ),
-            (unopened_decks > 0, format!("{}: {why_unopened}", pluralise(unopened_decks, "deck"))),
+            (unopened_decks > 0, format!("{}: {}", pluralise(unopened_decks, "deck"), self.why_decks_are_unopened())),
         ])
+    }
+
+    fn why_decks_are_unopened(self) -> &'static str {
+        if self.has_keys {
+            "sealed with a key that was not given"
+        } else if self.is_command {
+            "no --key-file was given"
+        } else {
+            "that check was not asked for"
+        }
     }
 }
 

@@ -34,12 +34,9 @@ pub fn parse_script(request: &pb::ScriptHandRequest) -> Result<Script, BadReques
     let hands = parser.finish()?;
 
     // Stack the top of the deck in dealing order: every seat's first card, then every seat's second, and so on.
-    let cards_in_round = |round| hands.values().filter_map(move |cards: &Vec<_>| cards.get::<usize>(round).copied());
-    let mut top: Vec<Option<Card>> = (0..MAX_CARDS).flat_map(cards_in_round).collect();
+    let mut top: Vec<Option<Card>> = (0..MAX_CARDS).flat_map(|round| cards_in_round(&hands, round)).collect();
     if let Some(card) = common {
-        let [sixth_cards, seventh_cards] = [MAX_CARDS - 2, MAX_CARDS - 1].map(|index| cards_in_round(index).count());
-        let deck_lasts_for_seventh = top.len() + sixth_cards <= Card::COUNT;
-        if seventh_cards > 0 || deck_lasts_for_seventh {
+        if !needs_common_card(&hands, top.len()) {
             let when = "a common card is dealt only if the deck has no seventh card for every seat that lists six";
             return Err(invalid_field("common_card", format!("no value, not {card}: {when}, and no seat lists seven")));
         }
@@ -51,6 +48,18 @@ pub fn parse_script(request: &pb::ScriptHandRequest) -> Result<Script, BadReques
         invalid_field("seats", format!("at most 52 cards, not {}: {advice}", top.len()))
     })?;
     Ok(Script { seats: hands.into_keys().collect(), deck })
+}
+
+/// Returns the cards of one round of dealing, in seat order. Rounds count from 0.
+fn cards_in_round(hands: &CardsBySeat, round: usize) -> impl Iterator<Item = Option<Card>> {
+    hands.values().filter_map(move |cards| cards.get(round).copied())
+}
+
+/// Whether seventh street is dealt as a common card. `listed_cards` is the number of cards in all `hands`.
+fn needs_common_card(hands: &CardsBySeat, listed_cards: usize) -> bool {
+    let seats_with = |count: usize| hands.values().filter(|cards| cards.len() >= count).count();
+    let deck_runs_short = listed_cards + seats_with(MAX_CARDS - 1) > Card::COUNT;
+    deck_runs_short && seats_with(MAX_CARDS) == 0
 }
 
 #[derive(Default)]

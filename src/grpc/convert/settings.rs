@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
-use super::clock::{TimeSettings, parse_time_settings};
+use super::clock::parse_time_settings;
 use super::fields::{BadRequest, ValidateAll, invalid_field};
 use super::ids::{parse_chips, parse_currency, parse_player_id};
 use super::table_changes::SETTINGS_DESCRIPTOR;
 use super::tournament::parse_stakes_and_schedule;
 use crate::engine::{
-    Chips, Cut, HouseRules, PlayerId, Preset, Rake, Seat, Settings, Stakes, StakesError, TableSettings,
+    Chips, Currency, Cut, HouseRules, PlayerId, Preset, Rake, Seat, Settings, Stakes, StakesError, TableSettings,
+    Tournament,
 };
 use crate::ledger::HOUSE;
 use crate::pb::{self, Coded};
@@ -23,42 +24,33 @@ const MAX_RAISES: i32 = 20;
 /// Parses a table's settings, and checks that all required fields are set.
 pub fn parse_settings(given: Option<&pb::TableSettings>) -> Result<TableSettings, BadRequest> {
     let given = given.ok_or_else(|| invalid_field("settings", "settings with stakes, rules and rake"))?;
-    let preset = parse_preset(given.rules.as_ref());
-    // If the preset is invalid, continue with a preset that has default stakes, so that the other fields are still
-    // validated.
-    let usable_preset = preset.clone().unwrap_or(Preset::FullTilt);
-
     let has_cut = given.cut_time.is_some_and(|time| time != prost_types::Duration::default());
-    let is_tournament = given.tournament.is_some();
 
     // Parse every field before failing, so that one error lists all invalid fields, in this order.
-    let general = (
+    let (
+        name,
+        guests,
+        seat_count,
+        min_buy_in,
+        max_buy_in,
+        return_window_ms,
+        sit_out_limit_ms,
+        settle_after_ms,
+        times,
+        game,
+    ) = (
         parse_table_name(&given.display_name),
         given.guests.as_ref().map(parse_guests).transpose(),
         parse_seat_count(given.seat_count, has_cut),
         parse_chips("settings.min_buy_in", given.min_buy_in, 0),
         parse_chips("settings.max_buy_in", given.max_buy_in, 0),
-    );
-    let timing = (
         parse_duration("settings.return_window", given.return_window),
         parse_duration("settings.sit_out_limit", given.sit_out_limit),
         parse_duration("settings.settle_after", given.settle_after),
         parse_time_settings(given),
-    );
-    let game = (
-        parse_stakes_and_schedule(given, usable_preset),
-        if is_tournament && given.rake.is_none() { Ok(None) } else { parse_rake(given.rake.as_ref()) },
-        preset,
-        parse_rules(given.rules.as_ref().unwrap_or(&pb::HouseRules::default()), usable_preset, is_tournament),
-        parse_currency("settings.currency", &given.currency),
-    );
-    let (
-        (display_name, guests, seat_count, min_buy_in, max_buy_in),
-        (return_window_ms, sit_out_limit_ms, settle_after_ms, times),
-        ((stakes, tournament), rake, _preset, rules, currency),
-    ) = (general.all(), timing.all(), game.all()).all()?;
-    let TimeSettings { clock, deal_after: deal_after_ms, spectator_delay: spectator_delay_ms, cut: cut_time_ms } =
-        times;
+        parse_game_settings(given),
+    )
+        .all()?;
 
     // A buy-in limit of zero is unset.
     let min_buy_in = min_buy_in.max(Chips::ONE);
@@ -70,23 +62,54 @@ pub fn parse_settings(given: Option<&pb::TableSettings>) -> Result<TableSettings
         ));
     }
 
-    let rules = HouseRules { rake, ..rules };
-    let open_decks = given.open_decks;
     Ok(TableSettings {
-        display_name: display_name.into(),
+        display_name: name.into(),
         seat_count,
         min_buy_in,
         max_buy_in,
         return_window_ms,
-        deal_after_ms,
-        hand: Settings { stakes, rules, settle_after_ms, open_decks, clock, spectator_delay_ms },
-        currency,
-        tournament,
+        deal_after_ms: times.deal_after,
+        hand: Settings {
+            stakes: game.stakes,
+            rules: game.rules,
+            settle_after_ms,
+            open_decks: given.open_decks,
+            clock: times.clock,
+            spectator_delay_ms: times.spectator_delay,
+        },
+        currency: game.currency,
+        tournament: game.tournament,
         sit_out_limit_ms,
-        cut_time_ms,
+        cut_time_ms: times.cut,
         self_service: given.self_service,
         guests,
     })
+}
+
+/// The settings that say by which rules a table plays, and for how much.
+struct GameSettings {
+    stakes: Stakes,
+    tournament: Option<Arc<Tournament>>,
+    rules: HouseRules,
+    currency: Currency,
+}
+
+fn parse_game_settings(given: &pb::TableSettings) -> Result<GameSettings, BadRequest> {
+    let is_tournament = given.tournament.is_some();
+    let preset = parse_preset(given.rules.as_ref());
+    // If the preset is invalid, continue with a preset that has default stakes, so that the other fields are still
+    // validated.
+    let usable_preset = preset.clone().unwrap_or(Preset::FullTilt);
+
+    let ((stakes, tournament), rake, _preset, rules, currency) = (
+        parse_stakes_and_schedule(given, usable_preset),
+        if is_tournament && given.rake.is_none() { Ok(None) } else { parse_rake(given.rake.as_ref()) },
+        preset,
+        parse_rules(given.rules.as_ref().unwrap_or(&pb::HouseRules::default()), usable_preset, is_tournament),
+        parse_currency("settings.currency", &given.currency),
+    )
+        .all()?;
+    Ok(GameSettings { stakes, tournament, rules: HouseRules { rake, ..rules }, currency })
 }
 
 /// Returns the settings to use in the request hash of `CreateTable`. Earlier versions gave tournament tables the same
@@ -181,16 +204,12 @@ pub(super) fn parse_stakes(path: &str, given: Option<&pb::Stakes>, preset: Prese
     };
     let (small_bet, ante, bring_in) = (small_bet, ante, bring_in).all()?;
 
-    Stakes::with_shares(Some(preset), ante, bring_in, small_bet).map_err(|error| {
-        let (field, min) = match error {
-            StakesError::SmallBet(_) => {
-                let max = Chips::MAX.units() / 2;
-                return invalid_field(small_bet_path, format!("from 2 to {max}"));
-            }
-            StakesError::BringIn { .. } | StakesError::BringInMissing => (bring_in_path, 1),
-            StakesError::Ante { .. } | StakesError::AnteMissing => (ante_path, 0),
-        };
-        invalid_field(field, format!("at least {min}, and less than small_bet, {small_bet}"))
+    let range_error =
+        |field: &str, min: u8| invalid_field(field, format!("at least {min}, and less than small_bet, {small_bet}"));
+    Stakes::with_shares(Some(preset), ante, bring_in, small_bet).map_err(|error| match error {
+        StakesError::SmallBet(_) => invalid_field(small_bet_path, format!("from 2 to {}", Chips::MAX.units() / 2)),
+        StakesError::BringIn { .. } | StakesError::BringInMissing => range_error(bring_in_path, 1),
+        StakesError::Ante { .. } | StakesError::AnteMissing => range_error(ante_path, 0),
     })
 }
 

@@ -62,27 +62,33 @@ impl Protocols {
 
         if self.web && is_grpc_web(media_type) {
             return if is_post { Route::GrpcWeb } else { Route::Rejected(StatusCode::METHOD_NOT_ALLOWED, NOT_A_POST) };
-        } else if is_grpc && request.version() == Version::HTTP_2 {
+        }
+        if is_grpc && request.version() == Version::HTTP_2 {
             return Route::Grpc;
-        } else if is_grpc && (self.web || self.json) {
+        }
+        if is_grpc && (self.web || self.json) {
             return unsupported(GRPC_NEEDS_HTTP2);
-        } else if !self.json {
+        }
+        if !self.json {
             return unsupported(JSON_IS_OFF);
-        } else if !is_post {
+        }
+        if !is_post {
             return Route::Rejected(StatusCode::METHOD_NOT_ALLOWED, NOT_A_POST);
         }
+        choose_connect_format(request.uri().path(), media_type).map_or_else(unsupported, Route::Connect)
+    }
+}
 
-        let method = methods::lookup_method(request.uri().path());
-        match (Format::from_media_type(media_type.trim()), method.kind.is_stream()) {
-            (Some(Format::Unary(_)), _) if method.kind == Kind::Reflection => unsupported(IS_BIDIRECTIONAL),
-            (Some(Format::Unary(Codec::Json)), true) => Route::Connect(Format::Events),
-            (Some(Format::Unary(_)) | None, true) => unsupported(IS_STREAM),
-            (Some(Format::Stream(_)), false) if connect::json::find_method(request.uri().path()).is_some() => {
-                unsupported(IS_UNARY)
-            }
-            (Some(format), _) => Route::Connect(format),
-            (None, false) => unsupported(UNKNOWN_TYPE),
-        }
+/// Returns the format of a Connect call, or the reason why the method at `path` does not accept the media type.
+fn choose_connect_format(path: &str, media_type: &str) -> Result<Format, &'static str> {
+    let kind = methods::lookup_method(path).kind;
+    match Format::from_media_type(media_type.trim()) {
+        Some(Format::Unary(_)) if kind == Kind::Reflection => Err(IS_BIDIRECTIONAL),
+        Some(Format::Unary(Codec::Json)) if kind.is_stream() => Ok(Format::Events),
+        Some(Format::Unary(_)) | None if kind.is_stream() => Err(IS_STREAM),
+        Some(Format::Stream(_)) if !kind.is_stream() && connect::json::find_method(path).is_some() => Err(IS_UNARY),
+        Some(format) => Ok(format),
+        None => Err(UNKNOWN_TYPE),
     }
 }
 

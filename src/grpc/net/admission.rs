@@ -276,7 +276,7 @@ impl Admission {
             if group.streaming.len() >= most as usize {
                 let group = if local.owned.len() >= per_address as usize { local } else { group };
                 let victim = group.streaming.pick_victim(newcomer, |id| self.can_end_streams(id, newcomer));
-                return Ok(Some((victim.ok_or(Limit::Streams(most))?, Limit::Streams(most))));
+                return evict_or_reject(victim, Limit::Streams(most));
             }
         }
         Ok(None)
@@ -294,12 +294,8 @@ impl Admission {
             // If the address is full too, only an eviction there makes room.
             let group = if same_address.owned.len() >= per_address as usize { same_address } else { &self.all };
             let victim = if kind == CallKind::UnaryOverHttp1 { Some(id) } else { group.owned.oldest(newcomer) };
-            return Ok(Some((victim.ok_or(Limit::Player(per_player))?, Limit::Player(per_player))));
+            return evict_or_reject(victim, Limit::Player(per_player));
         }
-
-        let is_loopback =
-            [IpAddr::from(Ipv4Addr::LOCALHOST), Ipv6Addr::LOCALHOST.into()].contains(&address.to_canonical());
-        let loopback_slots = if is_loopback && !newcomer.is_player() { LOOPBACK_SLOTS } else { 0 };
 
         // Check the address limit first, because an eviction at the same address makes room under both limits.
         let groups =
@@ -309,26 +305,37 @@ impl Admission {
                 continue;
             }
 
-            // While streams take some of the room, a unary call may run and then close its own connection. HTTP/1.1
-            // prefers that, because only a response can announce the close.
-            let itself = (!group.streaming.is_empty()).then_some(id);
-            let idle = group.owned.pick_victim(newcomer, |other| self.find_stream_holder(other).is_none());
-            let victim = match kind {
-                CallKind::UnaryOverHttp1 => itself.or(idle),
-                CallKind::Unary => idle.or(itself),
-                CallKind::Stream | CallKind::SeatedStream => {
-                    idle.or_else(|| group.owned.pick_victim(newcomer, |other| self.can_end_streams(other, newcomer)))
-                }
-            };
+            let victim = self.pick_connection_to_close(group, id, newcomer, kind);
 
             // A free loopback slot is used only if no other connection can be evicted.
-            let has_loopback_slot = group.owned.len() < capacity as usize + loopback_slots;
+            let has_loopback_slot = group.owned.len() < capacity as usize + loopback_slots_for(address, newcomer);
             let evicts_another = victim.is_some_and(|victim| victim != id);
             if evicts_another || !has_loopback_slot {
-                return Ok(Some((victim.ok_or(limit)?, limit)));
+                return evict_or_reject(victim, limit);
             }
         }
         Ok(None)
+    }
+
+    /// Picks the connection that closes so that the connection `id` can make a call in a full group. It may be `id`.
+    fn pick_connection_to_close(
+        &self,
+        group: &ConnectionGroup,
+        id: Id,
+        newcomer: &Holder,
+        kind: CallKind,
+    ) -> Option<Id> {
+        // While streams take some of the room, a unary call may run and then close its own connection. HTTP/1.1
+        // prefers that, because only a response can announce the close.
+        let itself = (!group.streaming.is_empty()).then_some(id);
+        let idle = group.owned.pick_victim(newcomer, |other| self.find_stream_holder(other).is_none());
+        match kind {
+            CallKind::UnaryOverHttp1 => itself.or(idle),
+            CallKind::Unary => idle.or(itself),
+            CallKind::Stream | CallKind::SeatedStream => {
+                idle.or_else(|| group.owned.pick_victim(newcomer, |other| self.can_end_streams(other, newcomer)))
+            }
+        }
     }
 
     /// Evicts the connections that exceed a limit and have not made their first call in time, oldest first. Call this
@@ -379,6 +386,18 @@ impl Admission {
         self.remove(id);
         Eviction { id, limit, is_graceful: false }
     }
+}
+
+/// Makes room under `limit` by evicting `victim`, or rejects the call if there is no victim.
+fn evict_or_reject(victim: Option<Id>, limit: Limit) -> Room {
+    let victim = victim.ok_or(limit)?;
+    Ok(Some((victim, limit)))
+}
+
+/// Returns by how many connections `newcomer` may exceed a limit.
+fn loopback_slots_for(address: IpAddr, newcomer: &Holder) -> usize {
+    let is_loopback = [IpAddr::from(Ipv4Addr::LOCALHOST), Ipv6Addr::LOCALHOST.into()].contains(&address.to_canonical());
+    if is_loopback && !newcomer.is_player() { LOOPBACK_SLOTS } else { 0 }
 }
 
 #[cfg(test)]

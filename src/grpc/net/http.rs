@@ -113,9 +113,7 @@ impl Transport {
             let mut request = charge_for_chunks(request.map(Body::new), &peer.budget);
             peer.budget.forwarded.record_call(request.headers());
             let call_peer = peer_for_call(&peer, request.version(), &is_silent, max_age);
-            let close_notice = call_peer
-                .is_http1
-                .then(|| CloseNotice { is_requested: Arc::clone(&sends_notice), ticket: call_peer.ticket.clone() });
+            let close_notice = CloseNotice::for_http1_call(&call_peer, &sends_notice);
             request.extensions_mut().insert(call_peer);
 
             let readers = Arc::clone(&readers);
@@ -127,21 +125,11 @@ impl Transport {
             })
         });
 
-        let reach_max_age = async {
-            let Some(age) = max_age else { return pending().await };
-            sleep(age).await;
-            if is_http1.load(Ordering::Relaxed) {
-                sends_notice.store(true, Ordering::Relaxed);
-                // Never complete: the next response closes the connection instead.
-                pending::<()>().await;
-            }
-            // If the client is a proxy, send the GOAWAY in a pause between its calls.
-            peer.budget.forwarded.wait_for_pause().await;
-        };
-
         let mut serving = pin!(self.http.serve_connection(TokioIo::new(connection), service));
-        let (end, reach_max_age) = (pin!(end), pin!(reach_max_age));
-        let mut must_close = select(end, reach_max_age);
+        let end = pin!(end);
+        let too_old = pin!(wait_for_max_age(max_age, &is_http1, &sends_notice, &peer.budget));
+        let mut must_close = select(end, too_old);
+
         let result = 'served: {
             // Serve until the connection must close.
             tokio::select! {
@@ -178,6 +166,24 @@ impl Transport {
     }
 }
 
+/// Completes when an HTTP/2 connection must close because of its age. For HTTP/1.1, only sets `sends_notice`.
+async fn wait_for_max_age(
+    max_age: Option<Duration>,
+    is_http1: &AtomicBool,
+    sends_notice: &AtomicBool,
+    budget: &Budget,
+) {
+    let Some(age) = max_age else { return pending().await };
+    sleep(age).await;
+    if is_http1.load(Ordering::Relaxed) {
+        sends_notice.store(true, Ordering::Relaxed);
+        // Never complete: the next response closes the connection instead.
+        pending::<()>().await;
+    }
+    // If the client is a proxy, send the GOAWAY in a pause between its calls.
+    budget.forwarded.wait_for_pause().await;
+}
+
 /// Decides whether an HTTP/1.1 response must tell the client that its connection closes.
 struct CloseNotice {
     is_requested: Arc<AtomicBool>,
@@ -185,6 +191,11 @@ struct CloseNotice {
 }
 
 impl CloseNotice {
+    /// Returns `None` for a call over HTTP/2.
+    fn for_http1_call(peer: &Peer, is_requested: &Arc<AtomicBool>) -> Option<CloseNotice> {
+        peer.is_http1.then(|| CloseNotice { is_requested: Arc::clone(is_requested), ticket: peer.ticket.clone() })
+    }
+
     fn must_send(self) -> bool {
         // Ask the ticket too, because a call can evict its own connection and respond before the transport notices.
         self.is_requested.load(Ordering::Relaxed) || self.ticket.is_some_and(|ticket| ticket.eviction_limit().is_some())

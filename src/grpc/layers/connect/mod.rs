@@ -25,6 +25,7 @@ use super::decode::{ENCODING, LAST_EVENT_ID};
 use super::observe;
 use crate::grpc::methods::{self, Kind};
 use crate::grpc::net::BoxFuture;
+use crate::grpc::net::memory::Budget;
 use crate::grpc::status;
 use crate::telemetry::RpcSystem;
 
@@ -143,12 +144,7 @@ pub(super) async fn handle_connect_request(
         Ok(body) => format.build_response(body),
         Err(error) => {
             let error = if has_event_id { error::mention_event_id(error) } else { error };
-            let mut response = error::build_error_response(&error, format, &responder.budget);
-            if error.code() == Code::Unimplemented {
-                // The cause may be an unsupported compression, so name the supported one.
-                let (_, accept_encoding) = format.encoding_headers();
-                response.headers_mut().insert(accept_encoding, HeaderValue::from_static("gzip"));
-            }
+            let response = build_failed_call_response(&error, format, &responder.budget);
             responder.respond(response).await
         }
     };
@@ -156,6 +152,16 @@ pub(super) async fn handle_connect_request(
     if occupies_connection {
         // Free the slot as soon as the stream ends or is rejected.
         response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+    }
+    response
+}
+
+fn build_failed_call_response(error: &Status, format: Format, budget: &Arc<Budget>) -> Response<Body> {
+    let mut response = error::build_error_response(error, format, budget);
+    if error.code() == Code::Unimplemented {
+        // The cause may be an unsupported compression, so name the supported one.
+        let (_, accept_encoding) = format.encoding_headers();
+        response.headers_mut().insert(accept_encoding, HeaderValue::from_static("gzip"));
     }
     response
 }

@@ -193,35 +193,45 @@ impl Translator {
         };
         let layout = self.layout.ok_or_else(status::no_such_method)?;
 
-        // A `None` item stands for silence, and becomes a keep-alive comment. Start with one if the first message is
-        // late, because some proxies forward the headers only with the first bytes of the body.
-        let reports_silence = !is_watch;
-        let initial_silence = (first.is_none() && reports_silence).then_some(None);
-        let items = stream::iter(initial_silence).chain(messages.into_stream(first, reports_silence));
-        let events = items.map(move |item| match item {
-            None => Pieces::raw(KEEP_ALIVE),
-            Some(Ok(frame)) => {
-                // A resume token is base64, so it cannot contain a line break.
-                let token = if is_watch { layout.find_resume_token(&frame[MESSAGE_HEADER_BYTES..]) } else { None };
-                let prefix = match token {
-                    Some(token) => [b"id: ", token, b"\ndata: "].concat(),
-                    None => b"data: ".to_vec(),
-                };
-                Pieces::json(prefix, layout, &frame, b"\n\n")
-            }
-            // Clients ignore an event without data.
-            Some(Err(end)) if end.code() == Code::Ok => Pieces::raw("event: end\ndata: {}\n\n"),
-            Some(Err(error)) => Pieces::raw(format!("event: error\ndata: {}\n\n", error::to_json(&error))),
-        });
+        let preamble = if is_watch {
+            Some(Pieces::raw(RETRY))
+        } else if first.is_none() {
+            // The first message is late, and some proxies forward the headers only with the first bytes of the body.
+            Some(Pieces::raw(KEEP_ALIVE))
+        } else {
+            None
+        };
 
-        let retry = is_watch.then(|| Pieces::raw(RETRY));
-        Ok(self.build_body(stream::iter(retry).chain(events)))
+        let reports_silence = !is_watch;
+        let events = messages.into_stream(first, reports_silence).map(move |item_or_silence| match item_or_silence {
+            Some(item) => format_event(item, layout, is_watch),
+            None => Pieces::raw(KEEP_ALIVE),
+        });
+        Ok(self.build_body(stream::iter(preamble).chain(events)))
     }
 
     /// If a piece cannot be written, the body fails. The client then sees a broken response, never a complete one.
     fn build_body(self, items: impl Stream<Item = Pieces> + Send + 'static) -> Body {
         let frames = items.flat_map(stream::iter).map_ok(move |piece| Frame::data(self.budget.track_unread(piece, ())));
         Body::new(StreamBody::new(frames))
+    }
+}
+
+/// Formats a message or the final status as a server-sent event.
+fn format_event(item: Item, layout: &'static Layout, is_watch: bool) -> Pieces {
+    match item {
+        Ok(frame) => {
+            // A resume token is base64, so it cannot contain a line break.
+            let token = if is_watch { layout.find_resume_token(&frame[MESSAGE_HEADER_BYTES..]) } else { None };
+            let prefix = match token {
+                Some(token) => [b"id: ", token, b"\ndata: "].concat(),
+                None => b"data: ".to_vec(),
+            };
+            Pieces::json(prefix, layout, &frame, b"\n\n")
+        }
+        // Clients ignore an event without data.
+        Err(end) if end.code() == Code::Ok => Pieces::raw("event: end\ndata: {}\n\n"),
+        Err(error) => Pieces::raw(format!("event: error\ndata: {}\n\n", error::to_json(&error))),
     }
 }
 

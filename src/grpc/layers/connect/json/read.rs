@@ -115,40 +115,61 @@ fn read_field(field: &FieldDescriptor, value: &RawValue, path: &str) -> Result<V
     let items =
         if field.is_list() { serde_json::from_str(value.get()).map_err(|_| type_error())? } else { vec![value] };
 
-    match kind.as_message() {
-        Some(mask) if mask.full_name() == "google.protobuf.FieldMask" => read_mask(mask, value).ok_or_else(type_error),
+    if let Some(nested) = kind.as_message() {
+        if nested.full_name() == "google.protobuf.FieldMask" {
+            return read_mask(nested, value).ok_or_else(type_error);
+        }
         // The other well-known types are strings in JSON.
-        Some(nested) if nested.package_name() != "google.protobuf" => {
-            let mut messages = items.iter().enumerate().map(|(index, item)| {
-                let prefix = if field.is_list() { format!("{path}[{index}].") } else { format!("{path}.") };
-                let members = item.deserialize_map(MembersVisitor).map_err(|_| match item.get() {
-                    "[]" => invalid_field(prefix.trim_end_matches('.'), &format!("an object; {EMPTY_OBJECT}")),
-                    _ => type_error(),
-                })?;
-                read_object(nested, members, &prefix).map(Value::Message)
-            });
-            if field.is_list() {
-                messages.collect::<Result<_, _>>().map(Value::List)
+        if nested.package_name() != "google.protobuf" {
+            return if field.is_list() {
+                read_message_list(nested, &items, path, &type_error)
             } else {
-                messages.next().ok_or_else(type_error)?
-            }
-        }
-        // These digits would also be valid base64, but no request takes the 48 bytes that they would then give.
-        _ if kind == Kind::Bytes && is_hex_of_32_bytes(value.get().trim_matches('"')) => {
-            Err(invalid_field(path, "a string in base64, not in hex"))
-        }
-        // Only a floating-point field may take a number that has a fraction or could be rounded.
-        _ if !matches!(kind, Kind::Double | Kind::Float) && items.iter().any(|item| is_inexact_number(item.get())) => {
-            Err(type_error())
-        }
-        _ => {
-            // Leave the rest to `prost_reflect`. It parses whole messages, so give it one with only this field.
-            let object_with_field = MapDeserializer::<_, serde_json::Error>::new(once((field.json_name(), value)));
-            let parent = DynamicMessage::deserialize(field.parent_message().clone(), object_with_field)
-                .map_err(|_| type_error())?;
-            Ok(parent.get_field(field).into_owned())
+                read_message(nested, value, &format!("{path}."), &type_error)
+            };
         }
     }
+
+    // These digits would also be valid base64, but no request takes the 48 bytes that they would then give.
+    if kind == Kind::Bytes && is_hex_of_32_bytes(value.get().trim_matches('"')) {
+        return Err(invalid_field(path, "a string in base64, not in hex"));
+    }
+    // Only a floating-point field may take a number that has a fraction or could be rounded.
+    if !matches!(kind, Kind::Double | Kind::Float) && items.iter().any(|item| is_inexact_number(item.get())) {
+        return Err(type_error());
+    }
+
+    // Leave the rest to `prost_reflect`. It parses whole messages, so give it one with only this field.
+    let object_with_field = MapDeserializer::<_, serde_json::Error>::new(once((field.json_name(), value)));
+    let parent =
+        DynamicMessage::deserialize(field.parent_message().clone(), object_with_field).map_err(|_| type_error())?;
+    Ok(parent.get_field(field).into_owned())
+}
+
+fn read_message_list(
+    descriptor: &MessageDescriptor,
+    items: &[&RawValue],
+    path: &str,
+    type_error: &impl Fn() -> BadRequest,
+) -> Result<Value, BadRequest> {
+    let mut messages = Vec::new();
+    for (index, item) in items.iter().enumerate() {
+        messages.push(read_message(descriptor, item, &format!("{path}[{index}]."), type_error)?);
+    }
+    Ok(Value::List(messages))
+}
+
+/// Reads a nested message. `prefix` is its path, followed by a dot.
+fn read_message(
+    descriptor: &MessageDescriptor,
+    value: &RawValue,
+    prefix: &str,
+    type_error: &impl Fn() -> BadRequest,
+) -> Result<Value, BadRequest> {
+    let members = value.deserialize_map(MembersVisitor).map_err(|_| match value.get() {
+        "[]" => invalid_field(prefix.trim_end_matches('.'), &format!("an object; {EMPTY_OBJECT}")),
+        _ => type_error(),
+    })?;
+    read_object(descriptor, members, prefix).map(Value::Message)
 }
 
 /// Reads a field mask. Protobuf's mapping allows only camel case. Snake case is accepted too, as it is for field
