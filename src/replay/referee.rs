@@ -52,29 +52,41 @@ fn check_record_follows_rules(
     known: &KnownDeck,
     deck: &Deck,
 ) -> Result<Hand, (ViolationKind, String)> {
-    let violation = |event: &Event, why: &dyn std::fmt::Display| {
-        (ViolationKind::Rules, format!("{}: {why}", describe_event(event)))
-    };
     let command = infer_command(events).ok_or_else(|| (ViolationKind::Rules, NO_COMMAND.to_owned()))?;
 
     let (time_bank_event, events) = split_off_time_bank_event(events);
     if let Some(time_bank_event) = time_bank_event {
-        hand.apply(time_bank_event).map_err(|why| violation(time_bank_event, &why))?;
+        hand.apply(time_bank_event).map_err(|why| rules_violation(time_bank_event, &why))?;
     }
 
     // A replay error is reported last, and only if the events do not differ from the engine's.
     let mut after = hand.clone();
-    let replay_result = events.iter().try_for_each(|event| after.apply(event).map_err(|why| violation(event, &why)));
+    let replay_result =
+        events.iter().try_for_each(|event| after.apply(event).map_err(|why| rules_violation(event, &why)));
 
     // If a player is offered a muck, assume that their unknown cards are the worst possible, which gives the dealer the
     // benefit of the doubt. Play pauses at such an offer, so a record has at most one offer.
     let worst_deck = if let Due::Choice(seat) = after.due() { Some(known.worst_deck_for(&after, seat)) } else { None };
     let mut expected = decide(&hand, worst_deck.as_ref().unwrap_or(deck), &command).map_err(|why| match why {
-        DecideError::Rejected(why) => violation(&events[0], &why),
+        DecideError::Rejected(why) => rules_violation(&events[0], &why),
         // `Broken` normally means a bug in the engine, but here it means that the record is invalid.
-        DecideError::Broken(why) => violation(&events[0], &why),
+        DecideError::Broken(why) => rules_violation(&events[0], &why),
     })?;
+    allow_valid_differences(&mut expected, events);
 
+    let first_difference = (0..expected.len().max(events.len())).find(|&at| expected.get(at) != events.get(at));
+    match first_difference {
+        Some(at) => {
+            // Advance the hand to the point where the events differ.
+            events[..at].iter().try_for_each(|event| hand.apply(event).map_err(|why| rules_violation(event, &why)))?;
+            Err(describe_difference(&hand, expected.get(at), events.get(at)))
+        }
+        None => replay_result.map(|()| after),
+    }
+}
+
+/// Adjusts the engine's events where a record's `events` may differ from them.
+fn allow_valid_differences(expected: &mut Vec<Event>, events: &[Event]) {
     // Accept the record's `away` flag, because only the table's records show who is away.
     if let (Some(Event::TimedOut { away, .. }), Event::TimedOut { away: claimed, .. }) =
         (expected.first_mut(), &events[0])
@@ -86,16 +98,10 @@ fn check_record_follows_rules(
     if expected.len() == events.len() + 1 && matches!(expected.last(), Some(Event::HandSettled { .. })) {
         expected.pop();
     }
+}
 
-    let first_difference = (0..expected.len().max(events.len())).find(|&at| expected.get(at) != events.get(at));
-    match first_difference {
-        Some(at) => {
-            // Advance the hand to the point where the events differ.
-            events[..at].iter().try_for_each(|event| hand.apply(event).map_err(|why| violation(event, &why)))?;
-            Err(describe_difference(&hand, expected.get(at), events.get(at)))
-        }
-        None => replay_result.map(|()| after),
-    }
+fn rules_violation(event: &Event, why: &dyn std::fmt::Display) -> (ViolationKind, String) {
+    (ViolationKind::Rules, format!("{}: {why}", describe_event(event)))
 }
 
 /// Checks that a hand's next record is the effect of exactly one command, so that one actor's action cannot be hidden
@@ -114,13 +120,7 @@ pub(crate) fn check_is_single_command(hand: &Hand, events: &[Event]) -> Result<(
         // A time-out and the action that it forces are one command, so skip the `TimedOut` event.
         Command::TimeOut => {
             events = &events[1..];
-            let forced = hand.action_on_time_out().map(|offer| offer.action);
-            if !matches!(infer_first_command(events), Some(Command::Act { action, .. }) if Some(action) == forced) {
-                return Err(format!(
-                    "after this time-out, the action must be {} (R38)",
-                    forced.map_or("none", Action::word)
-                ));
-            }
+            check_action_after_time_out(hand, events)?;
         }
         _ => {}
     }
@@ -137,6 +137,15 @@ pub(crate) fn check_is_single_command(hand: &Hand, events: &[Event]) -> Result<(
     let extra_command = events.windows(2).find(starts_new_command);
     extra_command
         .map_or(Ok(()), |pair| Err(format!("{}, but that needs a record of its own", describe_event(&pair[1]))))
+}
+
+/// Checks that `events` begin with the action that a time-out forces.
+fn check_action_after_time_out(hand: &Hand, events: &[Event]) -> Result<(), String> {
+    let forced = hand.action_on_time_out().map(|offer| offer.action);
+    if !matches!(infer_first_command(events), Some(Command::Act { action, .. }) if Some(action) == forced) {
+        return Err(format!("after this time-out, the action must be {} (R38)", forced.map_or("none", Action::word)));
+    }
+    Ok(())
 }
 
 /// Infers the command that produced a record from the record's events.

@@ -18,17 +18,7 @@ pub(crate) fn check_table_change(table: &Table, record: &TableRecord) -> Result<
     // The latest hand may be missing, because an audit skips a damaged hand and continues.
     let has_hand = hand.number() + 1 == table.next_number();
 
-    let is_barred_by_closure = match record.event {
-        TableEvent::SettingsChanged(_)
-        | TableEvent::SeatTaken { .. }
-        | TableEvent::ChipsAdded { .. }
-        | TableEvent::CutPledged { .. } => state.closed || state.closing,
-        TableEvent::SatOut { sitting_out: false, .. } => state.closed,
-        _ => false,
-    };
-    if is_barred_by_closure {
-        return Err(format!("it has {}, but the table is closed", record.event.name()));
-    }
+    check_closure_allows(state, record)?;
 
     let seat_count = record.state.settings.seat_count;
     let last_occupied_seat = record.state.seats.iter().rfind(|(_, occupant)| occupant.is_some()).map(|(seat, _)| seat);
@@ -41,13 +31,7 @@ pub(crate) fn check_table_change(table: &Table, record: &TableRecord) -> Result<
         }
         (TableEvent::SeatTaken { player, chips, .. }, _) => check_buy_in(state, player, *chips, at),
         (TableEvent::ChipsAdded { seat, chips, .. }, _) => {
-            // The chips may have been added before or after the latest hand was settled, so use the smaller stack. If
-            // that hand is missing, assume an empty stack.
-            let stack_before_hand =
-                hand.player(*seat).map(|player| player.brought).or((!has_hand).then_some(Chips::ZERO));
-            let current_stack = table.chips().seats[*seat];
-            let smallest_stack = stack_before_hand.map_or(current_stack, |before| before.min(current_stack));
-            check_max_buy_in(smallest_stack + *chips, state.settings.max_buy_in)
+            check_max_buy_in(smallest_possible_stack(table, *seat, has_hand) + *chips, state.settings.max_buy_in)
         }
         (TableEvent::SeatLeft { seat, cause: LeaveCause::Idle, .. }, _) => check_idle_removal(state, *seat, at),
         (
@@ -66,6 +50,31 @@ pub(crate) fn check_table_change(table: &Table, record: &TableRecord) -> Result<
         }
         _ => Ok(()),
     }
+}
+
+/// Rejects a record that is not allowed because the table is closed or closing.
+fn check_closure_allows(state: &TableState, record: &TableRecord) -> Result<(), String> {
+    let is_barred_by_closure = match record.event {
+        TableEvent::SettingsChanged(_)
+        | TableEvent::SeatTaken { .. }
+        | TableEvent::ChipsAdded { .. }
+        | TableEvent::CutPledged { .. } => state.closed || state.closing,
+        TableEvent::SatOut { sitting_out: false, .. } => state.closed,
+        _ => false,
+    };
+    if is_barred_by_closure {
+        return Err(format!("it has {}, but the table is closed", record.event.name()));
+    }
+    Ok(())
+}
+
+/// Returns the smaller of a seat's stacks before and after the latest hand, because chips may have been added to either
+/// one. If that hand is missing, assumes an empty stack.
+fn smallest_possible_stack(table: &Table, seat: Seat, has_hand: bool) -> Chips {
+    let hand = table.hand();
+    let stack_before_hand = hand.player(seat).map(|player| player.brought).or((!has_hand).then_some(Chips::ZERO));
+    let current_stack = table.chips().seats[seat];
+    stack_before_hand.map_or(current_stack, |before| before.min(current_stack))
 }
 
 fn check_clock_update(old: &TableSettings, new: &TableSettings) -> Result<(), String> {

@@ -62,15 +62,16 @@ impl Snapshot<'_> {
     }
 
     async fn read_rake_sums(&self, currency: &Currency, period: &Period, by: &Grouping) -> Result<Sums, StoreError> {
-        // `start..end` covers the whole quarter-hours in the period. The middle two bounds enclose its whole days.
-        let bounds = period.rollup_bounds();
-        let [start, .., end] = bounds;
+        // `start..end` covers the whole quarter-hours in the period, and `days_start..days_end` its whole days.
+        let [start, days_start, days_end, end] = period.rollup_bounds();
+        let with_daily_sums = [start, days_start, days_end, end];
+        let without_daily_sums = [start, end, end, end];
         let (scope, bounds) = match by {
-            // Use only quarter-hour sums, because UTC days do not line up with the days of other time zones.
-            Grouping::Day(_) => (Scope::Room, [start, end, end, end]),
-            Grouping::Total => (Scope::Room, bounds),
-            Grouping::Table => (Scope::Table, bounds),
-            Grouping::Player => (Scope::Player, bounds),
+            // The daily sums cover UTC days, which do not line up with the days of other time zones.
+            Grouping::Day(_) => (Scope::Room, without_daily_sums),
+            Grouping::Total => (Scope::Room, with_daily_sums),
+            Grouping::Table => (Scope::Table, with_daily_sums),
+            Grouping::Player => (Scope::Player, with_daily_sums),
         };
         let mut sums = self.store.read_period_sums(currency, scope, bounds).await?;
 

@@ -173,11 +173,11 @@ impl Call {
         self.record_completion(status);
     }
 
-    fn record_completion(&mut self, status: i32) {
+    fn record_completion(&mut self, status_code: i32) {
         self.has_ended = true;
         let took = self.stopwatch.elapsed();
-        let status = usize::try_from(status).ok().and_then(|status| names::STATUSES.get(status));
-        let status = *status.unwrap_or(&names::STATUSES[UNKNOWN as usize]);
+        let known_status = usize::try_from(status_code).ok().and_then(|index| names::STATUSES.get(index));
+        let status = *known_status.unwrap_or(&names::STATUSES[UNKNOWN as usize]);
         let is_error = names::SERVER_ERRORS.contains(&status);
         let details = std::mem::take(&mut *self.shared.details.lock());
         let outcome = details.reason.unwrap_or(status);

@@ -135,7 +135,7 @@ impl Telemetry {
     pub async fn start(settings: &Settings, world: &World) -> Result<Telemetry, TelemetryError> {
         let mut env = environment::Environment::default();
         let resource = otlp::build_service_resource(world, &mut env);
-        let otlp::Exporters { traces, metrics: reader, logs } =
+        let otlp::Exporters { traces, metrics: otlp_reader, logs } =
             otlp::create_exporters(settings.otlp_endpoint.as_deref(), &resource, &mut env)?;
 
         log::start_logging(settings.log_json, &settings.log, logs.as_ref())?;
@@ -143,25 +143,25 @@ impl Telemetry {
             tracing::warn!("{warning}");
         }
 
-        let sends_metrics = reader.is_some();
-        let mut metrics = SdkMeterProvider::builder().with_resource(resource);
+        let sends_metrics = otlp_reader.is_some();
+        let mut builder = SdkMeterProvider::builder().with_resource(resource);
         if let Some(address) = settings.metrics_listen {
             let (exporter, address) = prometheus::start_metrics_server(address).await?;
             tracing::info!(url = format!("http://{address}/metrics"), "serving metrics");
-            metrics = metrics.with_reader(exporter);
+            builder = builder.with_reader(exporter);
         }
-        if let Some(reader) = reader {
-            metrics = metrics.with_reader(reader);
+        if let Some(reader) = otlp_reader {
+            builder = builder.with_reader(reader);
         }
-        let metrics = metrics.build();
+        let meter_provider = builder.build();
 
         if sends_metrics || settings.metrics_listen.is_some() {
-            metrics::init_metrics(&metrics.meter_with_scope(otlp::scope()));
+            metrics::init_metrics(&meter_provider.meter_with_scope(otlp::scope()));
         }
         if let Some(traces) = &traces {
             spans::install_tracer(traces.tracer_with_scope(otlp::scope()));
         }
-        Ok(Telemetry { metrics, sends_metrics, traces, logs })
+        Ok(Telemetry { metrics: meter_provider, sends_metrics, traces, logs })
     }
 
     /// Whether any signal is exported to a collector.

@@ -8,7 +8,7 @@ use super::checks::{SEEN, check_all_leaves, load_and_verify_tree, lost_head_erro
 use super::signing::SigningState;
 use super::tiles::push_leaves;
 use super::{Log, LogError};
-use crate::evidence::{Checkpoint, Head};
+use crate::evidence::{Checkpoint, Frontier, Head, Subtree};
 use crate::store::{HeadUpdate, LogStore, StoreError, StoredLog};
 
 /// The maximum number of leaves that one call to `Log::run_once` appends or hashes.
@@ -108,16 +108,7 @@ impl Log {
         if starts_signing {
             check_all_leaves(store, stored.head).await?;
         }
-
-        let mut subtrees = Vec::new();
-        if known.size > tree.size() {
-            // The stored head is behind what this process has seen. That is not a fork as long as the leaves are
-            // unchanged.
-            subtrees = push_leaves(store, &mut tree, known.size.min(stored.leaves)).await?;
-            if tree.head() != *known {
-                return Err(lost_head_error(*known, SEEN));
-            }
-        }
+        let mut subtrees = catch_up_to_known(store, &mut tree, *known, stored.leaves).await?;
 
         *known = tree.head();
         // The check has passed, so clear the suspect leaf, unless a reader has reported another one in the meantime.
@@ -138,15 +129,43 @@ impl Log {
         *known = head;
 
         let checkpoint = if should_sign { Checkpoint::sign(head, &self.keys) } else { None };
-        let update = HeadUpdate { head, checkpoint, subtrees };
-        let has_advanced = store.update_head(stored, &update).await?;
+        self.store_and_publish_head(store, stored, &HeadUpdate { head, checkpoint, subtrees }).await
+    }
+
+    /// Replaces the stored head and publishes the new one, unless another dealer has stored a head first.
+    async fn store_and_publish_head(
+        &self,
+        store: &dyn LogStore,
+        stored: &StoredLog,
+        update: &HeadUpdate,
+    ) -> Result<Progress, LogError> {
+        let has_advanced = store.update_head(stored, update).await?;
         if has_advanced {
-            self.publish_head(head, update.checkpoint.as_deref().or(stored.checkpoint.as_deref()));
+            self.publish_head(update.head, update.checkpoint.as_deref().or(stored.checkpoint.as_deref()));
         }
 
-        if head.size < stored.leaves {
+        if update.head.size < stored.leaves {
             return Ok(Progress::Backlog);
         }
         Ok(if has_advanced { Progress::Done } else { Progress::Overtaken })
     }
+}
+
+/// Extends `tree` to `known` if the stored head is behind what this process has seen, and returns the new subtrees.
+/// Being behind is not a fork as long as the leaves are unchanged.
+async fn catch_up_to_known(
+    store: &dyn LogStore,
+    tree: &mut Frontier,
+    known: Head,
+    stored_leaves: u64,
+) -> Result<Vec<Subtree>, LogError> {
+    if known.size <= tree.size() {
+        return Ok(Vec::new());
+    }
+
+    let subtrees = push_leaves(store, tree, known.size.min(stored_leaves)).await?;
+    if tree.head() != known {
+        return Err(lost_head_error(known, SEEN));
+    }
+    Ok(subtrees)
 }

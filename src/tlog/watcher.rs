@@ -109,14 +109,7 @@ pub fn verify_checkpoint_response(
     };
 
     let offered: Checkpoint = note.parse()?;
-    // The origin must be that of the saved checkpoint, or else the name of a trusted key. `max_by_key` picks a matching
-    // name if there is one, and otherwise the last name, which the alarm then reports.
-    let key_name = keys.iter().map(Verifier::name).max_by_key(|name| *name == offered.origin());
-    if let Some(expected) = saved.map(Checkpoint::origin).or(key_name)
-        && expected != offered.origin()
-    {
-        return Err(Alarm::OtherOrigin { expected: expected.to_owned(), found: offered.origin().to_owned() });
-    }
+    check_origin(offered.origin(), saved, keys)?;
     offered.verify(keys)?;
 
     let Some(old) = saved.map(Checkpoint::head) else { return Ok(Verdict::Grown(offered)) };
@@ -135,4 +128,16 @@ pub fn verify_checkpoint_response(
     } else {
         Err(Alarm::Fork { kept: old.size, size: new.size })
     }
+}
+
+/// Checks that `origin` is that of the saved checkpoint or, if none is saved, the name of a trusted key.
+fn check_origin(origin: &str, saved: Option<&Checkpoint>, keys: &[Verifier]) -> Result<(), Alarm> {
+    // If no key has this name, the alarm reports the name of the last key.
+    let key = keys.iter().find(|key| key.name() == origin).or(keys.last());
+    if let Some(expected) = saved.map(Checkpoint::origin).or(key.map(Verifier::name))
+        && expected != origin
+    {
+        return Err(Alarm::OtherOrigin { expected: expected.to_owned(), found: origin.to_owned() });
+    }
+    Ok(())
 }

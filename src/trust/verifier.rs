@@ -126,6 +126,14 @@ fn is_valid_at(certificate: &Certificate, now: UnixTime) -> bool {
     (first..=last).contains(&now.as_secs())
 }
 
+/// Whether only the certificate's name is wrong. rustls checks the name last, so the chain is then valid.
+fn is_only_name_mismatch(error: &Error) -> bool {
+    matches!(
+        error,
+        Error::InvalidCertificate(CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. })
+    )
+}
+
 impl ServerCertVerifier for Verifier {
     fn verify_server_cert(
         &self,
@@ -138,24 +146,19 @@ impl ServerCertVerifier for Verifier {
         let parsed = ParsedCertificate::try_from(certificate)?;
         if let Some(chain) = &self.chain
             && !self.is_trusted_directly(certificate, now)
+            && let Err(error) = chain.verify_server_cert(certificate, intermediates, name, ocsp, now)
+            && !is_only_name_mismatch(&error)
         {
-            match chain.verify_server_cert(certificate, intermediates, name, ocsp, now) {
-                // rustls checks the name last, so a name error means that the chain is valid.
-                Ok(_)
-                | Err(Error::InvalidCertificate(
-                    CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. },
-                )) => {}
-                Err(error) => return Err(error),
-            }
+            return Err(error);
         }
 
+        let Err(name_error) = verify_server_name(&parsed, name) else { return Ok(ServerCertVerified::assertion()) };
         let is_host = |common: String| common.eq_ignore_ascii_case(&name.to_str());
-        match (verify_server_name(&parsed, name), self.rules) {
-            (Ok(()), _) | (_, Emulation::Libpq { checks_name: false }) => {}
-            (_, Emulation::Curl) if self.common_name(certificate, intermediates).is_some_and(is_host) => {}
-            (Err(error), _) => return Err(error),
-        }
-        Ok(ServerCertVerified::assertion())
+        let is_accepted_anyway = match self.rules {
+            Emulation::Libpq { checks_name } => !checks_name,
+            Emulation::Curl => self.common_name(certificate, intermediates).is_some_and(is_host),
+        };
+        if is_accepted_anyway { Ok(ServerCertVerified::assertion()) } else { Err(name_error) }
     }
 
     fn verify_tls12_signature(

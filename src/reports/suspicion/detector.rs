@@ -48,6 +48,16 @@ struct PairTest {
     min_magnitude: Option<u8>,
 }
 
+impl PairTest {
+    /// Whether this test's result replaces that of an earlier test of the same pair. If both players appear to dump
+    /// chips, the result at the higher stakes decides who is reported as the loser.
+    fn supersedes(self, earlier: PairTest) -> bool {
+        earlier.min_magnitude != self.min_magnitude
+            && earlier.side != self.side
+            && earlier.signal.kind() == self.signal.kind()
+    }
+}
+
 /// The suspicions against each pair.
 type SuspicionsByPair = BTreeMap<[u32; 2], Vec<(PairTest, Suspicion)>>;
 
@@ -151,14 +161,7 @@ impl Detector {
                 if chance <= MAX_REPORTED_CHANCE {
                     let test = PairTest { signal, side, min_magnitude };
                     let suspicions = found.entry(spots[0].pair()).or_default();
-                    // If both players appear to dump chips, the result at the higher stakes decides who is reported as
-                    // the loser.
-                    suspicions.retain(|(old, _)| {
-                        let is_superseded = old.min_magnitude != min_magnitude
-                            && old.side != side
-                            && old.signal.kind() == signal.kind();
-                        !is_superseded
-                    });
+                    suspicions.retain(|(earlier, _)| !test.supersedes(*earlier));
                     suspicions.push((test, self.build_suspicion(test, spots, &comparison, chance)));
                 }
             }
@@ -194,18 +197,7 @@ impl Detector {
             100.0 * usual,
         );
 
-        // As examples, prefer the largest losses for chip dumping, and the pots that were heads-up earliest for soft
-        // play. Newer hands win ties.
-        let mut spots_with_signal: Vec<&HeadsUpSpot> =
-            spots.iter().filter(|spot| signal.is_signal_present(spot, side) == Some(true)).collect();
-        // `lost` counts small bets, and `magnitude` is the order of magnitude of the small bet.
-        let rough_chips_lost = |spot: &HeadsUpSpot| u128::from(spot.sides[side].lost) * power_of_ten(spot.magnitude);
-        match signal.kind() {
-            Kind::ChipDumping => spots_with_signal.sort_by_key(|spot| Reverse((rough_chips_lost(spot), spot.hand))),
-            Kind::SoftPlay => spots_with_signal.sort_by_key(|spot| (spot.street, Reverse(spot.hand))),
-        }
-        let examples = spots_with_signal.iter().take(MAX_EXAMPLES).map(|spot| spot.hand).collect();
-
+        let examples = example_hands(signal, spots, side);
         Suspicion { kind: signal.kind(), text, value: hit_rate, usual, hands: trials as u64, chance, examples }
     }
 
@@ -220,6 +212,20 @@ impl Detector {
         let suspicions = std::iter::once(strongest).chain(other_kind).collect();
         SuspiciousPair { player, other, hands, lost: lost[loser], won: lost[1 - loser], suspicions }
     }
+}
+
+/// Picks the hands that show a signal best: the largest losses for chip dumping, and the pots that were heads-up
+/// earliest for soft play. Newer hands win ties.
+fn example_hands(signal: FraudSignal, spots: &[HeadsUpSpot], side: usize) -> Vec<HandId> {
+    let mut spots_with_signal: Vec<&HeadsUpSpot> =
+        spots.iter().filter(|spot| signal.is_signal_present(spot, side) == Some(true)).collect();
+    // `lost` counts small bets, and `magnitude` is the order of magnitude of the small bet.
+    let rough_chips_lost = |spot: &HeadsUpSpot| u128::from(spot.sides[side].lost) * power_of_ten(spot.magnitude);
+    match signal.kind() {
+        Kind::ChipDumping => spots_with_signal.sort_by_key(|spot| Reverse((rough_chips_lost(spot), spot.hand))),
+        Kind::SoftPlay => spots_with_signal.sort_by_key(|spot| (spot.street, Reverse(spot.hand))),
+    }
+    spots_with_signal.iter().take(MAX_EXAMPLES).map(|spot| spot.hand).collect()
 }
 
 fn power_of_ten(magnitude: u8) -> u128 {

@@ -99,27 +99,33 @@ impl<'a> Model<'a> {
             }
         }
 
-        // Initialise each situation with its odds in the whole room, so that a factor of 1 means an average player.
+        model.init_situation_factors(&trials);
+        for role in [PLAYER, OPPONENT, SITUATION].repeat(NEWTON_ROUNDS) {
+            model.improve_factors(role, &trials);
+        }
+        model
+    }
+
+    /// Initialises each situation with its odds in the whole room, so that a factor of 1 means an average player.
+    fn init_situation_factors(&mut self, trials: &[Trial]) {
         // Both counts start at 0.5, so that the odds are never zero or infinite.
         let mut misses_and_hits = [[0.5; 2]; SITUATIONS];
-        for trial in &trials {
+        for trial in trials {
             misses_and_hits[trial.keys[SITUATION] as usize][usize::from(trial.hit)] += trial.weight;
         }
-        model.factors[SITUATION] = misses_and_hits.map(|[misses, hits]| hits / misses).to_vec();
+        self.factors[SITUATION] = misses_and_hits.map(|[misses, hits]| hits / misses).to_vec();
+    }
 
-        // Improve the factors of one role at a time with Newton's method, while the other two roles stay fixed.
-        for role in [PLAYER, OPPONENT, SITUATION].repeat(NEWTON_ROUNDS) {
-            let mut sums_per_factor = vec![NewtonSums::default(); model.factors[role].len()];
-            for &trial in &trials {
-                sums_per_factor[trial.keys[role] as usize].add_trial(trial, model.odds(trial));
-            }
-            let prior_variance = if role == SITUATION { SITUATION_VARIANCE } else { PLAYER_VARIANCE };
-            for (factor, sums) in model.factors[role].iter_mut().zip(sums_per_factor) {
-                *factor = sums.newton_step(*factor, prior_variance);
-            }
+    /// Improves the factors of one role by one step of Newton's method, while the other two roles stay fixed.
+    fn improve_factors(&mut self, role: usize, trials: &[Trial]) {
+        let mut sums_per_factor = vec![NewtonSums::default(); self.factors[role].len()];
+        for &trial in trials {
+            sums_per_factor[trial.keys[role] as usize].add_trial(trial, self.odds(trial));
         }
-
-        model
+        let prior_variance = if role == SITUATION { SITUATION_VARIANCE } else { PLAYER_VARIANCE };
+        for (factor, sums) in self.factors[role].iter_mut().zip(sums_per_factor) {
+            *factor = sums.newton_step(*factor, prior_variance);
+        }
     }
 
     fn odds(&self, trial: Trial) -> f64 {

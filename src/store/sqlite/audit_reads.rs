@@ -51,6 +51,28 @@ impl AuditReads for SqliteStore {
     }
 }
 
+/// Gives each hand its records and results. All three lists must be sorted by hand number.
+fn group_rows_by_hand(
+    hands: Vec<(HandId, u64)>,
+    record_rows: Vec<RecordRow>,
+    result_rows: Vec<ResultRow>,
+) -> Result<Vec<AuditedHand>, StoreError> {
+    let mut record_rows = record_rows.into_iter().peekable();
+    let mut result_rows = result_rows.into_iter().peekable();
+    let mut audited = Vec::with_capacity(hands.len());
+    for (id, number) in hands {
+        let records = std::iter::from_fn(|| record_rows.next_if(|(row_number, ..)| *row_number == number));
+        let results = std::iter::from_fn(|| result_rows.next_if(|(row_number, ..)| *row_number == number));
+        audited.push(AuditedHand {
+            id,
+            number,
+            records: records.map(decode_record).collect(),
+            results: results.map(decode_result).collect::<Result<_, _>>()?,
+        });
+    }
+    Ok(audited)
+}
+
 /// Reads a page of hands in one transaction. Otherwise, if another process ended a hand between the queries, that hand
 /// would have results but no final record.
 async fn hands_of(
@@ -76,15 +98,7 @@ async fn hands_of(
     let results: Vec<ResultRow> = query.fetch_all(&mut *snapshot).await.map_err(to_store_error)?;
     snapshot.rollback().await.map_err(to_store_error)?;
 
-    let mut records = records.into_iter().peekable();
-    let mut results = results.into_iter().peekable();
-    let mut audited = Vec::with_capacity(hands.len());
-    for (id, number) in hands {
-        let records = std::iter::from_fn(|| records.next_if(|row| row.0 == number)).map(decode_record).collect();
-        let results = std::iter::from_fn(|| results.next_if(|row| row.0 == number)).map(decode_result);
-        audited.push(AuditedHand { id, number, records, results: results.collect::<Result<_, _>>()? });
-    }
-    Ok(audited)
+    group_rows_by_hand(hands, records, results)
 }
 
 /// A row of `total.sql`.

@@ -67,6 +67,9 @@ async fn insert_hands(conn: &mut SqliteConnection, deals: &[&Deal]) -> Result<BT
         return Ok(BTreeSet::new());
     }
 
+    // SQLite names the columns of a `VALUES` list by position:
+    //   column1: hand      column2: table          column3: hand number
+    //   column4: key ID    column5: sealed deck    column6: expected table hash    column7: wake_after
     let mut sql = QueryBuilder::new(
         "INSERT INTO hands (hand, table_id, number, key_id, sealed, wake_after) \
          SELECT column1, column2, column3, column4, column5, column7 FROM (",
@@ -80,6 +83,7 @@ async fn insert_hands(conn: &mut SqliteConnection, deals: &[&Deal]) -> Result<BT
             .push_bind(deal.table_hash)
             .push_bind(deal.wake_after_ms);
     });
+    // The deal's table must be at the previous hand number, have the expected hash, and have no open hand.
     sql.push(
         ") CROSS JOIN tables \
          WHERE tables.id = column2 AND tables.hands = column3 - 1 AND tables.hash = column6 AND NOT tables.hand_open \

@@ -15,13 +15,7 @@ pub(super) async fn write_table_change(
     at: Option<Micros>,
 ) -> Result<(), StoreError> {
     check_preconditions(conn, change).await?;
-
-    let sql = "INSERT INTO table_records (table_id, seq, actor, request_id, hash, bytes, stored_at) \
-               VALUES (?, ?, ?, ?, ?, ?, coalesce(?, CAST(unixepoch('subsec') * 1000000 AS INTEGER)))";
-    let query = sqlx::query(sql).bind(change.table).bind(change.record.seq);
-    let query = query.bind(&change.request.actor).bind(&change.request.id);
-    let query = query.bind(change.record.hash).bind(&change.record.bytes[..]).bind(at);
-    query.execute(&mut *conn).await.map_err(to_store_error)?;
+    insert_table_record(conn, change, at).await?;
 
     // The database moves chips only for a seated player, so write a cash-out before updating the table, and a buy-in
     // afterwards.
@@ -32,20 +26,53 @@ pub(super) async fn write_table_change(
     if let Some(transfer) = to_wallet {
         self::write_transfer(conn, transfer, at).await?;
     }
-
-    let query = sqlx::query(include_str!("change_table.sql")).bind(change.table).bind(change.record.seq);
-    let query = query.bind(change.record.hash).bind(change.small_bet);
-    let query = query.bind(change.seat_count).bind(change.closed).bind(change.deal_after_ms).bind(change.leaving);
-    let query = query.bind(change.currency.as_str()).bind(change.frees_seats);
-    let mut query = query.bind(change.guests.as_deref().map(encode_guests));
-    for (_, player) in change.players.iter() {
-        query = query.bind(player.as_ref().map(|player| player.as_str().to_owned()));
-    }
-    query.bind(at).execute(&mut *conn).await.map_err(to_store_error)?;
-
+    update_table_row(conn, change, at).await?;
     if let Some(transfer) = from_wallet {
         self::write_transfer(conn, transfer, at).await?;
     }
+    Ok(())
+}
+
+async fn insert_table_record(
+    conn: &mut SqliteConnection,
+    change: &TableChange,
+    at: Option<Micros>,
+) -> Result<(), StoreError> {
+    let sql = "INSERT INTO table_records (table_id, seq, actor, request_id, hash, bytes, stored_at) \
+               VALUES (?, ?, ?, ?, ?, ?, coalesce(?, CAST(unixepoch('subsec') * 1000000 AS INTEGER)))";
+    let query = sqlx::query(sql)
+        .bind(change.table)
+        .bind(change.record.seq)
+        .bind(&change.request.actor)
+        .bind(&change.request.id)
+        .bind(change.record.hash)
+        .bind(&change.record.bytes[..])
+        .bind(at);
+    query.execute(conn).await.map_err(to_store_error)?;
+    Ok(())
+}
+
+async fn update_table_row(
+    conn: &mut SqliteConnection,
+    change: &TableChange,
+    at: Option<Micros>,
+) -> Result<(), StoreError> {
+    let mut query = sqlx::query(include_str!("change_table.sql"))
+        .bind(change.table)
+        .bind(change.record.seq)
+        .bind(change.record.hash)
+        .bind(change.small_bet)
+        .bind(change.seat_count)
+        .bind(change.closed)
+        .bind(change.deal_after_ms)
+        .bind(change.leaving)
+        .bind(change.currency.as_str())
+        .bind(change.frees_seats)
+        .bind(change.guests.as_deref().map(encode_guests));
+    for (_, player) in change.players.iter() {
+        query = query.bind(player.as_ref().map(|player| player.as_str().to_owned()));
+    }
+    query.bind(at).execute(conn).await.map_err(to_store_error)?;
     Ok(())
 }
 

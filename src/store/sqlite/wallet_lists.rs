@@ -45,7 +45,8 @@ impl WalletLists for SqliteStore {
     ) -> Result<Vec<StoredTransfer>, StoreError> {
         let (follows, direction) = if query.oldest_first { (">", "ASC") } else { ("<", "DESC") };
         let order = format!("ORDER BY stored_at {direction}, player {direction}, seq {direction}");
-        // Read a page from each wallet's index, and merge the pages.
+        // Read a page from each wallet's index, and merge the pages. ?1 is the owner, ?2 and ?3 are the period, ?4 to
+        // ?6 are the cursor's time, wallet and `seq`, and ?7 is the limit.
         let sql = format!(
             "SELECT page.* FROM (SELECT player AS key FROM wallets WHERE {OWNER_FILTER}) \
              CROSS JOIN wallet_records AS page WHERE page.rowid IN ( \
@@ -57,18 +58,19 @@ impl WalletLists for SqliteStore {
         );
 
         // Default to the full range, so that a transfer with a damaged time is listed too.
-        let first = query.from.map_or(i64::MIN, |from| from.0);
-        let last = query.until.map_or(i64::MAX, |until| until.0.saturating_sub(1));
-        let (first, last) = match after.map(|after| after.stored_at.0) {
-            Some(at) if query.oldest_first => (first.max(at), last),
-            Some(at) => (first, last.min(at)),
-            None => (first, last),
-        };
+        let mut first_time = query.from.map_or(i64::MIN, |from| from.0);
+        let mut last_time = query.until.map_or(i64::MAX, |until| until.0.saturating_sub(1));
+        // Leave out the part of the period that earlier pages have covered.
+        match after {
+            Some(cursor) if query.oldest_first => first_time = first_time.max(cursor.stored_at.0),
+            Some(cursor) => last_time = last_time.min(cursor.stored_at.0),
+            None => {}
+        }
 
         let rows = query_as(AssertSqlSafe(sql))
             .bind(query.owner.as_str())
-            .bind(first)
-            .bind(last)
+            .bind(first_time)
+            .bind(last_time)
             .bind(after.map(|after| after.stored_at))
             .bind(after.map(|after| after.wallet.as_str()))
             .bind(after.map(|after| after.seq))

@@ -91,34 +91,36 @@ async fn write_in_savepoint(
     // A suspension can forbid only a table change or a transfer, and those are always written alone.
     let suspension_check =
         if let [commit] = commits { staff::check_suspension(&mut savepoint, commit).await } else { Ok(()) };
-    let write_result = if let Err(error) = suspension_check {
-        Err(error)
-    } else {
-        match commits {
-            [Commit::Table(change)] => {
-                tables::write_table_change(&mut savepoint, change, at).await.map(|()| vec![Ok(())])
-            }
-            [Commit::Transfer(transfer)] => {
-                tables::write_transfer(&mut savepoint, transfer, at).await.map(|()| vec![Ok(())])
-            }
-            _ => hands::write_hand_commits(&mut savepoint, commits, at).await,
+    let write_result = match (suspension_check, commits) {
+        (Err(error), _) => Err(error),
+        (Ok(()), [Commit::Table(change)]) => {
+            tables::write_table_change(&mut savepoint, change, at).await.map(|()| vec![Ok(())])
         }
+        (Ok(()), [Commit::Transfer(transfer)]) => {
+            tables::write_transfer(&mut savepoint, transfer, at).await.map(|()| vec![Ok(())])
+        }
+        (Ok(()), _) => hands::write_hand_commits(&mut savepoint, commits, at).await,
     };
 
-    let refusal = match write_result {
+    match write_result {
         Ok(outcomes) => {
             savepoint.commit().await.map_err(to_store_error)?;
-            return Ok(outcomes);
+            Ok(outcomes)
         }
-        Err(error) if error.is_outage() => return Err(error),
-        Err(error) => error,
-    };
-    savepoint.rollback().await.map_err(to_store_error)?;
-    if commits.len() == 1 {
-        return Ok(vec![Err(refusal)]);
+        Err(error) if error.is_outage() => Err(error),
+        Err(refusal) => {
+            savepoint.rollback().await.map_err(to_store_error)?;
+            if commits.len() == 1 { Ok(vec![Err(refusal)]) } else { write_separately(conn, commits, at).await }
+        }
     }
+}
 
-    // The error does not say which command was rejected, so write each one separately.
+/// Writes each command in its own savepoint, because the error for a group does not say which command was rejected.
+async fn write_separately(
+    conn: &mut SqliteConnection,
+    commits: &[&Commit],
+    at: Option<Micros>,
+) -> Result<Vec<CommitResult>, StoreError> {
     let mut outcomes = Vec::with_capacity(commits.len());
     for commit in commits {
         outcomes.extend(Box::pin(write_in_savepoint(conn, &[commit], at)).await?);

@@ -83,16 +83,7 @@ pub(super) fn decode_hand(
         return Err(Fault::Missing.into());
     }
 
-    // Recompute the hash chain up to `last`. If the chain never reaches that hash, the records were changed.
-    let mut stored = stored.iter();
-    let mut records = Vec::new();
-    let mut tip = Tip::default();
-    while tip.hash != last {
-        let seq = tip.seq.next();
-        let bytes = &stored.next().ok_or(Fault::Changed)?.bytes;
-        tip = Tip { seq, hash: chain(tip.hash, &Stream::Hand(id), seq, bytes) };
-        records.push((tip, bytes));
-    }
+    let records = verify_hand_chain(id, last, stored)?;
 
     // Replay the verified records. Keep all of their events, and the origin of the last one.
     let (&(tip, bytes), rest) = records.split_first().ok_or(Fault::Invalid)?;
@@ -111,6 +102,21 @@ pub(super) fn decode_hand(
     }
     check_timestamps_in_range([played.log.began_at, played.log.at], Fault::Invalid)?;
     Ok(Content::Hand(Box::new(played), events, origin))
+}
+
+/// Recomputes a hand's hash chain up to `last`, and returns the tip and bytes of each record. If the chain never
+/// reaches that hash, the records were changed.
+fn verify_hand_chain(id: HandId, last: Hash, stored: &[ChainedRecord]) -> Result<Vec<(Tip, &[u8])>, Fault> {
+    let mut stored = stored.iter();
+    let mut records = Vec::new();
+    let mut tip = Tip::default();
+    while tip.hash != last {
+        let seq = tip.seq.next();
+        let bytes = stored.next().ok_or(Fault::Changed)?.bytes.as_slice();
+        tip = Tip { seq, hash: chain(tip.hash, &Stream::Hand(id), seq, bytes) };
+        records.push((tip, bytes));
+    }
+    Ok(records)
 }
 
 /// Decodes a table or wallet record whose hash has already been verified.

@@ -83,28 +83,34 @@ async fn read_single_leaf_content(
     // If the leaf's rows cannot even be read separately, one of them is damaged.
     let Some(rows) = page.or(own_rows.as_ref()) else { return Ok(Err(Fault::Changed.into())) };
 
-    let stream = match &leaf.subject {
+    match &leaf.subject {
         &Subject::Hand { table, number, hand } => {
-            return Ok(check::decode_hand(
-                table,
-                number,
-                hand,
-                leaf.hash,
-                rows.hands.get(&hand).map_or(&[], Vec::as_slice),
-            ));
+            let records: &[ChainedRecord] = rows.hands.get(&hand).map_or(&[], Vec::as_slice);
+            Ok(check::decode_hand(table, number, hand, leaf.hash, records))
         }
-        Subject::Table { table, .. } => Stream::Table(*table),
-        Subject::Wallet { player, .. } => Stream::Wallet(player.clone()),
-    };
+        Subject::Table { table, .. } => verify_and_decode_record(store, leaf, &Stream::Table(*table), rows).await,
+        Subject::Wallet { player, .. } => {
+            verify_and_decode_record(store, leaf, &Stream::Wallet(player.clone()), rows).await
+        }
+    }
+}
+
+/// Checks a table or wallet record against its leaf, and decodes it. The outer error means that the store failed.
+async fn verify_and_decode_record(
+    store: &dyn Store,
+    leaf: &Leaf,
+    stream: &Stream,
+    rows: &Rows,
+) -> Result<Result<Content, DecodeFailure>, StoreError> {
     let Some(LinkedRecord { previous, record, stored_at }) = rows.others.get(&leaf.subject) else {
         return Ok(Err(Fault::Missing.into()));
     };
 
-    let matches_leaf_after = |previous: Hash| chain(previous, &stream, record.seq, &record.bytes) == leaf.hash;
+    let matches_leaf_after = |previous: Hash| chain(previous, stream, record.seq, &record.bytes) == leaf.hash;
     // If the previous record was deleted or rehashed, use the hash that the log recorded for it instead.
     let is_intact = matches_leaf_after(*previous)
         || previous_logged_hashes(store, &leaf.subject).await?.into_iter().any(matches_leaf_after);
-    Ok(if is_intact { check::decode_record(&stream, record, *stored_at) } else { Err(Fault::Changed.into()) })
+    Ok(if is_intact { check::decode_record(stream, record, *stored_at) } else { Err(Fault::Changed.into()) })
 }
 
 /// Returns the hashes that the log holds for the record preceding `subject`.

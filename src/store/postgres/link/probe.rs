@@ -69,15 +69,20 @@ impl<'a> Probe<'a> {
         };
         self.system = Some((system, start));
 
-        let confirmed =
-            tokio::time::timeout(self.settings.statement_timeout, status_queries::confirm_commits(&mut conn)).await;
-        self.unconfirmed = if matches!(confirmed, Ok(Ok(_))) { None } else { Some(Stopwatch::start()) };
-        confirmed
-            .map_err(|_| UnusableServer::Unconfirmed)?
-            .map_err(|error| UnusableServer::Failed(connect_error(&error)))?;
-
+        self.make_test_commit(&mut conn).await?;
         self.conn = Some(conn);
         Ok(ConfirmedServer { start, system, timeline, is_synchronous })
+    }
+
+    /// Checks that the server confirms a commit in time. If it does not, remembers when the attempt failed.
+    async fn make_test_commit(&mut self, conn: &mut PgConnection) -> Result<(), UnusableServer> {
+        let result = tokio::time::timeout(self.settings.statement_timeout, status_queries::confirm_commits(conn)).await;
+        self.unconfirmed = if matches!(result, Ok(Ok(_))) { None } else { Some(Stopwatch::start()) };
+        match result {
+            Ok(Ok(_)) => Ok(()),
+            Ok(Err(error)) => Err(UnusableServer::Failed(connect_error(&error))),
+            Err(_elapsed) => Err(UnusableServer::Unconfirmed),
+        }
     }
 
     /// Queries the writes in progress, and releases the permits of abandoned sessions that have ended.

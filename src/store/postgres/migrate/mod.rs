@@ -193,18 +193,24 @@ async fn run_migrations(conn: &mut PgConnection) -> Result<Migrated, StoreError>
     let next = MIGRATIONS.iter().map(|migration| migration.version).find(|&version| version > from);
     let to = if from > 0 { next.unwrap_or(newest) } else { newest };
 
-    let mut migrator = migrations::postgres_migrator(&checksums);
+    apply_migrations_up_to(conn, to, &checksums).await?;
+    Ok(Migrated { from, to })
+}
+
+async fn apply_migrations_up_to(
+    conn: &mut PgConnection,
+    version: i64,
+    checksums: &[(Vec<u8>,)],
+) -> Result<(), StoreError> {
+    let mut migrator = migrations::postgres_migrator(checksums);
     // Disable the sqlx migration lock. It is tied to a session, which a pooler does not preserve.
     migrator.set_locking(false);
+
     let skips_execution = false;
-    match migrator.run_direct(Some(to), conn, skips_execution).await {
-        Ok(()) => {}
-        Err(MigrateError::Execute(error) | MigrateError::ExecuteMigration(error, _)) => {
-            return Err(migration_error(error));
-        }
-        Err(error) => return Err(StoreError::Corrupt(error.to_string())),
-    }
-    Ok(Migrated { from, to })
+    migrator.run_direct(Some(version), conn, skips_execution).await.map_err(|error| match error {
+        MigrateError::Execute(error) | MigrateError::ExecuteMigration(error, _) => migration_error(error),
+        error => StoreError::Corrupt(error.to_string()),
+    })
 }
 
 /// Builds a query for whether the migrations table exists.
@@ -267,6 +273,24 @@ pub(super) async fn check_database_at_startup(pool: &Arc<Pool>) -> Result<(), St
         return Ok(());
     }
 
+    warn_of_unfinished_migration(pool).await?;
+    if pool.servers.settings.connections < 4 {
+        tracing::warn!("--database-connections is below 4, so a slow report can delay other calls");
+    }
+    if is_owner {
+        tracing::warn!(
+            "this dealer's database role owns the schema, so it has more privileges than it needs: connect with a \
+             role that is only a member of razz_dealer"
+        );
+    }
+    if !is_cashier {
+        tracing::info!("the role of this dealer is not in razz_cashier, so deposits and withdrawals are refused");
+    }
+    Ok(())
+}
+
+/// Logs what `razz-dealer migrate` has left to do: an unfinished upgrade, an incomplete schema or missing privileges.
+async fn warn_of_unfinished_migration(pool: &Arc<Pool>) -> Result<(), StoreError> {
     let oldest_dealer = pool.read(oldest_dealer_query).await?.pop();
     if oldest_dealer.is_some_and(|(oldest,)| oldest < migrations::newest_version(&MIGRATIONS)) {
         tracing::warn!(
@@ -280,19 +304,6 @@ pub(super) async fn check_database_at_startup(pool: &Arc<Pool>) -> Result<(), St
         } else if let Some((needed,)) = pool.read(repair::missing_rights_query).await?.first() {
             tracing::warn!(needed, "database privileges are missing: run `razz-dealer migrate` as the schema's owner");
         }
-    }
-
-    if pool.servers.settings.connections < 4 {
-        tracing::warn!("--database-connections is below 4, so a slow report can delay other calls");
-    }
-    if is_owner {
-        tracing::warn!(
-            "this dealer's database role owns the schema, so it has more privileges than it needs: connect with a \
-             role that is only a member of razz_dealer"
-        );
-    }
-    if !is_cashier {
-        tracing::info!("the role of this dealer is not in razz_cashier, so deposits and withdrawals are refused");
     }
     Ok(())
 }

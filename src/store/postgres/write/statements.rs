@@ -125,8 +125,8 @@ struct SkippedCommit<'a> {
     table: TableId,
     hand: HandId,
     seq: i32,
-    /// For a deal, the table's hash, the hand number and the deck's key ID.
-    deal: Option<(&'a [u8], u64, &'a [u8])>,
+    /// `None` for the end of a hand.
+    deal: Option<&'a Deal>,
 }
 
 impl<'a> SkippedCommit<'a> {
@@ -134,20 +134,22 @@ impl<'a> SkippedCommit<'a> {
     /// action to be skipped. An action is skipped because it came too late or the epoch has changed.
     fn from_commit(epoch: Epoch, commit: &'a Commit) -> Option<SkippedCommit<'a>> {
         if let Some(deal) = commit.as_deal() {
-            let facts = (&deal.table_hash.0[..], deal.number, &deal.deck.key_id[..]);
-            return Some(SkippedCommit { epoch, table: deal.table, hand: deal.hand, seq: 1, deal: Some(facts) });
+            return Some(SkippedCommit { epoch, table: deal.table, hand: deal.hand, seq: 1, deal: Some(deal) });
         }
         let end = commit.as_end()?;
         Some(SkippedCommit { epoch, table: end.table, hand: end.hand, seq: record_seq(&end.record), deal: None })
     }
 }
 
-/// Finds out why each skipped deal or hand end was not written. `None` means that another session had locked the table.
+/// The error for each hand whose command was skipped, or `None` if another session had merely locked the table.
+pub(super) type SkipReasons = BTreeMap<HandId, Option<StoreError>>;
+
+/// Finds out why each skipped deal or hand end was not written.
 pub(super) async fn find_skip_reasons(
     conn: &mut PgConnection,
     skipped: &[(Epoch, &Commit)],
     prepared: bool,
-) -> Result<BTreeMap<HandId, Option<StoreError>>, sqlx::Error> {
+) -> Result<SkipReasons, sqlx::Error> {
     let skipped: Vec<SkippedCommit<'_>> =
         skipped.iter().filter_map(|(epoch, one)| SkippedCommit::from_commit(*epoch, one)).collect();
     if skipped.is_empty() {
@@ -157,11 +159,11 @@ pub(super) async fn find_skip_reasons(
     let query = sqlx::query_as(include_str!("sql/why_missed.sql"))
         .bind(collect_column(&skipped, |one| one.epoch.0))
         .bind(collect_column(&skipped, |one| uuid(one.table.0)))
-        .bind(collect_column(&skipped, |one| one.deal.map(|(hash, ..)| hash)))
-        .bind(collect_column(&skipped, |one| one.deal.map(|(_, number, _)| to_i32(number))))
+        .bind(collect_column(&skipped, |one| one.deal.map(|deal| &deal.table_hash.0[..])))
+        .bind(collect_column(&skipped, |one| one.deal.map(|deal| to_i32(deal.number))))
         .bind(collect_column(&skipped, |one| uuid(one.hand.0)))
         .bind(collect_column(&skipped, |one| one.seq))
-        .bind(collect_column(&skipped, |one| one.deal.map(|(.., key)| key)));
+        .bind(collect_column(&skipped, |one| one.deal.map(|deal| &deal.deck.key_id[..])));
     let rows: Vec<(Uuid, Option<bool>, bool)> = query.persistent(prepared).fetch_all(conn).await?;
 
     let mut reasons = BTreeMap::new();

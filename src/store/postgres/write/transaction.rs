@@ -8,7 +8,7 @@ use crate::engine::PlayerId;
 use crate::store::batch::CommitResult;
 use crate::store::postgres::error::Failure;
 use crate::store::postgres::link::options::begin_sql;
-use crate::store::postgres::link::pool::Pool;
+use crate::store::postgres::link::pool::{Pool, Statement};
 use crate::store::postgres::values::{to_i32, uuid};
 use crate::store::postgres::warnings::capture_warning;
 use crate::store::{Commit, Deal, Epoch, NewTransfer, StoreError, TableChange, encode_guests};
@@ -104,61 +104,78 @@ async fn write_table_change(
     prepared: bool,
 ) -> Result<bool, sqlx::Error> {
     let is_new = change.record.seq.0 == 1;
-    let seat_count = i16::from(change.seat_count);
     let guests = change.guests.as_deref().map(encode_guests);
 
     // Neither statement returns a row on a conflict: the ID is taken, or the table has changed since it was read.
-    let create_or_lock = if is_new {
-        let query = sqlx::query(include_str!("sql/new_table.sql")).bind(uuid(change.table.0));
-        let query = query.bind(&change.record.hash.0[..]).bind(change.small_bet).bind(seat_count);
-        query.bind(change.currency.as_str()).bind(change.frees_seats).bind(&guests)
-    } else {
-        let latest = change.latest.as_ref();
-        let (hand, is_open) = (latest.map(|hand| uuid(hand.id.0)), latest.is_some_and(|hand| hand.is_open));
-        let query = sqlx::query(include_str!("sql/lock_table.sql")).bind(uuid(change.table.0));
-        query.bind(&change.previous.0[..]).bind(hand).bind(is_open).bind(epoch.0)
-    };
+    let create_or_lock =
+        if is_new { create_table_query(change, guests.as_deref()) } else { lock_table_query(change, epoch) };
     if create_or_lock.persistent(prepared).fetch_all(&mut *conn).await?.is_empty() {
         return Ok(false);
     }
 
-    let to_wallet = change.transfer.as_ref().filter(|new_transfer| new_transfer.transfer.kind.is_gain());
-    if let Some(new_transfer) = to_wallet
-        && !write_transfer(conn, epoch, new_transfer, prepared).await?
+    if let Some(to_wallet) = &change.transfer
+        && to_wallet.transfer.kind.is_gain()
+        && !write_transfer(conn, epoch, to_wallet, prepared).await?
     {
         return Ok(false);
     }
 
     if !is_new {
-        let players = change.players.iter().map(|(_, player)| player.as_ref().map(PlayerId::as_str));
-        let query = sqlx::query(include_str!("sql/change_table.sql"))
-            .bind(uuid(change.table.0))
-            .bind(to_i32(change.record.seq.0))
-            .bind(&change.record.hash.0[..])
-            .bind(players.collect::<Vec<_>>())
-            .bind(change.small_bet)
-            .bind(seat_count)
-            .bind(change.closed)
-            .bind(change.deal_after_ms.map(|pause| i32::try_from(pause).unwrap_or(i32::MAX)))
-            .bind(change.leaving)
-            .bind(change.frees_seats)
-            .bind(&guests);
-        query.persistent(prepared).execute(&mut *conn).await?;
+        update_table_query(change, guests.as_deref()).persistent(prepared).execute(&mut *conn).await?;
     }
+    insert_table_record_query(change).persistent(prepared).execute(&mut *conn).await?;
 
-    let query = sqlx::query(include_str!("sql/table_record.sql"))
+    match &change.transfer {
+        Some(buy_in) if !buy_in.transfer.kind.is_gain() => write_transfer(conn, epoch, buy_in, prepared).await,
+        _ => Ok(true),
+    }
+}
+
+fn create_table_query(change: &TableChange, guests: Option<&str>) -> Statement {
+    sqlx::query(include_str!("sql/new_table.sql"))
+        .bind(uuid(change.table.0))
+        .bind(&change.record.hash.0[..])
+        .bind(change.small_bet)
+        .bind(i16::from(change.seat_count))
+        .bind(change.currency.as_str())
+        .bind(change.frees_seats)
+        .bind(guests)
+}
+
+fn lock_table_query(change: &TableChange, epoch: Epoch) -> Statement {
+    let latest = change.latest.as_ref();
+    sqlx::query(include_str!("sql/lock_table.sql"))
+        .bind(uuid(change.table.0))
+        .bind(&change.previous.0[..])
+        .bind(latest.map(|hand| uuid(hand.id.0)))
+        .bind(latest.is_some_and(|hand| hand.is_open))
+        .bind(epoch.0)
+}
+
+fn update_table_query(change: &TableChange, guests: Option<&str>) -> Statement {
+    let players = change.players.iter().map(|(_, player)| player.as_ref().map(PlayerId::as_str));
+    sqlx::query(include_str!("sql/change_table.sql"))
+        .bind(uuid(change.table.0))
+        .bind(to_i32(change.record.seq.0))
+        .bind(&change.record.hash.0[..])
+        .bind(players.collect::<Vec<_>>())
+        .bind(change.small_bet)
+        .bind(i16::from(change.seat_count))
+        .bind(change.closed)
+        .bind(change.deal_after_ms.map(|pause| i32::try_from(pause).unwrap_or(i32::MAX)))
+        .bind(change.leaving)
+        .bind(change.frees_seats)
+        .bind(guests)
+}
+
+fn insert_table_record_query(change: &TableChange) -> Statement {
+    sqlx::query(include_str!("sql/table_record.sql"))
         .bind(uuid(change.table.0))
         .bind(to_i32(change.record.seq.0))
         .bind(&change.request.actor)
         .bind(&change.request.id)
         .bind(&change.record.hash.0[..])
-        .bind(&change.record.bytes[..]);
-    query.persistent(prepared).execute(&mut *conn).await?;
-
-    match &change.transfer {
-        Some(buy_in) if to_wallet.is_none() => write_transfer(conn, epoch, buy_in, prepared).await,
-        _ => Ok(true),
-    }
+        .bind(&change.record.bytes[..])
 }
 
 /// Inserts a transfer's wallet record. A trigger then moves the chips.

@@ -1,17 +1,18 @@
 //! Group commit. Commands that arrive while a batch is being written are all written by the next statement.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 use tokio::sync::{Mutex, mpsc};
 
-use super::statements::{self, WrittenHands};
+use super::statements::{self, SkipReasons, WrittenHands};
 use crate::store::batch::{CommitResult, PendingCommit, drain_queue, take_next_batch};
 use crate::store::postgres::error::Failure;
 use crate::store::postgres::link::connection::WriterConnection;
 use crate::store::postgres::link::options::begin_sql;
+use crate::store::postgres::settings::PostgresSettings;
 use crate::store::postgres::warnings::capture_warning;
 use crate::store::{Commit, Epoch, StoreError};
 use crate::telemetry::Batch;
@@ -55,7 +56,7 @@ pub(super) async fn run_writer(
             match next {
                 Ok(Some(next)) => waiting.push_back(next),
                 Ok(None) => break,
-                Err(_) => {
+                Err(_elapsed) => {
                     connection.drop_if_broken().await;
                     continue;
                 }
@@ -153,41 +154,45 @@ async fn try_write_commits(
 
     let skipped: Vec<(Epoch, &Commit)> =
         commits.iter().filter(|(_, commit)| !commit.is_among(&written)).copied().collect();
-    let reasons_result = if skipped.is_empty() {
-        Ok(BTreeMap::new())
-    } else {
-        let conn = &mut session.conn;
-        let find_reasons = async {
-            if !settings.pooler {
-                return statements::find_skip_reasons(conn, &skipped, PREPARED).await;
-            }
-            let mut transaction = conn.begin_with(AssertSqlSafe(begin_sql(settings))).await?;
-            let reasons = statements::find_skip_reasons(&mut transaction, &skipped, UNPREPARED).await?;
-            transaction.rollback().await?;
-            Ok(reasons)
-        };
-        servers.with_timeout(server, settings.statement_timeout, find_reasons).await
-    };
-    // If the second query fails, the written commands are still committed, and the others are retried.
-    if reasons_result.is_err() {
-        connection.discard();
+    if skipped.is_empty() {
+        return Ok(commits.iter().map(|_| Some(Ok(()))).collect());
     }
 
-    // An outcome of `None` means that the command is retried.
-    let outcomes = commits.iter().map(|(_, commit)| {
-        if commit.is_among(&written) {
-            return Some(Ok(()));
-        }
-        let (Ok(reasons), Some(hand)) = (&reasons_result, commit.hand()) else { return None };
-        match reasons.get(&hand) {
-            Some(Some(error)) => Some(Err(error.clone())),
-            // Another session had locked the table.
-            Some(None) => None,
-            // No reason is looked up for an action, because only a conflict causes one to be skipped.
-            None => Some(Err(StoreError::Conflict)),
-        }
-    });
-    Ok(outcomes.collect())
+    let read_reasons = read_skip_reasons(&mut session.conn, settings, &skipped);
+    let Ok(reasons) = servers.with_timeout(server, settings.statement_timeout, read_reasons).await else {
+        // The written commands are still committed, and the others are retried.
+        connection.discard();
+        return Ok(commits.iter().map(|(_, commit)| commit.is_among(&written).then_some(Ok(()))).collect());
+    };
+    Ok(commits.iter().map(|(_, commit)| commit_outcome(commit, &written, &reasons)).collect())
+}
+
+/// Runs [`statements::find_skip_reasons`], in an explicit transaction if there is a pooler.
+async fn read_skip_reasons(
+    conn: &mut PgConnection,
+    settings: &PostgresSettings,
+    skipped: &[(Epoch, &Commit)],
+) -> Result<SkipReasons, sqlx::Error> {
+    if !settings.pooler {
+        return statements::find_skip_reasons(conn, skipped, PREPARED).await;
+    }
+    let mut transaction = conn.begin_with(AssertSqlSafe(begin_sql(settings))).await?;
+    let reasons = statements::find_skip_reasons(&mut transaction, skipped, UNPREPARED).await?;
+    transaction.rollback().await?;
+    Ok(reasons)
+}
+
+/// Returns the outcome of one command in a batch, or `None` if the command must be retried.
+fn commit_outcome(commit: &Commit, written: &WrittenHands, reasons: &SkipReasons) -> Option<CommitResult> {
+    if commit.is_among(written) {
+        return Some(Ok(()));
+    }
+
+    let Some(error_unless_locked) = reasons.get(&commit.hand()?) else {
+        // No reason is looked up for an action, because only a conflict causes one to be skipped.
+        return Some(Err(StoreError::Conflict));
+    };
+    error_unless_locked.clone().map(Err)
 }
 
 async fn run_batch_statement(

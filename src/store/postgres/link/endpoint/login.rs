@@ -45,6 +45,14 @@ pub(super) struct Login {
     password: Vec<u8>,
 }
 
+/// The progress of a SCRAM exchange that sqlx takes no part in.
+enum ScramState {
+    NotStarted,
+    InProgress(ScramSha256),
+    /// The server has proved that it knows the password.
+    ServerVerified,
+}
+
 impl Login {
     pub fn new(parameters: &Parameters, role: &str, password: Vec<u8>) -> Result<Login, String> {
         let listed: Vec<&str> =
@@ -86,8 +94,7 @@ impl Login {
         write_message(server, &[], &read_body(driver).await?).await?;
 
         let mut has_chosen_method = false;
-        let mut scram = None;
-        let mut is_server_verified = false;
+        let mut scram = ScramState::NotStarted;
         loop {
             let kind = server.read_u8().await?;
             let body = read_body(server).await?;
@@ -113,35 +120,37 @@ impl Login {
                 continue;
             }
 
-            // Otherwise respond here, so that sqlx sees only the result. `scram` is `Some` during a SCRAM exchange.
-            match (code, scram.take()) {
-                (OK, None) if is_server_verified || !self.requires_binding => {
-                    return Ok(write_message(driver, &[kind], &body).await?);
-                }
-                (SASL, None) => scram = Some(self.start_scram(server, data, certificate).await?),
-                (SASL_CONTINUE, Some(started)) => {
-                    let responded = scram.insert(respond_to_challenge(started, data.to_vec()).await?);
-                    write_message(server, PASSWORD_MESSAGE, responded.message()).await?;
-                }
-                // An exchange must end with the server's proof. Anything else, even `OK`, fails the login.
-                (_, Some(mut responded)) => {
-                    is_server_verified = code == SASL_FINAL && responded.finish(data).is_ok();
-                    if !is_server_verified {
-                        return Err(login_error("the server has not proved that it knows the password"));
-                    }
-                }
-                _ if self.requires_binding => return Err(login_error(NEEDS_SCRAM)),
-                (CLEARTEXT, None) => {
-                    write_message(server, PASSWORD_MESSAGE, &[&self.password[..], &[0]].concat()).await?;
-                }
-                (MD5, None) => {
-                    let salt = data.try_into().map_err(|_| unexpected_message())?;
-                    let hash = md5_hash(self.role.as_bytes(), &self.password, salt);
-                    write_message(server, PASSWORD_MESSAGE, &[hash.as_bytes(), &[0]].concat()).await?;
-                }
-                _ => return Err(unexpected_message()),
+            // Otherwise respond here, so that sqlx sees only the result.
+            if let ScramState::InProgress(exchange) = scram {
+                scram = continue_scram(server, exchange, code, data).await?;
+                continue;
+            }
+            let lacks_binding = self.requires_binding && !matches!(scram, ScramState::ServerVerified);
+            match code {
+                OK if lacks_binding => return Err(login_error(NEEDS_SCRAM)),
+                OK => return Ok(write_message(driver, &[kind], &body).await?),
+                SASL => scram = ScramState::InProgress(self.start_scram(server, data, certificate).await?),
+                _ => self.send_password(server, code, data).await?,
             }
         }
+    }
+
+    /// Responds to a request for a cleartext or MD5 password, unless channel binding is required.
+    async fn send_password(&self, server: &mut dyn Stream, code: u32, data: &[u8]) -> Result<(), sqlx::Error> {
+        if self.requires_binding {
+            return Err(login_error(NEEDS_SCRAM));
+        }
+
+        let response = match code {
+            CLEARTEXT => [&self.password[..], &[0]].concat(),
+            MD5 => {
+                let salt = data.try_into().map_err(|_| unexpected_message())?;
+                let hash = md5_hash(self.role.as_bytes(), &self.password, salt);
+                [hash.as_bytes(), &[0]].concat()
+            }
+            _ => return Err(unexpected_message()),
+        };
+        Ok(write_message(server, PASSWORD_MESSAGE, &response).await?)
     }
 
     async fn start_scram(
@@ -189,6 +198,27 @@ impl Login {
             return Ok(());
         }
         Err(login_error(&format!("require_auth does not allow the server's authentication method, which is {method}")))
+    }
+}
+
+/// Handles the server's next message in a SCRAM exchange.
+async fn continue_scram(
+    server: &mut dyn Stream,
+    mut exchange: ScramSha256,
+    code: u32,
+    data: &[u8],
+) -> Result<ScramState, sqlx::Error> {
+    if code == SASL_CONTINUE {
+        let responded = respond_to_challenge(exchange, data.to_vec()).await?;
+        write_message(server, PASSWORD_MESSAGE, responded.message()).await?;
+        return Ok(ScramState::InProgress(responded));
+    }
+
+    // An exchange must end with the server's proof. Anything else, even `OK`, fails the login.
+    if code == SASL_FINAL && exchange.finish(data).is_ok() {
+        Ok(ScramState::ServerVerified)
+    } else {
+        Err(login_error("the server has not proved that it knows the password"))
     }
 }
 

@@ -26,6 +26,21 @@ enum TrustedRoots {
     File(PathBuf),
 }
 
+impl TrustedRoots {
+    fn for_mode(mode: PgSslMode, root_file: Option<PathBuf>) -> Result<TrustedRoots, String> {
+        match (mode, root_file) {
+            (PgSslMode::Allow | PgSslMode::Prefer, Some(path)) if !path.exists() => Ok(TrustedRoots::Any),
+            (_, Some(path)) => Ok(TrustedRoots::File(path)),
+            (PgSslMode::VerifyFull, None) => Ok(TrustedRoots::Public),
+            (PgSslMode::VerifyCa, None) => {
+                let advice = "Set it to your CA's certificate file, or use sslmode=verify-full";
+                Err(format!("sslmode=verify-ca needs sslrootcert: anybody can get a public certificate. {advice}"))
+            }
+            (_, None) => Ok(TrustedRoots::Any),
+        }
+    }
+}
+
 #[derive(Clone)]
 pub(super) struct TlsSettings {
     pub mode: PgSslMode,
@@ -54,19 +69,7 @@ impl TlsSettings {
         let mode =
             if is_socket { PgSslMode::Disable } else { mode_name.parse().map_err(|_| "sslmode is not valid")? };
 
-        let roots = match (mode, root_file) {
-            _ if uses_system_roots => TrustedRoots::System,
-            (PgSslMode::Allow | PgSslMode::Prefer, Some(path)) if !path.exists() => TrustedRoots::Any,
-            (_, Some(path)) => TrustedRoots::File(path),
-            (PgSslMode::VerifyFull, None) => TrustedRoots::Public,
-            (PgSslMode::VerifyCa, None) => {
-                let advice = "Set it to your CA's certificate file, or use sslmode=verify-full";
-                return Err(format!(
-                    "sslmode=verify-ca needs sslrootcert: anybody can get a public certificate. {advice}"
-                ));
-            }
-            (_, None) => TrustedRoots::Any,
-        };
+        let roots = if uses_system_roots { TrustedRoots::System } else { TrustedRoots::for_mode(mode, root_file)? };
         let crl_file =
             if matches!(roots, TrustedRoots::Any) { None } else { parameters.path_or_default("sslcrl", "root.crl") };
 
