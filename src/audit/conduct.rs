@@ -138,19 +138,11 @@ impl ActivitySinceDeal {
         check_hand_actor(hand, record)?;
 
         let Some(last_record_at) = self.last_record_at else { return Ok(()) };
-        let detect_anomaly =
-            |extra_ms| TimingAnomaly::detect_in_record(hand, [self.began_at, last_record_at], record, extra_ms);
+        let hand_times = [self.began_at, last_record_at];
 
         // Only the table's records can justify a suspect time-out, so save it for `check_suspect_timeouts`.
         if let Some((seat, is_away)) = find_time_out(record) {
-            let detect_early_timeout =
-                |extra_ms| detect_anomaly(extra_ms).filter(|anomaly| matches!(anomaly, TimingAnomaly::TimeOut { .. }));
-            let reconnect_ms = hand.opening().settings.clock.reconnect_ms;
-            let suspect_kind = is_away
-                .then_some(TimeoutKind::Away)
-                .or_else(|| detect_early_timeout(0).map(TimeoutKind::Early))
-                .or_else(|| detect_early_timeout(reconnect_ms).map(TimeoutKind::Connected));
-
+            let suspect_kind = classify_suspect_timeout(hand, hand_times, record, is_away);
             let has_missed_turns = hand.has_missed_turns(seat);
             self.suspect_timeouts.extend(suspect_kind.map(|kind| SuspectTimeout {
                 at: at.clone(),
@@ -160,7 +152,7 @@ impl ActivitySinceDeal {
             }));
         }
 
-        match detect_anomaly(0) {
+        match TimingAnomaly::detect_in_record(hand, hand_times, record, 0) {
             Some(
                 anomaly @ (TimingAnomaly::TimeBank { .. }
                 | TimingAnomaly::Settlement { .. }
@@ -265,4 +257,23 @@ impl Audit<'_> {
             self.add_finding(Finding::Replay { at, what: format!("{what}. By the records, the player was not away") });
         }
     }
+}
+
+/// Returns why the time-out in `record` needs a justification, if it does. `hand_times` holds the times of the hand's
+/// first and latest records.
+fn classify_suspect_timeout(
+    hand: &Hand,
+    hand_times: [Micros; 2],
+    record: &HandRecord,
+    is_away: bool,
+) -> Option<TimeoutKind> {
+    let detect_early_timeout = |extra_ms| {
+        TimingAnomaly::detect_in_record(hand, hand_times, record, extra_ms)
+            .filter(|anomaly| matches!(anomaly, TimingAnomaly::TimeOut { .. }))
+    };
+    let reconnect_ms = hand.opening().settings.clock.reconnect_ms;
+    is_away
+        .then_some(TimeoutKind::Away)
+        .or_else(|| detect_early_timeout(0).map(TimeoutKind::Early))
+        .or_else(|| detect_early_timeout(reconnect_ms).map(TimeoutKind::Connected))
 }

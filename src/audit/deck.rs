@@ -72,36 +72,19 @@ impl<'a> Audit<'a> {
             return Ok(0);
         };
 
-        let keys = self.scope.keys.as_ref();
         let mut opened_in_baseline = 0;
         for PendingDeck { stored, bond, is_in_baseline } in hands {
             let at = FindingLocation::hand(table, stored.number, stored.id);
-            let is_finished = !stored.results.is_empty();
-            let is_replayable = bond.is_some();
-            let lookup = sealed_decks.iter().find(|(id, _)| *id == stored.id).ok_or_else(|| "it is missing".to_owned());
-
-            // Check for reused seeds here only in a single-table audit. An audit of all tables has a separate job for
-            // that.
-            if let Ok((_, sealed_deck)) = lookup
-                && self.scope.only.is_some()
-                && is_finished
-            {
-                self.check_seed_reuse(&at, sealed_deck);
-            }
-
-            let decrypted = lookup.clone().and_then(|(_, sealed_deck)| decrypt_deck(keys, &stored, bond, sealed_deck));
-            let lacks_key = matches!(decrypted, Ok(None));
-            match (&decrypted, lookup) {
-                (Ok(Some(_)), _) => self.note_opened_deck(table, stored.number),
-                (Ok(None), Ok((_, sealed_deck))) => self.note_deck_without_key(table, &stored, sealed_deck),
-                _ => {}
-            }
+            let decrypted = self.open_and_note_deck(&at, table, &stored, bond, &sealed_decks);
 
             // A missing or invalid deck counts too: it is not skipped, but gets a finding below.
-            let counts_as_opened = keys.is_some() && !lacks_key;
+            let lacks_key = matches!(decrypted, Ok(None));
+            let counts_as_opened = self.scope.keys.is_some() && !lacks_key;
             self.report.coverage.opened_decks += u64::from(counts_as_opened);
             opened_in_baseline += u64::from(counts_as_opened && is_in_baseline);
 
+            let is_replayable = bond.is_some();
+            let is_finished = !stored.results.is_empty();
             match decrypted {
                 Err(what) => self.add_finding(Finding::Deck { at, what }),
                 // Skip open hands, because a finding could reveal something about hidden cards to a player.
@@ -113,6 +96,37 @@ impl<'a> Audit<'a> {
             self.yield_periodically().await;
         }
         Ok(opened_in_baseline)
+    }
+
+    /// Finds a hand's deck in `sealed_decks`, decrypts it, and notes whether it was opened. Returns `None` if its key
+    /// is not available, and the text of a finding if the deck is missing or invalid.
+    fn open_and_note_deck(
+        &mut self,
+        at: &FindingLocation,
+        table: TableId,
+        stored: &AuditedHand,
+        recorded: Option<RecordedDeck>,
+        sealed_decks: &[(HandId, SealedDeck)],
+    ) -> Result<Option<SaltedDeck>, String> {
+        let lookup = sealed_decks.iter().find(|(id, _)| *id == stored.id).ok_or_else(|| "it is missing".to_owned());
+
+        // Check for reused seeds here only in a single-table audit. An audit of all tables has a separate job for that.
+        let is_finished = !stored.results.is_empty();
+        if let Ok((_, sealed_deck)) = lookup
+            && self.scope.only.is_some()
+            && is_finished
+        {
+            self.check_seed_reuse(at, sealed_deck);
+        }
+
+        let keys = self.scope.keys.as_ref();
+        let decrypted = lookup.clone().and_then(|(_, sealed_deck)| decrypt_deck(keys, stored, recorded, sealed_deck));
+        match (&decrypted, lookup) {
+            (Ok(Some(_)), _) => self.note_opened_deck(table, stored.number),
+            (Ok(None), Ok((_, sealed_deck))) => self.note_deck_without_key(table, stored, sealed_deck),
+            _ => {}
+        }
+        decrypted
     }
 
     /// Runs each of the hand's commands through the engine again. With the whole deck, this also detects a mucked hand

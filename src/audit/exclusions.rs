@@ -9,7 +9,7 @@ use super::clock_steps::ClockStep;
 use super::context::Audit;
 use super::times::CLOCK_GAP;
 use super::{Finding, FindingLocation};
-use crate::engine::{Opening, TableEvent};
+use crate::engine::{Currency, Opening, PlayerId, TableEvent, TableState};
 use crate::history::rfc3339;
 use crate::ledger::TransferKind;
 use crate::record::{Micros, Seq, TableRecord, WalletRecord};
@@ -121,27 +121,38 @@ impl Audit<'_> {
                 continue;
             };
 
-            // Report the hands at each table together, rather than one by one.
-            let is_first_deal = |earlier: &&mut PlayerRecord| {
-                earlier.verb == DEALT_IN
-                    && earlier.at.table == at.table
-                    && earlier.check.player == *player
-                    && suspension.contains(earlier.signed_at, 0)
-            };
-            if let Some(first) = self.deferred.suspended.iter_mut().find(is_first_deal) {
-                first.later_deals.push(dealt_at);
-            } else {
-                let check = SuspensionCheck::for_play(player, &opening.currency);
-                self.deferred.suspended.push(PlayerRecord {
-                    at: FindingLocation { player: Some(check.wallet.clone()), ..at.clone() },
-                    verb: DEALT_IN,
-                    check,
-                    signed_at: dealt_at,
-                    stored_at: dealt_at,
-                    tournament_buy_in: None,
-                    later_deals: Vec::new(),
-                });
-            }
+            self.note_suspended_deal(at, player, &opening.currency, suspension, dealt_at);
+        }
+    }
+
+    /// Notes a deal to a suspended player. A player's deals at one table during one suspension are reported together.
+    fn note_suspended_deal(
+        &mut self,
+        at: &FindingLocation,
+        player: &PlayerId,
+        currency: &Currency,
+        suspension: Suspension,
+        dealt_at: Micros,
+    ) {
+        let is_first_deal = |earlier: &&mut PlayerRecord| {
+            earlier.verb == DEALT_IN
+                && earlier.at.table == at.table
+                && earlier.check.player == *player
+                && suspension.contains(earlier.signed_at, 0)
+        };
+        if let Some(first) = self.deferred.suspended.iter_mut().find(is_first_deal) {
+            first.later_deals.push(dealt_at);
+        } else {
+            let check = SuspensionCheck::for_play(player, currency);
+            self.deferred.suspended.push(PlayerRecord {
+                at: FindingLocation { player: Some(check.wallet.clone()), ..at.clone() },
+                verb: DEALT_IN,
+                check,
+                signed_at: dealt_at,
+                stored_at: dealt_at,
+                tournament_buy_in: None,
+                later_deals: Vec::new(),
+            });
         }
     }
 
@@ -250,12 +261,7 @@ impl Audit<'_> {
             let is_unchanged = staff.staff_records(StaffQuery::Cases(player.as_str()), 1).await? == cases;
 
             let is_suspended = cases.iter().any(|newest| newest.effective_kind.is_suspension());
-            let is_active = record.is_some_and(|TableRecord { state, .. }| {
-                let mut seated = state.seats.iter().filter_map(|(_, occupant)| occupant.as_ref());
-                state.settings.tournament.is_none()
-                    && !state.closed
-                    && seated.any(|occupant| occupant.player == *player && !occupant.leaving && !occupant.sitting_out)
-            });
+            let is_active = record.is_some_and(|record| is_active_at_cash_table(&record.state, player));
             Ok(is_suspended && is_unchanged && !is_pending && is_active)
         };
 
@@ -265,4 +271,11 @@ impl Audit<'_> {
             result => result,
         }
     }
+}
+
+fn is_active_at_cash_table(state: &TableState, player: &PlayerId) -> bool {
+    let mut seated = state.seats.iter().filter_map(|(_, occupant)| occupant.as_ref());
+    state.settings.tournament.is_none()
+        && !state.closed
+        && seated.any(|occupant| occupant.player == *player && !occupant.leaving && !occupant.sitting_out)
 }

@@ -7,7 +7,7 @@ use crate::engine::{DeckOrigin, Event, Hand, Outcome, TableState};
 use crate::ledger::{PlayerResult, results};
 use crate::record::{HandRecord, OpenDeck, Stream, Tip};
 use crate::replay::{CutCheck, HandCards, PlayedHand};
-use crate::store::AuditedHand;
+use crate::store::{AuditedHand, StoredRecord};
 
 impl Audit<'_> {
     /// Replays and checks a table's next hand, and returns the hand with its events. Returns `None` if the hand has no
@@ -20,7 +20,6 @@ impl Audit<'_> {
         activity: &mut ActivitySinceDeal,
     ) -> Option<(PlayedHand, Vec<Event>)> {
         let previous_activity = self.begin_next_hand(activity, stored.number, table);
-        let stream = Stream::Hand(stored.id);
 
         // The hand's first record initialises `played`, `cards` and `cut_check`.
         let mut played: Option<PlayedHand> = None;
@@ -49,7 +48,7 @@ impl Audit<'_> {
             let (record, conduct_result) = match applied {
                 Ok(applied) => applied,
                 Err(invalid) => {
-                    self.report_invalid_record(&at, &stream, previous_tip, &row.record, invalid);
+                    self.report_invalid_record(&at, &Stream::Hand(stored.id), previous_tip, &row.record, invalid);
                     return None;
                 }
             };
@@ -59,10 +58,7 @@ impl Audit<'_> {
                 .get_or_insert_with(|| CutCheck::new(row.record.hash, hand.opening()))
                 .check_events(&record.events);
             activity.observe_hand_record(hand, &record);
-
-            let times = [record.origin.at, row.stored_at];
-            self.check_order(&at, &mut activity.order, times, |order, time| order.check_hand_time(&record, time));
-            self.compare_origin(&at, &record.origin, row);
+            self.check_hand_record_origin(&at, activity, &record, row);
 
             match &mut cards {
                 Some(cards) => cards.take(&record),
@@ -80,8 +76,27 @@ impl Audit<'_> {
             return None;
         };
 
+        self.check_replayed_hand(at, stored, &played);
+        Some((played, events))
+    }
+
+    /// Checks that a record's times are in order, and compares its origin with its row.
+    fn check_hand_record_origin(
+        &mut self,
+        at: &FindingLocation,
+        activity: &mut ActivitySinceDeal,
+        record: &HandRecord,
+        row: &StoredRecord,
+    ) {
+        let times = [record.origin.at, row.stored_at];
+        self.check_order(at, &mut activity.order, times, |order, time| order.check_hand_time(record, time));
+        self.compare_origin(at, &record.origin, row);
+    }
+
+    /// Compares a hand's stored number, ID and results with its replay, and notes the deal for later checks.
+    fn check_replayed_hand(&mut self, at: &FindingLocation, stored: &AuditedHand, played: &PlayedHand) {
         self.compare_stored_value(at, "the number", &stored.number, &played.hand.number());
-        self.check_hand_id_timestamp(at, stored, &played);
+        self.check_hand_id_timestamp(at, stored, played);
         self.note_deal(at, played.hand.opening(), played.log.began_at);
         self.report.coverage.scripted_hands += u64::from(played.hand.opening().bond.origin == DeckOrigin::Scripted);
 
@@ -95,8 +110,6 @@ impl Audit<'_> {
                 self.compare_stored_value(at, "the result", &only_stored, &only_expected);
             }
         }
-
-        Some((played, events))
     }
 }
 

@@ -48,13 +48,7 @@ impl Audit<'_> {
             found_or_corrupt => {
                 // A table with a corrupt row is still replayed, without the row.
                 let row = found_or_corrupt.flatten();
-                // For the progress total: one stream for each hand, and one for the table.
-                self.unreported.streams = row.as_ref().map_or(0, |row| row.hands).saturating_add(1);
-                if let Some(row) = &row {
-                    let record = TableRecord::decode(&row.record.bytes).ok();
-                    let currency = record.map(|record| record.state.settings.currency).unwrap_or_default();
-                    self.report.add_chips(currency.as_str(), row.bank.into());
-                }
+                self.add_table_to_totals(row.as_ref());
                 hash = self.check_table(id, row.as_ref()).await?;
             }
         }
@@ -67,6 +61,17 @@ impl Audit<'_> {
         self.run_jobs(tree.into_iter().chain([Job::Queue]).collect()).await?;
         self.report_unmatched_leaves().await?;
         Ok(hash)
+    }
+
+    /// Sets the progress total of a single-table audit, and adds the table's bank to the report's chips.
+    fn add_table_to_totals(&mut self, row: Option<&StoredTable>) {
+        // There is one stream for each hand, and one for the table.
+        self.unreported.streams = row.map_or(0, |row| row.hands).saturating_add(1);
+        if let Some(row) = row {
+            let record = TableRecord::decode(&row.record.bytes).ok();
+            let currency = record.map(|record| record.state.settings.currency).unwrap_or_default();
+            self.report.add_chips(currency.as_str(), row.bank.into());
+        }
     }
 
     /// Checks the whole database.

@@ -8,7 +8,7 @@ use super::rows::{PAGE, Rows};
 use super::{Finding, FindingLocation};
 use crate::engine::{Chips, PlayerId};
 use crate::evidence::{Leaf, Subject};
-use crate::ledger::{Transfer, currency_transfer};
+use crate::ledger::{TableId, Transfer, currency_transfer};
 use crate::record::{ChainedRecord, Micros, Seq, Stream, TableRecord};
 use crate::replay::{LatestTimestamp, PlayedWallet, check_payment_actor};
 use crate::store::{StoreError, StoredTransfer, StoredWallet, TransferQuery, TransferScope};
@@ -88,17 +88,27 @@ impl Audit<'_> {
         let Some(row) = row else { return Ok(()) };
         self.compare_wallet(&at, row, &wallet);
 
-        // Records that the wallet's row does not cover are valid only if they were stored after the row was read, so
-        // read the row again.
+        // Records that the wallet's row does not cover are valid only if they were stored after the row was read.
         let highest = self.highest_row_number(&at, &mut transfers).await?;
         if highest > last_seq {
-            let reread = store.wallet(&player).await;
-            if let Some((_, new_row)) =
-                self.report_if_corrupt(&at, reread)?.filter(|(_, new_row)| new_row.tip.seq.0 < highest)
-            {
-                let what = format!("there is a record {highest}, but the last one should be {}", new_row.tip.seq.0);
-                self.add_finding(Finding::Record { at, what });
-            }
+            self.check_current_wallet_row_covers(at, &player, highest).await?;
+        }
+        Ok(())
+    }
+
+    /// Reads the wallet's row again, and checks that it now covers record `highest`.
+    async fn check_current_wallet_row_covers(
+        &mut self,
+        at: FindingLocation,
+        player: &PlayerId,
+        highest: u64,
+    ) -> Result<(), StoreError> {
+        let reread = self.store.wallet(player).await;
+        if let Some((_, new_row)) =
+            self.report_if_corrupt(&at, reread)?.filter(|(_, new_row)| new_row.tip.seq.0 < highest)
+        {
+            let what = format!("there is a record {highest}, but the last one should be {}", new_row.tip.seq.0);
+            self.add_finding(Finding::Record { at, what });
         }
         Ok(())
     }
@@ -108,13 +118,7 @@ impl Audit<'_> {
     /// still balance.
     async fn compare_with_table(&mut self, at: FindingLocation, stored: &StoredTransfer) -> Result<(), StoreError> {
         let Some((table, seq)) = stored.transfer.kind.table() else { return Ok(()) };
-        let baseline_seq = self
-            .starting_baselines()
-            .and_then(|start| start.tables.get(&table))
-            .map_or(0, |baseline| baseline.record.number);
-        // Skip transfers that the table's replay covers. If the table is missing, a full audit reports them as orphans.
-        if seq.0 > baseline_seq && (self.starting_baselines().is_none() || self.was_replayed(&LeafSeries::Table(table)))
-        {
+        if self.is_covered_by_table_check(table, seq) {
             return Ok(());
         }
 
@@ -137,6 +141,14 @@ impl Audit<'_> {
             self.add_finding(Finding::Record { at, what });
         }
         Ok(())
+    }
+
+    /// Whether the table's replay covers the transfer of record `seq`. If the table is missing, a full audit reports
+    /// its transfers as orphans.
+    fn is_covered_by_table_check(&self, table: TableId, seq: Seq) -> bool {
+        let baseline = self.starting_baselines().and_then(|start| start.tables.get(&table));
+        let baseline_seq = baseline.map_or(0, |baseline| baseline.record.number);
+        seq.0 > baseline_seq && (self.starting_baselines().is_none() || self.was_replayed(&LeafSeries::Table(table)))
     }
 
     /// Replays the wallet's next transfer, and compares it with the copy in its row's columns.

@@ -85,6 +85,11 @@ impl Audit<'_> {
         let differences =
             differences_or_warning.inspect_err(|why| self.warn(&FindingLocation::default(), why)).unwrap_or_default();
 
+        self.add_findings_for_differences(differences);
+        Ok(())
+    }
+
+    fn add_findings_for_differences(&mut self, differences: Vec<String>) {
         let unlisted = differences.len().saturating_sub(MAX_LISTED);
         let unlisted_note =
             (unlisted > 0).then(|| format!("further differences in the reports, which are not listed: {unlisted}"));
@@ -94,7 +99,6 @@ impl Audit<'_> {
                 what: format!("{what}. {REBUILD_REPORTS}"),
             });
         }
-        Ok(())
     }
 
     /// Returns the number of log entries that the reports include, if the reports match the totals from the table

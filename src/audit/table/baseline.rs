@@ -66,19 +66,9 @@ impl Audit<'_> {
         baseline: &TableBaseline,
     ) -> Result<(), StoreError> {
         let id = replay.id;
-        let at = FindingLocation::table(replay.id);
-        let seq = baseline.record.number;
         let hand_number = baseline.hand.number;
 
-        // Read record `seq` and its predecessor, if any, whose hash is needed to verify the chain.
-        let limit = if seq > 1 { 2 } else { 1 };
-        let records = self.store.table_records(id, Seq(seq.saturating_sub(2)), limit).await;
-        let mut records = self.report_if_corrupt(&at, records)?.unwrap_or_default();
-        let last = records.pop();
-        let previous_tip = records.pop().map(|stored| stored.record.tip());
-        let record_hash_matches = last.as_ref().is_some_and(|last| last.record.tip() == baseline.record.tip());
-        let state =
-            last.and_then(|last| state_at_baseline(id, baseline, &last.record, previous_tip.unwrap_or_default()));
+        let (record_hash_matches, state) = self.read_baseline_record(id, baseline).await?;
 
         // Load the last hand instead of using a placeholder. Otherwise the replay would accept whatever time banks and
         // missed turns the next hand claims.
@@ -97,7 +87,7 @@ impl Audit<'_> {
                 replay.has_ended = replay.row.is_some_and(|row| row.latest == as_open);
                 return Ok(());
             }
-            _ if !record_hash_matches => at.record(Seq(seq)),
+            _ if !record_hash_matches => FindingLocation::table(id).record(Seq(baseline.record.number)),
             _ if !hand_hash_matches => FindingLocation::hand(id, hand_number, HandId(baseline.hand_id)),
             // The hashes match, but the record or hand is damaged. Report nothing here, because the last audit may have
             // seen the same damage, and the auditor may have acknowledged it.
@@ -109,6 +99,28 @@ impl Audit<'_> {
             what: "the last check ended here, but it is missing or changed".to_owned(),
         });
         Ok(())
+    }
+
+    /// Reads the record that `baseline` refers to. Returns whether its hash matches, and the table's state if the
+    /// record is intact.
+    async fn read_baseline_record(
+        &mut self,
+        id: TableId,
+        baseline: &TableBaseline,
+    ) -> Result<(bool, Option<TableState>), StoreError> {
+        let seq = baseline.record.number;
+        // Read record `seq` and its predecessor, if any, whose hash is needed to verify the chain.
+        let before_predecessor = Seq(seq.saturating_sub(2));
+        let limit = if seq > 1 { 2 } else { 1 };
+        let records = self.store.table_records(id, before_predecessor, limit).await;
+        let mut records = self.report_if_corrupt(&FindingLocation::table(id), records)?.unwrap_or_default();
+
+        let last = records.pop();
+        let previous_tip = records.pop().map(|stored| stored.record.tip());
+        let record_hash_matches = last.as_ref().is_some_and(|last| last.record.tip() == baseline.record.tip());
+        let state =
+            last.and_then(|last| state_at_baseline(id, baseline, &last.record, previous_tip.unwrap_or_default()));
+        Ok((record_hash_matches, state))
     }
 
     /// Reads the hand that `baseline` refers to, and returns whether its last hash matches `baseline`. Also returns the

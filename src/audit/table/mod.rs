@@ -283,14 +283,8 @@ impl Audit<'_> {
                 let at = at.record(chained.seq);
                 self.compare_origin(&at, &record.origin, stored);
 
-                let record_currency = &record.state.settings.currency;
-                let currency = replay.currency.get_or_insert_with(|| record_currency.clone());
-                self.compare_currency(&at, "its currency", record_currency.as_str(), currency);
-
-                // Comparing the transfers as text also compares their currencies. A stored transfer gets its currency
-                // from its wallet's key.
-                let expected = currency_transfer(currency, replay.id, chained.seq, &record.event);
-                self.compare_stored_value(&at, "its transfer", &format_list(&found_transfers), &format_list(&expected));
+                let due_transfer =
+                    self.check_currency_and_transfer(&at, replay, chained.seq, &record, &found_transfers);
 
                 let times = [record.origin.at, stored.stored_at];
                 self.check_order(&at, &mut replay.since_deal.order, times, |order, time| {
@@ -298,7 +292,7 @@ impl Audit<'_> {
                 });
 
                 let table_before = replay.table.replace(table).map(|played| played.table);
-                let own_transfer = transfers.iter().find(|row| Some(&row.transfer) == expected.as_ref());
+                let own_transfer = transfers.iter().find(|row| Some(&row.transfer) == due_transfer.as_ref());
                 self.note_table_record(&at, &record, stored.stored_at, own_transfer);
 
                 let conduct_result = replay.since_deal.check_table_record(table_before.as_ref(), &record);
@@ -322,22 +316,31 @@ impl Audit<'_> {
         applied
     }
 
+    /// Checks a record's currency, and compares `found` with the transfer that the record must cause, which it returns.
+    fn check_currency_and_transfer(
+        &mut self,
+        at: &FindingLocation,
+        replay: &mut TableReplay<'_>,
+        seq: Seq,
+        record: &TableRecord,
+        found: &[Transfer],
+    ) -> Option<Transfer> {
+        let record_currency = &record.state.settings.currency;
+        let currency = replay.currency.get_or_insert_with(|| record_currency.clone());
+        self.compare_currency(at, "its currency", record_currency.as_str(), currency);
+
+        // Comparing the transfers as text also compares their currencies. A stored transfer gets its currency
+        // from its wallet's key.
+        let expected = currency_transfer(currency, replay.id, seq, &record.event);
+        self.compare_stored_value(at, "its transfer", &format_list(found), &format_list(&expected));
+        expected
+    }
+
     /// Applies the next hand's outcome to the replayed table. `played` is `None` if the hand cannot be replayed.
     fn apply_hand(&mut self, replay: &mut TableReplay<'_>, stored: &AuditedHand, played: Option<&PlayedHand>) {
         let at = FindingLocation::hand(replay.id, stored.number, stored.id);
-        let previous_number = std::mem::replace(&mut replay.hands, stored.number);
-        let is_next = stored.number == previous_number + 1;
-        if !is_next {
-            let what = format!("it has number {}, but the hand before has {previous_number}", stored.number);
-            self.add_finding(Finding::Record { at: at.clone(), what });
-        }
-
         let hash = stored.records.last().map_or(Hash::default(), |last| last.record.hash);
-        let previous_hash = replay.latest.replace((stored.id, hash)).map_or(Hash::default(), |(_, hash)| hash);
-        if is_next && played.is_some_and(|played| played.start.previous_hand != previous_hash) {
-            let what = "it does not continue the chain of the hand before".to_owned();
-            self.add_finding(Finding::Record { at: at.record(Seq(1)), what });
-        }
+        let is_next = self.advance_hand_chain(&at, replay, stored, played, hash);
 
         // The table's row was read before the hand, so the hand may have ended in between. The reverse means that
         // records are missing.
@@ -367,6 +370,31 @@ impl Audit<'_> {
                 self.add_finding(Finding::Replay { at: at.record(invalid.seq), what: invalid.what });
             }
         }
+    }
+
+    /// Makes `stored`, whose last record has `hash`, the replay's latest hand, and checks that it follows the hand
+    /// before. Returns whether it has the next number.
+    fn advance_hand_chain(
+        &mut self,
+        at: &FindingLocation,
+        replay: &mut TableReplay<'_>,
+        stored: &AuditedHand,
+        played: Option<&PlayedHand>,
+        hash: Hash,
+    ) -> bool {
+        let previous_number = std::mem::replace(&mut replay.hands, stored.number);
+        let is_next = stored.number == previous_number + 1;
+        if !is_next {
+            let what = format!("it has number {}, but the hand before has {previous_number}", stored.number);
+            self.add_finding(Finding::Record { at: at.clone(), what });
+        }
+
+        let previous_hash = replay.latest.replace((stored.id, hash)).map_or(Hash::default(), |(_, hash)| hash);
+        if is_next && played.is_some_and(|played| played.start.previous_hand != previous_hash) {
+            let what = "it does not continue the chain of the hand before".to_owned();
+            self.add_finding(Finding::Record { at: at.record(Seq(1)), what });
+        }
+        is_next
     }
 }
 

@@ -3,7 +3,7 @@
 use super::{TableReaders, TableReplay};
 use crate::audit::context::Audit;
 use crate::audit::{Finding, FindingLocation};
-use crate::engine::{PlayerId, Seat};
+use crate::engine::{PlayerId, Seat, Table};
 use crate::ledger::{HandId, PlayerResult};
 use crate::replay::PlayedTable;
 use crate::store::{StoreError, StoredTable};
@@ -69,11 +69,24 @@ impl Audit<'_> {
         self.compare_stored_value(&at, "the latest hand", &describe(latest_in_row), &describe(latest_in_replay));
         self.compare_stored_value(&at, "the hash of the last hand that is over", &row.last_hand, &replay.last_hand);
 
+        self.compare_players_and_chips(&at, row, table, &replay.newer_results);
+
+        let Some(currency) = &replay.currency else { return Ok(()) };
+        self.compare_columns(replay.id, currency, tip.seq, table.state()).await
+    }
+
+    /// Compares the players and balances in `row` with the replayed `table`. First subtracts `newer_results`, which
+    /// belong to a hand that ended after the row was read.
+    fn compare_players_and_chips(
+        &mut self,
+        at: &FindingLocation,
+        row: &StoredTable,
+        table: &Table,
+        newer_results: &[PlayerResult],
+    ) {
         let state = table.state();
         let chips = table.chips();
-        // The replay may include a hand that ended after the row was read. Subtract its results before comparing.
-        let newer_gains =
-            |seat| replay.newer_results.iter().filter(move |result| result.seat == seat).map(PlayerResult::gain);
+        let newer_gains = |seat| newer_results.iter().filter(move |result| result.seat == seat).map(PlayerResult::gain);
         for seat in Seat::all() {
             let player = state.seats[seat].as_ref().map(|occupant| &occupant.player);
             let at = FindingLocation { player: player.cloned(), ..at.clone() };
@@ -88,11 +101,8 @@ impl Audit<'_> {
             self.compare_balance(&at, &format!("the balance of seat {seat}"), row.chips.seats[seat].units(), expected);
         }
 
-        let rake = chips.rake.units() - replay.newer_results.iter().map(|result| result.rake.units()).sum::<i64>();
-        self.compare_balance(&at, "the rake", row.chips.rake.units(), rake);
-        self.compare_balance(&at, "the bank", row.bank, chips.total().units());
-
-        let Some(currency) = &replay.currency else { return Ok(()) };
-        self.compare_columns(replay.id, currency, tip.seq, state).await
+        let rake = chips.rake.units() - newer_results.iter().map(|result| result.rake.units()).sum::<i64>();
+        self.compare_balance(at, "the rake", row.chips.rake.units(), rake);
+        self.compare_balance(at, "the bank", row.bank, chips.total().units());
     }
 }

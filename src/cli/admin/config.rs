@@ -93,39 +93,10 @@ fn render_option(arg: &Arg, matches: &ArgMatches) -> Result<String, clap::Error>
         ),
     };
 
-    let source = match matches.value_source(id) {
-        Some(ValueSource::CommandLine) => format!("from --{name}"),
-        Some(ValueSource::EnvVariable) => {
-            format!("from {}", arg.get_env().map(|name| name.to_string_lossy()).unwrap_or_default())
-        }
-        // The configuration file's values reach `clap` as defaults, which replace the built-in ones.
-        Some(ValueSource::DefaultValue) if values != defaults => "from the file".to_owned(),
-        _ => "default".to_owned(),
-    };
-
-    if id == "webhook_url" && values.iter().any(|value| !value.is_empty()) {
-        let urls: toml_edit::Array = values.iter().filter_map(|url| WebhooksConfig::without_credentials(url)).collect();
-        let _ = writeln!(text, "# {name} = {urls} # {source}, without credentials and path");
-        return Ok(text);
-    }
-
-    // Hide the proxy's user name as well as its password, because the name alone can be a token.
-    if id == "https_proxy"
-        && let Some(url) = values.first()
-        && let Some((_, server)) = url.rsplit_once('@')
-    {
-        let _ = writeln!(text, "# {name} = {} # {source}, only its host and port", to_toml_value(arg, server));
-        return Ok(text);
-    }
-
-    let may_hold_password = arg.is_hide_env_values_set();
-    if may_hold_password && let Some(secret) = values.iter().find(|value| without_password(value) != **value) {
-        // Comment out the line, because without its password the URL could refer to a different database.
-        let _ = writeln!(
-            text,
-            "# {name} = {} # {source}, without its password",
-            to_toml_value(arg, &without_password(secret))
-        );
+    let source = describe_source(arg, matches.value_source(id), values != defaults);
+    if let Some((value, caveat)) = redact_secrets(arg, &values) {
+        // Comment out the line, because without its secrets a URL could refer to something else.
+        let _ = writeln!(text, "# {name} = {value} # {source}, {caveat}");
         return Ok(text);
     }
 
@@ -141,6 +112,41 @@ fn render_option(arg: &Arg, matches: &ArgMatches) -> Result<String, clap::Error>
         (_, [value, ..]) => writeln!(text, "{name} = {value} # {source}"),
     };
     Ok(text)
+}
+
+fn describe_source(arg: &Arg, source: Option<ValueSource>, differs_from_default: bool) -> String {
+    match source {
+        Some(ValueSource::CommandLine) => format!("from --{}", arg.get_long().unwrap_or_default()),
+        Some(ValueSource::EnvVariable) => {
+            format!("from {}", arg.get_env().map(|name| name.to_string_lossy()).unwrap_or_default())
+        }
+        // The configuration file's values reach `clap` as defaults, which replace the built-in ones.
+        Some(ValueSource::DefaultValue) if differs_from_default => "from the file".to_owned(),
+        _ => "default".to_owned(),
+    }
+}
+
+/// If the option may contain a secret, returns its value without the secret, and a note on what was left out.
+fn redact_secrets(arg: &Arg, values: &[String]) -> Option<(Value, &'static str)> {
+    let id = arg.get_id().as_str();
+    if id == "webhook_url" && values.iter().any(|value| !value.is_empty()) {
+        let urls: toml_edit::Array = values.iter().filter_map(|url| WebhooksConfig::without_credentials(url)).collect();
+        return Some((Value::Array(urls), "without credentials and path"));
+    }
+
+    // Hide the proxy's user name as well as its password, because the name alone can be a token.
+    if id == "https_proxy"
+        && let Some(url) = values.first()
+        && let Some((_, server)) = url.rsplit_once('@')
+    {
+        return Some((to_toml_value(arg, server), "only its host and port"));
+    }
+
+    let may_hold_password = arg.is_hide_env_values_set();
+    if may_hold_password && let Some(secret) = values.iter().find(|value| without_password(value) != **value) {
+        return Some((to_toml_value(arg, &without_password(secret)), "without its password"));
+    }
+    None
 }
 
 /// Converts `value` to the TOML type of the option. For example, `007` stays a string unless the option is numeric.

@@ -213,29 +213,42 @@ impl Plan {
     /// Adds a hand to the plan, and returns a description of its state.
     async fn add_hand(&mut self, dealer: &Dealer, hand: OpenHand) -> Result<String, DealerError> {
         let now = dealer.time();
-        let state = match &hand.waits {
+        match &hand.waits {
             Err(error) => {
                 self.damaged += 1;
-                return Ok(format!("cannot be read: {error}"));
+                Ok(format!("cannot be read: {error}"))
             }
             Ok(PendingStep::Settle(due)) if *due > now => {
                 self.played_out += 1;
-                return Ok(format!("played out: due for settlement in {} s", (due.0 - now.0) / 1_000_000));
+                Ok(format!("played out: due for settlement in {} s", (due.0 - now.0) / 1_000_000))
             }
             Ok(PendingStep::Settle(_)) if hand.needs_key => {
                 self.unsettled_without_key += 1;
-                return Ok("played out: due for settlement, but the key of its deck is missing".to_owned());
+                Ok("played out: due for settlement, but the key of its deck is missing".to_owned())
             }
             Ok(PendingStep::Settle(_)) => {
                 self.to_settle.push((hand.table, hand.hand));
-                return Ok("played out: due for settlement".to_owned());
+                Ok("played out: due for settlement".to_owned())
             }
-            Ok(PendingStep::Player(seat)) => format!("waits for seat {seat}"),
+            Ok(PendingStep::Player(seat)) => {
+                let state = format!("waits for seat {seat}");
+                self.add_unfinished_hand(dealer, hand, state, now).await
+            }
             Ok(PendingStep::Cuts(seats)) => {
-                format!("waits for a cut from {}", seats.format_seat_list().unwrap_or_default())
+                let state = format!("waits for a cut from {}", seats.format_seat_list().unwrap_or_default());
+                self.add_unfinished_hand(dealer, hand, state, now).await
             }
-        };
+        }
+    }
 
+    /// Adds a hand that waits for a player. Returns `state`, with a note if the hand must be voided.
+    async fn add_unfinished_hand(
+        &mut self,
+        dealer: &Dealer,
+        hand: OpenHand,
+        state: String,
+        now: Micros,
+    ) -> Result<String, DealerError> {
         self.unfinished += 1;
         let must_be_voided = self.void_before.is_some_and(|time| hand.id.began_at() < time);
         if !must_be_voided {

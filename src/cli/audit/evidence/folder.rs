@@ -8,7 +8,8 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use tokio::time::{error::Elapsed, sleep, timeout};
 
 use super::{
-    EvidenceArgs, FETCH_TIMEOUT, RETRY_DELAY, has_error_reason, print_verify_hint, wait_for_evidence, without_receipt,
+    EvidenceArgs, FETCH_TIMEOUT, RETRY_DELAY, has_error_reason, print_verify_hint, sign_or_wait_for_evidence,
+    without_receipt,
 };
 use crate::cli::args::database::Mode;
 use crate::cli::args::error_hints;
@@ -84,9 +85,7 @@ async fn write_evidence_files(args: &EvidenceArgs, source: &mut HandSource, rece
 
         match response {
             Ok(response) => {
-                let mode = if response.confidential { PRIVATE_MODE } else { DEFAULT_MODE };
-                let pending = AtomicFile::with_contents(&path, mode, response.evidence.as_bytes());
-                pending.and_then(AtomicFile::publish).with_context(|| path.display().to_string())?;
+                save_evidence(&path, &response)?;
                 counts.written += 1;
             }
             // An authentication failure is the only error from the dealer that ends the run. `NOT_ALLOWED` must not end
@@ -104,7 +103,23 @@ async fn write_evidence_files(args: &EvidenceArgs, source: &mut HandSource, rece
         }
     }
 
-    let Counts { written, existing, postponed, failed } = counts;
+    print_summary(args, source, &counts).await;
+    Ok(match (counts.failed, counts.postponed) {
+        (0, 0) => CLEAN,
+        (0, _) => UNAVAILABLE,
+        _ => FINDING,
+    })
+}
+
+fn save_evidence(path: &Path, response: &pb::GetEvidenceResponse) -> anyhow::Result<()> {
+    let mode = if response.confidential { PRIVATE_MODE } else { DEFAULT_MODE };
+    let pending = AtomicFile::with_contents(path, mode, response.evidence.as_bytes());
+    pending.and_then(AtomicFile::publish).with_context(|| path.display().to_string())
+}
+
+/// Prints the counts, and the command that verifies the folder.
+async fn print_summary(args: &EvidenceArgs, source: &mut HandSource, counts: &Counts) {
+    let Counts { written, existing, postponed, failed } = *counts;
     say!("Evidence: {written} written, {existing} already there, {} missing.", postponed + failed);
     if postponed > 0 {
         warn(&format!("run this command again later to retry {postponed} of the missing hands"));
@@ -115,12 +130,6 @@ async fn write_evidence_files(args: &EvidenceArgs, source: &mut HandSource, rece
     let arguments = format!("{} {}", shell_quote(&args.out), receipt_options.join(" "));
     // Ignore a timeout, because the message is only a hint.
     let _ = timeout(FETCH_TIMEOUT, print_verify_hint(source, &arguments)).await;
-
-    Ok(match (failed, postponed) {
-        (0, 0) => CLEAN,
-        (0, _) => UNAVAILABLE,
-        _ => FINDING,
-    })
 }
 
 /// Warns about each hand whose ID is not in any receipt. Returns the number of such hands, plus the number of partly
@@ -148,7 +157,7 @@ async fn fetch_evidence(
     request: &pb::GetEvidenceRequest,
 ) -> anyhow::Result<pb::GetEvidenceResponse> {
     loop {
-        let response = wait_for_evidence(args, source, request).await;
+        let response = sign_or_wait_for_evidence(args, source, request).await;
         if !has_error_reason(&response, "RATE_LIMITED") {
             return response;
         }

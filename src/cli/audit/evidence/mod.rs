@@ -119,7 +119,7 @@ async fn write_evidence(
         as_player: args.as_player.as_ref().map(ToString::to_string).unwrap_or_default(),
         open_deck: args.opening.build_open_deck_options(source).await?,
     };
-    let response = wait_for_evidence(args, source, &request).await?;
+    let response = sign_or_wait_for_evidence(args, source, &request).await?;
 
     // The file was created as private. Without hidden cards, it can have the default permissions.
     let is_file = matches!(output, Output::File(..));
@@ -147,40 +147,48 @@ async fn print_verify_hint(source: &mut HandSource, arguments: &str) {
     }
 }
 
-/// Fetches the evidence, waiting up to 15 seconds for a signed checkpoint to cover the hand.
-async fn wait_for_evidence(
+/// Fetches the evidence. If no signed checkpoint covers the hand yet, signs the log if possible, and otherwise waits up
+/// to 15 seconds for a dealer to do so.
+async fn sign_or_wait_for_evidence(
     args: &EvidenceArgs,
     source: &mut HandSource,
     request: &pb::GetEvidenceRequest,
 ) -> anyhow::Result<pb::GetEvidenceResponse> {
-    let is_not_logged = |response: &anyhow::Result<_>| has_error_reason(response, "NOT_LOGGED_YET");
     let mut response = source.get_evidence(request.clone()).await;
     if is_not_logged(&response) {
         Box::pin(reopen_database_for_signing(args, source)).await.context("the hand is not in the signed log yet")?;
     }
 
-    if let HandSource::Database { direct, url, .. } = source {
-        let has_key = direct.0.log().verifiers().count() > 0;
-        let is_sqlite = matches!(url, DatabaseUrl::Sqlite(_));
-        let is_sole_writer = !direct.0.store().is_shared();
-        let no_dealer_runs = is_sole_writer || matches!(url, DatabaseUrl::Sqlite(path) if !sqlite::has_writer(path));
-        if no_dealer_runs && !has_key && has_error_reason(&response, "LOG_NOT_SIGNED") {
-            anyhow::bail!("database {url}: its log is not signed. Run `razz-dealer serve` once to start signing it");
-        }
-
-        // Sign the log here if possible. With SQLite, only the one process that writes to the file can do so.
-        let can_sign = has_key && (is_sole_writer || !is_sqlite);
-        if can_sign && is_not_logged(&response) {
-            direct.catch_up_log().await?;
-            response = source.get_evidence(request.clone()).await;
-        }
-
-        // Fail at once, because no dealer is running that could sign the log while this command waits.
-        if no_dealer_runs && is_not_logged(&response) {
-            return response.context("the log's signing key is missing: pass it with --tlog-key-file");
-        }
+    let no_dealer_runs = is_database_without_dealer(source);
+    if no_dealer_runs
+        && has_error_reason(&response, "LOG_NOT_SIGNED")
+        && !has_signing_key(source)
+        && let HandSource::Database { url, .. } = source
+    {
+        anyhow::bail!("database {url}: its log is not signed. Run `razz-dealer serve` once to start signing it");
     }
 
+    if is_not_logged(&response)
+        && can_sign_log(source)
+        && let HandSource::Database { direct, .. } = source
+    {
+        direct.catch_up_log().await?;
+        response = source.get_evidence(request.clone()).await;
+    }
+
+    // Fail at once, because nobody could sign the log while this command waits.
+    if no_dealer_runs && is_not_logged(&response) {
+        return response.context("the log's signing key is missing: pass it with --tlog-key-file");
+    }
+    retry_until_logged(source, request, response).await
+}
+
+/// Repeats `request` up to `MAX_RETRIES` times, while the latest `response` says that the hand is not logged yet.
+async fn retry_until_logged(
+    source: &mut HandSource,
+    request: &pb::GetEvidenceRequest,
+    mut response: anyhow::Result<pb::GetEvidenceResponse>,
+) -> anyhow::Result<pb::GetEvidenceResponse> {
     for retries in 0..MAX_RETRIES {
         if !is_not_logged(&response) {
             break;
@@ -207,6 +215,28 @@ async fn reopen_database_for_signing(args: &EvidenceArgs, source: &mut HandSourc
     direct.0.store().close().await;
     *source = args.source.open_with_log_keys(Mode::WriteIfUnlocked, |url| args.log_keys(url)).await?;
     Ok(())
+}
+
+/// Whether `source` is a database that is known to have no running dealer.
+fn is_database_without_dealer(source: &HandSource) -> bool {
+    let HandSource::Database { direct, url, .. } = source else { return false };
+    let is_sole_writer = !direct.0.store().is_shared();
+    is_sole_writer || matches!(url, DatabaseUrl::Sqlite(path) if !sqlite::has_writer(path))
+}
+
+fn has_signing_key(source: &HandSource) -> bool {
+    matches!(source, HandSource::Database { direct, .. } if direct.0.log().verifiers().count() > 0)
+}
+
+/// Whether this command can sign the log. With SQLite, only the one process that writes to the file can do so.
+fn can_sign_log(source: &HandSource) -> bool {
+    let HandSource::Database { direct, url, .. } = source else { return false };
+    let is_sole_writer = !direct.0.store().is_shared();
+    has_signing_key(source) && (is_sole_writer || !matches!(url, DatabaseUrl::Sqlite(_)))
+}
+
+fn is_not_logged<T>(response: &anyhow::Result<T>) -> bool {
+    has_error_reason(response, "NOT_LOGGED_YET")
 }
 
 fn has_error_reason<T>(response: &anyhow::Result<T>, why: &str) -> bool {

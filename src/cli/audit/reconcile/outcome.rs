@@ -179,7 +179,6 @@ impl CheckOutcome {
 
     /// Prints the summary, and returns the exit code. `checkpoints` and `has_keys` describe the inputs of the check.
     pub fn print_summary(&self, args: &ReconcileArgs, checkpoints: &Checkpoints, has_keys: bool) -> u8 {
-        let pb::ReconcileSummary { table_count, hand_count, wallet_count, finding_count, .. } = self.summary;
         let is_one_table = args.table.is_some();
         let inputs = AuditInputs {
             is_one_table,
@@ -192,50 +191,55 @@ impl CheckOutcome {
             self.earlier.as_ref().map(|earlier| earlier.describe_skipped_checks(has_keys)).unwrap_or_default();
         let not_checked =
             [not_rechecked, inputs.describe_skipped_checks(&self.summary), checkpoints.skipped.clone()].concat();
-        let coverage = self.summary.coverage.unwrap_or_default();
 
         if args.json {
             say!("{}", escape_json(&self.summary_json(&not_checked).to_string()));
         } else {
-            for Acknowledged { finding, time, reason } in &self.acknowledged {
-                say!("acknowledged: {} (at {time}: {})", self.format_finding(finding), escape_for_terminal(reason));
-            }
-            if !self.acknowledged.is_empty() {
-                say!("acknowledged findings: {}", self.acknowledged.len());
-            }
-
-            for line in &self.warnings {
-                say!("warning: {}", escape_for_terminal(line));
-            }
-            if coverage.warning_count > 0 {
-                say!("warnings: {}, of which {} are listed", coverage.warning_count, self.warnings.len());
-            }
-
-            let checked = match &self.earlier {
-                Some(earlier) => earlier.describe_performed_checks(coverage),
-                None => describe_completed_checks(&coverage),
-            };
-            for line in checked {
-                say!("checked: {line}");
-            }
-            for line in not_checked {
-                say!("not checked: {line}");
-            }
-            if let Some(scripted @ 1..) = coverage.scripted_hand_count {
-                say!("not random: {} with a scripted deck", pluralise(scripted, "hand"));
-            }
-            for (currency, chips) in &self.currencies {
-                say!("currency {}: {chips} chips", escape_for_terminal(currency));
-            }
-
-            // Scripts parse the totals line, and expect it to be the last line of output.
-            let records = i64::try_from(self.records).unwrap_or(i64::MAX);
-            let counts = [(table_count, "table"), (hand_count, "hand"), (wallet_count, "wallet"), (records, "record")];
-            let counts = counts.map(|(number, name)| pluralise(number, name)).join(", ");
-            say!("{counts}, {} chips: {}", self.chips, pluralise(finding_count, "finding"));
+            self.print_summary_text(&not_checked);
         }
 
         if self.findings.is_empty() { CLEAN } else { FINDING }
+    }
+
+    fn print_summary_text(&self, not_checked: &[String]) {
+        for Acknowledged { finding, time, reason } in &self.acknowledged {
+            say!("acknowledged: {} (at {time}: {})", self.format_finding(finding), escape_for_terminal(reason));
+        }
+        if !self.acknowledged.is_empty() {
+            say!("acknowledged findings: {}", self.acknowledged.len());
+        }
+
+        for line in &self.warnings {
+            say!("warning: {}", escape_for_terminal(line));
+        }
+        let coverage = self.summary.coverage.unwrap_or_default();
+        if coverage.warning_count > 0 {
+            say!("warnings: {}, of which {} are listed", coverage.warning_count, self.warnings.len());
+        }
+
+        let checked = match &self.earlier {
+            Some(earlier) => earlier.describe_performed_checks(coverage),
+            None => describe_completed_checks(&coverage),
+        };
+        for line in checked {
+            say!("checked: {line}");
+        }
+        for line in not_checked {
+            say!("not checked: {line}");
+        }
+        if let Some(scripted @ 1..) = coverage.scripted_hand_count {
+            say!("not random: {} with a scripted deck", pluralise(scripted, "hand"));
+        }
+        for (currency, chips) in &self.currencies {
+            say!("currency {}: {chips} chips", escape_for_terminal(currency));
+        }
+
+        // Scripts parse the totals line, and expect it to be the last line of output.
+        let pb::ReconcileSummary { table_count, hand_count, wallet_count, finding_count, .. } = self.summary;
+        let records = i64::try_from(self.records).unwrap_or(i64::MAX);
+        let counts = [(table_count, "table"), (hand_count, "hand"), (wallet_count, "wallet"), (records, "record")];
+        let counts = counts.map(|(number, name)| pluralise(number, name)).join(", ");
+        say!("{counts}, {} chips: {}", self.chips, pluralise(finding_count, "finding"));
     }
 
     fn summary_json(&self, not_checked: &[String]) -> serde_json::Value {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::fs::{File, TryLockError};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
+use std::str::Lines;
 use std::time::Duration;
 
 use anyhow::{Context, anyhow, ensure};
@@ -154,23 +155,11 @@ fn encode(
 }
 
 fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
-    let damaged = || {
-        anyhow!(
-            "the file is truncated, modified, or not a state file. Restore an intact copy, or move the file away and \
-             run with --full"
-        )
-    };
-    let parse = |line: &str| serde_json::from_str::<Line>(line).ok();
-
-    let mut lines = text.trim().lines();
-    let Some(Line::Sha256(sum)) = lines.next_back().and_then(parse) else { return Err(damaged()) };
-    if sum != checksum(lines.clone()) {
-        return Err(damaged());
-    }
+    let mut lines = verify_and_strip_checksum(text)?;
     let Some(Line::RazzAuditState { checks, house, last_full_check, has_compared_reports, leaves, subtrees, decks }) =
-        lines.next().and_then(parse)
+        lines.next().and_then(parse_line)
     else {
-        return Err(damaged());
+        return Err(damaged_file_error());
     };
 
     let is_compatible = (MIN_CHECKS_VERSION..=CHECKS_VERSION).contains(&checks);
@@ -180,42 +169,72 @@ fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
          and this program has version {CHECKS_VERSION}: add --full"
     );
 
-    // A Merkle tree's frontier has one subtree for each set bit in its number of leaves.
-    let subtrees: Option<Vec<TreeHash>> = subtrees.iter().map(|text| TreeHash::from_base64(text)).collect();
-    let subtrees = subtrees.filter(|all| all.len() == leaves.count_ones() as usize).ok_or_else(damaged)?;
     let mut state = State { house, last_full_check, has_compared_reports, ..State::default() };
-    state.baselines.log = Frontier::new(leaves, subtrees);
+    state.baselines.log = decode_frontier(leaves, &subtrees).ok_or_else(damaged_file_error)?;
 
-    for line in lines.map(parse) {
+    for line in lines.map(parse_line) {
         match line {
             Some(Line::Finding(finding)) => state.findings.0.push(finding),
             Some(Line::Staff(number, versions)) => _ = state.baselines.staff.insert(number, versions),
             // Table and wallet lines can differ between versions, and a full check works without them.
             _ if !is_compatible => {}
             Some(Line::Table(id, baseline)) => {
-                state.baselines.tables.insert(parse_table_id(&id).ok_or_else(damaged)?, *baseline);
+                state.baselines.tables.insert(parse_table_id(&id).ok_or_else(damaged_file_error)?, *baseline);
             }
             Some(Line::Wallet(key, baseline)) => {
-                state.baselines.wallets.insert(PlayerId::from_wallet_key(&key).ok_or_else(damaged)?, baseline);
+                let player = PlayerId::from_wallet_key(&key).ok_or_else(damaged_file_error)?;
+                state.baselines.wallets.insert(player, baseline);
             }
-            _ => return Err(damaged()),
+            _ => return Err(damaged_file_error()),
         }
     }
 
-    let tables = state.baselines.tables.iter();
-    state.baselines.opened_decks = match decks {
-        Some(decks) => {
-            let decks = decks.into_iter().map(|(id, decks)| Some((parse_table_id(&id)?, decks)));
-            decks.collect::<Option<_>>().ok_or_else(damaged)?
-        }
-        // Files up to version 0.4.0 have only a count of the opened decks.
-        None => tables.filter_map(|(id, baseline)| Some((*id, OpenedDecks::from_count(baseline)?))).collect(),
-    };
+    state.baselines.opened_decks =
+        decode_opened_decks(decks, &state.baselines.tables).ok_or_else(damaged_file_error)?;
 
     if checks == 1 {
         state.findings.upgrade_from_version_1();
     }
     Ok(state)
+}
+
+/// Verifies the checksum in the last line, and returns the other lines.
+fn verify_and_strip_checksum(text: &str) -> anyhow::Result<Lines<'_>> {
+    let mut lines = text.trim().lines();
+    match lines.next_back().and_then(parse_line) {
+        Some(Line::Sha256(sum)) if sum == checksum(lines.clone()) => Ok(lines),
+        _ => Err(damaged_file_error()),
+    }
+}
+
+fn parse_line(line: &str) -> Option<Line> {
+    serde_json::from_str(line).ok()
+}
+
+fn decode_frontier(leaves: u64, subtrees: &[String]) -> Option<Frontier> {
+    let hashes: Vec<TreeHash> = subtrees.iter().map(|text| TreeHash::from_base64(text)).collect::<Option<_>>()?;
+    // A Merkle tree's frontier has one subtree for each set bit in its number of leaves.
+    (hashes.len() == leaves.count_ones() as usize).then(|| Frontier::new(leaves, hashes))
+}
+
+/// Returns `None` if a table ID is invalid.
+fn decode_opened_decks(
+    in_header: Option<BTreeMap<String, OpenedDecks>>,
+    tables: &BTreeMap<TableId, TableBaseline>,
+) -> Option<BTreeMap<TableId, OpenedDecks>> {
+    let Some(in_header) = in_header else {
+        // Files up to version 0.4.0 have only a count of the opened decks.
+        let from_counts = tables.iter().filter_map(|(id, baseline)| Some((*id, OpenedDecks::from_count(baseline)?)));
+        return Some(from_counts.collect());
+    };
+    in_header.into_iter().map(|(id, decks)| Some((parse_table_id(&id)?, decks))).collect()
+}
+
+fn damaged_file_error() -> anyhow::Error {
+    anyhow!(
+        "the file is truncated, modified, or not a state file. Restore an intact copy, or move the file away and \
+         run with --full"
+    )
 }
 
 fn parse_table_id(text: &str) -> Option<TableId> {

@@ -7,6 +7,7 @@ use crate::cli::args::log_keys::{self, DefaultKeyFiles};
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::output::{format_error_chain, warn};
 use crate::config::{DatabaseUrl, LogKeysConfig, PostgresConfig};
+use crate::evidence::Signer;
 use crate::text::escape_for_terminal;
 use crate::tlog::{Log, LogError};
 
@@ -49,26 +50,14 @@ pub(super) async fn run(args: &StartArgs) -> anyhow::Result<u8> {
 
     let log = Log::new(store.clone(), keys.clone());
     let old_checkpoint = log.checkpoint(0).await;
-    let mut newly_started = log.sign_first_checkpoint().await;
-    if args.repair && matches!(newly_started, Err(LogError::Forked(_))) {
-        newly_started = match log.reset().await {
-            Ok(()) => log.sign_first_checkpoint().await,
-            Err(error) => Err(error),
-        };
-    }
+    let newly_started = start_log(&log, args.repair).await;
     store.close().await;
 
     match newly_started {
         Ok(true) => {
             say!("{url}: the log {origin} is started. Dealers with its key sign all further checkpoints.");
             if let Ok(replaced) = old_checkpoint {
-                let old = escape_for_terminal(replaced.checkpoint.origin());
-                say!("It replaces the log {old}. Give the new key to all dealers, and tell the watchers.");
-                say!("Older evidence needs the verifier key of {old}: keep it published, also in each console.");
-                say!(
-                    "If the database has lost records, as in a restore, start no dealer unless you have run \
-                     `razz-dealer recover --stop-play --void-dealt-before now`."
-                );
+                print_replacement_advice(replaced.checkpoint.origin());
             }
         }
         Ok(false) => say!("{url}: the log {origin} was already started"),
@@ -83,16 +72,42 @@ pub(super) async fn run(args: &StartArgs) -> anyhow::Result<u8> {
         Err(error) => return Err(error).context(format!("database {url}")),
     }
 
-    if let Some(key_files) = DefaultKeyFiles::for_database(&url) {
-        key_files.mark_log_started()?;
-        match key_files.publish_verifier_keys(&keys) {
-            // If the key was given with `--tlog-key-file`, this failure is only a warning, because that option must
-            // also work with a read-only folder.
-            Err(error) if args.keys.files().next().is_some() => {
-                warn(&format!("warning: the verifier key cannot be written: {}", format_error_chain(&error)));
-            }
-            published => published?,
-        }
-    }
+    update_default_key_files(args, &url, &keys)?;
     Ok(CLEAN)
+}
+
+/// Signs the first checkpoint, and returns whether the log is newly started. With `repair`, resets a forked log.
+async fn start_log(log: &Log, repair: bool) -> Result<bool, LogError> {
+    match log.sign_first_checkpoint().await {
+        Err(LogError::Forked(_)) if repair => {
+            log.reset().await?;
+            log.sign_first_checkpoint().await
+        }
+        result => result,
+    }
+}
+
+fn print_replacement_advice(old_origin: &str) {
+    let old = escape_for_terminal(old_origin);
+    say!("It replaces the log {old}. Give the new key to all dealers, and tell the watchers.");
+    say!("Older evidence needs the verifier key of {old}: keep it published, also in each console.");
+    say!(
+        "If the database has lost records, as in a restore, start no dealer unless you have run \
+         `razz-dealer recover --stop-play --void-dealt-before now`."
+    );
+}
+
+/// Marks the log as started and publishes its verifier keys, in the files beside an SQLite database.
+fn update_default_key_files(args: &StartArgs, url: &DatabaseUrl, keys: &[Signer]) -> anyhow::Result<()> {
+    let Some(key_files) = DefaultKeyFiles::for_database(url) else { return Ok(()) };
+    key_files.mark_log_started()?;
+    match key_files.publish_verifier_keys(keys) {
+        // If the key was given with `--tlog-key-file`, this failure is only a warning, because that option must
+        // also work with a read-only folder.
+        Err(error) if args.keys.files().next().is_some() => {
+            warn(&format!("warning: the verifier key cannot be written: {}", format_error_chain(&error)));
+            Ok(())
+        }
+        published => published,
+    }
 }

@@ -147,12 +147,13 @@ impl<'a> Watcher<'a> {
     }
 
     async fn run(&mut self) -> anyhow::Result<u8> {
+        let interval = Duration::from_secs(self.args.interval.into());
         let mut has_responded = false;
         let mut grace_seconds_used = 0;
 
         loop {
-            let mut delay = Duration::from_secs(self.args.interval.into());
-            match self.service.fetch_checkpoint(self.newest_size()).await {
+            let reply = match self.service.fetch_checkpoint(self.newest_size()).await {
+                Ok(reply) => reply,
                 Err(error) => {
                     // If the dealer rejects the first call, the options are wrong, so give up. A later rejection is
                     // retried, because it may be due to an expired token.
@@ -161,34 +162,33 @@ impl<'a> Watcher<'a> {
                         return Err(error);
                     }
                     self.warn_of_retry(&format_error_chain(&error_hints::add_hint(error).await));
+                    sleep(interval).await;
+                    continue;
                 }
-                Ok(reply) => {
-                    has_responded = true;
-                    match self.check_log_consistency(reply).await? {
-                        PollResult::Consistent if self.args.once => return Ok(CLEAN),
-                        PollResult::Consistent => grace_seconds_used = 0,
-                        PollResult::Unfinished(why) if self.args.once => {
-                            warn(&why);
-                            return Ok(UNAVAILABLE);
-                        }
-                        PollResult::Unfinished(why) => self.warn_of_retry(&why),
-                        // The grace period counts down only while the dealer responds, so that an outage during a
-                        // failover does not use it up.
-                        PollResult::Alarm(alarm, ..)
-                            if alarm.may_be_transient() && grace_seconds_used < self.args.grace =>
-                        {
-                            self.warn_of_retry(&format!("{alarm}. A failover can cause this temporarily"));
-                            delay = RETRY_DELAY;
-                            grace_seconds_used += 1;
-                        }
-                        PollResult::Alarm(alarm, response, saved) => {
-                            return Ok(self.raise_alarm(&alarm, response, saved.as_deref()).await);
-                        }
-                    }
+            };
+            has_responded = true;
+
+            match self.check_log_consistency(reply).await? {
+                PollResult::Consistent if self.args.once => return Ok(CLEAN),
+                PollResult::Consistent => grace_seconds_used = 0,
+                PollResult::Unfinished(why) if self.args.once => {
+                    warn(&why);
+                    return Ok(UNAVAILABLE);
+                }
+                PollResult::Unfinished(why) => self.warn_of_retry(&why),
+                // The grace period counts down only while the dealer responds, so that an outage during a
+                // failover does not use it up.
+                PollResult::Alarm(alarm, ..) if alarm.may_be_transient() && grace_seconds_used < self.args.grace => {
+                    self.warn_of_retry(&format!("{alarm}. A failover can cause this temporarily"));
+                    grace_seconds_used += 1;
+                    sleep(RETRY_DELAY).await;
+                    continue;
+                }
+                PollResult::Alarm(alarm, response, saved) => {
+                    return Ok(self.raise_alarm(&alarm, response, saved.as_deref()).await);
                 }
             }
-
-            sleep(delay).await;
+            sleep(interval).await;
         }
     }
 

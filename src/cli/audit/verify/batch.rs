@@ -8,7 +8,7 @@ use super::folders::InputFiles;
 use super::{cuts, explanation, hand_list, truncate_error};
 use crate::cli::exit::{CLEAN, FINDING, UNUSABLE};
 use crate::cli::output::warn;
-use crate::evidence::receipts::{DowngradeReason, Receipts, Tally};
+use crate::evidence::receipts::{DowngradeReason, Receipts, TableHandNumber, Tally};
 use crate::evidence::{
     AnyFile, CheckedHand, Contradiction, CrossCheck, Deal, EvidenceFile, Failure, MAX_FILE_KIB, Proof, ProofFile,
     TrustedInputs,
@@ -44,27 +44,8 @@ pub(super) fn run(paths: &[PathBuf], receipt_files: &[PathBuf], trusted: Trusted
         warn(&format!("{}: skipped, because it is not a JSON file", display_path(path)));
     }
 
-    // Verify proof files last, because they are compared with the evidence of their hand.
-    let mut proofs = Vec::new();
-    for path in &found.files {
-        match input::read_file_with_limit(path, MAX_FILE_KIB).map(AnyFile::read) {
-            Ok(Ok(AnyFile::Evidence(file))) => batch.verify_evidence(path, &file),
-            Ok(Ok(AnyFile::Proof(file))) => proofs.push((path, file)),
-            Ok(Err(error)) => batch.report_unreadable(path, &error),
-            Err(error) => batch.report_unreadable(path, &error),
-        }
-    }
-    for (path, file) in proofs {
-        batch.verify_proof(path, file);
-    }
-
-    let mut hands_without_receipt = BTreeSet::new();
-    for path in &found.lists {
-        match hand_list::read(path) {
-            Ok(hands) => hands_without_receipt.extend(hands),
-            Err(error) => batch.report_unreadable(path, &error),
-        }
-    }
+    batch.verify_files(&found.files);
+    let hands_without_receipt = batch.read_hand_lists(&found.lists);
 
     // Summarise unless the user named exactly one file. For a folder, the found files differ from `paths`.
     let needs_summary = found.files != paths || paths.len() > 1;
@@ -112,6 +93,33 @@ impl<'a> Batch<'a> {
     fn report_failed_check(&mut self, path: &Path, check: &str, why: &dyn Display) {
         self.counts.refused += 1;
         say!("{check}: {}: {}", display_path(path), escape_for_terminal(&truncate_error(why)));
+    }
+
+    fn verify_files(&mut self, paths: &'a [PathBuf]) {
+        // Verify proof files last, because they are compared with the evidence of their hand.
+        let mut proofs = Vec::new();
+        for path in paths {
+            match input::read_file_with_limit(path, MAX_FILE_KIB).map(AnyFile::read) {
+                Ok(Ok(AnyFile::Evidence(file))) => self.verify_evidence(path, &file),
+                Ok(Ok(AnyFile::Proof(file))) => proofs.push((path, file)),
+                Ok(Err(error)) => self.report_unreadable(path, &error),
+                Err(error) => self.report_unreadable(path, &error),
+            }
+        }
+        for (path, file) in proofs {
+            self.verify_proof(path, file);
+        }
+    }
+
+    fn read_hand_lists(&mut self, paths: &[PathBuf]) -> BTreeSet<TableHandNumber> {
+        let mut hands_without_receipt = BTreeSet::new();
+        for path in paths {
+            match hand_list::read(path) {
+                Ok(hands) => hands_without_receipt.extend(hands),
+                Err(error) => self.report_unreadable(path, &error),
+            }
+        }
+        hands_without_receipt
     }
 
     fn verify_evidence(&mut self, path: &'a Path, file: &EvidenceFile) {

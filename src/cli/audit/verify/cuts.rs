@@ -141,26 +141,48 @@ fn describe_uncounted_hands(
     for (table, (start, end)) in seen_spans {
         // At a table without a counted hand, the whole range is outside.
         let (counted_start, counted_end) = counted_spans.get(&table).copied().unwrap_or((end, end));
-        between.push((table, counted_start, counted_end));
-        outside.extend([(table, start, counted_start), (table, counted_end, end)]);
+        between.push(HandSpan { table, start: counted_start, end: counted_end });
+        outside.push(HandSpan { table, start, end: counted_start });
+        outside.push(HandSpan { table, start: counted_end, end });
     }
 
     let known = counted | listed;
-    for (ranges, description) in [
-        (between, "in between, without receipt or evidence"),
-        (outside, "before or after your hands, as when you sit out or have no seat"),
-    ] {
-        let unknown_counts = ranges
-            .iter()
-            .map(|&(table, start, end)| end - start - known.range((table, start)..(table, end)).count() as u64);
-        let count = unknown_counts.fold(0, u64::saturating_add);
-        let hands = ranges.iter().flat_map(|&(table, start, end)| (start..end).map(move |number| (table, number)));
-        if count > 0 {
-            let list = format_hand_list(hands.filter(|at| !known.contains(at)), count);
-            lines.push(format!("Not counted: {count} {description}{list}. Did you play them?"));
-        }
-    }
+    lines.extend(describe_unknown_hands(&between, &known, "in between, without receipt or evidence"));
+    lines.extend(describe_unknown_hands(
+        &outside,
+        &known,
+        "before or after your hands, as when you sit out or have no seat",
+    ));
     lines
+}
+
+/// The hands with the numbers `start..end` at one table.
+struct HandSpan {
+    table: TableId,
+    start: u64,
+    end: u64,
+}
+
+impl HandSpan {
+    fn hands(&self) -> impl Iterator<Item = TableHandNumber> {
+        (self.start..self.end).map(move |number| (self.table, number))
+    }
+
+    fn count_unknown(&self, known: &BTreeSet<TableHandNumber>) -> u64 {
+        let HandSpan { table, start, end } = *self;
+        end - start - known.range((table, start)..(table, end)).count() as u64
+    }
+}
+
+/// Describes the hands in `spans` that are not in `known`, if there are any.
+fn describe_unknown_hands(spans: &[HandSpan], known: &BTreeSet<TableHandNumber>, description: &str) -> Option<String> {
+    let count = spans.iter().map(|span| span.count_unknown(known)).fold(0, u64::saturating_add);
+    if count == 0 {
+        return None;
+    }
+
+    let unknown = spans.iter().flat_map(HandSpan::hands).filter(|at| !known.contains(at));
+    Some(format!("Not counted: {count} {description}{}. Did you play them?", format_hand_list(unknown, count)))
 }
 
 /// Returns the half-open range of hand numbers for each table.

@@ -31,17 +31,7 @@ pub(super) fn describe_hand(checked: &CheckedHand, trusted: TrustedInputs<'_>, l
         lines.push(UNCUT_CAVEAT.to_owned());
     }
 
-    let owner = checked.hand.opening().dealt_in.iter().find(|dealt| Some(dealt.seat) == checked.own_seat);
-    if let Some(owner) = owner {
-        let name = player_name(owner);
-        lines.push(match &checked.player {
-            Some(recipient) if *recipient != owner.player => {
-                format!("The file was made for {recipient}, but your receipts are those of {name}.")
-            }
-            _ => format!("This is the file of {name}."),
-        });
-    }
-
+    lines.extend(describe_file_owner(checked));
     lines.extend(describe_hand_header(checked));
     lines.extend(describe_currency(&checked.hand));
     lines.extend(checked.hand.opening().dealt_in.iter().filter_map(|dealt| describe_seat(checked, dealt)));
@@ -60,6 +50,17 @@ pub(super) fn describe_hand(checked: &CheckedHand, trusted: TrustedInputs<'_>, l
     lines.push("Not proved:".to_owned());
     lines.extend(unproved_claims(checked).into_iter().chain(unprovable).map(|line| format!("  - {line}")));
     lines
+}
+
+fn describe_file_owner(checked: &CheckedHand) -> Option<String> {
+    let owner = checked.hand.opening().dealt_in.iter().find(|dealt| Some(dealt.seat) == checked.own_seat)?;
+    let name = player_name(owner);
+    Some(match &checked.player {
+        Some(recipient) if *recipient != owner.player => {
+            format!("The file was made for {recipient}, but your receipts are those of {name}.")
+        }
+        _ => format!("This is the file of {name}."),
+    })
 }
 
 /// Lists the keys that signed the checkpoint, so that the reader can notice a key that is known to be stolen.
