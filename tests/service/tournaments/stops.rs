@@ -1,11 +1,14 @@
 //! Tests of tournaments while play is stopped.
 
 use razz_dealer::client::{error_info_value, reason};
+use razz_dealer::engine::{Currency, Micros, TournamentClock, TournamentKey};
 use razz_dealer::pb;
 use razz_dealer::store::staff::StaffKind;
+use razz_dealer::store::tournaments::ClockChange;
 use support::on_both_stores;
 use support::requests::{TABLE, UNKNOWN_ID, add_chips, deal, leave_seat, pause, resume, resume_play, stop_play};
 use support::test_dealer::{TestDb, context};
+use support::test_server::TestServer;
 use support::wait::eventually;
 
 use super::pauses::serve_without_jobs;
@@ -22,10 +25,22 @@ fn micros(record: Option<&pb::StaffRecord>) -> i64 {
     time.seconds * 1_000_000 + i64::from(time.nanos / 1000)
 }
 
+/// Stores the clock of `TABLE`. Without its row, a stop uses an estimate of the database's time, which can be behind.
+async fn store_clock(s: &mut TestServer) {
+    let mut settings = s.table().await.settings.expect("settings");
+    let start = Micros(tournament_mut(&mut settings).start_time.expect("a start").seconds * 1_000_000);
+    let key = TournamentKey { currency: Currency::new(&settings.currency).expect("a currency"), start };
+
+    let clock = TournamentClock::new(start);
+    let change = ClockChange { key: &key, old: clock, new: clock };
+    assert!(s.store.parts().clocks.expect("a store").change_clock(change).await.expect("stored"));
+}
+
 async fn r43_clock_runs_only_without_a_stop_and_a_pause(db: &TestDb) {
     let mut s = serve_without_jobs(db).await;
     let cup = cup_settings(60, false);
     open_table(&mut s.client, TABLE, &cup, &[1, 2, 3, 4]).await;
+    store_clock(&mut s).await;
     let stop = s.client.staff.stop_play(stop_play()).await.expect("stopped").into_inner().record;
     s.client.staff.stop_play(stop_play()).await.expect("only a record");
 
@@ -79,6 +94,7 @@ async fn stop_leaves_later_tournaments_alone(db: &TestDb) {
 async fn any_dealer_applies_a_stop_to_the_clocks(db: &TestDb) {
     let mut s = serve_without_jobs(db).await;
     open_table(&mut s.client, TABLE, &cup_settings(60, false), &[]).await;
+    store_clock(&mut s).await;
     let jobs = tokio::spawn(std::sync::Arc::clone(&s.dealer).run_clock());
 
     let mut times = Vec::new();
@@ -86,6 +102,9 @@ async fn any_dealer_applies_a_stop_to_the_clocks(db: &TestDb) {
         let request = context().staff_request(kind, "", "why", "");
         times.push(s.store.parts().staff.expect("a store").add_staff_record(&request).await.expect("stored").at.0);
         eventually("a copy", async || pause_state(&s.table().await).0.is_some() == (kind == StaffKind::Stop)).await;
+        // The job reads the clock once more after the copy, and could apply the next record at that earlier time.
+        let store = s.store.parts().clocks.expect("a store");
+        eventually("the job", async || store.clocks(None).await.expect("clocks").iter().all(|it| it.is_copied)).await;
     }
 
     assert_eq!(pause_state(&s.table().await), (None, (times[1] - times[0]) / 1000));
