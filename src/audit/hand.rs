@@ -53,6 +53,7 @@ impl Audit<'_> {
                 }
             };
 
+            // `played` is set by now. The first record also starts the checks of the cut and of the cards.
             let hand = &played.as_ref()?.hand;
             let cut_result = cut_check
                 .get_or_insert_with(|| CutCheck::new(row.record.hash, hand.opening()))

@@ -275,7 +275,7 @@ impl EventCollector {
             Event::HandSettled { rake, .. } => self.push_event(hand, None, GameEventKind::HandSettled(*rake)),
             Event::HandVoided { reason } => self.push_event(hand, None, GameEventKind::HandVoided(reason.to_string())),
             Event::ExcessReturned { amount, .. } => self.push_event(hand, seat, GameEventKind::BetReturned(*amount)),
-            // Each tuple holds the action, the player's total bet in this round, and whether the action is all-in.
+            // Each tuple holds the action, the player's total bet in this round (0 for a muck), and the all-in flag.
             Event::Folded { .. } => self.add_action(hand, seat, (Action::Fold, before.wager, false), before),
             Event::Checked { .. } => self.add_action(hand, seat, (Action::Check, before.wager, false), before),
             Event::HandMucked { .. } => self.add_action(hand, seat, (Action::Muck, Chips::ZERO, false), before),

@@ -111,7 +111,7 @@ impl Log {
         let mut subtrees = catch_up_to_known(store, &mut tree, *known, stored.leaves).await?;
 
         *known = tree.head();
-        // The check has passed, so clear the suspect leaf, unless a reader has reported another one in the meantime.
+        // Clear the suspect leaf only if this check covered it. A reader may have set it since the check began.
         self.suspect.lock().take_if(|index| Some(*index) == suspect_leaf);
         self.publish_head(stored.head, stored.checkpoint.as_deref());
 

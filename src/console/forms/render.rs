@@ -161,7 +161,8 @@ fn render_field(field: &Field, value: &str, error: Option<&str>, has_focus: bool
     let note = format!("{}-note", field.name);
     let invalid = error.map(|_| "true");
     let keyboard = (field.kind == FieldKind::Number).then_some("numeric");
-    let has_list = matches!(field.kind, FieldKind::Player | FieldKind::Players) && !suggestions.players.is_empty();
+    let has_autocomplete = field.kind == FieldKind::Player && !suggestions.players.is_empty();
+    let has_picker = field.kind == FieldKind::Players && !suggestions.players.is_empty();
 
     html! {
         div.field {
@@ -178,19 +179,20 @@ fn render_field(field: &Field, value: &str, error: Option<&str>, has_focus: bool
                     }
                 } @else {
                     input id=(name) name=(name) value=(value) inputmode=[keyboard] autocapitalize="off"
-                        list=[(has_list && field.kind == FieldKind::Player).then_some("known-players")]
+                        list=[has_autocomplete.then_some("known-players")]
                         required[field.is_required] autofocus[has_focus] aria-describedby=(note) aria-invalid=[invalid];
                 }
             }
-            @if has_list && field.kind == FieldKind::Players {
+            @if has_picker {
                 select id="pick" data-field=(name) aria-label="Add a player" {
                     option value="" { "Add a player…" } @for id in &suggestions.players { option { (id) } }
                 }
                 script type="module" src="/assets/guests.js" {}
             }
             div id=(note) {
-                @if let Some(error) = error { p.error { (format::text(error)) } } small { (field.hint) }
-                @if has_list && suggestions.has_more_players {
+                @if let Some(error) = error { p.error { (format::text(error)) } }
+                small { (field.hint) }
+                @if (has_autocomplete || has_picker) && suggestions.has_more_players {
                     small { " The list has only the first players. Type the id of any other." }
                 }
             }

@@ -91,30 +91,35 @@ impl Dealer {
         let mut reader = TableReader::new(&*self.state.store);
         let mut hand = Hand::default();
         let mut actors = HandActors::default();
-        let mut start = None;
+        let mut hand_start = None;
         let mut event_count = 0;
 
         for chained in records {
             let record = HandRecord::decode(&chained.bytes)?;
             let at = record.origin.at;
-            start = start.or(record.start);
+            // Only the first record has the start.
+            hand_start = hand_start.or(record.start);
 
-            let requester = match (find_time_out(&record), start) {
-                (Some((seat, is_away)), Some(start)) if is_away => {
-                    reader.attribute_absent_action(start, seat, at, hand.has_missed_turns(seat)).await?
-                }
-                _ => Attribution::Direct(record.origin),
+            let requester = if let Some((seat, is_away)) = find_time_out(&record)
+                && is_away
+                && let Some(start) = hand_start
+            {
+                reader.attribute_absent_action(start, seat, at, hand.has_missed_turns(seat)).await?
+            } else {
+                Attribution::Direct(record.origin)
             };
-            let events =
+            let game_events =
                 hand_game_events(&mut hand, at, &record.events).map_err(|why| DealerError::Corrupt(why.to_string()))?;
 
-            if let Some(Event::CutMade { seat, .. }) = record.events.first() {
+            // The requester of a cut is responsible only for the cut, and not for the deal that follows the last one.
+            let actor = if let Some(Event::CutMade { seat, .. }) = record.events.first() {
                 actors.cuts.insert(*seat, requester);
-                actors.add_events(event_count, &events, Attribution::Dealer);
+                Attribution::Dealer
             } else {
-                actors.add_events(event_count, &events, requester);
-            }
-            event_count += events.len();
+                requester
+            };
+            actors.add_events(event_count, &game_events, actor);
+            event_count += game_events.len();
         }
 
         Ok(actors)

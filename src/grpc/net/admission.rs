@@ -307,7 +307,7 @@ impl Admission {
 
             let victim = self.pick_connection_to_close(group, id, newcomer, kind);
 
-            // A free loopback slot is used only if no other connection can be evicted.
+            // Use a free loopback slot rather than refuse or close this connection.
             let has_loopback_slot = group.owned.len() < capacity as usize + loopback_slots_for(address, newcomer);
             let evicts_another = victim.is_some_and(|victim| victim != id);
             if evicts_another || !has_loopback_slot {

@@ -237,15 +237,16 @@ impl<'a> Watcher<'a> {
         for attempt in 0..MAX_COMPARE_ATTEMPTS {
             // On a retry, also refresh the newest checkpoint, because the log may have grown. Send both requests
             // concurrently, so that they are likely to get the same checkpoint.
-            let refresh = async {
+            let fetch_proof = self.service.fetch_checkpoint(other.checkpoint.head().size);
+            let refresh_newest = async {
                 if attempt == 0 { None } else { self.service.fetch_checkpoint(self.newest_size()).await.ok() }
             };
-            let (proof_result, refreshed) =
-                tokio::join!(self.service.fetch_checkpoint(other.checkpoint.head().size), refresh);
-            if let Some(reply) = refreshed
-                && let Some(alarm) = self.process_reply(&reply)?
+            let (proof_result, refreshed) = tokio::join!(fetch_proof, refresh_newest);
+
+            if let Some(refreshed) = refreshed
+                && let Some(alarm) = self.process_reply(&refreshed)?
             {
-                return Ok(PollResult::Alarm(alarm, reply.response, self.newest.clone().map(Box::new)));
+                return Ok(PollResult::Alarm(alarm, refreshed.response, self.newest.clone().map(Box::new)));
             }
 
             let response = match proof_result {

@@ -107,15 +107,16 @@ where
 
             let permit = budget.begin_call(kind).await;
             // The body of an endless stream ends with this status when the connection begins to close.
-            let final_status = move |()| closed_stream_status(kind, ticket);
-            let end = kind.is_endless().then(|| Box::pin(closing.wait().map(final_status)) as BoxFuture<Status>);
+            let to_status = move |()| closed_stream_status(kind, ticket);
+            let end = kind.is_endless().then(|| Box::pin(closing.wait().map(to_status)) as BoxFuture<Status>);
 
             let (response, reserved) = match read_and_run(inner, request, kind, &budget, call_guard.as_ref()).await {
                 Ok(response) => response,
                 Err(status) => return Ok(status::add_error_reason(status.into_http())),
             };
 
-            // A list has reserved its memory by now. If it kept its permits, a slow reader would delay other lists.
+            // Only a stream keeps its permits. A list has reserved its memory by now, and if it kept them, a slow
+            // reader would delay other lists.
             let permit = if kind.is_stream() { permit } else { None };
             Ok(response.map(|body| {
                 let guards = (call_guard, stream_slot);

@@ -50,8 +50,8 @@ pub(crate) struct Replayed {
 /// If the rules do not allow what the file says, or if unknown cards decide a pot.
 pub(crate) fn replay(parsed: &ParsedHand, fallback: FallbackRules) -> LineResult<Replayed> {
     let recorded = &parsed.recorded;
-    // The order of showing depends on the house rules, so it is not checked if they are guessed.
-    let checks_show_order = recorded.rules.is_some() || matches!(fallback, FallbackRules::Chosen(_));
+    // The order of showing depends on the house rules, so mucks are not judged by it if the rules are guessed.
+    let checks_order = recorded.rules.is_some() || matches!(fallback, FallbackRules::Chosen(_));
     let opening = opening::build_opening(parsed, fallback.preset())
         .map_err(|reason| (recorded.line, Problem::Refused(reason)))?;
 
@@ -61,7 +61,7 @@ pub(crate) fn replay(parsed: &ParsedHand, fallback: FallbackRules) -> LineResult
     // Down cards have no effect before the showdown, so the first replay has the right pots and showdown order even
     // with arbitrary unknown cards. Use it to choose cards that fit the showdown, and then play again with those.
     if !parsed.hidden.is_empty() && !is_unfinished && game.has_played_all_moves {
-        match hidden::choose_hidden_cards(parsed, &game, checks_show_order) {
+        match hidden::choose_hidden_cards(parsed, &game, checks_order) {
             Ok(deck) => game = Game::play_hand(parsed, &opening, deck)?,
             // The winner is unknown, but the file records no result either.
             Err(_) if parsed.stacks.is_none() && parsed.winnings.is_none() => is_unfinished = true,
@@ -71,7 +71,7 @@ pub(crate) fn replay(parsed: &ParsedHand, fallback: FallbackRules) -> LineResult
 
     let payout = Payout::compute(parsed, &game, is_unfinished);
     let difference = game.difference.clone().or_else(|| {
-        let play_difference = compare::diff_moves_and_showdown(parsed, &game, is_unfinished, checks_show_order);
+        let play_difference = compare::diff_moves_and_showdown(parsed, &game, is_unfinished, checks_order);
         play_difference.or_else(|| payout.describe_first_difference(parsed))
     });
 
