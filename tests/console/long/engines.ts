@@ -64,7 +64,8 @@ for (const [name, start] of Object.entries({ WebKit: startWebKit, Firefox: start
     assert.deepEqual(await browser.evaluate("return window.faults"), []);
 
     await browser.click("#last a");
-    await browser.shows("#verdict", /The evidence verifies/);
+    // The warning is about the scripted deck.
+    await browser.shows("#verdict", /Signed, but with a warning/);
     await browser.shows("#kept-root", /^This browser kept the deck root/);
     const evidence = await browser.evaluate<string>(
       `return fetch(document.querySelector('a[href$="evidence.json"]').href).then((response) => response.text())`,
