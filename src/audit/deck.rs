@@ -108,11 +108,12 @@ impl<'a> Audit<'a> {
         recorded: Option<RecordedDeck>,
         sealed_decks: &[(HandId, SealedDeck)],
     ) -> Result<Option<SaltedDeck>, String> {
-        let lookup = sealed_decks.iter().find(|(id, _)| *id == stored.id).ok_or_else(|| "it is missing".to_owned());
+        let sealed_or_missing =
+            sealed_decks.iter().find(|(id, _)| *id == stored.id).ok_or_else(|| "it is missing".to_owned());
 
         // Check for reused seeds here only in a single-table audit. An audit of all tables has a separate job for that.
         let is_finished = !stored.results.is_empty();
-        if let Ok((_, sealed_deck)) = lookup
+        if let Ok((_, sealed_deck)) = sealed_or_missing
             && self.scope.only.is_some()
             && is_finished
         {
@@ -120,10 +121,12 @@ impl<'a> Audit<'a> {
         }
 
         let keys = self.scope.keys.as_ref();
-        let decrypted = lookup.clone().and_then(|(_, sealed_deck)| decrypt_deck(keys, stored, recorded, sealed_deck));
-        match (&decrypted, lookup) {
+        let decrypted =
+            sealed_or_missing.clone().and_then(|(_, sealed_deck)| decrypt_deck(keys, stored, recorded, sealed_deck));
+        match (&decrypted, sealed_or_missing) {
             (Ok(Some(_)), _) => self.note_opened_deck(table, stored.number),
             (Ok(None), Ok((_, sealed_deck))) => self.note_deck_without_key(table, stored, sealed_deck),
+            // The deck is missing or invalid. `decrypted` holds the error in both cases.
             _ => {}
         }
         decrypted

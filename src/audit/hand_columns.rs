@@ -55,15 +55,16 @@ impl Audit<'_> {
         let baseline_hand = i64::try_from(baseline_hand).unwrap_or(i64::MAX);
         // The cursor is the number and ID of the previous hand. Without a baseline, start at the lowest possible
         // number, so that invalid numbers are found too.
-        let mut cursor =
+        let mut previous_hand =
             if baseline_hand > 0 { (baseline_hand - 1, HandId([u8::MAX; 16])) } else { (i64::MIN, HandId::default()) };
         let mut previous_end = 0;
 
         loop {
-            let page = reads.hand_columns(table, cursor, PAGE).await;
+            let page = reads.hand_columns(table, previous_hand, PAGE).await;
             let page = self.report_if_corrupt(&FindingLocation::table(table), page)?.unwrap_or_default();
 
             // Track the lowest new `ended`, from which an incremental audit checks that end numbers are unique.
+            // The baseline's own hand is read again, but is not new.
             let new_ends = page.iter().filter(|hand| hand.number > baseline_hand).filter_map(|hand| hand.min_ended);
             self.with_next_baselines(|next| next.first_end = new_ends.chain(next.first_end).min());
 
@@ -72,7 +73,7 @@ impl Audit<'_> {
                 let number = u64::try_from(columns.number).unwrap_or(0);
                 let at = FindingLocation::hand(table, number, id);
 
-                let (previous_number, _) = cursor;
+                let (previous_number, _) = previous_hand;
                 if let Err(what) = check_hand_number(columns.number, previous_number)
                     .and_then(|()| check_end_number(columns, previous_end))
                 {
@@ -87,7 +88,7 @@ impl Audit<'_> {
                     );
                 }
 
-                cursor = (columns.number, id);
+                previous_hand = (columns.number, id);
                 previous_end = columns.min_ended.unwrap_or(previous_end);
             }
 

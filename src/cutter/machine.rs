@@ -113,11 +113,11 @@ impl Cutter {
         let Some(table) = &message.table else { return effects };
 
         let hand = table.hand.as_ref().and_then(|hand| ShownHand::from_message(hand, &self.player));
-        let new_numbers = self.advance_latest_hand(table);
+        let new_hand_numbers = self.advance_latest_hand(table);
         let is_first_message = !self.has_watched;
         self.has_watched = true;
 
-        self.record_skipped_hands(new_numbers.clone(), hand.as_ref(), &mut effects);
+        self.record_skipped_hands(new_hand_numbers.clone(), hand.as_ref(), &mut effects);
         if effects.end.is_some() {
             return effects;
         }
@@ -131,7 +131,7 @@ impl Cutter {
             self.record_shown_hand(hand, &mut effects);
         }
         if !is_first_message {
-            self.record_hands_without_receipt(new_numbers, hand.as_ref(), seat_sat_out_before, &mut effects);
+            self.record_hands_without_receipt(new_hand_numbers, hand.as_ref(), seat_sat_out_before, &mut effects);
         }
         if table.status() == pb::TableStatus::Closed {
             return Effects { end: Some(StopReason::TableClosed), ..effects };
@@ -157,9 +157,9 @@ impl Cutter {
     fn advance_latest_hand(&mut self, table: &pb::Table) -> RangeInclusive<u64> {
         let shown_number = table.hand.as_ref().map_or(0, |hand| hand.hand_number);
         let latest_number = shown::decode_hand_number(shown_number.max(table.next_hand_number.saturating_sub(1)));
-        let new_numbers = self.latest_hand + 1..=latest_number;
+        let new_hand_numbers = self.latest_hand + 1..=latest_number;
         self.latest_hand = latest_number;
-        new_numbers
+        new_hand_numbers
     }
 
     /// Starts a new session if the player's seat has changed, and records whether they are sitting out.
@@ -193,12 +193,13 @@ impl Cutter {
     /// Saves a receipt for each hand that the house skipped while the player was seated and not sitting out (step 1).
     fn record_skipped_hands(
         &mut self,
-        new_numbers: RangeInclusive<u64>,
+        new_hand_numbers: RangeInclusive<u64>,
         hand: Option<&ShownHand<'_>>,
         effects: &mut Effects,
     ) {
         let Some(seat) = self.session.seat else { return };
-        let new_hand_without_player = hand.filter(|hand| hand.seat.is_none() && new_numbers.contains(&hand.number));
+        let new_hand_without_player =
+            hand.filter(|hand| hand.seat.is_none() && new_hand_numbers.contains(&hand.number));
         let not_dealt_in = new_hand_without_player.map(|hand| Notice::NotDealtIn(hand.number));
         if self.session.is_sitting_out {
             effects.notices.extend(not_dealt_in);
@@ -208,7 +209,7 @@ impl Cutter {
         let is_known = |number: &u64| {
             hand.is_some_and(|shown_hand| shown_hand.number == *number) || self.saved.numbers.contains(number)
         };
-        let mut missing = new_numbers.filter(|number| !is_known(number));
+        let mut missing = new_hand_numbers.filter(|number| !is_known(number));
         let skipped: Vec<u64> = missing.by_ref().take(MAX_NOT_SHOWN).collect();
         let exceeds_limit = missing.next().is_some();
         effects.end = exceeds_limit.then_some(StopReason::TooManyNotShown);
@@ -266,12 +267,12 @@ impl Cutter {
     /// message showed them sitting out.
     fn record_hands_without_receipt(
         &mut self,
-        new_numbers: RangeInclusive<u64>,
+        new_hand_numbers: RangeInclusive<u64>,
         hand: Option<&ShownHand<'_>>,
         sat_out_seat: Option<Seat>,
         effects: &mut Effects,
     ) {
-        let mut missing = new_numbers.filter(|number| !self.saved.numbers.contains(number));
+        let mut missing = new_hand_numbers.filter(|number| !self.saved.numbers.contains(number));
         if let Some(first) = missing.next() {
             let last = missing.next_back().unwrap_or(first);
             self.extend_pending_range(first, last);

@@ -47,27 +47,27 @@ pub(crate) fn check_hand_follows_rules(records: &[HandRecord], known: &KnownDeck
 
 /// Checks that one record's events are those that the engine produces, and returns the hand after them.
 fn check_record_follows_rules(
-    mut hand: Hand,
-    events: &[Event],
+    mut before: Hand,
+    record_events: &[Event],
     known: &KnownDeck,
     deck: &Deck,
 ) -> Result<Hand, (ViolationKind, String)> {
-    let command = infer_command(events).ok_or_else(|| (ViolationKind::Rules, NO_COMMAND.to_owned()))?;
+    let command = infer_command(record_events).ok_or_else(|| (ViolationKind::Rules, NO_COMMAND.to_owned()))?;
 
-    let (time_bank_event, events) = split_off_time_bank_event(events);
+    let (time_bank_event, events) = split_off_time_bank_event(record_events);
     if let Some(time_bank_event) = time_bank_event {
-        hand.apply(time_bank_event).map_err(|why| rules_violation(time_bank_event, &why))?;
+        before.apply(time_bank_event).map_err(|why| rules_violation(time_bank_event, &why))?;
     }
 
     // A replay error is reported last, and only if the events do not differ from the engine's.
-    let mut after = hand.clone();
+    let mut after = before.clone();
     let replay_result =
         events.iter().try_for_each(|event| after.apply(event).map_err(|why| rules_violation(event, &why)));
 
     // If a player is offered a muck, assume that their unknown cards are the worst possible, which gives the dealer the
     // benefit of the doubt. Play pauses at such an offer, so a record has at most one offer.
     let worst_deck = if let Due::Choice(seat) = after.due() { Some(known.worst_deck_for(&after, seat)) } else { None };
-    let mut expected = decide(&hand, worst_deck.as_ref().unwrap_or(deck), &command).map_err(|why| match why {
+    let mut expected = decide(&before, worst_deck.as_ref().unwrap_or(deck), &command).map_err(|why| match why {
         DecideError::Rejected(why) => rules_violation(&events[0], &why),
         // `Broken` normally means a bug in the engine, but here it means that the record is invalid.
         DecideError::Broken(why) => rules_violation(&events[0], &why),
@@ -78,8 +78,10 @@ fn check_record_follows_rules(
     match first_difference {
         Some(at) => {
             // Advance the hand to the point where the events differ.
-            events[..at].iter().try_for_each(|event| hand.apply(event).map_err(|why| rules_violation(event, &why)))?;
-            Err(describe_difference(&hand, expected.get(at), events.get(at)))
+            events[..at]
+                .iter()
+                .try_for_each(|event| before.apply(event).map_err(|why| rules_violation(event, &why)))?;
+            Err(describe_difference(&before, expected.get(at), events.get(at)))
         }
         None => replay_result.map(|()| after),
     }

@@ -110,6 +110,8 @@ impl Log {
         }
         let mut subtrees = catch_up_to_known(store, &mut tree, *known, stored.leaves).await?;
 
+        // The tree now ends at the stored head or at `known`, whichever is larger. It has no new leaves yet, so it is
+        // already durable.
         *known = tree.head();
         // Clear the suspect leaf only if this check covered it. A reader may have set it since the check began.
         self.suspect.lock().take_if(|index| Some(*index) == suspect_leaf);
@@ -117,19 +119,19 @@ impl Log {
 
         let batch_end = stored.leaves.min(tree.size() + u64::from(BATCH));
         subtrees.extend(push_leaves(store, &mut tree, batch_end).await?);
-        let head = tree.head();
-        let should_sign = starts_signing || signing.is_signature_due(head);
-        if head == stored.head && !should_sign {
+        let new_head = tree.head();
+        let should_sign = starts_signing || signing.is_signature_due(new_head);
+        if new_head == stored.head && !should_sign {
             return Ok(Progress::Done);
         }
 
         // A signature or resume token must never cover a leaf that a failover could lose. Wait until the standby has
         // everything that was read, and check that no failover happened between the reads.
         self.store.confirm(stored.epoch).await?;
-        *known = head;
+        *known = new_head;
 
-        let checkpoint = if should_sign { Checkpoint::sign(head, &self.keys) } else { None };
-        self.store_and_publish_head(store, stored, &HeadUpdate { head, checkpoint, subtrees }).await
+        let checkpoint = if should_sign { Checkpoint::sign(new_head, &self.keys) } else { None };
+        self.store_and_publish_head(store, stored, &HeadUpdate { head: new_head, checkpoint, subtrees }).await
     }
 
     /// Replaces the stored head and publishes the new one, unless another dealer has stored a head first.

@@ -68,18 +68,18 @@ impl Audit<'_> {
         let id = replay.id;
         let hand_number = baseline.hand.number;
 
-        let (record_hash_matches, state) = self.read_baseline_record(id, baseline).await?;
+        let (record_hash_matches, intact_state) = self.read_baseline_record(id, baseline).await?;
 
         // Load the last hand instead of using a placeholder. Otherwise the replay would accept whatever time banks and
         // missed turns the next hand claims.
-        let (hand_hash_matches, hand) = if hand_number == 0 {
+        let (hand_hash_matches, intact_hand) = if hand_number == 0 {
             (true, Some(Hand::default()))
         } else {
             self.read_baseline_hand(id, baseline).await?
         };
 
-        // Resume if both are intact. Otherwise report the one that has changed.
-        let changed_at = match (state, hand) {
+        // Resume if both are intact, which implies that their hashes match. Otherwise report the one that has changed.
+        let changed_at = match (intact_state, intact_hand) {
             (Some(state), Some(hand)) => {
                 replay.restore_from_baseline(baseline, state, hand);
                 // The baseline's hand has ended, so note if the table's row still shows it as open.

@@ -140,16 +140,18 @@ impl Audit<'_> {
         mut replay: TableReplay<'_>,
         readers: &mut TableReaders<'_>,
     ) -> Result<Hash, StoreError> {
-        let TableReplay { id, row, baseline: start, .. } = replay;
+        let TableReplay { id, row, baseline: initial_baseline, .. } = replay;
         let at = FindingLocation::table(id);
-        let (last_seq, last_number) = row.map_or((u64::MAX, u64::MAX), |row| (row.record.seq.0, row.hands));
-        let mut record_leaves = self.leaf_sequence(LeafSeries::Table(id), start.record.number);
-        let mut hand_leaves = self.leaf_sequence(LeafSeries::Hands(id), start.hand.number);
+        let (last_record_seq, last_hand_number) = row.map_or((u64::MAX, u64::MAX), |row| (row.record.seq.0, row.hands));
+        let mut record_leaves = self.leaf_sequence(LeafSeries::Table(id), initial_baseline.record.number);
+        let mut hand_leaves = self.leaf_sequence(LeafSeries::Hands(id), initial_baseline.hand.number);
 
         // Merge the three streams: each table record comes after the hands that began before it, and with its
         // transfers.
-        while let Some(record) = self.next_row(&at, &mut readers.records, |next| record_seq(next) <= last_seq).await? {
-            let precedes_record = |hand: &AuditedHand| hand.number <= last_number && begins_before(hand, &record);
+        while let Some(record) =
+            self.next_row(&at, &mut readers.records, |next| record_seq(next) <= last_record_seq).await?
+        {
+            let precedes_record = |hand: &AuditedHand| hand.number <= last_hand_number && begins_before(hand, &record);
             while let Some(hand) = self.next_row(&at, &mut readers.hands, precedes_record).await? {
                 self.check_hand(&mut replay, &mut hand_leaves, hand).await?;
             }
@@ -172,7 +174,7 @@ impl Audit<'_> {
         }
 
         // Check the hands that began after the table's last record.
-        while let Some(hand) = self.next_row(&at, &mut readers.hands, |hand| hand.number <= last_number).await? {
+        while let Some(hand) = self.next_row(&at, &mut readers.hands, |hand| hand.number <= last_hand_number).await? {
             self.check_hand(&mut replay, &mut hand_leaves, hand).await?;
         }
 
@@ -194,7 +196,7 @@ impl Audit<'_> {
             self.check_records_newer_than_row(&mut replay, row, readers).await?;
             self.compare_with_row(&replay, row).await?;
         }
-        self.check_hand_columns(id, start.hand.number, &replay.wake_times).await?;
+        self.check_hand_columns(id, initial_baseline.hand.number, &replay.wake_times).await?;
 
         Ok(self.finish_table(replay))
     }
@@ -359,9 +361,9 @@ impl Audit<'_> {
 
         let Some(table) = &mut replay.table else { return };
         let can_apply = is_next && (is_open_in_row || !is_open_in_replay);
+        // After any `Err`, the table must be rebuilt. The `Err` holds the cause only if that has no finding yet.
         let applied = match played {
             Some(played) if can_apply => table.take_hand(played).map_err(Some),
-            // The table must be rebuilt, but the cause already has a finding.
             _ => Err(None),
         };
         if let Err(unreported_error) = applied {
