@@ -46,8 +46,8 @@ fn status_and_table_buttons(
     let may_sit_in = is_open(table) && own.is_some_and(|own| own.sitting_out && (own.chips > 0 || offer.is_none()));
     // An offer has advice only if the balance is too low for it. Hide such an offer from a player who can sit in.
     let is_unaffordable = offer.is_some_and(|offer| offer.advice.is_some());
-    let offer = if may_sit_in && is_unaffordable { None } else { offer };
-    let advice = offer.and_then(|offer| offer.advice.as_deref());
+    let shown_offer = if may_sit_in && is_unaffordable { None } else { offer };
+    let advice = shown_offer.and_then(|offer| offer.advice.as_deref());
 
     let hand = hand_in_progress(table);
     let is_deal_due = is_open(table) && hand.is_none() && has_two_players(table) && halt_reason(table).is_none();
@@ -58,7 +58,7 @@ fn status_and_table_buttons(
         }
         div.moves {
             @if may_sit_in { button.primary name="move" value="sit-in" { "Sit in" } }
-            @if let Some(offer) = offer {
+            @if let Some(offer) = shown_offer {
                 (offer.button())
                 @if offer.kind == OfferKind::Seat {
                     @let amount = offer.amount.to_string();

@@ -314,11 +314,13 @@ async fn check_store(
     let run = CompletedRun { extent, scope, began_at, house, baselines };
     state.findings.update_from_run(&run, outcome);
     state.findings.compute_hashes(store).await.with_context(describe_database)?;
-    let acknowledge_result = state.findings.acknowledge(&acknowledge, &reason, &run);
-    // Update the outcome even if `--acknowledge` failed, so that the findings are printed with their correct IDs.
-    state.record_completed_run(run, outcome);
 
+    // `record_completed_run` writes the IDs of the findings into `outcome`, which is printed even after an error. So a
+    // failed `--acknowledge` returns only after that call, but before the file is saved.
+    let acknowledge_result = state.findings.acknowledge(&acknowledge, &reason, &run);
+    state.record_completed_run(run, outcome);
     acknowledge_result.with_context(|| format!("{} is unchanged", file.name))?;
+
     file.save(&state)?;
     Ok(state.has_lost_reports(extent, outcome))
 }

@@ -75,9 +75,9 @@ impl State {
     /// this call.
     pub fn record_completed_run(&mut self, run: CompletedRun<'_>, outcome: &mut CheckOutcome) {
         let carried_over = self.findings.apply_to(outcome);
-        let CompletedRun { extent, began_at, house, baselines, .. } = run;
+        let CompletedRun { extent, began_at, house, baselines: new_baselines, .. } = run;
         // A run has no new resume points if there is a finding about the log's hashes.
-        let has_only_grown = baselines.is_some();
+        let has_only_grown = new_baselines.is_some();
 
         self.has_compared_reports |= were_reports_compared(outcome);
         let is_first = self.last_full_check.is_empty();
@@ -94,9 +94,9 @@ impl State {
             hands: self.baselines.hand_count(),
             unopened_decks: self.baselines.unopened_deck_count(),
             staff_records: self.baselines.staff.len(),
-            new_staff_records: baselines
+            new_staff_records: new_baselines
                 .as_ref()
-                .map_or(0, |baselines| baselines.staff.len().saturating_sub(self.baselines.staff.len())),
+                .map_or(0, |new| new.staff.len().saturating_sub(self.baselines.staff.len())),
             findings: carried_over,
             has_dropped_findings: self.findings.has_dropped_findings(),
         });
@@ -105,8 +105,8 @@ impl State {
             self.house = house;
         }
         // Without new resume points, keep the old ones, so that a bad log never becomes the baseline for later checks.
-        if let Some(baselines) = baselines {
-            self.baselines = baselines;
+        if let Some(new_baselines) = new_baselines {
+            self.baselines = new_baselines;
         }
     }
 }

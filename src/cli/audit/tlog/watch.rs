@@ -204,7 +204,7 @@ impl<'a> Watcher<'a> {
     /// if both steps find no inconsistency.
     async fn check_log_consistency(&mut self, reply: CheckpointReply) -> anyhow::Result<PollResult> {
         let is_first = self.newest.is_none();
-        if let Some(alarm) = self.process_reply(&reply)? {
+        if let Some(alarm) = self.verify_and_update_newest(&reply)? {
             return Ok(PollResult::Alarm(alarm, reply.response, self.newest.clone().map(Box::new)));
         }
 
@@ -244,12 +244,12 @@ impl<'a> Watcher<'a> {
             let (proof_result, refreshed) = tokio::join!(fetch_proof, refresh_newest);
 
             if let Some(refreshed) = refreshed
-                && let Some(alarm) = self.process_reply(&refreshed)?
+                && let Some(alarm) = self.verify_and_update_newest(&refreshed)?
             {
                 return Ok(PollResult::Alarm(alarm, refreshed.response, self.newest.clone().map(Box::new)));
             }
 
-            let response = match proof_result {
+            let proof_response = match proof_result {
                 Ok(reply) => reply.response,
                 Err(error) => {
                     // Wait before retrying, because the dealer may be rate-limiting calls.
@@ -259,9 +259,11 @@ impl<'a> Watcher<'a> {
                 }
             };
 
-            match verify_checkpoint_response(Some(&other.checkpoint), &self.trusted, &response) {
-                Err(alarm) => return Ok(PollResult::Alarm(alarm, response, Some(Box::new(other)))),
-                Ok(Verdict::Grown(offered) | Verdict::Unchanged(offered)) if self.is_newest(&offered) => {
+            match verify_checkpoint_response(Some(&other.checkpoint), &self.trusted, &proof_response) {
+                Err(alarm) => return Ok(PollResult::Alarm(alarm, proof_response, Some(Box::new(other)))),
+                Ok(Verdict::Grown(proof_target) | Verdict::Unchanged(proof_target))
+                    if self.is_newest(&proof_target) =>
+                {
                     return Ok(PollResult::Consistent);
                 }
                 Ok(_) => why = String::from("the dealer returns different checkpoints for concurrent requests"),
@@ -272,7 +274,7 @@ impl<'a> Watcher<'a> {
     }
 
     /// Verifies a reply, and saves its checkpoint if it is new. Returns an alarm if the reply fails verification.
-    fn process_reply(&mut self, reply: &CheckpointReply) -> anyhow::Result<Option<Alarm>> {
+    fn verify_and_update_newest(&mut self, reply: &CheckpointReply) -> anyhow::Result<Option<Alarm>> {
         // Until a key is trusted, use the keys that the dealer reports. They must fit any saved checkpoint.
         let keys = if self.trusted.is_empty() { &reply.reported_keys } else { &self.trusted };
         if self.trusted.is_empty() && matches!(reply.response, CheckpointResponse::Signed { .. }) {
