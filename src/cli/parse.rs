@@ -20,35 +20,31 @@ use crate::config::{FileOption, has_secret_key, load_file, read_file};
 /// value, unless it may contain a password.
 pub fn parse() -> Cli {
     let arguments: Vec<OsString> = std::env::args_os().collect();
-    let command = help::organize_help(Cli::command());
-    let command =
-        if arguments.iter().any(|argument| argument == "-h") { help::shorten_option_help(command) } else { command };
+    let command = command_with_help(&arguments);
 
     // Parse once while ignoring errors, to find the configuration file that supplies the defaults.
     let preview = Cli::command().ignore_errors(true).try_get_matches_from(&arguments).ok();
-    // `sandbox` and `init` ignore the configuration file. In a start script, `RAZZ_CONFIG` may point to a file that
-    // `init` has yet to write.
-    let ignores_file = matches!(preview.as_ref().and_then(ArgMatches::subcommand_name), Some("sandbox" | "init"));
     let inputs = preview.as_ref().map(InputFiles::from_matches).unwrap_or_default();
-    let (command, mut errors) = match preview.as_ref().and_then(config_file_path) {
-        _ if ignores_file => (command.mut_arg("config", |arg| arg.env(None)), Vec::new()),
-        Some(path) => {
-            apply_config_file(command, &path).unwrap_or_else(|error| exit_with_errors(vec![error], &[], &inputs))
-        }
-        None => (command, Vec::new()),
-    };
+    let (command, config_errors) = apply_config_file_if_used(command, preview.as_ref())
+        .unwrap_or_else(|error| exit_with_errors(vec![error], &[], &inputs));
 
     let parsed = command.clone().try_get_matches_from(&arguments);
-    if errors.is_empty()
+    if config_errors.is_empty()
         && let Ok(matches) = &parsed
     {
         let cli = Cli::from_arg_matches(matches).unwrap_or_else(|error| exit_with_errors(vec![error], &[], &inputs));
         return Cli { inputs: InputFiles::from_matches(matches), ..cli };
     }
 
+    let mut errors = config_errors;
     let invalid_options = collect_argument_errors(command.clone(), &arguments, parsed, &mut errors);
     let startup_errors = check_remaining_options(command, &arguments, &invalid_options);
     exit_with_errors(errors, &startup_errors, &inputs)
+}
+
+fn command_with_help(arguments: &[OsString]) -> clap::Command {
+    let command = help::organize_help(Cli::command());
+    if arguments.iter().any(|argument| argument == "-h") { help::shorten_option_help(command) } else { command }
 }
 
 /// Adds the error in `parsed` and all further ones to `errors`, and returns the names of the invalid options. `clap`
@@ -204,6 +200,23 @@ fn map_options(command: clap::Command, change: &dyn Fn(Arg) -> Arg) -> clap::Com
 /// Returns the path of the configuration file, which must be read before the other options are parsed.
 fn config_file_path(matches: &ArgMatches) -> Option<PathBuf> {
     matches.get_one::<PathBuf>("config").filter(|path| !path.as_os_str().is_empty()).cloned()
+}
+
+/// Calls [`apply_config_file`] if `preview` names a configuration file, and its subcommand uses one.
+fn apply_config_file_if_used(
+    command: clap::Command,
+    preview: Option<&ArgMatches>,
+) -> Result<(clap::Command, Vec<clap::Error>), clap::Error> {
+    // `sandbox` and `init` ignore the configuration file. In a start script, `RAZZ_CONFIG` may point to a file that
+    // `init` has yet to write.
+    if matches!(preview.and_then(ArgMatches::subcommand_name), Some("sandbox" | "init")) {
+        return Ok((command.mut_arg("config", |arg| arg.env(None)), Vec::new()));
+    }
+
+    match preview.and_then(config_file_path) {
+        Some(path) => apply_config_file(command, &path),
+        None => Ok((command, Vec::new())),
+    }
 }
 
 /// Uses the values in the configuration file as defaults, and returns an error for each unknown or invalid entry. The

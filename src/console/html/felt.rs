@@ -27,13 +27,15 @@ pub fn render_table(
     let mut seats = Vec::new();
     for number in 1..=8 {
         let seat_holder = table.players.iter().find(|player| player.seat == number);
-        let dealt = dealt_in
-            .iter()
-            .find(|dealt| dealt.seat == number)
-            .filter(|dealt| stays_on_screen(table, dealt, seat_holder, own));
+        let hand_player = dealt_in.iter().find(|player| player.seat == number);
+        let (seated, dealt) = match hand_player {
+            Some(player) if stays_on_screen(table, player, seat_holder, own) => {
+                // A seat shows one player, so hide a newcomer while the hand's player is still shown there.
+                (seat_holder.filter(|holder| holder.player_id == player.player_id), Some(player))
+            }
+            _ => (seat_holder, None),
+        };
 
-        // A seat shows one player, so hide a newcomer while the hand's player is still shown there.
-        let seated = seat_holder.filter(|seated| dealt.is_none_or(|dealt| dealt.player_id == seated.player_id));
         let button = if number <= seat_count { button(number) } else { None };
         let seat = SeatView { number, seated, dealt, shows_id, is_live: true, button };
         if seat.occupant_id_name_chips().is_some() || seat.button.is_some() {

@@ -42,8 +42,10 @@ fn status_and_table_buttons(
     offer: Option<&Offer>,
 ) -> Markup {
     let own = own_seat(page, table);
-    // A player without chips is offered a buy-in, if there is one, instead of "Sit in".
-    let may_sit_in = is_open(table) && own.is_some_and(|own| own.sitting_out && (own.chips > 0 || offer.is_none()));
+    // A player without chips is offered a buy-in instead of "Sit in", even one that they cannot afford.
+    let must_buy_in_first = offer.is_some() && own.is_some_and(|own| own.chips <= 0);
+    let may_sit_in = is_open(table) && own.is_some_and(|own| own.sitting_out) && !must_buy_in_first;
+
     // An offer has advice only if the balance is too low for it. Hide such an offer from a player who can sit in.
     let is_unaffordable = offer.is_some_and(|offer| offer.advice.is_some());
     let shown_offer = if may_sit_in && is_unaffordable { None } else { offer };

@@ -193,12 +193,23 @@ impl Cheat {
         let after_third = turn.street > Street::Third;
 
         match self {
-            Cheat::BuildAndFold if heads_up && turn.street == Street::Seventh => turn.check_or_fold(),
-            Cheat::BuildAndFold if heads_up && random.random_bool(0.5) => turn.bet_or_raise(),
-            Cheat::PayOff if heads_up && turn.is_ahead_late(partner_cards) => turn.check_or_fold(),
-            Cheat::BuildAndFold | Cheat::PayOff
-                if heads_up || follows_into_multiway_pot(turn.street, partner_cards) =>
-            {
+            Cheat::BuildAndFold if heads_up => {
+                if turn.street == Street::Seventh {
+                    turn.check_or_fold()
+                } else if random.random_bool(0.5) {
+                    turn.bet_or_raise()
+                } else {
+                    turn.check_or_call()
+                }
+            }
+            Cheat::PayOff if heads_up => {
+                if turn.is_ahead_late(partner_cards) {
+                    turn.check_or_fold()
+                } else {
+                    turn.check_or_call()
+                }
+            }
+            Cheat::BuildAndFold | Cheat::PayOff if follows_into_multiway_pot(turn.street, partner_cards) => {
                 turn.check_or_call()
             }
             Cheat::Collect if heads_up && after_third && turn.legal.offer(Action::Bet).is_some() => Action::Bet,

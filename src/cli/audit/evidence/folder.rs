@@ -7,10 +7,8 @@ use anyhow::Context;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use tokio::time::{error::Elapsed, sleep, timeout};
 
-use super::{
-    EvidenceArgs, FETCH_TIMEOUT, RETRY_DELAY, has_error_reason, print_verify_hint, sign_or_wait_for_evidence,
-    without_receipt,
-};
+use super::without_receipt::{PlayedHand, report_hands_without_receipt};
+use super::{EvidenceArgs, FETCH_TIMEOUT, RETRY_DELAY, has_error_reason, print_verify_hint, sign_or_wait_for_evidence};
 use crate::cli::args::database::Mode;
 use crate::cli::args::error_hints;
 use crate::cli::audit::source::{HandSource, error_reason};
@@ -48,18 +46,11 @@ pub(super) async fn run(args: &EvidenceArgs) -> anyhow::Result<u8> {
 }
 
 async fn write_evidence_files(args: &EvidenceArgs, source: &mut HandSource, receipts: &Receipts) -> anyhow::Result<u8> {
-    // The player may have been dealt into a hand although the receipts say that they were not playing. Fetch those
-    // hands too, because the summary of `verify` must count them.
-    let mut dealt_in = Box::pin(without_receipt::report_hands_without_receipt(source, receipts, &args.out)).await?;
-    dealt_in.retain(|(at, _, player)| receipts.was_shown_as_not_playing(player, *at));
-    let hands = receipts
-        .all()
-        .filter_map(|receipt| Some(((receipt.table, receipt.number), receipt.hand()?, &receipt.player)))
-        .chain(dealt_in);
+    let hands_without_receipt = Box::pin(report_hands_without_receipt(source, receipts, &args.out)).await?;
 
     let mut counts = Counts { failed: warn_about_unknown_hands(receipts), ..Counts::default() };
     let mut unavailable_in_a_row = 0;
-    for ((table, number), id, player) in hands.collect::<BTreeSet<_>>() {
+    for ((table, number), id, player) in hands_to_fetch(receipts, hands_without_receipt) {
         let player = player.as_str();
         let path = args.out.join(format!("{id}-{}.json", utf8_percent_encode(player, ESCAPED_CHARS)));
         let warn_missing = |why: &str| warn(&format!("no evidence for hand {number} of table {table} ({id}): {why}"));
@@ -109,6 +100,19 @@ async fn write_evidence_files(args: &EvidenceArgs, source: &mut HandSource, rece
         (0, _) => UNAVAILABLE,
         _ => FINDING,
     })
+}
+
+/// Returns the hands whose ID is in a receipt, and those that the player was dealt into although the receipts say that
+/// they were not playing. The summary of `verify` must count both kinds.
+fn hands_to_fetch<'a>(receipts: &'a Receipts, hands_without_receipt: Vec<PlayedHand<'a>>) -> BTreeSet<PlayedHand<'a>> {
+    let with_receipt = receipts.all().filter_map(|receipt| {
+        let table_and_number = (receipt.table, receipt.number);
+        Some((table_and_number, receipt.hand()?, &receipt.player))
+    });
+    let shown_as_not_playing = hands_without_receipt
+        .into_iter()
+        .filter(|(table_and_number, _, player)| receipts.was_shown_as_not_playing(player, *table_and_number));
+    with_receipt.chain(shown_as_not_playing).collect()
 }
 
 fn save_evidence(path: &Path, response: &pb::GetEvidenceResponse) -> anyhow::Result<()> {

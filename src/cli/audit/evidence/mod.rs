@@ -155,21 +155,14 @@ async fn sign_or_wait_for_evidence(
     request: &pb::GetEvidenceRequest,
 ) -> anyhow::Result<pb::GetEvidenceResponse> {
     let mut response = source.get_evidence(request.clone()).await;
-    if is_not_logged(&response) {
-        Box::pin(reopen_database_for_signing(args, source)).await.context("the hand is not in the signed log yet")?;
+    let needs_newer_checkpoint = is_not_logged(&response);
+    if !needs_newer_checkpoint {
+        return explain_log_never_signed(source, response);
     }
 
+    Box::pin(reopen_database_for_signing(args, source)).await.context("the hand is not in the signed log yet")?;
     let no_dealer_runs = is_database_without_dealer(source);
-    if no_dealer_runs
-        && has_error_reason(&response, "LOG_NOT_SIGNED")
-        && !has_signing_key(source)
-        && let HandSource::Database { url, .. } = source
-    {
-        anyhow::bail!("database {url}: its log is not signed. Run `razz-dealer serve` once to start signing it");
-    }
-
-    if is_not_logged(&response)
-        && can_sign_log(source)
+    if can_sign_log(source)
         && let HandSource::Database { direct, .. } = source
     {
         direct.catch_up_log().await?;
@@ -181,6 +174,19 @@ async fn sign_or_wait_for_evidence(
         return response.context("the log's signing key is missing: pass it with --tlog-key-file");
     }
     retry_until_logged(source, request, response).await
+}
+
+/// Replaces the error about a log without any checkpoint with advice, if the database has neither a running dealer nor
+/// a signing key. Returns any other `response` unchanged.
+fn explain_log_never_signed<T>(source: &HandSource, response: anyhow::Result<T>) -> anyhow::Result<T> {
+    if is_database_without_dealer(source)
+        && has_error_reason(&response, "LOG_NOT_SIGNED")
+        && !has_signing_key(source)
+        && let HandSource::Database { url, .. } = source
+    {
+        anyhow::bail!("database {url}: its log is not signed. Run `razz-dealer serve` once to start signing it");
+    }
+    response
 }
 
 /// Repeats `request` up to `MAX_RETRIES` times, while the latest `response` says that the hand is not logged yet.

@@ -85,6 +85,8 @@ impl State {
             self.last_full_check = began_at;
         }
 
+        let staff_records = self.baselines.staff.len();
+        let new_staff_records = new_baselines.as_ref().map_or(0, |new| new.staff.len().saturating_sub(staff_records));
         outcome.earlier = Some(EarlierRuns {
             extent,
             is_first,
@@ -93,20 +95,19 @@ impl State {
             leaves: self.baselines.log.size(),
             hands: self.baselines.hand_count(),
             unopened_decks: self.baselines.unopened_deck_count(),
-            staff_records: self.baselines.staff.len(),
-            new_staff_records: new_baselines
-                .as_ref()
-                .map_or(0, |new| new.staff.len().saturating_sub(self.baselines.staff.len())),
+            staff_records,
+            new_staff_records,
             findings: carried_over,
             has_dropped_findings: self.findings.has_dropped_findings(),
         });
 
-        if is_first || has_only_grown {
-            self.house = house;
-        }
         // Without new resume points, keep the old ones, so that a bad log never becomes the baseline for later checks.
         if let Some(new_baselines) = new_baselines {
             self.baselines = new_baselines;
+            self.house = house;
+        } else if is_first {
+            // A bad log must not replace the house's identity either, but the first run has none to keep.
+            self.house = house;
         }
     }
 }

@@ -51,14 +51,8 @@ pub(super) fn run(paths: &[PathBuf], receipt_files: &[PathBuf], trusted: Trusted
     let needs_summary = found.files != paths || paths.len() > 1;
     if needs_summary {
         say!("{}", batch.counts.format_summary(found.skipped.len()));
-    }
-    if needs_summary && (trusted.receipts.is_some() || batch.has_pledge) {
-        let receipts = trusted.receipts.unwrap_or(Receipts::NONE);
-        let hands = batch.tally.downgrade_reasons(receipts);
-        say!("{}", cuts::summarise_cuts(&hands, receipts, &hands_without_receipt));
-        let lacks_evidence = hands.iter().any(|(cause, _)| *cause == Some(DowngradeReason::WithoutEvidence));
-        if lacks_evidence && !paths.iter().any(|path| path.is_dir()) {
-            say!("Only the files that you named count as evidence. {NEEDS_FOLDER}");
+        if trusted.receipts.is_some() || batch.has_pledge {
+            batch.print_cut_summary(paths, &hands_without_receipt);
         }
     } else if trusted.receipts.is_some() {
         say!("{NEEDS_FOLDER}");
@@ -120,6 +114,16 @@ impl<'a> Batch<'a> {
             }
         }
         hands_without_receipt
+    }
+
+    fn print_cut_summary(&self, named_paths: &[PathBuf], hands_without_receipt: &BTreeSet<TableHandNumber>) {
+        let receipts = self.trusted.receipts.unwrap_or(Receipts::NONE);
+        let hands = self.tally.downgrade_reasons(receipts);
+        say!("{}", cuts::summarise_cuts(&hands, receipts, hands_without_receipt));
+        let lacks_evidence = hands.iter().any(|(cause, _)| *cause == Some(DowngradeReason::WithoutEvidence));
+        if lacks_evidence && !named_paths.iter().any(|path| path.is_dir()) {
+            say!("Only the files that you named count as evidence. {NEEDS_FOLDER}");
+        }
     }
 
     fn verify_evidence(&mut self, path: &'a Path, file: &EvidenceFile) {
