@@ -87,9 +87,9 @@ pub(super) async fn execute_with_checks(
         .await
         .inspect_err(|error| timely_actions::record_overload_delay(state, table, request, arrived, error))?;
 
-    let mut was_locked = false;
+    let mut must_defer_settlement = false;
     for _ in 0..MAX_ATTEMPTS {
-        match command.try_execute_once(&mut was_locked).await {
+        match command.try_execute_once(&mut must_defer_settlement).await {
             // Try again, usually because the cached table was stale.
             Ok(None) => {}
             Ok(Some(done)) => return Ok(done),
@@ -122,9 +122,9 @@ type AttemptResult = Result<Option<CommandResult>, DealerError>;
 /// The fast path, which uses the cached table and commits without reading the store. It boxes its calls to the slow
 /// paths, because they would otherwise enlarge the future of every command.
 impl Command<'_> {
-    /// Tries once to decide and commit the command. `was_locked` records whether an earlier attempt failed because its
-    /// settlement had to wait for the table's row. Returns `None` if the command must be tried again.
-    async fn try_execute_once(&self, was_locked: &mut bool) -> AttemptResult {
+    /// Tries once to decide and commit the command. Returns `None` if the command must be tried again. Sets
+    /// `must_defer_settlement` for the next attempt if a settlement found the table's row locked.
+    async fn try_execute_once(&self, must_defer_settlement: &mut bool) -> AttemptResult {
         let cached = match self.slot.latest() {
             Some(cached) => cached,
             None => Box::pin(self.state.load_into_slot(self.table, self.slot)).await?,
@@ -155,14 +155,15 @@ impl Command<'_> {
             return Ok(None);
         }
 
-        let kept_deferrable_settlement =
-            timely_actions::defer_settlement(self.state, &cached, self.request, &mut effect, *was_locked);
+        // An action that ends the hand either loses its settlement here, or first tries to commit with it.
+        let can_retry_without_settlement =
+            timely_actions::defer_settlement(self.state, &cached, self.request, &mut effect, *must_defer_settlement);
         let event = if let Effect::Table(event) = &effect { Some(event.clone()) } else { None };
         match self.commit_effect(&cached, effect, at, span).await {
             Ok(table) => Ok(Some(CommandResult { table, is_new: true, event })),
-            Err(DealerError::Store(StoreError::Busy)) if kept_deferrable_settlement => {
+            Err(DealerError::Store(StoreError::Busy)) if can_retry_without_settlement => {
                 // The table's row is locked. The next attempt commits the action without its settlement.
-                *was_locked = true;
+                *must_defer_settlement = true;
                 Ok(None)
             }
             Err(error) => Box::pin(self.handle_commit_error(error)).await,

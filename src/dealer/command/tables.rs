@@ -161,8 +161,8 @@ impl Dealer {
             done.table = Box::pin(self.state.snapshot(table)).await.map_err(DealerError::after_commit)?;
         }
 
-        // Apply the spectator delay to the response if necessary, because a player can retry a request after leaving
-        // the table.
+        // The response is normally the public view, which unary calls show without delay. A player without a seat, such
+        // as one who retries a request after leaving, gets their own view instead, so that the spectator delay applies.
         let viewer = if delay::delays_unary_calls(&done.table, &caller) { caller } else { Viewer::Public };
         let table = show::table_view(&self.state, &done.table, &viewer).await.map_err(DealerError::after_commit)?;
         Ok(TableChanged { table, event: done.event })

@@ -136,12 +136,14 @@ impl Dealer {
             return Ok(());
         }
 
-        let mut failure = None;
+        // Try the due tasks in order, and stop at the first that succeeds. A lock timeout or a permanent error must not
+        // block the later tasks, so that error is kept, and is returned only if the loop runs to its end.
+        let mut earlier_failure = None;
         for scheduled in tasks {
             // After a lock timeout, skip the remaining automatic commands, because waiting again for each seat would
             // delay actions and time-outs. Still run the hand's task, because the lock may affect only a leaving
             // player's wallet.
-            if failure.as_ref().is_some_and(is_lock_timeout) && matches!(scheduled.task, Task::AutoCommand(_)) {
+            if earlier_failure.as_ref().is_some_and(is_lock_timeout) && matches!(scheduled.task, Task::AutoCommand(_)) {
                 continue;
             }
 
@@ -151,7 +153,7 @@ impl Dealer {
                 // the meantime, it already has a timer.
                 let at = due_at.min(recheck_time(now));
                 // A timer without a cursor checks the table regardless of its state.
-                let expected_cursor = failure.is_none().then_some(cursor);
+                let expected_cursor = earlier_failure.is_none().then_some(cursor);
                 state.timers.set_if_none(table, at, expected_cursor);
                 continue;
             }
@@ -166,11 +168,11 @@ impl Dealer {
                 // No retry is needed, because any change to the table or the script sets a new timer.
                 Err(DealerError::ScriptMismatch(why)) => tracing::debug!(%table, "the deal is postponed: {why}"),
                 Err(error) if error.is_transient() && !is_lock_timeout(&error) => return Err(error),
-                Err(error) => failure = Some(error),
+                Err(error) => earlier_failure = Some(error),
             }
         }
 
-        failure.map_or(Ok(()), Err)
+        earlier_failure.map_or(Ok(()), Err)
     }
 }
 

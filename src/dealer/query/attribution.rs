@@ -240,11 +240,12 @@ impl TableReader<'_> {
                 return Ok(absence);
             }
 
+            // Without missed turns, only an absence can explain the action. The absence then counts even if the player
+            // is back, because their return raced with the action.
             if record.state.is_away(seat) {
                 absence = Absence::LastAt(seq);
             } else if has_missed_turns {
-                // The player is back, and their missed turns explain the action. Without missed turns, only the absence
-                // can explain it, so the absence is kept: the player's return raced with the action.
+                // The player is back, and their missed turns explain the action.
                 absence = Absence::NotFound;
             }
         }

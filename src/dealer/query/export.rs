@@ -176,13 +176,16 @@ impl Dealer {
 
         let mut hands = Vec::with_capacity(page.len());
         for (end, records) in page.into_iter().zip(self.read_hand_records(&ids).await?) {
+            // This export searches on from `last_examined`. A later export resumes from `cursor`, which moves only to
+            // hands that are in the batch.
             export.last_examined = end.number;
             match self.export_hand(export, end.hand, records).await {
                 Err(DealerError::HandUnknown(_)) => {
                     if Box::pin(self.is_private_hand(end.hand, &export.viewer)).await? {
                         continue;
                     }
-                    // The spectator delay still hides this hand. Stop before it, so that a later export includes it.
+                    // The spectator delay still hides this hand. Finish with `cursor` before the hand, so that a later
+                    // export includes it.
                     export.is_finished = true;
                     break;
                 }

@@ -49,6 +49,7 @@ impl State {
         until: Seq,
         wanted: impl Fn(Micros) -> bool,
     ) -> Result<(Tip, Events), DealerError> {
+        // A quiet deck opening advances `last_read`, but not `last_included`.
         let mut last_included = after;
         let mut last_read = after;
         let mut events = Events::default();
@@ -65,17 +66,18 @@ impl State {
                 if stored.record.seq > until {
                     return Ok((last_included, events));
                 }
-                // If the record does not chain to the cursor, the cursor is no longer part of the table's history.
+                // If the record does not chain to `last_read`, that position is no longer part of the table's history.
                 let record =
                     PlayedTable::read(table, &stored.record, last_read).map_err(|_| DealerError::PlaceUnknown)?;
                 if !wanted(record.origin.at) {
                     return Ok((last_included, events));
                 }
 
+                // Only the previous state has the name of the player who left, or the old settings. The first record
+                // needs that state from the store, and each later record has it from the record before.
                 if previous_state.is_none()
                     && matches!(record.event, TableEvent::SeatLeft { .. } | TableEvent::SettingsChanged(_))
                 {
-                    // Only the previous state has the name of the player who left, or the old settings.
                     previous_state = self.read_table_state_at(table, last_read.seq).await?;
                 }
 

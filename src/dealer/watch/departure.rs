@@ -21,34 +21,36 @@ pub(super) async fn table_at_departure(
     state: &State,
     current: &Arc<CachedTable>,
     player: &PlayerId,
-    from: TableCursor,
+    client_cursor: TableCursor,
 ) -> Result<Option<Arc<CachedTable>>, DealerError> {
     let present = TableCursor::at_public_end_of(current);
-    if from.table.seq >= present.table.seq || !present.covers(&from) {
+    if client_cursor.table.seq >= present.table.seq || !present.covers(&client_cursor) {
         return Ok(None);
     }
-    let Some((departure_tip, departure)) = find_departure(state, current, player, from.table).await? else {
+    let Some((departure_tip, departure)) = find_departure(state, current, player, client_cursor.table).await? else {
         return Ok(None);
     };
 
-    let Some(mut end) = find_cursor_at_departure(state, current.id, &from, &present, departure_tip).await? else {
+    let Some(mut at_departure) =
+        find_cursor_at_departure(state, current.id, &client_cursor, &present, departure_tip).await?
+    else {
         return Ok(None);
     };
-    let latest = match end.hand {
+    let latest = match at_departure.hand {
         Some(id) => Some(load_hand_at_departure(state, id, player, departure.origin.at).await?),
         None => None,
     };
-    end.hand_tip = latest.as_ref().map(|hand| hand.as_borrowed().log.tip).unwrap_or_default();
+    at_departure.hand_tip = latest.as_ref().map(|hand| hand.as_borrowed().log.tip).unwrap_or_default();
 
-    if end == present {
+    if at_departure == present {
         return Ok(Some(Arc::clone(current)));
     }
     // Reject `from` if its hand count is not backed by a stored hand.
-    if end.hands < from.hands || (end.hand.is_none() && end.hands > 0) {
+    if at_departure.hands < client_cursor.hands || (at_departure.hand.is_none() && at_departure.hands > 0) {
         return Ok(None);
     }
 
-    Ok(Some(Arc::new(state.rebuild_past_table(current, (departure_tip, departure), end.hands, latest).await?)))
+    Ok(Some(Arc::new(state.rebuild_past_table(current, (departure_tip, departure), at_departure.hands, latest).await?)))
 }
 
 /// Advances over the hands that were dealt before the player left, and returns the cursor without its `hand_tip`.

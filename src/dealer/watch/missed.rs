@@ -21,53 +21,58 @@ pub(super) async fn read_next_change(
     goal: &Arc<CachedTable>,
 ) -> Result<Option<Change>, DealerError> {
     let table = goal.id;
-    let end = TableCursor::at_public_end_of(goal);
-    if from == end {
+    let goal_cursor = TableCursor::at_public_end_of(goal);
+    if from == goal_cursor {
         return Ok(None);
     }
     // After a failover, the store may have lost records that a watcher has already seen.
-    if from.covers(&end) || !end.covers(&from) {
+    if from.covers(&goal_cursor) || !goal_cursor.covers(&from) {
         return Err(DealerError::PlaceUnknown);
     }
 
     // Read the rest of the cursor's hand, with all table records up to the start of the next hand.
-    let next_hand = state.find_next_hand(table, &from, &end).await?;
-    let until = next_hand.map_or(end.table.seq, |(_, start)| start.table_tip.seq);
-    let (table_tip, table_events) = state.read_table_events(table, from.table, until, |_| true).await?;
-    let tail = if from.hand.is_some() { Some(state.load_hand_tail_at_cursor(table, &from, &end).await?) } else { None };
-    let to = TableCursor { table: table_tip, hand_tip: tail.as_ref().map_or(from.hand_tip, |tail| tail.tip), ..from };
+    let next_hand = state.find_next_hand(table, &from, &goal_cursor).await?;
+    let last_table_seq = next_hand.map_or(goal_cursor.table.seq, |(_, start)| start.table_tip.seq);
+    let (table_tip, table_events) = state.read_table_events(table, from.table, last_table_seq, |_| true).await?;
+    let tail = if from.hand.is_some() {
+        Some(state.load_hand_tail_at_cursor(table, &from, &goal_cursor).await?)
+    } else {
+        None
+    };
+    let advanced_cursor =
+        TableCursor { table: table_tip, hand_tip: tail.as_ref().map_or(from.hand_tip, |tail| tail.tip), ..from };
 
-    if to == from {
-        // The cursor's hand has nothing left.
+    if advanced_cursor == from {
+        // Nothing is left before the next hand, so that hand is the next change.
         let Some((hand, _)) = next_hand else { return Err(DealerError::PlaceUnknown) };
-        return read_whole_hand(state, hand, &from, &end, goal).await.map(Some);
+        return read_whole_hand(state, hand, &from, &goal_cursor, goal).await.map(Some);
     }
 
     let (hand_events, cursor_hand) = tail.map_or((Vec::new(), None), |tail| (tail.events, Some(tail.hand)));
     // A change carries its own hand only if that is not the latest hand of `goal`.
-    let earlier_hand = if from.hand == end.hand { None } else { cursor_hand };
+    let earlier_hand = if from.hand == goal_cursor.hand { None } else { cursor_hand };
     let events = merge_by_time(hand_events, table_events);
-    Ok(Some(Change::new(from, to, Arc::clone(goal), earlier_hand, events)))
+    Ok(Some(Change::new(from, advanced_cursor, Arc::clone(goal), earlier_hand, events)))
 }
 
 /// Reads `hand`, which starts right after `from`, with all table records up to the start of the next hand. Reads no
-/// further than `end`, the public end of `goal`.
+/// further than `goal_cursor`, the public end of `goal`.
 async fn read_whole_hand(
     state: &State,
     hand: HandId,
     from: &TableCursor,
-    end: &TableCursor,
+    goal_cursor: &TableCursor,
     goal: &Arc<CachedTable>,
 ) -> Result<Change, DealerError> {
-    let tail = state.load_hand_tail(hand, Tip::default(), end).await?;
+    let tail = state.load_hand_tail(hand, Tip::default(), goal_cursor).await?;
     let after_hand = TableCursor { hands: from.hands + 1, hand: Some(hand), hand_tip: tail.tip, ..*from };
 
-    let next_hand = state.find_next_hand(goal.id, &after_hand, end).await?;
-    let until = next_hand.map_or(end.table.seq, |(_, start)| start.table_tip.seq);
-    let (table_tip, table_events) = state.read_table_events(goal.id, from.table, until, |_| true).await?;
+    let next_hand = state.find_next_hand(goal.id, &after_hand, goal_cursor).await?;
+    let last_table_seq = next_hand.map_or(goal_cursor.table.seq, |(_, start)| start.table_tip.seq);
+    let (table_tip, table_events) = state.read_table_events(goal.id, from.table, last_table_seq, |_| true).await?;
     let to = TableCursor { table: table_tip, ..after_hand };
 
-    let earlier_hand = (Some(hand) != end.hand).then_some(tail.hand);
+    let earlier_hand = (Some(hand) != goal_cursor.hand).then_some(tail.hand);
     let events = merge_by_time(tail.events, table_events);
     Ok(Change::new(*from, to, Arc::clone(goal), earlier_hand, events))
 }

@@ -77,6 +77,7 @@ impl Dealer {
         from: Option<TableCursor>,
     ) -> Result<TableWatch, DealerError> {
         let (mut follower, current) = Follower::start(&self.state, &self.hub, table, None, viewer).await?;
+        // Seek first, because the access of a player who has left a private table depends on the cursor.
         follower.seek(from.unwrap_or(follower.cursor), &current);
         let current = follower.check_access(current).await?;
 
@@ -133,29 +134,32 @@ impl Dealer {
 
         // Without `from`, start after the last record that the spectator delay lets the viewer see.
         let released = Box::pin(self.load_released_part(&current, loaded.as_borrowed(), viewer, from)).await?;
-        let sent = from.unwrap_or(match &released {
+        let start_tip = from.unwrap_or(match &released {
             Released::All => latest_tip,
             Released::Part(part) => part.as_borrowed().log.tip,
             Released::Nothing => Tip::default(),
         });
-        follower.seek(TableCursor { hands: number, hand: Some(hand), hand_tip: sent, ..follower.cursor }, &current);
+        follower
+            .seek(TableCursor { hands: number, hand: Some(hand), hand_tip: start_tip, ..follower.cursor }, &current);
         Box::pin(follower.hold_until_hand(&current, number)).await?;
 
         // Choose what heartbeats show until the first change is delivered.
-        let mut watch = HandWatch::new(follower, hand, sent);
+        let mut watch = HandWatch::new(follower, hand, start_tip);
         match released {
+            // The first change is not delayed, so no heartbeat precedes it.
             Released::All => {}
             Released::Part(part) => {
                 let cursor = watch.follower.cursor;
                 let empty_change = Change::new(cursor, cursor, Arc::clone(&current), Some(*part), Events::default());
                 watch.last = Some(Arc::new(empty_change));
+                // A new watcher gets the released part at once. A watcher who resumes has already seen it.
                 watch.shows_start = from.is_none();
             }
             Released::Nothing => watch.placeholder = Some(Box::new(HandResponse::placeholder(loaded.as_borrowed()))),
         }
 
         // If there is nothing to catch up on, the first update is the current state.
-        if sent == latest_tip {
+        if start_tip == latest_tip {
             // Prefer the table's copy of the latest hand, which also has the clock.
             let is_latest = current.latest_hand().is_some_and(|latest| latest.log.tip == latest_tip);
             watch.follower.queue_initial_state(current, (!is_latest).then_some(loaded));
