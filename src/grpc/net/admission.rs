@@ -209,7 +209,7 @@ impl Admission {
     /// # Errors
     /// Fails if there is no room. The connection keeps its slot, and its next call can try again.
     pub fn admit(&mut self, id: Id, caller: &QuotaOwner, kind: CallKind) -> Result<Option<Eviction>, Limit> {
-        let (address, holder, mut streams) = match self.connections.get(&id) {
+        let (address, previous_holder, mut streams) = match self.connections.get(&id) {
             None | Some((_, State::Closing)) => return Ok(None),
             Some((address, State::New(_) | State::Probe)) => (*address, None, None),
             Some((address, State::Owned { holder, streams })) => (*address, Some(holder), streams.clone()),
@@ -222,7 +222,7 @@ impl Admission {
             victim = self.find_room_for_stream(address, &newcomer)?;
         }
         // A connection needs room at its first call, unless the eviction for its stream already makes that room.
-        if holder.is_none() && victim.is_none() {
+        if previous_holder.is_none() && victim.is_none() {
             victim = self.find_room_for_connection(id, address, &newcomer, kind)?;
         }
 
@@ -232,7 +232,7 @@ impl Admission {
                 count: streams.map_or(0, |open| open.count) + 1,
             });
         }
-        let holder = Holder::after_call(holder, caller, address);
+        let holder = Holder::after_call(previous_holder, caller, address);
         self.set_state(id, State::Owned { holder, streams });
 
         let Some((victim_id, limit)) = victim else { return Ok(None) };

@@ -102,10 +102,13 @@ impl Transport {
         max_age: Option<Duration>,
         end: impl Future<Output = ()>,
     ) {
-        let (is_closing, closing) = CloseSignal::new();
-        peer.closing = closing;
+        let (close_sender, close_signal) = CloseSignal::new();
+        peer.closing = close_signal;
+
+        // The socket updates these two flags as it reads from the client.
         let is_silent = Arc::clone(&connection.is_silent);
         let is_http1 = Arc::clone(&connection.is_http1);
+        // Once this is set, HTTP/1.1 responses have the header `Connection: close`.
         let sends_notice = Arc::new(AtomicBool::new(false));
         let readers = Arc::clone(&connection.readers);
 
@@ -128,19 +131,19 @@ impl Transport {
         let mut serving = pin!(self.http.serve_connection(TokioIo::new(connection), service));
         let end = pin!(end);
         let too_old = pin!(wait_for_max_age(max_age, &is_http1, &sends_notice, &peer.budget));
-        let mut must_close = select(end, too_old);
+        let mut close_due = select(end, too_old);
 
         let result = 'served: {
             // Serve until the connection must close.
             tokio::select! {
                 result = &mut serving => break 'served result,
                 // The client counts as silent until it sends something, such as its reply to the GOAWAY's ping.
-                _ = &mut must_close => is_silent.store(true, Ordering::Relaxed),
+                _ = &mut close_due => is_silent.store(true, Ordering::Relaxed),
                 () = peer.budget.wait_until_full() => {
                     // Send a GOAWAY, but keep serving the open streams. Only the first GOAWAY comes with a ping, so a
                     // full connection never counts as silent.
                     serving.as_mut().graceful_shutdown();
-                    if let Either::Left((result, _)) = select(&mut serving, must_close).await {
+                    if let Either::Left((result, _)) = select(&mut serving, close_due).await {
                         break 'served result;
                     }
                 }
@@ -148,7 +151,7 @@ impl Transport {
 
             // End the endless streams, and give an HTTP/1.1 client time to get the notice in a response.
             sends_notice.store(true, Ordering::Relaxed);
-            is_closing.send_replace(true);
+            close_sender.send_replace(true);
             if is_http1.load(Ordering::Relaxed)
                 && let Ok(result) = timeout(NOTICE_PERIOD, &mut serving).await
             {

@@ -22,7 +22,8 @@ pub(super) struct Part {
 
 /// Collects the text of hands and splits it into parts.
 pub(super) struct PartSplitter {
-    text: String,
+    /// The text of the part that is being filled.
+    buffer: String,
     hand_count: i32,
     cursor: ExportCursor,
     /// The cursor of the last part that was returned.
@@ -31,7 +32,7 @@ pub(super) struct PartSplitter {
 
 impl PartSplitter {
     pub fn new(head: &str, cursor: ExportCursor) -> PartSplitter {
-        PartSplitter { text: head.to_owned(), hand_count: 0, cursor, sent: cursor }
+        PartSplitter { buffer: head.to_owned(), hand_count: 0, cursor, sent: cursor }
     }
 
     /// Returns the position within the next hand, if the export was resumed in the middle of it.
@@ -48,27 +49,27 @@ impl PartSplitter {
     pub fn add_hand(&mut self, end: HandEnd, text: Option<String>) -> Option<Vec<Part>> {
         let is_written = text.is_some();
         let text = text.unwrap_or_default();
-        let length = text.len();
+        let hand_length = text.len();
         let mut unsent = match self.cursor.partial {
-            Some(partial) if partial.length != length => return None,
+            Some(partial) if partial.length != hand_length => return None,
             Some(partial) => text.get(partial.sent..)?,
             None => &text,
         };
 
         let mut full_parts = Vec::new();
-        if !self.text.is_empty() && self.text.len() + unsent.len() > PART_BYTES {
+        if !self.buffer.is_empty() && self.buffer.len() + unsent.len() > PART_BYTES {
             full_parts.push(self.take_part());
         }
         // Split a hand only if it is too long for one message.
-        while length > MAX_UNSPLIT_BYTES && unsent.len() > PART_BYTES {
+        while hand_length > MAX_UNSPLIT_BYTES && unsent.len() > PART_BYTES {
             let (chunk, later) = unsent.split_at(unsent.floor_char_boundary(PART_BYTES));
             unsent = later;
-            self.text.push_str(chunk);
-            self.cursor.partial = Some(PartialHand { sent: length - unsent.len(), length });
+            self.buffer.push_str(chunk);
+            self.cursor.partial = Some(PartialHand { sent: hand_length - unsent.len(), length: hand_length });
             full_parts.push(self.take_part());
         }
 
-        self.text.push_str(unsent);
+        self.buffer.push_str(unsent);
         self.hand_count += i32::from(is_written);
         (self.cursor.after, self.cursor.partial) = (end, None);
         Some(full_parts)
@@ -92,12 +93,12 @@ impl PartSplitter {
     /// report them again.
     pub fn finish(mut self) -> Option<Part> {
         self.cursor.skipped = None;
-        (self.cursor != self.sent || !self.text.is_empty()).then(|| self.take_part())
+        (self.cursor != self.sent || !self.buffer.is_empty()).then(|| self.take_part())
     }
 
     fn take_part(&mut self) -> Part {
         self.sent = self.cursor;
-        Part { text: take(&mut self.text), hand_count: take(&mut self.hand_count), cursor: self.cursor }
+        Part { text: take(&mut self.buffer), hand_count: take(&mut self.hand_count), cursor: self.cursor }
     }
 }
 

@@ -75,7 +75,7 @@ impl TlsSettings {
 
         let certificate = parameters.path_or_default("sslcert", "postgresql.crt");
         let key = parameters.path_or_default("sslkey", "postgresql.key");
-        let has_identity = certificate.is_some() || key.is_some();
+        let has_certificate_or_key = certificate.is_some() || key.is_some();
         let is_off = matches!(mode, PgSslMode::Disable);
         let identity = match (certificate, key) {
             _ if is_off || parameters.has_value("sslcertmode", "disable") => None,
@@ -86,7 +86,7 @@ impl TlsSettings {
         let versions = allowed_versions(parameters)?;
         let has_sni = !parameters.has_value("sslsni", "0");
         let allows_both_versions = versions.len() == 2;
-        let has_default_options = !has_identity && crl_file.is_none() && allows_both_versions && has_sni;
+        let has_default_options = !has_certificate_or_key && crl_file.is_none() && allows_both_versions && has_sni;
         let is_supported_by_driver =
             is_off || (has_default_options && matches!(roots, TrustedRoots::Any | TrustedRoots::Public));
         Ok(TlsSettings { mode, roots, crl_file, identity, versions, has_sni, is_supported_by_driver })
