@@ -38,10 +38,10 @@ impl Audit<'_> {
                 Some(played) => played.inspect_and_apply_record(&row.record, |hand, record| {
                     activity.check_hand_record(&at, hand, record)
                 }),
+                // The first record begins the hand, and sets `played`.
                 None => PlayedHand::begin(stored.id, &row.record).map(|(new_hand, record)| {
                     played = Some(new_hand);
-                    let deal_result = table.map_or(Ok(()), |table| previous_activity.check_deal(table, &record));
-                    let conduct_result = activity.check_hand_record(&at, &Hand::default(), &record).and(deal_result);
+                    let conduct_result = check_first_record_conduct(&at, &record, table, &previous_activity, activity);
                     (record, conduct_result)
                 }),
             };
@@ -112,6 +112,18 @@ impl Audit<'_> {
             }
         }
     }
+}
+
+/// Checks the conduct in a hand's first record. The deal is judged by `previous_activity`, which led up to it.
+fn check_first_record_conduct(
+    at: &FindingLocation,
+    record: &HandRecord,
+    table: Option<&TableState>,
+    previous_activity: &ActivitySinceDeal,
+    activity: &mut ActivitySinceDeal,
+) -> Result<(), String> {
+    let deal_result = table.map_or(Ok(()), |table| previous_activity.check_deal(table, record));
+    activity.check_hand_record(at, &Hand::default(), record).and(deal_result)
 }
 
 /// Checks that a record has a valid card proof where one is required, and no proof elsewhere. The record must already

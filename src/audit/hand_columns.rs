@@ -53,10 +53,7 @@ impl Audit<'_> {
         let Some(reads) = self.reads else { return Ok(()) };
 
         let baseline_hand = i64::try_from(baseline_hand).unwrap_or(i64::MAX);
-        // The cursor is the number and ID of the previous hand. Without a baseline, start at the lowest possible
-        // number, so that invalid numbers are found too.
-        let mut previous_hand =
-            if baseline_hand > 0 { (baseline_hand - 1, HandId([u8::MAX; 16])) } else { (i64::MIN, HandId::default()) };
+        let mut previous_hand = cursor_just_before(baseline_hand);
         let mut previous_end = 0;
 
         loop {
@@ -120,6 +117,12 @@ impl Audit<'_> {
         }
         Ok(())
     }
+}
+
+/// Returns the hand number and ID after which to start reading, so that `baseline_hand` is the first hand read. Without
+/// a baseline, returns the lowest possible number, so that invalid numbers are found too.
+fn cursor_just_before(baseline_hand: i64) -> (i64, HandId) {
+    if baseline_hand > 0 { (baseline_hand - 1, HandId([u8::MAX; 16])) } else { (i64::MIN, HandId::default()) }
 }
 
 fn check_hand_number(number: i64, before: i64) -> Result<(), String> {

@@ -112,9 +112,12 @@ impl Cutter {
         let mut effects = Effects::default();
         let Some(table) = &message.table else { return effects };
 
+        // Note what the previous message left behind, before this one overwrites it.
+        let is_first_message = !self.has_watched;
+        let seat_sat_out_before = if self.session.is_sitting_out { self.session.seat } else { None };
+
         let hand = table.hand.as_ref().and_then(|hand| ShownHand::from_message(hand, &self.player));
         let new_hand_numbers = self.advance_latest_hand(table);
-        let is_first_message = !self.has_watched;
         self.has_watched = true;
 
         self.record_skipped_hands(new_hand_numbers.clone(), hand.as_ref(), &mut effects);
@@ -123,7 +126,6 @@ impl Cutter {
         }
 
         let own = table.players.iter().find(|seated| seated.player_id == self.player.as_str());
-        let seat_sat_out_before = if self.session.is_sitting_out { self.session.seat } else { None };
         self.update_session(table, own, &message.events);
 
         if let Some(hand) = &hand {
@@ -272,6 +274,10 @@ impl Cutter {
         sat_out_seat: Option<Seat>,
         effects: &mut Effects,
     ) {
+        // The range's receipt repeats the hand number and seat of the last receipt, so that a verifier without support
+        // for ranges counts no extra hand. Until there is one to repeat, the range waits in `not_counted`.
+        let mut save_under = self.saved.last;
+
         let mut missing = new_hand_numbers.filter(|number| !self.saved.numbers.contains(number));
         if let Some(first) = missing.next() {
             let last = missing.next_back().unwrap_or(first);
@@ -280,17 +286,12 @@ impl Cutter {
             let was_shown = first == last && hand.is_some_and(|hand| hand.number == first);
             if !was_shown && let Some(seat) = sat_out_seat {
                 effects.notices.push(Notice::NotCounted(first, last));
-                if self.saved.last.is_none() {
-                    // These hands must not wait for the file's first receipt, so save them under their own number.
-                    self.save_pending_range(first, seat, effects);
-                    return;
-                }
+                // These hands must not wait for the file's first receipt, so fall back on their own number.
+                save_under = save_under.or(Some((first, seat)));
             }
         }
 
-        // The range's receipt repeats the hand number and seat of the last receipt, so that a verifier without support
-        // for ranges counts no extra hand. Until there is one to repeat, the range waits in `not_counted`.
-        if let Some((number, seat)) = self.saved.last {
+        if let Some((number, seat)) = save_under {
             self.save_pending_range(number, seat, effects);
         }
     }

@@ -61,8 +61,7 @@ fn check_record_follows_rules(
 
     // A replay error is reported last, and only if the events do not differ from the engine's.
     let mut after = before.clone();
-    let replay_result =
-        events.iter().try_for_each(|event| after.apply(event).map_err(|why| rules_violation(event, &why)));
+    let replay_result = apply_events(&mut after, events);
 
     // If a player is offered a muck, assume that their unknown cards are the worst possible, which gives the dealer the
     // benefit of the doubt. Play pauses at such an offer, so a record has at most one offer.
@@ -77,14 +76,16 @@ fn check_record_follows_rules(
     let first_difference = (0..expected.len().max(events.len())).find(|&at| expected.get(at) != events.get(at));
     match first_difference {
         Some(at) => {
-            // Advance the hand to the point where the events differ.
-            events[..at]
-                .iter()
-                .try_for_each(|event| before.apply(event).map_err(|why| rules_violation(event, &why)))?;
-            Err(describe_difference(&before, expected.get(at), events.get(at)))
+            let mut at_difference = before;
+            apply_events(&mut at_difference, &events[..at])?;
+            Err(describe_difference(&at_difference, expected.get(at), events.get(at)))
         }
         None => replay_result.map(|()| after),
     }
+}
+
+fn apply_events(hand: &mut Hand, events: &[Event]) -> Result<(), (ViolationKind, String)> {
+    events.iter().try_for_each(|event| hand.apply(event).map_err(|why| rules_violation(event, &why)))
 }
 
 /// Adjusts the engine's events where a record's `events` may differ from them.
@@ -114,15 +115,16 @@ pub(crate) fn check_is_single_command(hand: &Hand, events: &[Event]) -> Result<(
         matches!(hand.due(), Due::Opening | Due::Cuts | Due::Bet(_) | Due::Choice(_) | Due::Settlement);
     let command = infer_command(events).filter(|_| awaits_command).ok_or(NO_COMMAND)?;
 
-    let mut events = split_off_time_bank_event(events).1;
+    // `command_events` starts at the command's own event. Each later event must follow from it automatically.
+    let (_leading_time_bank, mut command_events) = split_off_time_bank_event(events);
     let mut settings = &hand.opening().settings;
     match &command {
         // The hand has not opened yet, so its settings are in the command.
         Command::Deal(opening) => settings = &opening.settings,
         // A time-out and the action that it forces are one command, so skip the `TimedOut` event.
         Command::TimeOut => {
-            events = &events[1..];
-            check_action_after_time_out(hand, events)?;
+            command_events = &command_events[1..];
+            check_action_after_time_out(hand, command_events)?;
         }
         _ => {}
     }
@@ -132,11 +134,12 @@ pub(crate) fn check_is_single_command(hand: &Hand, events: &[Event]) -> Result<(
     let starts_new_command = |pair: &&[Event]| match &pair[1] {
         Event::HandShown { .. } => matches!(pair[0], Event::ShowOffered { .. }),
         Event::HandSettled { .. } => settings.settle_after_ms > 0,
+        // This command's own use of the time bank was split off, so this one belongs to another command.
         Event::TimeBankUsed { .. } => true,
         Event::DeckCut { .. } => !is_last_cut(&pair[0]),
         _ => infer_first_command(&pair[1..]).is_some(),
     };
-    let extra_command = events.windows(2).find(starts_new_command);
+    let extra_command = command_events.windows(2).find(starts_new_command);
     extra_command
         .map_or(Ok(()), |pair| Err(format!("{}, but that needs a record of its own", describe_event(&pair[1]))))
 }

@@ -44,19 +44,7 @@ impl Log {
     pub(super) async fn advance_log(&self, policy: SigningPolicy) -> Result<StepResult, LogError> {
         let store = self.log_store()?;
         let mut known = self.known.lock().await;
-        let mut stored = store.read_log_state().await?;
-
-        let mut queue_result = Ok(Progress::Done);
-        if stored.has_queued {
-            let append_result = store.append_queued_leaves(BATCH).await;
-            stored = store.read_log_state().await?;
-            queue_result = append_result.map(|appended| match appended {
-                // Leaves are waiting but none was appended, as when another dealer is appending.
-                0 if stored.has_queued => Progress::Blocked,
-                appended if appended == u64::from(BATCH) => Progress::Backlog,
-                _ => Progress::Done,
-            });
-        }
+        let (stored, append_progress) = append_batch_and_read_state(store).await?;
 
         let signing = self.signing_state(stored.checkpoint.as_deref())?;
         let progress = match self.hash_and_sign(store, &stored, &signing, policy, &mut known).await {
@@ -65,7 +53,7 @@ impl Log {
             Err(LogError::Store(StoreError::Conflict)) => Progress::Blocked,
             // Report an error from `append_queued_leaves` only after hashing, so that a dealer that cannot write still
             // picks up the heads that other dealers store.
-            Ok(Progress::Done) => queue_result?,
+            Ok(Progress::Done) => append_progress?,
             other => other?,
         };
         Ok(StepResult { progress, signing })
@@ -151,6 +139,27 @@ impl Log {
         }
         Ok(if has_advanced { Progress::Done } else { Progress::Overtaken })
     }
+}
+
+/// Appends one batch of queued leaves, if there are any. Returns the log's state afterwards, and the result of the
+/// append. Fails only if the state cannot be read.
+async fn append_batch_and_read_state(
+    store: &dyn LogStore,
+) -> Result<(StoredLog, Result<Progress, StoreError>), StoreError> {
+    let before = store.read_log_state().await?;
+    if !before.has_queued {
+        return Ok((before, Ok(Progress::Done)));
+    }
+
+    let append_result = store.append_queued_leaves(BATCH).await;
+    let after = store.read_log_state().await?;
+    let append_progress = append_result.map(|appended| match appended {
+        // Leaves are waiting but none was appended, as when another dealer is appending.
+        0 if after.has_queued => Progress::Blocked,
+        appended if appended == u64::from(BATCH) => Progress::Backlog,
+        _ => Progress::Done,
+    });
+    Ok((after, append_progress))
 }
 
 /// Extends `tree` to `known` if the stored head is behind what this process has seen, and returns the new subtrees.

@@ -360,7 +360,8 @@ impl Audit<'_> {
         }
 
         let Some(table) = &mut replay.table else { return };
-        let can_apply = is_next && (is_open_in_row || !is_open_in_replay);
+        let has_no_missing_end = is_open_in_row || !is_open_in_replay;
+        let can_apply = is_next && has_no_missing_end;
         // After any `Err`, the table must be rebuilt. The `Err` holds the cause only if that has no finding yet.
         let applied = match played {
             Some(played) if can_apply => table.take_hand(played).map_err(Some),

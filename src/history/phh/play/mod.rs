@@ -9,8 +9,10 @@ mod payout;
 pub(crate) use game::Game;
 pub(crate) use payout::ComparedStacks;
 
+use std::sync::Arc;
+
 use super::{LineResult, ParsedHand, Problem, RecordedHand, Show};
-use crate::engine::{Preset, Seat, Street};
+use crate::engine::{Opening, Preset, Seat, Street};
 use payout::Payout;
 
 /// The rules to use for a hand whose file does not specify any.
@@ -55,19 +57,7 @@ pub(crate) fn replay(parsed: &ParsedHand, fallback: FallbackRules) -> LineResult
     let opening = opening::build_opening(parsed, fallback.preset())
         .map_err(|reason| (recorded.line, Problem::Refused(reason)))?;
 
-    let mut game = Game::play_hand(parsed, &opening, recorded.deck.clone())?;
-    let mut is_unfinished = game.is_unfinished || payout::ends_before_showdown(parsed, &game);
-
-    // Down cards have no effect before the showdown, so the first replay has the right pots and showdown order even
-    // with arbitrary unknown cards. Use it to choose cards that fit the showdown, and then play again with those.
-    if !parsed.hidden.is_empty() && !is_unfinished && game.has_played_all_moves {
-        match hidden::choose_hidden_cards(parsed, &game, checks_order) {
-            Ok(deck) => game = Game::play_hand(parsed, &opening, deck)?,
-            // The winner is unknown, but the file records no result either.
-            Err(_) if parsed.stacks.is_none() && parsed.winnings.is_none() => is_unfinished = true,
-            Err(error) => return Err(error),
-        }
-    }
+    let (game, is_unfinished) = play_with_fitting_cards(parsed, &opening, checks_order)?;
 
     let payout = Payout::compute(parsed, &game, is_unfinished);
     let difference = game.difference.clone().or_else(|| {
@@ -83,6 +73,29 @@ pub(crate) fn replay(parsed: &ParsedHand, fallback: FallbackRules) -> LineResult
         implied_rake: payout.implied_rake,
         game,
     })
+}
+
+/// Plays a hand, with its unknown cards chosen to fit the showdown. Also returns whether the hand is unfinished, either
+/// because the file ends early or because the winner is unknown.
+fn play_with_fitting_cards(
+    parsed: &ParsedHand,
+    opening: &Arc<Opening>,
+    checks_order: bool,
+) -> LineResult<(Game, bool)> {
+    let first_play = Game::play_hand(parsed, opening, parsed.recorded.deck.clone())?;
+    let file_ends_early = first_play.is_unfinished || payout::ends_before_showdown(parsed, &first_play);
+    if parsed.hidden.is_empty() || file_ends_early || !first_play.has_played_all_moves {
+        return Ok((first_play, file_ends_early));
+    }
+
+    // Down cards have no effect before the showdown, so the first play has the right pots and showdown order even
+    // with arbitrary unknown cards. Use it to choose cards that fit the showdown, and then play again with those.
+    match hidden::choose_hidden_cards(parsed, &first_play, checks_order) {
+        Ok(deck) => Ok((Game::play_hand(parsed, opening, deck)?, false)),
+        // The winner is unknown, but the file records no result either, so the hand counts as unfinished.
+        Err(_) if parsed.stacks.is_none() && parsed.winnings.is_none() => Ok((first_play, true)),
+        Err(error) => Err(error),
+    }
 }
 
 /// Returns the recorded hand, with a deck in which its unknown cards do not affect the result.
