@@ -55,8 +55,7 @@ impl State {
         let mut events = Events::default();
         let mut previous_state = None;
 
-        // A page that has only quiet deck openings does not advance the cursor, so read the next page too.
-        while last_included == after && last_read.seq < until {
+        while last_read.seq < until {
             let page = self.store.table_records(table, last_read.seq, PAGE_SIZE).await?;
             if page.is_empty() {
                 break;
@@ -87,6 +86,12 @@ impl State {
                     events.add_table_record(previous_state.as_ref(), &record);
                 }
                 previous_state = Some(record.state);
+            }
+
+            // One page is enough, unless it had only quiet deck openings.
+            let has_included_any = last_included != after;
+            if has_included_any {
+                break;
             }
         }
 

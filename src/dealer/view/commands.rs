@@ -30,19 +30,21 @@ pub(crate) async fn check_command_access(
         return Ok(());
     }
 
-    let mut needs_delay_check = check == AccessCheck::GuestListAndDelay;
-    if let Some(cached) = state.cache.slot(table).latest() {
-        needs_delay_check = needs_delay_check && delay::delays_unary_calls(&cached, viewer);
-        let needs_fresh_table = needs_delay_check || guests::is_excluded(&cached, viewer);
-        if !needs_fresh_table {
-            return Ok(());
+    let checks_delay = check == AccessCheck::GuestListAndDelay;
+    let (may_be_delayed, may_be_excluded) = match state.cache.slot(table).latest() {
+        Some(cached) => {
+            (checks_delay && delay::delays_unary_calls(&cached, viewer), guests::is_excluded(&cached, viewer))
         }
+        None => (checks_delay, true),
+    };
+    if !may_be_delayed && !may_be_excluded {
+        return Ok(());
     }
 
     // Box this rare path, so that it does not enlarge the future of every command.
     Box::pin(async {
         let fresh = state.snapshot(table).await?;
-        if needs_delay_check && delay::hides_response(state, &fresh, viewer).await? {
+        if may_be_delayed && delay::hides_response(state, &fresh, viewer).await? {
             return Err(DealerError::HandUnknown(hand.unwrap_or_default()));
         }
         match hand {

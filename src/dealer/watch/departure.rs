@@ -45,8 +45,11 @@ pub(super) async fn table_at_departure(
     if at_departure == present {
         return Ok(Some(Arc::clone(current)));
     }
-    // Reject `from` if its hand count is not backed by a stored hand.
-    if at_departure.hands < client_cursor.hands || (at_departure.hand.is_none() && at_departure.hands > 0) {
+
+    let is_client_past_departure = client_cursor.hands > at_departure.hands;
+    // `at_departure` counts on from the client's hand count, so a stored hand must confirm that count.
+    let is_hand_count_unconfirmed = at_departure.hand.is_none() && at_departure.hands > 0;
+    if is_client_past_departure || is_hand_count_unconfirmed {
         return Ok(None);
     }
 
@@ -68,17 +71,18 @@ async fn find_cursor_at_departure(
     loop {
         let _permit = state.permits.acquire_read().await?;
         let Some((id, start)) = state.find_next_hand(table, &end, present).await? else { break };
+        let hand_number = end.hands + 1;
         let seq_at_deal = start.table_tip.seq;
 
         // Reject an inconsistent cursor: it would replay a hand that was dealt before the cursor's own table record.
-        let would_be_replayed = end.hands >= from.hands;
-        if would_be_replayed && seq_at_deal < from.table.seq {
+        let is_after_cursor = hand_number > from.hands;
+        if is_after_cursor && seq_at_deal < from.table.seq {
             return Ok(None);
         }
         if seq_at_deal >= departure_tip.seq {
             break;
         }
-        end.hands += 1;
+        end.hands = hand_number;
         end.hand = Some(id);
     }
 

@@ -215,36 +215,30 @@ impl Follower {
 
     /// Decides what [`Follower::next`] does next, without changing anything.
     fn next_step(&self) -> Step {
+        let has_left = matches!(self.subject, StreamSubject::LeftTable);
+
         // Use the newest known state, because a viewer who has since taken a seat is not delayed. If the queue is full,
         // only `goal` has that state.
-        let newest = self.goal.as_ref().or(self.pending.back().map(|last| &last.table));
+        let Some(newest) = self.goal.as_ref().or(self.pending.back().map(|last| &last.table)) else {
+            // No change is missed or pending.
+            return if has_left { Step::End } else { Step::Wait(Duration::MAX) };
+        };
         // End a removed guest's stream immediately, even if delayed changes are still pending.
-        if let Some(newest) = newest
-            && self.subject.check_viewer_access(newest, &self.viewer).is_err()
-        {
+        if self.subject.check_viewer_access(newest, &self.viewer).is_err() {
             return Step::CheckAccess(Arc::clone(newest));
         }
-
-        let has_left = matches!(self.subject, StreamSubject::LeftTable);
-        if has_left && newest.is_none() {
-            return Step::End;
-        }
+        let Some(first) = self.pending.front() else { return Step::ReadMissed };
 
         // If the viewer has left, they were still seated during all remaining changes, so no delay applies.
-        let is_seated = has_left || newest.is_some_and(|newest| !is_spectator(newest, &self.viewer));
+        let is_seated = has_left || !is_spectator(newest, &self.viewer);
         let hold_left = self.remaining_hold_time();
-        let can_read_missed = self.goal.is_some() && self.pending.len() < MAX_PENDING;
-        let Some(first) = self.pending.front() else {
-            return if can_read_missed { Step::ReadMissed } else { Step::Wait(Duration::MAX) };
-        };
-
         let delay = if is_seated { Duration::ZERO } else { first.time_until_released(&self.state).max(hold_left) };
         if delay.is_zero() {
             return Step::Deliver { is_seated };
         }
 
         // Nothing can be delivered yet, so use the time to catch up with `goal`.
-        if can_read_missed {
+        if self.goal.is_some() && self.pending.len() < MAX_PENDING {
             return Step::ReadMissed;
         }
         match self.time_until_split(delay, hold_left) {

@@ -39,8 +39,8 @@ pub(super) async fn read_next_change(
     } else {
         None
     };
-    let advanced_cursor =
-        TableCursor { table: table_tip, hand_tip: tail.as_ref().map_or(from.hand_tip, |tail| tail.tip), ..from };
+    let hand_tip = tail.as_ref().map_or(from.hand_tip, |tail| tail.tip);
+    let advanced_cursor = TableCursor { table: table_tip, hand_tip, ..from };
 
     if advanced_cursor == from {
         // Nothing is left before the next hand, so that hand is the next change.

@@ -64,6 +64,17 @@ enum Released {
     Nothing,
 }
 
+impl Released {
+    /// Returns the last released record of a hand whose latest record is `latest_tip`.
+    fn last_tip(&self, latest_tip: Tip) -> Tip {
+        match self {
+            Released::All => latest_tip,
+            Released::Part(part) => part.as_borrowed().log.tip,
+            Released::Nothing => Tip::default(),
+        }
+    }
+}
+
 impl Dealer {
     /// Starts watching a table from its current state, or from the cursor of an earlier update. For a delayed
     /// spectator, the stream starts just before the first record that is still hidden.
@@ -81,32 +92,42 @@ impl Dealer {
         follower.seek(from.unwrap_or(follower.cursor), &current);
         let current = follower.check_access(current).await?;
 
-        let may_start_delayed =
-            from.is_none() && delay::is_spectator(&current, viewer) && !self.state.is_known_public_from_cache(&current);
-        let delayed_start = if may_start_delayed {
-            let _permit = self.state.permits.acquire_read().await?;
-            Box::pin(delay::cursor_before_hidden(&self.state, &current)).await?
-        } else {
-            None
-        };
-        if let Some(cursor) = delayed_start {
-            follower.seek(cursor, &current);
-        } else if follower.cursor == TableCursor::at_public_end_of(&current) {
-            // There is nothing to catch up on, so the first update is the current state.
-            follower.queue_initial_state(Arc::clone(&current), None);
-        }
-
+        let mut shows_start = false;
         if let Some(from) = from {
+            // If there is nothing to catch up on, the first update is the current state.
+            if follower.cursor == TableCursor::at_public_end_of(&current) {
+                follower.queue_initial_state(Arc::clone(&current), None);
+            }
+
             // The cursor is untrusted, so wait until the delay has passed for all earlier hands. If the cursor points
             // into a hand, the rest of that hand is delayed as usual.
             let is_in_open_hand =
                 current.latest_hand().is_some_and(|latest| latest.number() == from.hands && latest.is_open());
             let first_hand = from.hands + u64::from(!is_in_open_hand);
             Box::pin(follower.hold_until_hand(&current, first_hand)).await?;
+        } else if let Some(delayed_start) = self.find_delayed_start(&current, viewer).await? {
+            follower.seek(delayed_start, &current);
+            shows_start = true;
+        } else {
+            follower.queue_initial_state(Arc::clone(&current), None);
         }
 
         let last = Change::new(follower.cursor, follower.cursor, current, None, Events::default());
-        Ok(TableWatch { follower, last, changed_settings: Vec::new(), shows_start: delayed_start.is_some() })
+        Ok(TableWatch { follower, last, changed_settings: Vec::new(), shows_start })
+    }
+
+    /// Returns the cursor just before the first record that the spectator delay hides from the viewer, if there is one.
+    async fn find_delayed_start(
+        &self,
+        table: &CachedTable,
+        viewer: &Viewer,
+    ) -> Result<Option<TableCursor>, DealerError> {
+        if !delay::is_spectator(table, viewer) || self.state.is_known_public_from_cache(table) {
+            return Ok(None);
+        }
+
+        let _permit = self.state.permits.acquire_read().await?;
+        Box::pin(delay::cursor_before_hidden(&self.state, table)).await
     }
 
     /// Watches a hand until it is settled or voided, starting from its current state or from the last record of an
@@ -134,11 +155,7 @@ impl Dealer {
 
         // Without `from`, start after the last record that the spectator delay lets the viewer see.
         let released = Box::pin(self.load_released_part(&current, loaded.as_borrowed(), viewer, from)).await?;
-        let start_tip = from.unwrap_or(match &released {
-            Released::All => latest_tip,
-            Released::Part(part) => part.as_borrowed().log.tip,
-            Released::Nothing => Tip::default(),
-        });
+        let start_tip = from.unwrap_or(released.last_tip(latest_tip));
         follower
             .seek(TableCursor { hands: number, hand: Some(hand), hand_tip: start_tip, ..follower.cursor }, &current);
         Box::pin(follower.hold_until_hand(&current, number)).await?;
@@ -146,7 +163,7 @@ impl Dealer {
         // Choose what heartbeats show until the first change is delivered.
         let mut watch = HandWatch::new(follower, hand, start_tip);
         match released {
-            // The first change is not delayed, so no heartbeat precedes it.
+            // Nothing is hidden, so the first change needs no stand-in.
             Released::All => {}
             Released::Part(part) => {
                 let cursor = watch.follower.cursor;
@@ -249,14 +266,21 @@ impl HandWatch {
         while !self.is_finished {
             let starts_with_heartbeat = mem::take(&mut self.shows_start);
             let received = if starts_with_heartbeat { None } else { self.follower.next(&silent).await? };
+
+            // Without a new change, a heartbeat is due. It repeats the last state, or else shows the placeholder.
             let is_heartbeat = received.is_none();
-            let Some(change) = received.or_else(|| self.last.clone()) else {
-                // There is no state to repeat yet. Show the placeholder, or skip the heartbeat if there is none.
-                let Some(hand) = self.placeholder.as_deref().cloned() else {
+            let change = match (received, &self.last, &self.placeholder) {
+                (Some(new), _, _) => new,
+                (None, Some(last), _) => Arc::clone(last),
+                (None, None, Some(placeholder)) => {
+                    let hand = HandResponse::clone(placeholder);
+                    return Ok(Some(HandUpdate { hand, events: Vec::new(), known: KnownCards::default() }));
+                }
+                (None, None, None) => {
+                    // There is nothing to show yet, so skip this heartbeat.
                     silent = Stopwatch::start();
                     continue;
-                };
-                return Ok(Some(HandUpdate { hand, events: Vec::new(), known: KnownCards::default() }));
+                }
             };
 
             // The stream ends if the table has moved on to another hand.
