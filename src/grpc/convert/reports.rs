@@ -119,14 +119,16 @@ pub fn rake_response(
     };
 
     query.seek_to_page_start(&report);
+    let row_count = report.rows.len();
+    let page_rows = query.page_rows(&mut report.rows);
 
     // The offset of a table without hands can change. If the page ends with one, the next page starts after its ID.
-    let last_without_hands = query.page_rows(&mut report.rows).last().filter(|row| row.sum.hands == 0);
+    let last_without_hands = page_rows.last().filter(|row| row.sum.hands == 0);
     let after = last_without_hands.and_then(|row| parse_table_id(&row.name).ok());
-    let next_page = query.next_page(report.rows.len(), counted).map(|page| ReportPage { after, ..page });
+    let next_page = query.next_page(row_count, counted).map(|page| ReportPage { after, ..page });
 
     pb::GetRakeReportResponse {
-        rows: query.page_rows(&mut report.rows).iter().map(row_to_proto).collect(),
+        rows: page_rows.iter().map(row_to_proto).collect(),
         total_rake: saturating_i64(report.total.rake),
         hand_count: report.total.hands,
         uncollected_rake: saturating_i64(report.uncollected),

@@ -214,21 +214,24 @@ impl Admission {
             Some((address, State::New(_) | State::Probe)) => (*address, None, None),
             Some((address, State::Owned { holder, streams })) => (*address, Some(holder), streams.clone()),
         };
+        let is_first_call = previous_holder.is_none();
+        let has_open_streams = streams.is_some();
 
         let newcomer = Holder::One(caller.clone());
         let mut victim = None;
         // The limit on streams applies to a connection's first stream, and a `SeatedStream` is exempt from it.
-        if kind == CallKind::Stream && streams.is_none() {
+        if kind == CallKind::Stream && !has_open_streams {
             victim = self.find_room_for_stream(address, &newcomer)?;
         }
         // A connection needs room at its first call, unless the eviction for its stream already makes that room.
-        if previous_holder.is_none() && victim.is_none() {
+        if is_first_call && victim.is_none() {
             victim = self.find_room_for_connection(id, address, &newcomer, kind)?;
         }
 
         if kind.is_stream() {
+            let previous_stream_holder = streams.as_ref().map(|open| &open.holder);
             streams = Some(OpenStreams {
-                holder: Holder::after_call(streams.as_ref().map(|open| &open.holder), caller, address),
+                holder: Holder::after_call(previous_stream_holder, caller, address),
                 count: streams.map_or(0, |open| open.count) + 1,
             });
         }
@@ -309,10 +312,11 @@ impl Admission {
 
             // Use a free loopback slot rather than refuse or close this connection.
             let has_loopback_slot = group.owned.len() < capacity as usize + loopback_slots_for(address, newcomer);
-            let evicts_another = victim.is_some_and(|victim| victim != id);
-            if evicts_another || !has_loopback_slot {
-                return evict_or_reject(victim, limit);
+            let would_refuse_or_close_this = victim.is_none_or(|victim| victim == id);
+            if has_loopback_slot && would_refuse_or_close_this {
+                continue;
             }
+            return evict_or_reject(victim, limit);
         }
         Ok(None)
     }

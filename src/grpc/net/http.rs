@@ -16,9 +16,9 @@ use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::server::conn::auto;
 use tokio::time::{sleep, timeout};
 use tonic::body::Body;
-use tonic::codegen::Service;
 use tonic::codegen::http::header::CONNECTION;
 use tonic::codegen::http::{HeaderValue, Request, Response, Version};
+use tonic::codegen::{Service, StdError};
 use tower::ServiceExt;
 use tower::util::BoxCloneSyncService;
 
@@ -133,39 +133,41 @@ impl Transport {
         let too_old = pin!(wait_for_max_age(max_age, &is_http1, &sends_notice, &peer.budget));
         let mut close_due = select(end, too_old);
 
-        let result = 'served: {
-            // Serve until the connection must close.
-            tokio::select! {
-                result = &mut serving => break 'served result,
-                // The client counts as silent until it sends something, such as its reply to the GOAWAY's ping.
-                _ = &mut close_due => is_silent.store(true, Ordering::Relaxed),
-                () = peer.budget.wait_until_full() => {
-                    // Send a GOAWAY, but keep serving the open streams. Only the first GOAWAY comes with a ping, so a
-                    // full connection never counts as silent.
-                    serving.as_mut().graceful_shutdown();
-                    if let Either::Left((result, _)) = select(&mut serving, close_due).await {
-                        break 'served result;
-                    }
+        // Serve until `close_due` completes. Return if the connection ends first.
+        tokio::select! {
+            result = &mut serving => return log_if_failed(result),
+            // The client counts as silent until it sends something, such as its reply to the GOAWAY's ping.
+            _ = &mut close_due => is_silent.store(true, Ordering::Relaxed),
+            () = peer.budget.wait_until_full() => {
+                // Send a GOAWAY, but keep serving the open streams. Only the first GOAWAY comes with a ping, so a
+                // full connection never counts as silent.
+                serving.as_mut().graceful_shutdown();
+                if let Either::Left((result, _)) = select(&mut serving, close_due).await {
+                    return log_if_failed(result);
                 }
             }
-
-            // End the endless streams, and give an HTTP/1.1 client time to get the notice in a response.
-            sends_notice.store(true, Ordering::Relaxed);
-            close_sender.send_replace(true);
-            if is_http1.load(Ordering::Relaxed)
-                && let Ok(result) = timeout(NOTICE_PERIOD, &mut serving).await
-            {
-                break 'served result;
-            }
-
-            // Accept no more calls, and let those in progress finish.
-            serving.as_mut().graceful_shutdown();
-            let Ok(result) = timeout(DRAIN_TIMEOUT, serving).await else { return };
-            result
-        };
-        if let Err(error) = result {
-            tracing::debug!(error, "a connection failed");
         }
+
+        // End the endless streams, and give an HTTP/1.1 client time to get the notice in a response.
+        sends_notice.store(true, Ordering::Relaxed);
+        close_sender.send_replace(true);
+        if is_http1.load(Ordering::Relaxed)
+            && let Ok(result) = timeout(NOTICE_PERIOD, &mut serving).await
+        {
+            return log_if_failed(result);
+        }
+
+        // Accept no more calls, and let those in progress finish.
+        serving.as_mut().graceful_shutdown();
+        if let Ok(result) = timeout(DRAIN_TIMEOUT, serving).await {
+            log_if_failed(result);
+        }
+    }
+}
+
+fn log_if_failed(result: Result<(), StdError>) {
+    if let Err(error) = result {
+        tracing::debug!(error, "a connection failed");
     }
 }
 

@@ -52,28 +52,35 @@ fn player_transfers_query(
     after: Option<&TransferCursor>,
     limit: u32,
 ) -> TypedQuery<TransferRow> {
-    // $1 is the owner, $2 and $3 are the period, $4 to $6 are the cursor's time, wallet and `seq`, and $7 is the limit.
-    let (follows, direction) = if query.oldest_first { (">", "ASC") } else { ("<", "DESC") };
+    let (follows, follows_or_equals, direction) =
+        if query.oldest_first { (">", ">=", "ASC") } else { ("<", "<=", "DESC") };
     let timestamp = |parameter: u8| format!("timestamptz 'epoch' + ${parameter} * interval '1 microsecond'");
+
+    // $2 and $3 are the bounds of the period.
     let from = timestamp(2);
     let until = timestamp(3);
+    let in_period = format_args!("($2 IS NULL OR stored_at >= {from}) AND ($3 IS NULL OR stored_at < {until})");
 
+    // $4 to $6 are the cursor's time, wallet and `seq`.
     // Use the timestamp of the row that the cursor points to, if that row exists. The page token's own timestamp may be
     // wrong, because a token cannot represent every damaged value.
     let stored_time =
         format!("SELECT stored_at FROM wallet_records WHERE player = $5 AND seq = $6 AND {OWNER_CONDITION}");
     let cursor_time = format!("coalesce(({stored_time}), {})", timestamp(4));
-    let order = format!("ORDER BY stored_at {direction}, player {direction}, seq {direction} LIMIT $7");
 
+    // `row_follows` implies `time_bound`, which is there as a plain range for the index on `(player, stored_at)`.
+    let time_bound = format_args!("stored_at {follows_or_equals} {cursor_time}");
+    let row_follows = format_args!("(stored_at, player, seq) {follows} ({cursor_time}, $5, $6)");
+    let after_cursor = format_args!("($4 IS NULL OR {time_bound} AND {row_follows})");
+
+    let order = format!("ORDER BY stored_at {direction}, player {direction}, seq {direction} LIMIT $7");
     // `at` is `stored_at` in microseconds, clamped so that even a damaged value fits a `bigint`.
     let sql = format!(
         "SELECT page.*, (least(greatest(extract(epoch FROM stored_at), -1), 1e12) * 1000000)::bigint AS at \
          FROM (SELECT player AS key FROM wallets WHERE {OWNER_CONDITION}) AS owned CROSS JOIN LATERAL ( \
              SELECT player, seq, hash, bytes, stored_at, actor, request_id, amount, table_id, table_seq, seat \
              FROM wallet_records \
-             WHERE player = key AND ($2 IS NULL OR stored_at >= {from}) AND ($3 IS NULL OR stored_at < {until}) \
-                 AND ($4 IS NULL OR stored_at {follows}= {cursor_time} \
-                     AND (stored_at, player, seq) {follows} ({cursor_time}, $5, $6)) \
+             WHERE player = key AND {in_period} AND {after_cursor} \
              {order} \
          ) AS page {order}"
     );

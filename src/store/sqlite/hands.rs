@@ -32,6 +32,7 @@ pub(super) async fn write_hand_commits(
     }
 
     let inserted_hands = insert_hands(conn, &deals).await?;
+    // From here on, `deals` holds only the deals whose hands were inserted.
     deals.retain(|deal| inserted_hands.contains(&deal.hand));
     // A deal may also end its hand in the same commit.
     ends.extend(deals.iter().filter_map(|deal| deal.end.as_ref()));
@@ -43,6 +44,7 @@ pub(super) async fn write_hand_commits(
     let stored_hashes = insert_records(conn, &records, at).await?;
     let is_stored = |record: &ChainedRecord| stored_hashes.contains(&record.hash.0);
 
+    // A hand ends only if its last record was stored.
     ends.retain(|end| is_stored(&end.record));
     end_hands(conn, &ends).await?;
 

@@ -81,58 +81,70 @@ where
         self.inner.poll_ready(cx)
     }
 
-    fn call(&mut self, mut request: Request<Body>) -> Self::Future {
+    fn call(&mut self, request: Request<Body>) -> Self::Future {
         let peer: Peer = request.extensions().get().cloned().unwrap_or_default();
         let kind = methods::lookup_method(request.uri().path()).kind;
         let limit_check = self.count_call(&request, &peer, kind);
-        let stream_slot = request.extensions_mut().remove::<Arc<StreamSlot>>();
 
         // Use the service on which `poll_ready` was called, and leave the clone in its place.
         let clone = self.inner.clone();
         let inner = mem::replace(&mut self.inner, clone);
 
-        let Peer { budget, closing, ticket, .. } = peer;
-
-        // These two apply to `respond` as a whole, which takes ownership of `request` and `budget`.
         let time_limit = deadline::parse_timeout(request.headers());
-        let cancel_guard = CancelGuard::new(&budget);
-
-        let respond = async move {
-            let call_guard = match limit_check {
-                Ok(guard) => guard,
-                Err(LimitExceeded { what, limit, retry_after }) => {
-                    return Ok(status::rate_limited(what, limit, retry_after).into_http());
-                }
-            };
-
-            let permit = budget.begin_call(kind).await;
-            // The body of an endless stream ends with this status when the connection begins to close.
-            let to_status = move |()| closed_stream_status(kind, ticket);
-            let end = kind.is_endless().then(|| Box::pin(closing.wait().map(to_status)) as BoxFuture<Status>);
-
-            let (response, reserved) = match read_and_run(inner, request, kind, &budget, call_guard.as_ref()).await {
-                Ok(response) => response,
-                Err(status) => return Ok(status::add_error_reason(status.into_http())),
-            };
-
-            // Only a stream keeps its permits. A list has reserved its memory by now, and if it kept them, a slow
-            // reader would delay other lists.
-            let permit = if kind.is_stream() { permit } else { None };
-            Ok(response.map(|body| {
-                let guards = (call_guard, stream_slot);
-                Body::new(ResponseBody { body, kind, budget, permit, reserved, unread: None, end, _guards: guards })
-            }))
-        };
-
-        // Box the future, because each enclosing future would otherwise hold and move a copy of it.
-        let respond = Box::pin(respond);
+        let cancel_guard = CancelGuard::new(&peer.budget);
+        let responding = respond(inner, request, peer, kind, limit_check);
         Box::pin(async move {
             // The deadline includes the wait for permits, so a call that has waited too long never starts.
-            let response = deadline::with_timeout(time_limit, respond).await;
+            let response = deadline::with_timeout(time_limit, responding).await;
             cancel_guard.mark_completed();
             response.unwrap_or_else(|| Ok(status::deadline_exceeded().into_http()))
         })
     }
+}
+
+/// Waits for the call's permits and runs it, unless `limit_check` has failed. The call counts against the limits of its
+/// caller and of the connections until the body of the response is dropped.
+fn respond<S, B>(
+    service: S,
+    mut request: Request<Body>,
+    peer: Peer,
+    kind: Kind,
+    limit_check: Result<Option<CallGuard>, LimitExceeded>,
+) -> impl Future<Output = Result<Response<Body>, Infallible>>
+where
+    S: Service<Request<Body>, Response = Response<B>, Error = Infallible, Future: Send + 'static>,
+    B: HttpBody<Data = Bytes, Error: Into<StdError>> + Send + 'static,
+{
+    let Peer { budget, closing, ticket, .. } = peer;
+    let stream_slot = request.extensions_mut().remove::<Arc<StreamSlot>>();
+
+    // Box the future, because each enclosing future would otherwise hold and move a copy of it.
+    Box::pin(async move {
+        let call_guard = match limit_check {
+            Ok(guard) => guard,
+            Err(LimitExceeded { what, limit, retry_after }) => {
+                return Ok(status::rate_limited(what, limit, retry_after).into_http());
+            }
+        };
+
+        let permit = budget.begin_call(kind).await;
+        // The body of an endless stream ends with this status when the connection begins to close.
+        let to_status = move |()| closed_stream_status(kind, ticket);
+        let end = kind.is_endless().then(|| Box::pin(closing.wait().map(to_status)) as BoxFuture<Status>);
+
+        let (response, reserved) = match read_and_run(service, request, kind, &budget, call_guard.as_ref()).await {
+            Ok(response) => response,
+            Err(status) => return Ok(status::add_error_reason(status.into_http())),
+        };
+
+        // Only a stream keeps its permits. A list has reserved its memory by now, and if it kept them, a slow
+        // reader would delay other lists.
+        let permit = if kind.is_stream() { permit } else { None };
+        Ok(response.map(|body| {
+            let guards = (call_guard, stream_slot);
+            Body::new(ResponseBody { body, kind, budget, permit, reserved, unread: None, end, _guards: guards })
+        }))
+    })
 }
 
 /// Returns the final status of an endless stream whose connection is closing.

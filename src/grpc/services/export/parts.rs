@@ -60,8 +60,10 @@ impl PartSplitter {
         if !self.buffer.is_empty() && self.buffer.len() + unsent.len() > PART_BYTES {
             full_parts.push(self.take_part());
         }
+
         // Split a hand only if it is too long for one message.
-        while hand_length > MAX_UNSPLIT_BYTES && unsent.len() > PART_BYTES {
+        let must_split = hand_length > MAX_UNSPLIT_BYTES;
+        while must_split && unsent.len() > PART_BYTES {
             let (chunk, later) = unsent.split_at(unsent.floor_char_boundary(PART_BYTES));
             unsent = later;
             self.buffer.push_str(chunk);

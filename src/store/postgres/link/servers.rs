@@ -134,9 +134,11 @@ impl Servers {
                     () = &mut pause => break,
                     () = &mut probe_requested => break,
                     _ = in_use.changed() => break,
-                    () = self.budgets[index].wait_until_polling_is_needed() => {}
+                    () = self.budgets[index].wait_until_polling_is_needed() => {
+                        let activity = probe.read_activity().await.ok();
+                        tokio::time::sleep(poll_interval(activity)).await;
+                    }
                 }
-                tokio::time::sleep(poll_interval(probe.read_activity().await.ok())).await;
             }
         }
     }

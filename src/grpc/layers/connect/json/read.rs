@@ -6,6 +6,7 @@
 
 use std::fmt;
 use std::iter::once;
+use std::slice;
 
 use prost::Message;
 use prost_reflect::{DynamicMessage, FieldDescriptor, Kind, MessageDescriptor, Value};
@@ -111,30 +112,37 @@ fn read_field(field: &FieldDescriptor, value: &RawValue, path: &str) -> Result<V
         let array = if field.is_list() { "an array in which each item is " } else { "" };
         invalid_field(path, &format!("{array}{}", describe_type(&kind)))
     };
-    // Treat a single value as a list of one item.
-    let items =
-        if field.is_list() { serde_json::from_str(value.get()).map_err(|_| type_error())? } else { vec![value] };
+    let list_items: Option<Vec<&RawValue>> =
+        if field.is_list() { Some(serde_json::from_str(value.get()).map_err(|_| type_error())?) } else { None };
 
-    if let Some(nested) = kind.as_message() {
-        if nested.full_name() == "google.protobuf.FieldMask" {
-            return read_mask(nested, value).ok_or_else(type_error);
-        }
-        // The other well-known types are strings in JSON.
-        if nested.package_name() != "google.protobuf" {
-            return if field.is_list() {
-                read_message_list(nested, &items, path, &type_error)
-            } else {
-                read_message(nested, value, &format!("{path}."), &type_error)
-            };
-        }
+    match kind.as_message() {
+        Some(mask) if mask.full_name() == "google.protobuf.FieldMask" => read_mask(mask, value).ok_or_else(type_error),
+        Some(nested) if nested.package_name() != "google.protobuf" => match list_items {
+            Some(items) => read_message_list(nested, &items, path, &type_error),
+            None => read_message(nested, value, &format!("{path}."), &type_error),
+        },
+        // The other well-known types are strings in JSON, so they count as scalars.
+        _ => read_scalar_field(field, &kind, value, list_items.as_deref(), path, &type_error),
     }
+}
 
+/// Reads a scalar, or a list of scalars. For a list, `list_items` holds the items of `value`.
+fn read_scalar_field(
+    field: &FieldDescriptor,
+    kind: &Kind,
+    value: &RawValue,
+    list_items: Option<&[&RawValue]>,
+    path: &str,
+    type_error: &impl Fn() -> BadRequest,
+) -> Result<Value, BadRequest> {
     // These digits would also be valid base64, but no request takes the 48 bytes that they would then give.
-    if kind == Kind::Bytes && is_hex_of_32_bytes(value.get().trim_matches('"')) {
+    if *kind == Kind::Bytes && is_hex_of_32_bytes(value.get().trim_matches('"')) {
         return Err(invalid_field(path, "a string in base64, not in hex"));
     }
+
+    let scalars = list_items.unwrap_or(slice::from_ref(&value));
     // Only a floating-point field may take a number that has a fraction or could be rounded.
-    if !matches!(kind, Kind::Double | Kind::Float) && items.iter().any(|item| is_inexact_number(item.get())) {
+    if !matches!(kind, Kind::Double | Kind::Float) && scalars.iter().any(|scalar| is_inexact_number(scalar.get())) {
         return Err(type_error());
     }
 
