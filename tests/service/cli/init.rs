@@ -274,6 +274,20 @@ async fn init_checks_restored_folder_against_its_database() {
 }
 
 #[test]
+fn init_finds_its_deck_key_in_a_list_of_key_files() {
+    let dir = InitDir::new(&[]);
+    let other = InitDir::new(&[]);
+    dir.init(&[], 0, "is ready");
+    other.init(&[], 0, "is ready");
+    let list = format!("deck.key:{}", other.path("deck.key").display());
+    fs::write(dir.path("razz.toml"), dir.files()["razz.toml"].replace("deck.key", &list)).expect("written");
+
+    let output = dir.init(&[], 0, "razz.toml");
+
+    assert!(!output.contains("correct its paths"), "{output}");
+}
+
+#[test]
 fn secret_passed_as_wrong_argument_is_neither_printed_nor_sent() {
     let dir = InitDir::new(&[]);
     dir.init(&[], 0, "is ready");

@@ -196,12 +196,12 @@ fn check_key_files(folder: &Folder, key_files: &[String]) -> anyhow::Result<()> 
         "init did not write this file: use an empty folder"
     );
     let mut key_paths = key_files.iter().flat_map(|list| list.split(os::PATH_LIST_SEPARATOR));
-    if let Some(lost) = key_paths.find(|path| !Path::new(path).exists()) {
+    if let Some(lost) = key_paths.clone().find(|path| !Path::new(path).exists()) {
         bail!("the configured key file {lost} is missing: restore it from a backup, or correct the path");
     }
 
     let key_in_folder = folder.path(DECK_KEY).canonicalize().ok();
-    if key_in_folder.is_some() && !key_files.iter().any(|path| Path::new(path).canonicalize().ok() == key_in_folder) {
+    if key_in_folder.is_some() && !key_paths.any(|path| Path::new(path).canonicalize().ok() == key_in_folder) {
         warn(&format!("warning: {CONFIG} does not use the {DECK_KEY} beside it. After a copy, correct its paths"));
     }
     Ok(())
