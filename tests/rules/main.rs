@@ -17,6 +17,7 @@ mod rng_report;
 mod shuffle;
 mod stops;
 mod suspicion;
+mod values;
 
 use std::time::Duration;
 
