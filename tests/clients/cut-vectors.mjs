@@ -1,12 +1,12 @@
 // The modules of the players' page pass the vectors of the cut. tests/clients/steps bundles and runs this file.
 import assert from "node:assert/strict";
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { checkCut, checkReceipts, cutSeed, gradeOf } from "../../src/console/verify/cut.js";
 import { Play } from "../../src/console/verify/play.js";
 import { readReceipts } from "../../src/console/verify/receipts.js";
 import { orderOf } from "../../src/console/verify/shuffle.js";
 
-const [VECTORS, ID] = ["../shared/cut/vectors.json", "0198c0de-0000-7000-8000-00000000000a"];
+const [VECTORS, ID] = ["docs/audit/cut-vectors.json", "0198c0de-0000-7000-8000-00000000000a"];
 
 /** @param {string} hex */
 const bytes = (hex) => Buffer.from(hex, "hex");
@@ -38,11 +38,7 @@ async function resultOf(vector) {
   };
 }
 
-if (existsSync(VECTORS)) {
-  const { cases } = JSON.parse(readFileSync(VECTORS, "utf8"));
-  assert(cases.length >= 16);
-  for (const vector of cases) assert.deepEqual({ ...vector, ...(await resultOf(vector)) }, vector);
-  console.log(`The players' page has passed ${cases.length} vectors of the cut.`);
-} else {
-  console.log("NOT RUN: the vectors of the cut on the players' page, because ../shared lacks them");
-}
+const { cases } = JSON.parse(readFileSync(VECTORS, "utf8"));
+assert(cases.length >= 16);
+for (const vector of cases) assert.deepEqual({ ...vector, ...(await resultOf(vector)) }, vector);
+console.log(`The players' page has passed ${cases.length} vectors of the cut.`);

@@ -26,7 +26,7 @@ from verify_proof import Refused, in_words, order_of
 
 FOLDER = Path(sys.argv.pop())
 KEY = f"--verifier-key={FOLDER / 'key'}"
-VECTORS = Path("../shared/cut/vectors.json")
+VECTORS = Path("docs/audit/cut-vectors.json")
 
 
 def hand_of(vector: dict[str, Any]) -> Hand:
@@ -81,9 +81,6 @@ class Cut(unittest.TestCase):
         return out.getvalue()
 
     def test_vectors(self) -> None:
-        if not VECTORS.exists():
-            print("\nNOT RUN: the vectors of the cut in Python, because ../shared lacks them")
-            return
         vectors = json.loads(VECTORS.read_text())["cases"]
         self.assertGreaterEqual(len(vectors), 16)
         for vector in vectors:

@@ -1,4 +1,4 @@
-//! Checks the cut against the test vectors in `../shared/cut`, which come from a separate implementation.
+//! Checks the cut against `docs/audit/cut-vectors.json`, whose values come from a separate implementation.
 //!
 //! The openings in the vectors are not hashes of real records. The formulas are therefore checked with the vectors as
 //! they are, while `verify` gets each case adapted to a real hand.
@@ -116,7 +116,7 @@ fn run_verify(program: &str, case: &Value, has_receipt: bool) -> RunOutput {
 }
 
 fn load_cases() -> Vec<Value> {
-    let text = std::fs::read(support::root().join("../shared/cut/vectors.json")).expect("the vectors of the cut");
+    let text = std::fs::read(support::root().join("docs/audit/cut-vectors.json")).expect("the vectors of the cut");
     let cases: Vec<Value> =
         array_items(&serde_json::from_slice::<Value>(&text).expect("JSON")["cases"]).cloned().collect();
     assert_eq!(cases.len(), 16);
@@ -124,7 +124,6 @@ fn load_cases() -> Vec<Value> {
 }
 
 #[test]
-#[ignore = "needs ../shared: tests/run"]
 fn cut_vectors_give_expected_positions_cards_and_verdict() {
     for case in load_cases() {
         let name = &case["name"];
@@ -156,7 +155,7 @@ fn cut_vectors_give_expected_positions_cards_and_verdict() {
 }
 
 #[test]
-#[ignore = "needs ../shared and a build of a release: tests/upgrade/release"]
+#[ignore = "needs a build of a release: tests/upgrade/release"]
 fn released_verifier_never_misjudges_a_cut_vector() {
     let release = std::env::var("RAZZ_RELEASED_DEALER").expect("the release");
     let supports_cuts =
