@@ -6,6 +6,7 @@ use std::process::Command;
 
 use chacha20::ChaCha20Rng;
 use chacha20::rand_core::SeedableRng;
+use razz_dealer::cli::verify::verify_proof_text;
 use razz_dealer::fairness::{HandRef, Seed};
 use razz_dealer::world::World;
 use serde_json::Value;
@@ -13,7 +14,10 @@ use support::command::OutputWithTimeout;
 
 use super::proof_file::{CommittedDeck, hex};
 use super::tamper::random_below;
-use super::{file_verdict, str_field};
+use super::{ACCEPTED, assert_outcome, file_verdict, str_field};
+
+const MAX_BYTES: usize = 256 << 10;
+const MAX_DEPTH: usize = 16;
 
 const READABLE: bool = true;
 const UNREADABLE: bool = false;
@@ -140,6 +144,43 @@ fn preview(file: &[u8]) -> String {
 fn sample_proofs() -> [String; 2] {
     let hand = CommittedDeck::from_seed(HandRef([0xab; 16]), Seed::new([8; 32]));
     [hand.card_proof(10).to_string(), hand.hand_proof(&[4, 10]).to_string()]
+}
+
+#[test]
+fn malformed_proof_file_is_rejected_with_its_reason() {
+    let [card, several] = sample_proofs();
+    let padded = |bytes: usize| card.clone() + &" ".repeat(bytes - card.len());
+    let nested = |depth: usize| "[".repeat(depth) + &"]".repeat(depth);
+    let with = |name: &str, value: Value| {
+        let mut proof: Value = card.parse().expect("JSON");
+        proof[name] = value;
+        proof.to_string()
+    };
+    let cases = [
+        (padded(MAX_BYTES), ACCEPTED),
+        (padded(MAX_BYTES + 1), "it is too large; expected at most 256 KiB"),
+        (nested(MAX_DEPTH), "expected an object"),
+        (nested(MAX_DEPTH + 1), "it is nested too deeply; expected at most 16 levels"),
+        ("{".repeat(MAX_DEPTH + 1), "it is nested too deeply"),
+        (card.replace("kind", r"k\u0069nd"), "a backslash is in it"),
+        (card.replace('{', r#"{"kind":"card","#), r#"field "kind" stands twice"#),
+        (card.replace("salt", "other"), r#"expected a field "salt""#),
+        (card.replace("-abab-", "-ABAB-"), r#""hand_id" to be a hand's id"#),
+        (several.replace(r#""position""#, r#""seat":1,"position""#), r#"expected no field "seat""#),
+        (with("seat", 1.into()), r#"expected no field "seat""#),
+        (with("format", "razz.proof.v2".into()), r#"expected "format": "razz.proof.v1""#),
+        (with("kind", "seat".into()), r#"expected "kind": "card", "hand" or "deck""#),
+        (with("kind", 1.into()), r#""kind" to be a string"#),
+        (with("root", "A".repeat(64).into()), r#""root" to be 64 lower-case hexadecimal digits"#),
+        (with("path", 1.into()), r#""path" to be a list"#),
+        (with("path", ["00"].into()), r#"each of "path" to be 64 lower-case hexadecimal digits"#),
+        (with("position", 256.into()), r#""position" to be a whole number from 0 to 255"#),
+        (with("card", "10h".into()), "expected a card"),
+    ];
+
+    for (file, expected) in cases {
+        assert_outcome(verify_proof_text(&file, None), expected);
+    }
 }
 
 #[test]

@@ -2,12 +2,15 @@
 //! proof verifies, a tampered proof is rejected with a named error, and an independent Python verifier agrees on each.
 
 mod json_syntax;
+mod log_formats;
 mod proof_file;
 mod public_data;
 mod python_verifier;
+mod sealed;
 mod tamper;
 
 use std::collections::BTreeSet;
+use std::fmt::Display;
 use std::fs;
 use std::path::PathBuf;
 
@@ -53,6 +56,16 @@ fn file_verdict(file: &str) -> &'static str {
         Ok(Verdict::Refused(error)) => error.name(),
         Err(_) => "UNREADABLE",
     }
+}
+
+/// The outcome of parsing a valid input.
+const ACCEPTED: &str = "the input is accepted";
+
+/// Checks the result of a parser. `expected` is `ACCEPTED` or a part of the error message.
+#[track_caller]
+fn assert_outcome<T>(result: Result<T, impl Display>, expected: &str) {
+    let outcome = result.map_or_else(|error| error.to_string(), |_| ACCEPTED.to_owned());
+    assert!(outcome.contains(expected), "{expected:?} is not in {outcome:?}");
 }
 
 fn deck_from_vector(hand: &Value) -> CommittedDeck {

@@ -1,47 +1,14 @@
 //! Tests the output and exit codes of `razz-dealer verify FILE...`.
 
-use std::fs;
-
 use razz_dealer::engine::{Currency, Event, PlayerName, Seat, Viewer};
 use razz_dealer::evidence::Evidence;
 use razz_dealer::fairness::{CardSecret, HandRef, hand_over};
 use serde_json::Value;
-use support::command::{Process, RunOutput, command};
 use support::forger::{self, ForgedHand, HAND, viewer_in_seat};
-use support::wait::TIMEOUT;
-use tempfile::TempDir;
 
 use super::damaged::plain_hand;
 use super::rigged::muck_the_winner;
-
-/// A temporary working directory for the command, with the verifier key in the file `key`.
-struct WorkDir(TempDir);
-
-impl WorkDir {
-    fn new() -> WorkDir {
-        let dir = WorkDir(tempfile::tempdir().expect("a folder"));
-        dir.write("key", &format!("{}\n", forger::signer().verifier()));
-        dir
-    }
-
-    fn write(&self, name: &str, text: &str) {
-        let path = self.0.path().join(name);
-        fs::create_dir_all(path.parent().expect("a folder")).and_then(|()| fs::write(path, text)).expect("written");
-    }
-
-    /// Runs `verify`, checks its exit code and that its output contains every string in `expected`, and returns the
-    /// output.
-    #[track_caller]
-    fn verify(&self, args: &str, code: i32, expected: &[&str]) -> String {
-        let mut verify = command(&["verify"]);
-        verify.args(args.split(' ')).current_dir(self.0.path()).env_remove("RAZZ_VERIFIER_KEY");
-        let RunOutput { code: found, out, err } = Process::spawn(verify).finish(TIMEOUT);
-        let output = out + &err;
-        assert_eq!(found, Some(code), "{args}: {output}");
-        assert!(expected.iter().all(|part| output.contains(part)), "{args}: {expected:?} in {output}");
-        output
-    }
-}
+use super::work_dir::WorkDir;
 
 /// Returns all cards of a seat, in the order in which they were dealt.
 fn cards_of(forged: &mut ForgedHand, own: Seat) -> Vec<String> {
@@ -65,8 +32,8 @@ pub(super) fn card_proof_json(forged: &ForgedHand, position: u8) -> String {
 fn verify_explains_its_verdict_in_plain_language() {
     let dir = WorkDir::new();
     let (mut forged, [own, other]) = plain_hand();
-    dir.write("own.json", &forged.json(&viewer_in_seat(own)));
-    dir.write("audit.json", &forged.json(&Viewer::Auditor));
+    dir.write("own.json", forged.json(&viewer_in_seat(own)));
+    dir.write("audit.json", forged.json(&Viewer::Auditor));
     let (winner, won) = forged.replay().expect("a hand").awards()[0].shares[0];
     let yours = format!("Your cards {} were the ones due to seat {own}.", cards_of(&mut forged, own).join(" "));
     let expected_start =
@@ -92,9 +59,9 @@ fn verify_lists_what_evidence_does_not_prove() {
     let dir = WorkDir::new();
     let (seat, mucked) =
         ForgedHand::random_hands().find_map(|mut hand| Some((muck_the_winner(&mut hand)?, hand))).expect("a hand");
-    dir.write("public.json", &mucked.json(&Viewer::Public));
+    dir.write("public.json", mucked.json(&Viewer::Public));
     dir.verify("public.json --verifier-key key", 0, &["That the mucked cards of seat", "it was scripted"]);
-    dir.write("own.json", &mucked.json(&viewer_in_seat(seat)));
+    dir.write("own.json", mucked.json(&viewer_in_seat(seat)));
     let violation = format!("seat {seat} may muck, but its hand can win");
     dir.verify("own.json --verifier-key key", 1, &["AGAINST_RULES: own.json: record ", &violation]);
 
@@ -102,7 +69,7 @@ fn verify_lists_what_evidence_does_not_prove() {
     voided.records.truncate(1);
     voided.records.push(forger::record(vec![Event::HandVoided { reason: "\u{1b}[2J\nSeat 9 won".into() }]));
     let evidence = Evidence { cards: Vec::new(), ..voided.evidence(&viewer_in_seat(own)) };
-    dir.write("void\n.json", &evidence.to_json(voided.commitment().root()));
+    dir.write("void\n.json", evidence.to_json(voided.commitment().root()));
     let expected = [r"void\u{a}.json", r"\u{1b}[2J\u{a}Seat 9", "Your cards are not proved", "voided without its key"];
     dir.verify("void\n.json --verifier-key key", 0, &expected);
 }
@@ -111,21 +78,25 @@ fn verify_lists_what_evidence_does_not_prove() {
 fn verify_checks_sealed_cards_with_players_card_key() {
     let dir = WorkDir::new();
     let (mut forged, [own, other]) = plain_hand();
-    dir.write("secret", &"05".repeat(32));
-    dir.write("wrong", &"06".repeat(32));
+    dir.write("secret", "05".repeat(32));
+    dir.write("wrong", "06".repeat(32));
     let key = CardSecret::new([5; 32]).card_key();
     let [proofs, of_other] = [own, other].map(|seat| forged.evidence(&viewer_in_seat(seat)).cards);
     forged.opening().dealt_in[0].card_key = Some(key.clone());
     let mut swapped = proofs.clone();
     swapped[0].revealed.card = of_other[0].revealed.card;
+    let mut beyond_deck = proofs.clone();
+    beyond_deck[0].revealed.position = u8::MAX;
     let yours = format!("Your cards {} were the ones due", cards_of(&mut forged, own).join(" "));
     let cases = [
         (&proofs, 3, "", 0, "They are sealed, and were not opened. Add --card-key"),
         (&proofs, 3, " --card-key secret", 0, yours.as_str()),
         (&proofs, 3, " --card-key wrong", 0, "sealed to another key than yours"),
         (&proofs, 0, " --card-key secret", 0, "the file has no paths to prove them"),
-        (&swapped, 3, " --card-key secret", 1, "ROOT_MISMATCH"),
-        (&of_other, 3, " --card-key secret", 1, "WRONG_SEAT"),
+        (&swapped, 3, " --card-key secret", 1, "ROOT_MISMATCH: sealed.json: the sealed cards: "),
+        (&of_other, 3, " --card-key secret", 1, "WRONG_SEAT: sealed.json: the sealed cards are wrong"),
+        (&proofs[..1].to_vec(), 3, " --card-key secret", 1, "WRONG_SEAT: sealed.json: the sealed cards are wrong"),
+        (&beyond_deck, 3, " --card-key secret", 1, "NO_CARDS: sealed.json: the sealed cards cannot be opened"),
     ];
     for (cards, paths, option, code, expected) in cases {
         let revealed: Vec<_> = cards.iter().map(|proof| proof.revealed).collect();
@@ -135,7 +106,7 @@ fn verify_checks_sealed_cards_with_players_card_key() {
             sealed_paths: cards.iter().take(paths).map(|proof| proof.path).collect(),
             ..forged.evidence(&viewer_in_seat(own))
         };
-        dir.write("sealed.json", &evidence.to_json(forged.commitment().root()));
+        dir.write("sealed.json", evidence.to_json(forged.commitment().root()));
         dir.verify(&format!("sealed.json --verifier-key key{option}"), code, &[expected]);
     }
 }
@@ -145,15 +116,15 @@ fn verify_checks_sealed_cards_with_players_card_key() {
 fn verify_accepts_multiple_files_and_folders() {
     let (dir, (mut forged, [own, _])) = (WorkDir::new(), plain_hand());
     let evidence = forged.json(&viewer_in_seat(own));
-    dir.write("good/card.json", &card_proof_json(&forged, 0));
+    dir.write("good/card.json", card_proof_json(&forged, 0));
     dir.write("good/inner/hand.evidence", &evidence);
     dir.write("good/notes.txt", "from ann");
     dir.write("empty/notes.txt", "from ann");
-    dir.write("undealt.json", &card_proof_json(&forged, 51));
-    dir.write("false", &evidence.replace("index 2", "index 1"));
+    dir.write("undealt.json", card_proof_json(&forged, 51));
+    dir.write("false", evidence.replace("index 2", "index 1"));
     dir.write("cut.json", &evidence[..100]);
     forged.records[1].origin.request_id = "another".into();
-    dir.write("twin.json", &forged.json(&viewer_in_seat(own)));
+    dir.write("twin.json", forged.json(&viewer_in_seat(own)));
     let due = format!("was due to seat {own}.");
     let cases: [(&str, i32, &[&str]); 9] = [
         (
@@ -183,7 +154,7 @@ fn verify_prints_player_names_and_currency() {
     opening.currency = Currency::new("play").expect("a currency");
     opening.dealt_in[0].name = PlayerName::new("Big C");
     let named = format!("Big C ({})", opening.dealt_in[0].player);
-    dir.write("hand.json", &forged.json(&viewer_in_seat(own)));
+    dir.write("hand.json", forged.json(&viewer_in_seat(own)));
     let expected =
         [&format!("the file of {named}.\n"), &format!("Seat {own}, {named}: down"), "in the currency play.\n"];
     dir.verify("hand.json --verifier-key key", 0, &expected);

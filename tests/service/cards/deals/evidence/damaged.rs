@@ -1,15 +1,20 @@
 //! Tests evidence files of an honest hand that were tampered with, or merely saved in a different encoding or layout.
 
+use std::sync::OnceLock;
+
 use razz_dealer::engine::{Outcome, Seat, Viewer};
 use razz_dealer::evidence::{Signer, verdict_name, verdict_with_warnings};
 use serde_json::{Value, json};
 use support::forger::{ForgedHand, signer, viewer_in_seat};
 use support::verifiers::verdict;
 
+use super::work_dir::{FALSE, assert_messages};
+
 type Change<'a> = &'a dyn Fn(&mut Value);
 
 /// Returns a settled hand that has no showdown, no warning and no open deck, together with two of its seats.
 pub(super) fn plain_hand() -> (ForgedHand, [Seat; 2]) {
+    static FOUND: OnceLock<(ForgedHand, [Seat; 2])> = OnceLock::new();
     let plain = |forged: ForgedHand| {
         let hand = forged.replay().filter(|hand| hand.shown().count() == 0 && hand.rake_taken().units() > 0)?;
         let seats = [hand.players().next()?.0, hand.players().next_back()?.0];
@@ -19,10 +24,10 @@ pub(super) fn plain_hand() -> (ForgedHand, [Seat; 2]) {
         (is_settled && !has_warning() && forged.records.len() > 5 && !hand.opening().settings.open_decks)
             .then_some((forged, seats))
     };
-    ForgedHand::random_hands().find_map(plain).expect("a hand")
+    FOUND.get_or_init(|| ForgedHand::random_hands().find_map(plain).expect("a hand")).clone()
 }
 
-fn parse_json(text: &str) -> Value {
+pub(super) fn parse_json(text: &str) -> Value {
     serde_json::from_str(text).expect("JSON")
 }
 
@@ -50,43 +55,49 @@ fn each_change_to_evidence_gets_expected_verdict() {
         file["deck"] = deck.clone();
         file["deck"][name] = value.clone();
     };
-    let cases: [(&str, Change); 30] = [
-        ("PROVED", &|_| ()),
-        ("PROVED", &|json| array_mut(json, "cards").clear()),
-        ("PROVED", &|json| json["deck"] = deck.clone()),
-        ("NOT_SIGNED", &|json| replace_text(&mut json["ended"], "\n5\n", "\n6\n")),
-        ("NOT_SIGNED", &|json| replace_text(&mut json["ended"], "razz/1\n", "razz/2\n")),
-        ("NOT_IN_LOG", &|json| replace_text(&mut json["ended"], "index 2", "index 3")),
-        ("NOT_IN_LOG", &|json| json["hand_id"] = other_id.clone()),
-        ("NOT_IN_LOG", &|json| drop(array_mut(json, "records").pop())),
-        ("NOT_IN_LOG", &|json| array_mut(json, "records").swap(1, 2)),
-        ("NOT_IN_LOG", &|json| json["records"][0] = json!("AAAA")),
-        ("NOT_IN_LOG", &|json| json["records"][1] = json!("")),
-        ("OTHER_HAND", &|json| json["cards"][0]["hand_id"] = other_id.clone()),
-        ("OTHER_HAND", &|json| json["cards"][0]["root"] = zeros.clone()),
-        ("OTHER_HAND", &|json| with_deck(json, "root", &zeros)),
-        ("PATH_LENGTH", &|json| json["cards"][0]["path"] = json!([])),
-        ("POSITION_BEYOND", &|json| json["cards"][0]["position"] = json!(52)),
-        ("ROOT_MISMATCH", &|json| json["cards"][0]["card"] = of_other["card"].clone()),
-        ("NOT_DEALT", &|json| json["cards"][0] = undealt.clone()),
-        ("WRONG_SEAT", &|json| json["cards"][0] = of_other.clone()),
-        ("WRONG_SEAT", &|json| json["player_id"] = json!("mallory")),
-        ("ORDER_LENGTH", &|json| with_deck(json, "order", &json!([]))),
-        ("UNREADABLE", &|json| json["note"] = json!("checked")),
-        ("UNREADABLE", &|json| json["format"] = json!("razz.evidence.v2")),
-        ("UNREADABLE", &|json| json["records"] = json!([])),
-        ("UNREADABLE", &|json| json["records"][0] = json!("AAA")),
-        ("UNREADABLE", &|json| json["deck"] = Value::Null),
-        ("UNREADABLE", &|json| json["deck"] = of_other.clone()),
-        ("UNREADABLE", &|json| json["cards"] = vec![json["cards"][0].clone(); 53].into()),
-        ("UNREADABLE", &|json| json["sealed_paths"] = json!([[]])),
-        ("UNREADABLE", &|json| replace_text(&mut json["ended"], "\n", "\r\n")),
+    let not_in_log = "the file or the stored records were changed";
+    let other_hand = "does not belong to this hand";
+    let cases: [(&str, &str, Change); 30] = [
+        ("PROVED", "PROVED", &|_| ()),
+        ("PROVED", "PROVED", &|json| array_mut(json, "cards").clear()),
+        ("PROVED", "PROVED", &|json| json["deck"] = deck.clone()),
+        ("NOT_SIGNED", "signature is invalid", &|json| replace_text(&mut json["ended"], "\n5\n", "\n6\n")),
+        ("NOT_SIGNED", "none of your keys", &|json| replace_text(&mut json["ended"], "razz/1\n", "razz/2\n")),
+        ("NOT_IN_LOG", not_in_log, &|json| replace_text(&mut json["ended"], "index 2", "index 3")),
+        ("NOT_IN_LOG", not_in_log, &|json| json["hand_id"] = other_id.clone()),
+        ("NOT_IN_LOG", not_in_log, &|json| drop(array_mut(json, "records").pop())),
+        ("NOT_IN_LOG", not_in_log, &|json| array_mut(json, "records").swap(1, 2)),
+        ("NOT_IN_LOG", not_in_log, &|json| json["records"][0] = json!("AAAA")),
+        ("NOT_IN_LOG", not_in_log, &|json| json["records"][1] = json!("")),
+        ("OTHER_HAND", other_hand, &|json| json["cards"][0]["hand_id"] = other_id.clone()),
+        ("OTHER_HAND", other_hand, &|json| json["cards"][0]["root"] = zeros.clone()),
+        ("OTHER_HAND", "the deck does not belong", &|json| with_deck(json, "root", &zeros)),
+        ("PATH_LENGTH", "the path has 0 nodes", &|json| json["cards"][0]["path"] = json!([])),
+        ("POSITION_BEYOND", "position 52 is not in the deck", &|json| json["cards"][0]["position"] = json!(52)),
+        ("ROOT_MISMATCH", "the proof leads to root", &|json| json["cards"][0]["card"] = of_other["card"].clone()),
+        ("NOT_DEALT", "this card was never dealt", &|json| json["cards"][0] = undealt.clone()),
+        ("WRONG_SEAT", "was dealt to seat", &|json| json["cards"][0] = of_other.clone()),
+        ("WRONG_SEAT", "was dealt to seat", &|json| json["player_id"] = json!("mallory")),
+        ("ORDER_LENGTH", "the deck: the order has 0 cards", &|json| with_deck(json, "order", &json!([]))),
+        ("UNREADABLE", r#"no field "note""#, &|json| json["note"] = json!("checked")),
+        ("UNREADABLE", "in another format", &|json| json["format"] = json!("razz.evidence.v2")),
+        ("UNREADABLE", r#"at least one of "records""#, &|json| json["records"] = json!([])),
+        ("UNREADABLE", "record 1: expected a string in standard base64", &|json| json["records"][0] = json!("AAA")),
+        ("UNREADABLE", "invalid type: null", &|json| json["deck"] = Value::Null),
+        ("UNREADABLE", r#"deck: expected "kind": "deck""#, &|json| json["deck"] = of_other.clone()),
+        ("UNREADABLE", "at most 52", &|json| json["cards"] = vec![json["cards"][0].clone(); 53].into()),
+        ("UNREADABLE", "lists of 6 hashes", &|json| json["sealed_paths"] = json!([[]])),
+        ("UNREADABLE", "ended: expected the first line", &|json| replace_text(&mut json["ended"], "\n", "\r\n")),
     ];
-    for (number, (name, change)) in cases.into_iter().enumerate() {
+
+    let mut messages = Vec::new();
+    for (number, (name, message, change)) in cases.into_iter().enumerate() {
         let mut changed = file.clone();
         change(&mut changed);
         assert_eq!(verdict(changed.to_string()), name, "case {number}");
+        messages.push((changed.to_string(), message));
     }
+    assert_messages(&messages, FALSE);
 }
 
 #[test]

@@ -2,8 +2,12 @@
 
 mod command;
 mod damaged;
+mod receipts;
+mod records;
 mod rigged;
 mod sets;
+mod unreadable;
+mod work_dir;
 
 use std::collections::BTreeSet;
 use std::process::Command;

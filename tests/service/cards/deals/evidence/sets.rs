@@ -1,7 +1,7 @@
 //! Tests sets of files that each verify but contradict one another. Both the Rust and the Python verifier must detect
 //! this.
 
-use razz_dealer::engine::{Currency, Event, PlayerId, Stakes, TimeUsed, Viewer};
+use razz_dealer::engine::{CardKey, Currency, Event, PlayerId, PlayerName, Stakes, TimeUsed, Viewer};
 use razz_dealer::evidence::Signer;
 use razz_dealer::fairness::Root;
 use razz_dealer::ledger::{HandId, Seq};
@@ -82,6 +82,8 @@ const CHANGES: &[Change] = &[
     (|it| it.hand.opening().settings.rules.rake = None, Some("record 5 of table")),
     (|it| double_the_bets(&mut it.hand.opening().settings.stakes), Some("the stakes")),
     (|it| it.hand.opening().dealt_in[0].player = PlayerId::new("other").expect("an id"), Some("the player in seat")),
+    (|it| it.hand.opening().dealt_in[0].name = PlayerName::new("Other"), Some("the player in seat")),
+    (|it| it.hand.opening().dealt_in[0].card_key = Some(CardKey::new([5; 32])), Some("the player in seat")),
     (|it| it.hand.opening().dealt_in[0].stack = chips(99_999), Some("the stack or the time bank")),
     (
         |it| {
@@ -103,56 +105,72 @@ fn double_the_bets(stakes: &mut Stakes) {
     *stakes = Stakes::new(stakes.ante(), stakes.bring_in(), stakes.big_bet()).expect("stakes");
 }
 
-/// Writes `files` as `0.json`, `1.json` and so on, and checks that both verifiers give the expected verdict for each.
-/// Returns the output of both verifiers.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Verifier {
+    Rust,
+    Python,
+}
+
+/// Writes `files` as `0.json`, `1.json` and so on, and checks that the verifier gives the expected verdict for each.
+/// Returns its output.
 #[track_caller]
-fn assert_verdicts(files: &[&str], verdicts: &[&str]) -> [String; 2] {
+fn assert_verdicts(verifier: Verifier, files: &[&str], verdicts: &[&str]) -> String {
     let folder = tempfile::tempdir().expect("a folder");
     for (index, file) in files.iter().enumerate() {
         std::fs::write(folder.path().join(format!("{index}.json")), file).expect("written");
     }
-    [command(&["verify"]), python_example("verify_evidence.py")].map(|mut verifier| {
-        verifier.args([1, 2].map(|log| format!("--verifier-key={}", signer(log).verifier())));
-        let ended = verifier.arg(folder.path()).output_with_timeout().expect("it runs");
-        let out = String::from_utf8_lossy(&ended.stdout).replace(&format!("{}/", folder.path().display()), "");
-        for (index, word) in verdicts.iter().enumerate() {
-            let prefix = format!("{word}: {index}.json");
-            assert!(out.lines().any(|line| line.starts_with(&prefix)), "{prefix} from {verifier:?}:\n{out}");
-        }
-        let code =
-            verdicts.iter().find(|word| **word != "PROVED").map_or(0, |word| 1 + i32::from(*word == "UNCHECKED"));
-        assert_eq!(ended.status.code(), Some(code), "{verifier:?}:\n{out}");
-        out
-    })
+
+    let mut program = match verifier {
+        Verifier::Rust => command(&["verify"]),
+        Verifier::Python => python_example("verify_evidence.py"),
+    };
+    program.args([1, 2].map(|log| format!("--verifier-key={}", signer(log).verifier())));
+    let ended = program.arg(folder.path()).output_with_timeout().expect("it runs");
+    let out = String::from_utf8_lossy(&ended.stdout).replace(&format!("{}/", folder.path().display()), "");
+
+    for (index, word) in verdicts.iter().enumerate() {
+        let prefix = format!("{word}: {index}.json");
+        assert!(out.lines().any(|line| line.starts_with(&prefix)), "{prefix} from {verifier:?}:\n{out}");
+    }
+    let code = verdicts.iter().find(|word| **word != "PROVED").map_or(0, |word| 1 + i32::from(*word == "UNCHECKED"));
+    assert_eq!(ended.status.code(), Some(code), "{verifier:?}:\n{out}");
+    out
 }
 
 #[test]
-#[ignore = "needs Python: tests/run"]
 fn conflicting_evidence_files_are_detected_in_either_order() {
+    assert_conflicts_are_detected(Verifier::Rust);
+}
+
+fn assert_conflicts_are_detected(verifier: Verifier) {
     for (change, topic) in CHANGES {
         let [first, mut second] = two_hands();
         change(&mut second);
         let (first, second) = (first.evidence_json(&second), second.evidence_json(&first));
         for files in [[&*first, &second], [&second, &first]] {
-            let outputs = assert_verdicts(&files, &["PROVED", topic.map_or("PROVED", |_| "TWO_VERSIONS")]);
+            let out = assert_verdicts(verifier, &files, &["PROVED", topic.map_or("PROVED", |_| "TWO_VERSIONS")]);
             let Some(topic) = topic else { continue };
-            assert!(outputs[0].contains(&format!("two versions of {topic}")), "{topic}: {}", outputs[0]);
-            for out in outputs {
-                let (_, details) = out.split_once("TWO_VERSIONS").expect("an answer");
-                assert!(["0.json", "restore", "signed with the key"].iter().all(|it| details.contains(it)), "{out}");
+            if verifier == Verifier::Rust {
+                assert!(out.contains(&format!("two versions of {topic}")), "{topic}: {out}");
             }
+            let (_, details) = out.split_once("TWO_VERSIONS").expect("an answer");
+            assert!(["0.json", "restore", "signed with the key"].iter().all(|it| details.contains(it)), "{out}");
         }
     }
 }
 
 #[test]
-#[ignore = "needs Python: tests/run"]
 fn proof_file_is_checked_against_evidence_of_same_hand() {
+    assert_proofs_are_compared_with_evidence(Verifier::Rust);
+}
+
+fn assert_proofs_are_compared_with_evidence(verifier: Verifier) {
     let [LoggedHand { mut hand, .. }, _] = two_hands();
     let honest = hand.json(&Viewer::Public);
     let up = hand.records[0].revealed()[0].0;
-    assert_verdicts(&[&card_proof_json(&hand, 0)], &["UNCHECKED"]);
+    assert_verdicts(verifier, &[&card_proof_json(&hand, 0)], &["UNCHECKED"]);
     assert_verdicts(
+        verifier,
         &[&card_proof_json(&hand, 51), &card_proof_json(&hand, 0), &honest],
         &["NOT_DEALT", "PROVED", "PROVED"],
     );
@@ -162,17 +180,24 @@ fn proof_file_is_checked_against_evidence_of_same_hand() {
     let shown = hand.events().find_map(|it| if let Event::CardDealt { card, .. } = it { card.as_mut() } else { None });
     *shown.expect("an up card") = hidden;
     let files = [&*hand.json(&Viewer::Public), &card_proof_json(&hand, 0), &card_proof_json(&hand, up)];
-    assert_verdicts(&files, &["PROVED", "REPEATED_CARD", "CARD_MISMATCH"]);
+    assert_verdicts(verifier, &files, &["PROVED", "REPEATED_CARD", "CARD_MISMATCH"]);
 
     let (_, mucked) =
         ForgedHand::random_hands().find_map(|mut it| Some((muck_the_winner(&mut it)?, it))).expect("a hand");
     let opened: serde_json::Value = serde_json::from_str(&mucked.json(&Viewer::Auditor)).expect("JSON");
-    assert_verdicts(&[&mucked.json(&Viewer::Public), &opened["deck"].to_string()], &["PROVED", "AGAINST_RULES"]);
+    let files = [&*mucked.json(&Viewer::Public), &opened["deck"].to_string()];
+    let out = assert_verdicts(verifier, &files, &["PROVED", "AGAINST_RULES"]);
+    if verifier == Verifier::Rust {
+        assert!(out.contains("may muck, but its hand can win"), "{out}");
+    }
 }
 
 #[test]
-#[ignore = "needs Python: tests/run"]
 fn verify_prints_warnings_for_valid_evidence() {
+    assert_warnings_are_printed(Verifier::Rust);
+}
+
+fn assert_warnings_are_printed(verifier: Verifier) {
     let is_voided_win = |it: &ForgedHand| {
         let is_voided = it.records.last().is_some_and(|last| last.events[0].name() == "HandVoided");
         let times_out = it.records.iter().any(|it| matches!(it.events[0], Event::TimedOut { away: false, .. }));
@@ -186,8 +211,17 @@ fn verify_prints_warnings_for_valid_evidence() {
     let won = format!("seat {seat} had won {won}");
     let key = format!("signed with the key {}.\n", &key[..29]);
     let expected = ["PROVED: 0.json\nWARNING: ", "WARNING: early time-out: record ", "0.1.0", &won, &key];
-    for out in assert_verdicts(&[&file], &["PROVED"]) {
-        assert!(expected.iter().all(|part| out.contains(part)), "{expected:?} in {out}");
-        assert!(out.lines().last().is_some_and(|summary| summary.contains(", 1 voided after the win")), "{out}");
-    }
+
+    let out = assert_verdicts(verifier, &[&file], &["PROVED"]);
+
+    assert!(expected.iter().all(|part| out.contains(part)), "{expected:?} in {out}");
+    assert!(out.lines().last().is_some_and(|summary| summary.contains(", 1 voided after the win")), "{out}");
+}
+
+#[test]
+#[ignore = "needs Python: tests/run"]
+fn python_verifier_reports_the_same_conflicts_and_warnings() {
+    assert_conflicts_are_detected(Verifier::Python);
+    assert_proofs_are_compared_with_evidence(Verifier::Python);
+    assert_warnings_are_printed(Verifier::Python);
 }
