@@ -1,5 +1,14 @@
 //! Checks how soon watchers receive updates. The clock is paused, so a busy machine cannot affect the result.
 //! `tests/service/watch/` checks the contents of the updates on the real databases.
+//!
+//! The modules below check who may see what, and when.
+
+mod commands;
+mod game;
+mod guests;
+mod reads;
+mod recorder;
+mod streams;
 
 use std::sync::Arc;
 use std::time::Duration;
