@@ -10,7 +10,7 @@ use razz_dealer::client::{Address, Client};
 use razz_dealer::dealer::{Dealer, Decks};
 use razz_dealer::engine::Micros;
 use razz_dealer::fairness::SealingKey;
-use razz_dealer::grpc::{Callers, Incoming};
+use razz_dealer::grpc::{Callers, ConnectionSettings, Incoming};
 use razz_dealer::identity::{Caller, Role, SigningKey, TokenRules};
 use razz_dealer::pb;
 use razz_dealer::store::Store;
@@ -61,24 +61,31 @@ impl Deref for AuthServer {
 impl AuthServer {
     /// Starts a server on a new SQLite database. The server accepts tokens signed with key 1.
     pub async fn start() -> AuthServer {
+        AuthServer::with_settings(ConnectionSettings::default()).await
+    }
+
+    /// Like [`AuthServer::start`], but with these settings for connections.
+    pub async fn with_settings(settings: ConnectionSettings) -> AuthServer {
         let folder = tempfile::tempdir().expect("a folder");
         let store = Arc::new(SqliteStore::open(&folder.path().join("x.db")).await.expect("a store"));
-        AuthServer::start_in(folder, store).await
+        AuthServer::start_in(folder, store, settings).await
     }
 
     /// Starts a server on `store`. The server accepts tokens signed with key 1.
     pub async fn with_store(store: Arc<dyn Store>) -> AuthServer {
-        AuthServer::start_in(tempfile::tempdir().expect("a folder"), store).await
+        AuthServer::start_in(tempfile::tempdir().expect("a folder"), store, ConnectionSettings::default()).await
     }
 
-    async fn start_in(folder: TempDir, store: Arc<dyn Store>) -> AuthServer {
+    async fn start_in(folder: TempDir, store: Arc<dyn Store>, settings: ConnectionSettings) -> AuthServer {
         let dealer = Dealer::new(store.clone(), World::system(), SealingKey::new([5; 32]), Decks::OsEntropy);
         let dealer = Arc::new(dealer.with_log_keys(vec![crate::log::evidence::signer()]));
         dealer.log().sign_first_checkpoint().await.expect("the log starts");
         let path = folder.path().join("keys.json");
         fs::write(&path, json!({ "keys": [signing_key(1).public()] }).to_string()).expect("written");
         let callers = Callers::with_tokens(&path, token_rules(), World::system()).expect("keys");
-        let incoming = |listener| Incoming::from(listener).with_callers(callers).with_http_json(true);
+        let incoming = |listener| {
+            Incoming::new(listener, settings).expect("valid settings").with_callers(callers).with_http_json(true)
+        };
         AuthServer { server: TestServer::serve(store, dealer, incoming).await, folder }
     }
 

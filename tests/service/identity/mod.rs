@@ -2,6 +2,7 @@
 
 mod actors;
 pub mod auth_server;
+mod boundaries;
 mod certificates;
 mod claims;
 mod commands;
@@ -18,3 +19,5 @@ mod requests;
 mod roles;
 mod streams;
 pub mod tokens;
+mod views;
+mod web_streams;
