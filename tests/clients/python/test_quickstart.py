@@ -45,21 +45,25 @@ def shell_command(language: str, code: str) -> str:
 class Quickstart(unittest.TestCase):
     def setUp(self) -> None:
         folder = self.folder = Path(self.enterContext(TemporaryDirectory()))
-        (folder / "razz-dealer").symlink_to(Path(os.environ["RAZZ_DEALER"]).resolve())
+        (folder / "target/debug").mkdir(parents=True)
+        (folder / "target/debug/razz-dealer").symlink_to(Path(os.environ["RAZZ_DEALER"]).resolve())
         (folder / "node_modules").symlink_to(Path(os.environ["NODE_PROJECT"], "node_modules").resolve())
-        self.env = {"PATH": f"{folder}:{os.environ['PATH']}", "HOME": str(folder)}
+        self.env = {"PATH": os.environ["PATH"], "HOME": str(folder)}
 
     def assert_shown(self, output: str, shown: str) -> None:
         pattern = '"[^"]+"'.join(map(re.escape, shown.strip().split('"..."')))
         pattern = pattern.replace(re.escape("\n...\n"), r"\n(?:.+\n)+")
         self.assertTrue(re.fullmatch(pattern, output.strip()), f"the page shows:\n{shown}\nthe output is:\n{output}")
 
-    def start_sandbox(self, command: str) -> str:
-        """Returns the sandbox's first line, with the address that the command asks for."""
-        words = shlex.split(command, comments=True)
-        at = words.index("--listen") + 1
-        self.shown_address, words[at] = words[at], "127.0.0.1:0"
-        sandbox = self.enterContext(subprocess.Popen(words, env=self.env, stdout=subprocess.PIPE, text=True))
+    def start_sandbox(self, block: str) -> str:
+        """Returns the sandbox's first line, with the address that the block's last command asks for."""
+        *setup, command = block.splitlines()
+        (self.shown_address,) = re.findall(r"--listen (\S+)", command)
+        script = "\n".join([*setup, "exec " + command.replace(self.shown_address, "127.0.0.1:0")])
+
+        sandbox = self.enterContext(
+            subprocess.Popen(["bash", "-ec", script], cwd=self.folder, env=self.env, stdout=subprocess.PIPE, text=True)
+        )
         self.addCleanup(sandbox.terminate)
         assert sandbox.stdout
         line: str = sandbox.stdout.readline()
