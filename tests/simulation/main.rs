@@ -16,6 +16,7 @@ mod clock;
 mod fleet;
 mod forged;
 mod log;
+mod log_turns;
 mod memory;
 mod payments;
 mod scheduler;

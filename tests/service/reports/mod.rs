@@ -4,6 +4,7 @@ mod audit;
 pub mod compare;
 mod days;
 mod expected;
+mod findings;
 mod forks;
 mod pages;
 pub mod quick_losses;

@@ -1,13 +1,16 @@
 //! Damages the signed log in one place, or erases a whole stream that it covers. The audit must report that damage and
 //! nothing else.
 
-use razz_dealer::audit::{Report, Scope};
+mod tree;
+
+use razz_dealer::audit::{Report, Scope, check};
 use razz_dealer::engine::TableCommand;
 use support::forged_db::{Operation, Step, table_id};
 use support::model::{chips, player, seat};
 
 use super::owner::{DbOwner, history};
 use super::played_db::findings_match;
+use crate::log::signed_db::SignedDb;
 
 /// An SQL statement, and the prefix of each expected finding about the log.
 type Case = (&'static str, &'static [&'static str]);
@@ -65,6 +68,36 @@ const SHORT_LOG_CASES: &[Case] = &[
             "table 0202* hand 1 (*): it is missing, but it is in leaf 16 of the log",
         ],
     ),
+    (
+        "DELETE FROM wallet_records WHERE player = 'ann' AND seq = 2",
+        &["wallet of ann, record 2: it is missing, but it is in leaf 4 of the log"],
+    ),
+];
+
+/// More cases for the log of [`history`]. A hand's leaf has a key of 26 bytes, a hash of 32 and an ID of 16.
+const SQLITE_CASES: &[Case] = &[
+    (
+        "UPDATE tlog_leaves SET leaf = unhex(hex(substr(leaf, 1, 58)) || hex(zeroblob(16))) WHERE n = 7",
+        &[
+            "table 0101* hand 1 (*): leaf 7 of the log has the hand 00000000-* in its place",
+            "log: the stored head of size 21 has the root",
+            "log: the stored checkpoint of size 21 has the root",
+        ],
+    ),
+    (
+        "UPDATE tlog_leaves SET leaf = unhex(hex(substr(leaf, 1, 26)) || hex(zeroblob(32)) || hex(substr(leaf, 59))) \
+         WHERE n = 7",
+        &[
+            "table 0101* hand 1 (*): it differs from leaf 7 of the log, which has the hash 00000000",
+            "log: the stored head of size 21 has the root",
+            "log: the stored checkpoint of size 21 has the root",
+        ],
+    ),
+    // The new leaf is for record 2 of a wallet that has no record 1.
+    (
+        "INSERT INTO tlog_leaves VALUES (21, unhex(printf('5703%s%016x%064x', hex('eve'), 2, 0)))",
+        &["log: some of its leaves belong to no table or wallet, or its index `tlog_keys` is wrong"],
+    ),
 ];
 
 const POSTGRES_CASES: &[Case] = &[
@@ -75,6 +108,20 @@ const POSTGRES_CASES: &[Case] = &[
          UPDATE wallets SET seq = 4 WHERE player = 'ann'; DELETE FROM wallet_records WHERE player = 'ann' AND seq = 5",
         &["wallet of ann, record 5: it is missing, but it is in the queue of the log"],
     ),
+    (
+        "INSERT INTO tlog_queue (leaf) VALUES (razz_leaf('W', 'eve', 1, sha256('')))",
+        &["wallet of eve, record 1: it is missing, but it is in the queue of the log"],
+    ),
+    // Byte 25 is the lowest of the leaf's number. Table 1 has two hands and five records.
+    (
+        "INSERT INTO tlog_queue (leaf) SELECT set_byte(leaf, 25, get_byte(leaf, 25) + 1) FROM tlog_leaves \
+         WHERE n IN (18, 19) ORDER BY n",
+        &[
+            "table 0101* hand 3 (*): it is missing, but it is in the queue of the log",
+            "table 0101*, record 6: it is missing, but it is in the queue of the log",
+        ],
+    ),
+    ("INSERT INTO tlog_queue (leaf) VALUES ('no leaf')", &["log: the leaf with the id * in the queue cannot be read"]),
     // The erased wallet still has a leaf, but the altered function hides it from lookups by key.
     (
         "DELETE FROM wallet_records WHERE player = 'cy'; DELETE FROM wallets WHERE player = 'cy'; \
@@ -122,24 +169,42 @@ fn log_findings(report: &Report) -> Vec<String> {
     report.log.iter().map(ToString::to_string).collect()
 }
 
+/// Checks the findings about the log. If none is expected, the audit must have no other findings either.
+fn assert_log_findings(report: &Report, expected: &[&str], change: &str) {
+    let findings = log_findings(report);
+    assert!(findings_match(&findings, expected), "{change}\nleads to {findings:#?}\nand not to {expected:#?}");
+    assert!(!expected.is_empty() || report.records.findings.is_empty(), "{change}: {report:#?}");
+}
+
 async fn check_cases(owner: &mut DbOwner, history: &[Step], cases: &[Case]) {
     let books = owner.books(history);
     for (change, expected) in cases {
         owner.write_and_sign(&books).await;
         owner.run(&change.replace(":FORGET_THE_LAST_LEAF", FORGET_THE_LAST_LEAF)).await;
         let report = owner.audit(&Scope::default()).await;
-        let findings = log_findings(&report);
-        assert!(findings_match(&findings, expected), "{change}\nleads to {findings:#?}\nand not to {expected:#?}");
-        assert!(!expected.is_empty() || report.records.findings.is_empty(), "{change}: {report:#?}");
+        assert_log_findings(&report, expected, change);
+    }
+}
+
+#[tokio::test]
+async fn damage_to_a_short_log_is_reported_on_sqlite() {
+    let mut db = SignedDb::with_history(&history()).await;
+
+    for (change, expected) in SHORT_LOG_CASES.iter().chain(SQLITE_CASES) {
+        db.restore_and_run(change).await;
+
+        let (report, ended) = check(&*db.store, &Scope::default(), &mut |_| {}).await;
+
+        ended.expect("a whole audit");
+        assert_log_findings(&report, expected, change);
     }
 }
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
-async fn log_damage_is_reported_on_sqlite() {
+async fn damage_to_a_long_log_is_reported_on_sqlite() {
     let mut owner = DbOwner::sqlite().await;
     check_cases(&mut owner, &long_history(), LONG_LOG_CASES).await;
-    check_cases(&mut owner, &history(), SHORT_LOG_CASES).await;
 }
 
 #[tokio::test]
@@ -148,6 +213,21 @@ async fn log_damage_is_reported_on_postgres() {
     let mut owner = DbOwner::postgres().await;
     check_cases(&mut owner, &long_history(), LONG_LOG_CASES).await;
     check_cases(&mut owner, &history(), &[SHORT_LOG_CASES, POSTGRES_CASES].concat()).await;
+}
+
+#[tokio::test]
+#[ignore = "needs Postgres: tests/run"]
+async fn audit_of_one_table_checks_only_its_own_queued_leaves() {
+    let mut owner = DbOwner::postgres().await;
+    owner.write_and_sign(&owner.books(&history())).await;
+    let change = "INSERT INTO tlog_queue (leaf) SELECT set_byte(leaf, 25, 6) FROM tlog_leaves WHERE n = 19";
+    owner.run(change).await;
+
+    for (table, expected) in [(1, &["table 0101*, record 6: it is missing, but it is in the queue"][..]), (2, &[])] {
+        let report = owner.audit(&Scope { only: Some(table_id(table)), ..Scope::default() }).await;
+
+        assert_log_findings(&report, expected, change);
+    }
 }
 
 /// The dealer has no archive feature, so hands that the owner has moved elsewhere count as missing.

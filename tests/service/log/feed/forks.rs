@@ -9,6 +9,7 @@ use support::test_dealer::TestDb;
 use support::test_server::TestServer;
 
 use super::{FeedReader, all_entries, append_leaves_sql, blob_literal, log_size, tamper, unknown_leaves};
+use crate::log::signed_db::SignedDb;
 
 support::on_both_stores!(
     malformed_or_unknown_resume_tokens_are_rejected,
@@ -90,7 +91,30 @@ async fn after_restore_feed_rejects_resume_tokens_of_lost_entries(db: &TestDb) {
     server.stop().await;
 }
 
-/// Runs only on Postgres, because an SQLite file cannot be modified while its dealer is running.
+#[tokio::test]
+async fn fork_invalidates_the_token_of_a_waiting_reader_only_if_its_entries_are_lost() {
+    const LEAVES: u8 = 9;
+    let mut db = SignedDb::with_leaves(LEAVES.into()).await;
+    let cases = [
+        ("UPDATE tlog_head SET root = zeroblob(32)", "LOG_FORKED", "that its head covers"),
+        ("DELETE FROM tlog_leaves WHERE n > 0", "RESUME_TOKEN_INVALID", "Resume with an older token"),
+    ];
+
+    for (damage, expected_reason, expected_words) in cases {
+        db.restore_and_run("").await;
+        let server = TestServer::with_store(db.store.clone()).await;
+        let mut reader = FeedReader::open(&server.client, "").await.expect("a stream");
+        reader.read_until(LEAVES.into()).await;
+
+        db.run(damage).await;
+        let (more, end) = reader.read_to_end().await;
+
+        assert_eq!((more, reason(&end).as_str()), (Vec::new(), expected_reason));
+        assert!(end.message().contains(expected_words), "{end}");
+        server.stop_server().await;
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn fork_ends_open_feed_stream() {

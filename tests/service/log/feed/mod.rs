@@ -4,6 +4,7 @@ mod bookkeeping;
 mod damage;
 mod entries;
 mod forks;
+mod invalid;
 mod streams;
 
 use std::fmt::Write;
