@@ -9,6 +9,7 @@ import log_probes
 import probes
 import scripted_hands
 import staff_probes
+import stopped_play
 import stream_probes
 from sandbox import Sandbox
 
@@ -20,6 +21,7 @@ PROBES = {
     "proofs": probes.commands,
     "evidence": probes.commands,
     "metrics": probes.metrics,
+    "health": probes.health,
     "commands": probes.database_commands,
     "calls": probes.calls,
     "repeats": probes.calls,
@@ -40,6 +42,7 @@ PROBES = {
     "revocations": staff_probes.access,
     "private": staff_probes.access,
     "pause": staff_probes.pause,
+    "stopped": stopped_play.resume_play,
     "json-calls": json_probes.json_calls,
     "json-errors": json_probes.json_calls,
     "streams": stream_probes.streams,

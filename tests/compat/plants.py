@@ -53,11 +53,11 @@ def change(part, file, old, new):
     return plant
 
 
-def update(table, assignment):
+def update(table, assignment, database="database.*.gz"):
     """Changes all rows of a table in the frozen database, as a wrong migration would."""
 
     def plant(_product, folder, name):
-        (file,) = (folder / name).parent.glob("database.*.gz")
+        (file,) = (folder / name).parent.glob(database)
         content = gzip.decompress(file.read_bytes())
         if name.startswith("postgres"):
             triggers = f"ALTER TABLE public.{table} {{}} TRIGGER USER;"
@@ -110,6 +110,7 @@ PLANTS = {
     "exit-codes": (wrapper('"$real" "$@" || exit 1'), "answer.code was 3, and is 1"),
     "proofs": (edit("proofs/card.json", r'"position": 0', '"position": 1'), "answer.code was 0, and is 1"),
     "metrics": (edit("metrics.jsonl", "razz_rake", "razz_takings"), "razz_takings"),
+    "health": (edit("health.jsonl", "/readyz", "/ready"), "answer was 200, and is"),
     "commands": (wrapper('"$real" "$@" | sed s/PokerStars/Stars/'), "answer.text[0] was"),
     "calls": (edit("{name}.jsonl", r'"rake":"[1-9]', '"rake":"99'), ".rake was"),
     "repeats": (edit("{name}.jsonl", r'(?<="amount":2000,"request_id":")', "new-"), "answer.wallet.balance was"),
@@ -139,6 +140,10 @@ PLANTS = {
     "revocations": (update("staff_records", "subject = upper(subject)"), "'NOT_AUTHENTICATED'], and is None"),
     "private": (edit("{name}.jsonl", '"sub":"eve"', '"sub":"cat"'), "answer.tables was"),
     "pause": (update("tournament_clocks", "paused_for = paused_for + 600000"), "answer.keeps_time was True"),
+    "stopped": (
+        update("tournament_clocks", "paused_for = paused_for + 600000", "stopped/database.gz"),
+        "answer.running.keeps_time was True",
+    ),
     "json-calls": (edit("json-calls.jsonl", '"deckRoot":', '"deck_root":'), "deck_root is missing"),
     "json-errors": (wrapper('exec "$real" "${@/#--http-json/--cache-mib=32}"'), "answer.status was 400, and is 415"),
     "streams": (edit("streams.jsonl", '"last-event-id"', '"x-last-event-id"'), "answer.message.events was"),

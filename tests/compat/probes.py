@@ -10,9 +10,11 @@ import shutil
 import socket
 import subprocess
 import tomllib
+from contextlib import closing
+from functools import partial
 
 from receiver import receive
-from service import RefusedError, serve, wait_for
+from service import PATIENCE_S, RefusedError, serve, wait_for
 
 PASSIVE = [f"ACTION_TYPE_{name}" for name in ("CHECK", "CALL", "BRING_IN", "SHOW")]
 # Columns of lists whose text is for people, and may be reworded.
@@ -197,6 +199,20 @@ def recover(sandbox, hand_ids):
         for hand_id in hand_ids:
             yield outcome(client.call("GetHand", hand_id=hand_id)["hand"])
     sandbox.succeed("reconcile --database {database}")
+
+
+def health(sandbox, paths):
+    """The HTTP status of each health check, once the dealer is ready."""
+
+    def status_when_ready(address, path):
+        with closing(http.client.HTTPConnection(address, timeout=PATIENCE_S)) as connection:
+            connection.request("GET", path)
+            status = connection.getresponse().status
+        return status != http.HTTPStatus.SERVICE_UNAVAILABLE and status
+
+    with serve(sandbox) as client:
+        for path in paths:
+            yield wait_for("a ready dealer", partial(status_when_ready, client.address, path))
 
 
 def metrics(sandbox, questions):

@@ -19,6 +19,7 @@ import scene_recovery
 import scene_staff
 import scene_streams
 import scripted_hands
+import stopped_play
 from answers import answers
 from keys import LOG_PUBLIC, log_key_line
 from log_probes import counted_size, read_feed, signed
@@ -50,6 +51,8 @@ EXIT_CODES = [
     ["code", "reinstate ann --case-id card-17 --connect {closed}"],
     ["code", "sandbox --listen nonsense"],
     ["code", "init new --trust-callers"],
+    ["code", "stop-play --connect {closed} --reason test"],
+    ["code", "resume-play --connect {closed}"],
 ]
 # The record formats that each database must have.
 FORMATS = {"hand": {1, 2, 4, 5}, "table": {1, 2, 3, 4, 5}, "wallet": {1, 4}}
@@ -129,6 +132,7 @@ def play_scene(sandbox):
 
     with serve(sandbox) as client:
         scene.client = client
+        scene_staff.ended_stop(scene)
         scene_formats.tournament(scene)
         scene_formats.wallets(scene)
         scene_recovery.payments(scene)
@@ -176,9 +180,7 @@ def fill(product, release, store):
     """Writes the database of a store, and returns the questions about it by the name of their file."""
     files = {}
     with Sandbox(product, release, store) as sandbox:
-        sandbox.migrate()
-        sandbox.add_log_key()
-        sandbox.succeed("tlog start --database {database}")
+        sandbox.start_log()
         scene, of_log = play_scene(sandbox)
         still_open = sandbox.succeed("recover --database {database} --dry-run")
         assert all(hand in still_open for hand in scene.overdue), "the service stopped too late: try again"
@@ -208,6 +210,7 @@ def record(product, release):
             "config": config_lines(sandbox),
             "exit-codes": EXIT_CODES,
             "metrics": ["all"],
+            "health": ["/readyz", "/healthz"],
             "sandbox": scripted_hands.QUESTIONS,
             "init-again": init_folder.REPEATS,
             "python": libraries.python_modules(product),
@@ -218,6 +221,8 @@ def record(product, release):
         files |= fill(product, release, store)
         with Sandbox(product, release, store) as sandbox:
             files[f"{store}/init-serve"] = init_folder.record(sandbox)
+        with Sandbox(product, release, store) as sandbox:
+            files[f"{store}/stopped"] = stopped_play.record(sandbox)
     for name, questions in files.items():
         pairs = zip(questions, promised(answers(product, release, name, questions)), strict=True)
         lines = [json.dumps(pair, separators=(",", ":")) + "\n" for pair in pairs]

@@ -97,6 +97,12 @@ class Sandbox(ExitStack):
         if self.store == "postgres":
             self.environment["RAZZ_TLOG_KEY_FILE"] = "razz.db.tlog-key"
 
+    def start_log(self):
+        """Sets up a new database with a signed log."""
+        self.migrate()
+        self.add_log_key()
+        self.succeed("tlog start --database {database}")
+
     @property
     def frozen_database(self):
         return self.release / self.store / ("database.db.gz" if self.store == "sqlite" else "database.sql.gz")

@@ -1,5 +1,6 @@
 """The part of the scene that comes from the signed log. Each function returns the questions of a probe."""
 
+import json
 import shutil
 from datetime import UTC, datetime
 
@@ -23,8 +24,13 @@ def evidence(sandbox, scene):
         shutil.copyfile(sandbox.folder / f"{name}.json", sandbox.release / file)
         verify = f"verify {{release}}/{file} {VERIFIER_KEY}"
         questions += [["word", verify], ["word", f"{verify} --actions"], ["word", f"{verify} --root {'00' * 32}"]]
-    scene.calls.append(["GetEvidence", {"hand_id": scene.folded_hand, "as_player": "ann"}])
-    return questions
+
+    # The verifier also accepts the whole response of the call.
+    request = {"hand_id": scene.folded_hand, "as_player": "ann"}
+    scene.calls.append(["GetEvidence", request])
+    file = f"{sandbox.store}/evidence/response.json"
+    (sandbox.release / file).write_text(json.dumps(scene.client.call("GetEvidence", **request)) + "\n")
+    return [*questions, ["word", f"verify {{release}}/{file} {VERIFIER_KEY}"]]
 
 
 def checkpoint(sandbox):

@@ -91,14 +91,31 @@ def revocations(scene):
     return questions
 
 
-def paused_tournament(scene):
-    """Two tables share a clock. It stands still for the second time, with half an hour left of the second level."""
+def ended_stop(scene):
+    """During a stop, a table gets new stakes and sits its players out."""
+    with scene.unrepeated():
+        table_id = scene.table("New terms", ["ann", "bob"], currency=CURRENCY)
+    settings = {"stakes": {"small_bet": 40, "ante": 8, "bring_in": 10}}
+
+    scene.write("StopPlay", reason="New terms")
+    scene.write("UpdateTable", table_id=table_id, settings=settings, update_mask="stakes", sit_players_out=True)
+    scene.write("ResumePlay")
+    scene.read_table(table_id)
+
+
+def running_tournament(currency):
+    """The settings of a tournament that has half an hour left of its second level."""
     plan = {
         "start_time": (datetime.now(UTC) - timedelta(minutes=90)).isoformat(timespec="seconds"),
         "levels": [{"stakes": {"small_bet": bet, "ante": bet // 5}, "duration": "3600s"} for bet in (20, 40, 80)],
         "stops_in_outage": True,
     }
-    settings = {"currency": "league", "tournament": plan, "stakes": None, "rake": None, "time_to_act": "300s"}
+    return {"currency": currency, "tournament": plan, "stakes": None, "rake": None, "time_to_act": "300s"}
+
+
+def paused_tournament(scene):
+    """Two tables share a clock. It stands still for the second time."""
+    settings = running_tournament("league")
     with scene.unrepeated():
         tables = [scene.table("League 1", [], **settings), scene.table("League 2", ["ann", "bob"], **settings)]
     for method in ("PauseTournament", "ResumeTournament", "PauseTournament"):
@@ -113,7 +130,7 @@ def commands():
     changes = ["suspend tom", "suspend nobody", "reinstate tom", "tokens revoke val", "tokens restore val"]
     changes += ["suspend zoe --case-id early --allow-no-wallet", "reinstate xia --case-id card-17"]
     changes += ["reinstate xia --case-id unknown"]
-    changes += ["resume 'League 1'", "pause 'League 1'", "pause Open"]
+    changes += ["resume 'League 1'", "pause 'League 1'", "pause Open", "stop-play", "resume-play"]
     return [
         ["object", f"{listed} --json"],
         ["text", f"{listed} --csv"],

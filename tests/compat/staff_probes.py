@@ -41,18 +41,20 @@ def access(sandbox, questions):
             yield verdict(client, method, request)
 
 
-def resume(client, table_id, other_id):
+def resume(client, table_id, method, request):
+    """A tournament table before and after the call that restarts its clock."""
+
     def level():
-        return client.call("GetTable", table_id=other_id)["table"]["level"]
+        return client.call("GetTable", table_id=table_id)["table"]["level"]
 
     paused = level()
-    refusal = verdict(client, "Deal", {"table_id": other_id, "hand_number": 1, "request_id": "paused"})
-    record = client.call("ResumeTournament", table_id=table_id, request_id="resume")["record"]
+    refusal = verdict(client, "Deal", {"table_id": table_id, "hand_number": 1, "request_id": "paused"})
+    record = client.call(method, **request, request_id="resume")["record"]
     resumed = level()
     left = datetime.fromisoformat(resumed.pop("next_level_time")) - datetime.fromisoformat(record["time"])
     # Both times are the dealer's, from within one call.
     keeps_time = abs(left.total_seconds() - float(paused["time_left"].removesuffix("s"))) < PATIENCE_S
-    dealt = wait_for("the first hand", lambda: deal_next(client, {"table_id": other_id, "hand_number": 0}))
+    dealt = wait_for("the first hand", lambda: deal_next(client, {"table_id": table_id, "hand_number": 0}))
     hand = play_out(client, dealt["hand"])
     played = {name: hand[name] for name in ("status", "stakes")}
     return {"paused": paused, "deal": refusal, "resumed": resumed, "keeps_time": keeps_time, "hand": played}
@@ -62,6 +64,6 @@ def pause(sandbox, tournaments):
     """Resumes each tournament at one table. At another, the level goes on with its time, and a hand is played."""
     sandbox.restore()
     with serve(sandbox) as client:
-        for tables in tournaments:
-            yield resume(client, *tables)
+        for table_id, other_id in tournaments:
+            yield resume(client, other_id, "ResumeTournament", {"table_id": table_id})
     sandbox.succeed("reconcile --database {database}")
