@@ -6,9 +6,9 @@
 #![allow(warnings, clippy::all, clippy::pedantic, reason = "generated code that never runs")]
 
 #[rustfmt::skip]
-#[path = "380791b/api.rs"]
+#[path = "4bdff03/api.rs"]
 mod newest_release;
 
 #[rustfmt::skip]
-#[path = "380791b/older_api.rs"]
+#[path = "4bdff03/older_api.rs"]
 mod older_releases;
