@@ -118,7 +118,7 @@ async fn void_a_hand(room: &mut Room) {
     void(room, hand).await;
 }
 
-async fn void(room: &mut Room, hand: u64) {
+pub async fn void(room: &mut Room, hand: u64) {
     let void = TableRequest::Void { hand, reason: "a misdeal".into() };
     let context = room.context();
     room.dealer(0).play(room.table, &context, &void, &Viewer::Public).await.expect("voided");

@@ -1,6 +1,7 @@
 //! Tests that audits and verifiers detect a dishonest house that changes a record, recomputes all hashes and signs the
 //! result.
 
+mod checks;
 mod conduct;
 mod cuts;
 mod fields;
@@ -82,7 +83,9 @@ impl Forgery {
                 Stream::Table(id) => &mut data.tables.get_mut(id).expect("a table").records[index],
                 Stream::Hand(id) => {
                     let hand = data.hands.get_mut(id).expect("a hand");
-                    data.tables.get_mut(&hand.table).expect("a table").last_hand = tip.hash;
+                    if !hand.results.is_empty() {
+                        data.tables.get_mut(&hand.table).expect("a table").last_hand = tip.hash;
+                    }
                     &mut hand.records[index]
                 }
                 Stream::Wallet(key) => {

@@ -1,10 +1,14 @@
 //! Damages an SQLite file in one place at a time, bypassing its triggers and constraints. The audit must report that
 //! damage and nothing else.
 
-use razz_dealer::audit::reconcile;
+use razz_dealer::audit::{Scope, reconcile};
+use razz_dealer::engine::{TableCommand, TableSettings};
 use razz_dealer::store::sqlite::SqliteStore;
 use sqlx::{Connection, Executor, SqliteConnection};
+use support::forged_db::{Operation, Step};
+use support::model::settings;
 
+use super::owner::DbOwner;
 use super::played_db::{EMPTY_TABLE, PlayedDb, TABLE, audit_file, findings_match};
 
 /// An SQL statement, and the prefix of each expected finding. `T` is the table, and `H1` to `H4` are its hands.
@@ -265,6 +269,99 @@ async fn each_kind_of_damage_gives_exactly_its_findings() {
         let findings = played.names.describe(&audit_file(&path, None).await.findings);
         assert!(findings_match(&findings, expected), "{change}\nleads to {findings:#?}\nand not to {expected:#?}");
     }
+}
+
+/// Damage to the columns by which tables, records and hands are looked up. Each case changes several at once.
+const LOOKUP_COLUMNS: &[Case] = &[
+    (
+        "UPDATE tables SET small_bet = 1, seat_count = 5, closed = 1, leaving = 1, frees_seats = 1, guests = 'x', \
+         deal_after = 9, created_at = 0, bank_seq = 1 WHERE id = :T; \
+         UPDATE tables SET deal_after = 9, hand_open = 1 WHERE id <> :T; \
+         INSERT INTO table_records SELECT table_id, 0, stored_at, actor, 'more', hash, bytes FROM table_records \
+         WHERE seq = 3",
+        &[
+            "record: table T: `small_bet` in its row is 1, replay gives 10",
+            "record: table T: `seat_count` in its row is 5, replay gives 8",
+            "record: table T: `closed` in its row is true, replay gives false",
+            "record: table T: `leaving` in its row is true, replay gives false",
+            "record: table T: `frees_seats` in its row is true, replay gives false",
+            "record: table T: `guests` in its row is \"x\", replay gives nothing",
+            "record: table T: `deal_after` in its row is 9, replay gives nothing",
+            "time: table T: its time is * s away",
+            "record: table T: `bank_seq` in its row is 1, replay gives 7",
+            "record: table T: there is a record 0, but the first one should be 1",
+            "record: table 0002*: `deal_after` in its row is 9, replay gives nothing",
+            "record: table 0002*: `hand_open` or `wake_after` is set in its row, but it has no hand",
+        ],
+    ),
+    (
+        "INSERT INTO hands SELECT zeroblob(16), :T, 0, 0, key_id, sealed FROM hands LIMIT 1; \
+         UPDATE hand_players SET ended = 0 WHERE hand = :H1; \
+         UPDATE hand_players SET ended = 9 WHERE hand = :H2 AND seat = 2; \
+         UPDATE hand_players SET ended = 2 WHERE hand = :H3; \
+         UPDATE hands SET wake_after = 0 WHERE hand = :H4",
+        &[
+            "record: table T hand 0 *: it has number 0, but hands count from 1",
+            "record: hand H1: `ended` in its results is 0, but exports begin at 1",
+            "record: hand H2: `ended` in its results is 2, but also 9",
+            "record: hand H3: `ended` in its results is 2, but the hand before has 2",
+            "record: hand H4: its `wake_after` is 0,",
+            "record: database: `ended` is 2 for both",
+        ],
+    ),
+    (
+        "UPDATE table_records SET actor = CAST(x'ff' AS TEXT) WHERE seq = 7; \
+         UPDATE table_records SET table_id = zeroblob(16) WHERE table_id <> :T",
+        &[
+            "record: table T: *utf-8",
+            "record: table T: the last record is 7 with the hash *, replay gives 6 with the hash",
+            "balance: table T: the balance of seat 1 is",
+            "balance: table T: the bank is",
+            "record: table 0002*the last record of the table is missing",
+            "stray: records of table 0000*: the table is missing",
+            "record: table T, record 7: it is missing, but it is in leaf",
+            "record: table 0002*, record 1: it is missing, but it is in leaf",
+        ],
+    ),
+    // The copy of `hands` lacks the constraint that makes the numbers unique, as the table does on Postgres.
+    (
+        "CREATE TABLE copy AS SELECT * FROM hands; DROP TABLE hands; ALTER TABLE copy RENAME TO hands; \
+         INSERT INTO hands SELECT randomblob(16), :T, 9, 0, key_id, sealed FROM hands LIMIT 2",
+        &[
+            "record: table T: there is a hand 9, but the last one should be 4",
+            "record: table T hand 9 *: another hand has the same number",
+        ],
+    ),
+];
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_damaged_lookup_column_has_its_own_finding() {
+    let played = PlayedDb::new().await;
+
+    for (change, expected) in LOOKUP_COLUMNS {
+        let path = played.damaged_copy(change).await;
+        let findings = played.names.describe(&audit_file(&path, None).await.findings);
+
+        assert!(findings_match(&findings, expected), "{change}\nleads to {findings:#?}\nand not to {expected:#?}");
+    }
+}
+
+/// Without its `deal_after`, no other dealer would take the table over.
+#[tokio::test]
+async fn erased_deal_after_is_a_finding() {
+    let mut owner = DbOwner::sqlite().await;
+    let automatic = TableSettings { deal_after_ms: Some(3_000), ..settings().into() };
+    let books = owner.books(&[
+        Step { id: 0, operation: Operation::Create(1) },
+        Step { id: 1, operation: Operation::Change(1, TableCommand::ChangeSettings(automatic)) },
+    ]);
+    owner.write(&books, &books, &books).await;
+    owner.run("UPDATE tables SET deal_after = NULL").await;
+
+    let report = owner.audit(&Scope::default()).await;
+
+    let findings: Vec<String> = report.records.findings.iter().map(ToString::to_string).collect();
+    assert!(findings_match(&findings, &["*`deal_after` in its row is nothing, replay gives 3000"]), "{findings:#?}");
 }
 
 /// Damages two hands, their table, another table and two wallets, all at once.

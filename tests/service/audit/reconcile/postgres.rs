@@ -1,11 +1,12 @@
 //! Damages a Postgres database as its superuser, with triggers disabled. The audit logic is the same as for SQLite, but
 //! it reads through different queries.
 
-use razz_dealer::audit::reconcile;
-use razz_dealer::store::Store;
+use razz_dealer::audit::{Baselines, Extent, Scope, check, check_since, reconcile};
+use razz_dealer::store::{Store, StoreError};
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
-use support::database::{Database, url};
+use support::database::{Database, run, url};
 
+use super::incremental::assert_clean_audit;
 use super::played_db::{findings_match, play_history};
 
 /// Each case has an SQL statement, and the prefix of each expected finding. `T` is the table, and `H1` to `H4` are its
@@ -72,4 +73,29 @@ async fn damaged_rows_are_reported_on_postgres() {
         assert!(findings_match(&findings, expected), "{change}\nleads to {findings:#?}\nand not to {expected:#?}");
         store.close().await;
     }
+}
+
+/// The owner could otherwise hide the deletion of a staff record by revoking the right to read it.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn unreadable_staff_records_are_tolerated_only_if_no_audit_has_seen_one() {
+    let database = Database::create().await;
+    let store = database.store().await;
+    let scope = Scope::default();
+    let insert = "INSERT INTO staff_records (number, kind, subject, reason, caller, request_id, request_hash) \
+                  VALUES (1, 'revoke', 'ann', 'why', 'desk', 'id', sha256(''))";
+    run(&database.owner_url(), insert).await;
+    let with_record = assert_clean_audit(&*store, &Baselines::default(), Extent::Full).await;
+    run(&database.owner_url(), "REVOKE SELECT ON staff_records FROM razz_dealer").await;
+
+    let (plain, plain_end) = check(&*store, &scope, &mut |_| {}).await;
+    let (first, first_end) = check_since(&*store, &scope, &Baselines::default(), Extent::Full, &mut |_| {}).await;
+    let (_, later_end) = check_since(&*store, &scope, &with_record, Extent::Full, &mut |_| {}).await;
+    store.close().await;
+
+    assert_eq!((plain_end.err(), first_end.err()), (None, None));
+    for warnings in [plain.warnings, first.warnings] {
+        assert!(findings_match(&warnings, &["database: the staff records cannot be read"]), "{warnings:#?}");
+    }
+    assert!(matches!(&later_end, Err(StoreError::Unusable(why)) if why.contains("staff_records")), "{later_end:?}");
 }
