@@ -43,6 +43,7 @@ async fn grpc_web_stream_ends_cleanly_when_its_token_is_revoked() {
     let text = String::from_utf8_lossy(&bytes);
     assert_eq!(text.matches(&format!("grpc-status:{}", i32::from(Code::Unauthenticated))).count(), 1, "{text}");
     assert!(text.contains("revoked"), "{text}");
+    assert_eq!(body.trailers().await.expect("a clean end"), None, "there is no second status");
     connection.abort();
     server.stop().await;
 }

@@ -132,3 +132,16 @@ async fn player_without_access_can_read_only_their_own_hands() {
         }
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn cursor_in_a_hand_that_was_dealt_after_the_player_left_is_rejected() {
+    const RESUMED: u32 = 40;
+    let mut game = Game::at_private_table(NO_DELAY).await;
+    game.room.change(TableCommand::LeaveSeat { player: player(SITTING_OUT), after_hand: false }).await;
+    game.play_until(RESUMED).await;
+    let forged = TableCursor { table: game.cursor_at(0).table, ..game.cursor_at(RESUMED) };
+
+    let error = game.room.dealer(0).watch_table(TABLE, &viewer(SITTING_OUT), Some(forged)).await.err();
+
+    assert_eq!(error.map(|it| it.to_string()), Some(not_found_message(&game, Table)));
+}
