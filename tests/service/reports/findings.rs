@@ -46,8 +46,8 @@ impl Verdict {
     }
 }
 
-async fn create_db_with_reports() -> SignedDb {
-    let mut db = SignedDb::with_leaves(LEAVES).await;
+async fn create_db_with_reports(leaves: usize) -> SignedDb {
+    let mut db = SignedDb::with_leaves(leaves).await;
     let mut server = TestServer::with_store(db.store.clone()).await;
     wait_for_reports(&mut server.client).await;
     server.stop_server().await;
@@ -72,7 +72,7 @@ async fn audit_reports(db: &mut SignedDb, before: &str, meanwhile: &str) -> Verd
 
 #[tokio::test(flavor = "multi_thread")]
 async fn audit_names_each_difference_in_the_reports() {
-    let mut db = create_db_with_reports().await;
+    let mut db = create_db_with_reports(LEAVES).await;
     let cases: &[(&str, &[&str])] = &[
         ("", &[]),
         (ADD_RAKE, &[RAKE_DIFFERS]),
@@ -117,7 +117,7 @@ async fn audit_names_each_difference_in_the_reports() {
 #[tokio::test(flavor = "multi_thread")]
 async fn audit_lists_100_differences_and_counts_the_rest() {
     const LISTED: usize = 100;
-    let mut db = create_db_with_reports().await;
+    let mut db = create_db_with_reports(LEAVES).await;
     let one_more = ["further differences in the reports, which are not listed: 1"];
 
     for (currencies, expected) in [(LISTED, &[][..]), (LISTED + 1, &one_more)] {
@@ -132,22 +132,24 @@ async fn audit_lists_100_differences_and_counts_the_rest() {
     }
 }
 
-/// Returns SQL that replaces Cy's deposit, and its leaf, with a record of a future format.
+/// Returns SQL that replaces Cy's first deposit, and its leaf, with a record of a future format.
 fn newer_record_sql(db: &SignedDb) -> String {
-    let index = LEAVES - 1;
+    let index = HAND_LEAF + 1;
     let record = pb::record::WalletRecord { format: 99, ..Default::default() }.encode_to_vec();
     let hash = chain(Hash::default(), &Stream::Wallet(player("cy")), Seq(1), &record);
     let leaf = Leaf { hash, ..db.books.leaves[index].clone() }.encode();
     let [record, leaf] = [record, leaf].map(|bytes| Dialect::Sqlite.bytes_literal(&bytes));
     format!(
-        "UPDATE wallet_records SET bytes = {record} WHERE player = 'cy'; \
+        "UPDATE wallet_records SET bytes = {record} WHERE player = 'cy' AND seq = 1; \
          UPDATE tlog_leaves SET leaf = {leaf} WHERE n = {index}"
     )
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn audit_says_why_it_cannot_compare_the_reports() {
-    let mut db = create_db_with_reports().await;
+    /// The audit reads 32 entries at a time, and must not go on to the next page after a newer record.
+    const TWO_PAGES: usize = 64;
+    let mut db = create_db_with_reports(TWO_PAGES).await;
     let other_log = "they were counted from a different signed log";
     let cases = [
         ("UPDATE report_cursor SET size = -1", Verdict::unreadable("`report_cursor.size` is negative")),
@@ -175,7 +177,7 @@ async fn audit_says_why_it_cannot_compare_the_reports() {
 /// Each case also adds rake after the audit has read the sums, so only a second comparison has a finding.
 #[tokio::test(flavor = "multi_thread")]
 async fn audit_repeats_a_comparison_only_if_it_is_unreliable() {
-    let mut db = create_db_with_reports().await;
+    let mut db = create_db_with_reports(LEAVES).await;
     let move_cursor = |size| format!("UPDATE report_cursor SET {}", db.head_columns(size));
     let [rewind_cursor, advance_cursor] = [LEAVES - 1, LEAVES].map(move_cursor);
     let uncount_hand = format!("{}; DELETE FROM report_hands; DELETE FROM report_rake", move_cursor(HAND_LEAF));
