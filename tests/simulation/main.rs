@@ -14,6 +14,7 @@ mod caller;
 mod catch_up;
 mod clock;
 mod fleet;
+mod forbidden;
 mod forged;
 mod log;
 mod log_turns;
