@@ -100,7 +100,7 @@ impl Dealer {
             }
 
             // The cursor is untrusted, so wait until the delay has passed for all earlier hands. If the cursor points
-            // into a hand, the rest of that hand is delayed as usual.
+            // into the open hand, the rest of that hand is delayed as usual.
             let is_in_open_hand =
                 current.latest_hand().is_some_and(|latest| latest.number() == from.hands && latest.is_open());
             let first_hand = from.hands + u64::from(!is_in_open_hand);
