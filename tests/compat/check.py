@@ -1,6 +1,6 @@
-"""Checks the product against releases, then checks that each test fails on a planted break.
+"""Checks the product against releases, then checks that the tests fail on planted breaks.
 
-check.py BINARY CLIENTS [FOLDER...]
+check.py BINARY CLIENTS [--long] [FOLDER...]
 """
 
 import hashlib
@@ -18,7 +18,10 @@ from product import NPX, Product
 from sandbox import STORES, Sandbox
 
 HERE = Path(__file__).parent
-FIRST = "00c8bfa"
+# Oldest first. `freeze` adds to this list.
+RELEASES = [HERE / name for name in (HERE / "releases.txt").read_text().split()]
+# These tests migrate a database, read it, play on in it and audit it. They always run for every release.
+DATABASE_KINDS = ("calls", "play")
 # The last commit with the schema from before the first release. Its folder has its migrations.
 UNRELEASED = HERE / "603530c"
 CORRECTED_LEVELS = {
@@ -77,10 +80,11 @@ def same_answers(name, product, release):
     questions, frozen = zip(*map(json.loads, lines), strict=True)
     if (release.name, name) == ("cde249e", "json-errors"):
         questions = tuple(map(still_unsupported, questions))
+    is_first = release.name == RELEASES[0].name
     found = [
         f"{question}: {difference}"
         for question, old, new in zip(questions, frozen, answers(product, release, name, questions), strict=True)
-        for difference in differences(old, without_corrections(new) if release.name == FIRST else new, "answer")
+        for difference in differences(old, without_corrections(new) if is_first else new, "answer")
     ]
     assert not found, "\n".join(found[:20])
 
@@ -140,22 +144,57 @@ def must_fail(expected, test, product, folder):
         raise AssertionError("the test passed")
 
 
-def all_jobs(product, releases, scratch):
-    for folder in [*releases, UNRELEASED]:
-        for name, test in tests_of(folder).items():
-            yield f"{folder.name}/{name}", partial(test, product, folder)
-            plant, expected = PLANTS[name.rpartition("/")[2]]
+def kind_of(name):
+    return name.rpartition("/")[2]
+
+
+def all_tests(releases):
+    """The folder and the name of each test."""
+    return [(folder, name) for folder in [*releases, UNRELEASED] for name in tests_of(folder)]
+
+
+def without_repeats(tests):
+    """Keeps each test for its newest release. A test of stored data also runs for its oldest one, on SQLite."""
+    newest = {name: folder for folder, name in tests}
+    oldest = {name: folder for folder, name in reversed(tests) if name.startswith("sqlite/") or name == "proofs"}
+    return [
+        (folder, name)
+        for folder, name in tests
+        if folder in (newest[name], oldest.get(name)) or kind_of(name) in DATABASE_KINDS
+    ]
+
+
+def one_of_each_kind(tests):
+    """The newest test of each kind. SQLite is cheaper than Postgres."""
+    by_kind = {kind_of(name): (folder, name) for folder, name in tests if not name.startswith("postgres/")}
+    assert by_kind.keys() == PLANTS.keys(), f"these lack a test or a break: {by_kind.keys() ^ PLANTS.keys()}"
+    return list(by_kind.values())
+
+
+def all_jobs(product, tests, tests_to_break, scratch):
+    for folder, name in tests:
+        test = tests_of(folder)[name]
+        yield f"{folder.name}/{name}", partial(test, product, folder)
+
+        if (folder, name) in tests_to_break:
+            plant, expected = PLANTS[kind_of(name)]
             broken = planted(plant, name, product, folder, scratch / folder.name / name)
             yield f"{folder.name}/{name} finds a planted break", partial(must_fail, expected, test, *broken)
 
 
-def main(binary, clients, *folders):
-    releases = [Path(folder) for folder in folders] or sorted(file.parent for file in HERE.glob("*/contract.binpb"))
-    assert releases, "there is no release"
-    assert len(list(HERE.glob("*/api.rs"))) == 1, "exactly one release, the newest, must have an api.rs"
+def main(binary, clients, *arguments):
+    assert {file.parent for file in HERE.glob("*/contract.binpb")} == set(RELEASES), "releases.txt is out of date"
+    assert list(HERE.glob("*/api.rs")) == [RELEASES[-1] / "api.rs"], "only the newest release must have an api.rs"
+
+    folders = [Path(argument) for argument in arguments if argument != "--long"]
+    tests = tests_to_break = all_tests(folders or RELEASES)
+    if not arguments:
+        tests = without_repeats(tests)
+        tests_to_break = one_of_each_kind(tests)
+
     with tempfile.TemporaryDirectory() as scratch, ThreadPoolExecutor(6) as pool:
         # Write all wrappers first. A process that starts meanwhile would hold one open, and then it cannot run.
-        jobs = dict(all_jobs(Product.at(binary, clients), releases, Path(scratch)))
+        jobs = dict(all_jobs(Product.at(binary, clients), tests, tests_to_break, Path(scratch)))
         futures = {name: pool.submit(job) for name, job in jobs.items()}
     failures = {name: error for name, future in futures.items() if (error := future.exception())}
     for name, error in failures.items():
