@@ -7,7 +7,7 @@ use std::io::Write;
 use std::str::FromStr;
 
 /// Returns the sample size in the environment variable `variable`. If that is unset, returns `full` when
-/// `RAZZ_FULL_SAMPLES` is set, and `small` otherwise.
+/// `RAZZ_FULL_SAMPLES` is set, and `small` otherwise. Call this on the test's own thread, which has the test's name.
 pub fn size<N: Copy + Display + FromStr + PartialOrd>(variable: &str, small: N, full: N) -> N {
     let size = match env::var(variable) {
         Ok(text) => text.parse().unwrap_or_else(|_| panic!("{variable} is {text:?}, but must be a whole number")),
@@ -15,9 +15,11 @@ pub fn size<N: Copy + Display + FromStr + PartialOrd>(variable: &str, small: N, 
         Err(_) => small,
     };
     if size < full {
-        // A small sample can miss rare cases, so `tests/run` looks for this line, and CI fails if it appears. Write to
-        // stderr directly, because the test harness would capture `eprintln!`.
-        let line = format!("small sample: {variable}={size}, where tests/run uses {full}\n");
+        // A small sample can miss rare cases, so `tests/run` repeats each test that such a line names. Write to stderr
+        // directly, because the test harness would capture `eprintln!`.
+        let thread = std::thread::current();
+        let test = thread.name().unwrap_or("unknown");
+        let line = format!("small sample: {variable}={size}, where tests/run uses {full}, in {test}\n");
         std::io::stderr().write_all(line.as_bytes()).expect("written");
     }
     size
