@@ -1,6 +1,8 @@
 //! The clock and the source of randomness. Other modules must get the time and random bytes from here.
 
 pub(crate) mod panics;
+#[doc(hidden)]
+pub mod test_timeouts;
 
 use std::fmt;
 use std::sync::Arc;

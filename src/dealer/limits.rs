@@ -10,6 +10,7 @@ use super::cancel::check_cancelled;
 use super::error::{DealerError, LimitKind};
 use crate::ledger::HandId;
 use crate::record::Micros;
+use crate::world::test_timeouts::queue_timeout;
 
 /// The resources that a dealer may use.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -60,7 +61,7 @@ pub(super) async fn lock_with_timeout<T>(mutex: &Mutex<T>) -> Result<MutexGuard<
     if let Ok(guard) = mutex.try_lock() {
         return Ok(guard);
     }
-    tokio::time::timeout(LOCK_TIMEOUT, mutex.lock()).await.map_err(|_| DealerError::Busy)
+    tokio::time::timeout(queue_timeout(LOCK_TIMEOUT), mutex.lock()).await.map_err(|_| DealerError::Busy)
 }
 
 /// The permits and the queue for one kind of read.
@@ -147,5 +148,25 @@ impl Permits {
     pub fn try_acquire_reconciliation(&self) -> Result<OwnedSemaphorePermit, DealerError> {
         let permit = Arc::clone(&self.reconciliations).try_acquire_owned();
         permit.map_err(|_| DealerError::Crowded { crowd: LimitKind::Reconciliations, limit: 1 })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::sync::Mutex;
+
+    use super::{DealerError, lock_with_timeout};
+    use crate::world::Stopwatch;
+
+    #[tokio::test(start_paused = true)]
+    async fn request_waits_ten_seconds_for_a_lock() {
+        let mutex = Mutex::new(());
+        let _held = mutex.lock().await;
+        let stopwatch = Stopwatch::start();
+
+        let result = lock_with_timeout(&mutex).await;
+
+        assert!(matches!(result, Err(DealerError::Busy)));
+        assert_eq!(stopwatch.elapsed().as_secs(), 10);
     }
 }

@@ -11,6 +11,7 @@ use crate::engine::PlayerId;
 use crate::ledger::{HandId, TableId};
 use crate::telemetry::Step;
 use crate::world::Stopwatch;
+use crate::world::test_timeouts::queue_timeout;
 
 /// The maximum number of commands in one transaction.
 const MAX_BATCH: usize = 256;
@@ -83,7 +84,7 @@ pub(super) fn take_next_batch(waiting: &mut VecDeque<PendingCommit>) -> Vec<Pend
     let mut subjects = BTreeSet::new();
     let mut batch = Vec::with_capacity(waiting.len());
     for member in std::mem::take(waiting).into_iter().filter(|member| !member.responder.is_closed()) {
-        if member.queued_for.elapsed() > MAX_QUEUE_TIME {
+        if member.queued_for.elapsed() > queue_timeout(MAX_QUEUE_TIME) {
             member.respond(Err(StoreError::Busy));
         } else if subjects.insert(subject_of_commit(&member.commit)) {
             batch.push(member);
@@ -125,13 +126,14 @@ pub(super) fn validate_commit(commit: &Commit) -> CommitResult {
 #[cfg(test)]
 mod tests {
     use std::collections::VecDeque;
+    use std::time::Duration;
 
     use tokio::sync::oneshot;
 
     use super::{CommitResult, PendingCommit, take_next_batch};
     use crate::ledger::{HandId, Seq};
     use crate::record::{ChainedRecord, Hash};
-    use crate::store::{Act, Commit, Epoch};
+    use crate::store::{Act, Commit, Epoch, StoreError};
     use crate::telemetry::Step;
     use crate::world::Stopwatch;
 
@@ -172,5 +174,18 @@ mod tests {
         let mut queue = VecDeque::from([gone, next]);
         assert_eq!(command_names(&take_next_batch(&mut queue)), "b");
         assert!(queue.is_empty());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn command_that_has_waited_over_two_seconds_is_rejected() {
+        let (late, mut late_caller) = pending_action("a", 1);
+        tokio::time::advance(Duration::from_millis(1)).await;
+        let (timely, _caller) = pending_action("b", 2);
+        tokio::time::advance(Duration::from_secs(2)).await;
+
+        let batch = take_next_batch(&mut VecDeque::from([late, timely]));
+
+        assert_eq!(command_names(&batch), "b");
+        assert_eq!(late_caller.try_recv(), Ok(Err(StoreError::Busy)));
     }
 }

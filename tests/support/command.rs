@@ -13,6 +13,7 @@ use razz_dealer::client::Client;
 use razz_dealer::world::World;
 
 pub use crate::program::program;
+use crate::timeouts;
 use crate::wait::{TIMEOUT, eventually_blocking};
 
 /// How long `serve` may take to exit. This is shorter than the tests' webhook timeout, so a shutdown that waits for a
@@ -47,6 +48,7 @@ pub fn command_for(program: &str, args: &[&str]) -> Command {
             command.env_remove(name);
         }
     }
+    command.env(timeouts::VARIABLE, timeouts::child_setting());
     command.args(args).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     command
 }

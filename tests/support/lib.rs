@@ -46,6 +46,7 @@ pub mod secret_search;
 pub mod six_max;
 pub mod test_dealer;
 pub mod test_server;
+pub mod timeouts;
 pub mod verifiers;
 pub mod wait;
 pub mod witness;

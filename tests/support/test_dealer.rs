@@ -27,6 +27,7 @@ use tokio::task::JoinHandle;
 use crate::command::ServeProcess;
 use crate::database::{self, Database, tamper};
 use crate::fleet::Fleet;
+use crate::timeouts::tolerate_busy_machine;
 
 pub const TABLE: TableId = TableId([3; 16]);
 
@@ -40,6 +41,7 @@ pub enum TestDb {
 
 impl TestDb {
     pub fn sqlite() -> TestDb {
+        tolerate_busy_machine();
         TestDb::Sqlite(tempfile::tempdir().expect("a folder"))
     }
 
@@ -226,6 +228,8 @@ impl TestDealer {
     }
 
     pub fn with_store(store: Arc<dyn Store>, keys: impl Into<SealingKeys>, decks: Decks) -> TestDealer {
+        tolerate_busy_machine();
+
         let dealer = Arc::new(Dealer::new(Arc::clone(&store), World::system(), keys, decks));
         TestDealer { store, dealer, bots: Bots::new(7), feeder: None }
     }

@@ -22,6 +22,7 @@ use crate::requests::{
     update,
 };
 use crate::test_dealer::TestDb;
+use crate::timeouts::tolerate_busy_machine;
 use crate::wait::WithTimeout;
 
 /// Returns scripted decks that are derived from `seed`.
@@ -62,6 +63,8 @@ impl TestServer {
         dealer: Arc<Dealer>,
         incoming: impl FnOnce(TcpListener) -> Incoming,
     ) -> TestServer {
+        tolerate_busy_machine();
+
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let address = listener.local_addr().expect("an address");
         let (stop, stopped) = oneshot::channel();

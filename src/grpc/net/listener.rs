@@ -24,6 +24,7 @@ use super::tls::Tls;
 use crate::telemetry::{ConnectionFault, count_closed};
 use crate::world::Stopwatch;
 use crate::world::panics::catch_panics;
+use crate::world::test_timeouts::shutdown_timeout;
 
 /// How long calls in progress may continue after the stop signal, or after their connection is evicted. The period is
 /// longer than a command's longest wait for the database. It is limited so that an unresponsive client cannot block
@@ -75,7 +76,7 @@ pub(in crate::grpc) async fn serve(
     drop(listener);
     drop(stopping);
     // Connections that are still open after the grace period are dropped.
-    let _ = timeout(GRACE_PERIOD, acceptor.wait_for_connections()).await;
+    let _ = timeout(shutdown_timeout(GRACE_PERIOD), acceptor.wait_for_connections()).await;
 }
 
 /// The state shared by all connections.

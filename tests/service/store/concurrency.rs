@@ -169,21 +169,28 @@ pub(super) async fn paging_skips_no_transfer_during_concurrent_writes(store: Sha
             }
         });
     }
+
     let of_table = TransferQuery::all(TransferScope::Table(model.id));
     let mut after = Seq(0);
     let mut seen = 0;
-    let wait = async {
-        while seen < 8 * (ROUNDS + 1) {
-            let page = store.transfers(&of_table, Some(after), 3).await.expect("a page");
-            for transfer in page {
-                let (table, seq) = transfer.transfer.kind.table().expect("a table");
-                assert!(table == model.id && seq > after, "{seq:?} after {after:?}");
-                (after, seen) = (seq, seen + 1);
+    while seen < 8 * (ROUNDS + 1) {
+        // Poll without a pause, so that reads overlap the commits.
+        let next_page = async {
+            loop {
+                let page = store.transfers(&of_table, Some(after), 3).await.expect("a page");
+                if !page.is_empty() {
+                    return page;
+                }
             }
+        };
+        for transfer in next_page.with_timeout("the next transfer").await {
+            let (table, seq) = transfer.transfer.kind.table().expect("a table");
+            assert!(table == model.id && seq > after, "{seq:?} after {after:?}");
+            (after, seen) = (seq, seen + 1);
         }
-    };
-    wait.with_timeout("all transfers").await;
+    }
     writers.join_all().await;
+
     let all = store.transfers(&of_table, None, 1_000).await.expect("all transfers");
     assert_eq!(all.len(), seen, "a transfer was skipped");
 }

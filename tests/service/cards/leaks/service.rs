@@ -137,6 +137,8 @@ impl Drop for Service {
 }
 
 async fn start_dealer(plan: Plan) -> Arc<Dealer> {
+    support::timeouts::tolerate_busy_machine();
+
     let store: Arc<dyn Store> = if plan.is_postgres() {
         Arc::new(PostgresStore::open(PostgresSettings::new(&plan.url)).await.expect("a store"))
     } else {

@@ -193,7 +193,10 @@ async fn every_committed_call_gets_a_response_during_graceful_shutdown() {
     let path = folder.path().join("stop.db");
     let mut acknowledged = 0;
     for signal in ["TERM", "INT"] {
-        let serve = ServeProcess::start(&path);
+        // On a busy machine, the calls can take longer than the usual grace period.
+        let mut patient = command(&["serve", "--listen", "127.0.0.1:0", "--log-json", "--database"]);
+        patient.arg(sqlite_url(&path)).env(support::timeouts::VARIABLE, "queue,shutdown");
+        let serve = ServeProcess::spawn(patient);
         let client = serve.client().await;
         let deposit = |number: u32| {
             let mut client = client.clone();

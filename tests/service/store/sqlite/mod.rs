@@ -33,6 +33,7 @@ fn temp_db_path() -> (TempDir, PathBuf) {
 }
 
 async fn open_store(path: &Path) -> SqliteStore {
+    support::timeouts::tolerate_busy_machine();
     SqliteStore::open(path).await.expect("a store")
 }
 
