@@ -88,7 +88,7 @@ async fn load_test_plays_through_several_dealer_addresses() {
 }
 
 #[test]
-#[ignore = "needs an idle machine: tests/run"]
+#[ignore = "needs spare CPU time: tests/run"]
 fn load_test_can_watch_another_load_tests_tables() {
     let folder = tempfile::tempdir().expect("a folder");
     let serve = ServeProcess::start(&folder.path().join("load.db"));

@@ -17,7 +17,7 @@ const WATCH: &str = "razz.dealer.v1.WatchService/WatchTable";
 
 /// Also checks that a caller with a new token can resume the stream where it ended.
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs an idle machine: tests/run"]
+#[ignore = "needs spare CPU time: tests/run"]
 async fn stream_ends_when_its_token_expires() {
     let server = AuthServer::start().await;
     server.deal().await;
@@ -56,7 +56,7 @@ async fn stream_ends_when_its_token_expires() {
 
 /// Reading slowly must not extend a stream: events that happen after the token expires are never sent.
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs an idle machine: tests/run"]
+#[ignore = "needs spare CPU time: tests/run"]
 async fn unread_stream_ends_when_its_token_expires() {
     let server = AuthServer::start().await;
     server.deal().await;
@@ -101,7 +101,7 @@ async fn unread_stream_ends_when_its_token_expires() {
 
 /// Sending the request slowly does not extend the life of a token.
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs an idle machine: tests/run"]
+#[ignore = "needs spare CPU time: tests/run"]
 async fn slow_request_does_not_extend_token_lifetime() {
     let server = AuthServer::start().await;
     server.deal().await;

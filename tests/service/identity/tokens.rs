@@ -122,7 +122,7 @@ async fn server_info_reports_caller_identity() {
 
 /// A new key set takes effect without a restart, and an invalid one is ignored.
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs an idle machine: tests/run"]
+#[ignore = "needs spare CPU time: tests/run"]
 async fn changed_key_set_is_reloaded() {
     let server = AuthServer::start().await;
     let mut old = server.client(&[Role::Platform], "old").await;

@@ -43,7 +43,7 @@ async fn send_with_one_retry(client: &mut Client, request: &Request) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs an idle machine: tests/run"]
+#[ignore = "needs spare CPU time: tests/run"]
 async fn max_connection_age_loses_no_calls_or_events() {
     let folder = tempfile::tempdir().expect("a folder");
     let url = format!("sqlite:{}", folder.path().join("x.db").display());

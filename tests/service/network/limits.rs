@@ -96,7 +96,7 @@ async fn connect_from(address: &str, to: SocketAddr) -> TcpStream {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs an idle machine: tests/run"]
+#[ignore = "needs spare CPU time: tests/run"]
 async fn one_address_cannot_take_all_connections() {
     let folder = tempfile::tempdir().expect("a folder");
     let serve = start_dealer(&folder, &["--max-connections", "10"]);

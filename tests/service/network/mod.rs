@@ -57,7 +57,7 @@ async fn create_thousand_tables(client: &Client) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs an idle machine: tests/run"]
+#[ignore = "needs spare CPU time: tests/run"]
 async fn oversized_and_unfinished_requests_are_rejected() {
     let folder = tempfile::tempdir().expect("a folder");
     let serve = ServeProcess::start(&folder.path().join("x.db"));
@@ -84,7 +84,7 @@ async fn oversized_and_unfinished_requests_are_rejected() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs an idle machine: tests/run"]
+#[ignore = "needs spare CPU time: tests/run"]
 async fn connections_beyond_max_connections_are_closed() {
     let folder = tempfile::tempdir().expect("a folder");
     let url = format!("sqlite:{}", folder.path().join("x.db").display());

@@ -126,25 +126,25 @@ async fn check_silent_clients_are_disconnected(dealer: RunningDealer) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs an idle machine: tests/run"]
+#[ignore = "needs spare CPU time: tests/run"]
 async fn memory_per_connection_is_bounded() {
     check_memory_is_bounded(start_plaintext().await).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs openssl and an idle machine: tests/run"]
+#[ignore = "needs openssl and spare CPU time: tests/run"]
 async fn memory_per_connection_is_bounded_over_tls() {
     check_memory_is_bounded(start_with_tls().await).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs an idle machine: tests/run"]
+#[ignore = "needs spare CPU time: tests/run"]
 async fn silent_clients_are_disconnected() {
     check_silent_clients_are_disconnected(start_plaintext().await).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs openssl and an idle machine: tests/run"]
+#[ignore = "needs openssl and spare CPU time: tests/run"]
 async fn silent_clients_are_disconnected_over_tls() {
     check_silent_clients_are_disconnected(start_with_tls().await).await;
 }

@@ -57,7 +57,7 @@ async fn renewed_certificate_is_loaded_without_restart() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs openssl and an idle machine: tests/run"]
+#[ignore = "needs openssl and spare CPU time: tests/run"]
 async fn only_valid_client_certificates_are_accepted() {
     let folder = tempfile::tempdir().expect("a folder");
     let own = Authority::new(folder.path(), "own");
@@ -91,7 +91,7 @@ async fn only_valid_client_certificates_are_accepted() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs openssl and an idle machine: tests/run"]
+#[ignore = "needs openssl and spare CPU time: tests/run"]
 async fn stalled_or_plaintext_handshakes_do_not_delay_others() {
     let folder = tempfile::tempdir().expect("a folder");
     let authority = Authority::new(folder.path(), "authority");

@@ -75,7 +75,7 @@ pub fn token_for_start(hand: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs an idle machine: tests/run"]
+#[ignore = "needs spare CPU time: tests/run"]
 async fn unread_responses_about_a_long_hand_stay_within_the_budget() {
     let db = TestDb::sqlite();
     let hand_id = play_long_hand(&db, 4_000).await;
@@ -111,7 +111,7 @@ async fn unread_responses_about_a_long_hand_stay_within_the_budget() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs an idle machine: tests/run"]
+#[ignore = "needs spare CPU time: tests/run"]
 async fn large_page_as_json_takes_no_more_memory_than_as_protobuf() {
     let db = TestDb::sqlite();
     let serve = serve_json(&db, &[]);

@@ -12,7 +12,7 @@ use super::{play_out, seat_and_deal, serve_with_collector};
 const CALL_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs an idle machine: tests/run"]
+#[ignore = "needs spare CPU time: tests/run"]
 async fn unavailable_collector_blocks_neither_calls_nor_shutdown() {
     let silent = TcpListener::bind("127.0.0.1:0").await.expect("a port");
     for collector in [free_address(), silent.local_addr().expect("an address")] {

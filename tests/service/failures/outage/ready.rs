@@ -6,9 +6,9 @@ use tokio::task::block_in_place;
 
 use super::{LONG_TIMEOUTS, RelayedServer};
 
-/// Needs an idle machine, because `razz-dealer health` waits only two seconds for a response.
+/// Needs spare CPU time, because `razz-dealer health` waits only two seconds for a response.
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Postgres and an idle machine: tests/run"]
+#[ignore = "needs Postgres and spare CPU time: tests/run"]
 async fn dealer_without_database_is_alive_but_not_ready() {
     let server = RelayedServer::with_options(&LONG_TIMEOUTS).await;
     let addr = server.serve.addr().to_string();

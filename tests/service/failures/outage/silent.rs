@@ -25,7 +25,7 @@ async fn wait_for_notification(from: &PostgresStore, to: &PostgresStore) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Postgres and an idle machine: tests/run"]
+#[ignore = "needs Postgres and spare CPU time: tests/run"]
 async fn unresponsive_database_connections_are_replaced() {
     let database = Database::create().await;
     let relay = Relay::start(host_and_port(&database.dealer_url())).await;

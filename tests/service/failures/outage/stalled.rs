@@ -67,7 +67,7 @@ async fn stalled_session_behind_pooler_blocks_others_only_briefly() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Postgres and an idle machine: tests/run"]
+#[ignore = "needs Postgres and spare CPU time: tests/run"]
 async fn audit_only_warns_about_an_action_stored_late() {
     let mut server = super::RelayedServer::with_options(&super::LONG_TIMEOUTS).await;
     // Play first, so that both batch writers open their connections.

@@ -83,7 +83,7 @@ async fn racing_settlements_settle_each_hand_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Postgres and an idle machine: tests/run"]
+#[ignore = "needs Postgres and spare CPU time: tests/run"]
 async fn running_dealers_settle_overdue_hand_exactly_once() {
     let fleet = Fleet::create().await;
     let serves = [fleet.serve(), fleet.serve(), fleet.serve()];

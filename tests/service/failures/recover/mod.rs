@@ -164,6 +164,6 @@ support::on_both_stores! {
     recover_command_leaves_hands_open_until_they_are_due:
         ["needs an idle machine: tests/run", "needs Postgres and an idle machine: tests/run"],
     recover_command_settles_only_hands_that_are_due:
-        ["needs an idle machine: tests/run", "needs Postgres and an idle machine: tests/run"],
+        ["needs spare CPU time: tests/run", "needs Postgres and spare CPU time: tests/run"],
     voiding_hand_after_crash_restores_all_stacks,
 }
