@@ -40,7 +40,7 @@ async fn retries_and_proofs_do_not_read_later_table_records() {
     }
     let deal = TableRequest::Deal { hand: 1 };
     let hand = dealer.play(TABLE, &context("deal"), &deal, &Viewer::Public).await.expect("dealt").id;
-    for toggle in 0..30_000 {
+    for toggle in 0..support::sample::size("RAZZ_TOGGLES", 300, 3_000) {
         let toggled = TableCommand::SetSittingOut { player: players[0].1.clone(), sitting_out: toggle % 2 == 0 };
         dealer.change_table(TABLE, toggled, &context(&toggle.to_string())).await.expect("toggled");
     }

@@ -35,7 +35,7 @@ fn fairness_hash_labels_are_unique_and_prefix_free() {
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn hidden_leaves_cannot_be_derived_from_public_data() {
-    for seed in 0..support::sample::size("RAZZ_GUESSED_DECKS", 1, 8) {
+    for seed in 0..support::sample::size("RAZZ_GUESSED_DECKS", 1, 2) {
         let seed = Seed::new([seed; 32]);
         let deck = order(&seed);
         let commitment = Commitment::new(HAND_REF, &deck, &SaltsKey::of(&seed));

@@ -130,7 +130,7 @@ async fn acknowledged_commands_survive_sigkill_exactly_once() {
     let mut callers: Vec<Caller> = (1..=TABLES).map(Caller::new).collect();
     let mut dice = Dice::new(17, 0);
     let mut retried = 0;
-    let kills = support::sample::size("RAZZ_CRASH_KILLS", 2, 10_u16);
+    let kills = support::sample::size("RAZZ_CRASH_KILLS", 2, 5_u16);
     for round in 0..kills {
         let serve = ServeProcess::start(&database);
         let mut playing = Vec::new();

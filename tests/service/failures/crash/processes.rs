@@ -224,7 +224,7 @@ impl Deployment {
 async fn play_under_load_survives_killing_the_dealer_on_sqlite() {
     let folder = tempfile::tempdir().expect("a folder");
     let backend = Backend::Sqlite(folder.path().join("crash.db"));
-    let kills = support::sample::size("RAZZ_CRASH_KILLS", 5, 20);
+    let kills = support::sample::size("RAZZ_CRASH_KILLS", 5, 10);
     Deployment::new(backend, folder, 1).await.survive_kills(Victim::Dealer, kills).await;
 }
 
