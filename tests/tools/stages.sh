@@ -17,8 +17,9 @@ if shim=$(command -v python3) && [ "$(head -c 2 "$shim")" = '#!' ]; then
     PATH=$(dirname "$(python3 -c 'import sys; print(sys.executable)')"):$PATH
 fi
 
-# CI builds everything once, and an incremental build takes longer the first time.
-[ "${CI-}" != true ] || export CARGO_INCREMENTAL=0
+# CI builds everything once, and an incremental build takes longer the first time. So does one with more codegen units
+# than cores, because each unit optimises its own copies of inline functions.
+[ "${CI-}" != true ] || export CARGO_INCREMENTAL=0 CARGO_PROFILE_OPTIMISED_CODEGEN_UNITS=2
 
 # is_incomplete OUTPUT: whether a stage has left out a required check.
 is_incomplete() {
