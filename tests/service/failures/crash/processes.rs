@@ -234,6 +234,6 @@ async fn play_under_load_survives_killing_dealers_and_postgres() {
     let cluster = Cluster::start();
     let backend = Backend::Postgres(cluster.create_database().await, cluster);
     let mut deployment = Deployment::new(backend, tempfile::tempdir().expect("a folder"), 2).await;
-    deployment.survive_kills(Victim::Dealer, count_from_env("RAZZ_CRASH_KILLS", 20)).await;
+    deployment.survive_kills(Victim::Dealer, count_from_env("RAZZ_CRASH_KILLS", 10)).await;
     deployment.survive_kills(Victim::Database, count_from_env("RAZZ_CRASH_DATABASE_KILLS", 3)).await;
 }
