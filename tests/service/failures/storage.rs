@@ -5,6 +5,7 @@ use std::path::Path;
 
 use razz_dealer::client::reason;
 use razz_dealer::pb;
+use sqlx::{Connection, PgConnection};
 use support::command::{ServeProcess, command, run};
 use support::database::{self, Database};
 use support::fleet::Fleet;
@@ -99,6 +100,36 @@ async fn full_postgres_disk_makes_dealer_unready() {
 async fn read_only_postgres_makes_dealer_unready() {
     let read_only = "ALTER ROLE dealer IN DATABASE {} SET default_transaction_read_only = on";
     check_postgres_failure(read_only, "read-only", "ALTER ROLE dealer IN DATABASE {} RESET ALL").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn read_only_session_that_is_busy_during_the_repair_is_not_used_again() {
+    let fleet = Fleet::create().await;
+    let name = fleet.database.name();
+    let admin = database::url(&Database::server_url(), None, name);
+    database::run(&admin, &format!("ALTER ROLE dealer IN DATABASE {name} SET default_transaction_read_only = on"))
+        .await;
+    let serve = fleet.serve_with(&fleet.database.dealer_url(), &["--database-timeout-ms", "120000"]);
+    let mut client = serve.client().await;
+    client.wallets.deposit(deposit(1, 100)).await.expect_err("no write");
+    expect_not_ready(&serve, "read-only").await;
+
+    // A lock keeps one read waiting until the dealer is ready again.
+    let mut holder = PgConnection::connect(&admin).await.expect("the server");
+    sqlx::raw_sql("BEGIN; LOCK wallets").execute(&mut holder).await.expect("locked");
+    let read = pb::GetWalletRequest { player_id: deposit(1, 100).player_id, ..Default::default() };
+    let repair = async {
+        let waits = "SELECT EXISTS (SELECT FROM pg_locks WHERE pg_backend_pid() = ANY (pg_blocking_pids(pid)))";
+        let is_waiting = async || sqlx::query_scalar::<_, bool>(waits).fetch_one(&mut holder).await.expect("read");
+        eventually("a waiting read", is_waiting).await;
+        database::run(&admin, &format!("ALTER ROLE dealer IN DATABASE {name} RESET ALL")).await;
+        wait_until("ready again", &serve, || is_healthy(&serve, &[])).await;
+        sqlx::raw_sql("ROLLBACK").execute(&mut holder).await.expect("unlocked");
+    };
+    let _ = tokio::join!(client.wallets.get_wallet(read), repair);
+
+    client.wallets.deposit(deposit(1, 100)).await.expect("a write");
 }
 
 fn truncate(path: &Path, bytes: u64) {

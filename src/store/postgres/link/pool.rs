@@ -1,6 +1,7 @@
 //! The connection pool for reads, and for the few commands that need their own transaction.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -58,10 +59,13 @@ fn decode_rows<T: DecodeRow>(rows: Result<Vec<PgRow>, Failure>) -> Result<Vec<T>
 ///
 /// The sqlx pool is not used, because it pings a connection after each use and waits indefinitely if the connection has
 /// stopped responding.
+#[derive(Clone)]
 pub(crate) struct Pool {
     pub servers: Arc<Servers>,
     /// The idle sessions, each with the time since its last use.
     idle: Arc<Mutex<Vec<(Session, Stopwatch)>>>,
+    /// Counts the calls of `retire_connections`.
+    generation: Arc<AtomicU64>,
     permits: Arc<Semaphore>,
     /// The extra concurrency limits set by `Pool::new_limited_handle`. Empty for the main pool.
     limits: Vec<Arc<Semaphore>>,
@@ -71,21 +75,22 @@ pub(crate) struct Pool {
 /// `return_connection`.
 pub(crate) struct PooledConnection {
     pub session: Session,
+    /// The pool's generation when the connection was borrowed.
+    generation: u64,
     _permit: OwnedSemaphorePermit,
 }
 
 impl Pool {
     pub fn new(servers: Arc<Servers>) -> Pool {
         let permits = Arc::new(Semaphore::new(servers.settings.connections.max(1) as usize));
-        Pool { servers, idle: Arc::default(), permits, limits: Vec::new() }
+        Pool { servers, idle: Arc::default(), generation: Arc::default(), permits, limits: Vec::new() }
     }
 
     /// Creates a share of this pool, which is a handle to the same connections with extra concurrency limits. Each
     /// statement needs a permit from every semaphore in `limits`. A read through this handle is cancelled soon after
     /// its caller stops waiting.
     pub fn new_limited_handle(&self, limits: Vec<Arc<Semaphore>>) -> Arc<Pool> {
-        let Pool { servers, idle, permits, .. } = self;
-        Arc::new(Pool { servers: Arc::clone(servers), idle: Arc::clone(idle), permits: Arc::clone(permits), limits })
+        Arc::new(Pool { limits, ..self.clone() })
     }
 
     async fn acquire_share_permits(&self) -> Result<Vec<OwnedSemaphorePermit>, Failure> {
@@ -274,14 +279,15 @@ impl Pool {
     async fn take_or_connect(&self, checked: bool) -> Result<PooledConnection, Failure> {
         let permit =
             Arc::clone(&self.permits).acquire_owned().await.map_err(|_| unreachable_failure("the store is closed"))?;
+        let generation = self.generation.load(Ordering::Acquire);
         while let Some((mut session, idle)) = self.pop_idle() {
             let is_trusted = !checked && idle.elapsed() < PING_AFTER_IDLE;
             if self.servers.is_in_use(session.server) && (is_trusted || self.responds_to_ping(&mut session).await) {
-                return Ok(PooledConnection { session, _permit: permit });
+                return Ok(PooledConnection { session, generation, _permit: permit });
             }
             self.drop_idle_connections();
         }
-        Ok(PooledConnection { session: self.servers.connect(Workload::Reads).await?, _permit: permit })
+        Ok(PooledConnection { session: self.servers.connect(Workload::Reads).await?, generation, _permit: permit })
     }
 
     /// Returns whether the session responds to a ping soon enough to leave time for opening another connection.
@@ -299,16 +305,26 @@ impl Pool {
     /// Returns a connection to the pool if `outcome` shows that it is still usable, and drops it otherwise.
     pub fn return_connection<T>(&self, mut borrowed: PooledConnection, outcome: &Result<T, Failure>) {
         borrowed.session.permit.is_committing &= matches!(outcome, Err(Failure::Lost(_)));
+
+        let mut idle = self.idle.lock();
+        let is_retired = self.permits.is_closed() || borrowed.generation != self.generation.load(Ordering::Acquire);
         match outcome {
-            Ok(_) if !self.permits.is_closed() => self.idle.lock().push((borrowed.session, Stopwatch::start())),
+            Ok(_) if !is_retired => idle.push((borrowed.session, Stopwatch::start())),
             // Whatever broke this connection has probably broken the idle ones too.
-            Err(Failure::Lost(_)) => self.drop_idle_connections(),
-            // Drop the connection, because its transaction has failed or the pool is closed.
+            Err(Failure::Lost(_)) => idle.clear(),
+            // Drop the connection, because its transaction has failed or it is retired.
             _ => {}
         }
     }
 
-    pub fn drop_idle_connections(&self) {
+    /// Drops the idle connections now, and the borrowed ones when they are returned.
+    pub fn retire_connections(&self) {
+        let mut idle = self.idle.lock();
+        idle.clear();
+        self.generation.fetch_add(1, Ordering::Release);
+    }
+
+    fn drop_idle_connections(&self) {
         self.idle.lock().clear();
     }
 

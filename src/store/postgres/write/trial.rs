@@ -44,8 +44,8 @@ pub(super) async fn run_trial_write(pool: &Pool) -> Result<(), StoreError> {
     let written = written.await;
 
     if written.is_ok() {
-        // Drop the idle sessions. They may have started while the role was read-only, and would stay read-only.
-        pool.drop_idle_connections();
+        // The other sessions may have started while the role was read-only, and would stay read-only.
+        pool.retire_connections();
     }
     pool.return_connection(borrowed, &written);
     written.map_err(Failure::into_read_error)
