@@ -22,6 +22,7 @@ jobs:
           - sweeps
           - browsers
           - proxies
+          - patroni
           - image
           - soak
           - chart
