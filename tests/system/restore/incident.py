@@ -45,18 +45,30 @@ def hands_at(dealer: Client, table_id: str) -> int:
     return int(newest_hand(dealer, table_id).get("handNumber", 0))
 
 
+def start_room(terminal: Terminal) -> Client:
+    urls = "RAZZ_OWNER_DATABASE=postgres://owner@$SERVER/razz RAZZ_DATABASE=postgres://dealer@$SERVER/razz"
+    terminal.run(f"{urls if terminal.server else ''} razz-dealer init . --http-json")
+    terminal.run("systemctl start razz-dealer")
+    return terminal.usual_dealer(terminal.issue("lobby", "platform", "cashier", "operator"))
+
+
+def back_up(terminal: Terminal) -> None:
+    if terminal.server:
+        terminal.run(block("OWNER=", BACKUP_PAGE))
+    else:
+        commands = block("razz-dealer backup", BACKUP_PAGE).replace("$(date +%F)", "2027-01-31")
+        terminal.run(commands.replace("--database razz-dealer.db", "--config razz.toml"))
+
+
 class Incident:
     def __init__(self, terminal: Terminal) -> None:
         self.terminal = terminal
-        urls = "RAZZ_OWNER_DATABASE=postgres://owner@$SERVER/razz RAZZ_DATABASE=postgres://dealer@$SERVER/razz"
-        terminal.run(f"{urls if terminal.server else ''} razz-dealer init . --http-json")
-        terminal.run("systemctl start razz-dealer")
+        self.dealer = start_room(terminal)
         (terminal.folder / "operator.token").write_text(terminal.issue("olga", "operator"))
         self.stolen = terminal.issue("till-3", "cashier")
-        self.dealer = terminal.usual_dealer(terminal.issue("lobby", "platform", "cashier", "operator"))
         self.start_time = datetime.now(UTC)
         self.open_the_room()
-        self.back_up()
+        back_up(terminal)
         self.backup_time = datetime.now(UTC)
         self.continue_after_the_backup()
         self.cases = open_cases(self.dealer)
@@ -95,13 +107,6 @@ class Incident:
             self.dealer.call("TableService/LeaveSeat", tableId=self.raked_table, playerId=player, afterHand=True)
         wait_for(lambda: self.terminal.count("tables WHERE rake > 0"))
         wait_for(lambda: self.terminal.count("tournament_clocks WHERE currency = 'safe-cup' AND alive_at > 0"))
-
-    def back_up(self) -> None:
-        if self.terminal.server:
-            self.terminal.run(block("OWNER=", BACKUP_PAGE))
-        else:
-            commands = block("razz-dealer backup", BACKUP_PAGE).replace("$(date +%F)", "2027-01-31")
-            self.terminal.run(commands.replace("--database razz-dealer.db", "--config razz.toml"))
 
     def suspend(self, player: str, case: str, **options: bool) -> None:
         self.dealer.call("StaffService/SuspendPlayer", playerId=player, caseId=case, reason=ODD_TEXT, **options)
@@ -180,18 +185,23 @@ class Incident:
 
     def repeat_the_list(self) -> None:
         terminal, file = self.terminal, self.terminal.restore_file("lost.jsonl")
+        # departures.py tests the option. Without it, the operator inserts Bob's departure.
+        for step in (9, 11):
+            terminal.steps[step] = terminal.steps[step].replace(" --departures ''", "")
         terminal.follow(9)
         assert terminal.read("err") == "lost staff records: 9, lost payments: 8", terminal.read("err")
         lines = file.read_text().splitlines()
         deleted = [line for line in lines if json.loads(line)["by"] == "till-3" or '"prize"' in line]
         lines = [line for line in lines if line not in deleted]
-        for advice, symptom in (("leave-for-bank", f"seat at table {self.bobs_table}"), ("cover-bank", "12000")):
+        departure = block("leave-for-bank").replace("TABLE_ID", self.bobs_table)
+        for correction, symptom in ((departure, f"seat at table {self.bobs_table}"), (None, "12000")):
             file.write_text("\n".join(lines))
             output = terminal.run(terminal.steps[10], exit_code=1)
             for expected in (symptom, "BALANCE_TOO_LOW", "SuspendPlayer waits for line", "TABLE_NOT_FOUND"):
                 assert expected in output, output
             withdrawal = next(index for index, line in enumerate(lines) if '"bank-1002"' in line)
-            lines.insert(withdrawal, block(advice).replace("TABLE_ID", self.bobs_table))
+            (deposit,) = (line for line in terminal.read("err").splitlines() if line.startswith("{"))
+            lines.insert(withdrawal, correction or deposit)
         lines.insert(0, json.dumps({"call": "CollectRake", "tableId": self.raked_table, "requestId": "rake"}))
         file.write_text("\n".join(lines).replace(self.lost_table, self.late_cup))
         terminal.follow(10)
