@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-/// The environment variable that lists the timeouts to lengthen, separated by commas: `queue` and `shutdown`.
+/// The environment variable that lists the timeouts to lengthen, with commas: `queue`, `shutdown` and `heartbeat`.
 pub const VARIABLE: &str = "RAZZ_TEST_LONG_TIMEOUTS";
 
 const LONG_TIMEOUT: Duration = Duration::from_mins(10);
@@ -24,6 +24,11 @@ pub fn lengthen_queue_timeouts() {
 /// Returns how long a request may wait behind others.
 pub(crate) fn queue_timeout(default: Duration) -> Duration {
     if cfg!(debug_assertions) && IS_QUEUE_TIMEOUT_LONG.load(Ordering::Relaxed) { LONG_TIMEOUT } else { default }
+}
+
+/// Returns how long a stream may be silent.
+pub(crate) fn heartbeat_interval(default: Duration) -> Duration {
+    if cfg!(debug_assertions) && is_listed("heartbeat") { LONG_TIMEOUT } else { default }
 }
 
 /// Returns how long calls may continue after the stop signal.

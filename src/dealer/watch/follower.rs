@@ -21,6 +21,7 @@ use crate::engine::Viewer;
 use crate::history::Events;
 use crate::ledger::{HandId, TableId};
 use crate::world::Stopwatch;
+use crate::world::test_timeouts::heartbeat_interval;
 
 /// The maximum time between two messages on a stream. Heartbeats stop proxies from closing idle connections.
 const HEARTBEAT: Duration = Duration::from_secs(15);
@@ -195,7 +196,7 @@ impl Follower {
                 Step::ReadMissed => Box::pin(self.read_missed_change()).await?,
                 Step::Split => Box::pin(self.split_first_change()).await?,
                 Step::Wait(limit) => {
-                    let until_heartbeat = HEARTBEAT.saturating_sub(silent.elapsed());
+                    let until_heartbeat = heartbeat_interval(HEARTBEAT).saturating_sub(silent.elapsed());
                     if until_heartbeat.is_zero() {
                         return Ok(None);
                     }

@@ -90,6 +90,8 @@ impl Service {
         std::fs::write(folder.join("plan.json"), plan.to_json()).expect("written");
         let log = folder.join("log");
         let mut command = Command::new(std::env::current_exe().expect("this test"));
+        // On a busy machine, a rejected call or a heartbeat would make the two runs differ.
+        command.env(support::timeouts::VARIABLE, "queue,heartbeat");
         // Make sure that no telemetry is sampled out or dropped from a full queue.
         command.env("OTEL_TRACES_SAMPLER", "always_on");
         command.env("OTEL_BSP_MAX_QUEUE_SIZE", "100000").env("OTEL_BLRP_MAX_QUEUE_SIZE", "100000");
@@ -137,8 +139,6 @@ impl Drop for Service {
 }
 
 async fn start_dealer(plan: Plan) -> Arc<Dealer> {
-    support::timeouts::tolerate_busy_machine();
-
     let store: Arc<dyn Store> = if plan.is_postgres() {
         Arc::new(PostgresStore::open(PostgresSettings::new(&plan.url)).await.expect("a store"))
     } else {
