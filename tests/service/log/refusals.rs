@@ -155,8 +155,9 @@ async fn failed_inclusion_proof_stops_the_log_and_its_consistency_proofs() {
     let log = db.new_log();
     log.run_once().await.expect("the newest leaves are intact");
 
-    log.prove_inclusion(&db.books.leaves[0]).await.expect_err("the next leaf has changed");
+    let error = log.prove_inclusion(&db.books.leaves[0]).await.expect_err("the next leaf has changed");
 
+    assert_eq!(error, forked("the stored checkpoint does not cover leaf 0"));
     let fork = forked("a leaf or a hash near leaf 0 was changed");
     assert_eq!(log.run_once().await, Err(fork.clone()));
     for (old_size, needs_proof) in [(0, false), (1, true), (SIZE, true), (SIZE + 1, false)] {

@@ -102,15 +102,25 @@ async fn audit_names_each_difference_in_the_reports() {
             "INSERT INTO report_seats VALUES ('gold', 'ann', 8, 0, zeroblob(16), 1, 0, 1)",
             &["`report_seats` for 1970-01-01 (UTC) in \"gold\" has 1 rows, but the records give 0"],
         ),
-        // The reports are not blamed for damaged records.
-        ("UPDATE hand_records SET bytes = hash", &[]),
-        ("UPDATE table_records SET bytes = hash WHERE seq = 2", &[]),
     ];
 
     for (damage, expected) in cases {
         let verdict = audit_reports(&mut db, damage, "").await;
 
         assert_eq!(verdict, Verdict::compared(LEAVES, expected), "{damage}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn reports_are_not_blamed_for_damaged_records() {
+    let mut db = create_db_with_reports(LEAVES).await;
+
+    for damage in ["UPDATE hand_records SET bytes = hash", "UPDATE table_records SET bytes = hash WHERE seq = 2"] {
+        let verdict = audit_reports(&mut db, damage, "").await;
+        let (whole_report, _) = db.audit(&Scope::default(), None, "").await;
+
+        assert_eq!(verdict, Verdict::compared(LEAVES, &[]), "{damage}");
+        assert_ne!(whole_report.records.findings, [], "{damage}");
     }
 }
 

@@ -36,6 +36,7 @@ fn assert_verdicts(verdict: &str, cases: &[(Tampering, &str)]) {
 
         let text = output.out + &output.err;
         assert!(text.starts_with(verdict) && text.contains(expected), "case {index}: {text}");
+        assert_eq!(output.code, Some(i32::from(verdict != "PROVED")), "case {index}: {text}");
     }
 }
 

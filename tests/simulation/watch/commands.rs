@@ -79,7 +79,7 @@ async fn player_without_access_gets_the_usual_rejection_for_their_own_hand() {
 
     let response = send(&game.room.dealer(0), &context, &request, LEAVER).await;
 
-    assert!(response.contains("settled"), "{response}");
+    assert!(response.contains("is already settled"), "{response}");
 }
 
 #[tokio::test]
@@ -104,14 +104,14 @@ async fn removed_guest_learns_nothing_from_a_dealer_that_still_lists_them() {
     // Each request is sent for a guest, who gets the response in its case, and then again after their removal.
     for (context, request, for_guest) in [
         (from_player(GUEST), TableRequest::Table(leave.clone()), ACCEPTED),
-        (from_player(GUEST), TableRequest::Table(leave.clone()), "seat"),
+        (from_player(GUEST), TableRequest::Table(leave.clone()), "the player has no seat at this table"),
         (from_player(GUEST), buy_in, "has 1000 chips in the wallet"),
         (used.clone(), act(&open, turn, Action::BringIn), ACCEPTED),
         (used, act(&open, turn, Action::Complete), "request_id was already used"),
         (in_hand(open.id), act(&open, turn, Action::Complete), "expected_seq is 1"),
-        (in_hand(open.id), fold(2, player(turn.number())), "turn"),
+        (in_hand(open.id), fold(2, player(turn.number())), "it is the turn of seat"),
         (in_hand(open.id), fold(2, player(GUEST)), "not dealt into this hand"),
-        (in_hand(ended.id), fold(1, player(1)), "settled"),
+        (in_hand(ended.id), fold(1, player(1)), "hand 1 is already settled"),
     ] {
         room.change(TableCommand::ChangeSettings(private(&[GUEST]))).await;
         // For a command to a hand, a dealer relies on its cache only if that shows the viewer in a seat.
