@@ -61,6 +61,8 @@ pub use log_audit::{KnownLeaf, LogAudit};
 pub use parts::Parts;
 #[doc(hidden)]
 pub use wallet_lists::{PlayerTransferQuery, TransferCursor, WalletFilter, WalletLists};
+#[doc(hidden)]
+pub use writable::CommitProbe;
 pub(crate) use writable::Writable;
 
 /// Identifies one run of the database server. A restart or a failover starts a new epoch, and may lose the latest

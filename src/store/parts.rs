@@ -6,7 +6,7 @@ use super::reports::audit::ReportAudit;
 use super::staff::StaffStore;
 use super::tournaments::ClockStore;
 use super::webhooks::WebhookStore;
-use super::{CatchUp, LogAudit, WalletLists};
+use super::{CatchUp, CommitProbe, LogAudit, WalletLists};
 
 /// The optional parts of a store. Each kind of data other than records and the signed log has its own small trait. Add
 /// a new kind as a field here, not as a method of `Store`, because a wrapper could forget to forward a method.
@@ -29,6 +29,9 @@ pub struct Parts<'a> {
     pub clocks: Option<&'a dyn ClockStore>,
     /// Reads the newest records of an open hand. If `None`, a dealer reloads a stale table in full.
     pub catch_up: Option<&'a dyn CatchUp>,
+    /// Checks that commits work. Only a store that several dealers write to needs it.
+    #[doc(hidden)]
+    pub commit_probe: Option<&'a dyn CommitProbe>,
     /// The monthly partitions. Only Postgres has them.
     pub(crate) months: Option<&'a dyn MonthlyPartitions>,
 }
@@ -47,6 +50,7 @@ impl<'a> Parts<'a> {
             staff: Some(store),
             clocks: Some(store),
             catch_up: None,
+            commit_probe: None,
             months: None,
         }
     }

@@ -15,3 +15,11 @@ pub(crate) trait Writable: Send + Sync {
     /// until a trial write succeeds. A trial write changes no data.
     async fn check_writable(&self) -> Result<(), StoreError>;
 }
+
+/// The write probe that protects players' clocks from an outage that only another dealer has seen.
+#[doc(hidden)]
+#[async_trait]
+pub trait CommitProbe: Send + Sync {
+    /// Makes a commit that stores nothing, but that fails or waits if the commit of any action would.
+    async fn probe_commit(&self) -> Result<(), StoreError>;
+}

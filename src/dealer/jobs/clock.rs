@@ -26,6 +26,7 @@ const MAX_CONCURRENT_TIMERS: usize = 64;
 pub(super) const RECHECK_DELAY: i64 = 10_000_000;
 
 const PLAY_POLL_INTERVAL: Duration = Duration::from_secs(1);
+const COMMIT_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 impl Dealer {
     /// Runs the tables' scheduled tasks as they become due, for as long as the dealer is serving.
@@ -35,8 +36,22 @@ impl Dealer {
             self.run_follow_loop(),
             run_heartbeats(&self),
             run_clock_repairs(&self),
+            self.run_commit_poll(),
             self.run_play_poll()
         );
+    }
+
+    /// Polls whether the database confirms commits, for as long as other dealers can write to it.
+    async fn run_commit_poll(&self) {
+        let mut has_failed = false;
+        while self.state.store.is_shared() {
+            tokio::time::sleep(COMMIT_POLL_INTERVAL).await;
+            let result = self.state.poll_commits().await;
+            if !has_failed && let Err(error) = &result {
+                tracing::warn!(%error, "a trial commit failed, so no player is timed out for the current turn");
+            }
+            has_failed = result.is_err();
+        }
     }
 
     /// Polls whether play is stopped, so that commands need not read it.
@@ -88,6 +103,8 @@ impl Dealer {
             Box::pin(self.poll_play_status_or_log()).await;
         }
         Box::pin(self.poll_followed_hands()).await;
+        // A failure is recorded as an outage.
+        let _ = Box::pin(self.state.poll_commits()).await;
 
         let now = self.record_clock_tick();
         let due: Vec<_> = std::iter::from_fn(|| self.state.timers.take_due(now)).collect();

@@ -10,8 +10,8 @@ use crate::telemetry::{self, Expiry};
 pub(super) enum TaskOutcome {
     /// This call performed the task, and its commit set the next timer.
     Done,
-    /// The task is no longer due. The table may still need a timer, because a commit with an unknown outcome may have
-    /// performed the task without setting one.
+    /// The task is not due now. The table may still need a timer, for example because a commit with an unknown outcome
+    /// has performed the task without setting one.
     NotDue,
     /// Another caller changed the table, and is responsible for the next timer.
     Obsolete,
@@ -25,7 +25,17 @@ pub(super) async fn perform_task(
     queued: QueueWait,
 ) -> Result<TaskOutcome, DealerError> {
     let state = &dealer.state;
-    let restarts_clock = task == Task::TimeOut && state.turn_fairness(table, state.now(), queued) != TurnFairness::Fair;
+    let mut restarts_clock = false;
+    if task == Task::TimeOut {
+        state.confirm_commits_at_deadline(table).await?;
+        restarts_clock = state.turn_fairness(table, state.now(), queued) != TurnFairness::Fair;
+        // Leave the turn to the dealer that began it, which knows of any outage. If that dealer has died, a later
+        // attempt is too late to be fair, and restarts the clock.
+        if !restarts_clock && !state.has_watched_turn(table) {
+            return Ok(TaskOutcome::NotDue);
+        }
+    }
+
     let Some((context, request)) = build_request(table, task, restarts_clock) else { return Ok(TaskOutcome::Obsolete) };
 
     match execute(dealer, table.id, &context, &request).await {

@@ -1,9 +1,10 @@
-//! Loads and holds a dealer's in-memory state: tables, hands, decks and timers. Nothing here writes to the store.
+//! Loads and holds a dealer's in-memory state: tables, hands, decks and timers. Nothing here changes stored data.
 
 mod backlog;
 mod cache;
 mod catch_up;
 mod clocks;
+mod commit_watch;
 mod cursor;
 mod decks;
 mod load;
@@ -59,6 +60,7 @@ pub(super) struct State {
     pub catch_up_observer: OnceLock<catch_up::CatchUpObserver>,
     decks: Decks,
     clock_readings: time::ClockReadings,
+    commit_watch: commit_watch::CommitWatch,
     upgrade: upgrade::Upgrade,
 }
 
@@ -78,6 +80,7 @@ impl State {
             catch_up_observer: OnceLock::new(),
             decks,
             clock_readings: time::ClockReadings::default(),
+            commit_watch: commit_watch::CommitWatch::default(),
             upgrade: upgrade::Upgrade::default(),
         }
     }

@@ -150,6 +150,11 @@ impl Timers {
         timer.cursor.is_none_or(|cursor| cursor == TableCursor::at_end_of(table))
     }
 
+    /// Whether any table that has a timer satisfies `predicate`.
+    pub fn any(&self, predicate: impl FnMut(TableId) -> bool) -> bool {
+        self.queue.lock().by_table.keys().copied().any(predicate)
+    }
+
     /// Removes and returns the earliest timer, if it is due. Other due timers stay queued, so that their tables do not
     /// appear to lack a timer.
     pub fn take_due(&self, now: Micros) -> Option<(TableId, Timer)> {

@@ -21,10 +21,10 @@ use crate::store::hand_lists::group_by_hand;
 use crate::store::hand_search;
 use crate::store::months::MonthlyPartitions;
 use crate::store::{
-    AuditReads, AuditedHand, Commit, Epoch, HandEnd, HandLists, HandQuery, HandWithRecords, ListedTable, LobbyFilter,
-    LogStore, OpenHand, OpenHandTotals, Orphan, Parts, Position, RequestKey, Row, SealedDeck, SeenTable, Store,
-    StoreError, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet, Total, TransferQuery, WalletLists,
-    Writable,
+    AuditReads, AuditedHand, Commit, CommitProbe, Epoch, HandEnd, HandLists, HandQuery, HandWithRecords, ListedTable,
+    LobbyFilter, LogStore, OpenHand, OpenHandTotals, Orphan, Parts, Position, RequestKey, Row, SealedDeck, SeenTable,
+    Store, StoreError, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet, Total, TransferQuery,
+    WalletLists, Writable,
 };
 
 /// How many months ahead partitions are created.
@@ -205,7 +205,7 @@ impl Store for PostgresStore {
     }
 
     fn parts(&self) -> Parts<'_> {
-        Parts { catch_up: Some(self), months: Some(self), ..Parts::for_sql_store(self) }
+        Parts { catch_up: Some(self), commit_probe: Some(self), months: Some(self), ..Parts::for_sql_store(self) }
     }
 
     fn wallet_lists(&self) -> Option<&dyn WalletLists> {
@@ -235,6 +235,13 @@ impl Store for PostgresStore {
 impl Writable for PostgresStore {
     async fn check_writable(&self) -> Result<(), StoreError> {
         self.writers.check_writable(&self.pool).await
+    }
+}
+
+#[async_trait]
+impl CommitProbe for PostgresStore {
+    async fn probe_commit(&self) -> Result<(), StoreError> {
+        self.pool.write(sqlx::query_as::<_, (String,)>(include_str!("write/sql/probe.sql"))).await.map(drop)
     }
 }
 

@@ -8,6 +8,7 @@ mod elsewhere;
 mod fair_time;
 mod idle;
 mod no_chips;
+mod outages;
 pub mod room;
 mod stale_timers;
 mod stopped;

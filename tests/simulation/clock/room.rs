@@ -40,12 +40,23 @@ const fn cut_for(seat: u8, hand: u8) -> Cut {
     Cut([10 * hand + seat; 32])
 }
 
+/// Runs one dealer's work, during which the store is unreachable if `is_cut_off` is set.
+async fn run_cut_off<T>(store: &MemoryStore, is_cut_off: bool, work: impl Future<Output = T>) -> T {
+    let was_down = store.data().is_down;
+    store.data().is_down |= is_cut_off;
+    let result = work.await;
+    store.data().is_down = was_down;
+    result
+}
+
 /// A table and its dealers on an in-memory store, with controls for time and faults.
 pub struct Room {
     pub store: Arc<MemoryStore>,
     pub table: TableId,
     /// The dealers, whose timers run in `wait`. `None` is a dealer that was killed.
     pub dealers: Vec<Option<Arc<Dealer>>>,
+    /// The dealer that cannot reach the database in `act` and `wait`.
+    pub cut_off: Option<usize>,
     idle: Vec<IdleHands>,
     requests: u32,
 }
@@ -55,7 +66,7 @@ impl Room {
     pub async fn new(settings: TableSettings, dealers: usize, players: u8) -> Room {
         let store = Arc::new(MemoryStore::default());
         store.data().clock = 1_750_000_000 * SECOND;
-        let mut room = Room { store, table: TABLE, dealers: Vec::new(), idle: Vec::new(), requests: 0 };
+        let mut room = Room { store, table: TABLE, dealers: Vec::new(), cut_off: None, idle: Vec::new(), requests: 0 };
         for _ in 0..dealers {
             room.start_dealer();
         }
@@ -137,7 +148,13 @@ impl Room {
         let hand = seen.view.number;
         let expected_seq = Some(seen.tip.seq.0);
         let act = TableRequest::Act { hand, player, action, expected_seq };
-        self.dealer(dealer).play(self.table, &context, &act, &Viewer::Public).await
+        let is_cut_off = self.cut_off == Some(dealer);
+        run_cut_off(
+            &self.store,
+            is_cut_off,
+            Box::pin(self.dealer(dealer).play(self.table, &context, &act, &Viewer::Public)),
+        )
+        .await
     }
 
     /// Makes a passive move for the player to act: a check, bring-in, call or muck.
@@ -172,12 +189,15 @@ impl Room {
     pub async fn wait(&mut self, millis: i64) {
         for step in 0..=millis / 500 {
             self.pause((millis - step * 500).min(500));
-            for (dealer, idle) in self.dealers.iter().zip(&mut self.idle) {
+            for (number, (dealer, idle)) in self.dealers.iter().zip(&mut self.idle).enumerate() {
                 let Some(dealer) = dealer else { continue };
-                while dealer.do_due().await > 0 {}
-                // Ignore errors, because these jobs also fail during a simulated database outage.
-                let _ = dealer.settle_overdue(idle).await;
-                let _ = dealer.take_over_tables().await;
+                let jobs = async {
+                    while dealer.do_due().await > 0 {}
+                    // Ignore errors, because these jobs also fail during a simulated database outage.
+                    let _ = dealer.settle_overdue(idle).await;
+                    let _ = dealer.take_over_tables().await;
+                };
+                run_cut_off(&self.store, self.cut_off == Some(number), Box::pin(jobs)).await;
             }
         }
     }

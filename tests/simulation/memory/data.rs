@@ -64,6 +64,10 @@ pub struct Data {
     pub epoch: Epoch,
     /// Whether the database is unreachable.
     pub is_down: bool,
+    /// Whether commits fail, although reads work.
+    pub rejects_commits: bool,
+    /// How many milliseconds the next trial commit takes.
+    pub next_probe_ms: i64,
     /// The clock of the database, in microseconds since 1970.
     pub clock: i64,
     pub tables: BTreeMap<TableId, TableRow>,
@@ -108,9 +112,16 @@ impl Data {
         if self.is_down { Err(StoreError::Unreachable("the simulation".to_owned())) } else { Ok(()) }
     }
 
+    pub fn check_writable(&self) -> Result<(), StoreError> {
+        if self.rejects_commits {
+            return Err(StoreError::Unreachable("no standby".to_owned()));
+        }
+        self.check_reachable()
+    }
+
     /// Applies a commit, or returns an error and changes nothing.
     pub fn commit(&mut self, epoch: Epoch, commit: &Commit) -> CommitResult {
-        self.check_reachable()?;
+        self.check_writable()?;
         let is_new_table = matches!(commit, Commit::Table(change) if change.record.seq == Seq(1));
         if epoch != self.epoch && !is_new_table {
             return Err(StoreError::Conflict);

@@ -16,8 +16,8 @@ use razz_dealer::engine::PlayerId;
 use razz_dealer::ledger::{HandId, TableId};
 use razz_dealer::record::{ChainedRecord, Micros, Seq, Tip};
 use razz_dealer::store::{
-    CatchUp, Commit, Epoch, ListedTable, LobbyFilter, LogStore, OpenHand, OpenHandTotals, Parts, Position, Progress,
-    RequestKey, Row, SealedDeck, Store, StoreError, StoredHand, StoredTable, StoredTransfer, StoredWallet,
+    CatchUp, Commit, CommitProbe, Epoch, ListedTable, LobbyFilter, LogStore, OpenHand, OpenHandTotals, Parts, Position,
+    Progress, RequestKey, Row, SealedDeck, Store, StoreError, StoredHand, StoredTable, StoredTransfer, StoredWallet,
     TransferQuery,
 };
 
@@ -33,6 +33,15 @@ impl MemoryStore {
     /// Locks and returns the stored data.
     pub fn data(&self) -> MutexGuard<'_, Data> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[async_trait]
+impl CommitProbe for MemoryStore {
+    async fn probe_commit(&self) -> Result<(), StoreError> {
+        let mut data = self.data();
+        data.clock += std::mem::take(&mut data.next_probe_ms) * 1_000;
+        data.check_writable()
     }
 }
 
@@ -98,6 +107,7 @@ impl Store for MemoryStore {
         let mut parts = Parts::default();
         parts.log_audit = self.log().and_then(LogStore::as_log_audit);
         parts.catch_up = Some(self);
+        parts.commit_probe = Some(self);
         parts.staff = Some(self);
         parts
     }

@@ -1,6 +1,7 @@
 //! Tests for database failovers, backups and upgrades. No acknowledged command may be lost, and the dealers must
 //! recover automatically.
 
+mod clocks;
 mod failover;
 mod moves;
 mod pooled;

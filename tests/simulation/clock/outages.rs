@@ -1,0 +1,95 @@
+//! Tests of outages in which the player calls another dealer than the one with the turn's timer (R40).
+
+use razz_dealer::engine::{Action, TableCommand};
+
+use super::room::{Room, TABLE, player, settings};
+use super::turn_order;
+
+const TURN_MS: i64 = 15_000;
+const OUTAGE_MS: i64 = 2_000;
+
+/// Makes commits fail for two seconds, in which the player calls the second dealer. Reads keep working.
+async fn fail_timely_action(room: &mut Room) {
+    let seen = room.hand().await;
+    room.store.data().rejects_commits = true;
+    room.act(1, &seen, Action::BringIn).await.expect_err("no commit works");
+    room.wait(OUTAGE_MS).await;
+    room.store.data().rejects_commits = false;
+}
+
+#[tokio::test]
+async fn r40_outage_at_any_time_of_the_turn_restarts_the_clock_once() {
+    for began_ms in [0, 7_000, 12_500, 14_500] {
+        let mut room = Room::new(settings(), 2, 3).await;
+        room.deal().await;
+        let [first, ..] = turn_order(&room).await;
+
+        room.wait(began_ms).await;
+        fail_timely_action(&mut room).await;
+        room.wait(2 * TURN_MS - began_ms + OUTAGE_MS).await;
+
+        let expected = ["restarted", "timed out", "brings in"].map(|event| format!("{first} {event}"));
+        assert_eq!(room.hand_events(1), expected, "an outage after {began_ms} ms");
+    }
+}
+
+#[tokio::test]
+async fn r40_only_a_commit_of_over_a_second_counts_as_an_outage() {
+    for (commit_ms, event) in [(1_000, "timed out"), (1_001, "restarted")] {
+        let mut room = Room::new(settings(), 1, 3).await;
+        room.deal().await;
+        let [first, ..] = turn_order(&room).await;
+
+        room.store.data().next_probe_ms = commit_ms;
+        room.wait(TURN_MS - commit_ms).await;
+
+        assert_eq!(room.hand_events(1)[0], format!("{first} {event}"));
+    }
+}
+
+#[tokio::test]
+async fn r40_dealer_that_gets_the_timer_after_an_outage_times_nobody_out() {
+    let mut room = Room::new(settings(), 3, 3).await;
+    room.deal().await;
+    let [first, second, _] = turn_order(&room).await;
+    fail_timely_action(&mut room).await;
+
+    // The third dealer gets a timer by changing the table, and is the first to fire it.
+    let (context, change) = (room.context(), TableCommand::SetConnected { player: player(second), connected: false });
+    room.dealer(2).change_table(TABLE, change, &context).await.expect("changed");
+    room.dealers.reverse();
+    room.wait(TURN_MS - OUTAGE_MS).await;
+
+    assert_eq!(room.hand_events(1), [format!("{first} restarted")]);
+}
+
+#[tokio::test]
+async fn r40_players_who_retry_at_another_dealer_are_not_timed_out() {
+    for (cut_off, other) in [(0, 1), (1, 0)] {
+        let mut room = Room::new(settings(), 2, 3).await;
+        let mut seen = room.deal().await;
+        let [first, second, _] = turn_order(&room).await;
+
+        room.cut_off = Some(cut_off);
+        for action in [Action::BringIn, Action::Call] {
+            room.wait(TURN_MS - OUTAGE_MS - 1).await;
+            room.act(cut_off, &seen, action).await.expect_err("this dealer has no database");
+            room.wait(OUTAGE_MS).await;
+            seen = room.act(other, &seen, action).await.expect("in time");
+        }
+        room.cut_off = None;
+        room.wait(TURN_MS - 1).await;
+
+        assert_eq!(room.hand_events(1), [format!("{first} brings in"), format!("{second} calls")]);
+    }
+}
+
+#[tokio::test]
+async fn dealer_without_a_running_clock_makes_no_probe() {
+    let mut room = Room::new(settings(), 1, 3).await;
+    room.store.data().next_probe_ms = 1;
+
+    room.wait(TURN_MS).await;
+
+    assert_eq!(room.store.data().next_probe_ms, 1);
+}
