@@ -20,6 +20,14 @@ pub(super) struct ConfirmedServer {
     pub is_synchronous: bool,
 }
 
+impl ConfirmedServer {
+    /// Whether both probes reached one server, as they do through two poolers. Copies of a database can share their
+    /// system identifier and timeline, but not the microsecond at which they started.
+    fn is_same_as(&self, other: &ConfirmedServer) -> bool {
+        (self.start, self.system, self.timeline) == (other.start, other.system, other.timeline)
+    }
+}
+
 /// The reason why a server cannot be used.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub(super) enum UnusableServer {
@@ -54,6 +62,8 @@ pub(crate) struct Primary {
 pub(super) enum ServerStatus {
     /// The server is the primary in use.
     Primary,
+    /// The address leads to the primary, which is in use through another address.
+    SecondAddress,
     /// The server was the primary before a failover, and still confirms commits.
     FormerPrimary,
     /// The server belongs to a cluster that the database has moved away from.
@@ -98,11 +108,14 @@ impl ClusterState {
             let newest = self.newest_timelines.entry(server.system).or_default();
             *newest = server.timeline.max(*newest);
         }
+
         let latest = self.confirmed_servers().filter(|(at, server)| self.outdated_status(at.index, server).is_none());
-        let (chosen, server) = match latest.collect::<Vec<_>>().as_slice() {
-            [one] => *one,
-            several => *several.iter().find(|(at, _)| Some(*at) == in_use)?,
-        };
+        let latest: Vec<_> = latest.collect();
+        let same_address = latest.iter().find(|(at, _)| Some(*at) == in_use);
+        let same_server = latest.iter().find(|(at, _)| in_use.is_some_and(|in_use| in_use.start == at.start));
+        let only_server = latest.first().filter(|(_, first)| latest.iter().all(|(_, other)| other.is_same_as(first)));
+        let (chosen, server) = *same_address.or(same_server).or(only_server)?;
+
         self.used_systems.insert(server.system);
         self.last_used = (chosen.index, server.system);
         Some(chosen)
@@ -125,6 +138,7 @@ impl ClusterState {
         self.servers[index].as_ref().map(|result| match result {
             Err(reason) => ServerStatus::Unusable(reason.clone()),
             Ok(server) if in_use == Some(Primary { index, start: server.start }) => ServerStatus::Primary,
+            Ok(server) if in_use.is_some_and(|in_use| in_use.start == server.start) => ServerStatus::SecondAddress,
             Ok(server) => self.outdated_status(index, server).unwrap_or(ServerStatus::RivalPrimary),
         })
     }
@@ -134,20 +148,22 @@ impl ClusterState {
 mod tests {
     use super::{ClusterState, ConfirmedServer, Primary, UnusableServer};
 
+    const STARTS: [i64; 2] = [7, 8];
+
     /// Builds the probe results of two servers. -1 means no result, and 0 means a standby. Any other number is a
     /// primary, with its system identifier in the tens digit and its timeline in the units digit.
     fn probe_results(timelines: [i64; 2]) -> Vec<Option<Result<ConfirmedServer, UnusableServer>>> {
-        let result = |timeline| match timeline {
+        let result = |(timeline, start)| match timeline {
             -1 => None,
             0 => Some(Err(UnusableServer::Standby)),
             timeline => Some(Ok(ConfirmedServer {
-                start: 7,
+                start,
                 system: timeline / 10,
                 timeline: timeline % 10,
                 is_synchronous: true,
             })),
         };
-        timelines.into_iter().map(result).collect()
+        timelines.into_iter().zip(STARTS).map(result).collect()
     }
 
     /// Each case is a sequence of probe results, each paired with the index of the server that must then be selected.
@@ -180,8 +196,34 @@ mod tests {
             for (step, (timelines, expected)) in case.iter().enumerate() {
                 cluster.servers = probe_results(*timelines);
                 in_use = cluster.choose_primary(in_use);
-                assert_eq!(in_use, expected.map(|index| Primary { index, start: 7 }), "{case:?}, step {step}");
+                assert_eq!(
+                    in_use,
+                    expected.map(|index| Primary { index, start: STARTS[index] }),
+                    "{case:?}, step {step}"
+                );
             }
+        }
+    }
+
+    /// Each step has the start time of the primary at three addresses, or 0 for none, and the address to be selected.
+    #[test]
+    fn addresses_of_one_server_count_as_one_primary() {
+        let steps = [
+            ([7, 7, 8], None),
+            ([7, 7, 0], Some(0)),
+            ([7, 7, 8], Some(0)),
+            ([0, 7, 8], Some(1)),
+            ([7, 7, 0], Some(1)),
+            ([9, 9, 9], Some(0)),
+        ];
+        let primary = |start| ConfirmedServer { start, system: 1, timeline: 1, is_synchronous: true };
+        let mut cluster = ClusterState::new(3);
+        let mut in_use = None;
+
+        for (starts, expected) in steps {
+            cluster.servers = starts.map(|start| (start > 0).then_some(Ok(primary(start)))).to_vec();
+            in_use = cluster.choose_primary(in_use);
+            assert_eq!(in_use.map(|server| server.index), expected, "{starts:?}");
         }
     }
 }

@@ -236,9 +236,13 @@ impl Servers {
 
     fn no_primary_message(&self, include_hosts: bool) -> String {
         let cluster = self.cluster.lock();
-        let why = self.endpoints.iter().zip(&cluster.servers).filter_map(|(endpoint, result)| {
+        let why = self.endpoints.iter().enumerate().filter_map(|(index, endpoint)| {
             let name = if include_hosts { format!("{}: ", endpoint.name()) } else { String::new() };
-            Some(format!("; {name}{}", result.as_ref()?.as_ref().err()?.reason()))
+            match cluster.status(index, None)? {
+                ServerStatus::Unusable(why) => Some(format!("; {name}{}", why.reason())),
+                ServerStatus::RivalPrimary => Some(format!("; {name}another server also claims to be the primary")),
+                _ => None,
+            }
         });
         format!("no server is the primary{}", why.collect::<String>())
     }
@@ -352,6 +356,7 @@ impl Servers {
                     );
                 }
             }
+            Some(ServerStatus::SecondAddress) => tracing::info!(server, "this address also leads to the primary"),
             Some(ServerStatus::FormerPrimary) => {
                 tracing::error!(
                     server,

@@ -1,8 +1,11 @@
 //! Tests failover with a pgbouncer in front of each server and both poolers in the dealer's URL.
 
 use razz_dealer::lab::players::Bots;
+use support::fleet::Fleet;
 use support::pooler::Pooler;
-use support::six_max::{NO_DELAY, SixMaxTable, next_request, send_ok, set_up_table};
+use support::relay::Relay;
+use support::requests::deposit;
+use support::six_max::{NO_DELAY, Request, SixMaxTable, next_request, send_ok, set_up_table};
 
 use super::{ReplicatedPair, host_and_port, send_with_retries};
 
@@ -33,4 +36,23 @@ async fn dealer_behind_poolers_follows_failover() {
     }
     assert_eq!(dealer.terminate(), Some(0));
     pair.fleet.reconcile().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn dealer_uses_either_of_two_addresses_of_one_server() {
+    let fleet = Fleet::create().await;
+    let direct = fleet.database.dealer_url();
+    let address = host_and_port(&direct);
+    let relay = Relay::start(address.clone()).await;
+    let both = format!("{},{address}", host_and_port(&relay.proxied_url(&direct)));
+    let serve = fleet.serve_with(&direct.replace(&address, &both), &[]);
+    let mut client = serve.client().await;
+
+    send_with_retries(&mut client, &Request::Deposit(deposit(1, 100))).await;
+    relay.cut();
+    let (second, _) = send_with_retries(&mut client, &Request::Deposit(deposit(1, 100))).await;
+
+    assert_eq!(second.seq, 2);
+    assert!(!serve.log().contains("also claims to be the primary"), "{}", serve.log());
 }
