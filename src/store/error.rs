@@ -30,8 +30,9 @@ pub enum StoreError {
     /// The key cannot be retired, because no deck was ever encrypted with it.
     #[error("no deck was ever encrypted with this key")]
     KeyUnknown,
-    /// The database cannot be used in its current configuration. An operator must fix it.
-    #[error("the database cannot be used: {0}")]
+    /// The database cannot be used in its current configuration, or cannot store a request's text. An operator must
+    /// fix it.
+    #[error("{}{}", unusable_prefix(.0), .0)]
     Unusable(String),
     /// The database cannot be reached.
     #[error("the database is unreachable: {0}")]
@@ -81,7 +82,30 @@ fn damage_prefix(why: &str) -> &'static str {
     if NOT_DAMAGE.iter().any(|start| why.starts_with(start)) { "" } else { "the stored data is damaged: " }
 }
 
+/// The start of the text in [`StoreError::unstorable_text`].
+const UNSTORABLE_TEXT: &str = "the database cannot store a character";
+
+fn unusable_prefix(why: &str) -> &'static str {
+    if why.starts_with(UNSTORABLE_TEXT) { "" } else { "the database cannot be used: " }
+}
+
 impl StoreError {
+    /// Returns the error for a character that the database's encoding lacks. No retry can succeed, and other requests
+    /// still work. The error is an `Unusable`, because adding a variant would break callers that match on `StoreError`.
+    pub(crate) fn unstorable_text(why: &str) -> StoreError {
+        StoreError::Unusable(format!(
+            "{UNSTORABLE_TEXT} of the request or of the caller's name ({why}): use only ASCII characters, or move the \
+             data to a database with the encoding UTF8"
+        ))
+    }
+
+    pub(crate) const fn is_unstorable_text(&self) -> bool {
+        let StoreError::Unusable(why) = self else { return false };
+        // A `const fn` cannot call `starts_with`.
+        let Some((start, _)) = why.as_str().split_at_checked(UNSTORABLE_TEXT.len()) else { return false };
+        start.eq_ignore_ascii_case(UNSTORABLE_TEXT)
+    }
+
     /// Returns the error for a change that violates a constraint. The fault may be in the change or in the stored data.
     pub(crate) fn rejected_change(why: &str) -> StoreError {
         StoreError::Corrupt(format!("{REJECTED_CHANGE}: {why}; run `razz-dealer reconcile` to check the stored data"))
@@ -102,5 +126,6 @@ impl StoreError {
     pub const fn is_outage(&self) -> bool {
         use StoreError::{Held, NotMigrated, OutcomeUnknown, Unreachable, Unusable};
         matches!(self, Unreachable(_) | Held | NotMigrated { .. } | OutcomeUnknown | Unusable(_))
+            && !self.is_unstorable_text()
     }
 }

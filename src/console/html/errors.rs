@@ -61,6 +61,7 @@ const CAUSE_MESSAGES: &[(&str, &str)] = &[
     ("OTHER_PLAYER", "You can only see and change what is your own."),
     ("NOT_OWN_HAND", "You may only ask for hands that you were dealt into."),
     ("RECONCILE_RUNNING", "Another check is running. Try again when it is over."),
+    ("TEXT_NOT_STORABLE", "The database cannot store one of these characters. Use only letters without accents."),
     ("PLAYER_REMOVED", "Staff have removed you from this table. You cannot take that back."),
     ("TOURNAMENT_SEAT", "You cannot leave a tournament table, but you can sit out."),
     ("NO_SELF_SERVICE", NO_SELF_SERVICE),

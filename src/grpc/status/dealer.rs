@@ -129,6 +129,9 @@ fn log_error_parts(error: &LogError) -> StatusParts {
 fn store_error_parts(error: &StoreError) -> StatusParts {
     let unavailable = |reason| StatusParts::new(Code::Unavailable, reason);
     match error {
+        _ if error.is_unstorable_text() => {
+            StatusParts::new(Code::InvalidArgument, ErrorReason::FieldInvalid).with_cause("TEXT_NOT_STORABLE")
+        }
         // These errors need an operator, but a retry is still worthwhile: it may arrive after the fix, or reach another
         // dealer.
         StoreError::Unreachable(_)

@@ -154,6 +154,8 @@ fn error_for_sqlstate(code: &str, message: &str) -> StoreError {
             StoreError::Unusable(format!("{message}: this server is a standby, so send writes to the primary"))
         }
         "XX000" => StoreError::Unreachable(format!("{message}: see the server's log for this internal error")),
+        // The database's encoding lacks a character, or the character is NUL.
+        "22P05" | "22021" => StoreError::unstorable_text(message),
         // The server cannot represent a value, or has reached a limit, such as that of its transaction IDs.
         _ if code.starts_with("22") || code.starts_with("54") => StoreError::Unusable(message.to_owned()),
         // The server is read-only, or something is wrong or missing: the role, password, database, schema or table.

@@ -1,9 +1,15 @@
 //! Tests how the store reports the errors of Postgres.
 
+use razz_dealer::client::error_info_value;
+use razz_dealer::pb;
+use razz_dealer::store::postgres::{PostgresSettings, migrate};
 use razz_dealer::store::{Store, StoreError};
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 use support::database::{Database, run};
+use support::fleet::Fleet;
 use support::model::player;
+use support::requests::deposit;
+use tonic::Code;
 
 /// Makes reads of a wallet fail with the SQLSTATE in `fault`, until the sequence `attempts` passes `fault.last`.
 const FAILING_WALLETS: &str = "
@@ -44,6 +50,7 @@ async fn only_damage_is_called_damage() {
         let is_violation = ["23502", "23514", "RZ001"].contains(&code);
         assert_eq!(error.to_string().contains("damaged"), is_damage, "{code}: {error}");
         assert_eq!(matches!(error, StoreError::Corrupt(_)), is_damage || is_violation, "{code}: {error}");
+        assert!(!(["22021", "22P05"].contains(&code) && error.is_outage()), "{code}: {error}");
         assert!(error.to_string().contains("the cause"), "{code}: {error}");
     }
 }
@@ -57,4 +64,27 @@ async fn read_is_repeated_after_a_conflict() {
     run(&database.owner_url(), &format!("{FAILING_WALLETS}; UPDATE fault SET last = 1")).await;
 
     store.wallet(&player("ann")).await.expect("the second attempt");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn character_that_the_encoding_lacks_is_an_invalid_argument() {
+    let fleet = Fleet::create().await;
+    let (server, name) = (Database::server_url(), fleet.database.name());
+    run(&server, &format!("DROP DATABASE {name}")).await;
+    run(&server, &format!("CREATE DATABASE {name} OWNER owner ENCODING WIN1252 LOCALE 'C' TEMPLATE template0")).await;
+    migrate(&PostgresSettings::new(&fleet.database.owner_url())).await.expect("migrated");
+    let serve = fleet.serve();
+    let mut client = serve.client().await;
+    client.wallets.deposit(deposit(1, 100)).await.expect("a wallet");
+    let suspension = crate::staff::suspend(1);
+    let with_reason = |reason: &str| pb::SuspendPlayerRequest { reason: reason.to_owned(), ..suspension.clone() };
+
+    let rejected = client.staff.suspend_player(with_reason("Łódź")).await.expect_err("WIN1252 has no Ł");
+    let corrected = client.staff.suspend_player(with_reason("Lódz")).await;
+
+    assert_eq!(rejected.code(), Code::InvalidArgument, "{rejected}");
+    assert_eq!(error_info_value(&rejected, "cause").as_deref(), Some("TEXT_NOT_STORABLE"));
+    assert!(rejected.message().contains("WIN1252"), "{rejected}");
+    corrected.expect("the request ID is still free");
 }
