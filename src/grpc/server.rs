@@ -164,15 +164,20 @@ pub(crate) async fn serve_calls(
     // Load these before serving. Otherwise a restarted dealer would accept a revoked token, omit a stop from its views,
     // or show the wrong tournament level.
     let revocations = Arc::new(RevocationPoller::new(Arc::clone(&dealer), Arc::clone(&incoming.callers)));
-    tokio::select! {
+    let startup = futures_util::future::join3(
+        revocations.load_revocations(),
+        dealer.load_clocks_and_play_status(),
+        services::health::check_readiness_at_startup(writable.as_deref()),
+    );
+    let is_ready = tokio::select! {
         biased;
-        _ = futures_util::future::join(revocations.load_revocations(), dealer.load_clocks_and_play_status()) => {}
+        (.., is_ready) = startup => is_ready,
         () = &mut stop => return Ok(()),
-    }
+    };
 
     let (reporter, health) = tonic_health::server::health_reporter();
     let routes = services::build_routes(&dealer, Arc::clone(&revocations), health)?;
-    let stop = services::health::report_health(stop, reporter.clone(), dealer, writable);
+    let stop = services::health::report_health(stop, reporter.clone(), dealer, writable, is_ready);
 
     let origins = Arc::clone(&incoming.web_origins);
     let callers = Arc::clone(&incoming.callers);

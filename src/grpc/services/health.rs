@@ -38,22 +38,36 @@ const SERVICES: [&str; 11] = [
     pb::staff_service_server::SERVICE_NAME,
 ];
 
+const REJECTS_WRITES: &str = "does not accept writes";
+
+/// Returns whether the dealer is ready when it starts to serve. Only the store's own timeouts apply, because a start
+/// can be slow.
+pub(in crate::grpc) async fn check_readiness_at_startup(writable: Option<&dyn Writable>) -> bool {
+    let Some(writable) = writable else { return true };
+    writable.check_writable().await.inspect_err(|error| log_not_ready(REJECTS_WRITES, &error.to_string())).is_ok()
+}
+
+fn log_not_ready(problem: &str, error: &str) {
+    tracing::warn!(error, "the database {problem}, so this dealer is not ready");
+}
+
 /// Reports the health of the process and the database until `stop` completes, and then reports `NotServing`.
 pub(in crate::grpc) async fn report_health(
     stop: impl Future<Output = ()>,
     reporter: HealthReporter,
     dealer: Arc<Dealer>,
     writable: Option<Arc<dyn Writable>>,
+    is_ready: bool,
 ) {
     reporter.set_service_status(PROCESS, ServingStatus::Serving).await;
-    set_readiness(&reporter, ServingStatus::Serving).await;
+    set_readiness(&reporter, if is_ready { ServingStatus::Serving } else { ServingStatus::NotServing }).await;
     if dealer.is_sandbox() {
         reporter.set_service_status(pb::sandbox_service_server::SERVICE_NAME, ServingStatus::Serving).await;
     }
 
     tokio::select! {
         () = stop => {}
-        () = monitor_database(&reporter, &dealer, writable.as_deref()) => {}
+        () = monitor_database(&reporter, &dealer, writable.as_deref(), is_ready) => {}
     }
 
     reporter.set_service_status(PROCESS, ServingStatus::NotServing).await;
@@ -67,10 +81,10 @@ async fn set_readiness(reporter: &HealthReporter, status: ServingStatus) {
     }
 }
 
-/// Polls the database and updates the health of the services. Assumes that the database is healthy at the start.
-async fn monitor_database(reporter: &HealthReporter, dealer: &Dealer, writable: Option<&dyn Writable>) {
+/// Polls the database and updates the health of the services. `is_ready` is their state at the start.
+async fn monitor_database(reporter: &HealthReporter, dealer: &Dealer, writable: Option<&dyn Writable>, is_ready: bool) {
     let mut failures = 0_u32;
-    let mut logged = None;
+    let mut logged = (!is_ready).then_some(REJECTS_WRITES);
 
     loop {
         sleep(INTERVAL).await;
@@ -86,7 +100,7 @@ async fn monitor_database(reporter: &HealthReporter, dealer: &Dealer, writable: 
         failures = failures.saturating_add(1);
         if failures >= FAILURE_THRESHOLD && logged.replace(problem) != Some(problem) {
             set_readiness(reporter, ServingStatus::NotServing).await;
-            tracing::warn!(error, "the database {problem}, so this dealer is not ready");
+            log_not_ready(problem, &error);
         }
     }
 }
@@ -99,7 +113,7 @@ async fn check_database(dealer: &Dealer, writable: Option<&dyn Writable>) -> Res
         .await
         .map_err(|error| ("is not responding", error))?;
     let Some(writable) = writable else { return Ok(()) };
-    run_probe_with_timeout(writable.check_writable()).await.map_err(|error| ("does not accept writes", error))
+    run_probe_with_timeout(writable.check_writable()).await.map_err(|error| (REJECTS_WRITES, error))
 }
 
 async fn run_probe_with_timeout<T>(check: impl Future<Output = Result<T, StoreError>>) -> Result<(), String> {

@@ -56,6 +56,17 @@ async fn export(mut client: Client, mut token: String) -> (i32, String) {
     (count, token)
 }
 
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn dealer_on_a_standby_is_not_ready_at_its_first_probe() {
+    let pair = ReplicatedPair::start().await;
+
+    for (server, status) in [(&pair.first, 200), (&pair.second, 503)] {
+        let serve = pair.fleet.serve_with(&pair.url_on(server, "dealer"), &PATIENT);
+        assert_eq!(crate::json::HttpClient::new(serve.addr(), false).probe("GET", "/readyz").await, status);
+    }
+}
+
 /// The late hand has the lower end number but the newer transaction, so the standby's snapshot does not show it.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
