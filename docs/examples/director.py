@@ -8,8 +8,9 @@ Keep these rules when you change it:
 - The time, random numbers and responses differ between runs. Save them in the plan before you base a decision on them.
 - Choose a player's new table only after they have left the old one, and count a seat as taken from your TakeSeat until
   its SEAT_LEFT. That way, nobody is sent to a table that is full or breaking.
+- After a restore, the plan is newer than the database. `Recovery` must check each saved answer against the dealer.
 
-This file has the table settings, registration, seating and payments. The library's `directing` package has the rest:
+This file has the settings, registration, seating, payments and recovery. The library's `directing` package adds:
 - Dealer, connect, add_access_options: a client that retries forever, and its options.
 - expecting: ignores a refusal with one of the given reasons.
 - Terms, read_players, save: the tournament's options, the file of players, and an atomic write.
@@ -25,9 +26,13 @@ import random
 import re
 import sys
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from contextlib import suppress
 from dataclasses import asdict, dataclass, field
+from functools import partial
+from itertools import count, takewhile
 from pathlib import Path
+from typing import Any, NoReturn, cast
 from uuid import NAMESPACE_OID, uuid5
 
 import razz.dealer.v1 as razz
@@ -36,8 +41,12 @@ from google.protobuf.field_mask_pb2 import FieldMask
 from google.protobuf.timestamp_pb2 import Timestamp
 from razz.dealer.v1.client import directing
 from razz.dealer.v1.client.directing import Dealer, Terms
+from razz.dealer.v1.client.directing.connection import is_transient
+from razz.dealer.v1.client.directing.hand_for_hand import OURS, PAUSED, Pauses
 
 DEFAULTS = Terms(fee=100, chips=1500, levels=[40, 80, 160, None, 320, 640, 1280, 2560], prizes=[50, 30, 20], seats=8)
+# How often the director looks up what it waits for. It prints each change.
+REPORT_SECONDS = 10
 HELP = """\
 input:
   A line of --players looks like `ann Ann Lee`. A display name that the dealer refuses is dropped.
@@ -71,6 +80,10 @@ suspended players:
   A player who is suspended later sits out, pays antes, and is moved, ranked and paid as usual. Their fee stays in the
   prize pool. To hold their prize in the wallet, suspend them with block_withdrawals.
 
+after a restore of the database:
+  Run the same command with the newest plan, after the lost payments have been repeated and before play resumes.
+  The tournament continues from the backup. If it cannot, the director changes nothing, and lists the refunds.
+
 upgrades:
   If the dealers cannot pause until `migrate --finish`, the tournament starts with a warning, and its levels keep
   running during outages and hand-for-hand. So do the levels of a tournament begun by a director that could not pause.
@@ -98,8 +111,14 @@ class Plan:
     # The number of each table's last hand when hand-for-hand began, and of its hand in each round.
     stopped_at: dict[str, int] = field(default_factory=dict)
     rounds: list[dict[str, int]] = field(default_factory=list)
-    # The reason for each TakeSeat that was refused because of staff, by request id. A restart must not send it again.
+    # The reason for each TakeSeat that was refused because of staff, by request id.
     refused_seats: dict[str, str] = field(default_factory=dict)
+    # Each player's place and prize, saved before the first prize is paid.
+    results: dict[str, list[int]] = field(default_factory=dict)
+
+    def table_numbers(self) -> dict[str, int]:
+        numbers = range(1, math.ceil(len(self.entrants) / self.terms.seats) + 1)
+        return {table_id_of(self.name, number): number for number in numbers}
 
     def save(self, path: Path) -> None:
         directing.save(path, asdict(self))
@@ -147,13 +166,273 @@ def table_id_of(name: str, number: int) -> str:
     return str(uuid5(NAMESPACE_OID, f"{name}/{number}"))
 
 
+class HandLostError(Exception):
+    """A restore has removed a hand that the director waits for."""
+
+
+class GuardedDealer:
+    """Wraps a `Dealer`, so that a running director sends no decision from before a restore to the restored database.
+
+    Its calls raise RESUME_TOKEN_INVALID if the feed has lost anything that this run has read or written.
+    """
+
+    def __init__(self, dealer: Dealer, plan: Plan) -> None:
+        self.dealer, self.plan, self.each = dealer, plan, dealer.each
+        # The resume tokens for the end of the feed at the last check, and for the last message that was read.
+        self.end_token = self.read_token = ""
+        self.awaited_hands: dict[str, int] = {}
+        self.reported_at, self.awaited = time.monotonic(), ""
+        self.retry("watch_log", self.check_feed)
+
+    def __getattr__(self, method: str) -> Callable[..., Any]:
+        return partial(self.call, method)
+
+    def call(self, method: str, *request: object, **fields: Any) -> Any:
+        def attempt() -> Any:
+            self.check_feed()
+            # With a timeout, the library makes one attempt. Its own retries would skip the check.
+            response = getattr(self.dealer, method)(*request, **{"timeout": 10, **fields})
+            if not method.startswith("get_"):
+                self.check_feed()
+            return response
+
+        if method == "get_table":
+            self.report_wait()
+        if method in ("pause_tournament", "resume_tournament"):
+            # These keys contain the number of a staff record, which a restore can assign a second time.
+            used = {record.request_id for record in self.each.list_staff_records(subject=fields["table_id"])}
+            while fields["request_id"] in used:
+                fields["request_id"] += "+"
+        return attempt() if "timeout" in fields else self.retry(method, attempt)
+
+    def retry(self, method: str, attempt: Callable[[], Any]) -> Any:
+        failures = 0
+        while True:
+            try:
+                return attempt()
+            except razz.RazzError as error:
+                if not is_transient(error):
+                    raise
+                print(f"Retrying {method.title().replace('_', '')}Request: {error.code.name}", file=sys.stderr)
+                if not failures:
+                    print(f"  {error.message}", file=sys.stderr)
+            failures += 1
+            time.sleep(min(0.1 * failures, 2))
+
+    def check_feed(self) -> None:
+        with self.dealer.watch_log(from_now=True) as stream:
+            end = next(stream).resume_token
+        for token in {self.end_token, self.read_token} - {"", end}:
+            with self.dealer.watch_log(resume_token=token) as stream:
+                next(stream)
+        # The new end includes all that was read.
+        self.end_token, self.read_token = end, ""
+
+    def check_hands(self) -> None:
+        """An open hand has no entry in the feed, so its loss invalidates no token."""
+        for table_id, number in self.awaited_hands.items():
+            if self.dealer.get_table(table_id=table_id).table.next_hand_number <= number:
+                raise HandLostError
+
+    def feed(self, token: str) -> Iterator[razz.WatchLogResponse]:
+        """Without a token, this starts at the first entry."""
+        while True:
+            try:
+                with self.dealer.watch_log(resume_token=token) as stream:
+                    for number, message in enumerate(stream):
+                        if number == 0:
+                            self.check_feed()
+                            self.check_hands()
+                        token = self.read_token = message.resume_token
+                        yield message
+                        self.report_wait()
+            except razz.RazzError as error:
+                if not is_transient(error):
+                    raise
+            time.sleep(0.2)
+            self.retry("watch_log", self.check_feed)
+
+    def report_wait(self) -> None:
+        if time.monotonic() - self.reported_at < REPORT_SECONDS:
+            return
+        awaited = "the next hand to end"
+        with directing.expecting("METHOD_NOT_FOUND", "UPGRADE_NOT_FINISHED"):
+            if (pause := Pauses(self.dealer, self.plan.table_numbers()).latest_by_staff).kind == PAUSED:
+                awaited = f"`razz-dealer resume`, because staff have paused it: {pause.reason}"
+            if self.dealer.get_server_info().play_stopped:
+                awaited = "`razz-dealer resume-play`, because play is stopped"
+
+        if awaited != self.awaited:
+            print(f"{self.plan.name} waits for {awaited}", file=sys.stderr)
+        self.reported_at, self.awaited = time.monotonic(), awaited
+
+
+class Recovery:
+    """Reads what the dealer has of the tournament, and adjusts the plan to it. Every run begins with this."""
+
+    def __init__(self, dealer: Dealer, plan: Plan, args: argparse.Namespace) -> None:
+        self.dealer, self.plan, self.args = dealer, plan, args
+        table_ids, listed = plan.table_numbers(), dealer.each.list_tables(currency=plan.name, include_closed=True)
+        self.tables = {table.table_id: table for table in listed if table.table_id in table_ids}
+        self.closed = {table.table_id for table in self.tables.values() if table.status == razz.TABLE_STATUS_CLOSED}
+        self.fees = self.find_payments("fee", lambda transfer: transfer.amount == -plan.terms.fee)
+        self.refunds = self.find_payments("refund", lambda transfer: transfer.amount == plan.terms.fee)
+        self.prizes = self.find_payments("prize", self.is_prize)
+        self.changes = self.read_changes()
+
+    def is_prize(self, transfer: razz.Transfer) -> bool:
+        name, (_, prize) = self.plan.name, self.plan.results.get(transfer.player_id, (0, 0))
+        is_ours = transfer.reference.startswith(f"{name}: place ") or transfer.amount == prize
+        return is_ours and transfer.request_id.startswith(f"{name}-prize")
+
+    def find_payments(self, kind: str, is_ours: Callable[[razz.Transfer], bool]) -> dict[str, razz.Transfer]:
+        return {player: transfer for player in self.plan.entrants
+                for transfer in self.transfers(player, f"{self.plan.name}-{kind}") if is_ours(transfer)}
+
+    def transfers(self, player: str, key: str) -> Iterator[razz.Transfer]:
+        """Yields the payments with the idempotency keys KEY, KEY~2 and so on."""
+        for number in count(1):
+            request_id = key if number == 1 else f"{key}~{number}"
+            # Older dealers cannot search, so the whole wallet is read there.
+            listed = self.dealer.each.list_transfers(player_id=player)
+            with directing.expecting("UPGRADE_NOT_FINISHED"):
+                listed = iter(list(self.dealer.each.list_transfers(player_id=player, request_id=request_id)))
+            if not (found := [one for one in listed if one.request_id == request_id and not one.table_id]):
+                return
+            yield from found
+
+    def read_changes(self) -> list[razz.TableChange]:
+        """Returns the changes to the tables before the first prize, and replaces a resume token that was lost."""
+        guard = cast(GuardedDealer, self.dealer)
+        guard.retry("watch_log", guard.check_feed)
+        end, token = guard.end_token, ""
+        with directing.expecting("RESUME_TOKEN_INVALID"):
+            next(guard.feed(self.plan.resume_token))
+            token = self.plan.resume_token
+        if not self.tables:
+            self.plan.resume_token = token or end
+            return []
+        if not token:
+            print("The saved position in the feed was lost. Reading the feed from its beginning.", file=sys.stderr)
+
+        changes: list[razz.TableChange] = []
+        self.plan.resume_token = token
+        for entry in (entry for message in guard.feed(token) for entry in message.entries):
+            if entry.unreadable.table_id in self.tables:
+                sys.exit(f"Entry {entry.index} of the feed needs a repair: {entry.unreadable.text}")
+            if entry.table_change.table_id in self.tables:
+                changes.append(entry.table_change)
+            if self.is_prize(entry.transfer) or entry.resume_token == end:
+                break
+            if not token and not changes:
+                self.plan.resume_token = entry.resume_token
+        return changes
+
+    def players(self) -> set[str]:
+        return self.plan.entrants.keys() - self.plan.refunded
+
+    def has_prizes_of_lost_hands(self) -> bool:
+        out = {change.player_id for change in self.changes if change.leave_reason == razz.LEAVE_REASON_ELIMINATED}
+        return bool(self.prizes) and len(self.players() - out) > 1
+
+    def keep_result(self) -> None:
+        """Ends the tournament with the result that was paid. Playing again would pay other winners too."""
+        plan = self.plan
+        paid = {player: transfer.amount for player, transfer in self.prizes.items()}
+        # An earlier version of this program saved no results. They are known only if all prizes were paid.
+        plan.results = plan.results or dict(sorted(
+            ((player, [int(one.reference.split()[-1]), one.amount]) for player, one in self.prizes.items()),
+            key=lambda result: result[1]))
+        due = {player: prize for player, (_, prize) in plan.results.items()}
+        if not paid.items() <= due.items() or sum(due.values()) != plan.terms.fee * len(self.players()):
+            self.give_up("prizes were paid for hands that the database has lost, and the full result is unknown")
+        if self.fees.keys() - self.refunds.keys() != self.players():
+            self.give_up("prizes were paid for hands that the database has lost, and the fees do not match them")
+
+        print(f"The database has prizes of {plan.name}, but not its last hands. The result stands.", file=sys.stderr)
+        for table in self.tables.values():
+            if table.table_id not in self.closed and not table.closing:
+                self.dealer.close_table(table_id=table.table_id, after_hand=True, request_id="close-after-restore")
+        pay(self.dealer, plan)
+
+    def prepare(self) -> None:
+        """Makes the plan and the database agree, so that the tournament can be played from there."""
+        plan = self.plan
+        if refunded := sorted(self.players() & self.refunds.keys()):
+            self.give_up(f"somebody else has refunded the fees of {' '.join(refunded)}")
+        if not plan.start_time:
+            if self.tables:
+                self.give_up(f"{self.args.state} is older than its tables. Run this again with the newest plan")
+            register(self.dealer, plan, self.args)
+            return
+
+        self.take_lost_fees()
+        if not self.tables and plan.start_time < time.time():
+            plan.start_time = int(time.time()) + self.args.start_in
+            print(f"{plan.name} has no tables yet, and starts in {self.args.start_in} seconds", file=sys.stderr)
+        self.forget_lost_rounds()
+        plan.save(self.args.state)
+        if self.tables and plan.stops_clock and not plan.rounds:
+            self.end_repeated_pause()
+
+    def take_lost_fees(self) -> None:
+        plan, unpaid = self.plan, sorted(self.players() - self.fees.keys())
+        suspended = [player for player in unpaid if directing.is_suspended(self.dealer, player)]
+        if suspended and self.tables:
+            self.give_up(f"the database has lost the fees of {' '.join(suspended)}, who are suspended")
+        unpaid = [player for player in unpaid if player not in suspended]
+        short = [one for one in unpaid if self.dealer.get_wallet(player_id=one).wallet.balance < plan.terms.fee]
+        if short and not self.args.demo:
+            self.give_up(f"the database lacks the fees of {' '.join(short)}, who cannot pay {plan.terms.fee}. "
+                         "Check the address, repeat their lost deposits, and run this again")
+
+        plan.refunded += suspended
+        for player in unpaid:
+            print(f"The database has lost the fee of {player}, so it is taken again", file=sys.stderr)
+            take_fee(self.dealer, plan, player, self.args.demo)
+
+    def last_hand(self, table_id: str) -> int:
+        return self.dealer.get_table(table_id=table_id).table.next_hand_number - 1
+
+    def forget_lost_rounds(self) -> None:
+        def were_dealt(hands: dict[str, int]) -> bool:
+            return all(number <= last_hands.get(table_id, -1) for table_id, number in hands.items())
+
+        # Hand numbers alone prove nothing: a table that still deals automatically reuses those of lost hands.
+        plan = self.plan
+        stopped = self.closed | {one.table_id for one in self.changes if one.request_id.startswith(f"{OURS}begin")}
+        last_hands = {table_id: self.last_hand(table_id) for table_id in stopped & plan.stopped_at.keys()}
+        if not were_dealt(plan.stopped_at):
+            plan.stopped_at, plan.rounds = {}, []
+        plan.rounds = list(takewhile(were_dealt, plan.rounds))
+
+    def end_repeated_pause(self) -> None:
+        """Our pause for hand-for-hand can be repeated in a database that is not on the bubble yet."""
+        pauses = Pauses(self.dealer, self.tables)
+        if pauses.latest.kind == PAUSED and pauses.latest_by_staff.kind != PAUSED:
+            self.dealer.resume_tournament(table_id=pauses.latest.subject, reason="Hand-for-hand",
+                                          request_id=f"{OURS}{pauses.latest.number}")
+
+    def give_up(self, reason: str) -> NoReturn:
+        name, fee = self.plan.name, self.plan.terms.fee
+        steps = [f"CloseTable {table_id} with after_hand" for table_id in self.tables if table_id not in self.closed]
+        steps += [f"Deposit {fee} for {player} with the request id {name}-refund"
+                  for player in self.fees if player not in self.refunds]
+        steps += [f"Withdraw the prize of {one.amount} from {player} with the request id {name}-return, or write it off"
+                  for player, one in self.prizes.items()]
+        advice = "\n  ".join(["To cancel it and refund the fees:", *steps]) if steps else "There is nothing to refund."
+        sys.exit(f"{name} cannot continue: {reason}.\nNothing was changed. {advice}")
+
+
 class Director:
-    def __init__(self, dealer: Dealer, plan: Plan, state: Path) -> None:
-        self.dealer, self.plan, self.state = dealer, plan, state
+    def __init__(self, dealer: Dealer, plan: Plan, state: Path, found: Recovery) -> None:
+        self.dealer, self.plan, self.state, self.found = dealer, plan, state, found
+        # The seats (by request id) and closed tables of earlier runs that this run has not reached yet.
+        seats = (change.request_id for change in found.changes if change.type == razz.TABLE_CHANGE_TYPE_SEAT_TAKEN)
+        self.to_repeat = found.closed | {key.partition("~")[0] for key in seats if re.match(r"seat-\d+-\d+(~|$)", key)}
         chips = plan.terms.chips
         self.players = {player: Player(player, number, chips, chips) for number, player in enumerate(plan.entrants)}
-        numbers = range(1, math.ceil(len(self.players) / plan.terms.seats) + 1)
-        self.table_numbers = {table_id_of(plan.name, number): number for number in numbers}
+        self.table_numbers = plan.table_numbers()
         # Only open tables get players. A breaking table is closed when its last player has left.
         self.open = list(self.table_numbers)
         self.breaking: list[str] = []
@@ -169,14 +448,20 @@ class Director:
                 self.play_hand_for_hand()
             else:
                 self.follow_entry()
-        self.pay()
+
+        plan, ranking = self.plan, self.places.ranking(self.players)
+        prizes = directing.prizes(ranking, plan.terms.fee * len(self.players), plan.terms.prizes)
+        plan.results = {player: [place, prize] for place, player, prize in prizes}
+        plan.save(self.state)
+        pay(self.dealer, plan)
 
     def start(self) -> None:
         plan = self.plan
         for table_id, number in self.table_numbers.items():
-            self.dealer.create_table(table_id=table_id, settings=plan.settings(number), request_id="create")
-        if plan.stops_clock is None:
-            plan.stops_clock = directing.stop_in_outages(self.dealer, self.table_numbers)
+            if table_id not in self.found.tables:
+                self.create_table(table_id, plan.settings(number))
+        if plan.stops_clock is not False:
+            plan.stops_clock = directing.stop_in_outages(self.dealer, self.table_numbers.keys() - self.found.closed)
             plan.save(self.state)
         if not plan.stops_clock:
             print(f"{plan.name} began before an upgrade was finished, so its levels run on in outages", file=sys.stderr)
@@ -189,11 +474,19 @@ class Director:
             self.dealer.update_table(table_id=table_id, settings=razz.TableSettings(deal_after=plan.deal_after()),
                                      update_mask=FieldMask(paths=["deal_after"]), request_id="start")
 
+    def create_table(self, table_id: str, settings: razz.TableSettings) -> None:
+        # Staff may have changed the levels of the tables that a backup had.
+        if other := next(iter(self.found.tables.values()), None):
+            clock = other.settings.tournament
+            settings.tournament.CopyFrom(razz.Tournament(start_time=clock.start_time, levels=clock.levels))
+        self.dealer.create_table(table_id=table_id, settings=settings, request_id="create")
+
     def admit(self, player: Player) -> None:
         """Gives the player chips and a seat, or the fee back."""
         name, terms = self.plan.name, self.plan.terms
         self.dealer.deposit(player_id=player.id, amount=terms.chips, currency=name,
                             reference=f"{name}: starting chips", request_id=f"{name}-chips")
+        has_lost_fee = player.id in self.plan.refunded and player.id not in self.found.fees
         if player.id not in self.plan.refunded:
             with directing.expecting("PLAYER_SUSPENDED"):
                 self.seat(player)
@@ -201,8 +494,9 @@ class Director:
             self.plan.refunded.append(player.id)
             self.plan.save(self.state)
         del self.players[player.id]
-        self.dealer.deposit(player_id=player.id, amount=terms.fee, reference=f"{name}: refund",
-                            request_id=f"{name}-refund")
+        if not has_lost_fee:
+            self.dealer.deposit(player_id=player.id, amount=terms.fee, reference=f"{name}: refund",
+                                request_id=f"{name}-refund")
         # If withdrawals are blocked, the chips stay in the wallet. They have no value.
         with directing.expecting("PLAYER_SUSPENDED", "BALANCE_TOO_LOW"):
             self.dealer.withdraw(player_id=player.id, amount=terms.chips, currency=name,
@@ -272,10 +566,11 @@ class Director:
 
     def play_hand_for_hand(self) -> None:
         print("Hand-for-hand begins")
-        plan = self.plan
+        plan, closed = self.plan, self.found.closed
         tables = directing.HandForHand(self.dealer, self.table_numbers, plan.deal_after(), bool(plan.stops_clock))
         if not plan.rounds:
-            plan.stopped_at, open_hands = tables.begin(self.open + self.breaking)
+            plan.stopped_at, open_hands = tables.begin(one for one in self.open + self.breaking if one not in closed)
+            plan.stopped_at |= {table_id: self.found.last_hand(table_id) for table_id in closed}
             plan.rounds.append(open_hands)
             plan.save(self.state)
         self.await_hands(plan.stopped_at)
@@ -290,7 +585,7 @@ class Director:
             plan.rounds.append(hands)
             plan.save(self.state)
             self.finish_round(hands)
-        tables.end(self.open)
+        tables.end(table_id for table_id in self.open if table_id not in closed)
         print("Hand-for-hand ends")
 
     def finish_round(self, hands: dict[str, int]) -> None:
@@ -299,6 +594,7 @@ class Director:
 
     def await_hands(self, hands: dict[str, int]) -> None:
         """Follows the feed until it has these hands, and the eliminations and moves that they lead to."""
+        cast(GuardedDealer, self.dealer).awaited_hands = hands
         while any(self.hands_ended[table_id] < number for table_id, number in hands.items()):
             self.follow_entry()
         while any(player.is_leaving or player.stack <= 0 for player in self.remaining()):
@@ -313,6 +609,7 @@ class Director:
         for table_id in [table_id for table_id in self.breaking if not self.size(table_id)]:
             self.dealer.close_table(table_id=table_id, request_id="close")
             self.breaking.remove(table_id)
+            self.to_repeat.discard(table_id)
         if not self.open:
             return
         for player in remaining:
@@ -339,6 +636,11 @@ class Director:
         request = razz.TakeSeatRequest(table_id=player.table_id, player_id=player.id, buy_in=player.buy_in,
                                        request_id=f"seat-{player.number}-{player.seats_taken}")
         refused = self.plan.refused_seats
+        self.to_repeat.discard(request.request_id)
+        # A saved refusal holds only if later calls were based on it. Otherwise, a restore may have undone its cause.
+        if not self.to_repeat and request.request_id in refused:
+            del refused[request.request_id]
+            self.plan.save(self.state)
         try:
             if request.request_id not in refused:
                 self.take_seat(player, request)
@@ -372,19 +674,19 @@ class Director:
             self.dealer.leave_seat(table_id=player.table_id, player_id=player.id, play_on=True,
                                    request_id=f"leave-{player.number}-{player.seats_taken}")
 
-    def pay(self) -> None:
-        name, terms = self.plan.name, self.plan.terms
-        ranking, unpaid = self.places.ranking(self.players), []
-        for place, player, prize in directing.prizes(ranking, terms.fee * len(self.players), terms.prizes):
-            if prize:
-                unpaid.append(player)
-                with directing.expecting("CHIP_LIMIT_REACHED"):
-                    self.dealer.deposit(player_id=player, amount=prize, reference=f"{name}: place {place}",
-                                        request_id=f"{name}-prize")
-                    unpaid.remove(player)
-            print(f"Place {place}: {player} wins {prize}")
-        if unpaid:
-            sys.exit(f"These wallets are too full for a prize: {' '.join(unpaid)}. Withdraw chips, and run this again.")
+
+def pay(dealer: Dealer, plan: Plan) -> None:
+    unpaid = []
+    for player, (place, prize) in plan.results.items():
+        if prize:
+            unpaid.append(player)
+            with directing.expecting("CHIP_LIMIT_REACHED"):
+                dealer.deposit(player_id=player, amount=prize, reference=f"{plan.name}: place {place}",
+                               request_id=f"{plan.name}-prize")
+                unpaid.remove(player)
+        print(f"Place {place}: {player} wins {prize}")
+    if unpaid:
+        sys.exit(f"These wallets are too full for a prize: {' '.join(unpaid)}. Withdraw chips, and run this again.")
 
 
 def new_plan(dealer: Dealer, args: argparse.Namespace) -> Plan:
@@ -422,17 +724,22 @@ def saved_plan(args: argparse.Namespace) -> Plan:
     return plan
 
 
+def take_fee(dealer: Dealer, plan: Plan, player: str, is_demo: bool) -> None:
+    name, fee = plan.name, plan.terms.fee
+    if is_demo:
+        dealer.deposit(player_id=player, amount=fee, request_id=f"{name}-demo")
+    request = razz.WithdrawRequest(player_id=player, amount=fee, reference=f"{name}: fee", request_id=f"{name}-fee")
+    # Without `expected_seq`, an attempt that timed out could take the fee of a player who was turned away.
+    directing.withdraw_with_seq(dealer, request)
+
+
 def register(dealer: Dealer, plan: Plan, args: argparse.Namespace) -> None:
     """Takes the fees, and draws the order of the players who have paid."""
-    name, fee, paid = plan.name, plan.terms.fee, []
+    paid = []
     excuses = {"BALANCE_TOO_LOW": "cannot pay the fee", "PLAYER_SUSPENDED": "is suspended"}
     for player, display_name in plan.entrants.items():
-        if args.demo:
-            dealer.deposit(player_id=player, amount=fee, request_id=f"{name}-demo")
-        request = razz.WithdrawRequest(player_id=player, amount=fee, reference=f"{name}: fee", request_id=f"{name}-fee")
         try:
-            # Without `expected_seq`, an attempt that timed out could take the fee of a player who was turned away.
-            directing.withdraw_with_seq(dealer, request)
+            take_fee(dealer, plan, player, args.demo)
             paid.append((player, display_name))
         except razz.RazzError as error:
             if error.reason not in excuses:
@@ -469,15 +776,29 @@ def parse_arguments() -> argparse.Namespace:
     return args
 
 
+def direct(connection: Dealer, plan: Plan, args: argparse.Namespace) -> None:
+    dealer = cast(Dealer, GuardedDealer(connection, plan))
+    found = Recovery(dealer, plan, args)
+    if found.has_prizes_of_lost_hands():
+        found.keep_result()
+    else:
+        found.prepare()
+        Director(dealer, plan, args.state, found).run()
+
+
 def main() -> None:
     args = parse_arguments()
     with directing.connect(args, tournament=args.name) as dealer:
         plan = saved_plan(args) if args.state.exists() else new_plan(dealer, args)
-        if not plan.start_time:
-            register(dealer, plan, args)
         if args.demo:
             directing.bots.start(dealer, plan.name)
-        Director(dealer, plan, args.state).run()
+        while True:
+            with directing.expecting("RESUME_TOKEN_INVALID"), suppress(HandLostError):
+                direct(dealer, plan, args)
+                return
+            print("The database has lost records, as in a restore. Starting again from the plan.", file=sys.stderr)
+            time.sleep(1)
+            plan = saved_plan(args)
 
 
 if __name__ == "__main__":

@@ -50,7 +50,7 @@ class DirectedRoom(Room):
         def step(when: str, path: str, request: Any) -> None:
             request_id, table = getattr(request, "request_id", ""), getattr(request, "table_id", "")
             name = f"{when} {path.rpartition('/')[2]} {request_id} {getattr(request, 'player_id', table)}"
-            if request_id and name not in seen:
+            if request_id and "/List" not in path and name not in seen:
                 seen.add(name)
                 trouble(name, request)
 
