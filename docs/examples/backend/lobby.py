@@ -24,6 +24,10 @@ class Lobby:
                 async for table in self.dealer.each.list_tables(currency=CURRENCY):
                     self.wake(table.table_id)
                 async for message in feed:
+                    if not message.entries:
+                        # A restore can remove an open hand without any entry, so each heartbeat rereads the tables.
+                        for table_id in self.hosts:
+                            self.wake(table_id)
                     for entry in message.entries:
                         if CURRENCY in (entry.hand.currency, entry.table_change.currency):
                             self.wake(entry.hand.table_id or entry.table_change.table_id)

@@ -4,7 +4,9 @@ import asyncio
 import json
 import os
 import re
+import sqlite3
 import sys
+from contextlib import closing
 from functools import partial
 from logging import ERROR
 from pathlib import Path
@@ -329,6 +331,29 @@ class Processes(BackendTest):
         await lose_nine_chips(loser, winner)
         self.assertEqual(await cy.starting_stacks(2), [100, 100])
         await until(lambda: "cy" in winner.lobby[self.table_id]["players"])
+
+    async def test_a_hand_that_a_restore_removes_is_dealt_again(self) -> None:
+        async def back_up_and_deal(**fields: Any) -> razz.DealResponse:
+            # This waits until the feed has the seats, so that the backup lacks no entry.
+            async with self.dealer.watch_log(from_now=True) as feed:
+                await anext(feed)
+            with closing(sqlite3.connect(self.folder / "razz.db")) as database:
+                database.backup(backup)
+            return await self.dealer.deal(**fields)
+
+        backup = self.stack.enter_context(closing(sqlite3.connect(":memory:")))
+        with patch.object(self.lobby.dealer, "deal", back_up_and_deal):
+            ann, _ = await self.start_game("ann", "bob")
+        lost = ann.hand.hand_id
+        # The host must be idle, or a pending step would deal.
+        await asyncio.sleep(1)
+
+        await self.kill(self.process)
+        with closing(sqlite3.connect(self.folder / "razz.db")) as database:
+            backup.backup(database)
+        await self.serve(self.address)
+
+        await until(lambda: ann.hand.hand_id not in ("", lost))
 
     async def test_the_program_seats_a_player_with_the_commands_of_the_readme(self) -> None:
         await self.backend.aclose()
