@@ -70,7 +70,7 @@ impl Service<Request<Body>> for Decode {
 }
 
 async fn decode_request(request: Request<Body>) -> Result<Request<Body>, Status> {
-    let (mut head, body) = request.into_parts();
+    let (mut head, mut body) = request.into_parts();
     let format = head.extensions.get::<Format>().copied();
     let json_type = if format.is_some_and(|format| format.codec() == Codec::Json) {
         Some(find_method(head.uri.path()).ok_or_else(status::no_such_method)?.input())
@@ -87,7 +87,7 @@ async fn decode_request(request: Request<Body>) -> Result<Request<Body>, Status>
     };
 
     let body = if let Some(Format::Unary(_) | Format::Events) = format {
-        Body::new(Full::new(decoder.decode_message(&read_to_end(body).await?, decoder.is_gzip)?))
+        Body::new(Full::new(decoder.decode_message(&read_to_end(&mut body).await?, decoder.is_gzip)?))
     } else {
         // Decode each message as it arrives, because a reflection client waits for a response before it sends more.
         let frames = try_unfold((decoder, body, BytesMut::new()), |(mut decoder, mut body, mut buffer)| async move {

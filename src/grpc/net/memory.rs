@@ -43,7 +43,8 @@ pub(super) const SEND_BUFFER_BYTES: usize = 16 * 1024;
 /// The maximum memory used by a request's parsed headers. They are freed when the response begins, which leaves room
 /// for the frames and pieces of JSON that the transport has queued.
 const HEADERS_BYTES: usize = 64 * 1024;
-/// The limit on the total size of a connection's incomplete requests. Beyond it, only short requests are accepted.
+/// The limit on the total size of a connection's requests that are incomplete or may have to wait for a permit. Beyond
+/// it, only short requests are accepted.
 const PARTIAL_REQUESTS_BYTES: usize = 1024 * 1024;
 /// The maximum size of a request. Typical requests are less than a tenth of this.
 pub(in crate::grpc) const MAX_REQUEST_BYTES: usize = 64 * 1024;
@@ -152,7 +153,8 @@ impl Budget {
         }
     }
 
-    /// Waits until a call of this kind may begin.
+    /// Waits until a call of this kind may begin. Other callers may share the connection, so the call must already have
+    /// its request and its caller's permit.
     ///
     /// A full connection still accepts streams, because a proxy would pass a rejection on to its caller instead of
     /// opening another connection. `MAX_CALLS` limits those that arrive before the client learns that it is full.
@@ -222,7 +224,7 @@ impl Budget {
         self.partial_requests.fetch_add(bytes, Ordering::Relaxed) + bytes <= PARTIAL_REQUESTS_BYTES
     }
 
-    /// Releases the bytes of a request that is complete or abandoned.
+    /// Releases the bytes of a request that no longer waits.
     pub fn remove_partial_request(&self, bytes: usize) {
         self.partial_requests.fetch_sub(bytes, Ordering::Relaxed);
     }

@@ -26,7 +26,7 @@ use super::limits::{CallGuard, CallerLimits, LimitExceeded};
 use crate::dealer::run_to_completion;
 use crate::grpc::methods::{self, Kind};
 use crate::grpc::net::BoxFuture;
-use crate::grpc::net::memory::{Budget, CancelGuard, Reservation};
+use crate::grpc::net::memory::{Budget, CancelGuard, Permit, Reservation};
 use crate::grpc::net::peer::Peer;
 use crate::grpc::net::ticket::{StreamSlot, Ticket};
 use crate::grpc::status;
@@ -127,19 +127,16 @@ where
             }
         };
 
-        let permit = budget.begin_call(kind).await;
         // The body of an endless stream ends with this status when the connection begins to close.
         let to_status = move |()| closed_stream_status(kind, ticket);
         let end = kind.is_endless().then(|| Box::pin(closing.wait().map(to_status)) as BoxFuture<Status>);
 
-        let (response, reserved) = match read_and_run(service, request, kind, &budget, call_guard.as_ref()).await {
+        let outcome = read_and_run(service, request, kind, &budget, call_guard.as_ref()).await;
+        let (response, permit, reserved) = match outcome {
             Ok(response) => response,
             Err(status) => return Ok(status::add_error_reason(status.into_http())),
         };
 
-        // Only a stream keeps its permits. A list has reserved its memory by now, and if it kept them, a slow
-        // reader would delay other lists.
-        let permit = if kind.is_stream() { permit } else { None };
         Ok(response.map(|body| {
             let guards = (call_guard, stream_slot);
             Body::new(ResponseBody { body, kind, budget, permit, reserved, unread: None, end, _guards: guards })
@@ -153,7 +150,8 @@ fn closed_stream_status(kind: Kind, ticket: Option<Arc<Ticket>>) -> Status {
     if kind.is_health() { Status::ok("") } else { status::stream_closed(ticket.and_then(|it| it.eviction_limit())) }
 }
 
-/// Reads the request within its limits and runs the call. Returns the response and the memory reserved for it.
+/// Reads the request within its limits and runs the call. Returns the response, with the permit of a stream or the
+/// memory that is reserved for a large read.
 ///
 /// This is not an `async fn`, whose future would hold a second copy of the arguments.
 fn read_and_run<S, B>(
@@ -162,7 +160,7 @@ fn read_and_run<S, B>(
     kind: Kind,
     budget: &Arc<Budget>,
     call_guard: Option<&CallGuard>,
-) -> impl Future<Output = Result<(Response<Body>, Reservation), Status>>
+) -> impl Future<Output = Result<(Response<Body>, Permit, Reservation), Status>>
 where
     S: Service<Request<Body>, Response = Response<B>, Error = Infallible, Future: Send + 'static>,
     B: HttpBody<Data = Bytes, Error: Into<StdError>> + Send + 'static,
@@ -174,17 +172,25 @@ where
     async move {
         let (head, body) = request.into_parts();
         let mut body = RequestBody::wrap_with_limits(body, budget, has_timeout);
-        if kind != Kind::Reflection {
+        let permit;
+        if kind == Kind::Reflection {
+            permit = budget.begin_call(kind).await;
+        } else {
             // Read the whole request first. Otherwise a slow client could make the service hold a decoded message,
             // which can be far larger than its bytes, or a permit that other clients share.
-            let bytes = Full::<Bytes>::from(read_to_end(body).await?);
+            let bytes = Full::<Bytes>::from(read_to_end(&mut body).await?);
+
+            // While the call waits for permits, `body` keeps these bytes charged to the budget.
             if kind.has_large_response() {
                 let request = Request::from_parts(head, bytes);
-                return Box::pin(run_large_read(service, request, kind, budget, call_guard)).await;
+                let (response, reserved) = Box::pin(run_large_read(service, request, kind, budget, call_guard)).await?;
+                return Ok((response, None, reserved));
             }
+            permit = budget.begin_call(kind).await;
             body = Body::new(bytes);
         }
-        Ok((run_call(kind, service.call(Request::from_parts(head, body))).await?, Reservation::default()))
+
+        Ok((run_call(kind, service.call(Request::from_parts(head, body))).await?, permit, Reservation::default()))
     }
 }
 
@@ -223,15 +229,21 @@ where
     B: HttpBody<Data = Bytes, Error: Into<StdError>> + Send + 'static,
 {
     let mut reserved = Reservation::default();
+    // A history reads only one hand, so it does not count as one of the caller's lists. It can therefore keep its
+    // permit while it waits for memory, so that further histories are not read only to be discarded.
+    let is_list = kind != Kind::History;
+    let _history_permit = if is_list { None } else { budget.begin_call(kind).await };
+
     loop {
-        // A history reads only one hand, so it does not count as one of the caller's lists.
-        let permit = match call_guard {
-            Some(call_guard) if kind != Kind::History => Some(call_guard.acquire_list_permit(kind).await),
+        let caller_permit = match call_guard {
+            Some(call_guard) if is_list => Some(call_guard.acquire_list_permit(kind).await),
             _ => None,
         };
+        let connection_permit = if is_list { budget.begin_call(kind).await } else { None };
+
         let Ok(ready) = service.ready().await;
-        // The call owns the permit, because it may keep running after the client cancels.
-        let call = ready.call(request.clone().map(Body::new)).inspect(move |_| drop(permit));
+        // The call owns its caller's permit, because it may keep running after the client cancels.
+        let call = ready.call(request.clone().map(Body::new)).inspect(move |_| drop(caller_permit));
         let (head, body) = run_call(kind, call).await?.into_parts();
 
         let body = body.collect().await?;
@@ -247,87 +259,10 @@ where
             return Ok((Response::from_parts(head, Body::new(StreamBody::new(stream::iter(frames)))), reserved));
         }
 
-        drop((message, reserved));
+        drop((message, reserved, connection_permit));
         reserved = budget.reserve(size).await;
     }
 }
 
 #[cfg(test)]
-mod tests {
-    use std::future::{pending, ready};
-    use std::time::Duration;
-
-    use tokio::time::timeout;
-    use tower::service_fn;
-
-    use super::request::REQUEST_TIMEOUT;
-    use super::*;
-    use crate::grpc::layers::limits::{Allowance, Allowances};
-
-    const WAIT: Duration = Duration::from_millis(200);
-    const LIST: &str = "/razz.dealer.v1.TableService/ListTables";
-
-    fn empty_request(path: &str, peer: &Peer) -> Request<Body> {
-        let mut request = Request::new(Body::empty());
-        *request.uri_mut() = path.parse().expect("a path");
-        request.extensions_mut().insert(peer.clone());
-        request
-    }
-
-    /// If cancelled calls were not throttled, a client could start and cancel calls without limit.
-    #[tokio::test]
-    async fn cancelled_call_counts_against_read_rate_limit() {
-        let peer = Peer::default();
-        let silent = BudgetLayer::default().layer(service_fn(|_| pending::<Result<Response<Body>, Infallible>>()));
-        assert!(silent.oneshot(empty_request("/any", &peer)).now_or_never().is_none());
-        assert!(peer.budget.take_wasted_bytes() > 0);
-        let quick =
-            BudgetLayer::default().layer(service_fn(|_| ready(Ok::<_, Infallible>(Response::new(Body::empty())))));
-        assert!(quick.oneshot(empty_request("/any", &peer)).now_or_never().is_some());
-        assert_eq!(peer.budget.take_wasted_bytes(), 0);
-    }
-
-    /// With a limit of three, the first three list calls start and never finish, so the fourth has to wait.
-    #[tokio::test(start_paused = true)]
-    async fn concurrent_list_calls_are_limited_per_caller() {
-        let all = Allowance { rate: 0, calls: 1_000, streams: 0 };
-        let callers = Arc::new(CallerLimits::new(Allowances { player: all, platform: all, lists: 3 }));
-        let (begun, mut lists) = tokio::sync::mpsc::unbounded_channel();
-        let slow = service_fn(move |_| {
-            begun.send(()).expect("the test listens");
-            pending::<Result<Response<Body>, Infallible>>()
-        });
-        let service = BudgetLayer(Some(callers)).layer(slow);
-
-        // Use a separate connection for each call, because each connection also limits its list calls.
-        let call = || tokio::spawn(service.clone().oneshot(empty_request(LIST, &Peer::default())));
-        let calls: Vec<_> = (0..4).map(|_| call()).collect();
-        for _ in 0..3 {
-            timeout(REQUEST_TIMEOUT, lists.recv()).await.expect("the list begins");
-        }
-
-        assert!(timeout(WAIT, lists.recv()).await.is_err(), "one list too many");
-
-        // `ListTables` is a lobby call, so a cancelled call keeps its permit until the database is done.
-        calls.iter().for_each(tokio::task::JoinHandle::abort);
-        let _next = call();
-        assert!(timeout(WAIT, lists.recv()).await.is_err(), "cancelled lists still count");
-    }
-
-    #[tokio::test]
-    async fn finished_list_call_releases_its_permit() {
-        let all = Allowance { rate: 0, calls: 1_000, streams: 0 };
-        let callers = Arc::new(CallerLimits::new(Allowances { player: all, platform: all, lists: 1 }));
-        let list = service_fn(|_| ready(Ok::<_, Infallible>(Response::new(Body::empty()))));
-        let service = BudgetLayer(Some(Arc::clone(&callers))).layer(list);
-        let _unread = service.oneshot(empty_request(LIST, &Peer::default())).await.expect("a response");
-        assert!(
-            callers
-                .try_begin_call(None, None, false)
-                .expect("a call")
-                .acquire_list_permit(Kind::Lobby)
-                .now_or_never()
-                .is_some()
-        );
-    }
-}
+mod tests;

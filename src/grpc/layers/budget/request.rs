@@ -21,7 +21,7 @@ pub(super) const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Reads a request body into one buffer. The frames are copied, because even a tiny frame keeps a whole transport
 /// buffer alive.
-pub(in crate::grpc::layers) async fn read_to_end(mut body: Body) -> Result<Vec<u8>, Status> {
+pub(in crate::grpc::layers) async fn read_to_end(body: &mut Body) -> Result<Vec<u8>, Status> {
     // Check the declared length before reading, so that a client that waits for `100 Continue` never sends an oversized
     // body.
     if body.size_hint().lower() > (MESSAGE_HEADER_BYTES + MAX_REQUEST_BYTES) as u64 {
@@ -34,7 +34,7 @@ pub(in crate::grpc::layers) async fn read_to_end(mut body: Body) -> Result<Vec<u
     Ok(bytes)
 }
 
-/// A request body with a timeout and a size limit.
+/// A request body with a timeout and a size limit. Its bytes count against the budget until it is dropped.
 pub(super) struct RequestBody {
     body: Body,
     budget: Arc<Budget>,
