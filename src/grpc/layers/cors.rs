@@ -2,12 +2,12 @@
 
 mod text;
 
+use std::future::ready;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use futures_util::FutureExt;
 use tonic::body::Body;
 use tonic::codegen::Service;
 use tonic::codegen::http::header::{HeaderName, ORIGIN};
@@ -79,6 +79,6 @@ where
         }
         let message = "calls from this origin are not allowed: add the origin to --grpc-web-origin";
         let error = || status::access::not_allowed("WRONG_ORIGIN", message.to_owned());
-        Box::pin(connect::reject_request(request, StatusCode::FORBIDDEN, error).map(Ok))
+        Box::pin(ready(Ok(connect::reject_request(&request, StatusCode::FORBIDDEN, error))))
     }
 }

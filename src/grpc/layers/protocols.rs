@@ -4,6 +4,7 @@
 //! form or a body without a type, so such requests must never reach a service.
 
 use std::convert::Infallible;
+use std::future::ready;
 use std::task::{Context, Poll};
 
 use futures_util::future::Either;
@@ -142,9 +143,8 @@ where
                     .boxed()
             }
             Route::Rejected(http, why) => {
-                connect::reject_request(request, http, move || status::unreadable_request(Code::Unimplemented, why))
-                    .map(Ok)
-                    .boxed()
+                let error = || status::unreadable_request(Code::Unimplemented, why);
+                ready(Ok(connect::reject_request(&request, http, error))).boxed()
             }
         })
     }

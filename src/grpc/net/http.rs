@@ -1,14 +1,14 @@
 //! Serves HTTP/2 and HTTP/1.1 connections, with settings that limit the resources one client can use.
 
 use std::convert::Infallible;
-use std::future::pending;
+use std::future::{pending, ready};
 use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use futures_util::TryFutureExt;
 use futures_util::future::{Either, select};
+use futures_util::{FutureExt, TryFutureExt};
 use http_body_util::BodyExt;
 use hyper::header::TRANSFER_ENCODING;
 use hyper::service::service_fn;
@@ -22,10 +22,12 @@ use tonic::codegen::{Service, StdError};
 use tower::ServiceExt;
 use tower::util::BoxCloneSyncService;
 
+use super::drain;
 use super::memory::{Budget, MAX_CALLS, SEND_BUFFER_BYTES};
 use super::peer::{CloseSignal, Peer};
-use super::readers::CallExecutor;
+use super::resets::MAX_ERROR_RESETS;
 use super::socket::Connection;
+use super::tasks::CallExecutor;
 use super::ticket::Ticket;
 
 /// How often an idle client is pinged.
@@ -54,7 +56,7 @@ const CHUNK_COST_BYTES: usize = 512;
 
 /// Serves HTTP connections. The service is boxed, so that the HTTP stack is not compiled again for each service type.
 pub(in crate::grpc) struct Transport {
-    http: auto::Builder<CallExecutor>,
+    max_http2_header_bytes: u32,
     service: BoxCloneSyncService<Request<Body>, Response<Body>, Infallible>,
 }
 
@@ -65,7 +67,16 @@ impl Transport {
         S: Service<Request<Body>, Response = Response<Body>, Error = Infallible> + Clone + Send + Sync + 'static,
         S::Future: Send,
     {
-        let mut http = auto::Builder::new(CallExecutor);
+        Transport { max_http2_header_bytes: MAX_HEADER_BYTES, service: BoxCloneSyncService::new(service) }
+    }
+
+    /// Raises the header size limit to leave room for cookies.
+    pub fn with_cookies(self) -> Transport {
+        Transport { max_http2_header_bytes: MAX_PAGE_HEADER_BYTES.into(), ..self }
+    }
+
+    fn configure_http(&self, executor: CallExecutor) -> auto::Builder<CallExecutor> {
+        let mut http = auto::Builder::new(executor);
 
         http.http1()
             .timer(TokioTimer::new())
@@ -77,20 +88,27 @@ impl Transport {
             .keep_alive_timeout(PING_TIMEOUT)
             .max_concurrent_streams(MAX_CALLS)
             .max_send_buf_size(SEND_BUFFER_BYTES)
-            .max_header_list_size(MAX_HEADER_BYTES)
+            .max_header_list_size(self.max_http2_header_bytes)
+            .max_local_error_reset_streams(MAX_ERROR_RESETS)
             .max_pending_accept_reset_streams(MAX_EARLY_CANCELS);
-        Transport { http, service: BoxCloneSyncService::new(service) }
+        http
     }
 
-    /// Raises the header size limit to leave room for cookies.
-    pub fn with_cookies(mut self) -> Transport {
-        self.http.http2().max_header_list_size(MAX_PAGE_HEADER_BYTES.into());
-        self
+    /// Runs a call, and reads any part of its request that the service has left unread.
+    fn run_call(&self, mut request: Request<Body>) -> impl Future<Output = Result<Response<Body>, Infallible>> + use<> {
+        let is_http1 = request.version() < Version::HTTP_2;
+        let mut unread = drain::recover_if_unread(request.body_mut());
+
+        self.service.clone().oneshot(request).and_then(move |response| match unread.try_recv() {
+            Ok(body) => Either::Left(drain::drain_and_respond(body, is_http1, response).map(Ok).boxed()),
+            Err(_) => Either::Right(ready(Ok(response))),
+        })
     }
 
     /// Serves a connection until the client closes it. If `end` completes or the connection reaches `max_age` first,
     /// the client is told to reconnect, endless streams are ended, and the connection closes as soon as its calls have
-    /// finished. The client is also told to reconnect if the connection is full, but its streams then continue.
+    /// finished. The client is also told to reconnect if the connection is full or has had too many resets, but its
+    /// streams then continue.
     ///
     /// HTTP/1.1 can tell the client only in a response, and many clients lose a call if a connection closes without
     /// notice. So an old HTTP/1.1 connection stays open until its next response or `IDLE_TIMEOUT`, and `max_age`
@@ -120,7 +138,7 @@ impl Transport {
             request.extensions_mut().insert(call_peer);
 
             let readers = Arc::clone(&readers);
-            self.service.clone().oneshot(request).map_ok(move |mut response| {
+            self.run_call(request).map_ok(move |mut response| {
                 if close_notice.is_some_and(CloseNotice::must_send) {
                     response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
                 }
@@ -128,21 +146,26 @@ impl Transport {
             })
         });
 
-        let mut serving = pin!(self.http.serve_connection(TokioIo::new(connection), service));
+        let too_many_resets = pin!(connection.resets.wait_for_too_many(&peer.budget.forwarded));
+        let full = pin!(peer.budget.wait_until_full());
+
+        let executor = CallExecutor::default();
+        let http = self.configure_http(executor.clone());
+        let mut serving = pin!(http.serve_connection(TokioIo::new(connection), service));
         let end = pin!(end);
         let too_old = pin!(wait_for_max_age(max_age, &is_http1, &sends_notice, &peer.budget));
         let mut close_due = select(end, too_old);
 
         // Serve until `close_due` completes. Return if the connection ends first.
         tokio::select! {
-            result = &mut serving => return log_if_failed(result),
+            result = executor.run_connection(serving.as_mut()) => return log_if_failed(result),
             // The client counts as silent until it sends something, such as its reply to the GOAWAY's ping.
             _ = &mut close_due => is_silent.store(true, Ordering::Relaxed),
-            () = peer.budget.wait_until_full() => {
+            _ = select(full, too_many_resets) => {
                 // Send a GOAWAY, but keep serving the open streams. Only the first GOAWAY comes with a ping, so a
-                // full connection never counts as silent.
+                // retired connection never counts as silent.
                 serving.as_mut().graceful_shutdown();
-                if let Either::Left((result, _)) = select(&mut serving, close_due).await {
+                if let Either::Left((result, _)) = select(executor.run_connection(serving.as_mut()), close_due).await {
                     return log_if_failed(result);
                 }
             }
@@ -152,14 +175,14 @@ impl Transport {
         sends_notice.store(true, Ordering::Relaxed);
         close_sender.send_replace(true);
         if is_http1.load(Ordering::Relaxed)
-            && let Ok(result) = timeout(NOTICE_PERIOD, &mut serving).await
+            && let Ok(result) = timeout(NOTICE_PERIOD, executor.run_connection(serving.as_mut())).await
         {
             return log_if_failed(result);
         }
 
         // Accept no more calls, and let those in progress finish.
         serving.as_mut().graceful_shutdown();
-        if let Ok(result) = timeout(DRAIN_TIMEOUT, serving).await {
+        if let Ok(result) = timeout(DRAIN_TIMEOUT, executor.run_connection(serving)).await {
             log_if_failed(result);
         }
     }

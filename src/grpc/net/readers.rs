@@ -9,13 +9,15 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
 use std::task::{Context, Poll, Waker, ready};
 
-use futures_util::future::{AbortHandle, Abortable};
+use futures_util::future::AbortHandle;
 use http_body::{Body as HttpBody, Frame, SizeHint};
 use hyper::HeaderMap;
 use hyper::body::{Buf, Bytes};
 use parking_lot::Mutex;
 use tonic::Status;
 use tonic::body::Body;
+
+use super::tasks;
 
 /// A response above this size can exceed its flow-control window, which is rarely under 64 KiB.
 const SHORT_RESPONSE_BYTES: usize = 16 * 1024;
@@ -33,21 +35,6 @@ impl MinimumRate {
     pub const USUAL: MinimumRate = MinimumRate { bytes: 16 * 1024, seconds: 30 };
     /// Applies while the unread responses of all connections use too much memory.
     pub const STRICT: MinimumRate = MinimumRate { bytes: 1024 * 1024, seconds: 2 };
-}
-
-tokio::task_local! {
-    static CALL_TASK: AbortHandle;
-}
-
-/// Runs each HTTP/2 call in a task that [`Readers`] can cancel.
-#[derive(Clone)]
-pub(super) struct CallExecutor;
-
-impl<F: Future<Output = ()> + Send + 'static> hyper::rt::Executor<F> for CallExecutor {
-    fn execute(&self, call: F) {
-        let (task, registration) = AbortHandle::new_pair();
-        tokio::spawn(CALL_TASK.scope(task, Abortable::new(call, registration)));
-    }
 }
 
 /// The progress of the client in one response.
@@ -108,7 +95,7 @@ pub(super) struct Readers {
 impl Readers {
     /// Tracks how a response is read. Call this in the task of the call.
     pub fn track(self: Arc<Self>, body: Body) -> TrackedBody {
-        let task = CALL_TASK.try_with(AbortHandle::clone).ok();
+        let task = tasks::current_abort_handle();
         let reader = Arc::new(Mutex::new(Reader { task, ..Reader::default() }));
 
         let mut all = self.all.lock();

@@ -15,6 +15,7 @@ use tokio_rustls::server::TlsStream;
 
 use super::memory::Budget;
 use super::readers::{MinimumRate, Readers};
+use super::resets::ResetCounter;
 use crate::os;
 use crate::world::Stopwatch;
 
@@ -133,6 +134,7 @@ pub(super) struct Connection {
     is_shut_down: bool,
     limit: ReadThrottle,
     pub readers: Arc<Readers>,
+    pub resets: ResetCounter,
     /// Set by the transport when the connection begins to close, and cleared when anything arrives from the client.
     pub is_silent: Arc<AtomicBool>,
     /// Set once the client has sent something other than the HTTP/2 preface.
@@ -155,6 +157,7 @@ impl Connection {
             is_shut_down: false,
             limit: ReadThrottle::new(),
             readers: Arc::default(),
+            resets: ResetCounter::default(),
             is_silent: Arc::default(),
             is_http1: Arc::default(),
         }
@@ -197,6 +200,19 @@ impl Connection {
         let written = write(Pin::new(&mut self.stream), cx);
         self.blocked = if written.is_pending() { self.blocked.max(1) } else { 0 };
         self.count_timeout(written)
+    }
+
+    /// Counts the HTTP/2 resets in the first `written` bytes of `slices`.
+    fn count_resets(&mut self, slices: &[IoSlice<'_>], mut written: usize) {
+        if self.is_http1.load(Ordering::Relaxed) {
+            return;
+        }
+
+        for slice in slices {
+            let length = slice.len().min(written);
+            self.resets.record_written(&slice[..length]);
+            written -= length;
+        }
     }
 
     /// Counts the connection as not reading if the operating system has closed it because of `ACK_TIMEOUT`.
@@ -243,7 +259,9 @@ impl AsyncRead for Connection {
 
 impl AsyncWrite for Connection {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        self.write_with_stall_check(cx, |stream, cx| stream.poll_write(cx, bytes))
+        let written = ready!(self.write_with_stall_check(cx, |stream, cx| stream.poll_write(cx, bytes)))?;
+        self.count_resets(&[IoSlice::new(bytes)], written);
+        Poll::Ready(Ok(written))
     }
 
     fn poll_write_vectored(
@@ -251,7 +269,9 @@ impl AsyncWrite for Connection {
         cx: &mut Context<'_>,
         slices: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        self.write_with_stall_check(cx, |stream, cx| stream.poll_write_vectored(cx, slices))
+        let written = ready!(self.write_with_stall_check(cx, |stream, cx| stream.poll_write_vectored(cx, slices)))?;
+        self.count_resets(slices, written);
+        Poll::Ready(Ok(written))
     }
 
     fn is_write_vectored(&self) -> bool {

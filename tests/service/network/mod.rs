@@ -7,6 +7,7 @@ mod limits;
 #[cfg(target_os = "linux")]
 mod open_files;
 mod proxy_connections;
+mod rejections;
 mod resources;
 mod saturation;
 mod shared_connection;

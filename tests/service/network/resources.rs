@@ -1,5 +1,6 @@
 //! Tests how much memory and how many connections a client can hold, and for how long, both with and without TLS.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use prost::Message;
@@ -10,11 +11,13 @@ use razz_dealer::pb;
 use support::command::ServeProcess;
 use support::http2::{Call, PREFACE, RawClient, Route, grpc_frame, ping_without_reading, send_then_idle};
 use tempfile::TempDir;
+use tokio::sync::Barrier;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 use super::attacks::ATTACKER;
 use super::certificates::Authority;
+use super::unread::start_calls;
 use super::{GET_TABLE, LIST_TABLES, create_thousand_tables, full_page_request, resident_bytes};
 
 /// A running service, a well-behaved client, and the connection settings for raw clients.
@@ -42,8 +45,17 @@ async fn start_with_tls() -> RunningDealer {
 
 /// Starts as many calls on a connection as the server accepts, and waits for the server to react. The server
 /// disconnects clients that never read responses, and rejects requests that never end.
-async fn run_greedy_client(transport: Route, path: &str, bytes: Bytes, has_end: bool) {
+async fn run_greedy_client(transport: Route, path: &str, bytes: Bytes, has_end: bool, all_ready: Arc<Barrier>) {
     let mut raw = RawClient::connect(transport, 0).await;
+    // One caller's lists run in order. So every connection first gets an unread response, which starts its timeout.
+    let _unread = if has_end {
+        let first = start_calls(&mut raw, path, "application/grpc", &bytes, 1).await.remove(0);
+        Some(first.response.await.expect("a response"))
+    } else {
+        None
+    };
+    all_ready.wait().await;
+
     let mut calls: Vec<Call> = Vec::new();
     while calls.len() < 400
         && let Some(mut call) = raw.start_padded_call(path, bytes.clone()).await
@@ -61,6 +73,8 @@ async fn run_greedy_client(transport: Route, path: &str, bytes: Bytes, has_end: 
             // Either the request timed out (`DEADLINE_EXCEEDED`), or there are too many requests
             // (`RESOURCE_EXHAUSTED`).
             Ok(response) => assert!(["4", "8"].contains(&response.headers()["grpc-status"].to_str().expect("a code"))),
+            // After many resets, the server tells the client to use another connection for its remaining calls.
+            Err(error) if error.is_go_away() => assert_eq!(error.reason(), Some(h2::Reason::NO_ERROR)),
             Err(error) => assert_eq!(error.reason(), Some(h2::Reason::REFUSED_STREAM)),
         }
     }
@@ -80,8 +94,15 @@ async fn check_memory_is_bounded(dealer: RunningDealer) {
         [(LIST_TABLES, grpc_frame(&full_page_request()), true), (GET_TABLE, unfinished, false)]
     {
         let mut connections = JoinSet::new();
+        let all_ready = Arc::new(Barrier::new(10));
         for _ in 0..10 {
-            connections.spawn(run_greedy_client(transport.clone(), path, bytes.clone(), has_end));
+            connections.spawn(run_greedy_client(
+                transport.clone(),
+                path,
+                bytes.clone(),
+                has_end,
+                Arc::clone(&all_ready),
+            ));
         }
         let mut peak = 0;
         let finished = timeout(Duration::from_mins(1), async {

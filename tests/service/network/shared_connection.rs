@@ -31,7 +31,7 @@ const EXPORT: &str = "razz.dealer.v1.HistoryService/ExportHands";
 pub const WATCH_TABLE: &str = "razz.dealer.v1.WatchService/WatchTable";
 
 /// Creates a table, and returns a connection that has learnt the dealer's settings.
-async fn connect(serve: &ServeProcess, window: u32) -> RawClient {
+pub async fn connect(serve: &ServeProcess, window: u32) -> RawClient {
     serve.client().await.tables.create_table(create(TABLE, settings(pb::RulesPreset::Club))).await.expect("a table");
     let mut raw = RawClient::connect(serve.addr(), window).await;
     assert_serves_calls(&mut raw).await;
@@ -49,7 +49,7 @@ async fn expect_accepted(call: Call) -> RecvStream {
     response.into_body()
 }
 
-async fn open_watches(raw: &mut RawClient, count: usize) -> Vec<RecvStream> {
+pub async fn open_watches(raw: &mut RawClient, count: usize) -> Vec<RecvStream> {
     let calls = start_calls(raw, WATCH_TABLE, GRPC, &grpc_frame(&watch_request()), count).await;
     join_all(calls.into_iter().map(expect_accepted)).await
 }
@@ -74,7 +74,7 @@ pub async fn expect_event(stream: &mut RecvStream) {
     }
 }
 
-async fn assert_streams_continue(serve: &ServeProcess, streams: &mut [RecvStream]) {
+pub async fn assert_streams_continue(serve: &ServeProcess, streams: &mut [RecvStream]) {
     let mut client = serve.client().await;
     client.wallets.deposit(deposit(1, 200)).await.expect("a deposit");
     client.tables.take_seat(take_seat(1, 200)).await.expect("a seat");

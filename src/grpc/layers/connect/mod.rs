@@ -3,9 +3,9 @@
 //! [`handle_connect_request`] runs outside the other layers, so they see only gRPC. It translates the request's headers
 //! and the whole response. The request's body is left to the innermost layer, `decode`.
 
-mod drain;
 mod error;
 pub(super) mod json;
+mod request;
 mod response;
 
 use std::convert::Infallible;
@@ -17,8 +17,8 @@ use tonic::codegen::http::header::{ACCEPT_ENCODING, CACHE_CONTROL, CONNECTION, C
 use tonic::codegen::http::{HeaderMap, HeaderName, HeaderValue, Request, Response, StatusCode, Version};
 use tonic::{Code, Status};
 
-use self::drain::ErrorResponder;
 use self::json::write::Layout;
+use self::request::require_complete_body;
 use self::response::{Messages, Translator};
 use super::budget::MESSAGE_HEADER_BYTES;
 use super::decode::{ENCODING, LAST_EVENT_ID};
@@ -26,6 +26,7 @@ use super::observe;
 use crate::grpc::methods::{self, Kind};
 use crate::grpc::net::BoxFuture;
 use crate::grpc::net::memory::Budget;
+use crate::grpc::net::peer::Peer;
 use crate::grpc::status;
 use crate::telemetry::RpcSystem;
 
@@ -117,12 +118,13 @@ pub(super) async fn handle_connect_request(
     grpc: impl FnOnce(Request<Body>) -> BoxFuture<Result<Response<Body>, Infallible>>,
 ) -> Response<Body> {
     request.extensions_mut().insert(RpcSystem::Connect);
-    let responder = ErrorResponder::from_request(&mut request);
+    require_complete_body(&mut request);
+    let budget = find_budget(&request);
     let kind = methods::lookup_method(request.uri().path()).kind;
     let occupies_connection = kind.is_endless() && request.version() < Version::HTTP_2;
 
     let layout = json::find_method(request.uri().path()).and_then(|method| Layout::of(&method.output()));
-    let translator = Translator { layout, budget: Arc::clone(&responder.budget) };
+    let translator = Translator { layout, budget: Arc::clone(&budget) };
     // An export does not resume automatically, because that would hide the error that reports skipped hands.
     let is_resumable = format == Format::Events && kind == Kind::Watch;
     let has_event_id = is_resumable && request.headers().get(LAST_EVENT_ID).is_some_and(|id| !id.is_empty());
@@ -144,8 +146,7 @@ pub(super) async fn handle_connect_request(
         Ok(body) => format.build_response(body),
         Err(error) => {
             let error = if has_event_id { error::mention_event_id(error) } else { error };
-            let response = build_failed_call_response(&error, format, &responder.budget);
-            responder.respond(response).await
+            build_failed_call_response(&error, format, &budget)
         }
     };
 
@@ -154,6 +155,10 @@ pub(super) async fn handle_connect_request(
         response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
     }
     response
+}
+
+fn find_budget(request: &Request<Body>) -> Arc<Budget> {
+    request.extensions().get::<Peer>().map(|peer| Arc::clone(&peer.budget)).unwrap_or_default()
 }
 
 fn build_failed_call_response(error: &Status, format: Format, budget: &Arc<Budget>) -> Response<Body> {
@@ -168,16 +173,15 @@ fn build_failed_call_response(error: &Status, format: Format, budget: &Arc<Budge
 
 /// Counts and traces a request that is rejected before the other layers. Responds with the error in Connect's unary
 /// format, but with the HTTP status `http`.
-pub(super) async fn reject_request(
-    mut request: Request<Body>,
+pub(super) fn reject_request(
+    request: &Request<Body>,
     http: StatusCode,
     error: impl FnOnce() -> Status,
 ) -> Response<Body> {
-    let error = observe::record_rejection(&request, error);
-    let responder = ErrorResponder::from_request(&mut request);
-    let mut response = error::build_error_response(&error, Format::Unary(Codec::Json), &responder.budget);
+    let error = observe::record_rejection(request, error);
+    let mut response = error::build_error_response(&error, Format::Unary(Codec::Json), &find_budget(request));
     error::set_status(&mut response, http);
-    responder.respond(response).await
+    response
 }
 
 /// Makes the request look like a gRPC request, apart from its body.

@@ -1,0 +1,86 @@
+//! Counts the stream resets that an HTTP/2 connection sends, so that it can be retired before `h2` closes it.
+//!
+//! `h2` ends a connection and all its calls after too many resets for errors, or after it has ignored about 2,000 small
+//! frames of reset streams. It reports neither count, and it resets some streams that the service never sees, such as
+//! those with oversized headers. So the resets are counted in the bytes that it writes.
+
+use tokio::sync::watch;
+
+use super::forwarded::ForwardedCalls;
+
+/// After this many resets, the client is told to reconnect in the next pause between its calls.
+const RETIRE_AT: usize = 200;
+/// After this many resets, it is told at once.
+const RETIRE_NOW_AT: usize = 2 * RETIRE_AT;
+/// The limit at which `h2` closes the connection. It leaves room for the calls in progress, on which each late frame
+/// can cause another reset.
+pub(super) const MAX_ERROR_RESETS: usize = 2_048;
+
+const FRAME_HEADER_BYTES: usize = 9;
+/// A frame's header begins with three bytes for the length of its payload, and one for its type.
+const PREFIX_BYTES: usize = 4;
+const RST_STREAM: u8 = 3;
+
+/// Finds the resets among the frames that are written to one connection.
+#[derive(Default)]
+pub(super) struct ResetCounter {
+    count: watch::Sender<usize>,
+    /// The start of the current frame, of which `filled` bytes have been written.
+    prefix: [u8; PREFIX_BYTES],
+    filled: usize,
+    /// The number of bytes until the next frame begins.
+    to_skip: usize,
+}
+
+impl ResetCounter {
+    pub fn record_written(&mut self, mut bytes: &[u8]) {
+        while let Some([byte, rest @ ..]) = bytes.get(self.to_skip..) {
+            self.prefix[self.filled] = *byte;
+            self.filled = (self.filled + 1) % PREFIX_BYTES;
+            self.to_skip = if self.filled == 0 { self.record_frame() } else { 0 };
+            bytes = rest;
+        }
+        self.to_skip -= bytes.len();
+    }
+
+    /// Counts the current frame if it is a reset, and returns the number of its bytes that follow the prefix.
+    fn record_frame(&self) -> usize {
+        let [a, b, c, frame_type] = self.prefix;
+        if frame_type == RST_STREAM {
+            self.count.send_modify(|count| *count += 1);
+        }
+        FRAME_HEADER_BYTES - PREFIX_BYTES + u32::from_be_bytes([0, a, b, c]) as usize
+    }
+
+    /// Waits until the client must open another connection for new calls, or this counter is dropped.
+    pub fn wait_for_too_many<'a>(&self, forwarded: &'a ForwardedCalls) -> impl Future<Output = ()> + use<'a> {
+        let mut count = self.count.subscribe();
+        async move {
+            _ = count.wait_for(|&count| count >= RETIRE_AT).await;
+            tokio::select! {
+                () = forwarded.wait_for_pause() => {}
+                _ = count.wait_for(|&count| count >= RETIRE_NOW_AT) => {}
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn resets_are_counted_wherever_a_write_ends() {
+        let reset = [0, 0, 4, RST_STREAM, 0, 0, 0, 0, 1, 0, 0, 0, 8];
+        let empty_settings = [0, 0, 0, 4, 0, 0, 0, 0, 0];
+        let data_of_256_bytes = [&[0, 1, 0, 0, 0, 0, 0, 0, 1][..], &[RST_STREAM; 256]].concat();
+        let frames = [&empty_settings[..], &reset, &data_of_256_bytes, &reset].concat();
+
+        for write_size in 1..=frames.len() {
+            let mut counter = ResetCounter::default();
+            frames.chunks(write_size).for_each(|bytes| counter.record_written(bytes));
+
+            assert_eq!(*counter.count.borrow(), 2, "writes of {write_size} bytes");
+        }
+    }
+}
