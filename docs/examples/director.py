@@ -12,10 +12,12 @@ Keep these rules when you change it:
 
 This file has the settings, registration, seating, payments and recovery. The library's `directing` package adds:
 - Dealer, connect, add_access_options: a client that retries forever, and its options.
+- GuardedDealer, HandLostError, WaitReport: notice a restore while the director runs, and print what it waits for.
+- Records: what the dealer has of the tournament. It finds payments by the keys NAME-fee, NAME-refund and NAME-prize.
 - expecting: ignores a refusal with one of the given reasons.
 - Terms, read_players, save: the tournament's options, the file of players, and an atomic write.
 - is_suspended, stop_in_outages, withdraw_with_seq: calls that also work with older dealers.
-- HandForHand: deals the rounds, and shares the pause with staff. Its idempotency keys begin with `hand-for-hand-`.
+- HandForHand, end_own_pause: deal the rounds, and share the pause with staff. Their keys begin with `hand-for-hand-`.
 - Places, prizes, bots: the ranking, each player's prize, and the players of the demo.
 """
 
@@ -26,13 +28,12 @@ import random
 import re
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import asdict, dataclass, field
-from functools import partial
-from itertools import count, takewhile
+from itertools import takewhile
 from pathlib import Path
-from typing import Any, NoReturn, cast
+from typing import NoReturn
 from uuid import NAMESPACE_OID, uuid5
 
 import razz.dealer.v1 as razz
@@ -40,9 +41,7 @@ from google.protobuf.duration_pb2 import Duration
 from google.protobuf.field_mask_pb2 import FieldMask
 from google.protobuf.timestamp_pb2 import Timestamp
 from razz.dealer.v1.client import directing
-from razz.dealer.v1.client.directing import Dealer, Terms
-from razz.dealer.v1.client.directing.connection import is_transient
-from razz.dealer.v1.client.directing.hand_for_hand import OURS, PAUSED, Pauses
+from razz.dealer.v1.client.directing import Dealer, GuardedDealer, HandLostError, Records, Terms
 
 DEFAULTS = Terms(fee=100, chips=1500, levels=[40, 80, 160, None, 320, 640, 1280, 2560], prizes=[50, 30, 20], seats=8)
 # How often the director looks up what it waits for. It prints each change.
@@ -166,219 +165,63 @@ def table_id_of(name: str, number: int) -> str:
     return str(uuid5(NAMESPACE_OID, f"{name}/{number}"))
 
 
-class HandLostError(Exception):
-    """A restore has removed a hand that the director waits for."""
-
-
-class GuardedDealer:
-    """Wraps a `Dealer`, so that a running director sends no decision from before a restore to the restored database.
-
-    Its calls raise RESUME_TOKEN_INVALID if the feed has lost anything that this run has read or written.
-    """
-
-    def __init__(self, dealer: Dealer, plan: Plan) -> None:
-        self.dealer, self.plan, self.each = dealer, plan, dealer.each
-        # The resume tokens for the end of the feed at the last check, and for the last message that was read.
-        self.end_token = self.read_token = ""
-        self.awaited_hands: dict[str, int] = {}
-        self.reported_at, self.awaited = time.monotonic(), ""
-        self.retry("watch_log", self.check_feed)
-
-    def __getattr__(self, method: str) -> Callable[..., Any]:
-        return partial(self.call, method)
-
-    def call(self, method: str, *request: object, **fields: Any) -> Any:
-        def attempt() -> Any:
-            self.check_feed()
-            # With a timeout, the library makes one attempt. Its own retries would skip the check.
-            response = getattr(self.dealer, method)(*request, **{"timeout": 10, **fields})
-            if not method.startswith("get_"):
-                self.check_feed()
-            return response
-
-        if method == "get_table":
-            self.report_wait()
-        if method in ("pause_tournament", "resume_tournament"):
-            # These keys contain the number of a staff record, which a restore can assign a second time.
-            used = {record.request_id for record in self.each.list_staff_records(subject=fields["table_id"])}
-            while fields["request_id"] in used:
-                fields["request_id"] += "+"
-        return attempt() if "timeout" in fields else self.retry(method, attempt)
-
-    def retry(self, method: str, attempt: Callable[[], Any]) -> Any:
-        failures = 0
-        while True:
-            try:
-                return attempt()
-            except razz.RazzError as error:
-                if not is_transient(error):
-                    raise
-                print(f"Retrying {method.title().replace('_', '')}Request: {error.code.name}", file=sys.stderr)
-                if not failures:
-                    print(f"  {error.message}", file=sys.stderr)
-            failures += 1
-            time.sleep(min(0.1 * failures, 2))
-
-    def check_feed(self) -> None:
-        with self.dealer.watch_log(from_now=True) as stream:
-            end = next(stream).resume_token
-        for token in {self.end_token, self.read_token} - {"", end}:
-            with self.dealer.watch_log(resume_token=token) as stream:
-                next(stream)
-        # The new end includes all that was read.
-        self.end_token, self.read_token = end, ""
-
-    def check_hands(self) -> None:
-        """An open hand has no entry in the feed, so its loss invalidates no token."""
-        for table_id, number in self.awaited_hands.items():
-            if self.dealer.get_table(table_id=table_id).table.next_hand_number <= number:
-                raise HandLostError
-
-    def feed(self, token: str) -> Iterator[razz.WatchLogResponse]:
-        """Without a token, this starts at the first entry."""
-        while True:
-            try:
-                with self.dealer.watch_log(resume_token=token) as stream:
-                    for number, message in enumerate(stream):
-                        if number == 0:
-                            self.check_feed()
-                            self.check_hands()
-                        token = self.read_token = message.resume_token
-                        yield message
-                        self.report_wait()
-            except razz.RazzError as error:
-                if not is_transient(error):
-                    raise
-            time.sleep(0.2)
-            self.retry("watch_log", self.check_feed)
-
-    def report_wait(self) -> None:
-        if time.monotonic() - self.reported_at < REPORT_SECONDS:
-            return
-        awaited = "the next hand to end"
-        with directing.expecting("METHOD_NOT_FOUND", "UPGRADE_NOT_FINISHED"):
-            if (pause := Pauses(self.dealer, self.plan.table_numbers()).latest_by_staff).kind == PAUSED:
-                awaited = f"`razz-dealer resume`, because staff have paused it: {pause.reason}"
-            if self.dealer.get_server_info().play_stopped:
-                awaited = "`razz-dealer resume-play`, because play is stopped"
-
-        if awaited != self.awaited:
-            print(f"{self.plan.name} waits for {awaited}", file=sys.stderr)
-        self.reported_at, self.awaited = time.monotonic(), awaited
-
-
 class Recovery:
-    """Reads what the dealer has of the tournament, and adjusts the plan to it. Every run begins with this."""
+    """Adjusts the plan to what the dealer has of the tournament. Every run begins with this."""
 
-    def __init__(self, dealer: Dealer, plan: Plan, args: argparse.Namespace) -> None:
-        self.dealer, self.plan, self.args = dealer, plan, args
-        table_ids, listed = plan.table_numbers(), dealer.each.list_tables(currency=plan.name, include_closed=True)
-        self.tables = {table.table_id: table for table in listed if table.table_id in table_ids}
-        self.closed = {table.table_id for table in self.tables.values() if table.status == razz.TABLE_STATUS_CLOSED}
-        self.fees = self.find_payments("fee", lambda transfer: transfer.amount == -plan.terms.fee)
-        self.refunds = self.find_payments("refund", lambda transfer: transfer.amount == plan.terms.fee)
-        self.prizes = self.find_payments("prize", self.is_prize)
-        self.changes = self.read_changes()
-
-    def is_prize(self, transfer: razz.Transfer) -> bool:
-        name, (_, prize) = self.plan.name, self.plan.results.get(transfer.player_id, (0, 0))
-        is_ours = transfer.reference.startswith(f"{name}: place ") or transfer.amount == prize
-        return is_ours and transfer.request_id.startswith(f"{name}-prize")
-
-    def find_payments(self, kind: str, is_ours: Callable[[razz.Transfer], bool]) -> dict[str, razz.Transfer]:
-        return {player: transfer for player in self.plan.entrants
-                for transfer in self.transfers(player, f"{self.plan.name}-{kind}") if is_ours(transfer)}
-
-    def transfers(self, player: str, key: str) -> Iterator[razz.Transfer]:
-        """Yields the payments with the idempotency keys KEY, KEY~2 and so on."""
-        for number in count(1):
-            request_id = key if number == 1 else f"{key}~{number}"
-            # Older dealers cannot search, so the whole wallet is read there.
-            listed = self.dealer.each.list_transfers(player_id=player)
-            with directing.expecting("UPGRADE_NOT_FINISHED"):
-                listed = iter(list(self.dealer.each.list_transfers(player_id=player, request_id=request_id)))
-            if not (found := [one for one in listed if one.request_id == request_id and not one.table_id]):
-                return
-            yield from found
-
-    def read_changes(self) -> list[razz.TableChange]:
-        """Returns the changes to the tables before the first prize, and replaces a resume token that was lost."""
-        guard = cast(GuardedDealer, self.dealer)
-        guard.retry("watch_log", guard.check_feed)
-        end, token = guard.end_token, ""
-        with directing.expecting("RESUME_TOKEN_INVALID"):
-            next(guard.feed(self.plan.resume_token))
-            token = self.plan.resume_token
-        if not self.tables:
-            self.plan.resume_token = token or end
-            return []
-        if not token:
-            print("The saved position in the feed was lost. Reading the feed from its beginning.", file=sys.stderr)
-
-        changes: list[razz.TableChange] = []
-        self.plan.resume_token = token
-        for entry in (entry for message in guard.feed(token) for entry in message.entries):
-            if entry.unreadable.table_id in self.tables:
-                sys.exit(f"Entry {entry.index} of the feed needs a repair: {entry.unreadable.text}")
-            if entry.table_change.table_id in self.tables:
-                changes.append(entry.table_change)
-            if self.is_prize(entry.transfer) or entry.resume_token == end:
-                break
-            if not token and not changes:
-                self.plan.resume_token = entry.resume_token
-        return changes
+    def __init__(self, dealer: Dealer, plan: Plan, args: argparse.Namespace, found: Records) -> None:
+        self.dealer, self.plan, self.args, self.found = dealer, plan, args, found
 
     def players(self) -> set[str]:
         return self.plan.entrants.keys() - self.plan.refunded
 
     def has_prizes_of_lost_hands(self) -> bool:
-        out = {change.player_id for change in self.changes if change.leave_reason == razz.LEAVE_REASON_ELIMINATED}
-        return bool(self.prizes) and len(self.players() - out) > 1
+        return bool(self.found.prizes) and len(self.players() - self.found.eliminated()) > 1
 
     def keep_result(self) -> None:
         """Ends the tournament with the result that was paid. Playing again would pay other winners too."""
         plan = self.plan
-        paid = {player: transfer.amount for player, transfer in self.prizes.items()}
+        paid = {player: transfer.amount for player, transfer in self.found.prizes.items()}
         # An earlier version of this program saved no results. They are known only if all prizes were paid.
         plan.results = plan.results or dict(sorted(
-            ((player, [int(one.reference.split()[-1]), one.amount]) for player, one in self.prizes.items()),
+            ((player, [int(one.reference.split()[-1]), one.amount]) for player, one in self.found.prizes.items()),
             key=lambda result: result[1]))
         due = {player: prize for player, (_, prize) in plan.results.items()}
         if not paid.items() <= due.items() or sum(due.values()) != plan.terms.fee * len(self.players()):
             self.give_up("prizes were paid for hands that the database has lost, and the full result is unknown")
-        if self.fees.keys() - self.refunds.keys() != self.players():
+        if self.found.fees.keys() - self.found.refunds.keys() != self.players():
             self.give_up("prizes were paid for hands that the database has lost, and the fees do not match them")
 
         print(f"The database has prizes of {plan.name}, but not its last hands. The result stands.", file=sys.stderr)
-        for table in self.tables.values():
-            if table.table_id not in self.closed and not table.closing:
+        for table in self.found.tables.values():
+            if table.table_id not in self.found.closed and not table.closing:
                 self.dealer.close_table(table_id=table.table_id, after_hand=True, request_id="close-after-restore")
         pay(self.dealer, plan)
 
     def prepare(self) -> None:
         """Makes the plan and the database agree, so that the tournament can be played from there."""
         plan = self.plan
-        if refunded := sorted(self.players() & self.refunds.keys()):
+        if refunded := sorted(self.players() & self.found.refunds.keys()):
             self.give_up(f"somebody else has refunded the fees of {' '.join(refunded)}")
         if not plan.start_time:
-            if self.tables:
+            if self.found.tables:
                 self.give_up(f"{self.args.state} is older than its tables. Run this again with the newest plan")
             register(self.dealer, plan, self.args)
             return
 
         self.take_lost_fees()
-        if not self.tables and plan.start_time < time.time():
+        if not self.found.tables and plan.start_time < time.time():
             plan.start_time = int(time.time()) + self.args.start_in
             print(f"{plan.name} has no tables yet, and starts in {self.args.start_in} seconds", file=sys.stderr)
         self.forget_lost_rounds()
         plan.save(self.args.state)
-        if self.tables and plan.stops_clock and not plan.rounds:
-            self.end_repeated_pause()
+        if self.found.tables and plan.stops_clock and not plan.rounds:
+            # Our pause for hand-for-hand can be repeated in a database that is not on the bubble yet.
+            directing.end_own_pause(self.dealer, self.found.tables)
 
     def take_lost_fees(self) -> None:
-        plan, unpaid = self.plan, sorted(self.players() - self.fees.keys())
+        plan, unpaid = self.plan, sorted(self.players() - self.found.fees.keys())
         suspended = [player for player in unpaid if directing.is_suspended(self.dealer, player)]
-        if suspended and self.tables:
+        if suspended and self.found.tables:
             self.give_up(f"the database has lost the fees of {' '.join(suspended)}, who are suspended")
         unpaid = [player for player in unpaid if player not in suspended]
         short = [one for one in unpaid if self.dealer.get_wallet(player_id=one).wallet.balance < plan.terms.fee]
@@ -391,41 +234,24 @@ class Recovery:
             print(f"The database has lost the fee of {player}, so it is taken again", file=sys.stderr)
             take_fee(self.dealer, plan, player, self.args.demo)
 
-    def last_hand(self, table_id: str) -> int:
-        return self.dealer.get_table(table_id=table_id).table.next_hand_number - 1
-
     def forget_lost_rounds(self) -> None:
         def were_dealt(hands: dict[str, int]) -> bool:
             return all(number <= last_hands.get(table_id, -1) for table_id, number in hands.items())
 
         # Hand numbers alone prove nothing: a table that still deals automatically reuses those of lost hands.
         plan = self.plan
-        stopped = self.closed | {one.table_id for one in self.changes if one.request_id.startswith(f"{OURS}begin")}
-        last_hands = {table_id: self.last_hand(table_id) for table_id in stopped & plan.stopped_at.keys()}
+        stopped = self.found.stopped_tables() & plan.stopped_at.keys()
+        last_hands = {table_id: self.found.last_hand(table_id) for table_id in stopped}
         if not were_dealt(plan.stopped_at):
             plan.stopped_at, plan.rounds = {}, []
         plan.rounds = list(takewhile(were_dealt, plan.rounds))
 
-    def end_repeated_pause(self) -> None:
-        """Our pause for hand-for-hand can be repeated in a database that is not on the bubble yet."""
-        pauses = Pauses(self.dealer, self.tables)
-        if pauses.latest.kind == PAUSED and pauses.latest_by_staff.kind != PAUSED:
-            self.dealer.resume_tournament(table_id=pauses.latest.subject, reason="Hand-for-hand",
-                                          request_id=f"{OURS}{pauses.latest.number}")
-
     def give_up(self, reason: str) -> NoReturn:
-        name, fee = self.plan.name, self.plan.terms.fee
-        steps = [f"CloseTable {table_id} with after_hand" for table_id in self.tables if table_id not in self.closed]
-        steps += [f"Deposit {fee} for {player} with the request id {name}-refund"
-                  for player in self.fees if player not in self.refunds]
-        steps += [f"Withdraw the prize of {one.amount} from {player} with the request id {name}-return, or write it off"
-                  for player, one in self.prizes.items()]
-        advice = "\n  ".join(["To cancel it and refund the fees:", *steps]) if steps else "There is nothing to refund."
-        sys.exit(f"{name} cannot continue: {reason}.\nNothing was changed. {advice}")
+        sys.exit(f"{self.plan.name} cannot continue: {reason}.\nNothing was changed. {self.found.refund_advice()}")
 
 
 class Director:
-    def __init__(self, dealer: Dealer, plan: Plan, state: Path, found: Recovery) -> None:
+    def __init__(self, dealer: GuardedDealer, plan: Plan, state: Path, found: Records) -> None:
         self.dealer, self.plan, self.state, self.found = dealer, plan, state, found
         # The seats (by request id) and closed tables of earlier runs that this run has not reached yet.
         seats = (change.request_id for change in found.changes if change.type == razz.TABLE_CHANGE_TYPE_SEAT_TAKEN)
@@ -504,14 +330,10 @@ class Director:
         print(f"{player.id} is suspended, and gets the fee back")
 
     def read_feed(self) -> Iterator[razz.LogEntry]:
-        for message in self.dealer.feed(self.plan.resume_token):
-            for entry in message.entries:
-                if entry.unreadable.table_id in self.table_numbers:
-                    sys.exit(f"Entry {entry.index} of the feed needs a repair: {entry.unreadable.text}")
-                transfer = entry.transfer
-                is_deposit = (transfer.type, transfer.currency) == (razz.TRANSFER_TYPE_DEPOSIT, self.plan.name)
-                if is_deposit or (entry.hand.table_id or entry.table_change.table_id) in self.table_numbers:
-                    yield entry
+        for entry in self.dealer.entries(self.plan.resume_token, self.table_numbers):
+            is_deposit = (entry.transfer.type, entry.transfer.currency) == (razz.TRANSFER_TYPE_DEPOSIT, self.plan.name)
+            if is_deposit or (entry.hand.table_id or entry.table_change.table_id) in self.table_numbers:
+                yield entry
 
     def follow_entry(self) -> None:
         """Decide after each entry, not after each message: a restart gets the entries in other batches."""
@@ -594,7 +416,7 @@ class Director:
 
     def await_hands(self, hands: dict[str, int]) -> None:
         """Follows the feed until it has these hands, and the eliminations and moves that they lead to."""
-        cast(GuardedDealer, self.dealer).awaited_hands = hands
+        self.dealer.awaited_hands = hands
         while any(self.hands_ended[table_id] < number for table_id, number in hands.items()):
             self.follow_entry()
         while any(player.is_leaving or player.stack <= 0 for player in self.remaining()):
@@ -777,12 +599,19 @@ def parse_arguments() -> argparse.Namespace:
 
 
 def direct(connection: Dealer, plan: Plan, args: argparse.Namespace) -> None:
-    dealer = cast(Dealer, GuardedDealer(connection, plan))
-    found = Recovery(dealer, plan, args)
-    if found.has_prizes_of_lost_hands():
-        found.keep_result()
+    report = directing.WaitReport(connection, plan.name, plan.table_numbers, REPORT_SECONDS)
+    dealer = GuardedDealer(connection, on_wait=report.update)
+
+    prizes = {player: prize for player, (_, prize) in plan.results.items()}
+    found = Records(dealer, plan.name, table_ids=plan.table_numbers(), players=plan.entrants, fee=plan.terms.fee,
+                    expected_prizes=prizes, resume_token=plan.resume_token)
+    plan.resume_token = found.resume_token
+
+    recovery = Recovery(dealer, plan, args, found)
+    if recovery.has_prizes_of_lost_hands():
+        recovery.keep_result()
     else:
-        found.prepare()
+        recovery.prepare()
         Director(dealer, plan, args.state, found).run()
 
 

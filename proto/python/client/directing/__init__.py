@@ -3,20 +3,28 @@
 from . import bots
 from .connection import Dealer, add_access_options, connect, expecting
 from .files import read_players, save
-from .hand_for_hand import HandForHand
+from .guard import GuardedDealer, HandLostError
+from .hand_for_hand import HandForHand, end_own_pause
 from .payments import withdraw_with_seq
 from .places import Places, prizes
+from .records import Records
 from .staff import is_suspended, stop_in_outages
 from .terms import Terms
+from .waiting import WaitReport
 
 __all__ = [
     "Dealer",
+    "GuardedDealer",
     "HandForHand",
+    "HandLostError",
     "Places",
+    "Records",
     "Terms",
+    "WaitReport",
     "add_access_options",
     "bots",
     "connect",
+    "end_own_pause",
     "expecting",
     "is_suspended",
     "prizes",

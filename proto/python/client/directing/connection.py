@@ -7,10 +7,11 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from copy import copy
+from functools import partial
 from itertools import count
 from pathlib import Path
 from threading import Event
-from typing import Any
+from typing import Any, TypeVar
 
 import grpc
 from google.protobuf.message import Message
@@ -24,6 +25,9 @@ from ..methods import Client
 from ..reasons import Reason
 from ..retry import FIRST_DELAY, MAX_DELAY, TRANSIENT
 from ..text_files import read_pem, read_text
+
+T = TypeVar("T")
+ATTEMPT_SECONDS = 10
 
 
 def is_transient(error: RazzError) -> bool:
@@ -70,22 +74,26 @@ class Dealer(Client):
         check_address_type(address)
         is_url = re.match("https?://", address)
         url = address if is_url else "https://localhost" if tls else "http://localhost"
-        super().__init__(url, token=token, tls=tls, timeout=10, on_retry=renew_token_only)
+        super().__init__(url, token=token, tls=tls, timeout=ATTEMPT_SECONDS, on_retry=renew_token_only)
         if not is_url:
             self._link.target = address
 
     def _call(
         self, path: str, request: Message, response: type[M], timeout: float | None, stop: Event | None = None
     ) -> M:
+        # Every attempt sends the same `request_id`, so the command runs at most once.
+        attempt = partial(super()._call, path, request, response, timeout, stop)
+        return attempt() if timeout else self._retry(type(request), attempt)
+
+    def _retry(self, request_type: type[Message], attempt: Callable[[], T]) -> T:
         delay = FIRST_DELAY
         while True:
             try:
-                # Every attempt sends the same `request_id`, so the command runs at most once.
-                return super()._call(path, request, response, timeout, stop)
+                return attempt()
             except RazzError as error:
-                if timeout or not self._can_retry(error):
+                if not self._can_retry(error):
                     raise
-                print(f"Retrying {type(request).__name__}: {error.code.name}", file=sys.stderr)
+                print(f"Retrying {request_type.__name__}: {error.code.name}", file=sys.stderr)
                 if delay == FIRST_DELAY:
                     print(f"  {error.message}", file=sys.stderr)
             time.sleep(delay)

@@ -47,6 +47,14 @@ class Pauses:
                 self.latest_by_staff = record
 
 
+def end_own_pause(dealer: Dealer, table_ids: Iterable[str]) -> None:
+    """Resumes the tournament if it is paused for hand-for-hand, and staff have not paused it too."""
+    pauses = Pauses(dealer, table_ids)
+    if pauses.latest.kind == PAUSED and pauses.latest_by_staff.kind != PAUSED:
+        dealer.resume_tournament(table_id=pauses.latest.subject, reason="Hand-for-hand",
+                                 request_id=f"{OURS}{pauses.latest.number}")
+
+
 class HandForHand:
     """Runs hand-for-hand play, which can begin and end only once per tournament."""
 
