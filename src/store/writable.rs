@@ -20,6 +20,6 @@ pub(crate) trait Writable: Send + Sync {
 #[doc(hidden)]
 #[async_trait]
 pub trait CommitProbe: Send + Sync {
-    /// Makes a commit that stores nothing, but that fails or waits if the commit of any action would.
+    /// Makes a commit that stores nothing, but that fails or waits while the database cannot commit actions.
     async fn probe_commit(&self) -> Result<(), StoreError>;
 }

@@ -241,7 +241,7 @@ impl Writable for PostgresStore {
 #[async_trait]
 impl CommitProbe for PostgresStore {
     async fn probe_commit(&self) -> Result<(), StoreError> {
-        self.pool.write(sqlx::query_as::<_, (String,)>(include_str!("write/sql/probe.sql"))).await.map(drop)
+        super::write::trial::probe_commit(&self.pool).await
     }
 }
 

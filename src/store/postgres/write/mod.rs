@@ -4,7 +4,7 @@
 mod statements;
 pub(super) mod suspension;
 mod transaction;
-mod trial;
+pub(super) mod trial;
 mod writer;
 
 use std::sync::Arc;

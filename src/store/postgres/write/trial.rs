@@ -50,3 +50,19 @@ pub(super) async fn run_trial_write(pool: &Pool) -> Result<(), StoreError> {
     pool.return_connection(borrowed, &written);
     written.map_err(Failure::into_read_error)
 }
+
+/// Makes a commit that stores nothing. Fails with `Busy` if a lock on a whole table is blocking actions.
+pub(in crate::store::postgres) async fn probe_commit(pool: &Pool) -> Result<(), StoreError> {
+    // Only a transaction that has written to the write-ahead log waits for the disk and the synchronous standby.
+    const WITH_MESSAGE: &str =
+        concat!(include_str!("sql/probe.sql"), "FROM pg_logical_emit_message(true, 'razz-dealer', '')");
+
+    let rows: Vec<(bool,)> = match pool.write(sqlx::query_as(WITH_MESSAGE)).await {
+        // Clocks must still run out if the role may not call that function.
+        Err(StoreError::Unusable(why)) if why.contains("pg_logical_emit_message") => {
+            pool.write(sqlx::query_as(include_str!("sql/probe.sql"))).await?
+        }
+        result => result?,
+    };
+    if rows == [(true,)] { Err(StoreError::Busy) } else { Ok(()) }
+}

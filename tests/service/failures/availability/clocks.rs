@@ -5,6 +5,8 @@ use razz_dealer::engine::{Action, Event};
 use razz_dealer::pb;
 use razz_dealer::record::HandRecord;
 use sqlx::{Connection, PgConnection};
+use support::database::{Database, run, url};
+use support::fleet::Fleet;
 use support::requests::deposit;
 use support::six_max::{Request, SixMaxTable, duration_ms, send_ok};
 use support::test_dealer::HOUR_MS;
@@ -61,13 +63,15 @@ async fn r40_lost_standby_restarts_the_clock_that_an_idle_dealer_holds() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and spare CPU time: tests/run"]
-async fn r40_locked_records_restart_the_clock_that_an_idle_dealer_holds() {
-    let fleet = support::fleet::Fleet::create().await;
+async fn r40_locked_partition_restarts_the_clock_that_an_idle_dealer_holds() {
+    let fleet = Fleet::create().await;
     let mut owner = PgConnection::connect(&fleet.database.owner_url()).await.expect("the server");
     let [idle, called] = [fleet.serve(), fleet.serve()];
     let bring_in = deal_with_clock(&mut idle.client().await, 10_000).await;
 
-    sqlx::raw_sql("BEGIN; LOCK hand_records IN SHARE MODE").execute(&mut owner).await.expect("locked");
+    let lock = "BEGIN; DO $$ BEGIN \
+                EXECUTE format('LOCK %s IN SHARE MODE', (SELECT tableoid::regclass FROM hand_records)); END $$";
+    sqlx::raw_sql(lock).execute(&mut owner).await.expect("locked");
     let failed = bring_in.send(&mut called.client().await).await.expect_err("no record can be added");
     called.kill();
     sqlx::raw_sql("ROLLBACK").execute(&mut owner).await.expect("unlocked");
@@ -75,4 +79,19 @@ async fn r40_locked_records_restart_the_clock_that_an_idle_dealer_holds() {
     let events = wait_for_end_of_turn(&mut owner).await;
     assert_eq!(failed.code(), Code::Unavailable);
     assert!(matches!(events[..], [Event::ClockRestarted { .. }]), "{events:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn turn_ends_although_the_role_may_not_write_log_messages() {
+    let fleet = Fleet::create().await;
+    let admin = url(&Database::server_url(), None, fleet.database.name());
+    let serve = fleet.serve();
+    run(&admin, "UPDATE pg_proc SET proacl = '{}' WHERE proname = 'pg_logical_emit_message'").await;
+
+    deal_with_clock(&mut serve.client().await, 1_000).await;
+
+    // On a busy machine, the dealer is late and restarts the clock.
+    let events = wait_for_end_of_turn(&mut PgConnection::connect(&admin).await.expect("the server")).await;
+    assert!(matches!(events[0], Event::TimedOut { .. } | Event::ClockRestarted { .. }), "{events:?}");
 }
