@@ -113,8 +113,8 @@ mod tests {
     use tokio::net::TcpListener;
 
     use super::*;
-    use crate::grpc::Incoming;
     use crate::grpc::net::http::Transport;
+    use crate::grpc::server::Incoming;
 
     /// Returns a response whose thread stalls between the headers and the body, as on a busy machine.
     fn stalling_response() -> Response<Body> {
