@@ -209,3 +209,43 @@ pub(crate) async fn serve_calls(
         () = revocations.run() => Ok(()),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::future::{pending, ready};
+    use std::time::Duration;
+
+    use http_body_util::{BodyExt, Full};
+    use support::http2::RawClient;
+    use tokio::net::TcpListener;
+    use tonic::body::Body;
+    use tonic::codegen::Bytes;
+    use tonic::codegen::http::Response;
+
+    use super::Incoming;
+    use crate::grpc::net::http::Transport;
+
+    /// Returns a response whose thread stalls between the headers and the body, as on a busy machine.
+    fn stalling_response() -> Response<Body> {
+        Response::new(Body::new(Full::<Bytes>::from("too long").map_frame(|frame| {
+            tokio::task::block_in_place(|| std::thread::sleep(Duration::from_millis(300)));
+            frame
+        })))
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn client_that_ends_its_upload_on_seeing_the_headers_gets_the_whole_response() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
+        let address = listener.local_addr().expect("an address");
+        let service = tower::service_fn(|_| ready(Ok(stalling_response())));
+        tokio::spawn(Incoming::from(listener).serve(Transport::new(service), pending()));
+        let mut raw = RawClient::connect(address, 65_535).await;
+
+        let mut call = raw.start_call("any", &[("content-length", "100000000")]).await.expect("a call");
+        let mut body = call.response.await.expect("the headers").into_body();
+        // This fails if the dealer has already closed the stream.
+        _ = call.request.send_data(Bytes::new(), true);
+
+        assert_eq!(body.data().await.expect("a body").expect("no reset"), "too long");
+    }
+}
