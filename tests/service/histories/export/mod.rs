@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 
 use razz_dealer::client::Client;
 use razz_dealer::dealer::{DealerError, Decks, Export, HandHistory, TableRequest};
-use razz_dealer::engine::Viewer;
+use razz_dealer::engine::{Action, Viewer};
 use razz_dealer::grpc::hands_in_format;
 use razz_dealer::history::csv;
 use razz_dealer::keyfile::load_or_create;
@@ -24,7 +24,7 @@ use razz_dealer::world::World;
 use support::command::run;
 use support::on_both_stores;
 use support::six_max::{NO_DELAY, SixMaxTable, decode_view};
-use support::test_dealer::{TestDb, TestDealer, player, settings, viewer};
+use support::test_dealer::{TestDb, TestDealer, act, player, settings, viewer};
 use support::wait::WithTimeout;
 
 /// Returns the path of the key file that a service on this database uses.
@@ -181,9 +181,17 @@ async fn export_command_writes_each_format() {
     let keys = key_file(&db);
     let mut dealer = dealer_with_key_file(&db).await;
     dealer.set_up_table(settings(), 3).await;
-    for _ in 0..6 {
+    for _ in 0..5 {
         dealer.play_hand().await;
     }
+
+    // The decks are random. A hand without a showdown ensures that a player sees more than the public does.
+    let mut hand = dealer.deal().await;
+    for action in [Action::BringIn, Action::Fold, Action::Fold] {
+        hand = dealer.play(act(&hand, hand.view.legal.seat.expect("a turn"), action)).await.expect("a legal action");
+    }
+    dealer.play(TableRequest::Settle { hand: hand.view.number }).await.expect("a settlement");
+
     let text = async |format: ExportFormat, viewer: &Viewer| {
         let mut export = dealer.dealer.begin_export(HandQuery::default(), viewer.clone(), HandEnd::default());
         let mut text = String::new();
