@@ -87,7 +87,7 @@ async fn turn_ends_although_the_role_may_not_write_log_messages() {
     let fleet = Fleet::create().await;
     let admin = url(&Database::server_url(), None, fleet.database.name());
     let serve = fleet.serve();
-    run(&admin, "UPDATE pg_proc SET proacl = '{}' WHERE proname = 'pg_logical_emit_message'").await;
+    run(&admin, "UPDATE pg_proc SET proacl = '{owner=X/owner}' WHERE proname = 'pg_logical_emit_message'").await;
 
     deal_with_clock(&mut serve.client().await, 1_000).await;
 
