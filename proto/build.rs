@@ -22,6 +22,7 @@ const ADDED_CALLS: &[&str] = &[
     "list_table_changes",
     "stop_play",
     "resume_play",
+    "seize_chips",
 ];
 
 fn main() -> Result<(), Box<dyn Error>> {

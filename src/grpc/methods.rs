@@ -54,6 +54,8 @@ const METHODS: &[(&str, Kind, &[Role])] = &[
     ("StaffService/ResumePlay", Unary, &[Platform, Operator]),
     ("StaffService/ResumeTournament", Unary, MANAGERS),
     ("StaffService/RevokeTokens", Unary, &[Operator]),
+    // A seizure needs both roles.
+    ("StaffService/SeizeChips", Unary, &[Operator, Cashier]),
     ("StaffService/StopPlay", Unary, &[Platform, Operator]),
     ("StaffService/SuspendPlayer", Unary, &[Platform, Operator]),
     ("TableService/AddChips", Unary, &[Platform, Player, TableManager]),

@@ -71,6 +71,7 @@ fn kind_label(record: &pb::StaffRecord) -> &'static str {
             (_, false) => "Suspended",
         },
         Kind::PlayerReinstated => "Reinstated",
+        Kind::ChipsSeized => "Chips seized",
         Kind::TokensRevoked => "Tokens revoked",
         Kind::TokensRestored => "Tokens restored",
         Kind::TournamentPaused => "Tournament paused",
