@@ -13,6 +13,7 @@ use super::reports::Comparison;
 use super::rows::{PAGE, Rows};
 use super::seeds::RecentSeeds;
 use super::staff::StaffHistory;
+use super::stops::{DealsInStops, Stop};
 use super::times::MisdatedRecord;
 use super::{Finding, FindingLocation, LogFinding, Progress, Report, Scope, Witness};
 use crate::record::{ChainedRecord, Origin, Stream, Tip};
@@ -40,6 +41,8 @@ pub(super) struct Audit<'a> {
     pub comparison: Option<&'a Mutex<Option<Comparison>>>,
     /// The staff records. `None` if they cannot be read.
     pub staff: Option<&'a StaffHistory>,
+    /// The stops of play. Empty if the staff records cannot be read.
+    pub stops: &'a [Stop],
     /// A callback that adds to the progress of the whole audit.
     add_progress: &'a (dyn Fn(Progress) + Sync),
     /// The progress made since the last call to `add_progress`.
@@ -53,6 +56,8 @@ pub(super) struct Audit<'a> {
     pub seeds: RecentSeeds,
     /// The current table's decks that do not open, and that an earlier audit may have opened.
     pub possibly_lost_decks: LostDecks,
+    /// The current table's hands that were dealt while play was stopped.
+    pub deals_in_stops: DealsInStops,
     pub deferred: DeferredChecks,
     /// The number of log differences that this job has found.
     log_findings: u64,
@@ -84,6 +89,7 @@ impl<'a> Audit<'a> {
             incremental: None,
             comparison: None,
             staff: None,
+            stops: &[],
             add_progress,
             unreported,
             report,
@@ -91,6 +97,7 @@ impl<'a> Audit<'a> {
             compared,
             seeds: RecentSeeds::default(),
             possibly_lost_decks: LostDecks::default(),
+            deals_in_stops: DealsInStops::default(),
             deferred: DeferredChecks::default(),
             log_findings: 0,
             hands_since_yield: 0,
@@ -99,8 +106,8 @@ impl<'a> Audit<'a> {
 
     /// Creates the state for a new job, with the same inputs as this audit and no results.
     pub fn new_job_state(&self) -> Audit<'a> {
-        let Audit { log, incremental, comparison, staff, .. } = *self;
-        Audit { log, incremental, comparison, staff, ..Audit::new(self.store, self.scope, self.add_progress) }
+        let Audit { log, incremental, comparison, staff, stops, .. } = *self;
+        Audit { log, incremental, comparison, staff, stops, ..Audit::new(self.store, self.scope, self.add_progress) }
     }
 
     /// Whether this audit is neither incremental nor limited to one table.

@@ -99,6 +99,7 @@ impl Audit<'_> {
         self.compare_stored_value(at, "the number", &stored.number, &played.hand.number());
         self.check_hand_id_timestamp(at, stored, played);
         self.note_deal(at, played.hand.opening(), played.log.began_at);
+        self.note_deal_in_stop(at, played.log.began_at);
         self.report.coverage.scripted_hands += u64::from(played.hand.opening().bond.origin == DeckOrigin::Scripted);
 
         // Skip the results if the replayed hand is still open, because the hand may have ended between reading its

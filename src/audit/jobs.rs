@@ -53,6 +53,7 @@ impl Audit<'_> {
             }
         }
 
+        self.report_lost_decks();
         self.excuse_clock_steps();
         self.check_exclusions().await?;
 
@@ -96,6 +97,7 @@ impl Audit<'_> {
         self.run_jobs(jobs).await?;
 
         self.check_staff_record_versions();
+        self.check_seizures().await?;
         self.excuse_clock_steps();
         self.check_exclusions().await?;
         self.report_unmatched_leaves().await?;

@@ -1,4 +1,4 @@
-//! Reports the decks that an earlier audit opened, but whose key this audit lacks.
+//! Reports the decks whose key this audit lacks, if an earlier audit opened them or if all decks are required.
 //!
 //! The database's owner can destroy a deck and give it an invented key ID, which looks like a key that the auditor was
 //! not given. Decks are remembered by their hand rather than by their key, because a rotation changes the key.
@@ -18,14 +18,24 @@ use crate::store::{AuditedHand, SealedDeck};
 /// The words that identify a finding about lost decks. State files store them, so they must not change.
 pub(crate) const LOST_DECKS: &str = "Decks with this key ID that opened in an earlier check";
 
-/// The decks of one table that any audit has opened.
+/// Like [`LOST_DECKS`], for the findings that only `Scope::require_all_decks` gives.
+pub(crate) const UNCHECKED_DECKS: &str = "Decks with this key ID that could not be checked";
+
+/// The decks of one table that any audit has opened, or has reported as unchecked.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct OpenedDecks {
     /// The first and last number of each run of consecutive hands.
     hands: BTreeMap<u64, u64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     counted: Option<CountedDecks>,
+    /// The number of the last hand in each batch of unchecked decks.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    batches: BTreeMap<Batch, u64>,
 }
+
+/// Identifies the audit that first reported some decks as unchecked, by the size of the log in its state file. A full
+/// audit groups decks by their batch, so that it repeats the findings that were acknowledged after incremental ones.
+type Batch = u64;
 
 /// All but `unopened` of the decks up to `last_hand` were opened, but the state file did not say which.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -39,8 +49,8 @@ impl OpenedDecks {
     pub(crate) fn from_count(baseline: &TableBaseline) -> Option<OpenedDecks> {
         let last_hand = baseline.hand.number;
         (baseline.opened_decks > 0).then(|| match last_hand.saturating_sub(baseline.opened_decks) {
-            0 => OpenedDecks { hands: [(1, last_hand)].into(), counted: None },
-            unopened => OpenedDecks { hands: BTreeMap::new(), counted: Some(CountedDecks { last_hand, unopened }) },
+            0 => OpenedDecks { hands: [(1, last_hand)].into(), ..OpenedDecks::default() },
+            unopened => OpenedDecks { counted: Some(CountedDecks { last_hand, unopened }), ..OpenedDecks::default() },
         })
     }
 
@@ -48,6 +58,10 @@ impl OpenedDecks {
     fn find_run(&self, number: u64) -> Option<u64> {
         let (first, last) = self.hands.range(..=number).next_back()?;
         (number <= *last).then_some(*first)
+    }
+
+    fn find_batch(&self, number: u64) -> Option<Batch> {
+        self.batches.iter().find(|(_, last)| number <= **last).map(|(batch, _)| *batch)
     }
 
     fn insert(&mut self, number: u64) {
@@ -59,10 +73,18 @@ impl OpenedDecks {
     }
 }
 
-/// Decks that do not open, by key ID.
+/// Decks that do not open, by cause and key ID.
 #[derive(Default)]
-pub(super) struct LostDecks(BTreeMap<Vec<u8>, DeckGroup>);
+pub(super) struct LostDecks(BTreeMap<(Cause, Vec<u8>), DeckGroup>);
 
+/// Why a deck that does not open is a finding.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Cause {
+    OpenedBefore,
+    Required(Batch),
+}
+
+#[derive(Clone)]
 struct DeckGroup {
     first: FindingLocation,
     count: u64,
@@ -73,8 +95,8 @@ struct DeckGroup {
 }
 
 impl LostDecks {
-    fn add(&mut self, key_id: Vec<u8>, more: DeckGroup) {
-        match self.0.entry(key_id) {
+    fn add(&mut self, cause: Cause, key_id: Vec<u8>, more: DeckGroup) {
+        match self.0.entry((cause, key_id)) {
             Entry::Vacant(entry) => _ = entry.insert(more),
             Entry::Occupied(entry) => {
                 let group = entry.into_mut();
@@ -86,8 +108,8 @@ impl LostDecks {
     }
 
     pub fn merge(&mut self, other: LostDecks) {
-        for (key_id, group) in other.0 {
-            self.add(key_id, group);
+        for ((cause, key_id), group) in other.0 {
+            self.add(cause, key_id, group);
         }
     }
 }
@@ -105,16 +127,34 @@ impl<'a> Audit<'a> {
     }
 
     pub(super) fn note_deck_without_key(&mut self, table: TableId, hand: &AuditedHand, deck: &SealedDeck) {
-        let Some(earlier) = self.decks_expected_to_open(table) else { return };
-        let is_exact = earlier.find_run(hand.number).is_some();
+        let earlier = self.decks_expected_to_open(table);
+        let is_exact = earlier.is_some_and(|earlier| earlier.find_run(hand.number).is_some());
         let hash = Sha256::new().chain_update(hand.id.0).chain_update(&deck.sealed).finalize().into();
         let group = DeckGroup { first: FindingLocation::hand(table, hand.number, hand.id), count: 1, is_exact, hash };
 
         if is_exact {
-            self.deferred.lost_decks.add(deck.key_id.clone(), group);
-        } else if earlier.counted.is_some_and(|counted| hand.number <= counted.last_hand) {
-            self.possibly_lost_decks.add(deck.key_id.clone(), group);
+            return self.deferred.lost_decks.add(Cause::OpenedBefore, deck.key_id.clone(), group);
         }
+        if earlier.and_then(|earlier| earlier.counted).is_some_and(|counted| hand.number <= counted.last_hand) {
+            self.possibly_lost_decks.add(Cause::OpenedBefore, deck.key_id.clone(), group.clone());
+        }
+        if self.scope.require_all_decks
+            && let Some(batch) = self.assign_batch(table, hand.number)
+        {
+            self.deferred.lost_decks.add(Cause::Required(batch), deck.key_id.clone(), group);
+        }
+    }
+
+    /// Returns the batch in which to report an unchecked deck. Returns `None` if an incremental audit meets the deck
+    /// again, as in an open hand, because the state file already has a finding for its whole batch.
+    fn assign_batch(&self, table: TableId, number: u64) -> Option<Batch> {
+        if let Some(batch) = self.decks_expected_to_open(table).and_then(|earlier| earlier.find_batch(number)) {
+            return self.reads_all_hands().then_some(batch);
+        }
+
+        let batch = self.incremental.map_or(0, |since| since.earlier.log.size());
+        self.with_next_baselines(|next| next.opened_decks.entry(table).or_default().batches.insert(batch, number));
+        Some(batch)
     }
 
     /// Treats a table's unopened decks as lost if there are more of them than an earlier audit counted. Call this after
@@ -130,14 +170,17 @@ impl<'a> Audit<'a> {
         }
     }
 
-    /// Adds one finding for each key ID, at its first deck. Call this after checking all tables.
+    /// Adds one finding for each cause and key ID, at its first deck. Call this after checking all tables.
     pub(super) fn report_lost_decks(&mut self) {
-        for (key_id, DeckGroup { first, count, is_exact, hash }) in std::mem::take(&mut self.deferred.lost_decks).0 {
+        for ((cause, key_id), group) in std::mem::take(&mut self.deferred.lost_decks).0 {
+            let DeckGroup { first, count, is_exact, hash } = group;
             let [key_id, hash] = [&key_id[..], &hash[..16]].map(hex::encode);
-            let bound = if is_exact { "" } else { "up to " };
-            let what = format!(
-                "key {key_id} was not given, or the deck was overwritten. {LOST_DECKS}: {bound}{count} (hash {hash})"
-            );
+            let decks = match cause {
+                Cause::OpenedBefore if is_exact => format!("{LOST_DECKS}: {count}"),
+                Cause::OpenedBefore => format!("{LOST_DECKS}: up to {count}"),
+                Cause::Required(_) => format!("{UNCHECKED_DECKS}: {count}"),
+            };
+            let what = format!("key {key_id} was not given, or the deck was overwritten. {decks} (hash {hash})");
             self.add_finding(Finding::Deck { at: first, what });
         }
     }

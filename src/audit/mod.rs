@@ -25,6 +25,7 @@ mod resume;
 mod rows;
 mod seeds;
 mod staff;
+mod stops;
 mod table;
 mod times;
 mod wallet;
@@ -33,7 +34,7 @@ use parking_lot::Mutex;
 
 pub(crate) use baselines::{CHECKS_VERSION, MIN_CHECKS_VERSION, StaffRecordVersion, TableBaseline, WalletBaseline};
 pub use finding::{Finding, FindingLocation};
-pub(crate) use lost_decks::{LOST_DECKS, OpenedDecks};
+pub(crate) use lost_decks::{LOST_DECKS, OpenedDecks, UNCHECKED_DECKS};
 #[doc(hidden)]
 pub use report::{Coverage, LogFinding, Report, Scope, Witness};
 #[doc(hidden)]
@@ -184,6 +185,11 @@ async fn run_audit(
         Err(error) => return (audit.finish(), Err(error)),
     };
     audit.staff = staff.as_ref();
+    let stops = match audit.read_stops().await {
+        Ok(stops) => stops,
+        Err(error) => return (audit.finish(), Err(error)),
+    };
+    audit.stops = &stops;
 
     let result = match scope.only {
         Some(table) => audit.audit_one_table(table).await,

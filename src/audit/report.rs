@@ -21,6 +21,8 @@ pub struct Scope {
     pub checkpoints: Vec<Head>,
     /// The keys for decrypting the decks.
     pub keys: Option<SealingKeys>,
+    /// Whether it is a finding if `keys` lacks the key of a deck.
+    pub require_all_decks: bool,
     /// The salt for the fingerprint of the log's leaves. The database must not be able to guess it.
     pub salt: [u8; 16],
     /// Whether a dealer is serving from the same store. If so, the audit runs fewer reads concurrently.
@@ -36,14 +38,14 @@ pub struct Report {
     pub currencies: BTreeMap<String, i128>,
     /// The differences between the log and the records or a checkpoint, and inconsistencies within the log.
     pub log: Vec<LogFinding>,
-    /// Anomalies that may be fraud but may also be harmless. The list is capped, but warnings about late transfers and
-    /// about suspensions are always included.
+    /// Anomalies that may be fraud but may also be harmless. The list is capped, but warnings about late transfers,
+    /// suspensions and stops are always included.
     pub warnings: Vec<String>,
     /// Warnings about records that were stored late. They are added to `warnings` last, so that a single stall cannot
     /// crowd out other warnings.
     pub(super) late_records: Vec<String>,
-    /// The warnings that are always listed: about records inside a suspension, and about late transfers, because the
-    /// time at which a transfer was stored determines its day in the books.
+    /// The warnings that are always listed: about records inside a suspension or a stop, and about late transfers,
+    /// because the time at which a transfer was stored determines its day in the books.
     pub(super) uncapped_warnings: Vec<String>,
     /// Whether any deck was decrypted and found intact. `coverage` also counts damaged decks as opened.
     pub(crate) has_intact_deck: bool,

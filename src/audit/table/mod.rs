@@ -183,6 +183,7 @@ impl Audit<'_> {
             self.observe_newer_records(&mut replay.since_deal, id, played.tip.seq).await?;
         }
         self.check_suspect_timeouts(&mut replay.since_deal);
+        self.warn_of_deals_in_stops();
 
         replay.baseline.opened_decks += self.check_decks(id, std::mem::take(&mut replay.pending_decks)).await?;
         self.compare_deck_count(id);

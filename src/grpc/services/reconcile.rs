@@ -43,7 +43,7 @@ pub(in crate::grpc) fn start_reconciliation(
     let (only, checkpoints) = convert::parse_audit_request(request)?;
     let keys = request.check_decks.then(|| dealer.sealing_keys().clone());
     let salt = World::system().random().map_err(|_| DealerError::NoEntropy)?;
-    let scope = Scope { only, checkpoints, keys, salt, shares_store: true };
+    let scope = Scope { only, checkpoints, keys, require_all_decks: false, salt, shares_store: true };
 
     let permit = dealer.begin_reconciliation()?;
     let (sender, receiver) = mpsc::channel(QUEUE_CAPACITY);

@@ -25,7 +25,7 @@ use crate::cli::args::access::AccessArgs;
 use crate::cli::args::{VerifierKeys, database, deck_keys, parse_table};
 use crate::cli::output::{format_error_chain, warn};
 use crate::client::{self, Address, Client};
-use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
+use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig, parse_switch};
 use crate::fairness::SealingKeys;
 use crate::history::rfc3339;
 use crate::ledger::TableId;
@@ -69,6 +69,7 @@ Checks that:
 - every finished hand, table record and transfer is in the log exactly once, and the log contains nothing else,
 - the reports of rake, results and sessions match the records,
 - the suspensions follow from their cases, and no suspended player bought in, sat in or made a blocked withdrawal,
+- no hand was dealt well inside a stop of play, which is only a warning,
 - with the deck keys, every deck matches its commitment, and no seed was used twice,
 - with --state, no staff record has changed, and the deck keys still open every deck that opened before.
 Each finding is printed on one line. The summary lists what was not checked. The database is not modified.
@@ -107,6 +108,10 @@ pub(in crate::cli) struct Options {
     /// Also check the decks, using the service's keys or the key file beside an SQLite database.
     #[arg(long)]
     check_decks: bool,
+    /// Like --check-decks, but decks that the keys do not open are a finding. Otherwise, a deck that was destroyed
+    /// before its first check can pass as "not checked".
+    #[arg(long, env = "RAZZ_REQUIRE_ALL_DECKS", value_parser = parse_switch)]
+    require_all_decks: bool,
     /// Check only what is new since the run that wrote this state file, verify that the log has only grown, and update
     /// the file. Keep the file where the house cannot modify it.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["connect", "table"])]
@@ -174,7 +179,7 @@ impl clap::Args for ExplicitOptions {
 /// # Errors
 /// If the database cannot be opened, or fails.
 pub async fn run(args: ReconcileArgs) -> anyhow::Result<u8> {
-    check_database(&args, &Checkpoints::default(), None, None).await
+    check_database(&args, &Checkpoints::default(), None, false, None).await
 }
 
 /// Like [`run`], but with all command-line options.
@@ -204,20 +209,25 @@ pub(in crate::cli) async fn run_with(options: Options) -> anyhow::Result<u8> {
     let saved_checkpoints = Checkpoints::read(&options.checkpoint, &options.verifier_keys)?;
     match &options.connect {
         Some(address) => check_via_service(address, &options, &saved_checkpoints).await,
-        None => check_database(&options.args, &saved_checkpoints, options.deck_keys()?, saved).await,
+        None => {
+            check_database(&options.args, &saved_checkpoints, options.deck_keys()?, options.require_all_decks, saved)
+                .await
+        }
     }
 }
 
 impl Options {
-    /// Whether the command line explicitly requests a check of the decks.
+    /// Whether the user explicitly requests a check of the decks.
     const fn requires_deck_check(&self) -> bool {
-        self.check_decks || self.typed.key_file
+        self.check_decks || self.require_all_decks || self.typed.key_file
     }
 
     fn deck_keys(&self) -> anyhow::Result<Option<SealingKeys>> {
-        if self.check_decks {
+        if self.check_decks || self.require_all_decks {
             let keys = deck_keys::available_keys(&DatabaseUrl::parse(&self.args.database)?, &self.keys)?;
-            let remedy = "--check-decks needs the deck keys: add --key-file, or the dealer's --config";
+            let option =
+                if self.check_decks { "--check-decks" } else { "--require-all-decks (RAZZ_REQUIRE_ALL_DECKS)" };
+            let remedy = format!("{option} needs the deck keys: add --key-file, or the dealer's --config");
             return keys.context(remedy).map(Some);
         }
         match deck_keys::configured_keys(&self.keys) {
@@ -244,11 +254,13 @@ async fn check_database(
     args: &ReconcileArgs,
     external: &Checkpoints,
     keys: Option<SealingKeys>,
+    require_all_decks: bool,
     saved: Option<StateContext>,
 ) -> anyhow::Result<u8> {
     let url = DatabaseUrl::parse(&args.database)?;
     let checkpoints = external.heads();
-    let scope = Scope { only: args.table, checkpoints, keys, salt: World::system().random()?, shares_store: false };
+    let salt = World::system().random()?;
+    let scope = Scope { only: args.table, checkpoints, keys, require_all_decks, salt, shares_store: false };
 
     let store = match database::open(&url, &args.postgres, database::Mode::Read).await {
         Err(error) if matches!(error.downcast_ref(), Some(StoreError::Held)) => {
@@ -269,7 +281,10 @@ async fn check_database(
     let has_lost_reports = result?;
     let code = outcome.print_summary(args, external, scope.keys.is_some());
 
-    outcome.ensure_keys_fit(scope.keys.is_some())?;
+    // If all decks are required, wrong keys give findings instead, which the auditor may have acknowledged.
+    if !require_all_decks {
+        outcome.ensure_keys_fit(scope.keys.is_some())?;
+    }
     let is_false_success = has_lost_reports && outcome.findings.is_empty();
     anyhow::ensure!(
         !is_false_success,
@@ -329,7 +344,7 @@ async fn check_via_service(address: &Address, options: &Options, checkpoints: &C
     let request = pb::ReconcileRequest {
         table_id: options.args.table.map(|table| table.to_string()).unwrap_or_default(),
         checkpoints: checkpoints.select_checkpoints_to_send(),
-        check_decks: options.check_decks || !options.keys.key_file.is_empty(),
+        check_decks: options.requires_deck_check() || !options.keys.key_file.is_empty(),
     };
     let check_decks = request.check_decks;
     let mut client = options.access.connect(address).await?;
@@ -337,7 +352,12 @@ async fn check_via_service(address: &Address, options: &Options, checkpoints: &C
     let progress_bar = ProgressMeter::new();
     let mut outcome = CheckOutcome::default();
     let read = read_until_summary(&mut client, address, request, &progress_bar, &mut outcome);
-    let result = progress_bar.show_during(read).await;
+    let mut result = progress_bar.show_during(read).await;
+    if options.require_all_decks
+        && let Ok(Some(summary)) = &mut result
+    {
+        outcome.report_unopened_decks(summary);
+    }
 
     // Print the findings so far, even if the stream failed.
     outcome.print_findings(options.args.json);

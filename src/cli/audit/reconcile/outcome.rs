@@ -162,6 +162,21 @@ impl CheckOutcome {
         Ok(())
     }
 
+    /// Adds a finding if a service left decks unopened. It follows from the summary, because an older service would
+    /// ignore a new field in the request.
+    pub fn report_unopened_decks(&mut self, summary: &mut pb::ReconcileSummary) {
+        let unopened = summary.coverage.map_or(0, |coverage| summary.hand_count - coverage.opened_deck_count);
+        if unopened > 0 {
+            let text = format!(
+                "database: {} could not be checked: the service lacks a key, or decks were overwritten. Check with \
+                 --database to locate them",
+                pluralise(unopened, "deck")
+            );
+            self.findings.push(pb::Finding { r#type: pb::FindingType::Deck.into(), text, ..pb::Finding::default() });
+            summary.finding_count += 1;
+        }
+    }
+
     pub fn print_findings(&self, as_json: bool) {
         for finding in &self.findings {
             if as_json {

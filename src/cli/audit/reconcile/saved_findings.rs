@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::finding_hash;
 use super::outcome::{Acknowledged, CheckOutcome};
 use super::state::CompletedRun;
-use crate::audit::{Extent, LOST_DECKS, REBUILD_REPORTS, Scope};
+use crate::audit::{Extent, LOST_DECKS, REBUILD_REPORTS, Scope, UNCHECKED_DECKS};
 use crate::pb::{self, FindingType};
 use crate::store::{Store, StoreError};
 
@@ -180,6 +180,9 @@ impl SavedFinding {
 
     /// Whether a full check would have repeated this finding if it still applied.
     fn is_covered_by(&self, scope: &Scope, outcome: &CheckOutcome) -> bool {
+        if scope.require_all_decks && is_about_unchecked_decks(&self.finding) {
+            return true;
+        }
         // The state file remembers which decks have opened, so a check with any key reports all that are still lost.
         if is_about_lost_decks(&self.finding) { scope.keys.is_some() } else { self.needs.is_met_by(&outcome.summary) }
     }
@@ -248,6 +251,10 @@ impl RequiredCoverage {
 
 pub(super) fn is_about_lost_decks(finding: &pb::Finding) -> bool {
     finding.r#type() == FindingType::Deck && finding.text.contains(LOST_DECKS)
+}
+
+fn is_about_unchecked_decks(finding: &pb::Finding) -> bool {
+    finding.r#type() == FindingType::Deck && finding.text.contains(UNCHECKED_DECKS)
 }
 
 pub(super) fn parse_id(text: &str) -> Result<String, String> {

@@ -1,4 +1,4 @@
-//! Tests that a check fails if a deck no longer opens, or if its keys open no deck.
+//! Tests that a check fails if a deck no longer opens, if a required deck does not open, or if its keys open no deck.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -8,11 +8,14 @@ use razz_dealer::ledger::HandId;
 use razz_dealer::record::{Hash, Micros};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
-use support::command::{RunOutput, run};
+use support::command::{RunOutput, ServeProcess, command, run};
+use support::forged_db::table_id;
 use support::test_dealer::sealing_key;
 
 use super::checkpoints::write_file;
 use super::command_and_rpc::assert_exit;
+use super::owner::history;
+use super::service::run_with_env;
 use super::state::AuditedDb;
 
 impl AuditedDb {
@@ -27,6 +30,18 @@ impl AuditedDb {
 
     fn check_all_decks(&self, keys: &[u8]) -> RunOutput {
         self.check(&["--full", "--check-decks", "--key-file", &self.key_file(keys)])
+    }
+
+    /// Runs a check that requires all decks, and has only key 1.
+    fn require_decks(&self, more: &[&str]) -> RunOutput {
+        self.check(&[&["--require-all-decks", "--key-file", &self.key_file(&[1])], more].concat())
+    }
+
+    /// Checks that `found` fails because of `count` decks with key 9, and that acknowledging this lets a check pass.
+    fn acknowledge_unchecked(&self, found: &RunOutput, count: u64) {
+        assert_exit(found, 1, &[&unchecked(9, count), ": 1 finding\n"]);
+        let id = &found.out.split_once("[id ").expect("an ID").1[..16];
+        assert_exit(&self.require_decks(&["--acknowledge", id, "--reason", "lost"]), 0, &[]);
     }
 
     /// Encrypts each of the three decks with its key. The second is at another table than the first and the third.
@@ -50,6 +65,14 @@ impl AuditedDb {
         let sum = Hash(Sha256::digest(&body).into());
         fs::write(&self.state, format!("{body}{{\"sha256\":\"{sum}\"}}\n")).expect("written");
     }
+}
+
+fn unchecked(key: u8, count: u64) -> String {
+    format!(
+        "key {} was not given, or the deck was overwritten. Decks with this key ID that could not be checked: \
+         {count} (",
+        sealing_key(key).id()
+    )
 }
 
 fn lost(key: u8, count: &str) -> String {
@@ -129,4 +152,79 @@ async fn keys_that_open_no_deck_fail_the_check() {
 
     audited.owner.run("UPDATE wallets SET balance = 301 WHERE player = 'cy'").await;
     assert_exit(&audited.check_all_decks(&[2]), 1, &["the balance is 301"]);
+}
+
+#[tokio::test]
+async fn required_deck_that_never_opened_is_a_finding() {
+    let mut audited = AuditedDb::new().await;
+    audited.encrypt_decks([9, 1, 9]).await;
+    let [url, keys, table] = [audited.owner.url(), audited.key_file(&[1]), table_id(1).to_string()];
+    let finding = unchecked(9, 2);
+    let cases: [(&str, &[&str], _, &str); 5] = [
+        ("0", &["--key-file", &keys], 0, "not checked: 2 decks"),
+        ("1", &["--key-file", &keys], 1, &finding),
+        ("1", &["--key-file", &keys, "--table", &table], 1, &finding),
+        ("1", &[], 2, "(RAZZ_REQUIRE_ALL_DECKS) needs the deck keys"),
+        ("maybe", &[], 2, "expected 1 or 0"),
+    ];
+
+    for (value, more, code, words) in cases {
+        let ended = run_with_env("RAZZ_REQUIRE_ALL_DECKS", value, &[&["reconcile", "--database", &url], more].concat());
+
+        assert_exit(&ended, code, &[words]);
+    }
+}
+
+#[tokio::test]
+async fn required_deck_that_a_service_cannot_open_is_a_finding() {
+    for (key, code, words) in [(1, 0, "\nchecked: 3 decks"), (9, 1, "database: 1 deck could not be checked")] {
+        let mut audited = AuditedDb::new().await;
+        audited.encrypt_decks([key, 1, 1]).await;
+        let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--log-json"]);
+        serve.args(["--database", &audited.owner.url(), "--key-file", &audited.key_file(&[1])]);
+        let serve = ServeProcess::spawn(serve);
+
+        let ended = run(&["reconcile", "--connect", &serve.addr().to_string(), "--require-all-decks"]);
+
+        assert_exit(&ended, code, &[words, &format!("chips: {code} finding")]);
+    }
+}
+
+#[tokio::test]
+async fn full_check_keeps_the_acknowledgements_of_several_nights() {
+    let mut audited = AuditedDb::new().await;
+    fs::remove_file(&audited.state).expect("removed");
+    let two_hands = audited.owner.books(&history()[..12]);
+    let three_hands = audited.owner.books(&history());
+
+    for (books, options, new_decks) in [(two_hands, &["--full"][..], 2), (three_hands, &[], 1)] {
+        audited.owner.write_and_sign(&books).await;
+        audited.encrypt_decks([9, 9, 9]).await;
+        audited.acknowledge_unchecked(&audited.require_decks(options), new_decks);
+    }
+
+    assert_exit(&audited.require_decks(&["--full"]), 0, &["acknowledged findings: 2\n"]);
+}
+
+#[tokio::test]
+async fn acknowledgement_of_unchecked_decks_covers_no_other_deck() {
+    let mut audited = AuditedDb::new().await;
+    audited.encrypt_decks([1, 1, 9]).await;
+    audited.acknowledge_unchecked(&audited.require_decks(&[]), 1);
+
+    audited.encrypt_decks([9, 1, 9]).await;
+
+    assert_exit(&audited.require_decks(&["--full"]), 1, &[&unchecked(9, 2), ": 1 finding\n"]);
+}
+
+#[tokio::test]
+async fn finding_about_an_unchecked_deck_stays_until_the_deck_opens() {
+    let mut audited = AuditedDb::new().await;
+    audited.encrypt_decks([1, 1, 9]).await;
+
+    assert_exit(&audited.require_decks(&[]), 1, &[&unchecked(9, 1)]);
+
+    assert_exit(&audited.require_decks(&[]), 1, &[&unchecked(9, 1)]);
+    assert_exit(&audited.check_all_decks(&[1]), 1, &[&unchecked(9, 1)]);
+    assert_exit(&audited.check_all_decks(&[1, 9]), 0, &[]);
 }

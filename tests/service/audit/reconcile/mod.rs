@@ -21,4 +21,5 @@ mod populated_db;
 mod postgres;
 mod service;
 mod state;
+mod stops;
 mod tampering;

@@ -25,7 +25,7 @@ pub fn write_key_file(folder: &std::path::Path) -> String {
     path
 }
 
-fn run_with_env(name: &str, value: &str, args: &[&str]) -> RunOutput {
+pub fn run_with_env(name: &str, value: &str, args: &[&str]) -> RunOutput {
     let mut command = command(args);
     command.env(name, value);
     Process::spawn(command).finish(TIMEOUT)
