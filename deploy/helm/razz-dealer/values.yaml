@@ -106,6 +106,8 @@ audit:
   volumeClaim: ""
   # A secret with the username and the password of a role that only reads. The default is database.login.
   login: ""
+  # Whether a deck that the keys do not open is a finding. Images without `reconcile --require-all-decks` ignore this.
+  requireAllDecks: true
   # In UTC. The alerts expect at least one run a day, and one a month.
   nightly: "0 2 * * *"
   monthly: "0 4 1 * *"

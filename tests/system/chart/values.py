@@ -72,6 +72,14 @@ def check_overrides() -> None:
     assert stopped["Deployment"]["spec"]["replicas"] == 0 and "HorizontalPodAutoscaler" not in stopped
 
 
+def check_required_decks() -> None:
+    variable = {"name": "RAZZ_REQUIRE_ALL_DECKS", "value": "1"}
+    jobs = {"razz-audit-first", "razz-audit-nightly", "razz-audit-monthly"}
+    for values, expected in (({}, jobs), ({"requireAllDecks": False}, set[str]())):
+        pods = pod_templates(render({"audit": AUDIT["audit"] | values}))
+        assert {name for name, pod in pods.items() if variable in pod["spec"]["containers"][0]["env"]} == expected
+
+
 def check_recover_job() -> None:
     assert "razz-recover" not in pod_templates(render({}))
     objects = render({"voidDealtBefore": "2025-01-31T19:30:00+01:00", "settings": {"RAZZ_DATABASE_POOLER": "1"}})
@@ -141,6 +149,7 @@ def check_reused_values() -> None:
 check_every_pod(all_values(), 7)
 check_every_pod(all_values() | RESTORE, 8)
 check_overrides()
+check_required_decks()
 check_recover_job()
 check_restore()
 check_resource_attributes()

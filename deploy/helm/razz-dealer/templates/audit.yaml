@@ -63,6 +63,10 @@ spec:
                 {{- include "razz.env" $pod | nindent 16 }}
                 - name: RAZZ_KEYS
                   valueFrom: {secretKeyRef: {name: {{ .Values.keys }}, key: razz.key}}
+                {{- /* Older images ignore this variable, but would reject the option. */}}
+                {{- if ne (toString $audit.requireAllDecks) "false" }}
+                - {name: RAZZ_REQUIRE_ALL_DECKS, value: "1"}
+                {{- end }}
                 {{- range $name, $value := .Values.settings }}
                 {{- if hasPrefix "RAZZ_DATABASE_" $name }}
                 - {name: {{ $name }}, value: {{ quote $value }}}
