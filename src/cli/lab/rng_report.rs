@@ -1,13 +1,16 @@
 //! `razz-dealer rng-report`: shuffles millions of times as the service does, and tests the results statistically.
+//! It can also print the decks, for a lab's own tests.
 
+use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
 use crate::cli::exit::{CLEAN, FINDING};
-use crate::cli::files;
-use crate::fairness::Seed;
+use crate::cli::{files, output};
+use crate::dealer::Decks;
+use crate::fairness::{DeckSecret, Seed};
 use crate::lab::shuffles::{HOW_TO_READ, Report, cards, examine, numbered_seed, svg};
 use crate::world::{NoEntropy, World};
 
@@ -18,7 +21,12 @@ pub struct RngReportArgs {
     #[arg(long, value_name = "N", default_value_t = 10_000_000, value_parser = at_least(MIN_SHUFFLES))]
     shuffles: u64,
 
-    /// Derive the seeds from this number, so that the report is reproducible.
+    /// Print this many decks instead of a report. Each line has the seed in hex and then the 52 cards from the top of
+    /// the deck, separated by spaces.
+    #[arg(long, value_name = "N", value_parser = at_least(1), conflicts_with_all = ["shuffles", "picture", "json"])]
+    decks: Option<u64>,
+
+    /// Derive the seeds from this number, so that the output is reproducible.
     #[arg(long, value_name = "N", conflicts_with = "os")]
     seed: Option<u64>,
 
@@ -35,7 +43,16 @@ pub struct RngReportArgs {
     json: bool,
 }
 
+impl RngReportArgs {
+    fn draw_seed(&self, world: &World, hand: u64) -> Result<Seed, NoEntropy> {
+        self.seed.map_or_else(|| Decks::draw_seed(world), |run| Ok(numbered_seed(run, hand)))
+    }
+}
+
 const MIN_SHUFFLES: u64 = 100_000;
+
+/// The number of bytes of decks that are collected before they are written.
+const OUTPUT_CHUNK: usize = 64 * 1024;
 
 fn at_least(minimum: u64) -> clap::builder::RangedU64ValueParser {
     clap::value_parser!(u64).range(minimum..)
@@ -47,22 +64,24 @@ fn parse_svg_path(path: &str) -> Result<PathBuf, String> {
     if is_svg { Ok(path) } else { Err("the picture is an SVG file, so its name must end in .svg".to_owned()) }
 }
 
-/// Runs and tests the shuffles, prints the report, and returns the exit code.
+/// Runs the shuffles, prints the report or the decks, and returns the exit code.
 ///
 /// # Errors
 /// If there is no randomness, or the picture cannot be written.
 pub fn run(args: &RngReportArgs) -> anyhow::Result<u8> {
+    let world = World::system();
+    if let Some(count) = args.decks {
+        print_decks(args, &world, count)?;
+        return Ok(CLEAN);
+    }
+
     // Check the output file first, because the shuffles take a while.
     if let Some(path) = &args.picture {
         files::check_writable(path).with_context(|| describe_picture(path))?;
     }
 
-    let world = World::system();
     let bar = progress_bar(args.shuffles);
-    let deal = |hand| match args.seed {
-        Some(seed) => Ok(cards(&numbered_seed(seed, hand))),
-        None => world.random().map(|bytes| cards(&Seed::new(bytes))),
-    };
+    let deal = |hand| args.draw_seed(&world, hand).map(|seed| cards(&seed));
     let report: Result<Report, NoEntropy> = examine(args.shuffles, deal, |hands| bar.inc(hands));
     bar.finish_and_clear();
     let report = report?;
@@ -81,6 +100,27 @@ pub fn run(args: &RngReportArgs) -> anyhow::Result<u8> {
         }
     }
     Ok(report_code(&report))
+}
+
+/// Prints decks in the order in which they are shuffled. Stops early if the output is closed or fails.
+fn print_decks(args: &RngReportArgs, world: &World, count: u64) -> anyhow::Result<()> {
+    let mut lines = String::new();
+    for hand in 0..count {
+        let seed = args.draw_seed(world, hand)?;
+        lines.push_str(&hex::encode(seed.bytes()));
+        for card in DeckSecret::Seed(seed).dealt().deck.order() {
+            write!(lines, " {card}")?;
+        }
+        lines.push('\n');
+
+        if lines.len() >= OUTPUT_CHUNK || hand + 1 == count {
+            if !output::write(format_args!("{lines}")) {
+                break;
+            }
+            lines.clear();
+        }
+    }
+    Ok(())
 }
 
 /// Returns the exit code for a report: 0 if the shuffle passes all tests, and 1 otherwise.

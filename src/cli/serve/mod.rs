@@ -95,7 +95,8 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
         DatabaseUrl::Sqlite(path) => std::path::absolute(path)?.display().to_string(),
         DatabaseUrl::Postgres(_) => url.to_string(),
     };
-    tracing::info!(%address, database, console = console.as_ref().map(|console| console.url.as_str()), "serving");
+    let console_url = console.as_ref().map(|console| console.url.as_str());
+    tracing::info!(%address, database, console = console_url, version = env!("CARGO_PKG_VERSION"), "serving");
 
     let shutdown = prepare_console_and_shutdown(signal, console, house_keys);
     let background_jobs = Arc::clone(&dealer).run(async move { _ = shutdown.stop_clock.await });

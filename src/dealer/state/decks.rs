@@ -10,6 +10,7 @@ use crate::fairness::{self, CommittedDeck, DeckSecret, HandRef, SaltsKey, Seed};
 use crate::ledger::{HandId, TableId};
 use crate::record::Micros;
 use crate::store::{SealedDeck, StoreError, months};
+use crate::world::{NoEntropy, World};
 
 /// A function that returns the deck for a table and hand number, or `None` if the script has no deck for that hand.
 pub type ScriptedDecks = Arc<dyn Fn(TableId, u64) -> Option<Deck> + Send + Sync>;
@@ -21,6 +22,13 @@ pub enum Decks {
     OsEntropy,
     /// Decks chosen by `replay`, `demo --seed` or a test. The record marks them as `SCRIPTED`.
     Scripted(ScriptedDecks),
+}
+
+impl Decks {
+    /// Draws the seed of a shuffled deck. `rng-report` calls this too, so that a lab tests the dealer's own code.
+    pub(crate) fn draw_seed(world: &World) -> Result<Seed, NoEntropy> {
+        world.random().map(Seed::new)
+    }
 }
 
 /// The deck of a hand that is about to be dealt.
@@ -60,7 +68,7 @@ impl State {
             ),
         };
         Ok(match scripted {
-            None => (DeckSecret::Seed(Seed::new(self.world.random::<32>()?)), DeckOrigin::OsEntropy),
+            None => (DeckSecret::Seed(Decks::draw_seed(&self.world)?), DeckOrigin::OsEntropy),
             Some(deck) => {
                 let salts = SaltsKey::new(self.world.random::<32>()?);
                 (DeckSecret::Script { deck, salts }, DeckOrigin::Scripted)

@@ -86,6 +86,8 @@ fn rng_report_rejects_invalid_arguments_before_shuffling() {
         (&["--shuffles", "99999"][..], 2),
         (&["--shuffles", "many"], 2),
         (&["--seed", "1", "--os"], 2),
+        (&["--decks", "0"], 2),
+        (&["--decks", "1", "--json"], 2),
         (&["--picture", "picture.png"], 2),
         (&["--picture", &nowhere], 2),
     ] {

@@ -8,6 +8,7 @@ mod load_guard;
 mod office;
 mod panics;
 mod process;
+mod shuffle_lab;
 mod size_limits;
 mod temporary;
 mod terminal;
