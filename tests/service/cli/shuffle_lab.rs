@@ -46,8 +46,10 @@ fn printing_decks_ends_when_the_reader_leaves() {
 #[test]
 fn serve_logs_its_version() {
     let folder = tempfile::tempdir().expect("a folder");
+    let printed = run(&["--version"]).out;
+    let version = printed.split_whitespace().nth(1).expect("the name and then the version");
 
     let log = ServeProcess::start(&folder.path().join("razz.db")).log();
 
-    assert!(log.contains(&format!(r#""version":"{}""#, env!("CARGO_PKG_VERSION"))), "{log}");
+    assert!(log.contains(&format!(r#""version":"{version}""#)), "{log}");
 }
