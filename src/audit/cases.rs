@@ -46,6 +46,12 @@ impl Cases {
     /// Applies the next staff record. Returns what is wrong with it, if no dealer could have stored it.
     pub fn apply(&mut self, record: &StaffRecord) -> Result<(), String> {
         let StaffRecord { number, at, request: StaffRequest { kind, subject, case_id, .. }, effective_kind } = record;
+        if *kind == StaffKind::Seize && !self.is_open(subject, case_id) {
+            return Err(format!(
+                "staff record {number} seizes chips of {subject:?} in the case {case_id:?}, which was not open"
+            ));
+        }
+
         let mut expected = *kind;
         if kind.is_suspension() || *kind == StaffKind::Reinstate {
             let player = self.0.entry(subject.clone()).or_default();
@@ -68,6 +74,10 @@ impl Cases {
         }
         let [stored, expected] = [effective_kind.name(), expected.name()];
         Err(format!("staff record {number} of {subject:?} has the kind `{stored}`, replay gives `{expected}`"))
+    }
+
+    fn is_open(&self, player: &str, case_id: &str) -> bool {
+        self.0.get(player).and_then(|player| player.latest.get(case_id)).is_some_and(|kind| kind.is_suspension())
     }
 
     /// Lists the periods in which the kind in effect for `player` satisfied `forbids`.

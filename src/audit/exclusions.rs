@@ -91,8 +91,13 @@ impl Audit<'_> {
         });
     }
 
-    /// Like `note_table_record`, for a wallet's record.
+    /// Like `note_table_record`, for a wallet's record. A suspension does not forbid a seizure, which is compared with
+    /// its staff record instead.
     pub(super) fn note_withdrawal(&mut self, at: &FindingLocation, record: &WalletRecord, stored_at: Micros) {
+        if record.is_seizure() {
+            return self.note_seizure(at, record);
+        }
+
         let Some(check) = SuspensionCheck::for_transfer(&record.transfer) else { return };
         let signed_at = record.origin.at;
         let verb = "withdrew chips";

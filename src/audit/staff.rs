@@ -1,6 +1,8 @@
 //! Checks the staff records. They are not in the signed log, so they are checked against each other, and against the
 //! versions that an earlier audit saw.
 
+mod seizures;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::baselines::StaffRecordVersion;
@@ -12,13 +14,14 @@ use super::{Finding, FindingLocation};
 use crate::history::rfc3339;
 use crate::replay::{CLOCK_SET_BACK, LatestTimestamp, TimingAnomaly};
 use crate::store::StoreError;
-use crate::store::staff::{StaffQuery, StaffRecord, StaffRequest};
+use crate::store::staff::{StaffKind, StaffQuery, StaffRecord, StaffRequest};
 
 /// The staff records as they were when the audit began.
 #[derive(Default)]
 pub(super) struct StaffHistory {
     versions: BTreeMap<u64, StaffRecordVersion>,
     pub cases: Cases,
+    seizures: seizures::Seizures,
     /// The step of each record whose time is earlier than that of a record before it, by the record's number.
     pub steps: BTreeMap<i64, ClockStep>,
 }
@@ -48,6 +51,9 @@ impl Audit<'_> {
         for record in records {
             let StaffRecord { number, at, request: StaffRequest { kind, subject, caller, .. }, .. } = &record;
             let validity = history.cases.apply(&record);
+            if *kind == StaffKind::Seize && validity.is_ok() {
+                history.seizures.records.push(record.clone());
+            }
             let step_back = timeline.observe_timestamp(*at);
             history.steps.extend(ClockStep::from_anomaly(*at, step_back).map(|step| (*number, step)));
 

@@ -11,7 +11,7 @@ use crate::identity::Role;
 use crate::text;
 
 /// The success notices, keyed by the `done` parameter that a form sets when it redirects to its result.
-const SUCCESS_NOTICES: [(&str, &str); 22] = [
+const SUCCESS_NOTICES: [(&str, &str); 23] = [
     ("new-game", "The game is ready. Go back to the invitations, and show each player their code."),
     ("create-table", "The table is open."),
     ("change-table", "The settings are saved. Stakes, rules and rake apply from the next hand."),
@@ -28,6 +28,7 @@ const SUCCESS_NOTICES: [(&str, &str); 22] = [
     ("suspend-shared", "The suspension is recorded in the shared case, and replaces any earlier one there."),
     ("reinstate", "The reinstatement is recorded."),
     ("end-case", "The end of the case is recorded. The player is still suspended in another case."),
+    ("seize", "The seizure is recorded. Do not pay these chips out to the player."),
     ("revoke-tokens", "The revocation is recorded. All dealers apply it within 3 seconds."),
     ("restore-tokens", "The restoration is recorded. Revoked tokens with a time of issue stay revoked."),
     ("pause", "The pause is recorded."),
@@ -91,6 +92,8 @@ fn render_navigation(page: &PageContext) -> Markup {
         ("/players", "Players", !is_player),
         ("/player", "My account", is_player),
         ("/results", "Results", page.may_call("ListResults")),
+        ("/books", "Books", page.may_call("GetPeriodBooks")),
+        ("/payments", "Payments", page.may_call("ListPayments")),
         ("/suspicious", "Suspicious pairs", page.may_call("ListSuspiciousPairs")),
         ("/suspicious#quick-losses", "Quick losses", page.may_call("ListQuickLosses")),
         ("/staff-records", "Staff records", page.may_call("ListStaffRecords")),

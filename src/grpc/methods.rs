@@ -39,7 +39,10 @@ const METHODS: &[(&str, Kind, &[Role])] = &[
     ("LogService/WatchLog", Watch, STAFF),
     ("ReportService/GetBooks", SlowReport, &[Platform, Cashier, Auditor, Operator, TableManager]),
     ("ReportService/GetPairReport", SlowReport, STAFF),
+    // Unlike `GetBooks`, this shows the rake of any period, which a cashier may not see.
+    ("ReportService/GetPeriodBooks", SlowReport, STAFF),
     ("ReportService/GetRakeReport", SlowReport, STAFF),
+    ("ReportService/GetStatement", SlowReport, READERS),
     ("ReportService/ListQuickLosses", SlowReport, STAFF),
     ("ReportService/ListResults", SlowReport, STAFF),
     ("ReportService/ListSessions", SlowReport, READERS),
@@ -54,8 +57,8 @@ const METHODS: &[(&str, Kind, &[Role])] = &[
     ("StaffService/ResumePlay", Unary, &[Platform, Operator]),
     ("StaffService/ResumeTournament", Unary, MANAGERS),
     ("StaffService/RevokeTokens", Unary, &[Operator]),
-    // A seizure needs both roles.
-    ("StaffService/SeizeChips", Unary, &[Operator, Cashier]),
+    // A seizure also needs the cashier role.
+    ("StaffService/SeizeChips", Unary, &[Operator]),
     ("StaffService/StopPlay", Unary, &[Platform, Operator]),
     ("StaffService/SuspendPlayer", Unary, &[Platform, Operator]),
     ("TableService/AddChips", Unary, &[Platform, Player, TableManager]),
@@ -72,6 +75,7 @@ const METHODS: &[(&str, Kind, &[Role])] = &[
     ("WalletService/CollectRake", Unary, &[Operator]),
     ("WalletService/Deposit", Unary, &[Cashier]),
     ("WalletService/GetWallet", Read, ALL_ROLES),
+    ("WalletService/ListPayments", List, &[Platform, Cashier, Auditor, Operator, TableManager]),
     ("WalletService/ListTransfers", List, ALL_ROLES),
     ("WalletService/ListWallets", List, ALL_ROLES),
     // Only an operator may withdraw from the house's wallet, and only a cashier from any other wallet.

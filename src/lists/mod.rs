@@ -2,6 +2,7 @@
 //! Each cell has a type, so that text is always escaped and numbers never are.
 
 pub(crate) mod actors;
+pub(crate) mod books;
 pub(crate) mod records;
 pub(crate) mod reports;
 
@@ -36,6 +37,9 @@ pub(crate) const fn export_column<R>(key: &'static str, cell: fn(&R) -> Cell) ->
 pub(crate) enum Cell {
     Absent,
     Text(String),
+    /// A text for CSV and JSON, and a more specific label that replaces it in human-readable output.
+    Labelled(String, &'static str),
+    Boolean(bool),
     Integer(i64),
     Real(f64),
     Time(Timestamp),
@@ -59,7 +63,8 @@ impl Cell {
     pub fn to_json(&self, zone: &TimeZone, names: &BTreeMap<String, String>) -> Value {
         match self {
             Cell::Absent => Value::Null,
-            Cell::Text(text) | Cell::Currency(text) => text.as_str().into(),
+            Cell::Text(text) | Cell::Labelled(text, _) | Cell::Currency(text) => text.as_str().into(),
+            Cell::Boolean(value) => (*value).into(),
             Cell::Integer(number) => (*number).into(),
             Cell::Real(number) => (*number).into(),
             Cell::Time(time) => time.display_with_offset(zone.to_offset(*time)).to_string().into(),

@@ -71,13 +71,14 @@ const STAFF_RECORDS: &[Column<pb::StaffRecord>] = &[
     }),
 ];
 
-pub(crate) const TRANSFERS: &[Column<pb::Transfer>] = &[
+pub(crate) const TRANSFERS_WITH_SEIZED: &[Column<pb::Transfer>] = &[
     visible_column("player_id", "Player", |transfer| Cell::text(&transfer.player_id)),
     visible_column("currency", "Currency", |transfer| Currency(transfer.currency.clone())),
     export_column("seq", |transfer| Integer(transfer.seq.into())),
     visible_column("time", "Time", |transfer| Cell::time(transfer.time)),
     visible_column("type", "Type", |transfer| {
-        Cell::Text(transfer.r#type().as_str_name().trim_start_matches("TRANSFER_TYPE_").to_lowercase())
+        let name = transfer.r#type().as_str_name().trim_start_matches("TRANSFER_TYPE_").to_lowercase();
+        if transfer.seized { Cell::Labelled(name, "seizure") } else { Cell::Text(name) }
     }),
     visible_column("amount", "Amount", |transfer| Integer(transfer.amount)),
     visible_column("balance", "Balance", |transfer| Integer(transfer.balance)),
@@ -90,7 +91,11 @@ pub(crate) const TRANSFERS: &[Column<pb::Transfer>] = &[
     visible_column("by", "By", |transfer| {
         transfer.actor.as_ref().map(actors::describe_actor).map_or(Absent, Cell::Text)
     }),
+    export_column("seized", |transfer| Cell::Boolean(transfer.seized)),
 ];
+
+/// The columns of the released CSV format, which lacks `seized`.
+pub(crate) const TRANSFERS: &[Column<pb::Transfer>] = TRANSFERS_WITH_SEIZED.split_at(14).0;
 
 /// The columns that the console's `transfers.csv` has in its released format, up to and including `reference`.
 pub(crate) const TRANSFERS_WITHOUT_ACTORS: &[Column<pb::Transfer>] = TRANSFERS.split_at(10).0;

@@ -8,6 +8,7 @@ mod decode;
 mod encode;
 mod enums;
 mod format;
+mod request_hashes;
 
 use std::fmt;
 
@@ -20,6 +21,7 @@ pub use crate::ledger::Seq;
 
 pub use decode::{InvalidRecordField, RecordError};
 pub(crate) use format::Record;
+pub(crate) use request_hashes::{payment_hash, request_hash, seizure_hash, seizure_staff_hash};
 
 /// The newest record format that this version supports. Each record is written in the oldest format that can hold it.
 pub const FORMAT: u32 = 5;

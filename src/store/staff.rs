@@ -1,10 +1,10 @@
-//! Staff records of suspensions, revocations, pauses and stops, and the SQL that both stores use for them.
+//! Staff records of suspensions, seizures, revocations, pauses and stops, and the SQL that both stores use for them.
 
 use async_trait::async_trait;
 use sha2::{Digest, Sha256};
 use sqlx::AssertSqlSafe;
 
-use super::StoreError;
+use super::{Epoch, NewTransfer, StoreError};
 use crate::engine::PlayerId;
 use crate::record::Micros;
 
@@ -23,6 +23,8 @@ pub enum StaffKind {
     Stop,
     /// The end of a stop.
     Reopen,
+    /// A seizure of chips. It names a case, but does not change it.
+    Seize,
 }
 
 impl StaffKind {
@@ -38,12 +40,13 @@ impl StaffKind {
             StaffKind::Resume => "resume",
             StaffKind::Stop => "stop",
             StaffKind::Reopen => "reopen",
+            StaffKind::Seize => "seize",
         }
     }
 
     pub(super) fn from_name(name: &str) -> Option<StaffKind> {
-        use StaffKind::{Freeze, Pause, Reinstate, Reopen, Restore, Resume, Revoke, Stop, Suspend};
-        [Suspend, Freeze, Reinstate, Revoke, Restore, Pause, Resume, Stop, Reopen]
+        use StaffKind::{Freeze, Pause, Reinstate, Reopen, Restore, Resume, Revoke, Seize, Stop, Suspend};
+        [Suspend, Freeze, Reinstate, Revoke, Restore, Pause, Resume, Stop, Reopen, Seize]
             .into_iter()
             .find(|kind| kind.name() == name)
     }
@@ -64,7 +67,7 @@ pub struct StaffRequest {
     /// The request ID, which is unique per subject.
     pub id: String,
     pub hash: Vec<u8>,
-    /// The ID of the suspension case. Empty if the request specified no case, and for all other kinds.
+    /// The ID of the suspension case. Empty if the request specified no case, and for revocations, pauses and stops.
     pub case_id: String,
 }
 
@@ -130,6 +133,16 @@ pub trait StaffStore: Send + Sync {
     /// same subject.
     async fn add_staff_record(&self, request: &StaffRequest) -> Result<StaffRecord, StoreError>;
 
+    /// Commits a withdrawal and its staff record in one transaction, even if withdrawals are blocked. Returns
+    /// `Conflict` if the wallet has changed or the request's case is not open, and `DuplicateRequest` if the request ID
+    /// has already been used for the wallet or the subject.
+    async fn commit_seizure(
+        &self,
+        epoch: Epoch,
+        withdrawal: &NewTransfer,
+        request: &StaffRequest,
+    ) -> Result<StaffRecord, StoreError>;
+
     async fn staff_records(&self, query: StaffQuery<'_>, limit: u32) -> Result<Vec<StaffRecord>, StoreError>;
 
     /// Lists the pending suspensions of one player, or of all players if `player` is `None`.
@@ -142,6 +155,13 @@ pub(super) const ADD_PENDING: &str = "INSERT INTO pending_suspensions (player) V
 pub(super) const SELECT_PENDING: &str =
     "SELECT id, player FROM pending_suspensions WHERE $1 IS NULL OR player = $1 ORDER BY id";
 pub(super) const REMOVE_PENDING: &str = "DELETE FROM pending_suspensions WHERE id = $1";
+
+/// Selects one row if the case `$2` of the player `$1` is open.
+pub(super) const SELECT_OPEN_CASE: &str = "SELECT 1 FROM ( \
+        SELECT coalesce(case_kind, kind) AS requested FROM staff_records \
+        WHERE subject = $1 AND case_id = $2 AND kind IN ('suspend', 'freeze', 'reinstate') \
+        ORDER BY number DESC LIMIT 1 \
+    ) AS newest WHERE requested <> 'reinstate'";
 
 const COLUMNS: &str = "number, kind, subject, reason, caller, request_id, request_hash";
 

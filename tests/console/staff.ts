@@ -76,6 +76,26 @@ test("staff see that a player is suspended and why, and the player never reads t
   assert.match(String((await operator.get("/do/reinstate?player_id=zoe")).headers.location), /case_id=console-/);
 });
 
+test("staff seize chips once, and the player sees neither the case nor the reason", async () => {
+  const room = await Room.open({ builtIn: true });
+  const [owner, ann] = [await room.visitor("owner"), await room.visitor("ann")];
+  await room.api.deposit({ playerId: "ann", amount: 100n });
+  await room.api.suspendPlayer({ playerId: "ann", caseId: "secret-case", reason: "fraud", blockWithdrawals: true });
+
+  const [link] = all((await owner.page("/player?id=ann")).replaceAll("&amp;", "&"), /href="(\/do\/seize.*?)"/g);
+  const hidden = (await owner.page(link)).matchAll(/type="hidden" name="(\w+)" value="(.*?)"/g);
+  const kept = Object.fromEntries([...hidden].map(([, name, value]) => [name, value]));
+  const submit = () => owner.confirm("/do/seize", { ...kept, amount: "30", reason: "secret-reason" });
+  const statuses = [(await submit()).status, (await submit()).status];
+
+  assert.deepEqual(statuses, [303, 303]);
+  assert.equal((await room.api.getWallet({ playerId: "ann" })).wallet?.balance, 100n - 30n);
+  assert.match(words(await owner.page("/staff-records")), /Chips seized.*secret-reason\s*secret-case/);
+  assert.match(words(await owner.page("/player?id=ann")), /Suspended, withdrawals blocked/);
+  assert.match(await ann.page("/player"), /Seizure/);
+  assert.doesNotMatch(await ann.page("/player"), /secret-/);
+});
+
 test("the live table shows a pause, and ends when its viewer is revoked", async () => {
   const room = await Room.open();
   const table_id = await room.tournament("cup");

@@ -1,4 +1,4 @@
-//! The list commands: `razz-dealer tables`, `hands`, `wallets`, `transfers`, `table-history` and `staff-records`.
+//! The list commands: `tables`, `hands`, `wallets`, `transfers`, `payments`, `table-history` and `staff-records`.
 
 use jiff::tz::TimeZone;
 use uuid::Uuid;
@@ -8,9 +8,10 @@ use super::options::{CurrencyArgs, Format, ListArgs, PeriodArgs};
 use super::printer::ListLayout;
 use super::service::{Service, ServiceArgs};
 use crate::cli::args::{parse_player, zone};
+use crate::cli::output::warn;
 use crate::client::FailedCall;
 use crate::engine::PlayerId;
-use crate::lists::records;
+use crate::lists::{books, records};
 use crate::pb;
 
 #[derive(Clone, Debug, clap::Args)]
@@ -72,7 +73,7 @@ async fn find_table(
 pub(in crate::cli) struct TablesArgs {
     #[command(flatten)]
     filter: FilterArgs,
-    /// Include closed tables.
+    /// Include closed tables, whose seats can still hold chips.
     #[arg(long)]
     include_closed: bool,
     #[command(flatten)]
@@ -97,10 +98,25 @@ pub(in crate::cli) async fn list_tables(args: &TablesArgs) -> anyhow::Result<u8>
         let settings = table.settings.take().unwrap_or_default();
         service.check_currency(filter.currency.name(), &settings.currency).map(|()| (settings, table))
     };
+    if filter.player.is_some() && !args.include_closed {
+        warn_of_closed_seats(&service, request.clone()).await?;
+    }
     let (_, pages) = service.list(request, args.list.limit()).await?;
 
     let layout = filter.list_layout("Tables", filter.selected_currency());
     layout.print(args.list.format(), records::TABLES, pages, |page| page.into_iter().map(checked_row).collect()).await
+}
+
+/// Warns if the list of a player's open tables leaves out one of their seats.
+async fn warn_of_closed_seats(service: &Service, request: pb::ListTablesRequest) -> anyhow::Result<()> {
+    let (_, mut pages) = service.list(pb::ListTablesRequest { include_closed: true, ..request }, usize::MAX).await?;
+    while let Some(tables) = pages.next().await? {
+        if tables.iter().any(|table| table.status() == pb::TableStatus::Closed) {
+            warn("the player has a seat at a closed table, which can still hold chips: add --include-closed");
+            break;
+        }
+    }
+    Ok(())
 }
 
 /// Options of `hands`.
@@ -222,7 +238,56 @@ pub(in crate::cli) async fn list_transfers(args: &TransfersArgs) -> anyhow::Resu
     let (_, pages) = service.list(request, args.list.limit()).await?;
 
     let layout = filter.list_layout("Transfers", currency).with_period(&period).with_table_names(names);
-    layout.print(args.list.format(), records::TRANSFERS, pages, |page| page.into_iter().map(row).collect()).await
+    let columns = if args.list.format() == Format::Csv { records::TRANSFERS } else { records::TRANSFERS_WITH_SEIZED };
+    layout.print(args.list.format(), columns, pages, |page| page.into_iter().map(row).collect()).await
+}
+
+/// Options of `payments`.
+#[derive(Clone, Debug, clap::Args)]
+#[command(after_help = "Only the roles auditor and operator see the Caller column, and may use --caller.")]
+pub(in crate::cli) struct PaymentsArgs {
+    /// Filter by the name in the caller's token or certificate.
+    #[arg(long, value_name = "NAME", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    caller: Option<String>,
+    #[command(flatten)]
+    currency: CurrencyArgs,
+    /// Include all currencies.
+    #[arg(long, conflicts_with = "currency")]
+    all_currencies: bool,
+    #[command(flatten)]
+    period: PeriodArgs,
+    #[command(flatten)]
+    list: ListArgs,
+    #[command(flatten)]
+    service: ServiceArgs,
+}
+
+/// Prints the deposits and withdrawals.
+pub(in crate::cli) async fn list_payments(args: &PaymentsArgs) -> anyhow::Result<u8> {
+    let period = args.period.resolve(args.list.format())?;
+    let service = args.service.connect().await?;
+
+    let [start_time, end_time] = period.bounds();
+    let request = pb::ListPaymentsRequest {
+        start_time,
+        end_time,
+        currency: args.currency.name().to_owned(),
+        all_currencies: args.all_currencies,
+        caller_name: args.caller.clone().unwrap_or_default(),
+        ..Default::default()
+    };
+    let (_, pages) = service.list(request, args.list.limit()).await?;
+
+    let currency = (!args.all_currencies).then(|| args.currency.name());
+    let mut layout = match &args.caller {
+        Some(caller) => ListLayout::new(&format!("Payments by {caller}"), currency)
+            .with_hint("the spelling of the caller's name (case matters)"),
+        None => ListLayout::new("Payments", currency),
+    };
+    if !args.all_currencies {
+        layout = layout.with_hint("the other currencies, with --all-currencies");
+    }
+    layout.with_period(&period).print(args.list.format(), books::PAYMENTS, pages, Ok).await
 }
 
 /// Options of `table-history`.

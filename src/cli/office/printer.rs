@@ -216,6 +216,8 @@ fn format_cell(cell: &Cell, zone: &TimeZone, names: &TableNames) -> String {
         Cell::Currency(name) if name.is_empty() => "(default)".to_owned(),
         Cell::Text(text) | Cell::Currency(text) => text.clone(),
         Cell::Integer(number) => format_thousands(*number),
+        Cell::Labelled(_, label) => (*label).to_owned(),
+        Cell::Boolean(value) => value.to_string(),
         Cell::Real(number) => number.to_string(),
         Cell::Time(time) => format_local_time(*time, zone),
         Cell::Ids(ids) => ids.join(" "),

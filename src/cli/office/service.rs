@@ -219,6 +219,7 @@ calls! {
     ListStaffRecordsRequest => ListStaffRecordsResponse [records: StaffRecord], staff.list_staff_records;
     SuspendPlayerRequest => SuspendPlayerResponse, staff.suspend_player;
     ReinstatePlayerRequest => ReinstatePlayerResponse, staff.reinstate_player;
+    SeizeChipsRequest => SeizeChipsResponse, staff.seize_chips;
     RevokeTokensRequest => RevokeTokensResponse, staff.revoke_tokens;
     RestoreTokensRequest => RestoreTokensResponse, staff.restore_tokens;
     PauseTournamentRequest => PauseTournamentResponse, staff.pause_tournament;
@@ -232,5 +233,8 @@ calls! {
     ListResultsRequest => ListResultsResponse [results: PlayerResult], reports.list_results;
     ListQuickLossesRequest => ListQuickLossesResponse [losses: QuickLoss], reports.list_quick_losses;
     GetBooksRequest => GetBooksResponse, reports.get_books;
+    GetPeriodBooksRequest => GetPeriodBooksResponse [rows: BooksRow], reports.get_period_books;
+    GetStatementRequest => GetStatementResponse [rows: StatementRow], reports.get_statement;
+    ListPaymentsRequest => ListPaymentsResponse [payments: Transfer, damaged_records], wallets.list_payments;
     RebuildReportsRequest => RebuildReportsResponse, reports.rebuild_reports;
 }

@@ -1,4 +1,4 @@
-//! Commands that add a staff record: they begin or end a suspension, a pause, a stop of play or a revocation.
+//! Commands that add a staff record: they seize chips, or begin or end a suspension, a pause, a stop or a revocation.
 
 use anyhow::{bail, ensure};
 use clap::builder::NonEmptyStringValueParser;
@@ -6,11 +6,11 @@ use uuid::Uuid;
 
 use super::names::TableNames;
 use super::service::{Service, ServiceArgs};
-use crate::cli::args::parse_player;
 use crate::cli::args::staff::{describe_stop, new_request_id};
-use crate::cli::exit::CLEAN;
+use crate::cli::args::{parse_currency, parse_player};
+use crate::cli::exit::{CLEAN, UNAVAILABLE, exit_code};
 use crate::cli::output::warn;
-use crate::engine::PlayerId;
+use crate::engine::{Currency, PlayerId};
 use crate::pb;
 use crate::text::escape_for_terminal;
 
@@ -32,6 +32,14 @@ replaces the first.";
 const REINSTATE_HELP: &str = "\
 Ends one case, and lists any other open cases that keep the player suspended. The exit code is 0 even if some remain.
 Seats are not changed, so a tournament player must sit in again.";
+const SEIZE_HELP: &str = "\
+The player must be suspended in the given case. The suspension and any block on withdrawals stay in force, and chips at
+tables are not affected. The chips leave the room as a withdrawal that is marked as seized. Do not pay it out.
+
+Requires both of the roles operator and cashier. `razz-dealer staff-records` shows who made each seizure and why.
+
+Exit codes: 0 success, 2 wrong usage or the service rejected the request, 3 the service is unavailable.
+After exit code 3, the chips may have been seized. If the error names a --request-id, retry only with that.";
 const PAUSE_HELP: &str = "\
 The pause applies to all tables with the same currency and start time as this table. Hands in progress continue.";
 const RESUME_HELP: &str = "The current level or break continues with its remaining time.";
@@ -68,6 +76,27 @@ pub(in crate::cli) struct OptionalReasonArgs {
     service: ServiceArgs,
 }
 
+#[derive(Clone, Debug, clap::Args)]
+pub(in crate::cli) struct SeizeArgs {
+    /// The ID of the player who owns the wallet.
+    #[arg(value_name = "PLAYER_ID", value_parser = parse_player)]
+    player: PlayerId,
+    /// The number of chips to take.
+    amount: i64,
+    /// The currency of the wallet. If omitted, the default currency is used.
+    #[arg(long, value_name = "CURRENCY", value_parser = parse_currency)]
+    currency: Option<Currency>,
+    /// The ID of an open case of the player. If omitted, their shared case is used, which is the case without an ID.
+    #[arg(long, value_name = "ID", value_parser = NonEmptyStringValueParser::new())]
+    case_id: Option<String>,
+    /// The idempotency key, which the player can read. Runs with the same key take the chips only once. If omitted,
+    /// each run is a new seizure.
+    #[arg(long, value_name = "ID", value_parser = NonEmptyStringValueParser::new())]
+    request_id: Option<String>,
+    #[command(flatten)]
+    common: RequiredReasonArgs,
+}
+
 #[derive(Clone, Debug, clap::Subcommand)]
 pub(in crate::cli) enum StaffCommand {
     /// Suspend a player from play.
@@ -101,6 +130,9 @@ pub(in crate::cli) enum StaffCommand {
         #[command(flatten)]
         args: OptionalReasonArgs,
     },
+    /// Take chips from a suspended player's wallet, even if withdrawals are blocked.
+    #[command(after_help = SEIZE_HELP)]
+    Seize(SeizeArgs),
     /// Pause a tournament: stop its clock and deal no new hands.
     #[command(after_help = build_help(PAUSE_HELP, "table-manager or platform"))]
     Pause {
@@ -167,6 +199,7 @@ pub(in crate::cli) async fn run(change: StaffCommand) -> anyhow::Result<u8> {
             let request = pb::ReinstatePlayerRequest { player_id, reason, request_id, case_id };
             reinstate(&service.connect().await?, request).await?
         }
+        StaffCommand::Seize(args) => seize(args, request_id).await?,
         StaffCommand::Pause { table, args: RequiredReasonArgs { reason, service } } => {
             let service = service.connect().await?;
             let table_id = resolve_table_id(&service, &table).await?;
@@ -253,6 +286,30 @@ async fn reinstate(service: &Service, request: pb::ReinstatePlayerRequest) -> an
         warn("without --case-id, only the shared case ends. To end one of these cases, add its --case-id");
     }
     Ok(code)
+}
+
+async fn seize(args: SeizeArgs, default_request_id: String) -> anyhow::Result<u8> {
+    let SeizeArgs { player, amount, currency, case_id, request_id, common } = args;
+    let currency = currency.unwrap_or_default();
+    let request_id = request_id.unwrap_or(default_request_id);
+    let retry_advice = format!("the chips may have been seized, so retry only with --request-id {request_id:?}");
+    let request = pb::SeizeChipsRequest {
+        player_id: player.to_string(),
+        amount,
+        currency: currency.to_string(),
+        case_id: case_id.unwrap_or_default(),
+        reason: common.reason,
+        request_id,
+    };
+
+    let response = match common.service.connect().await?.call(request).await {
+        Err(error) if exit_code(&error) == UNAVAILABLE => return Err(error.context(retry_advice)),
+        response => response?,
+    };
+
+    let chips = if currency.is_default() { amount.to_string() } else { format!("{amount} {currency}") };
+    let balance = response.wallet.unwrap_or_default().balance;
+    Ok(print_outcome(response.record, &format!("seized {chips} from {player}, whose wallet now holds {balance}")))
 }
 
 /// Checks that the player has a case with this ID. This guards against a 0.2.0 dealer, which would ignore the ID and

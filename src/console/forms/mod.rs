@@ -21,7 +21,7 @@ use super::html::widgets;
 use super::http::{self, PageResult};
 use crate::client::{Problem, ProblemKind};
 
-const FORMS: [&Form; 20] = [
+const FORMS: [&Form; 21] = [
     &game::START,
     &settings::CREATE,
     &settings::CHANGE,
@@ -36,6 +36,7 @@ const FORMS: [&Form; 20] = [
     &hands::OPEN_DECK,
     &staff::SUSPEND,
     &staff::REINSTATE,
+    &staff::SEIZE,
     &staff::REVOKE,
     &staff::RESTORE,
     &staff::PAUSE,
@@ -47,7 +48,8 @@ const FORMS: [&Form; 20] = [
 fn find_form(page: &PageContext, name: &str) -> PageResult<&'static Form> {
     let form = FORMS.into_iter().find(|form| form.name == name).ok_or_else(http::not_found)?;
     let form = staff::select_form_variant(page, seats::select_form_variant(page, &page.params, form));
-    if name == game::START.name {
+    // These forms need the cashier role as well as the role for their own method.
+    if [game::START.name, staff::SEIZE.name].contains(&name) {
         page.require_permission("Deposit")?;
     }
     page.require_permission(form.method).map(|()| form)

@@ -3,8 +3,9 @@
 use maud::html;
 use sha2::{Digest, Sha256};
 
-use super::form::{Field, FieldKind, Form, Subject, redirect_to_result, redirect_to_table};
+use super::form::{Field, FieldKind, Form, Subject, parse_number, redirect_to_result, redirect_to_table};
 use super::subject::SubjectDetails;
+use super::wallets::redirect_to_wallet;
 use crate::console::cases;
 use crate::console::context::PageContext;
 use crate::console::html::{format, widgets};
@@ -64,6 +65,22 @@ pub const REINSTATE: Form = Form {
     fields: &[OPTIONAL_REASON],
     needs_confirmation: false,
     run: |page| Box::pin(reinstate_player(page)),
+};
+
+pub const SEIZE: Form = Form {
+    name: "seize",
+    title: "Seize chips",
+    effect: "Takes chips out of the player's wallet, even if withdrawals are blocked. They must not be paid out. \
+             The suspension stays as it is, and so do chips at tables.",
+    method: "SeizeChips",
+    subject: Subject::Player,
+    fields: &[
+        Field::required("amount", "Amount", FieldKind::Number, "In chips.").with_reasons(&["BALANCE_TOO_LOW"]),
+        Field::optional("currency", "Currency", FieldKind::Currency, "Empty: the default currency."),
+        REASON,
+    ],
+    needs_confirmation: true,
+    run: |page| Box::pin(seize_chips(page)),
 };
 
 pub const REVOKE: Form = Form {
@@ -162,7 +179,7 @@ pub async fn redirect_to_only_case(page: &PageContext, form: &Form) -> PageResul
 /// Adds the selected case to `details`, with a warning that lists the player's other open cases.
 pub async fn describe_case(page: &PageContext, form: &Form, details: &mut SubjectDetails) -> PageResult<()> {
     let mut others = cases::list_open_cases(page, page.params.get("player_id")).await?;
-    if form.name == REINSTATE.name || has_case_param(page) {
+    if form.name != SUSPEND.name || has_case_param(page) {
         let id = page.params.get("case_id");
         details.facts.push(("Case", cases::render_case_id(id)));
         details.facts.push(match others.iter().position(|case| case.case_id == id) {
@@ -209,6 +226,14 @@ async fn reinstate_player(page: &PageContext) -> PageResult {
     let request = pb::ReinstatePlayerRequest { player_id, reason, request_id, case_id: page.param("case_id") };
     let response = call!(page, staff.reinstate_player(request))?;
     Ok(redirect_to_player(page, if response.open_cases.is_empty() { "reinstate" } else { "end-case" }))
+}
+
+async fn seize_chips(page: &PageContext) -> PageResult {
+    let [player_id, reason, request_id] = staff_request_params(page, "player_id");
+    let [currency, case_id] = ["currency", "case_id"].map(|name| page.param(name));
+    let amount = parse_number(&page.params, "amount").unwrap_or_default();
+    let request = pb::SeizeChipsRequest { player_id, amount, currency, case_id, reason, request_id };
+    Ok(redirect_to_wallet(page, call!(page, staff.seize_chips(request))?.wallet))
 }
 
 async fn revoke_tokens(page: &PageContext) -> PageResult {

@@ -36,6 +36,9 @@ pub struct SubjectDetails {
 
 pub async fn load_details(page: &PageContext, form: &Form) -> PageResult<SubjectDetails> {
     let mut details = look_up_subject(page, form.subject).await?;
+    if form.method == "SeizeChips" {
+        details = with_wallet_balance(page, details).await;
+    }
     if form
         .fields
         .iter()

@@ -71,7 +71,7 @@ async fn collect_rake(page: &PageContext) -> PageResult {
     Ok(redirect_to_wallet(page, collected.wallet))
 }
 
-fn redirect_to_wallet(page: &PageContext, wallet: Option<pb::Wallet>) -> Response {
+pub fn redirect_to_wallet(page: &PageContext, wallet: Option<pb::Wallet>) -> Response {
     let wallet = wallet.unwrap_or_default();
     redirect_to_result(page, "/player", &[("id", &wallet.player_id), ("currency", &wallet.currency)])
 }

@@ -40,6 +40,9 @@ pub async fn page(page: &PageContext) -> PageResult {
             h1 { (format::text(id)) @if !currency.is_empty() { " " span.tag { (format::text(currency)) } } }
             div.buttons {
                 @if !is_house {
+                    @if page.may_call("GetStatement") {
+                        a.button href=(url("/statement", &wallet_query(page))) { "Statement" }
+                    }
                     @if page.may_call("GetPairReport") {
                         a.button href=(url("/pair", &[("a", id), ("currency", currency)])) { "Compare with a player" }
                     }
@@ -66,7 +69,7 @@ pub async fn page(page: &PageContext) -> PageResult {
     Ok(layout::render_page(page, id, &content))
 }
 
-fn shown_player_id(page: &PageContext) -> &str {
+pub fn shown_player_id(page: &PageContext) -> &str {
     if page.params.has("id") { page.params.get("id") } else { page.player() }
 }
 
@@ -121,6 +124,7 @@ async fn render_transfers(context: &PageContext, names: &TableNames) -> PageResu
     let rows = page.transfers.iter().map(|transfer| {
         let kind = match transfer.r#type() {
             TransferType::Deposit => "Deposit",
+            TransferType::Withdrawal if transfer.seized => "Seizure",
             TransferType::Withdrawal => "Withdrawal",
             TransferType::BuyIn => "Buy-in",
             TransferType::CashOut => "Cash-out",

@@ -9,6 +9,7 @@ use crate::console::context::PageContext;
 use crate::console::html::{format, links, widgets};
 use crate::console::http::{PageResult, url};
 use crate::console::layout;
+use crate::identity::Role;
 use crate::pb::{self, StaffRecordKind as Kind};
 
 pub async fn page(context: &PageContext) -> PageResult {
@@ -45,18 +46,19 @@ pub async fn page(context: &PageContext) -> PageResult {
 }
 
 fn render_row(page: &PageContext, names: &TableNames, record: &pb::StaffRecord) -> [Markup; 7] {
+    let has_case = is_about_player(record) || record.kind() == Kind::ChipsSeized;
     [
         format::time(page, record.time),
         widgets::plain_text(kind_label(record)),
         match record.kind() {
             Kind::TournamentPaused | Kind::TournamentResumed => names.link(page, &record.subject),
             Kind::PlayStopped | Kind::PlayResumed => widgets::plain_text("All tables"),
-            _ if is_about_player(record) => links::player(page, &record.subject, ""),
+            _ if has_case => links::player(page, &record.subject, ""),
             _ => format::text(&record.subject),
         },
         format::text(&record.caller_name),
         format::text(&record.reason),
-        html! { @if is_about_player(record) { (cases::render_case_id(&record.case_id)) } },
+        html! { @if has_case { (cases::render_case_id(&record.case_id)) } },
         widgets::amount(record.number),
     ]
 }
@@ -106,6 +108,7 @@ pub fn stop_notice(page: &PageContext) -> Markup {
 pub async fn render_suspension_status(page: &PageContext, player: &str) -> PageResult<Markup> {
     let open = cases::list_open_cases(page, player).await?;
     let id = ("player_id", player);
+    let currency = ("currency", page.params.get("currency"));
     let end = if open.len() > 1 { "End this case" } else { "Reinstate" };
     let add = if open.is_empty() { "Suspend" } else { "Open another case" };
 
@@ -118,6 +121,9 @@ pub async fn render_suspension_status(page: &PageContext, player: &str) -> PageR
                 p.buttons {
                     (links::form_button(page, "ReinstatePlayer", "reinstate", end, &[id, key]))
                     (links::form_button(page, "SuspendPlayer", "suspend", "Change the suspension", &[id, key, block]))
+                    @if page.has_role(Role::Cashier) {
+                        (links::form_button(page, "SeizeChips", "seize", "Seize chips", &[id, key, currency]))
+                    }
                 }
             }
         }

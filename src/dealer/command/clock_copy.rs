@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use super::MAX_ATTEMPTS;
 use super::commit::commit;
-use super::context::{RequestContext, request_hash};
+use super::context::RequestContext;
 use super::prepare::prepare_table_commit;
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
@@ -17,6 +17,7 @@ use crate::dealer::limits::lock_with_timeout;
 use crate::dealer::state::{CachedTable, Slot, State};
 use crate::engine::{Micros, TableEvent, Tournament, TournamentClock, TournamentKey};
 use crate::ledger::TableId;
+use crate::record::request_hash;
 use crate::store::StoreError;
 use crate::store::tournaments::ClockChange;
 

@@ -1,6 +1,4 @@
-//! The request ID and request hash, which make it safe to retry a call.
-
-use sha2::{Digest, Sha256};
+//! The caller of a request, and the request ID that makes it safe to retry.
 
 use crate::dealer::error::DealerError;
 use crate::engine::{PlayerId, Viewer};
@@ -100,16 +98,4 @@ impl RequestContext {
             trace: self.trace.clone(),
         }
     }
-}
-
-/// Hashes the verb and the fields of a request, each prefixed with its length. The viewer of the response is not
-/// hashed, because a retry may specify a different viewer.
-pub(super) fn request_hash(verb: &str, fields: &[&[u8]]) -> RequestHash {
-    let mut sha = Sha256::new();
-    sha.update(b"razz.request.v1");
-    for field in std::iter::once(verb.as_bytes()).chain(fields.iter().copied()) {
-        sha.update((field.len() as u64).to_be_bytes());
-        sha.update(field);
-    }
-    sha.finalize().into()
 }

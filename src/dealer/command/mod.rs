@@ -1,8 +1,8 @@
 //! Executes requests that change state. This is the only write path.
 //!
-//! `hands`, `tables`, `new_terms`, `wallets`, `decks`, `staff`, `tournament`, `play_stop` and `scripts` contain the
-//! entry points. `execute` passes each request for a table through `decide`, `prepare` and `commit`. `retry` recognises
-//! a request that was already executed.
+//! `hands`, `tables`, `new_terms`, `wallets`, `decks`, `staff`, `seizure`, `tournament`, `play_stop` and `scripts`
+//! contain the entry points. `execute` passes each request for a table through `decide`, `prepare` and `commit`.
+//! `retry` recognises a request that was already executed.
 
 mod auto_commands;
 mod clock_copy;
@@ -21,6 +21,7 @@ mod request;
 mod retry;
 mod rights;
 mod scripts;
+mod seizure;
 mod staff;
 mod suspension;
 mod tables;

@@ -2,13 +2,12 @@
 
 use std::sync::Arc;
 
-use super::context::request_hash;
 use crate::dealer::error::InvalidFields;
 use crate::engine::{
     Action, Chips, Cut, PlayerId, PlayerName, Pledge, Seat, TableCommand, TableEvent, TableSettings, TableState,
 };
 use crate::ledger::TableId;
-use crate::record::{Micros, Origin, RequestHash, Seq, TableRecord};
+use crate::record::{Micros, Origin, RequestHash, Seq, TableRecord, request_hash};
 use crate::telemetry::CallDetails;
 
 /// A command to a table.

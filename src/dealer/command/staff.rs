@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
-use super::context::{RequestContext, request_hash};
+use super::context::RequestContext;
 use super::retry;
 use crate::dealer::Dealer;
 use crate::dealer::error::{DealerError, InvalidFields};
 use crate::dealer::state::State;
 use crate::engine::PlayerId;
 use crate::ledger::HOUSE;
+use crate::record::request_hash;
 use crate::store::staff::{StaffKind, StaffQuery, StaffRecord, StaffRequest};
 use crate::store::{StoreError, WalletFilter};
 

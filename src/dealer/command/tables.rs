@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::auto_commands::run_auto_commands;
-use super::context::{RequestContext, request_hash};
+use super::context::RequestContext;
 use super::execute::{Checks, execute_with_checks};
 use super::prepare::build_table_change;
 use super::request::{SettingsUpdate, TableRequest, settings_bytes};
@@ -17,7 +17,7 @@ use crate::dealer::view::commands::{AccessCheck, check_command_access};
 use crate::dealer::view::{TableChanged, TableResponse, delay, guests, show};
 use crate::engine::{Stops, Table, TableCommand, TableEvent, TableSettings, Viewer};
 use crate::ledger::TableId;
-use crate::record::{RequestHash, Stream, TableRecord, Tip};
+use crate::record::{RequestHash, Stream, TableRecord, Tip, request_hash};
 use crate::store::{Commit, StoreError};
 use crate::telemetry;
 

@@ -4,7 +4,7 @@
 use tokio::sync::{Mutex, MutexGuard, SemaphorePermit};
 
 use super::MAX_ATTEMPTS;
-use super::context::{RequestContext, request_hash};
+use super::context::RequestContext;
 use super::prepare::prepare_transfer;
 use super::retry::{self, RequestIdScope};
 use crate::dealer::Dealer;
@@ -15,7 +15,7 @@ use crate::dealer::state::State;
 use crate::dealer::view::WalletResponse;
 use crate::engine::{Chips, PlayerId};
 use crate::ledger::{Seq, Transfer, TransferKind};
-use crate::record::{RequestHash, Tip};
+use crate::record::{RequestHash, Tip, payment_hash};
 use crate::store::{Commit, Epoch, NewTransfer, StoreError, StoredWallet};
 use crate::telemetry;
 
@@ -145,7 +145,7 @@ async fn try_book_payment(
 }
 
 /// Returns the payment that was already booked under this request ID, after confirming that it is durable.
-async fn find_original_payment(
+pub(super) async fn find_original_payment(
     state: &State,
     wallet_key: &PlayerId,
     epoch: Epoch,
@@ -177,17 +177,6 @@ async fn prepare_payment(
     }
     let origin = context.build_origin(payment_hash(transfer), state.now());
     prepare_transfer(state, transfer.clone(), wallet, context, origin).await.map(Some)
-}
-
-/// Computes the request hash of a deposit or withdrawal. Without a currency or a reference, it equals the hash that
-/// older dealers stored, so a retry still matches. `expected_seq` is left out, so that a caller who reads the wallet
-/// again before retrying still has the retry recognised.
-fn payment_hash(transfer: &Transfer) -> RequestHash {
-    let wallet = transfer.wallet();
-    let chips = transfer.chips.units().to_be_bytes();
-    let mut fields = vec![wallet.as_str().as_bytes(), &chips];
-    fields.extend(transfer.reference.as_deref().map(str::as_bytes));
-    request_hash(if transfer.kind.is_gain() { "Deposit" } else { "Withdraw" }, &fields)
 }
 
 /// The maximum number of commands that may hold or wait for one wallet lock. Several wallets share each lock.

@@ -24,6 +24,8 @@ const SCHEMA_OF_GUESTS: i64 = 19;
 const SCHEMA_OF_SAFE_RETRIES: i64 = 21;
 /// The first schema whose dealers obey a stop of all play, and know `sit_players_out`.
 const SCHEMA_OF_PLAY_STOPS: i64 = 22;
+/// The first schema whose dealers can read the staff record of a seizure, and mark its withdrawal in the feed.
+const SCHEMA_OF_SEIZURES: i64 = 23;
 /// For each record format, starting with format 1, the first schema whose dealers can read it. The entry for format 1
 /// is 0, so that an action never has to query the store.
 const SCHEMA_OF_FORMAT: [i64; FORMAT as usize] =
@@ -57,6 +59,10 @@ impl State {
 
     pub async fn allows_play_stops(&self) -> Result<bool, DealerError> {
         self.all_dealers_support(SCHEMA_OF_PLAY_STOPS).await
+    }
+
+    pub async fn allows_seizures(&self) -> Result<bool, DealerError> {
+        self.all_dealers_support(SCHEMA_OF_SEIZURES).await
     }
 
     pub async fn allows_sitting_players_out(&self) -> Result<bool, DealerError> {

@@ -160,13 +160,16 @@ fields! {
     GetHandRecordsRequest {}
     GetHandRequest { as_player: [as_player] }
     GetPairReportRequest {}
+    GetPeriodBooksRequest {}
     GetRakeReportRequest {}
     GetServerInfoRequest {}
+    GetStatementRequest { only_player: [player_id] }
     GetTableRequest { as_player: [as_player] }
     GetWalletRequest { player: [player_id] }
     ListDeckKeysRequest {}
     ListDeckOpeningsRequest {}
     ListHandsRequest { only_player: [filter.get_or_insert_default().player_id] }
+    ListPaymentsRequest {}
     ListQuickLossesRequest {}
     ListResultsRequest {}
     ListSessionsRequest { only_player: [player_id] }
@@ -225,6 +228,16 @@ impl PlayerFields for pb::GetEvidenceRequest {
 
     fn needed_role(&self) -> Option<Role> {
         self.open_deck.as_ref().map(|_| Role::Auditor)
+    }
+}
+
+impl PlayerFields for pb::SeizeChipsRequest {
+    fn player(&mut self) -> Option<&mut String> {
+        Some(&mut self.player_id)
+    }
+
+    fn needed_role(&self) -> Option<Role> {
+        Some(Role::Cashier)
     }
 }
 

@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
-use super::fields::{BadRequest, invalid_field};
+use super::fields::{BadRequest, ValidateAll, invalid_field};
 use super::ids::{self, parse_text};
 use super::pages::{decode_token, encode_token, parse_optional};
 use super::tables::timestamp;
+use crate::engine::{Chips, PlayerId};
 use crate::identity::NAME_MAX;
 use crate::pb::{self, StaffRecordKind as Kind};
 use crate::store::staff::{StaffKind, StaffRecord};
@@ -24,6 +25,17 @@ pub fn parse_reason(kind: StaffKind, reason: &str) -> Result<Arc<str>, BadReques
 pub fn parse_case_id(id: &str) -> Result<&str, BadRequest> {
     let fits = id.len() <= 64 && id.bytes().all(|byte| byte.is_ascii_graphic());
     if fits { Ok(id) } else { Err(invalid_field("case_id", "up to 64 printable ASCII characters without spaces")) }
+}
+
+/// Returns the key of a seizure's wallet, and the chips to take from it.
+pub fn parse_seized_chips(request: &pb::SeizeChipsRequest) -> Result<(PlayerId, Chips), BadRequest> {
+    let (player, chips, currency) = (
+        ids::parse_real_player_id(&request.player_id),
+        ids::parse_chips("amount", request.amount, 1),
+        ids::parse_currency("currency", &request.currency),
+    )
+        .all()?;
+    Ok((player.wallet_key(&currency), chips))
 }
 
 pub fn parse_caller_name(name: &str) -> Result<Arc<str>, BadRequest> {
@@ -81,6 +93,7 @@ pub fn staff_record_to_proto(StaffRecord { number, at, request, effective_kind }
         StaffKind::Resume => Kind::TournamentResumed,
         StaffKind::Stop => Kind::PlayStopped,
         StaffKind::Reopen => Kind::PlayResumed,
+        StaffKind::Seize => Kind::ChipsSeized,
     };
 
     pb::StaffRecord {

@@ -123,7 +123,7 @@ pub(super) fn transfer_from_record(record: WalletRecord, seq: Seq, stored_at: Mi
         time: stored_at.is_in_range().then(|| timestamp(stored_at)),
         table_id: kind.table().map(|(table, _)| table.to_string()).unwrap_or_default(),
         seat: kind.seat().map_or(0, seat_number),
-        seized: false,
+        seized: record.is_seizure(),
         request_id: record.origin.request_id,
         currency: record.transfer.currency.to_string(),
         reference: record.transfer.reference.as_deref().unwrap_or_default().to_owned(),

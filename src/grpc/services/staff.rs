@@ -1,10 +1,11 @@
-//! Implements `StaffService`: suspensions, revocations, pauses, stops, and their records.
+//! Implements `StaffService`: suspensions, seizures, revocations, pauses, stops, and their records.
 
 use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
 use super::lists::{authorise_list, build_size_limited_page};
+use super::wallet::read_booked_payment;
 use crate::dealer::{Dealer, DealerError, RequestContext, run_to_completion};
 use crate::grpc::access::{self, RevocationPoller};
 use crate::grpc::convert::{self, BadRequest, ValidateAll, staff};
@@ -117,6 +118,28 @@ impl StaffService for StaffApi {
         let (record, open_cases) =
             self.change_suspension(StaffKind::Reinstate, &player_id, &case_id, &reason, false, context).await?;
         Ok(Response::new(pb::ReinstatePlayerResponse { record: Some(record), open_cases }))
+    }
+
+    async fn seize_chips(
+        &self,
+        request: Request<pb::SeizeChipsRequest>,
+    ) -> Result<Response<pb::SeizeChipsResponse>, Status> {
+        let (requester, request) = access::authorise(request)?;
+        let (context, (wallet_key, chips), case_id, reason) = (
+            requester.build_request_context(&request.request_id),
+            staff::parse_seized_chips(&request),
+            staff::parse_case_id(&request.case_id).map(str::to_owned),
+            staff::parse_reason(StaffKind::Seize, &request.reason),
+        )
+            .all()?;
+
+        let dealer = Arc::clone(&self.dealer);
+        let seize = async move { dealer.seize(&wallet_key, chips, &case_id, &reason, &context).await };
+        let (record, payment) = run_to_completion(Box::pin(seize)).await?;
+
+        let (wallet, transfer) = read_booked_payment(&self.dealer, payment).await?;
+        let record = Some(staff::staff_record_to_proto(record));
+        Ok(Response::new(pb::SeizeChipsResponse { record, wallet: Some(wallet), transfer: Some(transfer) }))
     }
 
     async fn revoke_tokens(

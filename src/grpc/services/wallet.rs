@@ -11,7 +11,9 @@ use crate::dealer::{Dealer, DealerError, Payment, RequestContext, WalletResponse
 use crate::engine::{Currency, PlayerId, TableCommand, TableEvent};
 use crate::grpc::access;
 use crate::grpc::convert::{self, TransferPageQuery, ValidateAll};
+use crate::grpc::status::access::role_missing;
 use crate::grpc::status::{DOMAIN, wallet_changed};
+use crate::identity::Role;
 use crate::ledger::{HOUSE, Seq, Transfer};
 use crate::pb;
 use crate::pb::wallet_service_server::WalletService;
@@ -26,6 +28,18 @@ struct ConvertedPage {
     next_token: Option<String>,
 }
 
+/// Returns the wallet and the transfer for the response to a payment.
+pub(super) async fn read_booked_payment(
+    dealer: &Dealer,
+    Payment { wallet, record }: Payment,
+) -> Result<(pb::Wallet, pb::Transfer), Status> {
+    let record = record.ok_or_else(|| wallet_changed(&wallet))?;
+    // Read the transfer back, because its time is the one at which the database stored it.
+    let booked = dealer.booked_transfer(&wallet.player, record).await;
+    let booked = booked.and_then(|booked| convert::transfer_to_proto(&booked));
+    Ok((convert::wallet_to_proto(&wallet), booked.map_err(DealerError::after_commit)?))
+}
+
 impl WalletApi {
     /// Executes a deposit or withdrawal, and returns the wallet and the payment's own transfer.
     async fn run_payment(
@@ -33,13 +47,15 @@ impl WalletApi {
         (context, transfer, expected_seq): (RequestContext, Transfer, Option<Seq>),
     ) -> Result<(pb::Wallet, pb::Transfer), Status> {
         let dealer = Arc::clone(&self.0);
-        let Payment { wallet, record } =
-            run_to_completion(async move { dealer.pay(&transfer, expected_seq, &context).await }).await?;
-        let record = record.ok_or_else(|| wallet_changed(&wallet))?;
-        // Read the transfer back, because its time is the one at which the database stored it.
-        let booked = self.0.booked_transfer(&wallet.player, record).await;
-        let booked = booked.and_then(|booked| convert::transfer_to_proto(&booked));
-        Ok((convert::wallet_to_proto(&wallet), booked.map_err(DealerError::after_commit)?))
+        let payment = run_to_completion(async move { dealer.pay(&transfer, expected_seq, &context).await }).await?;
+        read_booked_payment(&self.0, payment).await
+    }
+
+    async fn fill_in_actors(&self, transfers: &mut [pb::Transfer], stored: &[StoredTransfer]) -> Result<(), Status> {
+        for (transfer, actor) in transfers.iter_mut().zip(self.0.attribute_transfers(stored).await?) {
+            transfer.actor = Some(convert::actor_to_proto(&actor));
+        }
+        Ok(())
     }
 
     /// Reads a page that ends before the first damaged transfer, so that a client never misses one without noticing.
@@ -179,12 +195,33 @@ impl WalletService for WalletApi {
         };
 
         if requester.can_see_actors() {
-            let actors = self.0.attribute_transfers(&stored).await?;
-            for (transfer, actor) in transfers.iter_mut().zip(&actors) {
-                transfer.actor = Some(convert::actor_to_proto(actor));
-            }
+            self.fill_in_actors(&mut transfers, &stored).await?;
         }
         Ok(Response::new(pb::ListTransfersResponse { transfers, next_page_token }))
+    }
+
+    async fn list_payments(
+        &self,
+        request: Request<pb::ListPaymentsRequest>,
+    ) -> Result<Response<pb::ListPaymentsResponse>, Status> {
+        let (requester, request, tokens) = authorise_list(&self.0, request).await?;
+        let caller = Some(request.caller_name.as_str()).filter(|name| !name.is_empty());
+        if caller.is_some() && !requester.can_see_actors() {
+            let message = "filtering by caller needs the role auditor or operator".to_owned();
+            return Err(role_missing(&[Role::Auditor, Role::Operator], message));
+        }
+        let ((query, after), size) =
+            (convert::parse_payment_page(&request), convert::parse_page_size(request.page_size)).all()?;
+
+        let page = self.0.payments(&query, caller, after.as_ref(), size).await?;
+        let converted = convert_in_chunks(&page.payments, convert::transfer_to_proto).await;
+        let mut payments = converted.into_iter().collect::<Result<Vec<_>, _>>()?;
+        if requester.can_see_actors() {
+            self.fill_in_actors(&mut payments, &page.payments).await?;
+        }
+
+        let next_page_token = tokens.issue(page.next.as_ref().map(convert::encode_transfer_cursor).unwrap_or_default());
+        Ok(Response::new(pb::ListPaymentsResponse { payments, next_page_token, damaged_records: page.damaged }))
     }
 
     async fn collect_rake(

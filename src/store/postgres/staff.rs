@@ -5,13 +5,17 @@ use sqlx::{query, query_as};
 
 use super::link::pool::Statement;
 use super::write::suspension::LOCK_PLAYER;
+use super::write::transaction::insert_transfer_query;
 use super::{PostgresStore, values};
 use crate::engine::PlayerId;
-use crate::store::StoreError;
 use crate::store::staff::{self, PendingSuspension, StaffQuery, StaffRecord, StaffRequest, StaffStore};
+use crate::store::{Epoch, NewTransfer, StoreError};
 
 /// A damaged timestamp, such as infinity, must not fail the statement. It is clamped to a value that is out of range.
 const STORED_AT_MICROS: &str = "(least(greatest(extract(epoch FROM stored_at), -1), 1e12) * 1000000)::bigint";
+
+/// Until the transaction commits, this lock keeps other sessions from numbering a staff record or changing a case.
+const LOCK_STAFF_RECORDS: &str = "SELECT pg_advisory_xact_lock(hashtext('razz_staff_records'))";
 
 impl PostgresStore {
     /// Runs the statements in `first` and then adds a staff record, in one transaction. If the request is a duplicate,
@@ -21,9 +25,7 @@ impl PostgresStore {
         mut first: Vec<Statement>,
         request: &StaffRequest,
     ) -> Result<StaffRecord, StoreError> {
-        // Until this transaction commits, the lock keeps other sessions from numbering a staff record or changing a
-        // suspension case.
-        first.push(query("SELECT pg_advisory_xact_lock(hashtext('razz_staff_records'))"));
+        first.push(query(LOCK_STAFF_RECORDS));
         let StaffRequest { kind, subject, reason, caller, id, hash, case_id } = request.clone();
         let insert = query_as(staff::build_insert_sql(STORED_AT_MICROS)).bind(kind.name()).bind(subject).bind(reason);
         let mut rows =
@@ -37,6 +39,21 @@ impl StaffStore for PostgresStore {
     async fn add_staff_record(&self, request: &StaffRequest) -> Result<StaffRecord, StoreError> {
         let first = if request.kind.is_suspension() { &[LOCK_PLAYER, staff::ADD_PENDING][..] } else { &[] };
         let first = first.iter().map(|sql| query(*sql).bind(request.subject.clone())).collect();
+        self.write_with_staff_record(first, request).await
+    }
+
+    async fn commit_seizure(
+        &self,
+        epoch: Epoch,
+        withdrawal: &NewTransfer,
+        request: &StaffRequest,
+    ) -> Result<StaffRecord, StoreError> {
+        // Write the withdrawal before taking the lock, so that a wait for the wallet does not delay a revocation.
+        let first = vec![
+            insert_transfer_query(epoch, withdrawal),
+            query(LOCK_STAFF_RECORDS),
+            query(staff::SELECT_OPEN_CASE).bind(request.subject.clone()).bind(request.case_id.clone()),
+        ];
         self.write_with_staff_record(first, request).await
     }
 

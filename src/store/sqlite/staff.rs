@@ -5,13 +5,13 @@ use sqlx::query::Query;
 use sqlx::sqlite::SqliteArguments;
 use sqlx::{Sqlite, SqliteConnection, query, query_as};
 
-use super::SqliteStore;
 use super::connection::begin_write;
 use super::error::{to_store_error, write_failure_cause};
+use super::{SqliteStore, tables};
 use crate::engine::PlayerId;
 use crate::store::staff::{self, PendingSuspension, StaffQuery, StaffRecord, StaffRequest, StaffStore};
 use crate::store::suspension::{SELECT_SUSPENSION_STATE, SuspensionCheck, SuspensionVerdict};
-use crate::store::{Commit, StoreError};
+use crate::store::{Commit, Epoch, NewTransfer, StoreError};
 
 const TIME_COLUMN: &str = "stored_at";
 
@@ -39,7 +39,18 @@ impl SqliteStore {
         first: Vec<Query<'static, Sqlite, SqliteArguments>>,
         request: &StaffRequest,
     ) -> Result<StaffRecord, StoreError> {
+        self.write_staff_transaction(first, None, request).await
+    }
+
+    /// Like `write_with_staff_record`, but can also write the withdrawal of a seizure.
+    async fn write_staff_transaction(
+        &self,
+        first: Vec<Query<'static, Sqlite, SqliteArguments>>,
+        seized: Option<&NewTransfer>,
+        request: &StaffRequest,
+    ) -> Result<StaffRecord, StoreError> {
         let mut connection = self.connection.lock().await;
+        let at = connection.simulated_time();
         // Every error in this block ends up in `result`, so that an outage always drops the connection.
         let write = async {
             let mut transaction = begin_write(connection.get_or_reconnect().await?).await.map_err(to_store_error)?;
@@ -47,6 +58,14 @@ impl SqliteStore {
                 if statement.execute(&mut *transaction).await.map_err(to_store_error)?.rows_affected() == 0 {
                     return Err(StoreError::Conflict);
                 }
+            }
+
+            if let Some(withdrawal) = seized {
+                let open_case = query(staff::SELECT_OPEN_CASE).bind(&request.subject).bind(&request.case_id);
+                if open_case.fetch_optional(&mut *transaction).await.map_err(to_store_error)?.is_none() {
+                    return Err(StoreError::Conflict);
+                }
+                tables::write_transfer(&mut transaction, withdrawal, at).await?;
             }
 
             let StaffRequest { kind, subject, reason, caller, id, hash, case_id } = request;
@@ -79,6 +98,15 @@ impl StaffStore for SqliteStore {
     async fn add_staff_record(&self, request: &StaffRequest) -> Result<StaffRecord, StoreError> {
         let pending = request.kind.is_suspension().then(|| query(staff::ADD_PENDING).bind(request.subject.clone()));
         self.write_with_staff_record(Vec::from_iter(pending), request).await
+    }
+
+    async fn commit_seizure(
+        &self,
+        _: Epoch,
+        withdrawal: &NewTransfer,
+        request: &StaffRequest,
+    ) -> Result<StaffRecord, StoreError> {
+        self.write_staff_transaction(Vec::new(), Some(withdrawal), request).await
     }
 
     async fn staff_records(&self, query: StaffQuery<'_>, limit: u32) -> Result<Vec<StaffRecord>, StoreError> {

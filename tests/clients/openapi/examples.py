@@ -99,9 +99,12 @@ def example(api, call):
         game.play()
     if call == "GetEvidence":
         game.wait_for_log()
+    if call == "SeizeChips":
+        game.call("SuspendPlayer")
 
     special = {
         "CreateTable": {"tableId": str(uuid4())},
+        "GetStatement": {"playerId": game.values["playerId"]},
         "ListSessions": {"playerId": game.values["playerId"]},
         "ListTransfers": {"tableId": game.table_id},
         "TakeSeat": {"playerId": f"cat-{game.table_id}"},

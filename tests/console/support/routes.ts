@@ -10,8 +10,9 @@ const ANALYSTS = [...MANAGERS, "auditor", "operator"];
 export const READERS = [...ANALYSTS, "ann"];
 
 export const FORMS: Record<string, string[]> = {
-  // It needs two roles.
+  // These two need two roles.
   "new-game": [],
+  seize: [],
   "create-table": MANAGERS,
   "change-table": MANAGERS,
   "close-table": MANAGERS,
@@ -49,6 +50,14 @@ export function pages({ tableId, handId }: Hand): Record<string, string[]> {
     "/results?from=2020-01-01": ANALYSTS,
     [`/results?table=${tableId}`]: ANALYSTS,
     "/results.csv": ANALYSTS,
+    "/books?from=2020-01-01": ANALYSTS,
+    "/books.csv": ANALYSTS,
+    "/statement?id=ann&from=2020-01-01": READERS,
+    "/statement.csv?id=ann": READERS,
+    "/statement.csv?id=bob": ANALYSTS,
+    "/payments": STAFF,
+    "/payments.csv": STAFF,
+    "/payments.csv?caller=cashier": ["auditor", "operator"],
     "/tables.csv?closed=1": READERS,
     [`/hands.csv?table=${tableId}`]: READERS,
     "/wallets.csv": EVERYBODY,

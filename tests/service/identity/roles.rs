@@ -148,8 +148,9 @@ fn is_allowed(name: &str, role: Role, names_player: bool, is_own: bool, is_platf
         Role::Player => is_own || !names_player,
         Role::Auditor | Role::Operator | Role::Cashier | Role::TableManager => !is_platform_only,
     };
+    let needs_two_roles = name == "StaffService/SeizeChips";
     // An operator may withdraw only from the house wallet, which these requests never specify.
-    may_call && may_name && (name, role) != ("WalletService/Withdraw", Role::Operator)
+    may_call && may_name && !needs_two_roles && (name, role) != ("WalletService/Withdraw", Role::Operator)
 }
 
 /// No request may reveal or do more than its caller is allowed (promise 3 in `docs/guarantees.md`). Unknown IDs get the

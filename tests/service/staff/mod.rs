@@ -5,6 +5,7 @@ mod cases;
 mod races;
 mod records;
 mod revocations;
+mod seizures;
 mod stops;
 mod suspensions;
 

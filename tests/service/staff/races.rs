@@ -108,7 +108,7 @@ const FAILURE_POINTS: [(&str, &str, &str, usize); 4] = [
     ("DELETE", "pending_suspensions", "OLD.player", 0),
 ];
 
-async fn change_schema(db: &TestDb, postgres: String, sqlite: String) {
+pub(super) async fn change_schema(db: &TestDb, postgres: String, sqlite: String) {
     if let TestDb::Postgres(_) = db {
         return run(&db.url(), &postgres).await;
     }

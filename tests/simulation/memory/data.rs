@@ -121,12 +121,22 @@ impl Data {
 
     /// Applies a commit, or returns an error and changes nothing.
     pub fn commit(&mut self, epoch: Epoch, commit: &Commit) -> CommitResult {
+        self.commit_if_allowed(epoch, commit, self.check_suspension(commit))
+    }
+
+    /// Like `commit`, with the given result of `check_suspension`.
+    pub(super) fn commit_if_allowed(
+        &mut self,
+        epoch: Epoch,
+        commit: &Commit,
+        verdict: Result<Option<PlayerId>, StoreError>,
+    ) -> CommitResult {
         self.check_writable()?;
         let is_new_table = matches!(commit, Commit::Table(change) if change.record.seq == Seq(1));
         if epoch != self.epoch && !is_new_table {
             return Err(StoreError::Conflict);
         }
-        let moved_player = self.check_suspension(commit)?;
+        let moved_player = verdict?;
         match commit {
             Commit::Act(act) => self.apply_act(act)?,
             Commit::Deal(deal) => self.apply_deal(deal)?,

@@ -7,7 +7,7 @@ use razz_dealer::engine::{ClockHold, Micros, PlayerId, TournamentClock, Tourname
 use razz_dealer::store::staff::{PendingSuspension, StaffKind, StaffQuery, StaffRecord, StaffRequest, StaffStore};
 use razz_dealer::store::suspension::{SuspensionCheck, SuspensionVerdict};
 use razz_dealer::store::tournaments::{ClockChange, ClockStore, StoredClock};
-use razz_dealer::store::{Commit, StoreError};
+use razz_dealer::store::{Commit, Epoch, NewTransfer, StoreError};
 
 use super::{Data, MemoryStore, page};
 use crate::scheduler::SimulatedStore;
@@ -96,7 +96,7 @@ impl Data {
             number: staff.records.last().map_or(1, |last| last.number + 1),
             at: Micros(self.clock),
             request: request.clone(),
-            effective_kind: strictest.unwrap_or(request.kind),
+            effective_kind: strictest.filter(|_| request.kind != StaffKind::Seize).unwrap_or(request.kind),
         };
         if request.kind.is_suspension() {
             staff.add_pending(PlayerId::new(&request.subject).expect("a player"));
@@ -110,6 +110,25 @@ impl Data {
 impl StaffStore for MemoryStore {
     async fn add_staff_record(&self, request: &StaffRequest) -> Result<StaffRecord, StoreError> {
         self.data().add_staff_record(request)
+    }
+
+    async fn commit_seizure(
+        &self,
+        epoch: Epoch,
+        withdrawal: &NewTransfer,
+        request: &StaffRequest,
+    ) -> Result<StaffRecord, StoreError> {
+        let mut data = self.data();
+        let case = data.staff.cases(&request.subject).find(|case| case.request.case_id == request.case_id);
+        if !case.is_some_and(|case| case.request.kind.is_suspension()) {
+            return Err(StoreError::Conflict);
+        }
+        if data.staff.find_request(request).is_some() {
+            return Err(StoreError::DuplicateRequest);
+        }
+
+        data.commit_if_allowed(epoch, &Commit::Transfer(Box::new(withdrawal.clone())), Ok(None))?;
+        data.add_staff_record(request)
     }
 
     async fn staff_records(&self, query: StaffQuery<'_>, limit: u32) -> Result<Vec<StaffRecord>, StoreError> {
@@ -138,6 +157,15 @@ impl StaffStore for MemoryStore {
 impl StaffStore for SimulatedStore {
     async fn add_staff_record(&self, request: &StaffRequest) -> Result<StaffRecord, StoreError> {
         self.write(self.store.add_staff_record(request)).await
+    }
+
+    async fn commit_seizure(
+        &self,
+        epoch: Epoch,
+        withdrawal: &NewTransfer,
+        request: &StaffRequest,
+    ) -> Result<StaffRecord, StoreError> {
+        self.write(self.store.commit_seizure(epoch, withdrawal, request)).await
     }
 
     async fn staff_records(&self, query: StaffQuery<'_>, limit: u32) -> Result<Vec<StaffRecord>, StoreError> {

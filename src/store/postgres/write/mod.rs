@@ -3,7 +3,7 @@
 
 mod statements;
 pub(super) mod suspension;
-mod transaction;
+pub(super) mod transaction;
 pub(super) mod trial;
 mod writer;
 

@@ -185,13 +185,17 @@ async fn write_transfer(
     new_transfer: &NewTransfer,
     prepared: bool,
 ) -> Result<bool, sqlx::Error> {
+    Ok(insert_transfer_query(epoch, new_transfer).persistent(prepared).execute(conn).await?.rows_affected() == 1)
+}
+
+pub(in crate::store::postgres) fn insert_transfer_query(epoch: Epoch, new_transfer: &NewTransfer) -> Statement {
     let wallet = new_transfer.transfer.wallet();
     let kind = new_transfer.transfer.kind;
     let (table, seq) = kind.table().unzip();
     // A collection of rake has a table but no seat, and is stored with seat number 0.
     let seat = table.map(|_| kind.seat().map_or(0, |seat| i16::from(seat.number())));
 
-    let query = sqlx::query(include_str!("sql/transfer.sql"))
+    sqlx::query(include_str!("sql/transfer.sql"))
         .bind(epoch.0)
         .bind(&new_transfer.previous.0[..])
         .bind(wallet.as_str())
@@ -203,6 +207,5 @@ async fn write_transfer(
         .bind(seq.map(|seq| to_i32(seq.0)))
         .bind(seat)
         .bind(&new_transfer.record.hash.0[..])
-        .bind(&new_transfer.record.bytes[..]);
-    Ok(query.persistent(prepared).execute(conn).await?.rows_affected() == 1)
+        .bind(&new_transfer.record.bytes[..])
 }

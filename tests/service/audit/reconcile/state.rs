@@ -243,7 +243,7 @@ async fn full_check_clears_an_obsolete_late_record_finding() {
     audited.owner.run("UPDATE wallet_records SET stored_at = stored_at - 7000000 WHERE player = 'cy'").await;
     assert_exit(&audited.check(&["--full"]), 1, &[]);
     audited.owner.run("UPDATE wallet_records SET stored_at = stored_at + 14000000 WHERE player = 'cy'").await;
-    let whole = audited.saved_state().replace("\"checks\":3", "\"checks\":1");
+    let whole = audited.saved_state().replace("\"checks\":4", "\"checks\":1");
     let body = &whole[..whole.rfind("{\"sha256").expect("a checksum")];
     let sum = razz_dealer::record::Hash(Sha256::digest(body).into());
     fs::write(&audited.state, format!("{body}{{\"sha256\":\"{sum}\"}}\n")).expect("written");

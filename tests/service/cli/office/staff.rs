@@ -15,8 +15,12 @@ use crate::identity::auth_server::{AuthServer, issue_token, now_micros, signing_
 
 /// Writes a token for a caller named after `role`, and returns the `--token-file` option that uses it.
 fn token_option(server: &AuthServer, role: Role) -> String {
-    let file = server.key_set_path().with_file_name(role.name());
-    std::fs::write(&file, issue_token(&signing_key(1), &[role], role.name(), 3600)).expect("written");
+    named_token_option(server, &[role], role.name())
+}
+
+fn named_token_option(server: &AuthServer, roles: &[Role], name: &str) -> String {
+    let file = server.key_set_path().with_file_name(name);
+    std::fs::write(&file, issue_token(&signing_key(1), roles, name, 3600)).expect("written");
     format!("--token-file {}", file.display().to_string().replace(' ', "~"))
 }
 
@@ -143,5 +147,35 @@ async fn reinstatement_ends_only_one_case() {
         office.column(&format!("staff-records {operator}"), "case_status"),
         ["ended", "ended", "open", "blocking"]
     );
+    server.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn operator_who_is_also_a_cashier_seizes_chips_once() {
+    let server = AuthServer::start().await;
+    let deposit = pb::DepositRequest { currency: "eur".to_owned(), ..requests::deposit(1, 100) };
+    server.client(&[Role::Cashier], "cage").await.wallets.deposit(deposit).await.expect("deposited");
+    let office = OfficeCli(server.address());
+    let operator = token_option(&server, Role::Operator);
+    let platform = named_token_option(&server, &[Role::Platform, Role::Cashier], "lobby");
+    let both = named_token_option(&server, &[Role::Operator, Role::Cashier], "olga");
+    let seize = "seize player-1 30 --currency eur --case-id fraud --reason collusion --request-id once";
+    let seized = "staff record 2: seized 30 eur from player-1, whose wallet now holds 70\n";
+
+    for (line, who, code, words) in [
+        ("suspend player-1 --case-id fraud --reason collusion --block-withdrawals", &operator, 0, "cannot withdraw"),
+        (seize, &operator, 2, "needs the role cashier"),
+        (seize, &platform, 2, "needs the role operator"),
+        (seize, &both, 0, seized),
+        (seize, &both, 0, seized),
+        ("staff-records --csv", &both, 0, "chips_seized,player-1,,olga,collusion,once"),
+        ("transfers --player player-1 --currency eur", &both, 0, "seizure     -30"),
+        ("transfers --player player-1 --currency eur --csv", &both, 0, ",withdrawal,-30,"),
+        ("transfers --player player-1 --currency eur --json", &both, 0, "\"seized\":true"),
+    ] {
+        let ended = office.run(&format!("{line} {who}"), code);
+
+        assert_contains(if code == 0 { &ended.out } else { &ended.err }, &[words]);
+    }
     server.stop().await;
 }

@@ -5,6 +5,7 @@ mod baselines;
 mod conduct;
 mod records;
 mod script;
+mod seizures;
 mod staff;
 
 use razz_dealer::record::{HandRecord, TableRecord, WalletRecord};

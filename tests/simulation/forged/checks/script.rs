@@ -32,6 +32,8 @@ pub enum Step {
     OpenTournament,
     Deposit(i64),
     Withdraw(i64),
+    /// Seizes this many chips in the shared case.
+    Seize(i64),
     /// Takes a seat with this many chips.
     Sit(i64),
     /// Deposits one chip, and adds it to the stack.
@@ -100,6 +102,7 @@ impl Script {
             Step::Clock(micros) => self.room.store.data().clock += micros,
             Step::Append(actor, event) => append_table_record(&mut self.room.store.data(), actor, event()),
             Step::Staff(kind) => add_staff_record(&mut self.room.store.data(), kind, "p1", ""),
+            Step::Seize(units) => Box::pin(seize(&mut self.room, units)).await,
             Step::Forge(edit) => self.forge(&edit),
             Step::ForgeTable(edit) => self.forge(&|data| edit_table_record(last(table_rows(data)), edit)),
             Step::ForgeHand(edit) => self.forge(&|data| edit_hand_record(last(hand_rows(data, 1)), edit)),
@@ -183,6 +186,12 @@ async fn run_dealer(room: &mut Room, step: Step) {
     }
 }
 
+async fn seize(room: &mut Room, units: i64) {
+    let wallet = player(1).wallet_key(&room.store.data().tables[&room.table].currency);
+    let context = room.context();
+    room.dealer(0).seize(&wallet, chips(units), "", "collusion", &context).await.expect("seized");
+}
+
 fn tournament_settings() -> TableSettings {
     let levels = vec![Level { stakes: Some(settings().hand.stakes), length_ms: 0 }];
     let tournament = Some(Arc::new(Tournament::new(Micros(super::SECOND), levels).expect("a schedule")));
@@ -211,7 +220,7 @@ pub fn add_staff_record(data: &mut Data, kind: StaffKind, subject: &str, case_id
         subject: subject.to_owned(),
         reason: String::new(),
         caller: "desk".to_owned(),
-        id: number.to_string(),
+        id: format!("staff {number}"),
         hash: Vec::new(),
         case_id: case_id.to_owned(),
     };

@@ -1,0 +1,124 @@
+//! Seizures. A seizure is a withdrawal that no suspension blocks, and that is committed together with a staff record.
+
+use super::MAX_ATTEMPTS;
+use super::context::RequestContext;
+use super::prepare::prepare_transfer;
+use super::wallets::{Payment, find_original_payment};
+use crate::dealer::Dealer;
+use crate::dealer::error::{DealerError, InvalidFields};
+use crate::dealer::state::State;
+use crate::dealer::view::WalletResponse;
+use crate::engine::{Chips, PlayerId};
+use crate::ledger::{Transfer, TransferKind};
+use crate::record::{seizure_hash, seizure_staff_hash};
+use crate::store::staff::{StaffKind, StaffQuery, StaffRecord, StaffRequest};
+use crate::store::{Epoch, StoreError, StoredWallet};
+use crate::telemetry;
+
+/// The reference of every seizure. The player can read it, so it names neither the case nor the reason.
+const REFERENCE: &str = "seizure";
+
+struct Seizure<'a> {
+    withdrawal: Transfer,
+    request: StaffRequest,
+    context: &'a RequestContext,
+}
+
+impl Dealer {
+    /// Takes chips from a wallet in one of its owner's open cases. Returns the staff record and the withdrawal.
+    #[doc(hidden)]
+    pub async fn seize(
+        &self,
+        wallet_key: &PlayerId,
+        chips: Chips,
+        case_id: &str,
+        reason: &str,
+        context: &RequestContext,
+    ) -> Result<(StaffRecord, Payment), DealerError> {
+        let state = &*self.state;
+        let _permit = state.permits.try_acquire_command()?;
+        if !state.allows_seizures().await? {
+            return Err(DealerError::UpgradeNotFinished("a seizure"));
+        }
+
+        let mut withdrawal = Transfer::for_wallet(wallet_key, chips, TransferKind::Withdrawal);
+        withdrawal.reference = Some(REFERENCE.into());
+        let mut request = context.staff_request(StaffKind::Seize, withdrawal.player.as_str(), reason, case_id);
+        request.hash = seizure_staff_hash(&withdrawal, case_id, reason).to_vec();
+        let seizure = Seizure { withdrawal, request, context };
+
+        let _guard = self.wallet_locks.lock(wallet_key).await?;
+        for _ in 0..MAX_ATTEMPTS {
+            let (epoch, wallet) = state.store.wallet(wallet_key).await?;
+            match seizure.try_commit(state, epoch, wallet).await {
+                Err(DealerError::Store(StoreError::Conflict | StoreError::BalanceTooLow)) => {
+                    telemetry::count_conflict();
+                }
+                // The original is missing only if a failover has just removed it.
+                Err(DealerError::Store(StoreError::DuplicateRequest)) => {
+                    return seizure.find_original(state, epoch).await?.ok_or(DealerError::Busy);
+                }
+                // A retry must succeed even if the wallet is now empty, or the case has ended.
+                Err(refusal @ (DealerError::BalanceTooLow { .. } | DealerError::Invalid(_))) => {
+                    return seizure.find_original(state, epoch).await?.ok_or(refusal);
+                }
+                outcome => return outcome,
+            }
+        }
+
+        Err(DealerError::Busy)
+    }
+}
+
+impl Seizure<'_> {
+    /// Tries once to commit the seizure on the wallet as it was read in `epoch`.
+    async fn try_commit(
+        &self,
+        state: &State,
+        epoch: Epoch,
+        wallet: StoredWallet,
+    ) -> Result<(StaffRecord, Payment), DealerError> {
+        // The store checks the case again in its transaction, but reports only a conflict.
+        check_case_is_open(state, &self.request).await?;
+
+        let origin = self.context.build_origin(seizure_hash(&self.withdrawal), state.now());
+        let prepared = prepare_transfer(state, self.withdrawal.clone(), &wallet, self.context, origin).await?;
+        let record = state.staff_store()?.commit_seizure(epoch, &prepared, &self.request).await?;
+
+        let tip = prepared.record.tip();
+        let wallet = WalletResponse { player: wallet.player, balance: wallet.balance + self.withdrawal.gain(), tip };
+        Ok((record, Payment { wallet, record: Some(tip) }))
+    }
+
+    /// Returns the seizure that was already committed under this request ID. Fails with `RequestIdReused` if a payment
+    /// of the wallet or a staff record of the player has used the ID for another request.
+    async fn find_original(&self, state: &State, epoch: Epoch) -> Result<Option<(StaffRecord, Payment)>, DealerError> {
+        let record = state.staff_store()?.staff_records(StaffQuery::Request(&self.request), 1).await?.pop();
+        if record.as_ref().is_some_and(|record| record.request.hash != self.request.hash) {
+            return Err(DealerError::RequestIdReused);
+        }
+
+        let hash = seizure_hash(&self.withdrawal);
+        match (record, find_original_payment(state, &self.withdrawal.wallet(), epoch, self.context, hash).await?) {
+            (Some(record), Some(payment)) => Ok(Some((record, payment))),
+            (None, None) => Ok(None),
+            // Between the two reads, another dealer committed the seizure, or a failover removed it.
+            _ => Err(DealerError::Busy),
+        }
+    }
+}
+
+async fn check_case_is_open(state: &State, request: &StaffRequest) -> Result<(), DealerError> {
+    let open = state.read_open_cases(&request.subject).await?;
+    if open.iter().any(|case| case.request.case_id == request.case_id) {
+        return Ok(());
+    }
+
+    let player = &request.subject;
+    let expected = match open.first().map(|newest| newest.request.case_id.as_str()) {
+        None => format!("an open case, but {player} has none: check the player's ID, or suspend them first"),
+        Some("") => format!("an open case of {player}, such as the shared case, which has no ID"),
+        Some(id) => format!("an open case of {player}, such as {id:?}"),
+    };
+    Err(DealerError::Invalid(InvalidFields { fields: vec![("case_id".to_owned(), expected)] }))
+}
