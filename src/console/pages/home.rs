@@ -25,6 +25,7 @@ pub async fn page(page: &PageContext) -> PageResult {
     let request = pb::ListWalletsRequest { all_currencies: true, page_size: 1000, ..Default::default() };
     let wallets = call!(page, wallets.list_wallets(request))?.wallets;
     let tables = load_table_groups(page).await?;
+    let closed = list_own_closed_tables(page).await?;
 
     let groups = [("Your tables", &tables.seated), ("You are invited", &tables.invited), ("Free seats", &tables.open)];
     let content = html! {
@@ -43,6 +44,12 @@ pub async fn page(page: &PageContext) -> PageResult {
                 section.panel {
                     p.empty { "There is no table for you yet. It will appear here as soon as it is ready." }
                 }
+            }
+            @if !closed.is_empty() {
+                (panel("Your seats at closed tables", Ok(html! {
+                    p.muted { "Leave each table to return your chips there to your balance." }
+                    @for table in &closed { (render_table_entry(page, table, &wallets).await) }
+                })))
             }
             @if tables.has_others || page.params.has("closed") { (room::render_tables(page).await?) }
         }
@@ -72,6 +79,24 @@ async fn load_table_groups(context: &PageContext) -> PageResult<TableGroups> {
 
         if page.next_page_token.is_empty() {
             return Ok(tables);
+        }
+        request.page_token = page.next_page_token;
+    }
+}
+
+/// Lists the closed tables at which the player still has a seat.
+async fn list_own_closed_tables(context: &PageContext) -> PageResult<Vec<pb::TableSummary>> {
+    let player_id = context.player().to_owned();
+    let mut request =
+        pb::ListTablesRequest { player_id, include_closed: true, all_currencies: true, ..Default::default() };
+    let mut closed = Vec::new();
+
+    loop {
+        let page = call!(context, tables.list_tables(request.clone()))?;
+        closed.extend(page.tables.into_iter().filter(|table| table.status() == pb::TableStatus::Closed));
+
+        if page.next_page_token.is_empty() {
+            return Ok(closed);
         }
         request.page_token = page.next_page_token;
     }

@@ -28,7 +28,7 @@ impl Dealer {
     async fn finish_suspension(&self, staff: &dyn StaffStore, pending: &PendingSuspension) -> Result<(), DealerError> {
         // Read the player's tables before their cases. In the other order, a player who is reinstated in between could
         // lose a seat that they have just taken.
-        let tables = self.list_open_tables_of(&pending.player).await?;
+        let tables = self.list_tables_of(&pending.player).await?;
         if let Some(suspension) = self.state.read_open_cases(pending.player.as_str()).await?.first() {
             // All dealers use the same request ID, so a slow dealer does not repeat the work. Players can see the ID,
             // so it must not reveal the suspension.
@@ -62,9 +62,10 @@ impl Dealer {
         execute(self, table, context, &TableRequest::Table(sit_out)).await.map(drop)
     }
 
-    async fn list_open_tables_of(&self, player: &PlayerId) -> Result<Vec<TableId>, DealerError> {
-        let filter =
-            LobbyFilter { player: Some(player.clone()), currencies: Currencies::All, ..LobbyFilter::default() };
+    /// Lists the tables at which the player has a seat. Closed tables count, because their seats can still hold chips.
+    async fn list_tables_of(&self, player: &PlayerId) -> Result<Vec<TableId>, DealerError> {
+        let player = Some(player.clone());
+        let filter = LobbyFilter { player, closed: true, currencies: Currencies::All, ..LobbyFilter::default() };
         let mut tables = Vec::new();
         let mut before = None;
         loop {

@@ -1,6 +1,7 @@
 //! Tests how the console starts, connects and stops. `tests/console` tests its pages in a browser.
 
 mod connections;
+mod home;
 mod start;
 mod upgrade;
 

@@ -4,8 +4,8 @@ use prost_types::Timestamp;
 use razz_dealer::engine::Chips;
 use razz_dealer::pb;
 use support::requests::{
-    ONE_HOUR, STAKES, add_chips, create, deal, deposit, fresh_id, get_table, leave_seat, player, settings, sit_in,
-    sit_out, take_seat, withdraw,
+    ONE_HOUR, STAKES, add_chips, close_table, create, deal, deposit, fresh_id, get_table, leave_seat, player, settings,
+    sit_in, sit_out, take_seat, withdraw,
 };
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;
@@ -21,6 +21,11 @@ const SCRIPTS: &[&str] = &[
     "cash sit suspend =gone sit! deposit withdraw reinstate sit =in",
     "cash sit out suspend =gone",
     "cash freeze withdraw! deposit suspend withdraw freeze withdraw! reinstate withdraw",
+    // A closed table keeps its stacks, so it is treated like an open one.
+    "cash sit close =in freeze =gone withdraw!",
+    "cash sit deal play close suspend =gone",
+    "cash sit close fill suspend =out",
+    "cup sit close suspend =out leave cup sit =out",
     // The player finishes the current hand, and is not dealt into the next.
     "cash sit deal freeze =plays-on add! in! play deal =not-dealt",
     "cash sit deal remove suspend =folds in! play deal =not-dealt",
@@ -107,6 +112,7 @@ impl ScriptRunner<'_> {
             "out" => send!(tables.sit_out(sit_out(who)), table_id = table_id),
             "leave" => send!(tables.leave_seat(leave_seat(who)), table_id = table_id),
             "remove" => send!(tables.leave_seat(leave_seat(who)), table_id = table_id, after_hand = true),
+            "close" => send!(tables.close_table(close_table()), table_id = table_id),
             "deal" => send!(dealer.deal(deal(self.table().await.next_hand_number)), table_id = table_id),
             other => panic!("no step is called {other}"),
         }

@@ -2,7 +2,7 @@
 
 use razz_dealer::pb::{self, RulesPreset::Pokerstars};
 use serde_json::json;
-use support::requests::{TABLE, UNKNOWN_ID, create, deposit, settings, void};
+use support::requests::{TABLE, UNKNOWN_ID, close_table, create, deposit, settings, void};
 use support::test_server::TestServer;
 
 use super::{OfficeCli, assert_contains};
@@ -35,6 +35,25 @@ async fn table_list_escapes_names_and_aligns_columns() {
     assert_contains(&office.run("tables --csv", 0).out, &[r#","'=1+1, ""x""",open,,10,8,"#, r",a\u{202e}b,"]);
     assert_contains(&office.run("tables --json", 0).out, &[r"a\u202eb"]);
     assert_eq!(office.column("tables", "table_name"), names);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn table_list_of_a_player_warns_of_a_seat_at_a_closed_table() {
+    let mut server = TestServer::with_table(Pokerstars, true).await;
+    let office = OfficeCli(server.address());
+
+    server.client.tables.close_table(close_table()).await.expect("a closed table");
+
+    for (options, is_listed, warns) in [
+        ("--player player-1", false, true),
+        ("--player player-1 --all-currencies --csv", false, true),
+        ("--player player-1 --include-closed", true, false),
+        ("--player nobody", false, false),
+    ] {
+        let output = office.run(&format!("tables {options}"), 0);
+        assert_eq!(output.out.contains(TABLE), is_listed, "{options}");
+        assert_eq!(output.err.contains("add --include-closed"), warns, "{options}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
