@@ -5,6 +5,7 @@ import sys
 
 import departures
 import released
+import seizures
 from incident import Incident
 from node import start_node
 from terminal import Terminal
@@ -16,10 +17,11 @@ def without_containers() -> None:
         incidents = {"Postgres": Incident(postgres), "SQLite": Incident(sqlite)}
         with start_node() as other:
             released.without_the_old_database(other)
-        with start_node() as other, Terminal(other) as terminal:
-            departures.check(terminal)
-        with Terminal(None, "With SQLite") as terminal:
-            departures.check(terminal)
+        for check in (departures.check, seizures.check):
+            with start_node() as other, Terminal(other) as terminal:
+                check(terminal)
+            with Terminal(None, "With SQLite") as terminal:
+                check(terminal)
         for name, incident in incidents.items():
             incident.restore()
             print(f"ok: {name} has its lost staff records and payments again, and play waited for the last step")
