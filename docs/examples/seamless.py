@@ -26,6 +26,7 @@ when others move the same chips:
   Another cashier's deposit stays in the wallet, with a warning, until it is withdrawn or taken to a seat.
   If another cashier withdraws the program's chips, it credits the rest and warns. A later deposit counts as repayment.
   To bring such a payment into your books, reverse it at the dealer and repeat it with `fund`.
+  Chips that staff seize are never credited, and give one warning. Refund the victims with `fund`.
   Other cashiers must not use the reference `seamless` in this currency, because that looks like a restored file.
 """
 
@@ -227,7 +228,12 @@ class Books:
         seq, external = row or (0, 0)
         if transfer.seq <= seq or player == "house":
             return
-        if not transfer.table_id and transfer.reference != REFERENCE:
+        # Older versions of the library lack this field.
+        if getattr(transfer, "seized", False):
+            # A seizure takes the deposits of other cashiers first, and leaves nothing to be repaid.
+            external -= min(max(external, 0), -transfer.amount)
+            print(f"warning: staff have seized {-transfer.amount} chips from the wallet of {player}", file=sys.stderr)
+        elif not transfer.table_id and transfer.reference != REFERENCE:
             external += transfer.amount
         elif transfer.type == razz.TRANSFER_TYPE_BUY_IN and external > 0 and not self.call_for(transfer):
             # Another caller's buy-in spends the deposits of other cashiers first.
