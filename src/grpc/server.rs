@@ -176,6 +176,7 @@ pub(crate) async fn serve_calls(
     };
 
     let (reporter, health) = tonic_health::server::health_reporter();
+    services::health::set_initial_health(&reporter, &dealer, is_ready).await;
     let routes = services::build_routes(&dealer, Arc::clone(&revocations), health)?;
     let stop = services::health::report_health(stop, reporter.clone(), dealer, writable, is_ready);
 

@@ -51,6 +51,15 @@ fn log_not_ready(problem: &str, error: &str) {
     tracing::warn!(error, "the database {problem}, so this dealer is not ready");
 }
 
+/// Sets the status of every service. Call this before accepting connections, or the first probe may find no status.
+pub(in crate::grpc) async fn set_initial_health(reporter: &HealthReporter, dealer: &Dealer, is_ready: bool) {
+    reporter.set_service_status(PROCESS, ServingStatus::Serving).await;
+    set_readiness(reporter, if is_ready { ServingStatus::Serving } else { ServingStatus::NotServing }).await;
+    if dealer.is_sandbox() {
+        reporter.set_service_status(pb::sandbox_service_server::SERVICE_NAME, ServingStatus::Serving).await;
+    }
+}
+
 /// Reports the health of the process and the database until `stop` completes, and then reports `NotServing`.
 pub(in crate::grpc) async fn report_health(
     stop: impl Future<Output = ()>,
@@ -59,12 +68,6 @@ pub(in crate::grpc) async fn report_health(
     writable: Option<Arc<dyn Writable>>,
     is_ready: bool,
 ) {
-    reporter.set_service_status(PROCESS, ServingStatus::Serving).await;
-    set_readiness(&reporter, if is_ready { ServingStatus::Serving } else { ServingStatus::NotServing }).await;
-    if dealer.is_sandbox() {
-        reporter.set_service_status(pb::sandbox_service_server::SERVICE_NAME, ServingStatus::Serving).await;
-    }
-
     tokio::select! {
         () = stop => {}
         () = monitor_database(&reporter, &dealer, writable.as_deref(), is_ready) => {}
