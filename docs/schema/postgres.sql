@@ -367,6 +367,7 @@ ALTER TABLE ONLY wallet_records
     ADD CONSTRAINT table_transfers UNIQUE (table_id, table_seq);
 ALTER TABLE ONLY wallet_records
     ADD CONSTRAINT wallet_records_pkey PRIMARY KEY (player, seq);
+CREATE INDEX razz_payment_times ON wallet_records USING btree (stored_at, player, seq) WHERE (seat IS NULL);
 CREATE INDEX table_times ON wallet_records USING btree (table_id, stored_at) WHERE (table_id IS NOT NULL);
 CREATE UNIQUE INDEX wallet_requests ON wallet_records USING btree (player, actor, request_id) WHERE (table_id IS NULL);
 CREATE INDEX wallet_tables ON wallet_records USING btree (player, table_id, seq) WHERE (table_id IS NOT NULL);
@@ -589,7 +590,7 @@ GRANT ALL ON FUNCTION razz_next(counter regclass) TO razz_dealer;
 
 CREATE FUNCTION razz_oldest_dealer() RETURNS bigint
     LANGUAGE sql IMMUTABLE
-    RETURN 22;
+    RETURN 23;
 COMMENT ON FUNCTION razz_oldest_dealer() IS 'The oldest schema whose dealers may use this database. `razz-dealer migrate --finish` raises it.';
 
 CREATE FUNCTION razz_queue_leaf() RETURNS trigger

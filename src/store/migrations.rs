@@ -30,6 +30,7 @@ const POSTGRES: &[(i64, &str, &str)] = &[
     (20, "cases", include_str!("../../migrations/postgres/0020_cases.sql")),
     (21, "payment_seq", include_str!("../../migrations/postgres/0021_payment_seq.sql")),
     (22, "play_stops", include_str!("../../migrations/postgres/0022_play_stops.sql")),
+    (23, "payments", include_str!("../../migrations/postgres/0023_payments.sql")),
 ];
 
 const SQLITE: &[(i64, &str, &str)] = &[
@@ -48,6 +49,7 @@ const SQLITE: &[(i64, &str, &str)] = &[
     (20, "cases", include_str!("../../migrations/sqlite/0020_cases.sql")),
     (21, "payment_seq", include_str!("../../migrations/sqlite/0021_payment_seq.sql")),
     (22, "play_stops", include_str!("../../migrations/sqlite/0022_play_stops.sql")),
+    (23, "payments", include_str!("../../migrations/sqlite/0023_payments.sql")),
 ];
 
 /// Migration lines with this prefix are skipped, because they need the CREATEROLE privilege even if the role exists.

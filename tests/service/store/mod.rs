@@ -14,6 +14,7 @@ mod line_endings;
 mod lists;
 mod lobby;
 mod money;
+mod payment_index;
 mod polls;
 mod pooled;
 mod postgres;

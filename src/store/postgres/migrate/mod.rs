@@ -1,6 +1,7 @@
 //! Creates, migrates and checks the schema. The schema's owner runs the migrations, and dealers only check the schema.
 
 pub(super) mod old_dealers;
+mod payment_index;
 mod repair;
 mod suitability;
 
@@ -76,6 +77,10 @@ pub(crate) async fn upgrade_database_schema(
     let from = upgraded.schema.from;
     while upgraded.schema.to < migrations::newest_version(&MIGRATIONS) {
         upgraded = run_migration_with_retry(&mut conn, finish).await?;
+    }
+
+    if upgraded.schema.to == migrations::newest_version(&MIGRATIONS) {
+        payment_index::build_if_missing(&mut conn).await;
     }
     conn.close().await.map_err(migration_error)?;
     Ok(UpgradeOutcome { schema: Migrated { from, ..upgraded.schema }, ..upgraded })
