@@ -22,6 +22,9 @@ const ADDED_CALLS: &[&str] = &[
     "list_table_changes",
     "stop_play",
     "resume_play",
+    "get_period_books",
+    "get_statement",
+    "list_payments",
     "seize_chips",
 ];
 

@@ -108,9 +108,11 @@ enum Command {
     Wallets(Box<office::lists::WalletsArgs>),
     /// List the deposits, withdrawals, buy-ins and cash-outs of a player or a table, and who made them.
     Transfers(Box<office::lists::TransfersArgs>),
+    /// List the deposits and withdrawals of all players, newest first.
+    Payments(Box<office::lists::PaymentsArgs>),
     /// List who changed the seats and settings of a table, newest first.
     TableHistory(Box<office::lists::TableHistoryArgs>),
-    /// Report the rake, sessions, pairs of players, suspicious pairs, or the books.
+    /// Report the rake, sessions, pairs of players, suspicious pairs, the books, or a statement.
     #[command(subcommand)]
     Report(Box<office::report::Report>),
     #[command(flatten)]
@@ -254,6 +256,7 @@ async fn dispatch(command: Command) -> anyhow::Result<u8> {
         Command::Hands(args) => Box::pin(office::lists::list_hands(&args)).await?,
         Command::Wallets(args) => Box::pin(office::lists::list_wallets(&args)).await?,
         Command::Transfers(args) => Box::pin(office::lists::list_transfers(&args)).await?,
+        Command::Payments(args) => Box::pin(office::lists::list_payments(&args)).await?,
         Command::TableHistory(args) => Box::pin(office::lists::list_table_history(&args)).await?,
         Command::Report(report) => Box::pin(office::report::run(&report)).await?,
         Command::Evidence(args) => signals::run_until_signal(Box::pin(audit::evidence::run(&args))).await?,

@@ -15,8 +15,9 @@ use crate::identity::Role;
 use crate::pb::{self, CallerRole};
 
 const CALL_TIMEOUT: Duration = Duration::from_secs(20);
-/// The methods that get `SLOW_CALL_TIMEOUT`, because they read every hand in the requested period.
-const SLOW_METHODS: [&str; 3] = ["list_quick_losses", "list_results", "list_suspicious_pairs"];
+/// The methods that get `SLOW_CALL_TIMEOUT`, because they read many hands or transfers.
+const SLOW_METHODS: [&str; 5] =
+    ["get_period_books", "get_statement", "list_quick_losses", "list_results", "list_suspicious_pairs"];
 const SLOW_CALL_TIMEOUT: Duration = Duration::from_mins(5);
 /// The maximum total time to wait between the retries of one call.
 const RETRY_BUDGET: Duration = Duration::from_secs(2);

@@ -11,8 +11,8 @@ use hyper::{Method, Request};
 use super::context::PageContext;
 use super::http::{self, PageResult, Params, Response};
 use super::pages::{
-    audit, csv, downloads, hand, hands, live, pairs, play, player, results, room, search, sign_in, staff, table,
-    table_history, wallets,
+    audit, books, csv, downloads, hand, hands, live, pairs, payments, play, player, results, room, search, sign_in,
+    staff, table, table_history, wallets,
 };
 use super::{Console, assets, forms, guard, layout};
 use crate::client::{Problem, ProblemKind};
@@ -74,6 +74,9 @@ fn route(page: &Arc<PageContext>, is_post: bool) -> BoxFuture<'_, PageResult> {
         (GET, ["players"]) => wallets::page(page).boxed(),
         (GET, ["player"]) => player::page(page).boxed(),
         (GET, ["results"]) => results::page(page).boxed(),
+        (GET, ["books"]) => books::books_page(page).boxed(),
+        (GET, ["statement"]) => books::statement_page(page).boxed(),
+        (GET, ["payments"]) => payments::page(page).boxed(),
         (GET, ["pair"]) => pairs::pair_page(page).boxed(),
         (GET, ["suspicious"]) => pairs::suspicious_pairs_page(page).boxed(),
         (GET, ["audit"]) => audit::page(page).boxed(),

@@ -1,9 +1,10 @@
-//! The back-office reports: rake, results, sessions, pairs of players, suspicious pairs and quick losses.
+//! The back-office reports: books, rake, results, sessions, pairs of players, suspicious pairs and quick losses.
 //!
 //! Reports are derived data. `Reports` reads the feed, and stores the rows that [`count`] derives from each entry. A
 //! [`Snapshot`] runs queries over the log's entries up to a fixed point. Commands never wait for these updates or
 //! queries.
 
+mod books;
 pub mod count;
 pub mod facts;
 mod pair;
@@ -16,6 +17,8 @@ mod snapshot;
 pub mod suspicion;
 mod update;
 
+pub use books::PeriodBooks;
+pub(crate) use books::{Balances, BooksRow};
 pub use pair::{PairReport, SharedHand};
 pub use period::Period;
 pub use rake::{Grouping, RakeReport, RakeRow};

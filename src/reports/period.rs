@@ -2,6 +2,10 @@
 
 use std::ops::Range;
 
+use jiff::Timestamp;
+use jiff::civil::Date;
+use jiff::tz::TimeZone;
+
 use crate::engine::Micros;
 
 /// A quarter-hour, in microseconds. Sums by quarter-hour work for all time zones, because in every zone a day begins on
@@ -23,6 +27,19 @@ impl Period {
         Period(Micros(start)..Micros(end.map_or(END_OF_TIME, |end| end.0.clamp(start, END_OF_TIME))))
     }
 
+    /// Returns the start and the end. A side that is unbounded is `None`.
+    pub(crate) fn bounds(&self) -> [Option<Micros>; 2] {
+        let Range { start, end } = self.0;
+        [(start.0 > 0).then_some(start), (end.0 < END_OF_TIME).then_some(end)]
+    }
+
+    /// Returns the part of the period that lies on `day`.
+    pub(super) fn part_on(&self, day: Date, zone: &TimeZone) -> Period {
+        let start_of = |day: Date| zone.to_timestamp(day.into()).ok().map(|start| Micros(start.as_microsecond()));
+        let Period(day) = Period::new(start_of(day), day.tomorrow().ok().and_then(start_of));
+        Period(day.start.max(self.0.start)..day.end.min(self.0.end))
+    }
+
     /// Returns four times in ascending order. The first and last enclose the whole quarter-hours in the period, and the
     /// middle two enclose the whole days.
     pub(super) fn rollup_bounds(&self) -> [Micros; 4] {
@@ -36,6 +53,11 @@ impl Period {
         let quarters = whole_units_within(&self.0, QUARTER_HOUR);
         [Period(self.0.start..quarters.start), Period(quarters.end..self.0.end)]
     }
+}
+
+pub(super) fn local_date(at: Micros, zone: &TimeZone) -> Date {
+    // The conversion cannot fail, because every time in a `Period` is a valid timestamp.
+    zone.to_datetime(Timestamp::from_microsecond(at.0).unwrap_or_default()).date()
 }
 
 /// Rounds a time down to the start of its quarter-hour or day.

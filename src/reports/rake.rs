@@ -4,14 +4,13 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
 use super::facts::Facts;
-use super::period::{QUARTER_HOUR, round_down};
+use super::period::{QUARTER_HOUR, local_date, round_down};
 use super::snapshot::{HANDS_PER_READ, decode_facts};
 use super::{Period, Snapshot, count};
-use crate::engine::{Currency, Micros};
+use crate::engine::Currency;
 use crate::store::StoreError;
 use crate::store::reports::{HandRow, Scope, Sum, Sums};
 
@@ -61,7 +60,12 @@ impl Snapshot<'_> {
         Ok(build_rake_report(sums, by, &held.iter().map(|(table, rake)| (table.to_string(), *rake)).collect()))
     }
 
-    async fn read_rake_sums(&self, currency: &Currency, period: &Period, by: &Grouping) -> Result<Sums, StoreError> {
+    pub(super) async fn read_rake_sums(
+        &self,
+        currency: &Currency,
+        period: &Period,
+        by: &Grouping,
+    ) -> Result<Sums, StoreError> {
         // `start..end` covers the whole quarter-hours in the period, and `days_start..days_end` its whole days.
         let [start, days_start, days_end, end] = period.rollup_bounds();
         let with_daily_sums = [start, days_start, days_end, end];
@@ -116,7 +120,7 @@ fn build_rake_report(sums: Sums, by: &Grouping, held: &BTreeMap<String, i64>) ->
     for (start, sum) in sums.by_time {
         total += sum;
         if let Grouping::Day(zone) = by {
-            *groups.entry(local_date(start, zone)).or_default() += sum;
+            *groups.entry(local_date(start, zone).to_string()).or_default() += sum;
         }
     }
     groups.retain(|_, sum| sum.hands > 0);
@@ -132,9 +136,4 @@ fn build_rake_report(sums: Sums, by: &Grouping, held: &BTreeMap<String, i64>) ->
         rows.sort_by_key(|row| Reverse(row.sum));
     }
     RakeReport { rows, total, uncollected: held.values().map(|rake| i128::from(*rake)).sum() }
-}
-
-fn local_date(at: Micros, zone: &TimeZone) -> String {
-    // The conversion cannot fail, because every time in a `Period` is a valid timestamp.
-    zone.to_datetime(Timestamp::from_microsecond(at.0).unwrap_or_default()).date().to_string()
 }

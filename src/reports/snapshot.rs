@@ -121,10 +121,10 @@ impl<'a> Snapshot<'a> {
         ranges: &[TableRange],
         period: &Period,
     ) -> Result<Vec<(HandRow, Facts)>, StoreError> {
-        self.decode_covered_rows(self.store.hands_by_table_range(ranges, &period.0).await?)
+        self.decode_covered_rows(self.store.hands_by_table_range(ranges, &period.0, 0, u32::MAX).await?)
     }
 
-    fn decode_covered_rows(&self, rows: Vec<HandRow>) -> Result<Vec<(HandRow, Facts)>, StoreError> {
+    pub(super) fn decode_covered_rows(&self, rows: Vec<HandRow>) -> Result<Vec<(HandRow, Facts)>, StoreError> {
         let counted = rows.into_iter().filter(|row| row.stamp.index < self.coverage.entries);
         counted.map(|row| decode_facts(&row).map(|facts| (row, facts))).collect()
     }

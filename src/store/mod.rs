@@ -60,7 +60,7 @@ pub use log_audit::{KnownLeaf, LogAudit};
 #[doc(hidden)]
 pub use parts::Parts;
 #[doc(hidden)]
-pub use wallet_lists::{PlayerTransferQuery, TransferCursor, WalletFilter, WalletLists};
+pub use wallet_lists::{PaymentQuery, PlayerTransferQuery, TransferCursor, WalletFilter, WalletLists};
 #[doc(hidden)]
 pub use writable::CommitProbe;
 pub(crate) use writable::Writable;

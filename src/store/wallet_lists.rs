@@ -3,7 +3,7 @@
 use async_trait::async_trait;
 
 use super::{StoreError, StoredTransfer, StoredWallet};
-use crate::engine::{Currency, PlayerId};
+use crate::engine::{Currencies, Currency, PlayerId};
 use crate::record::{Micros, Seq};
 
 /// A filter for listing wallets.
@@ -29,6 +29,19 @@ pub struct PlayerTransferQuery {
     /// If set, matches only transfers stored before this time.
     pub until: Option<Micros>,
     /// Whether to list the oldest transfers first instead of the newest.
+    pub oldest_first: bool,
+}
+
+/// A query for the deposits and withdrawals of all wallets, ordered by [`TransferCursor`].
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct PaymentQuery {
+    /// The currencies to list.
+    pub currencies: Currencies,
+    /// If set, matches only payments stored at or after this time.
+    pub from: Option<Micros>,
+    /// If set, matches only payments stored before this time.
+    pub until: Option<Micros>,
+    /// Whether to list the oldest payments first instead of the newest.
     pub oldest_first: bool,
 }
 
@@ -67,6 +80,14 @@ pub trait WalletLists: Send + Sync {
     async fn player_transfers(
         &self,
         query: &PlayerTransferQuery,
+        after: Option<&TransferCursor>,
+        limit: u32,
+    ) -> Result<Vec<StoredTransfer>, StoreError>;
+
+    /// Lists the matching payments. The next page begins after the last payment.
+    async fn payments(
+        &self,
+        query: &PaymentQuery,
         after: Option<&TransferCursor>,
         limit: u32,
     ) -> Result<Vec<StoredTransfer>, StoreError>;

@@ -1,24 +1,26 @@
 //! Times the reports at 100,000 and at 1,000,000 hands.
 //!
 //! `cargo bench -p razz-dealer-bench --bench reports [-- POSTGRES_URL]` runs on SQLite, and also on Postgres if a URL
-//! is given. The Postgres database must be empty.
+//! is given. The Postgres database must be empty, and the role must be a superuser.
 //!
 //! The engine plays the hands of 200 simulated players. The hands are counted as if 25 tables each dealt one a minute.
 //! No records are stored, so the timings of the results report exclude looking up the names for a page.
+//! Each buy-in and cash-out has a row of the usual size among the transfers, and so does one payment in ten hands.
 
 use jiff::tz::TimeZone;
-use razz_dealer::engine::{Currency, Micros, PlayerId};
+use razz_dealer::engine::{Currencies, Currency, Micros, PlayerId};
 use razz_dealer::evidence::Head;
 use razz_dealer::lab::room::{Plan, Relationship, SESSION_HANDS, player_id};
 use razz_dealer::ledger::{HandId, Seq, TableId};
 use razz_dealer::reports::facts::Facts;
 use razz_dealer::reports::suspicion::Detector;
-use razz_dealer::reports::{Grouping, Period, Snapshot, count};
-use razz_dealer::store::LogStore;
+use razz_dealer::reports::{Grouping, Period, PeriodBooks, Snapshot, count};
 use razz_dealer::store::postgres::{PostgresSettings, PostgresStore, migrate};
 use razz_dealer::store::reports::{Batch, ReportStore, SeatChange, SeatRow, Stamp};
 use razz_dealer::store::sqlite::SqliteStore;
+use razz_dealer::store::{PaymentQuery, Store};
 use razz_dealer::world::Stopwatch;
+use support::database;
 
 /// Use the same allocator as the `razz-dealer` binary.
 #[global_allocator]
@@ -36,25 +38,72 @@ async fn main() {
     let plan = Plan { seed: 1, players: 200, hands: 1_000_000, pairs, shared_hands: 10_000, cheating: 1.0 };
     let hands: Vec<Facts> = plan.simulate_hands().map(|(hand, events)| Facts::from_hand(&hand, &events)).collect();
     let folder = tempfile::tempdir().expect("a folder");
-    measure_load("SQLite", &SqliteStore::open(&folder.path().join("reports.db")).await.expect("a store"), &hands).await;
+    let file = folder.path().join("reports.db");
+    let add_transfers = async |since| database::tamper(&file, &transfers_sql(since, "at", "BLOB")).await;
+    measure_load("SQLite", &SqliteStore::open(&file).await.expect("a store"), &hands, add_transfers).await;
+
     if let Some(url) = std::env::args().find(|arg| arg.starts_with("postgres")) {
         migrate(&PostgresSettings::new(&url)).await.expect("a schema");
-        measure_load("Postgres", &PostgresStore::open(PostgresSettings::new(&url)).await.expect("a store"), &hands)
-            .await;
+        let store = PostgresStore::open(PostgresSettings::new(&url)).await.expect("a store");
+        let add_transfers = async |since| {
+            let sql = transfers_sql(since, "to_timestamp(at / 1000000)", "bytea");
+            let sql = sql.replace("(table_id)", "encode(table_id, 'hex')::uuid");
+            database::run(&url, &format!("SET session_replication_role = replica; {sql}; ANALYZE")).await;
+        };
+        measure_load("Postgres", &store, &hands, add_transfers).await;
     }
 }
 
-async fn measure_load(name: &str, store: &dyn LogStore, hands: &[Facts]) {
-    let store = store.reports().expect("reports");
+/// Returns the SQL that adds the transfers from the time `since` on. `time` and `binary` differ between the stores.
+fn transfers_sql(since: i64, time: &str, binary: &str) -> String {
+    let [hash, bytes] = [32, 200].map(|length| format!("CAST('{}' AS {binary})", "x".repeat(length)));
+    format!(
+        "INSERT INTO wallet_records \
+             (player, seq, stored_at, actor, request_id, amount, table_id, table_seq, seat, hash, bytes) \
+         SELECT player, n + 1, {time}, 'platform', 'id-' || n, kind - 1, (table_id), table_seq, 1, {hash}, {bytes} \
+         FROM report_seats WHERE at >= {since} \
+         UNION ALL \
+         SELECT 'payer-' || n % 5000, n + 1, {time}, 'platform', 'id-' || n, n % 3 * 2 - 1, NULL, NULL, NULL, \
+             {hash}, {bytes} \
+         FROM report_hands WHERE at >= {since} AND n % 10 = 0"
+    )
+}
+
+async fn measure_load(name: &str, store: &dyn Store, hands: &[Facts], add_transfers: impl AsyncFn(i64)) {
+    let reports = store.parts().reports.expect("reports");
     let mut now = START;
     for (round, hands) in (1..).zip(hands.chunks(100_000)) {
+        let since = now;
         for shift in hands.chunks(TABLES * SESSION_HANDS) {
-            now = add_sessions(store, shift, now).await;
+            now = add_sessions(reports, shift, now).await;
         }
+        add_transfers(since).await;
+
         if [1, 10].contains(&round) {
             println!("{name}, {} hands", round * hands.len());
-            time_all_reports(store, &Period::new(Some(Micros(START)), Some(Micros(now)))).await;
+            let period = Period::new(Some(Micros(START)), Some(Micros(now)));
+            time_books(store, &period).await;
+            time_all_reports(reports, &period).await;
         }
+    }
+}
+
+async fn time_books(store: &dyn Store, period: &Period) {
+    let snapshot = Snapshot::load(store.parts().reports.expect("reports"), 0).await.expect("a snapshot");
+    for (name, player) in [("books by day", None), ("a statement by day", PlayerId::new(&player_id(0)))] {
+        time_report(name, async || {
+            let mut books = PeriodBooks::new(period.clone(), TimeZone::get("Europe/Berlin").ok(), Micros(START));
+            snapshot.fill_in_books(&mut books, &Currency::default(), player.as_ref()).await.expect("the books");
+            "all"
+        })
+        .await;
+    }
+
+    let lists = store.parts().wallet_lists.expect("lists");
+    let currencies = Currencies::One(Currency::default());
+    let query = PaymentQuery { currencies, from: Some(Micros(START)), until: None, oldest_first: false };
+    for (name, rows) in [("a page of payments", 1_000), ("a page of a search for a caller", 4_000)] {
+        time_report(name, async || lists.payments(&query, None, rows).await.expect("payments").len()).await;
     }
 }
 
@@ -130,7 +179,7 @@ async fn time_all_reports(store: &dyn ReportStore, period: &Period) {
     .await;
 }
 
-/// Runs `work` five times and prints the timings. `work` returns the number of hands that its report covers.
+/// Runs `work` five times and prints the timings. `work` returns the number of hands or rows that its report covers.
 async fn time_report<T: std::fmt::Display>(name: &str, work: impl AsyncFn() -> T) {
     let mut millis = [0; 5];
     let mut hands = String::new();
@@ -140,5 +189,5 @@ async fn time_report<T: std::fmt::Display>(name: &str, work: impl AsyncFn() -> T
         *run = watch.elapsed().as_millis();
     }
     millis.sort_unstable();
-    println!("  {name}: {} ms ({} to {}), {hands} hands", millis[2], millis[0], millis[4]);
+    println!("  {name}: {} ms ({} to {}), covering {hands}", millis[2], millis[0], millis[4]);
 }

@@ -211,7 +211,8 @@ test("a wrong value in any field or parameter is refused without the API's words
       }
     }
   }
-  const tokens = "tables hands wallets sessions transfers results pairs quick-losses records opened-decks";
+  const tokens =
+    "tables hands wallets sessions transfers results pairs quick-losses records opened-decks days payments";
   for (const path of Object.keys(pages(hand)).filter((it) => !it.startsWith("/do/"))) {
     refusals((await ann.get(path)).body);
     for (const names of [tokens, "id player a subject currency", "table", "from"]) {

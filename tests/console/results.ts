@@ -1,4 +1,4 @@
-// The results and the quick losses.
+// The results, the quick losses, the books and the payments.
 
 import assert from "node:assert/strict";
 import { ActionType } from "razz-dealer";
@@ -57,4 +57,29 @@ test("a closed table leads to its results, and its dump is beside the suspicious
     assert.equal(answer.status, status, path);
     assert.match(answer.body, text);
   }
+});
+
+test("the books, the payments and a statement show the same chips", async () => {
+  const room = await Room.open();
+  await room.api.deposit({ playerId: "eve", amount: 900n, reference: "<b>card</b>" });
+  await room.api.withdraw({ playerId: "eve", amount: 200n });
+  const auditor = await room.visitor("auditor");
+  const tab = await newTab(auditor);
+  await tab.goto("/");
+
+  await follow(tab, "Books");
+  await shows(tab, "#books", /provisional.*In players' wallets\s+\d+\s+700/s);
+  await inspect(tab, "books-full");
+
+  await follow(tab, "Payments");
+  await shows(tab, "#payments tbody", /eve\s+withdrawal.*−200.*eve\s+deposit.*<b>card<\/b>\s+\+900/s);
+  await inspect(tab, "payments-full");
+
+  await tab.goto("/player?id=eve");
+  await follow(tab, "Statement");
+  await shows(tab, "#statement tbody", /700\s*$/);
+  await inspect(tab, "statement-full");
+
+  const file = await auditor.get(present(await tab.getByRole("link", { name: "Download CSV" }).getAttribute("href")));
+  assert.match(file.body, /closing_total,closing_in_wallets,closing_at_seats\r\n.*,700,700,0\r\n$/s);
 });

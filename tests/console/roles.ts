@@ -7,11 +7,11 @@ import { Room } from "./support/room.js";
 import { commands, EVERYBODY, FORMS, pages, READERS } from "./support/routes.js";
 
 const MENUS: Record<string, string> = {
-  platform: "/ /hands /players /results /suspicious /suspicious#quick-losses /staff-records",
-  "table-manager": "/ /hands /players /results /suspicious /suspicious#quick-losses /staff-records",
-  cashier: "/ /players",
-  auditor: "/ /hands /players /results /suspicious /suspicious#quick-losses /staff-records /audit",
-  operator: "/ /hands /players /results /suspicious /suspicious#quick-losses /staff-records /audit",
+  platform: "/ /hands /players /results /books /payments /suspicious /suspicious#quick-losses /staff-records",
+  "table-manager": "/ /hands /players /results /books /payments /suspicious /suspicious#quick-losses /staff-records",
+  cashier: "/ /players /payments",
+  auditor: "/ /hands /players /results /books /payments /suspicious /suspicious#quick-losses /staff-records /audit",
+  operator: "/ /hands /players /results /books /payments /suspicious /suspicious#quick-losses /staff-records /audit",
   ann: "/ /hands /player",
 };
 

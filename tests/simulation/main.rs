@@ -10,6 +10,7 @@
 //! `RAZZ_SIMULATION_SEED` sets the first seed. `RAZZ_SIMULATION_ACTIONS` sets the total number of records that the
 //! dealers write across all runs. Set it to 1 for a single run.
 
+mod books;
 mod caller;
 mod catch_up;
 mod clock;
@@ -67,15 +68,17 @@ type Callers = JoinSet<(Currency, i64, BTreeSet<&'static str>)>;
 
 /// Runs one simulation with a caller for each of the [`TABLES`].
 fn run_all_tables(seed: u64, records: u64) -> (u64, Hash, BTreeSet<&'static str>) {
-    simulate(seed, &|fleet, callers| {
-        for (table, kind) in (1..).zip(TABLES) {
-            let mut caller = Caller::new(fleet, seed, table, kind);
-            callers.spawn_local(async move {
-                caller.play(records).await;
-                (caller.settings.currency, caller.deposited, caller.cuts.covered)
-            });
-        }
-    })
+    simulate(seed, &|fleet, callers| start_all_tables(fleet, callers, seed, records))
+}
+
+fn start_all_tables(fleet: &Rc<Fleet>, callers: &mut Callers, seed: u64, records: u64) {
+    for (table, kind) in (1..).zip(TABLES) {
+        let mut caller = Caller::new(fleet, seed, table, kind);
+        callers.spawn_local(async move {
+            caller.play(records).await;
+            (caller.settings.currency, caller.deposited, caller.cuts.covered)
+        });
+    }
 }
 
 /// Runs a simulation until all callers have finished. Returns the number of records, a hash of all records, and the

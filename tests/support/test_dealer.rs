@@ -95,6 +95,14 @@ impl TestDb {
         }
     }
 
+    /// Returns the SQL for a time, in microseconds since 1970, as a `stored_at` column holds it.
+    pub fn time_literal(&self, micros: i64) -> String {
+        match self {
+            TestDb::Sqlite(_) => micros.to_string(),
+            TestDb::Postgres(_) => format!("timestamptz 'epoch' + interval '{micros} microseconds'"),
+        }
+    }
+
     /// Returns the number of Postgres rows or SQLite pages read so far. Close all stores first.
     pub async fn read_count(&self) -> i64 {
         if let TestDb::Sqlite(_) = self {

@@ -57,6 +57,12 @@ impl TestServer {
         TestServer::serve(store, Arc::new(dealer), Incoming::from).await
     }
 
+    /// Like [`TestServer::with_store`], but with the real time.
+    pub async fn with_system_clock(store: Arc<dyn Store>) -> TestServer {
+        let dealer = Dealer::new(Arc::clone(&store), World::system(), SealingKey::new([1; 32]), seeded_decks(11));
+        TestServer::serve(store, Arc::new(dealer), Incoming::from).await
+    }
+
     /// Serves `dealer` on a free port. `incoming` determines how connections are accepted.
     pub async fn serve(
         store: Arc<dyn Store>,

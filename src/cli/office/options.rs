@@ -24,6 +24,11 @@ pub(super) struct PeriodArgs {
 }
 
 impl PeriodArgs {
+    /// Whether an option limits the period.
+    pub const fn is_limited(&self) -> bool {
+        self.from.is_some() || self.until.is_some() || self.day.is_some()
+    }
+
     /// Resolves the options to a period, relative to the current time.
     pub fn resolve(&self, format: Format) -> anyhow::Result<Period> {
         let time_zone = self.time_zone.clone().unwrap_or_else(zone::system_zone);

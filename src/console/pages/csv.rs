@@ -6,10 +6,11 @@ use std::collections::BTreeMap;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 
-use super::{hands, lobby, pairs, player, quick_losses, results, room, staff, wallets};
+use super::{books, hands, lobby, pairs, payments, player, quick_losses, results, room, staff, wallets};
 use crate::client::{Problem, ProblemKind};
 use crate::console::context::PageContext;
 use crate::console::http::{self, PageResult};
+use crate::lists::books::{BOOKS, PAYMENTS, STATEMENT};
 use crate::lists::{Column, csv_line, records, reports};
 use crate::pb;
 
@@ -70,6 +71,12 @@ lists! {
         => (page.rows, is_report_complete(page.coverage));
     "results": reports::RESULTS, reports.list_results(results::list_results_request(context)?)
         => (page.results, is_report_complete(page.coverage));
+    "books": BOOKS, reports.get_period_books(books::books_request(context)?)
+        => (page.rows, !page.provisional);
+    "statement": STATEMENT, reports.get_statement(books::statement_request(context)?)
+        => (page.rows, !page.provisional);
+    "payments": PAYMENTS, wallets.list_payments(payments::list_request(context)?)
+        => (page.payments, page.damaged_records.is_empty());
     "pair": reports::SHARED_HANDS, reports.get_pair_report(pairs::pair_report_request(context)?)
         => (page.hands, is_report_complete(page.coverage));
     "suspicious": reports::SUSPICIONS, reports.list_suspicious_pairs(pairs::suspicious_pairs_request(context)?)

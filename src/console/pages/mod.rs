@@ -3,6 +3,7 @@
 mod action_bar;
 pub(super) mod audit;
 mod backfill;
+pub(super) mod books;
 mod buy_in;
 pub(super) mod csv;
 mod days;
@@ -16,6 +17,7 @@ mod invitation;
 pub(super) mod live;
 mod lobby;
 pub(super) mod pairs;
+pub(super) mod payments;
 pub(super) mod play;
 pub(super) mod player;
 mod quick_losses;

@@ -7,6 +7,7 @@ mod feed;
 mod hands;
 mod histories;
 mod openings;
+mod payments;
 mod proofs;
 mod reports;
 mod results;

@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use jiff::tz::TimeZone;
 use tokio::task::spawn_blocking;
 
 use crate::dealer::Dealer;
@@ -10,7 +11,7 @@ use crate::engine::{Currency, PlayerId};
 use crate::ledger::TableId;
 use crate::reports::quick_losses::QuickLosses;
 use crate::reports::suspicion::{Detector, Verdict};
-use crate::reports::{Coverage, Grouping, PairReport, Period, RakeReport, Session, Snapshot};
+use crate::reports::{Coverage, Grouping, PairReport, Period, PeriodBooks, RakeReport, Session, Snapshot};
 use crate::store::reports::{Books, damaged_row_error};
 use crate::world::panics::run_catching_panics;
 
@@ -118,6 +119,20 @@ impl Dealer {
     pub(crate) async fn books(&self, currency: &Currency) -> Result<Books, DealerError> {
         let _permit = self.state.permits.acquire_report().await?;
         Ok(self.reports.store()?.books(currency).await?)
+    }
+
+    /// Returns the books of the room, or the statement of `player`. With `zone`, they have a row for each day.
+    pub(crate) async fn period_books(
+        &self,
+        query: &ReportQuery,
+        player: Option<&PlayerId>,
+        zone: Option<TimeZone>,
+    ) -> WithCoverage<PeriodBooks> {
+        let mut books = PeriodBooks::new(query.period.clone(), zone, self.state.now());
+        let snapshot = self.report_snapshot(query).await?;
+        let _permit = self.state.permits.acquire_report().await?;
+        snapshot.fill_in_books(&mut books, &query.currency, player).await?;
+        Ok((books, self.finish_report(snapshot).await?))
     }
 
     /// Waits until the reports include everything committed so far. Returns `false` if that fails or takes minutes.

@@ -94,7 +94,7 @@ impl Dealer {
         Ok(first.transfers.pop().map(|first| first.transfer.currency))
     }
 
-    fn wallet_lists(&self) -> Result<&dyn WalletLists, StoreError> {
+    pub(super) fn wallet_lists(&self) -> Result<&dyn WalletLists, StoreError> {
         let lists = self.state.store.parts().wallet_lists;
         lists.ok_or_else(|| StoreError::Unusable("the store cannot list wallets".to_owned()))
     }

@@ -3,6 +3,7 @@
 
 mod audit;
 pub(crate) mod audit_coverage;
+pub(super) mod books;
 mod clock;
 mod event;
 pub(super) mod expected;
@@ -66,5 +67,5 @@ pub(super) use tables::{table_summary, table_to_proto, transfer_to_proto, wallet
 pub(super) use update::{parse_update, to_snake_case};
 pub(super) use wallets::{
     TransferPageQuery, decode_wallet_token, encode_transfer_cursor, encode_wallet_token, parse_deposit,
-    parse_transfer_page, parse_wallet_filter, parse_wallet_key, parse_wallet_seq, parse_withdrawal,
+    parse_payment_page, parse_transfer_page, parse_wallet_filter, parse_wallet_key, parse_wallet_seq, parse_withdrawal,
 };

@@ -93,11 +93,14 @@ macro_rules! lists {
 lists! {
     GetHandRecordsRequest => GetHandRecordsResponse,
     GetPairReportRequest => GetPairReportResponse [start_time] [end_time],
+    GetPeriodBooksRequest => GetPeriodBooksResponse [start_time] [end_time],
     GetRakeReportRequest => GetRakeReportResponse [start_time] [end_time],
+    GetStatementRequest => GetStatementResponse [start_time] [end_time],
     ListDeckKeysRequest => ListDeckKeysResponse,
     ListDeckOpeningsRequest => ListDeckOpeningsResponse,
     ListHandsRequest => ListHandsResponse
         [filter.get_or_insert_default().start_time] [filter.get_or_insert_default().end_time],
+    ListPaymentsRequest => ListPaymentsResponse [start_time] [end_time],
     ListQuickLossesRequest => ListQuickLossesResponse [start_time] [end_time],
     ListResultsRequest => ListResultsResponse [start_time] [end_time],
     ListSessionsRequest => ListSessionsResponse [start_time] [end_time],

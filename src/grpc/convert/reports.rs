@@ -8,13 +8,13 @@ use super::ids::{parse_currency, parse_player_id, parse_table_id};
 use super::pages::{decode_token, encode_token, parse_optional, parse_page_size, parse_timestamp};
 use super::tables::{saturating_i32, timestamp};
 use crate::dealer::{ReportPage, ReportQuery, ResultsWithNames};
-use crate::engine::PlayerId;
+use crate::engine::{Micros, PlayerId};
 use crate::ledger::TableId;
 use crate::pb;
 use crate::reports::quick_losses::{QuickLoss, QuickLosses};
 use crate::reports::suspicion::{Kind, Suspicion, SuspiciousPair, Verdict};
 use crate::reports::{Coverage, Grouping, PairReport, Period, PlayerTotals, RakeReport, RakeRow, Session, SharedHand};
-use crate::store::reports::{Books, saturating_i64};
+use crate::store::reports::saturating_i64;
 
 /// Parses the request fields that all reports share.
 pub fn parse_report_query(
@@ -23,23 +23,23 @@ pub fn parse_report_query(
     size: i32,
     token: &str,
 ) -> Result<ReportQuery, BadRequest> {
-    let (currency, period, size, page) = (
+    let (currency, [start, end], size, page) = (
         parse_currency("currency", name),
         parse_period(times),
         parse_page_size(size),
         parse_optional(token, decode_page_token),
     )
         .all()?;
-    Ok(ReportQuery { currency, period, page, size: size as usize })
+    Ok(ReportQuery { currency, period: Period::new(start, end), page, size: size as usize })
 }
 
-fn parse_period([start, end]: [Option<Timestamp>; 2]) -> Result<Period, BadRequest> {
+pub(super) fn parse_period([start, end]: [Option<Timestamp>; 2]) -> Result<[Option<Micros>; 2], BadRequest> {
     let time = |field, time: Option<Timestamp>| time.map(|time| parse_timestamp(field, &time)).transpose();
     match (time("start_time", start), time("end_time", end)).all()? {
         (Some(start), Some(end)) if end < start => {
             Err(invalid_field("end_time", "a time that is not before start_time"))
         }
-        (start, end) => Ok(Period::new(start, end)),
+        (start, end) => Ok([start, end]),
     }
 }
 
@@ -55,7 +55,7 @@ fn decode_page_token(token: &str) -> Result<ReportPage, BadRequest> {
     Ok(ReportPage { coverage: Coverage { entries, pending, unreadable, generation }, offset, after })
 }
 
-fn encode_page_token(page: Option<ReportPage>) -> String {
+pub(super) fn encode_page_token(page: Option<ReportPage>) -> String {
     let Some(ReportPage { coverage, offset, after }) = page else { return String::new() };
     let position = [coverage.entries, coverage.pending, coverage.unreadable, offset as u64].map(u64::to_be_bytes);
     let mut parts = vec![encode_token('p', &position.concat())];
@@ -64,16 +64,21 @@ fn encode_page_token(page: Option<ReportPage>) -> String {
     parts.join(".")
 }
 
+pub fn parse_time_zone(name: &str) -> Result<TimeZone, BadRequest> {
+    if name.is_empty() {
+        return Ok(TimeZone::UTC);
+    }
+    let zone = TimeZone::get(name).ok().filter(|zone| !zone.is_unknown());
+    zone.ok_or_else(|| invalid_field("time_zone", "an IANA name such as Europe/Berlin, or no value for UTC"))
+}
+
 pub fn parse_grouping(request: &pb::GetRakeReportRequest) -> Result<Grouping, BadRequest> {
-    let zone = parse_optional(&request.time_zone, |name| {
-        let zone = TimeZone::get(name).ok().filter(|zone| !zone.is_unknown());
-        zone.ok_or_else(|| invalid_field("time_zone", "an IANA name such as Europe/Berlin, or no value for UTC"))
-    });
+    let zone = parse_time_zone(&request.time_zone);
     let expected = "RAKE_GROUPING_DAY, RAKE_GROUPING_TABLE or RAKE_GROUPING_PLAYER, or no value for the totals";
     let (by, zone) = (request.group_by.try_into().map_err(|_| invalid_field("group_by", expected)), zone).all()?;
     Ok(match by {
         pb::RakeGrouping::Unspecified => Grouping::Total,
-        pb::RakeGrouping::Day => Grouping::Day(zone.unwrap_or(TimeZone::UTC)),
+        pb::RakeGrouping::Day => Grouping::Day(zone),
         pb::RakeGrouping::Table => Grouping::Table,
         pb::RakeGrouping::Player => Grouping::Player,
     })
@@ -92,7 +97,7 @@ pub fn parse_table_filter(request: &pb::ListResultsRequest) -> Result<Option<Tab
     parse_optional(&request.table_id, parse_table_id)
 }
 
-const fn coverage_to_proto(counted: Coverage) -> pb::ReportCoverage {
+pub(super) const fn coverage_to_proto(counted: Coverage) -> pb::ReportCoverage {
     pb::ReportCoverage {
         entry_count: counted.entries.cast_signed(),
         pending_count: counted.pending.cast_signed(),
@@ -285,17 +290,5 @@ pub fn quick_losses_response(
         next_page_token: encode_page_token(query.next_page(found.losses.len(), counted)),
         hand_count: found.hands,
         coverage: Some(coverage_to_proto(counted)),
-    }
-}
-
-pub fn books_response(books: &Books) -> pb::GetBooksResponse {
-    pb::GetBooksResponse {
-        deposits: saturating_i64(books.deposits),
-        withdrawals: saturating_i64(books.withdrawals),
-        in_wallets: saturating_i64(books.in_wallets),
-        at_seats: saturating_i64(books.at_seats),
-        uncollected_rake: saturating_i64(books.uncollected_rake),
-        in_house_wallet: saturating_i64(books.in_house_wallet),
-        difference: saturating_i64(books.difference()),
     }
 }

@@ -7,11 +7,12 @@ use super::ids::{parse_chips, parse_currency, parse_player_id, parse_request_id,
 use super::pages::{
     decode_transfer_token, encode_token, parse_currencies, parse_optional, parse_timestamp, parse_transfer_query,
 };
+use super::reports::parse_period;
 use crate::dealer::RequestId;
 use crate::engine::{Currencies, Currency, Micros, PlayerId};
 use crate::ledger::{Seq, Transfer, TransferKind};
 use crate::pb;
-use crate::store::{PlayerTransferQuery, TransferCursor, TransferQuery, TransferScope, WalletFilter};
+use crate::store::{PaymentQuery, PlayerTransferQuery, TransferCursor, TransferQuery, TransferScope, WalletFilter};
 
 /// The maximum length of a payment's reference, in characters.
 const REFERENCE_MAX: usize = 200;
@@ -121,6 +122,19 @@ fn parse_payment_lookup(request: &pb::ListTransfersRequest) -> Result<TransferPa
         .all()?;
 
     Ok(TransferPageQuery::Payment { wallet: player.wallet_key(&currency), id, period: (from, until) })
+}
+
+/// Parses the filter of a list of payments, and the position after which the page starts.
+pub fn parse_payment_page(
+    request: &pb::ListPaymentsRequest,
+) -> Result<(PaymentQuery, Option<TransferCursor>), BadRequest> {
+    let (currencies, [from, until], after) = (
+        parse_currencies("", &request.currency, request.all_currencies),
+        parse_period([request.start_time, request.end_time]),
+        parse_optional(&request.page_token, decode_transfer_cursor),
+    )
+        .all()?;
+    Ok((PaymentQuery { currencies, from, until, oldest_first: request.oldest_first }, after))
 }
 
 /// Encodes the token of the page that starts after the wallet `key`.

@@ -7,7 +7,7 @@ use tonic::{Request, Response, Status};
 use super::lists::{authorise_list, build_size_limited_page};
 use crate::dealer::{Dealer, ReportQuery};
 use crate::grpc::access;
-use crate::grpc::convert::{self, ValidateAll, reports};
+use crate::grpc::convert::{self, ValidateAll, books, reports};
 use crate::pb;
 use crate::pb::report_service_server::ReportService;
 
@@ -93,7 +93,34 @@ impl ReportService for ReportApi {
     async fn get_books(&self, request: Request<pb::GetBooksRequest>) -> Result<Response<pb::GetBooksResponse>, Status> {
         let (_, request) = access::authorise(request)?;
         let currency = convert::parse_currency("currency", &request.currency)?;
-        Ok(Response::new(reports::books_response(&self.0.books(&currency).await?)))
+        Ok(Response::new(books::books_response(&self.0.books(&currency).await?)))
+    }
+
+    async fn get_period_books(
+        &self,
+        request: Request<pb::GetPeriodBooksRequest>,
+    ) -> Result<Response<pb::GetPeriodBooksResponse>, Status> {
+        let (_, request, tokens) = authorise_list(&self.0, request).await?;
+        let times = [request.start_time, request.end_time];
+        let query = reports::parse_report_query(&request.currency, times, request.page_size, &request.page_token);
+        let (query, zone) = (query, reports::parse_time_zone(&request.time_zone)).all()?;
+
+        let (report, coverage) = self.0.period_books(&query, None, request.by_day.then_some(zone)).await?;
+        Ok(tokens.issue_in(Response::new(books::period_books_response(&query, &report, coverage))))
+    }
+
+    async fn get_statement(
+        &self,
+        request: Request<pb::GetStatementRequest>,
+    ) -> Result<Response<pb::GetStatementResponse>, Status> {
+        let (_, request, tokens) = authorise_list(&self.0, request).await?;
+        let times = [request.start_time, request.end_time];
+        let query = reports::parse_report_query(&request.currency, times, request.page_size, &request.page_token);
+        let player = books::parse_statement_player(&request.player_id);
+        let (player, query, zone) = (player, query, reports::parse_time_zone(&request.time_zone)).all()?;
+
+        let (report, coverage) = self.0.period_books(&query, Some(&player), request.by_day.then_some(zone)).await?;
+        Ok(tokens.issue_in(Response::new(books::statement_response(&query, &report, coverage))))
     }
 
     async fn rebuild_reports(

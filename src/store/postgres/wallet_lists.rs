@@ -7,9 +7,10 @@ use super::PostgresStore;
 use super::link::pool::TypedQuery;
 use super::read::lists::{TransferRow, clamp_time};
 use super::values::{decode_tip, decode_wallet_key, to_i32};
-use crate::engine::PlayerId;
+use crate::engine::{Currencies, Micros, PlayerId};
 use crate::store::{
-    PlayerTransferQuery, StoreError, StoredTransfer, StoredWallet, TransferCursor, WalletFilter, WalletLists,
+    PaymentQuery, PlayerTransferQuery, StoreError, StoredTransfer, StoredWallet, TransferCursor, WalletFilter,
+    WalletLists,
 };
 
 /// An SQL condition that matches all wallets of player `$1`.
@@ -46,14 +47,29 @@ fn wallets_query(
     sqlx::query_as(AssertSqlSafe(sql)).bind(condition_value.to_owned()).bind(after).bind(i64::from(limit))
 }
 
-/// Builds a query that reads a page of transfers from each of one player's wallets and merges the pages.
-fn player_transfers_query(
-    query: &PlayerTransferQuery,
+/// The transfers that a list covers.
+#[derive(Clone, Copy)]
+enum Source<'a> {
+    /// All transfers of one player.
+    Owner(&'a PlayerId),
+    /// The deposits and withdrawals of all players.
+    Payments(&'a Currencies),
+}
+
+/// Builds a query for a page of the transfers of several wallets.
+fn transfers_query(
+    source: Source<'_>,
+    period: [Option<Micros>; 2],
+    oldest_first: bool,
     after: Option<&TransferCursor>,
     limit: u32,
 ) -> TypedQuery<TransferRow> {
-    let (follows, follows_or_equals, direction) =
-        if query.oldest_first { (">", ">=", "ASC") } else { ("<", "<=", "DESC") };
+    let (is_listed, name) = match source {
+        Source::Owner(owner) => (OWNER_CONDITION, owner.as_str()),
+        Source::Payments(Currencies::All) => ("seat IS NULL", ""),
+        Source::Payments(Currencies::One(name)) => ("seat IS NULL AND split_part(player, ' ', 2) = $1", name.as_str()),
+    };
+    let (follows, follows_or_equals, direction) = if oldest_first { (">", ">=", "ASC") } else { ("<", "<=", "DESC") };
     let timestamp = |parameter: u8| format!("timestamptz 'epoch' + ${parameter} * interval '1 microsecond'");
 
     // $2 and $3 are the bounds of the period.
@@ -64,31 +80,39 @@ fn player_transfers_query(
     // $4 to $6 are the cursor's time, wallet and `seq`.
     // Use the timestamp of the row that the cursor points to, if that row exists. The page token's own timestamp may be
     // wrong, because a token cannot represent every damaged value.
-    let stored_time =
-        format!("SELECT stored_at FROM wallet_records WHERE player = $5 AND seq = $6 AND {OWNER_CONDITION}");
+    let stored_time = format!("SELECT stored_at FROM wallet_records WHERE player = $5 AND seq = $6 AND {is_listed}");
     let cursor_time = format!("coalesce(({stored_time}), {})", timestamp(4));
 
-    // `row_follows` implies `time_bound`, which is there as a plain range for the index on `(player, stored_at)`.
+    // `row_follows` implies `time_bound`, which is there as a plain range for the index on the time.
     let time_bound = format_args!("stored_at {follows_or_equals} {cursor_time}");
     let row_follows = format_args!("(stored_at, player, seq) {follows} ({cursor_time}, $5, $6)");
     let after_cursor = format_args!("($4 IS NULL OR {time_bound} AND {row_follows})");
 
     let order = format!("ORDER BY stored_at {direction}, player {direction}, seq {direction} LIMIT $7");
+    let page_where = |condition| {
+        format!(
+            "SELECT player, seq, hash, bytes, stored_at, actor, request_id, amount, table_id, table_seq, seat \
+             FROM wallet_records WHERE {condition} AND {in_period} AND {after_cursor} {order}"
+        )
+    };
+    let pages = match source {
+        // Read a page from each of the player's wallets, and merge the pages.
+        Source::Owner(_) => format!(
+            "(SELECT player AS key FROM wallets WHERE {is_listed}) AS owned CROSS JOIN LATERAL ({})",
+            page_where("player = key")
+        ),
+        Source::Payments(_) => format!("({})", page_where(is_listed)),
+    };
     // `at` is `stored_at` in microseconds, clamped so that even a damaged value fits a `bigint`.
     let sql = format!(
         "SELECT page.*, (least(greatest(extract(epoch FROM stored_at), -1), 1e12) * 1000000)::bigint AS at \
-         FROM (SELECT player AS key FROM wallets WHERE {OWNER_CONDITION}) AS owned CROSS JOIN LATERAL ( \
-             SELECT player, seq, hash, bytes, stored_at, actor, request_id, amount, table_id, table_seq, seat \
-             FROM wallet_records \
-             WHERE player = key AND {in_period} AND {after_cursor} \
-             {order} \
-         ) AS page {order}"
+         FROM {pages} AS page {order}"
     );
 
     sqlx::query_as(AssertSqlSafe(sql))
-        .bind(query.owner.to_string())
-        .bind(query.from.map(clamp_time))
-        .bind(query.until.map(clamp_time))
+        .bind(name.to_owned())
+        .bind(period[0].map(clamp_time))
+        .bind(period[1].map(clamp_time))
         .bind(after.map(|after| clamp_time(after.stored_at)))
         .bind(after.map(|after| after.wallet.as_str().to_owned()))
         .bind(after.map(|after| to_i32(after.seq.0)))
@@ -117,12 +141,19 @@ impl WalletLists for PostgresStore {
         after: Option<&TransferCursor>,
         limit: u32,
     ) -> Result<Vec<StoredTransfer>, StoreError> {
-        self.shares
-            .lists
-            .read(|| player_transfers_query(query, after, limit))
-            .await?
-            .into_iter()
-            .map(TransferRow::decode)
-            .collect()
+        let source = Source::Owner(&query.owner);
+        let page = || transfers_query(source, [query.from, query.until], query.oldest_first, after, limit);
+        self.shares.lists.read(page).await?.into_iter().map(TransferRow::decode).collect()
+    }
+
+    async fn payments(
+        &self,
+        query: &PaymentQuery,
+        after: Option<&TransferCursor>,
+        limit: u32,
+    ) -> Result<Vec<StoredTransfer>, StoreError> {
+        let source = Source::Payments(&query.currencies);
+        let page = || transfers_query(source, [query.from, query.until], query.oldest_first, after, limit);
+        self.shares.lists.read_in_index_order(page).await?.into_iter().map(TransferRow::decode).collect()
     }
 }

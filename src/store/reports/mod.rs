@@ -180,6 +180,36 @@ impl Books {
     }
 }
 
+/// A query for the sums of all transfers up to the end of a period.
+#[derive(Clone, Debug)]
+pub struct TransferSumQuery {
+    pub(crate) currency: Currency,
+    /// If set, only the transfers of the wallet with this key are summed.
+    pub(crate) wallet: Option<PlayerId>,
+    pub(crate) period: Range<Micros>,
+    /// The length, in microseconds, of the intervals by which the period's transfers are grouped.
+    pub(crate) interval: i64,
+}
+
+/// The sum of the transfers of one kind in one interval.
+#[derive(Clone, Copy, Debug)]
+pub struct TransferSum {
+    /// The start of the interval, or `None` for the time before the period.
+    pub(crate) start: Option<Micros>,
+    pub(crate) counterpart: Counterpart,
+    pub(crate) is_house: bool,
+    /// The chips that the wallets gained. Gains and losses are in separate sums.
+    pub(crate) gain: i128,
+}
+
+/// The side of a transfer that is not the wallet.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Counterpart {
+    Outside,
+    Seat,
+    UncollectedRake,
+}
+
 /// Reads and updates a database's reports.
 #[async_trait]
 pub trait ReportStore: Send + Sync {
@@ -214,11 +244,14 @@ pub trait ReportStore: Send + Sync {
     /// Lists the hands whose log index is in `indexes`.
     async fn hands_by_index(&self, currency: &Currency, indexes: Range<u64>) -> Result<Vec<HandRow>, StoreError>;
 
-    /// Lists the hands that were dealt in one of the given table ranges and settled during `period`.
+    /// Lists the hands that were dealt in one of the given table ranges and settled during `period`. The list is
+    /// ordered by log index, and begins at the index `first`.
     async fn hands_by_table_range(
         &self,
         stretches: &[TableRange],
         period: &Range<Micros>,
+        first: u64,
+        limit: u32,
     ) -> Result<Vec<HandRow>, StoreError>;
 
     /// Lists all changes to a player's seats, in log order.
@@ -237,6 +270,9 @@ pub trait ReportStore: Send + Sync {
 
     /// Computes the books directly from the wallets and tables.
     async fn books(&self, currency: &Currency) -> Result<Books, StoreError>;
+
+    /// Sums the stored transfers.
+    async fn sum_transfers(&self, query: &TransferSumQuery) -> Result<Vec<TransferSum>, StoreError>;
 }
 
 /// Converts a sum to `i64`, saturating if it is out of range.

@@ -1,6 +1,6 @@
 //! The report queries that both stores share, and the decoding of their rows.
 
-use super::{Books, Cursor, HandRow, SeatChange, SeatRow, Stamp, Sum, Sums};
+use super::{Books, Counterpart, Cursor, HandRow, SeatChange, SeatRow, Stamp, Sum, Sums, TransferSum};
 use crate::engine::Micros;
 use crate::evidence::{Head, TreeHash};
 use crate::ledger::{HandId, Seq, TableId};
@@ -23,6 +23,7 @@ pub const SEATS: &str = "SELECT n, at, table_id, table_seq, kind, chips FROM rep
 type CursorColumns = (i64, i64, i64, Vec<u8>, i64);
 type HandColumns = (i64, i64, Vec<u8>, i64, Vec<u8>, i64, Vec<u8>);
 type SeatColumns = (i64, i64, Vec<u8>, i64, i64, i64);
+type TransferSumColumns = (Option<i64>, Option<bool>, bool, i64, i64);
 
 pub fn decode_cursor(mut rows: Vec<CursorColumns>) -> Result<Cursor, StoreError> {
     let missing = || StoreError::Corrupt("the row of report_cursor is missing".to_owned());
@@ -73,6 +74,15 @@ pub fn decode_books(rows: &[(String, i64, i64)]) -> Books {
         at_seats: sum("seats"),
         uncollected_rake: sum("rake"),
     }
+}
+
+pub fn decode_transfer_sum((start, is_seat, is_house, high, low): TransferSumColumns) -> TransferSum {
+    let counterpart = match is_seat {
+        None => Counterpart::Outside,
+        Some(true) => Counterpart::Seat,
+        Some(false) => Counterpart::UncollectedRake,
+    };
+    TransferSum { start: start.map(Micros), counterpart, is_house, gain: combine_split_sum(high, low) }
 }
 
 /// Recombines a split sum. A sum can exceed 2^63, so the queries divide each amount by 10^9 and sum the quotients and

@@ -2,12 +2,15 @@
 //! text.
 
 use async_trait::async_trait;
-use sqlx::{AssertSqlSafe, query_as};
+use sqlx::query::QueryAs;
+use sqlx::sqlite::SqliteArguments;
+use sqlx::{AssertSqlSafe, Sqlite, query_as};
 
 use super::SqliteStore;
-use crate::engine::PlayerId;
+use crate::engine::{Currency, Micros, PlayerId};
 use crate::store::{
-    PlayerTransferQuery, StoreError, StoredTransfer, StoredWallet, TransferCursor, WalletFilter, WalletLists,
+    PaymentQuery, PlayerTransferQuery, StoreError, StoredTransfer, StoredWallet, TransferCursor, WalletFilter,
+    WalletLists,
 };
 
 /// Matches the wallet keys of player `?1`. A key is the player's ID, optionally followed by a space and a currency. The
@@ -43,38 +46,67 @@ impl WalletLists for SqliteStore {
         after: Option<&TransferCursor>,
         limit: u32,
     ) -> Result<Vec<StoredTransfer>, StoreError> {
-        let (follows, direction) = if query.oldest_first { (">", "ASC") } else { ("<", "DESC") };
-        let order = format!("ORDER BY stored_at {direction}, player {direction}, seq {direction}");
-        // Read a page from each wallet's index, and merge the pages. ?1 is the owner, ?2 and ?3 are the period, ?4 to
-        // ?6 are the cursor's time, wallet and `seq`, and ?7 is the limit.
+        // Read a page from each wallet's index, and merge the pages.
+        let (in_page, order) = page_clauses(query.oldest_first);
         let sql = format!(
             "SELECT page.* FROM (SELECT player AS key FROM wallets WHERE {OWNER_FILTER}) \
-             CROSS JOIN wallet_records AS page WHERE page.rowid IN ( \
-                 SELECT rowid FROM wallet_records \
-                 WHERE player = key AND stored_at BETWEEN ?2 AND ?3 \
-                     AND (?4 IS NULL OR (+stored_at, +player, +seq) {follows} (?4, ?5, ?6)) \
-                 {order} LIMIT ?7 \
-             ) {order} LIMIT ?7"
+             CROSS JOIN wallet_records AS page \
+             WHERE page.rowid IN (SELECT rowid FROM wallet_records WHERE player = key AND {in_page} {order}) {order}"
         );
 
-        // Default to the full range, so that a transfer with a damaged time is listed too.
-        let mut first_time = query.from.map_or(i64::MIN, |from| from.0);
-        let mut last_time = query.until.map_or(i64::MAX, |until| until.0.saturating_sub(1));
-        // Leave out the part of the period that earlier pages have covered.
-        match after {
-            Some(cursor) if query.oldest_first => first_time = first_time.max(cursor.stored_at.0),
-            Some(cursor) => last_time = last_time.min(cursor.stored_at.0),
-            None => {}
-        }
-
-        let rows = query_as(AssertSqlSafe(sql))
-            .bind(query.owner.as_str())
-            .bind(first_time)
-            .bind(last_time)
-            .bind(after.map(|after| after.stored_at))
-            .bind(after.map(|after| after.wallet.as_str()))
-            .bind(after.map(|after| after.seq))
-            .bind(limit);
-        self.read_list_page(rows).await
+        let rows = query_as(AssertSqlSafe(sql)).bind(query.owner.as_str());
+        self.read_list_page(bind_page(rows, [query.from, query.until], query.oldest_first, after, limit)).await
     }
+
+    async fn payments(
+        &self,
+        query: &PaymentQuery,
+        after: Option<&TransferCursor>,
+        limit: u32,
+    ) -> Result<Vec<StoredTransfer>, StoreError> {
+        let (in_page, order) = page_clauses(query.oldest_first);
+        let in_currency = "(?1 IS NULL OR substr(player, instr(player || ' ', ' ') + 1) = ?1)";
+        let sql = format!("SELECT * FROM wallet_records WHERE seat IS NULL AND {in_currency} AND {in_page} {order}");
+
+        let rows = query_as(AssertSqlSafe(sql)).bind(query.currencies.single_currency().map(Currency::as_str));
+        self.read_list_page(bind_page(rows, [query.from, query.until], query.oldest_first, after, limit)).await
+    }
+}
+
+type Transfers<'q> = QueryAs<'q, Sqlite, StoredTransfer, SqliteArguments>;
+
+/// Returns the condition and the order of a page of transfers. ?2 and ?3 are the period, ?4 to ?6 are the cursor's
+/// time, wallet and `seq`, and ?7 is the limit.
+fn page_clauses(oldest_first: bool) -> (String, String) {
+    let (follows, direction) = if oldest_first { (">", "ASC") } else { ("<", "DESC") };
+    (
+        format!("stored_at BETWEEN ?2 AND ?3 AND (?4 IS NULL OR (+stored_at, +player, +seq) {follows} (?4, ?5, ?6))"),
+        format!("ORDER BY stored_at {direction}, player {direction}, seq {direction} LIMIT ?7"),
+    )
+}
+
+/// Binds the parameters of [`page_clauses`].
+fn bind_page<'q>(
+    rows: Transfers<'q>,
+    [from, until]: [Option<Micros>; 2],
+    oldest_first: bool,
+    after: Option<&'q TransferCursor>,
+    limit: u32,
+) -> Transfers<'q> {
+    // Default to the full range, so that a transfer with a damaged time is listed too.
+    let mut first_time = from.map_or(i64::MIN, |from| from.0);
+    let mut last_time = until.map_or(i64::MAX, |until| until.0.saturating_sub(1));
+    // Leave out the part of the period that earlier pages have covered.
+    match after {
+        Some(cursor) if oldest_first => first_time = first_time.max(cursor.stored_at.0),
+        Some(cursor) => last_time = last_time.min(cursor.stored_at.0),
+        None => {}
+    }
+
+    rows.bind(first_time)
+        .bind(last_time)
+        .bind(after.map(|after| after.stored_at))
+        .bind(after.map(|after| after.wallet.as_str()))
+        .bind(after.map(|after| after.seq))
+        .bind(limit)
 }

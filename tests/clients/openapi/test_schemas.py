@@ -77,9 +77,12 @@ class Calls(SandboxTest):
         for call, fields, items in [
             ("GetCardProofs", {"asPlayer": winner}, "cards"),
             ("GetHandHistory", {}, "events"),
+            ("GetPeriodBooks", {"byDay": True}, "rows"),
             ("GetRakeReport", {"groupBy": "RAKE_GROUPING_DAY"}, "rows"),
+            ("GetStatement", {"playerId": winner}, "rows"),
             ("ListDeckOpenings", {}, "openings"),
             ("ListHands", {}, "hands"),
+            ("ListPayments", {}, "payments"),
             ("ListQuickLosses", {}, "losses"),
             ("ListResults", {}, "results"),
             ("ListSessions", {"playerId": winner}, "sessions"),

@@ -61,7 +61,9 @@ async fn every_list_rejects_the_token_of_another_list() {
         audits.list_table_changes(ListTableChangesRequest)
         histories.list_hands(ListHandsRequest)
         reports.get_pair_report(GetPairReportRequest)
+        reports.get_period_books(GetPeriodBooksRequest)
         reports.get_rake_report(GetRakeReportRequest)
+        reports.get_statement(GetStatementRequest)
         reports.list_quick_losses(ListQuickLossesRequest)
         reports.list_results(ListResultsRequest)
         reports.list_sessions(ListSessionsRequest)
@@ -69,6 +71,7 @@ async fn every_list_rejects_the_token_of_another_list() {
         server.list_deck_keys(ListDeckKeysRequest)
         staff.list_staff_records(ListStaffRecordsRequest)
         tables.list_tables(ListTablesRequest)
+        wallets.list_payments(ListPaymentsRequest)
         wallets.list_transfers(ListTransfersRequest)
         wallets.list_wallets(ListWalletsRequest)
     };

@@ -105,6 +105,25 @@ async fn player_sees_only_own_sessions() {
 }
 
 #[tokio::test]
+async fn only_auditors_and_operators_see_or_filter_by_the_caller_of_a_payment() {
+    let server = AuthServer::start().await;
+    let deposit = support::requests::deposit(1, 5);
+    server.client(&[Role::Cashier], "bank").await.wallets.deposit(deposit).await.expect("a deposit");
+
+    for role in [Role::Auditor, Role::Operator, Role::Platform, Role::Cashier, Role::TableManager] {
+        let mut wallets = server.client(&[role], "office").await.wallets;
+        let all = wallets.list_payments(pb::ListPaymentsRequest::default()).await.expect("a list").into_inner();
+        let by_bank = pb::ListPaymentsRequest { caller_name: "bank".into(), ..Default::default() };
+        let refusal = wallets.list_payments(by_bank).await.err().map(|status| status.code());
+
+        let may_see = matches!(role, Role::Auditor | Role::Operator);
+        assert_eq!(all.payments[0].actor.is_some(), may_see, "{role:?}");
+        assert_eq!(refusal, (!may_see).then_some(tonic::Code::PermissionDenied), "{role:?}");
+    }
+    server.stop().await;
+}
+
+#[tokio::test]
 async fn player_gets_evidence_only_for_own_hands() {
     let server = AuthServer::start().await;
     let hand = play_hand(&server).await;

@@ -1,8 +1,9 @@
 //! `razz-dealer report`: one subcommand for each `ReportService` method.
 
-mod house;
+mod books;
 mod players;
 mod quick_losses;
+mod rake;
 mod scope;
 mod suspicious;
 
@@ -46,7 +47,7 @@ Exit codes:
   may be incomplete.")]
 pub(in crate::cli) enum Report {
     /// Show the rake by day, table or player.
-    Rake(house::RakeArgs),
+    Rake(rake::RakeArgs),
     /// Show each player's buy-ins, cash-outs and result, for a period or a table.
     #[command(after_help = "\
 A player's result is computed from their hands, net of rake. It differs from cash-outs minus buy-ins if the player was
@@ -69,8 +70,13 @@ whole period.")]
 A reported loss may have begun up to 24 hours before the period.
 The report does not detect losses over 12 hands or fewer, or losses that look like normal play.")]
     QuickLosses(scope::ScopeArgs),
-    /// Compare deposits minus withdrawals with the chips in wallets, at seats and in rake. Exits with 1 if they differ.
-    Books(house::BooksArgs),
+    /// Show the chips in wallets, at seats, in rake and with the house, now or at the start and end of a period.
+    #[command(after_help = "\
+Without a period or --by, this compares deposits minus withdrawals with the stored balances, and exits with 1 if they
+differ. Otherwise it sums the transfers and hands, which always balance. The columns after Closing are its parts.")]
+    Books(books::BooksArgs),
+    /// Show a player's opening chips, deposits, withdrawals, result and closing chips.
+    Statement(books::StatementArgs),
     /// Discard the stored reports, so that the service rebuilds them from the signed log.
     #[command(after_help = "\
 Requires the role operator. Records and balances are not changed, and play continues.
@@ -83,13 +89,14 @@ existing reports are kept and the exit code is 1.")]
 /// Runs the selected report and returns the exit code.
 pub(in crate::cli) async fn run(report: &Report) -> anyhow::Result<u8> {
     match report {
-        Report::Rake(args) => house::report_rake(args).await,
+        Report::Rake(args) => rake::report_rake(args).await,
         Report::Results(args) => players::report_results(args).await,
         Report::Sessions(args) => players::report_sessions(args).await,
         Report::Pair(args) => players::report_pair(args).await,
         Report::Suspicious(args) => suspicious::run(args).await,
         Report::QuickLosses(args) => quick_losses::run(args).await,
-        Report::Books(args) => house::report_books(args).await,
+        Report::Books(args) => books::report_books(args).await,
+        Report::Statement(args) => books::report_statement(args).await,
         Report::Rebuild(service) => rebuild(service).await,
     }
 }

@@ -17,7 +17,7 @@ pub(super) const SCAN_TIMEOUT: Duration = Duration::from_mins(15);
 #[derive(Clone, Debug, clap::Args)]
 pub(in crate::cli) struct ScopeArgs {
     #[command(flatten)]
-    period: PeriodArgs,
+    pub(super) period: PeriodArgs,
     #[command(flatten)]
     pub(super) currency: CurrencyArgs,
     #[command(flatten)]

@@ -5,8 +5,8 @@ mod audit;
 use std::ops::Range;
 
 use async_trait::async_trait;
-use sqlx::query_as;
 use sqlx::types::Uuid;
+use sqlx::{AssertSqlSafe, query_as};
 
 use super::PostgresStore;
 use super::link::pool::TypedQuery;
@@ -16,8 +16,8 @@ use crate::ledger::TableId;
 use crate::store::StoreError;
 use crate::store::log::to_bigint;
 use crate::store::reports::{
-    Batch, Books, Cursor, HandRow, ReportStore, Scope, SeatRow, Selection, Slice, Stamp, Sums, TableRange, rows,
-    saturating_i64,
+    Batch, Books, Cursor, HandRow, ReportStore, Scope, SeatRow, Selection, Slice, Stamp, Sums, TableRange, TransferSum,
+    TransferSumQuery, rows, saturating_i64,
 };
 
 #[async_trait]
@@ -79,12 +79,14 @@ impl ReportStore for PostgresStore {
         &self,
         stretches: &[TableRange],
         period: &Range<Micros>,
+        first: u64,
+        limit: u32,
     ) -> Result<Vec<HandRow>, StoreError> {
-        // `at + 0` keeps the planner from using the time index.
+        // `+ 0` keeps the planner from using another index.
         let sql = "SELECT n, at, table_id, table_seq, hand, number, facts \
                    FROM unnest($1, $2, $3) AS asked (id, low, high) \
                    JOIN report_hands ON table_id = id AND table_seq >= low AND table_seq < high \
-                   WHERE at + 0 >= $4 AND at + 0 < $5";
+                   WHERE at + 0 >= $4 AND at + 0 < $5 AND n + 0 >= $6 ORDER BY n + 0 LIMIT $7";
         let query = || {
             query_as(sql)
                 .bind(collect_column(stretches, |(table, _)| table.0.to_vec()))
@@ -92,6 +94,8 @@ impl ReportStore for PostgresStore {
                 .bind(collect_column(stretches, |(_, seqs)| to_bigint(seqs.end.0)))
                 .bind(period.start.0)
                 .bind(period.end.0)
+                .bind(to_bigint(first))
+                .bind(i64::from(limit))
         };
         rows::decode_hands(self.shares.reports.read(query).await?)
     }
@@ -148,6 +152,17 @@ impl ReportStore for PostgresStore {
         let tables: Vec<(Uuid, i64)> =
             self.shares.reports.read(|| query_as(rows::UNCOLLECTED).bind(currency.to_string())).await?;
         Ok(tables.into_iter().map(|(id, rake)| (TableId(id.into_bytes()), rake)).collect())
+    }
+
+    async fn sum_transfers(&self, query: &TransferSumQuery) -> Result<Vec<TransferSum>, StoreError> {
+        let wallets = if query.wallet.is_some() { "player = $2" } else { "split_part(player, ' ', 2) = $1" };
+        let sums = query_as(AssertSqlSafe(format!(include_str!("transfer_sums.sql"), wallets = wallets)))
+            .bind(query.currency.to_string())
+            .bind(query.wallet.as_ref().map(|key| key.as_str().to_owned()))
+            .bind(query.period.start.0)
+            .bind(query.period.end.0)
+            .bind(query.interval);
+        Ok(self.shares.reports.run_slow_read(sums).await?.into_iter().map(rows::decode_transfer_sum).collect())
     }
 
     async fn books(&self, currency: &Currency) -> Result<Books, StoreError> {

@@ -6,7 +6,7 @@ use std::ops::Range;
 
 use async_trait::async_trait;
 use serde_json::{Value, json};
-use sqlx::{SqliteConnection, query, query_as, raw_sql};
+use sqlx::{AssertSqlSafe, SqliteConnection, query, query_as, raw_sql};
 
 use super::SqliteStore;
 use super::connection::begin_write;
@@ -17,8 +17,8 @@ use crate::ledger::TableId;
 use crate::store::StoreError;
 use crate::store::log::to_bigint;
 use crate::store::reports::{
-    Batch, Books, Cursor, HandRow, ReportStore, Scope, SeatRow, Selection, Slice, Stamp, Sums, TableRange, rows,
-    saturating_i64,
+    Batch, Books, Cursor, HandRow, ReportStore, Scope, SeatRow, Selection, Slice, Stamp, Sums, TableRange, TransferSum,
+    TransferSumQuery, rows, saturating_i64,
 };
 
 const ADD_HANDS: &str = "INSERT INTO report_hands (n, at, table_id, table_seq, currency, hand, number, facts) \
@@ -91,14 +91,17 @@ impl ReportStore for SqliteStore {
         &self,
         stretches: &[TableRange],
         period: &Range<Micros>,
+        first: u64,
+        limit: u32,
     ) -> Result<Vec<HandRow>, StoreError> {
         let sql = "SELECT n, at, table_id, table_seq, hand, number, facts FROM json_each(?) CROSS JOIN report_hands \
                    WHERE table_id = unhex(value->>0) AND table_seq >= value->>1 AND table_seq < value->>2 \
-                       AND at >= ? AND at < ?";
+                       AND at >= ? AND at < ? AND +n >= ? ORDER BY +n LIMIT ?";
         let range_to_json =
             |(table, seqs): &TableRange| json!([hex::encode(table.0), to_bigint(seqs.start.0), to_bigint(seqs.end.0)]);
         let query = query_as(sql).bind(json_array(stretches.iter().map(range_to_json)));
-        rows::decode_hands(self.run_slow_read(query.bind(period.start).bind(period.end)).await?)
+        let query = query.bind(period.start).bind(period.end).bind(to_bigint(first)).bind(limit);
+        rows::decode_hands(self.run_slow_read(query).await?)
     }
 
     async fn seat_changes(&self, currency: &Currency, player: &PlayerId) -> Result<Vec<SeatRow>, StoreError> {
@@ -137,6 +140,18 @@ impl ReportStore for SqliteStore {
 
     async fn uncollected_rake(&self, currency: &Currency) -> Result<Vec<(TableId, i64)>, StoreError> {
         self.run_slow_read(query_as(rows::UNCOLLECTED).bind(currency.as_str())).await
+    }
+
+    async fn sum_transfers(&self, query: &TransferSumQuery) -> Result<Vec<TransferSum>, StoreError> {
+        let wallets =
+            if query.wallet.is_some() { "player = $2" } else { "substr(player, instr(player || ' ', ' ') + 1) = $1" };
+        let sums = query_as(AssertSqlSafe(format!(include_str!("transfer_sums.sql"), wallets = wallets)))
+            .bind(query.currency.to_string())
+            .bind(query.wallet.as_ref().map(|key| key.as_str().to_owned()))
+            .bind(query.period.start.0)
+            .bind(query.period.end.0)
+            .bind(query.interval);
+        Ok(self.run_slow_read(sums).await?.into_iter().map(rows::decode_transfer_sum).collect())
     }
 
     async fn books(&self, currency: &Currency) -> Result<Books, StoreError> {

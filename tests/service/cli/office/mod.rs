@@ -1,5 +1,6 @@
 //! Tests of the back-office commands.
 
+mod books;
 mod lists;
 mod mock_server;
 mod reports;

@@ -1,0 +1,182 @@
+//! `razz-dealer report books` and `report statement`.
+
+use super::scope::ScopeArgs;
+use crate::cli::args::times::Period;
+use crate::cli::args::{parse_player, zone};
+use crate::cli::exit::{CLEAN, FINDING};
+use crate::cli::office::options::Format;
+use crate::cli::office::printer::{ListLayout, format_thousands};
+use crate::cli::office::service::{ListCall, Pages};
+use crate::cli::output::warn;
+use crate::engine::PlayerId;
+use crate::lists::{Column, books};
+use crate::pb;
+
+/// Options of `report books`.
+#[derive(Clone, Debug, clap::Args)]
+pub(in crate::cli) struct BooksArgs {
+    /// Print a row for each day.
+    #[arg(long, value_name = "WHAT")]
+    by: Option<Grouping>,
+    #[command(flatten)]
+    scope: ScopeArgs,
+}
+
+#[derive(Clone, Copy, Debug, clap::ValueEnum)]
+enum Grouping {
+    Day,
+}
+
+/// Options of `report statement`.
+#[derive(Clone, Debug, clap::Args)]
+pub(in crate::cli) struct StatementArgs {
+    /// The ID of the player.
+    #[arg(value_name = "PLAYER_ID", value_parser = parse_player)]
+    player: PlayerId,
+    #[command(flatten)]
+    args: BooksArgs,
+}
+
+impl BooksArgs {
+    fn build_layout(
+        &self,
+        subject: &str,
+        period: &Period,
+        coverage: Option<pb::ReportCoverage>,
+        is_provisional: bool,
+    ) -> ListLayout {
+        if is_provisional {
+            warn("the figures are provisional until 5 minutes after the period ends, and while they are incomplete");
+        }
+        let mark = if is_provisional { " (provisional)" } else { "" };
+        let layout = self.scope.list_layout(&format!("{subject}{mark}"), period, coverage);
+        layout.with_json_field("provisional", is_provisional)
+    }
+
+    async fn print<L: ListCall>(
+        &self,
+        layout: ListLayout,
+        columns: &[Column<L::Row>],
+        pages: Pages<'_, L>,
+    ) -> anyhow::Result<u8> {
+        let format = self.scope.list.format();
+        // In text, a single row would only repeat the totals.
+        if format == Format::Text && self.by.is_none() {
+            layout.print_totals(format);
+            return Ok(CLEAN);
+        }
+        layout.print(format, columns, pages, Ok).await
+    }
+}
+
+pub(super) async fn report_books(args: &BooksArgs) -> anyhow::Result<u8> {
+    let scope = &args.scope;
+    if args.by.is_none() && !scope.period.is_limited() {
+        return report_current_books(scope).await;
+    }
+
+    let period = scope.period()?;
+    let service = scope.service.connect().await?;
+    let [start_time, end_time] = period.bounds();
+    let request = pb::GetPeriodBooksRequest {
+        start_time,
+        end_time,
+        currency: scope.currency.name().to_owned(),
+        by_day: args.by.is_some(),
+        time_zone: zone::name(&period.zone).to_owned(),
+        ..Default::default()
+    };
+    let (report, pages) = service.list(request, scope.list.limit()).await?;
+
+    let total = report.total.unwrap_or_default();
+    let [opening, closing] = [total.opening, total.closing].map(Option::unwrap_or_default);
+    if opening.total == 0 && total.deposits == 0 {
+        warn("this currency had no chips in the period: `razz-dealer wallets --all-currencies` shows those in use");
+    }
+
+    let layout = args
+        .build_layout("Books", &period, report.coverage, report.provisional)
+        .with_total("opening_total", "Opening chips", opening.total)
+        .with_total("opening_in_wallets", "  in wallets of players", opening.in_wallets)
+        .with_total("opening_at_seats", "  at seats and in pots", opening.at_seats)
+        .with_total("opening_uncollected_rake", "  in uncollected rake", opening.uncollected_rake)
+        .with_total("opening_in_house_wallet", "  in the wallet of the house", opening.in_house_wallet)
+        .with_total("deposits", "plus deposits", total.deposits)
+        .with_total("withdrawals", "less withdrawals", total.withdrawals)
+        .with_total("closing_total", "Closing chips", closing.total)
+        .with_total("closing_in_wallets", "  in wallets of players", closing.in_wallets)
+        .with_total("closing_at_seats", "  at seats and in pots", closing.at_seats)
+        .with_total("closing_uncollected_rake", "  in uncollected rake", closing.uncollected_rake)
+        .with_total("closing_in_house_wallet", "  in the wallet of the house", closing.in_house_wallet)
+        .with_total("rake", "Rake in the period", total.rake);
+    args.print(layout, books::BOOKS, pages).await
+}
+
+pub(super) async fn report_statement(StatementArgs { player, args }: &StatementArgs) -> anyhow::Result<u8> {
+    let scope = &args.scope;
+    let period = scope.period()?;
+    let service = scope.service.connect().await?;
+    let [start_time, end_time] = period.bounds();
+    let request = pb::GetStatementRequest {
+        player_id: player.to_string(),
+        start_time,
+        end_time,
+        currency: scope.currency.name().to_owned(),
+        by_day: args.by.is_some(),
+        time_zone: zone::name(&period.zone).to_owned(),
+        ..Default::default()
+    };
+    let (report, pages) = service.list(request, scope.list.limit()).await?;
+
+    let total = report.total.unwrap_or_default();
+    let [opening, closing] = [total.opening, total.closing].map(Option::unwrap_or_default);
+    if opening.total == 0 && total.deposits == 0 {
+        warn("this player had no chips in the period: check the spelling of the ID (case matters), and --currency");
+    }
+
+    let layout = args
+        .build_layout(&format!("Statement of {player}"), &period, report.coverage, report.provisional)
+        .with_json_field("player_id", player.as_str())
+        .with_total("opening_total", "Opening chips", opening.total)
+        .with_total("opening_in_wallets", "  in the wallet", opening.in_wallets)
+        .with_total("opening_at_seats", "  at seats and in pots", opening.at_seats)
+        .with_total("deposits", "plus deposits", total.deposits)
+        .with_total("withdrawals", "less withdrawals", total.withdrawals)
+        .with_total("result", "plus the result of hands", total.result)
+        .with_total("closing_total", "Closing chips", closing.total)
+        .with_total("closing_in_wallets", "  in the wallet", closing.in_wallets)
+        .with_total("closing_at_seats", "  at seats and in pots", closing.at_seats);
+    args.print(layout, books::STATEMENT, pages).await
+}
+
+async fn report_current_books(args: &ScopeArgs) -> anyhow::Result<u8> {
+    let currency = args.currency.name();
+    let books = args.service.connect().await?.call(pb::GetBooksRequest { currency: currency.to_owned() }).await?;
+
+    let subject = match (books.difference, books.deposits) {
+        (0, 0) => {
+            warn("this currency has never had a deposit: `razz-dealer wallets --all-currencies` shows those in use");
+            "The books are empty"
+        }
+        (0, _) => "The books agree",
+        _ => "The books differ",
+    };
+    ListLayout::new(subject, Some(currency))
+        .with_total("deposits", "Deposits", books.deposits)
+        .with_total("withdrawals", "less withdrawals", books.withdrawals)
+        .with_total("in_wallets", "less wallets of players", books.in_wallets)
+        .with_total("at_seats", "less seats and pots", books.at_seats)
+        .with_total("uncollected_rake", "less uncollected rake", books.uncollected_rake)
+        .with_total("in_house_wallet", "less wallet of the house", books.in_house_wallet)
+        .with_total("difference", "Difference", books.difference)
+        .print_totals(args.list.format());
+
+    if books.difference == 0 {
+        return Ok(CLEAN);
+    }
+    warn(&format!(
+        "the books differ by {}: run `razz-dealer reconcile` to find the cause",
+        format_thousands(books.difference)
+    ));
+    Ok(FINDING)
+}

@@ -1,0 +1,81 @@
+//! The list of the room's deposits and withdrawals, in all currencies.
+
+use maud::{Markup, html};
+
+use super::{days, filter};
+use crate::console::context::PageContext;
+use crate::console::html::{format, links, widgets};
+use crate::console::http::PageResult;
+use crate::console::layout;
+use crate::identity::Role;
+use crate::lists::books::payment_type;
+use crate::pb;
+
+const PAGE_SIZE: usize = 50;
+
+pub async fn page(page: &PageContext) -> PageResult {
+    page.require_permission("ListPayments")?;
+
+    let mut fields = vec![("from", "First day"), ("to", "Last day")];
+    if page.has_role(Role::Auditor) || page.has_role(Role::Operator) {
+        fields.push(("caller", "Caller"));
+    }
+
+    let content = html! {
+        h1 { "Payments" }
+        (filter::render(page, &fields, &[]).await)
+        section.panel id="payments" { (render_list(page).await.unwrap_or_else(|why| widgets::error_notice(&why))) }
+    };
+    Ok(layout::render_page(page, "Payments", &content))
+}
+
+pub fn list_request(page: &PageContext) -> PageResult<pb::ListPaymentsRequest> {
+    let (start_time, end_time) = days::parse_period(page)?;
+    let caller_name = page.param("caller");
+    Ok(pb::ListPaymentsRequest { start_time, end_time, caller_name, all_currencies: true, ..Default::default() })
+}
+
+/// Reads a full page. A search for a caller can need several calls for that.
+async fn read_page(page: &PageContext) -> PageResult<pb::ListPaymentsResponse> {
+    let mut request = list_request(page)?;
+    let mut list = pb::ListPaymentsResponse { next_page_token: page.param("payments"), ..Default::default() };
+    let mut missing = PAGE_SIZE;
+
+    loop {
+        request.page_size = i32::try_from(missing).unwrap_or_default();
+        request.page_token = list.next_page_token;
+        let part = call!(page, wallets.list_payments(request.clone()))?;
+
+        missing = missing.saturating_sub(part.payments.len() + part.damaged_records.len());
+        list.payments.extend(part.payments);
+        list.damaged_records.extend(part.damaged_records);
+        list.next_page_token = part.next_page_token;
+        if missing == 0 || list.next_page_token.is_empty() {
+            return Ok(list);
+        }
+    }
+}
+
+async fn render_list(page: &PageContext) -> PageResult<Markup> {
+    let list = read_page(page).await?;
+
+    let rows = list.payments.iter().map(|payment| {
+        [
+            format::time(page, payment.time),
+            html! {
+                (links::player(page, &payment.player_id, &payment.currency))
+                @if !payment.currency.is_empty() { " " span.tag { (format::text(&payment.currency)) } }
+            },
+            html! { (payment_type(payment)) (format::actor_note(payment.actor.as_ref())) },
+            format::text(&payment.reference),
+            format::gain_or_loss(payment.amount),
+        ]
+    });
+
+    Ok(html! {
+        (widgets::damage_notices("the record of", &list.damaged_records))
+        (widgets::data_table(["Time", "Wallet", "Kind", "Reference", "#Amount"], rows, "No payments."))
+        (links::pager(page, "payments", &list.next_page_token))
+        (links::csv_button_with_params(page, "payments", &["from", "to", "caller"]))
+    })
+}

@@ -1,0 +1,91 @@
+//! Builds the responses for the books and for statements.
+
+use super::fields::{BadRequest, invalid_field};
+use super::ids::parse_player_id;
+use super::reports::{coverage_to_proto, encode_page_token};
+use super::tables::timestamp;
+use crate::dealer::ReportQuery;
+use crate::engine::PlayerId;
+use crate::ledger::HOUSE;
+use crate::pb;
+use crate::reports::{Balances, BooksRow, Coverage, PeriodBooks};
+use crate::store::reports::{Books, saturating_i64};
+
+pub fn parse_statement_player(id: &str) -> Result<PlayerId, BadRequest> {
+    if id == HOUSE {
+        return Err(invalid_field("player_id", "the ID of a player. The books show the chips of the house"));
+    }
+    parse_player_id("player_id", id)
+}
+
+pub fn books_response(books: &Books) -> pb::GetBooksResponse {
+    pb::GetBooksResponse {
+        deposits: saturating_i64(books.deposits),
+        withdrawals: saturating_i64(books.withdrawals),
+        in_wallets: saturating_i64(books.in_wallets),
+        at_seats: saturating_i64(books.at_seats),
+        uncollected_rake: saturating_i64(books.uncollected_rake),
+        in_house_wallet: saturating_i64(books.in_house_wallet),
+        difference: saturating_i64(books.difference()),
+    }
+}
+
+pub fn period_books_response(
+    query: &ReportQuery,
+    books: &PeriodBooks,
+    counted: Coverage,
+) -> pb::GetPeriodBooksResponse {
+    let mut rows = books.rows();
+    pb::GetPeriodBooksResponse {
+        rows: query.page_rows(&mut rows).iter().map(books_row).collect(),
+        next_page_token: encode_page_token(query.next_page(rows.len(), counted)),
+        total: Some(books_row(&books.total())),
+        coverage: Some(coverage_to_proto(counted)),
+        provisional: is_provisional(books, counted),
+    }
+}
+
+pub fn statement_response(query: &ReportQuery, books: &PeriodBooks, counted: Coverage) -> pb::GetStatementResponse {
+    let mut rows = books.rows();
+    pb::GetStatementResponse {
+        rows: query.page_rows(&mut rows).iter().map(statement_row).collect(),
+        next_page_token: encode_page_token(query.next_page(rows.len(), counted)),
+        total: Some(statement_row(&books.total())),
+        coverage: Some(coverage_to_proto(counted)),
+        provisional: is_provisional(books, counted),
+    }
+}
+
+const fn is_provisional(books: &PeriodBooks, counted: Coverage) -> bool {
+    books.is_open() || counted.pending > 0 || counted.unreadable > 0
+}
+
+fn books_row(row: &BooksRow) -> pb::BooksRow {
+    let [start_time, end_time] = row.period.bounds().map(|time| time.map(timestamp));
+    pb::BooksRow {
+        day: row.day.map(|day| day.to_string()).unwrap_or_default(),
+        start_time,
+        end_time,
+        opening: Some(balances_to_proto(&row.opening)),
+        deposits: saturating_i64(row.movements.deposits),
+        withdrawals: saturating_i64(row.movements.withdrawals),
+        rake: saturating_i64(row.movements.rake),
+        closing: Some(balances_to_proto(&row.closing())),
+    }
+}
+
+fn statement_row(row: &BooksRow) -> pb::StatementRow {
+    let pb::BooksRow { day, start_time, end_time, opening, deposits, withdrawals, closing, .. } = books_row(row);
+    let result = saturating_i64(row.movements.result);
+    pb::StatementRow { day, start_time, end_time, opening, deposits, withdrawals, result, closing }
+}
+
+fn balances_to_proto(balances: &Balances) -> pb::ChipBalances {
+    pb::ChipBalances {
+        in_wallets: saturating_i64(balances.in_wallets),
+        at_seats: saturating_i64(balances.at_seats),
+        uncollected_rake: saturating_i64(balances.uncollected_rake),
+        in_house_wallet: saturating_i64(balances.in_house_wallet),
+        total: saturating_i64(balances.total()),
+    }
+}

@@ -1,0 +1,64 @@
+//! The columns of the books, of statements and of payments.
+
+use super::Cell::{self, Absent, Currency, Integer};
+use super::{Column, export_column, visible_column};
+use crate::pb;
+
+pub(crate) const BOOKS: &[Column<pb::BooksRow>] = &[
+    visible_column("day", "Day", |row| Cell::text(&row.day)),
+    export_column("start_time", |row| Cell::time(row.start_time)),
+    export_column("end_time", |row| Cell::time(row.end_time)),
+    visible_column("opening_total", "Opening", |row| Integer(row.opening.unwrap_or_default().total)),
+    export_column("opening_in_wallets", |row| Integer(row.opening.unwrap_or_default().in_wallets)),
+    export_column("opening_at_seats", |row| Integer(row.opening.unwrap_or_default().at_seats)),
+    export_column("opening_uncollected_rake", |row| Integer(row.opening.unwrap_or_default().uncollected_rake)),
+    export_column("opening_in_house_wallet", |row| Integer(row.opening.unwrap_or_default().in_house_wallet)),
+    visible_column("deposits", "Deposits", |row| Integer(row.deposits)),
+    visible_column("withdrawals", "Withdrawals", |row| Integer(row.withdrawals)),
+    visible_column("rake", "Rake", |row| Integer(row.rake)),
+    visible_column("closing_total", "Closing", |row| Integer(row.closing.unwrap_or_default().total)),
+    visible_column("closing_in_wallets", "In wallets", |row| Integer(row.closing.unwrap_or_default().in_wallets)),
+    visible_column("closing_at_seats", "At seats", |row| Integer(row.closing.unwrap_or_default().at_seats)),
+    visible_column("closing_uncollected_rake", "Uncollected", |row| {
+        Integer(row.closing.unwrap_or_default().uncollected_rake)
+    }),
+    visible_column("closing_in_house_wallet", "House", |row| Integer(row.closing.unwrap_or_default().in_house_wallet)),
+];
+
+pub(crate) const STATEMENT: &[Column<pb::StatementRow>] = &[
+    visible_column("day", "Day", |row| Cell::text(&row.day)),
+    export_column("start_time", |row| Cell::time(row.start_time)),
+    export_column("end_time", |row| Cell::time(row.end_time)),
+    visible_column("opening_total", "Opening", |row| Integer(row.opening.unwrap_or_default().total)),
+    export_column("opening_in_wallets", |row| Integer(row.opening.unwrap_or_default().in_wallets)),
+    export_column("opening_at_seats", |row| Integer(row.opening.unwrap_or_default().at_seats)),
+    visible_column("deposits", "Deposits", |row| Integer(row.deposits)),
+    visible_column("withdrawals", "Withdrawals", |row| Integer(row.withdrawals)),
+    visible_column("result", "Result", |row| Integer(row.result)),
+    visible_column("closing_total", "Closing", |row| Integer(row.closing.unwrap_or_default().total)),
+    visible_column("closing_in_wallets", "In wallet", |row| Integer(row.closing.unwrap_or_default().in_wallets)),
+    visible_column("closing_at_seats", "At seats", |row| Integer(row.closing.unwrap_or_default().at_seats)),
+];
+
+pub(crate) const PAYMENTS: &[Column<pb::Transfer>] = &[
+    visible_column("time", "Time", |payment| Cell::time(payment.time)),
+    visible_column("player_id", "Player", |payment| Cell::text(&payment.player_id)),
+    visible_column("currency", "Currency", |payment| Currency(payment.currency.clone())),
+    export_column("seq", |payment| Integer(payment.seq.into())),
+    visible_column("type", "Type", |payment| Cell::text(payment_type(payment))),
+    visible_column("amount", "Amount", |payment| Integer(payment.amount)),
+    export_column("balance", |payment| Integer(payment.balance)),
+    visible_column("reference", "Reference", |payment| Cell::text(&payment.reference)),
+    export_column("request_id", |payment| Cell::text(&payment.request_id)),
+    visible_column("caller_name", "Caller", |payment| {
+        payment.actor.as_ref().map_or(Absent, |actor| Cell::text(&actor.name))
+    }),
+];
+
+pub(crate) fn payment_type(payment: &pb::Transfer) -> &'static str {
+    match payment.r#type() {
+        pb::TransferType::Deposit => "deposit",
+        _ if payment.seized => "seizure",
+        _ => "withdrawal",
+    }
+}

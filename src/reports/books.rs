@@ -1,0 +1,235 @@
+//! Computes the books of a period, for the room or for one player.
+//!
+//! A balance is the sum of all earlier transfers and settlements. Both sides of each count at the same time, so every
+//! row balances, even if a clock was set back. That is why the seat changes of the reports are not used: they have the
+//! time of the table's record, which differs from that of the wallet's.
+
+use std::collections::BTreeMap;
+use std::ops::AddAssign;
+
+use jiff::civil::Date;
+use jiff::tz::TimeZone;
+
+use super::period::{DAY, QUARTER_HOUR, local_date};
+use super::snapshot::RANGES_PER_READ;
+use super::{Grouping, Period, Snapshot};
+use crate::engine::{Currency, Micros, PlayerId};
+use crate::store::StoreError;
+use crate::store::reports::{Counterpart, TransferSum, TransferSumQuery};
+
+/// How long after its end a period is provisional, in microseconds. A commit becomes visible later than its timestamp.
+const COMMIT_MARGIN: i64 = 5 * 60 * 1_000_000;
+/// The maximum number of a player's hands per read. It limits the memory that very long sessions need.
+const PLAYER_HANDS_PER_READ: u32 = 10_000;
+
+/// The chips in each place, or a change to them.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Balances {
+    pub in_wallets: i128,
+    pub at_seats: i128,
+    pub uncollected_rake: i128,
+    pub in_house_wallet: i128,
+}
+
+impl Balances {
+    pub const fn total(&self) -> i128 {
+        self.in_wallets + self.at_seats + self.uncollected_rake + self.in_house_wallet
+    }
+}
+
+impl AddAssign for Balances {
+    fn add_assign(&mut self, change: Balances) {
+        self.in_wallets += change.in_wallets;
+        self.at_seats += change.at_seats;
+        self.uncollected_rake += change.uncollected_rake;
+        self.in_house_wallet += change.in_house_wallet;
+    }
+}
+
+/// The sums of a set of transfers and hands.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Movements {
+    pub deposits: i128,
+    pub withdrawals: i128,
+    /// The rake of the hands. Only the room's books have it.
+    pub rake: i128,
+    /// The player's net winnings. Only a statement has them.
+    pub result: i128,
+    change: Balances,
+}
+
+impl Movements {
+    const fn add_transfers(&mut self, sum: &TransferSum) {
+        if sum.is_house {
+            self.change.in_house_wallet += sum.gain;
+        } else {
+            self.change.in_wallets += sum.gain;
+        }
+
+        match sum.counterpart {
+            Counterpart::Outside if sum.gain > 0 => self.deposits += sum.gain,
+            Counterpart::Outside => self.withdrawals -= sum.gain,
+            Counterpart::Seat => self.change.at_seats -= sum.gain,
+            Counterpart::UncollectedRake => self.change.uncollected_rake -= sum.gain,
+        }
+    }
+
+    const fn add_rake(&mut self, rake: i128) {
+        self.rake += rake;
+        self.change.at_seats -= rake;
+        self.change.uncollected_rake += rake;
+    }
+
+    const fn add_result(&mut self, gain: i128) {
+        self.result += gain;
+        self.change.at_seats += gain;
+    }
+}
+
+/// The books of one day, or of the whole period.
+pub(crate) struct BooksRow {
+    pub day: Option<Date>,
+    pub period: Period,
+    pub opening: Balances,
+    pub movements: Movements,
+}
+
+impl BooksRow {
+    pub fn closing(&self) -> Balances {
+        let mut closing = self.opening;
+        closing += self.movements.change;
+        closing
+    }
+}
+
+/// The books of a period.
+pub struct PeriodBooks {
+    period: Period,
+    /// The time zone that defines the days, or `None` if only the total is wanted.
+    zone: Option<TimeZone>,
+    /// A time before the first read.
+    read_at: Micros,
+    before: Movements,
+    during: Movements,
+    by_day: BTreeMap<Date, Movements>,
+}
+
+impl PeriodBooks {
+    /// Creates empty books, for [`Snapshot::fill_in_books`].
+    pub fn new(period: Period, zone: Option<TimeZone>, read_at: Micros) -> PeriodBooks {
+        let empty = Movements::default();
+        PeriodBooks { period, zone, read_at, before: empty, during: empty, by_day: BTreeMap::new() }
+    }
+
+    /// Whether more transfers or hands may still be committed with a time in the period.
+    pub(crate) const fn is_open(&self) -> bool {
+        self.read_at.0 < self.period.0.end.0 + COMMIT_MARGIN
+    }
+
+    pub(crate) fn total(&self) -> BooksRow {
+        BooksRow { day: None, period: self.period.clone(), opening: self.before.change, movements: self.during }
+    }
+
+    /// Returns a row for each day, or only the total if there is no time zone.
+    pub(crate) fn rows(&self) -> Vec<BooksRow> {
+        let Some(zone) = &self.zone else { return vec![self.total()] };
+
+        let mut by_day = self.by_day.clone();
+        for day in self.days_until_today(zone) {
+            by_day.entry(day).or_default();
+        }
+
+        let mut rows = Vec::new();
+        for (day, movements) in by_day {
+            let opening = rows.last().map_or(self.before.change, BooksRow::closing);
+            rows.push(BooksRow { day: Some(day), period: self.period.part_on(day, zone), opening, movements });
+        }
+        rows
+    }
+
+    /// Returns the days of the period that have begun. A period without a start begins with its first movement.
+    fn days_until_today(&self, zone: &TimeZone) -> impl Iterator<Item = Date> {
+        let [start, _] = self.period.bounds();
+        let first = start.map(|start| local_date(start, zone)).or_else(|| self.by_day.keys().next().copied());
+        let last = local_date(self.read_at.min(Micros(self.period.0.end.0 - 1)), zone);
+        std::iter::successors(first, |day| day.tomorrow().ok()).take_while(move |day| *day <= last)
+    }
+
+    /// Calls `add` on each sum that covers the time `at`. `None` stands for any time before the period.
+    fn book(&mut self, at: Option<Micros>, add: impl Fn(&mut Movements)) {
+        let Some(at) = at else { return add(&mut self.before) };
+
+        add(&mut self.during);
+        if let Some(zone) = &self.zone {
+            add(self.by_day.entry(local_date(at, zone)).or_default());
+        }
+    }
+}
+
+impl Snapshot<'_> {
+    /// Adds the transfers and hands of `player` to the books, or those of the whole room if that is `None`.
+    ///
+    /// # Errors
+    /// If the store fails.
+    pub async fn fill_in_books(
+        &self,
+        books: &mut PeriodBooks,
+        currency: &Currency,
+        player: Option<&PlayerId>,
+    ) -> Result<(), StoreError> {
+        let query = TransferSumQuery {
+            currency: currency.clone(),
+            wallet: player.map(|player| player.wallet_key(currency)),
+            period: books.period.0.clone(),
+            interval: if books.zone.is_some() { QUARTER_HOUR } else { DAY },
+        };
+        for sum in self.store.sum_transfers(&query).await? {
+            books.book(sum.start, |movements| movements.add_transfers(&sum));
+        }
+
+        match player {
+            Some(player) => self.book_results(books, currency, player).await,
+            None => self.book_rake(books, currency).await,
+        }
+    }
+
+    async fn book_rake(&self, books: &mut PeriodBooks, currency: &Currency) -> Result<(), StoreError> {
+        let before = Period::new(None, Some(books.period.0.start));
+        for sum in self.read_rake_sums(currency, &before, &Grouping::Total).await?.by_time.values() {
+            books.before.add_rake(sum.rake);
+        }
+
+        let grouping = books.zone.clone().map_or(Grouping::Total, Grouping::Day);
+        for (start, sum) in self.read_rake_sums(currency, &books.period, &grouping).await?.by_time {
+            books.book(Some(start), |movements| movements.add_rake(sum.rake));
+        }
+        Ok(())
+    }
+
+    async fn book_results(
+        &self,
+        books: &mut PeriodBooks,
+        currency: &Currency,
+        player: &PlayerId,
+    ) -> Result<(), StoreError> {
+        // Search all sessions, because a hand can seem older than its session if the clock was set back.
+        let sessions = self.sessions(currency, player, &Period::new(None, None)).await?;
+        let ranges: Vec<_> = sessions.into_iter().map(|session| (session.table, session.seqs)).collect();
+        let until_end = Micros(0)..books.period.0.end;
+
+        for ranges in ranges.chunks(RANGES_PER_READ) {
+            let mut next_index = Some(0);
+            while let Some(first) = next_index {
+                let rows = self.store.hands_by_table_range(ranges, &until_end, first, PLAYER_HANDS_PER_READ).await?;
+                next_index = rows.get(PLAYER_HANDS_PER_READ as usize - 1).map(|last| last.stamp.index + 1);
+
+                for (row, facts) in self.decode_covered_rows(rows)? {
+                    let Some((gain, _)) = facts.gain_and_rake_of(player.as_str()) else { continue };
+                    let at = Some(row.stamp.at).filter(|at| books.period.0.contains(at));
+                    books.book(at, |movements| movements.add_result(gain.into()));
+                }
+            }
+        }
+        Ok(())
+    }
+}

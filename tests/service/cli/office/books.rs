@@ -1,0 +1,140 @@
+//! Tests of `report books`, `report statement` and `payments`. The simulation checks their sums for real play.
+
+use razz_dealer::dealer::RequestContext;
+use razz_dealer::engine::PlayerId;
+use razz_dealer::pb;
+use support::test_dealer::{TestDb, chips, context};
+use support::test_server::TestServer;
+
+use super::{OfficeCli, assert_contains};
+use crate::reports::compare::wait_for_reports;
+
+support::on_both_stores!(
+    days_end_at_local_midnight_when_summer_time_begins,
+    payments_are_listed_by_period_currency_and_caller,
+    search_for_a_caller_continues_after_an_empty_page,
+    unreadable_payment_is_reported,
+);
+
+/// The wallet, amount, caller and time of each payment. In Berlin, 30 March has 23 hours.
+const PAYMENTS: [(&str, i64, &str, &str); 6] = [
+    ("ann", 1000, "thief", "2025-03-28T12:00:00+01:00"),
+    ("ann", 200, "bank", "2025-03-30T00:00:00+01:00"),
+    ("bob", 30, "bank", "2025-03-30T23:59:59.999999+02:00"),
+    ("ann", -4, "thief", "2025-03-31T00:00:00+02:00"),
+    ("ann eur", 7, "thief", "2025-03-31T00:00:00+02:00"),
+    ("house", 5, "thief-2", "2025-03-31T00:00:00+02:00"),
+];
+const LAST_DAYS_OF_MARCH: &str = "--from 2025-03-29 --until 2025-04-01";
+
+/// Books the [`PAYMENTS`], runs `sql`, and starts a server.
+async fn serve_payments(db: &TestDb, sql: &str) -> TestServer {
+    let server = TestServer::with_system_clock(db.store().await).await;
+    let mut changes = Vec::new();
+    for (wallet, amount, caller, time) in PAYMENTS {
+        let wallet = PlayerId::from_wallet_key(wallet).expect("a wallet");
+        let request = RequestContext { caller: caller.to_owned(), ..context() };
+        if amount > 0 {
+            server.dealer.deposit(wallet, chips(amount), &request).await.expect("a deposit");
+        } else {
+            server.dealer.withdraw(wallet, chips(-amount), &request).await.expect("a withdrawal");
+        }
+
+        let time: prost_types::Timestamp = time.parse().expect("a time");
+        let time = db.time_literal(time.seconds * 1_000_000 + i64::from(time.nanos / 1000));
+        changes.push(format!("UPDATE wallet_records SET stored_at = {time} WHERE amount = {amount};"));
+    }
+    server.stop().await;
+
+    db.tamper(&(changes.concat() + sql)).await;
+    let mut server = TestServer::with_system_clock(db.store().await).await;
+    wait_for_reports(&mut server.client).await;
+    server
+}
+
+async fn days_end_at_local_midnight_when_summer_time_begins(db: &TestDb) {
+    let server = serve_payments(db, "").await;
+    let office = OfficeCli(server.address());
+
+    let books = office.run(&format!("report books {LAST_DAYS_OF_MARCH} --by day --csv"), 0).out;
+    let statement = office.column(&format!("report statement ann {LAST_DAYS_OF_MARCH} --by day"), "closing_total");
+
+    assert_eq!(
+        books.lines().skip(1).collect::<Vec<_>>(),
+        [
+            "2025-03-29,2025-03-29T00:00:00+01:00,2025-03-30T00:00:00+01:00,1000,1000,0,0,0,0,0,0,1000,1000,0,0,0",
+            "2025-03-30,2025-03-30T00:00:00+01:00,2025-03-31T00:00:00+02:00,1000,1000,0,0,0,230,0,0,1230,1230,0,0,0",
+            "2025-03-31,2025-03-31T00:00:00+02:00,2025-04-01T00:00:00+02:00,1230,1230,0,0,0,5,4,0,1231,1226,0,0,5",
+        ]
+    );
+    assert_eq!(statement, [1000, 1200, 1196]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn books_and_statements_say_what_they_cover() {
+    let db = TestDb::sqlite();
+    let server = serve_payments(&db, "").await;
+    let cases = [
+        ("books --time-zone UTC", 0, "The books agree"),
+        ("books --day 2025-03-30", 0, "Books, default currency, from 2025-03-30 00:00 until 2025-03-31 00:00"),
+        ("books --from 2025-03-30", 0, "Books (provisional), "),
+        ("books --by day --limit 1", 0, "\n2025-03-28 "),
+        // This period needs two pages.
+        ("books --from 2022-01-01 --until 2025-04-01 --by day", 0, "\n2025-03-31    1,230 "),
+        ("books --day 2025-03-31 --currency eru", 0, "had no chips in the period"),
+        ("statement Ann", 0, "check the spelling"),
+        ("statement house", 2, "The books show the chips of the house"),
+    ];
+
+    for (line, code, expected) in cases {
+        let ended = OfficeCli(server.address()).run(&format!("report {line}"), code);
+        assert_contains(&(ended.out + &ended.err), &[expected]);
+    }
+}
+
+async fn payments_are_listed_by_period_currency_and_caller(db: &TestDb) {
+    let mut server = serve_payments(db, "").await;
+    let cases: [(&str, &[i64]); 5] = [
+        ("payments", &[5, -4, 30, 200, 1000]),
+        ("payments --day 2025-03-30", &[30, 200]),
+        ("payments --currency eur", &[7]),
+        ("payments --caller thief --all-currencies", &[7, -4, 1000]),
+        ("payments --caller Thief", &[]),
+    ];
+
+    for (line, amounts) in cases {
+        assert_eq!(OfficeCli(server.address()).column(line, "amount"), amounts, "{line}");
+    }
+
+    // Pages of one row also split the payments that have the same time.
+    let mut next =
+        pb::ListPaymentsRequest { all_currencies: true, oldest_first: true, page_size: 1, ..Default::default() };
+    for (_, amount, ..) in PAYMENTS {
+        let page = server.client.wallets.list_payments(next.clone()).await.expect("a page").into_inner();
+        assert_eq!(page.payments[0].amount, amount);
+        next.page_token = page.next_page_token;
+    }
+}
+
+async fn search_for_a_caller_continues_after_an_empty_page(db: &TestDb) {
+    // Copy one of the bank's payments more often than one call examines.
+    let copies = "WITH RECURSIVE copies (n) AS (SELECT 2 UNION ALL SELECT n + 1 FROM copies WHERE n < 4100) \
+                  INSERT INTO wallet_records (player, seq, actor, request_id, amount, hash, bytes) \
+                  SELECT player, n, actor, 'copy-' || n, amount, hash, bytes \
+                  FROM copies, wallet_records WHERE player = 'bob'";
+    let server = serve_payments(db, copies).await;
+
+    assert_eq!(OfficeCli(server.address()).column("payments --caller thief", "amount"), [-4, 1000]);
+}
+
+async fn unreadable_payment_is_reported(db: &TestDb) {
+    let server = serve_payments(db, "UPDATE wallet_records SET bytes = substr(bytes, 1, 9) WHERE player = 'bob'").await;
+    let office = OfficeCli(server.address());
+
+    let payments = office.run("payments --caller thief", 1);
+    let books = office.run(&format!("report books {LAST_DAYS_OF_MARCH}"), 0);
+
+    assert_contains(&payments.out, &[" -4 ", " 1,000 "]);
+    assert_contains(&payments.err, &["transfer 1 of the wallet bob is omitted"]);
+    assert_contains(&books.out, &["(provisional) (incomplete)"]);
+}

@@ -1,0 +1,265 @@
+//! Compares the books and statements of random periods with an independent sum of a simulation's records.
+//!
+//! The in-memory store has no reports. The run's commits are therefore repeated in a real database, with their times.
+
+use std::cell::OnceCell;
+use std::ops::Range;
+use std::sync::Arc;
+
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+use razz_dealer::client::Client;
+use razz_dealer::engine::Event;
+use razz_dealer::lab::players::Dice;
+use razz_dealer::ledger::TransferKind;
+use razz_dealer::pb;
+use razz_dealer::record::{HandRecord, WalletRecord};
+use support::test_dealer::{TestDb, player};
+use support::test_server::TestServer;
+use support::wait::eventually;
+
+use crate::fleet::STEP;
+use crate::memory::{Data, MemoryStore};
+use crate::{simulate, start_all_tables};
+
+support::on_both_stores!(books_of_random_periods_equal_the_sum_of_the_records: slow);
+
+const HOUR: i64 = 3_600_000_000;
+/// Play begins on 24 October 2025, two days before summer time ends in Berlin.
+const START: i64 = 1_761_264_000_000_000;
+const ZONES: [&str; 3] = ["Europe/Berlin", "America/New_York", "Asia/Kathmandu"];
+const RECORDS: u64 = 3_000;
+const PERIODS_PER_CURRENCY: usize = 12;
+
+/// What one record did to one player's chips.
+#[derive(Clone, Default)]
+struct Entry {
+    at: i64,
+    currency: String,
+    player: String,
+    payment: i64,
+    wallet: i64,
+    seat: i64,
+    collected: i64,
+    result: i64,
+    rake: i64,
+}
+
+async fn books_of_random_periods_equal_the_sum_of_the_records(db: &TestDb) {
+    let seed = crate::number_from_env("RAZZ_SIMULATION_SEED").unwrap_or(1);
+    let run = std::thread::spawn(move || play_for_days(seed)).join().expect("a run");
+    let mut entries = transfer_entries(&run.data());
+    entries.extend(hand_entries(&run.data()));
+    let mut server = serve_copy(db, &run).await;
+    let mut dice = Dice::new(seed, 7);
+
+    for currency in ["", "play", "cup"] {
+        let entries: Vec<_> = entries.iter().filter(|entry| entry.currency == currency).cloned().collect();
+        let times: Vec<_> = entries.iter().map(|entry| entry.at).collect();
+        check_period(&mut server.client, &entries, "a1", START..START + 5 * 24 * HOUR, ZONES[0]).await;
+        for zone in ZONES.iter().cycle().take(PERIODS_PER_CURRENCY) {
+            // Each edge is at the time of a record, or just after it.
+            let [one, other] = [(); 2].map(|()| dice.pick(&times).expect("a time") + dice.below(2).cast_signed());
+            let player = format!("a{}", 1 + dice.below(4));
+            check_period(&mut server.client, &entries, &player, one.min(other)..one.max(other) + 1, zone).await;
+        }
+        check_current_books(&mut server.client, currency).await;
+    }
+}
+
+/// Runs a simulation whose clock also steps by hours, forwards and back, so that the play covers several days.
+fn play_for_days(seed: u64) -> Arc<MemoryStore> {
+    let run = OnceCell::new();
+    simulate(seed, &|fleet, callers| {
+        let store = Arc::clone(run.get_or_init(|| Arc::clone(&fleet.store)));
+        store.data().clock = START;
+        store.data().journal = Some(Vec::new());
+        start_all_tables(fleet, callers, seed, RECORDS);
+
+        let fleet = std::rc::Rc::clone(fleet);
+        tokio::task::spawn_local(async move {
+            for (number, hours) in (1..).zip([3, 4, -2, 5].repeat(10)) {
+                while store.data().records < number * RECORDS / 45 {
+                    tokio::time::sleep(STEP).await;
+                }
+                store.data().clock += hours * HOUR;
+                if hours < 0 {
+                    fleet.restart(number / 4);
+                }
+            }
+        });
+    });
+    run.into_inner().expect("a store")
+}
+
+fn transfer_entries(data: &Data) -> Vec<Entry> {
+    let rows = data.wallets.values().flat_map(|wallet| &wallet.records);
+    rows.map(|row| {
+        let transfer = WalletRecord::decode(&row.stored.record.bytes).expect("a record").transfer;
+        let entry = Entry {
+            at: row.stored.stored_at.0,
+            currency: transfer.currency.to_string(),
+            player: transfer.player.to_string(),
+            wallet: transfer.gain(),
+            ..Entry::default()
+        };
+        match transfer.kind {
+            TransferKind::Deposit | TransferKind::Withdrawal => Entry { payment: transfer.gain(), ..entry },
+            TransferKind::BuyIn { .. } | TransferKind::CashOut { .. } => Entry { seat: -transfer.gain(), ..entry },
+            TransferKind::Rake { .. } => Entry { collected: transfer.gain(), ..entry },
+        }
+    })
+    .collect()
+}
+
+fn hand_entries(data: &Data) -> Vec<Entry> {
+    let mut entries = Vec::new();
+    let mut voided = 0;
+    for hand in data.ended.iter().map(|id| &data.hands[id]) {
+        let last = HandRecord::decode(&hand.records.last().expect("a record").record.bytes).expect("a record");
+        voided += usize::from(matches!(last.events.last(), Some(Event::HandVoided { .. })));
+        entries.extend(hand.results.iter().map(|result| Entry {
+            at: last.origin.at.0,
+            currency: data.tables[&hand.table].currency.to_string(),
+            player: result.player.to_string(),
+            result: result.gain(),
+            rake: result.rake.units(),
+            ..Entry::default()
+        }));
+    }
+
+    assert!(voided > 0 && data.ended.len() < data.hands.len(), "the run needs a voided hand and an open one");
+    entries
+}
+
+/// Repeats the commits of `run` in `db`, and starts a server whose reports are complete.
+async fn serve_copy(db: &TestDb, run: &MemoryStore) -> TestServer {
+    let store = db.store().await;
+    let (epoch, _) = store.wallet(&player(1)).await.expect("the epoch");
+    let journal = run.data().journal.take().expect("a journal");
+    for (_, commit) in journal {
+        store.commit(epoch, commit).await.expect("a commit");
+    }
+    store.close().await;
+
+    let rows: Vec<_> = run.data().wallets.values().flat_map(|wallet| wallet.records.clone()).collect();
+    let updates = rows.iter().map(|row| {
+        let time = db.time_literal(row.stored.stored_at.0);
+        let (wallet, seq) = (row.transfer.wallet(), row.stored.record.seq.0);
+        format!("UPDATE wallet_records SET stored_at = {time} WHERE player = '{}' AND seq = {seq}", wallet.as_str())
+    });
+    db.tamper(&updates.collect::<Vec<_>>().join(";")).await;
+
+    let mut server = TestServer::with_system_clock(db.store().await).await;
+    eventually("complete reports", async || {
+        let report = server.client.reports.get_rake_report(pb::GetRakeReportRequest::default()).await;
+        report.expect("a report").into_inner().coverage.expect("a coverage").pending_count == 0
+    })
+    .await;
+    server
+}
+
+fn timestamp(micros: i64) -> prost_types::Timestamp {
+    let time = Timestamp::from_microsecond(micros).expect("a time");
+    prost_types::Timestamp { seconds: time.as_second(), nanos: time.subsec_nanosecond() }
+}
+
+fn sum(entries: &[Entry], period: &Range<i64>, figure: fn(&Entry) -> i64) -> i64 {
+    entries.iter().filter(|entry| period.contains(&entry.at)).map(figure).sum()
+}
+
+fn balances_at(entries: &[Entry], time: i64) -> pb::ChipBalances {
+    let before = &(0..time);
+    let in_house_wallet = sum(entries, before, |entry| if entry.player == "house" { entry.wallet } else { 0 });
+    pb::ChipBalances {
+        in_wallets: sum(entries, before, |entry| entry.wallet) - in_house_wallet,
+        at_seats: sum(entries, before, |entry| entry.seat + entry.result),
+        uncollected_rake: sum(entries, before, |entry| entry.rake - entry.collected),
+        in_house_wallet,
+        total: sum(entries, before, |entry| entry.payment + entry.result + entry.rake),
+    }
+}
+
+fn expected_books(entries: &[Entry], (day, period): &(String, Range<i64>)) -> pb::BooksRow {
+    pb::BooksRow {
+        day: day.clone(),
+        start_time: Some(timestamp(period.start)),
+        end_time: Some(timestamp(period.end)),
+        opening: Some(balances_at(entries, period.start)),
+        deposits: sum(entries, period, |entry| entry.payment.max(0)),
+        withdrawals: -sum(entries, period, |entry| entry.payment.min(0)),
+        rake: sum(entries, period, |entry| entry.rake),
+        closing: Some(balances_at(entries, period.end)),
+    }
+}
+
+fn expected_statement(entries: &[Entry], player: &str, row: &(String, Range<i64>)) -> pb::StatementRow {
+    // The rake that a player has paid is no longer among their chips.
+    let own = entries.iter().filter(|entry| entry.player == player).map(|entry| Entry { rake: 0, ..entry.clone() });
+    let own: Vec<_> = own.collect();
+
+    let result = sum(&own, &row.1, |entry| entry.result);
+    let pb::BooksRow { day, start_time, end_time, opening, deposits, withdrawals, closing, .. } =
+        expected_books(&own, row);
+    pb::StatementRow { day, start_time, end_time, opening, deposits, withdrawals, result, closing }
+}
+
+/// Splits a period at each midnight of `zone`.
+fn split_into_days(period: &Range<i64>, zone: &str) -> Vec<(String, Range<i64>)> {
+    let zone = TimeZone::get(zone).expect("a zone");
+    let mut days = Vec::new();
+    let mut start = period.start;
+    while start < period.end {
+        let day = zone.to_datetime(Timestamp::from_microsecond(start).expect("a time")).date();
+        let end = zone.to_timestamp(day.tomorrow().expect("a day").into()).expect("a time").as_microsecond();
+        days.push((day.to_string(), start..end.min(period.end)));
+        start = end;
+    }
+    days
+}
+
+/// Checks the books and the statement of `player`, in total and by day. All `entries` have the same currency.
+async fn check_period(client: &mut Client, entries: &[Entry], player: &str, period: Range<i64>, zone: &str) {
+    let whole = (String::new(), period.clone());
+    let [start_time, end_time] = [period.start, period.end].map(|time| Some(timestamp(time)));
+
+    for (by_day, rows) in [(false, vec![whole.clone()]), (true, split_into_days(&period, zone))] {
+        let (currency, time_zone) = (entries[0].currency.clone(), zone.to_owned());
+        let ask = pb::GetPeriodBooksRequest { start_time, end_time, currency, by_day, time_zone, ..Default::default() };
+        let books = client.reports.get_period_books(ask.clone()).await.expect("the books").into_inner();
+        assert_eq!(books.rows, rows.iter().map(|row| expected_books(entries, row)).collect::<Vec<_>>(), "{ask:?}");
+        assert_eq!((books.total, books.provisional), (Some(expected_books(entries, &whole)), false), "{ask:?}");
+
+        let (currency, time_zone, player_id) = (ask.currency, ask.time_zone, player.to_owned());
+        let ask = pb::GetStatementRequest { player_id, currency, by_day, time_zone, ..Default::default() };
+        let ask = pb::GetStatementRequest { start_time, end_time, ..ask };
+        let statement = client.reports.get_statement(ask.clone()).await.expect("a statement").into_inner();
+        let expected = |row| expected_statement(entries, player, row);
+        assert_eq!(statement.rows, rows.iter().map(expected).collect::<Vec<_>>(), "{ask:?}");
+        assert_eq!(statement.total, Some(expected(&whole)), "{ask:?}");
+    }
+}
+
+/// Checks that the books of a period that ends now equal the stored balances.
+async fn check_current_books(client: &mut Client, currency: &str) {
+    let end_time = Some(timestamp(razz_dealer::world::World::system().now()));
+    let request = pb::GetPeriodBooksRequest { currency: currency.into(), end_time, ..Default::default() };
+
+    let summed = client.reports.get_period_books(request).await.expect("the books").into_inner();
+    let stored = client.reports.get_books(pb::GetBooksRequest { currency: currency.into() }).await.expect("the books");
+
+    let pb::BooksRow { deposits, withdrawals, closing, .. } = summed.total.expect("a total");
+    let pb::ChipBalances { in_wallets, at_seats, uncollected_rake, in_house_wallet, .. } = closing.expect("chips");
+    assert_eq!(
+        stored.into_inner(),
+        pb::GetBooksResponse {
+            deposits,
+            withdrawals,
+            in_wallets,
+            at_seats,
+            uncollected_rake,
+            in_house_wallet,
+            difference: 0
+        }
+    );
+}
