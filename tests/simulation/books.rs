@@ -134,6 +134,14 @@ fn hand_entries(data: &Data) -> Vec<Entry> {
 
 /// Repeats the commits of `run` in `db`, and starts a server whose reports are complete.
 async fn serve_copy(db: &TestDb, run: &MemoryStore) -> TestServer {
+    if let TestDb::Postgres(_) = db {
+        // A new database has no partitions for the month of the run.
+        let month = "FROM (razz_first_id('2025-10-01Z')) TO (razz_first_id('2025-11-01Z'))";
+        let partitions = ["hand_records", "hands", "hand_players"]
+            .map(|table| format!("CREATE TABLE {table}_2025_10 PARTITION OF {table} FOR VALUES {month};"));
+        support::database::run(&db.url(), &partitions.concat()).await;
+    }
+
     let store = db.store().await;
     let (epoch, _) = store.wallet(&player(1)).await.expect("the epoch");
     let journal = run.data().journal.take().expect("a journal");
