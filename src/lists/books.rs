@@ -5,6 +5,8 @@ use super::{Column, export_column, visible_column};
 use crate::pb;
 
 pub(crate) const BOOKS: &[Column<pb::BooksRow>] = &[
+    export_column("currency", |row| Currency(row.currency.clone())),
+    export_column("status", |row| status_cell(row.provisional)),
     visible_column("day", "Day", |row| Cell::text(&row.day)),
     export_column("start_time", |row| Cell::time(row.start_time)),
     export_column("end_time", |row| Cell::time(row.end_time)),
@@ -26,6 +28,9 @@ pub(crate) const BOOKS: &[Column<pb::BooksRow>] = &[
 ];
 
 pub(crate) const STATEMENT: &[Column<pb::StatementRow>] = &[
+    export_column("player_id", |row| Cell::text(&row.player_id)),
+    export_column("currency", |row| Currency(row.currency.clone())),
+    export_column("status", |row| status_cell(row.provisional)),
     visible_column("day", "Day", |row| Cell::text(&row.day)),
     export_column("start_time", |row| Cell::time(row.start_time)),
     export_column("end_time", |row| Cell::time(row.end_time)),
@@ -54,6 +59,10 @@ pub(crate) const PAYMENTS: &[Column<pb::Transfer>] = &[
         payment.actor.as_ref().map_or(Absent, |actor| Cell::text(&actor.name))
     }),
 ];
+
+fn status_cell(is_provisional: bool) -> Cell {
+    Cell::text(if is_provisional { "provisional" } else { "final" })
+}
 
 pub(crate) fn payment_type(payment: &pb::Transfer) -> &'static str {
     match payment.r#type() {

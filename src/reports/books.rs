@@ -90,6 +90,8 @@ impl Movements {
 pub(crate) struct BooksRow {
     pub day: Option<Date>,
     pub period: Period,
+    /// Whether more transfers or hands may still be committed with a time in the period.
+    pub is_open: bool,
     pub opening: Balances,
     pub movements: Movements,
 }
@@ -121,13 +123,13 @@ impl PeriodBooks {
         PeriodBooks { period, zone, read_at, before: empty, during: empty, by_day: BTreeMap::new() }
     }
 
-    /// Whether more transfers or hands may still be committed with a time in the period.
-    pub(crate) const fn is_open(&self) -> bool {
-        self.read_at.0 < self.period.0.end.0 + COMMIT_MARGIN
+    fn build_row(&self, day: Option<Date>, period: Period, opening: Balances, movements: Movements) -> BooksRow {
+        let is_open = self.read_at.0 < period.0.end.0 + COMMIT_MARGIN;
+        BooksRow { day, period, is_open, opening, movements }
     }
 
     pub(crate) fn total(&self) -> BooksRow {
-        BooksRow { day: None, period: self.period.clone(), opening: self.before.change, movements: self.during }
+        self.build_row(None, self.period.clone(), self.before.change, self.during)
     }
 
     /// Returns a row for each day, or only the total if there is no time zone.
@@ -142,7 +144,7 @@ impl PeriodBooks {
         let mut rows = Vec::new();
         for (day, movements) in by_day {
             let opening = rows.last().map_or(self.before.change, BooksRow::closing);
-            rows.push(BooksRow { day: Some(day), period: self.period.part_on(day, zone), opening, movements });
+            rows.push(self.build_row(Some(day), self.period.part_on(day, zone), opening, movements));
         }
         rows
     }

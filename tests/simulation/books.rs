@@ -198,6 +198,8 @@ fn expected_books(entries: &[Entry], (day, period): &(String, Range<i64>)) -> pb
         withdrawals: -sum(entries, period, |entry| entry.payment.min(0)),
         rake: sum(entries, period, |entry| entry.rake),
         closing: Some(balances_at(entries, period.end)),
+        currency: entries.first().map(|entry| entry.currency.clone()).unwrap_or_default(),
+        provisional: false,
     }
 }
 
@@ -209,7 +211,19 @@ fn expected_statement(entries: &[Entry], player: &str, row: &(String, Range<i64>
     let result = sum(&own, &row.1, |entry| entry.result);
     let pb::BooksRow { day, start_time, end_time, opening, deposits, withdrawals, closing, .. } =
         expected_books(&own, row);
-    pb::StatementRow { day, start_time, end_time, opening, deposits, withdrawals, result, closing }
+    pb::StatementRow {
+        day,
+        start_time,
+        end_time,
+        opening,
+        deposits,
+        withdrawals,
+        result,
+        closing,
+        currency: entries[0].currency.clone(),
+        provisional: false,
+        player_id: player.to_owned(),
+    }
 }
 
 /// Splits a period at each midnight of `zone`.
@@ -236,7 +250,7 @@ async fn check_period(client: &mut Client, entries: &[Entry], player: &str, peri
         let ask = pb::GetPeriodBooksRequest { start_time, end_time, currency, by_day, time_zone, ..Default::default() };
         let books = client.reports.get_period_books(ask.clone()).await.expect("the books").into_inner();
         assert_eq!(books.rows, rows.iter().map(|row| expected_books(entries, row)).collect::<Vec<_>>(), "{ask:?}");
-        assert_eq!((books.total, books.provisional), (Some(expected_books(entries, &whole)), false), "{ask:?}");
+        assert_eq!(books.total, Some(expected_books(entries, &whole)), "{ask:?}");
 
         let (currency, time_zone, player_id) = (ask.currency, ask.time_zone, player.to_owned());
         let ask = pb::GetStatementRequest { player_id, currency, by_day, time_zone, ..Default::default() };

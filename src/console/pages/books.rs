@@ -106,10 +106,11 @@ async fn render_books(page: &PageContext) -> PageResult<Markup> {
     });
 
     Ok(html! {
-        (render_notices(report.coverage, report.provisional))
+        (render_notices(report.coverage, total.provisional))
+        @if opening.total == 0 && total.deposits == 0 { p.notice { "This currency had no chips in the period." } }
         (widgets::render_key_figures(&flows.map(|(name, chips)| (name, amount(chips)))))
         (widgets::data_table(["Chips", "#Opening", "#Closing"], places.into_iter(), ""))
-        h2 { "By day" }
+        p.muted { "The room owes its players the chips in their wallets and at seats. Withdrawals include seizures." }
         (widgets::data_table(headings, days, NO_DAYS))
         (links::pager(page, "days", &report.next_page_token))
         (links::csv_button_with_params(page, "books", &["from", "to", "currency"]))
@@ -119,6 +120,7 @@ async fn render_books(page: &PageContext) -> PageResult<Markup> {
 async fn render_statement(page: &PageContext) -> PageResult<Markup> {
     let report = call!(page, reports.get_statement(statement_request(page)?))?;
 
+    let total = report.total.unwrap_or_default();
     let figures = |row: &pb::StatementRow| {
         [
             ("Opening", amount(row.opening.unwrap_or_default().total)),
@@ -135,11 +137,11 @@ async fn render_statement(page: &PageContext) -> PageResult<Markup> {
     });
 
     Ok(html! {
-        (render_notices(report.coverage, report.provisional))
-        (widgets::render_key_figures(&figures(&report.total.unwrap_or_default())))
+        (render_notices(report.coverage, total.provisional))
+        (widgets::render_key_figures(&figures(&total)))
         (widgets::data_table(headings, days, NO_DAYS))
         (links::pager(page, "days", &report.next_page_token))
-        p.muted { "The opening and closing chips include those at seats. The result is after the rake." }
+        p.muted { "Chips at seats are included. The result is after the rake, and withdrawals include any seizure." }
         (links::csv_button_with_params(page, "statement", &["id", "from", "to", "currency"]))
     })
 }
@@ -148,9 +150,7 @@ fn render_notices(coverage: Option<pb::ReportCoverage>, is_provisional: bool) ->
     html! {
         (widgets::coverage_warning(coverage))
         @if is_provisional {
-            p.notice {
-                "These figures are provisional until 5 minutes after the last day ends, and while they are incomplete."
-            }
+            p.notice { "These figures are provisional. A day is final 5 minutes after its end, if it is complete." }
         }
     }
 }

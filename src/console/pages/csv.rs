@@ -72,9 +72,9 @@ lists! {
     "results": reports::RESULTS, reports.list_results(results::list_results_request(context)?)
         => (page.results, is_report_complete(page.coverage));
     "books": BOOKS, reports.get_period_books(books::books_request(context)?)
-        => (page.rows, !page.provisional);
+        => (page.rows, is_report_complete(page.coverage));
     "statement": STATEMENT, reports.get_statement(books::statement_request(context)?)
-        => (page.rows, !page.provisional);
+        => (page.rows, is_report_complete(page.coverage));
     "payments": PAYMENTS, wallets.list_payments(payments::list_request(context)?)
         => (page.payments, page.damaged_records.is_empty());
     "pair": reports::SHARED_HANDS, reports.get_pair_report(pairs::pair_report_request(context)?)

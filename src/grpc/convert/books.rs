@@ -37,30 +37,29 @@ pub fn period_books_response(
 ) -> pb::GetPeriodBooksResponse {
     let mut rows = books.rows();
     pb::GetPeriodBooksResponse {
-        rows: query.page_rows(&mut rows).iter().map(books_row).collect(),
+        rows: query.page_rows(&mut rows).iter().map(|row| books_row(query, row, counted)).collect(),
         next_page_token: encode_page_token(query.next_page(rows.len(), counted)),
-        total: Some(books_row(&books.total())),
+        total: Some(books_row(query, &books.total(), counted)),
         coverage: Some(coverage_to_proto(counted)),
-        provisional: is_provisional(books, counted),
     }
 }
 
-pub fn statement_response(query: &ReportQuery, books: &PeriodBooks, counted: Coverage) -> pb::GetStatementResponse {
+pub fn statement_response(
+    query: &ReportQuery,
+    player: &PlayerId,
+    books: &PeriodBooks,
+    counted: Coverage,
+) -> pb::GetStatementResponse {
     let mut rows = books.rows();
     pb::GetStatementResponse {
-        rows: query.page_rows(&mut rows).iter().map(statement_row).collect(),
+        rows: query.page_rows(&mut rows).iter().map(|row| statement_row(query, player, row, counted)).collect(),
         next_page_token: encode_page_token(query.next_page(rows.len(), counted)),
-        total: Some(statement_row(&books.total())),
+        total: Some(statement_row(query, player, &books.total(), counted)),
         coverage: Some(coverage_to_proto(counted)),
-        provisional: is_provisional(books, counted),
     }
 }
 
-const fn is_provisional(books: &PeriodBooks, counted: Coverage) -> bool {
-    books.is_open() || counted.pending > 0 || counted.unreadable > 0
-}
-
-fn books_row(row: &BooksRow) -> pb::BooksRow {
+fn books_row(query: &ReportQuery, row: &BooksRow, counted: Coverage) -> pb::BooksRow {
     let [start_time, end_time] = row.period.bounds().map(|time| time.map(timestamp));
     pb::BooksRow {
         day: row.day.map(|day| day.to_string()).unwrap_or_default(),
@@ -71,13 +70,26 @@ fn books_row(row: &BooksRow) -> pb::BooksRow {
         withdrawals: saturating_i64(row.movements.withdrawals),
         rake: saturating_i64(row.movements.rake),
         closing: Some(balances_to_proto(&row.closing())),
+        currency: query.currency.to_string(),
+        provisional: row.is_open || counted.pending > 0 || counted.unreadable > 0,
     }
 }
 
-fn statement_row(row: &BooksRow) -> pb::StatementRow {
-    let pb::BooksRow { day, start_time, end_time, opening, deposits, withdrawals, closing, .. } = books_row(row);
-    let result = saturating_i64(row.movements.result);
-    pb::StatementRow { day, start_time, end_time, opening, deposits, withdrawals, result, closing }
+fn statement_row(query: &ReportQuery, player: &PlayerId, row: &BooksRow, counted: Coverage) -> pb::StatementRow {
+    let books = books_row(query, row, counted);
+    pb::StatementRow {
+        day: books.day,
+        start_time: books.start_time,
+        end_time: books.end_time,
+        opening: books.opening,
+        deposits: books.deposits,
+        withdrawals: books.withdrawals,
+        result: saturating_i64(row.movements.result),
+        closing: books.closing,
+        currency: books.currency,
+        provisional: books.provisional,
+        player_id: player.to_string(),
+    }
 }
 
 fn balances_to_proto(balances: &Balances) -> pb::ChipBalances {

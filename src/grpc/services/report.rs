@@ -120,7 +120,7 @@ impl ReportService for ReportApi {
         let (player, query, zone) = (player, query, reports::parse_time_zone(&request.time_zone)).all()?;
 
         let (report, coverage) = self.0.period_books(&query, Some(&player), request.by_day.then_some(zone)).await?;
-        Ok(tokens.issue_in(Response::new(books::statement_response(&query, &report, coverage))))
+        Ok(tokens.issue_in(Response::new(books::statement_response(&query, &player, &report, coverage))))
     }
 
     async fn rebuild_reports(

@@ -45,9 +45,11 @@ impl BooksArgs {
         coverage: Option<pb::ReportCoverage>,
         is_provisional: bool,
     ) -> ListLayout {
-        if is_provisional {
-            warn("the figures are provisional until 5 minutes after the period ends, and while they are incomplete");
+        // Unlike the title of text output, an empty cell does not tell the reader that other currencies are missing.
+        if self.scope.list.format() == Format::Csv && self.scope.currency.name().is_empty() {
+            warn("this covers only the default currency: repeat it with --currency for each other one");
         }
+
         let mark = if is_provisional { " (provisional)" } else { "" };
         let layout = self.scope.list_layout(&format!("{subject}{mark}"), period, coverage);
         layout.with_json_field("provisional", is_provisional)
@@ -95,20 +97,25 @@ pub(super) async fn report_books(args: &BooksArgs) -> anyhow::Result<u8> {
     }
 
     let layout = args
-        .build_layout("Books", &period, report.coverage, report.provisional)
+        .build_layout("Books", &period, report.coverage, total.provisional)
         .with_total("opening_total", "Opening chips", opening.total)
         .with_total("opening_in_wallets", "  in wallets of players", opening.in_wallets)
         .with_total("opening_at_seats", "  at seats and in pots", opening.at_seats)
         .with_total("opening_uncollected_rake", "  in uncollected rake", opening.uncollected_rake)
         .with_total("opening_in_house_wallet", "  in the wallet of the house", opening.in_house_wallet)
         .with_total("deposits", "plus deposits", total.deposits)
-        .with_total("withdrawals", "less withdrawals", total.withdrawals)
+        .with_total("withdrawals", "less withdrawals and seizures", total.withdrawals)
         .with_total("closing_total", "Closing chips", closing.total)
         .with_total("closing_in_wallets", "  in wallets of players", closing.in_wallets)
         .with_total("closing_at_seats", "  at seats and in pots", closing.at_seats)
         .with_total("closing_uncollected_rake", "  in uncollected rake", closing.uncollected_rake)
         .with_total("closing_in_house_wallet", "  in the wallet of the house", closing.in_house_wallet)
-        .with_total("rake", "Rake in the period", total.rake);
+        .with_total("rake", "Rake in the period", total.rake)
+        .with_total(
+            "owed_to_players",
+            "Owed to players at the end",
+            closing.in_wallets.saturating_add(closing.at_seats),
+        );
     args.print(layout, books::BOOKS, pages).await
 }
 
@@ -135,13 +142,13 @@ pub(super) async fn report_statement(StatementArgs { player, args }: &StatementA
     }
 
     let layout = args
-        .build_layout(&format!("Statement of {player}"), &period, report.coverage, report.provisional)
+        .build_layout(&format!("Statement of {player}"), &period, report.coverage, total.provisional)
         .with_json_field("player_id", player.as_str())
         .with_total("opening_total", "Opening chips", opening.total)
         .with_total("opening_in_wallets", "  in the wallet", opening.in_wallets)
         .with_total("opening_at_seats", "  at seats and in pots", opening.at_seats)
         .with_total("deposits", "plus deposits", total.deposits)
-        .with_total("withdrawals", "less withdrawals", total.withdrawals)
+        .with_total("withdrawals", "less withdrawals and seizures", total.withdrawals)
         .with_total("result", "plus the result of hands", total.result)
         .with_total("closing_total", "Closing chips", closing.total)
         .with_total("closing_in_wallets", "  in the wallet", closing.in_wallets)

@@ -73,7 +73,9 @@ The report does not detect losses over 12 hands or fewer, or losses that look li
     /// Show the chips in wallets, at seats, in rake and with the house, now or at the start and end of a period.
     #[command(after_help = "\
 Without a period or --by, this compares deposits minus withdrawals with the stored balances, and exits with 1 if they
-differ. Otherwise it sums the transfers and hands, which always balance. The columns after Closing are its parts.")]
+differ. Otherwise it sums the transfers and hands, which always balance. The columns after Closing are its parts.
+
+Figures are provisional until 5 minutes after their period ends, and while the report is incomplete.")]
     Books(books::BooksArgs),
     /// Show a player's opening chips, deposits, withdrawals, result and closing chips.
     Statement(books::StatementArgs),

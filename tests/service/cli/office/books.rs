@@ -60,7 +60,7 @@ async fn days_end_at_local_midnight_when_summer_time_begins(db: &TestDb) {
     let statement = office.column(&format!("report statement ann {LAST_DAYS_OF_MARCH} --by day"), "closing_total");
 
     assert_eq!(
-        books.lines().skip(1).collect::<Vec<_>>(),
+        books.lines().skip(1).map(|row| row.strip_prefix(",final,").expect("a final row")).collect::<Vec<_>>(),
         [
             "2025-03-29,2025-03-29T00:00:00+01:00,2025-03-30T00:00:00+01:00,1000,1000,0,0,0,0,0,0,1000,1000,0,0,0",
             "2025-03-30,2025-03-30T00:00:00+01:00,2025-03-31T00:00:00+02:00,1000,1000,0,0,0,230,0,0,1230,1230,0,0,0",
@@ -78,6 +78,8 @@ async fn books_and_statements_say_what_they_cover() {
         ("books --time-zone UTC", 0, "The books agree"),
         ("books --day 2025-03-30", 0, "Books, default currency, from 2025-03-30 00:00 until 2025-03-31 00:00"),
         ("books --from 2025-03-30", 0, "Books (provisional), "),
+        ("books --from 2025-03-30 --by day --csv", 0, "\n,final,2025-03-31,"),
+        ("statement ann --currency eur --csv", 0, "\nann,eur,provisional,"),
         ("books --by day --limit 1", 0, "\n2025-03-28 "),
         // This period needs two pages.
         ("books --from 2022-01-01 --until 2025-04-01 --by day", 0, "\n2025-03-31    1,230 "),
