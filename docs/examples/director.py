@@ -185,6 +185,7 @@ class Recovery:
         plan.results = plan.results or dict(sorted(
             ((player, [int(one.reference.split()[-1]), one.amount]) for player, one in self.found.prizes.items()),
             key=lambda result: result[1]))
+
         due = {player: prize for player, (_, prize) in plan.results.items()}
         if not paid.items() <= due.items() or sum(due.values()) != plan.terms.fee * len(self.players()):
             self.give_up("prizes were paid for hands that the database has lost, and the full result is unknown")
@@ -202,6 +203,7 @@ class Recovery:
         plan = self.plan
         if refunded := sorted(self.players() & self.found.refunds.keys()):
             self.give_up(f"somebody else has refunded the fees of {' '.join(refunded)}")
+
         if not plan.start_time:
             if self.found.tables:
                 self.give_up(f"{self.args.state} is older than its tables. Run this again with the newest plan")
@@ -214,6 +216,7 @@ class Recovery:
             print(f"{plan.name} has no tables yet, and starts in {self.args.start_in} seconds", file=sys.stderr)
         self.forget_lost_rounds()
         plan.save(self.args.state)
+
         if self.found.tables and plan.stops_clock and not plan.rounds:
             # Our pause for hand-for-hand can be repeated in a database that is not on the bubble yet.
             directing.end_own_pause(self.dealer, self.found.tables)
@@ -223,6 +226,7 @@ class Recovery:
         suspended = [player for player in unpaid if directing.is_suspended(self.dealer, player)]
         if suspended and self.found.tables:
             self.give_up(f"the database has lost the fees of {' '.join(suspended)}, who are suspended")
+
         unpaid = [player for player in unpaid if player not in suspended]
         short = [one for one in unpaid if self.dealer.get_wallet(player_id=one).wallet.balance < plan.terms.fee]
         if short and not self.args.demo:
@@ -242,6 +246,7 @@ class Recovery:
         plan = self.plan
         stopped = self.found.stopped_tables() & plan.stopped_at.keys()
         last_hands = {table_id: self.found.last_hand(table_id) for table_id in stopped}
+
         if not were_dealt(plan.stopped_at):
             plan.stopped_at, plan.rounds = {}, []
         plan.rounds = list(takewhile(were_dealt, plan.rounds))
@@ -256,8 +261,10 @@ class Director:
         # The seats (by request id) and closed tables of earlier runs that this run has not reached yet.
         seats = (change.request_id for change in found.changes if change.type == razz.TABLE_CHANGE_TYPE_SEAT_TAKEN)
         self.to_repeat = found.closed | {key.partition("~")[0] for key in seats if re.match(r"seat-\d+-\d+(~|$)", key)}
+
         chips = plan.terms.chips
         self.players = {player: Player(player, number, chips, chips) for number, player in enumerate(plan.entrants)}
+
         self.table_numbers = plan.table_numbers()
         # Only open tables get players. A breaking table is closed when its last player has left.
         self.open = list(self.table_numbers)
@@ -286,15 +293,18 @@ class Director:
         for table_id, number in self.table_numbers.items():
             if table_id not in self.found.tables:
                 self.create_table(table_id, plan.settings(number))
+
         if plan.stops_clock is not False:
             plan.stops_clock = directing.stop_in_outages(self.dealer, self.table_numbers.keys() - self.found.closed)
             plan.save(self.state)
         if not plan.stops_clock:
             print(f"{plan.name} began before an upgrade was finished, so its levels run on in outages", file=sys.stderr)
+
         for player in list(self.players.values()):
             self.admit(player)
         if self.is_bubble():
             return
+
         # The tables get `deal_after` last. So nobody misses a hand, even if we are late for the start.
         for table_id in self.table_numbers:
             self.dealer.update_table(table_id=table_id, settings=razz.TableSettings(deal_after=plan.deal_after()),
@@ -312,6 +322,7 @@ class Director:
         name, terms = self.plan.name, self.plan.terms
         self.dealer.deposit(player_id=player.id, amount=terms.chips, currency=name,
                             reference=f"{name}: starting chips", request_id=f"{name}-chips")
+
         has_lost_fee = player.id in self.plan.refunded and player.id not in self.found.fees
         if player.id not in self.plan.refunded:
             with directing.expecting("PLAYER_SUSPENDED"):
@@ -319,10 +330,12 @@ class Director:
                 return
             self.plan.refunded.append(player.id)
             self.plan.save(self.state)
+
         del self.players[player.id]
         if not has_lost_fee:
             self.dealer.deposit(player_id=player.id, amount=terms.fee, reference=f"{name}: refund",
                                 request_id=f"{name}-refund")
+
         # If withdrawals are blocked, the chips stay in the wallet. They have no value.
         with directing.expecting("PLAYER_SUSPENDED", "BALANCE_TOO_LOW"):
             self.dealer.withdraw(player_id=player.id, amount=terms.chips, currency=name,
@@ -340,6 +353,7 @@ class Director:
         entry = next(self.entries)
         change = entry.table_change
         player = self.players.get(change.player_id)
+
         if entry.HasField("hand"):
             self.hands_ended[entry.hand.table_id] = entry.hand.hand_number
             for result in entry.hand.players:
@@ -368,6 +382,7 @@ class Director:
         player.table_id, player.is_leaving = table_id, False
         player.seats_taken += 1
         print(f"{player.id} was moved to table {self.table_numbers[table_id]}")
+
         if table_id not in self.open:
             self.unseat(player)
         self.arrange()
@@ -390,14 +405,17 @@ class Director:
         print("Hand-for-hand begins")
         plan, closed = self.plan, self.found.closed
         tables = directing.HandForHand(self.dealer, self.table_numbers, plan.deal_after(), bool(plan.stops_clock))
+
         if not plan.rounds:
             plan.stopped_at, open_hands = tables.begin(one for one in self.open + self.breaking if one not in closed)
             plan.stopped_at |= {table_id: self.found.last_hand(table_id) for table_id in closed}
             plan.rounds.append(open_hands)
             plan.save(self.state)
+
         self.await_hands(plan.stopped_at)
         for hands in plan.rounds:
             self.finish_round(hands)
+
         while self.is_bubble():
             hands = tables.deal({table_id: self.hands_ended[table_id] + 1 for table_id in self.open})
             if not hands:
@@ -407,6 +425,7 @@ class Director:
             plan.rounds.append(hands)
             plan.save(self.state)
             self.finish_round(hands)
+
         tables.end(table_id for table_id in self.open if table_id not in closed)
         print("Hand-for-hand ends")
 
@@ -428,15 +447,18 @@ class Director:
         needed = math.ceil(len(remaining) / self.plan.terms.seats) if len(remaining) > 1 else 0
         while len(self.open) > needed:
             self.break_table(min(self.open, key=self.size))
+
         for table_id in [table_id for table_id in self.breaking if not self.size(table_id)]:
             self.dealer.close_table(table_id=table_id, request_id="close")
             self.breaking.remove(table_id)
             self.to_repeat.discard(table_id)
         if not self.open:
             return
+
         for player in remaining:
             if player.table_id is None:
                 self.seat(player)
+
         # One move at a time: the sizes are not final while somebody is about to leave.
         largest = max(self.open, key=self.size)
         is_uneven = self.size(largest) - min(map(self.size, self.open)) > 1
@@ -457,12 +479,14 @@ class Director:
         player.seats_taken += 1
         request = razz.TakeSeatRequest(table_id=player.table_id, player_id=player.id, buy_in=player.buy_in,
                                        request_id=f"seat-{player.number}-{player.seats_taken}")
+
         refused = self.plan.refused_seats
         self.to_repeat.discard(request.request_id)
         # A saved refusal holds only if later calls were based on it. Otherwise, a restore may have undone its cause.
         if not self.to_repeat and request.request_id in refused:
             del refused[request.request_id]
             self.plan.save(self.state)
+
         try:
             if request.request_id not in refused:
                 self.take_seat(player, request)
@@ -471,6 +495,7 @@ class Director:
                 raise
             refused[request.request_id] = str(error.reason)
             self.plan.save(self.state)
+
         if reason := refused.get(request.request_id):
             # The feed will show what staff have done, and `arrange` then tries again.
             player.table_id = None
@@ -507,6 +532,7 @@ def pay(dealer: Dealer, plan: Plan) -> None:
                                request_id=f"{plan.name}-prize")
                 unpaid.remove(player)
         print(f"Place {place}: {player} wins {prize}")
+
     if unpaid:
         sys.exit(f"These wallets are too full for a prize: {' '.join(unpaid)}. Withdraw chips, and run this again.")
 
@@ -516,15 +542,19 @@ def new_plan(dealer: Dealer, args: argparse.Namespace) -> Plan:
     players = directing.bots.PLAYERS if args.demo else directing.read_players(args.players)
     terms = Terms.from_options(args)
     terms.check_totals(len(players))
+
     # An older dealer ignores `currency`, and would book the starting chips as cash.
     if dealer.get_wallet(player_id="house", currency=args.name).wallet.currency != args.name:
         sys.exit("This dealer has no currencies. Upgrade it first.")
+
     # This table does not exist. A caller who could take fees, but not run tables, is refused here.
     with directing.expecting("TABLE_NOT_FOUND"):
         dealer.close_table(table_id=table_id_of(args.name, 0), request_id="close")
+
     if any(table.table_id == table_id_of(args.name, 1)
            for table in dealer.each.list_tables(currency=args.name, include_closed=True)):
         sys.exit(f"The name {args.name} was used before. Choose a new one, or continue with its plan in --state.")
+
     plan = Plan(args.name, {}, args.level_seconds, next(dealer.feed()).resume_token, terms, stops_clock=None)
     for player, display_name in players.items():
         if directing.is_suspended(dealer, player):
@@ -542,6 +572,7 @@ def saved_plan(args: argparse.Namespace) -> Plan:
         sys.exit(f"{args.state} belongs to the tournament {plan.name}. Name another file with --state.")
     if plan.terms != Terms.from_options(args):
         sys.exit(f"{plan.name} has begun with other options. Continue it with: {plan.terms}")
+
     print(f"Continuing {plan.name} with the players in {args.state}. Other players need a new name.", file=sys.stderr)
     return plan
 
@@ -550,6 +581,7 @@ def take_fee(dealer: Dealer, plan: Plan, player: str, is_demo: bool) -> None:
     name, fee = plan.name, plan.terms.fee
     if is_demo:
         dealer.deposit(player_id=player, amount=fee, request_id=f"{name}-demo")
+
     request = razz.WithdrawRequest(player_id=player, amount=fee, reference=f"{name}: fee", request_id=f"{name}-fee")
     # Without `expected_seq`, an attempt that timed out could take the fee of a player who was turned away.
     directing.withdraw_with_seq(dealer, request)
@@ -567,8 +599,10 @@ def register(dealer: Dealer, plan: Plan, args: argparse.Namespace) -> None:
             if error.reason not in excuses:
                 raise
             print(f"{player} {excuses[error.reason]}, and does not play")
+
     if len(paid) < 2:
         print("Fewer than two have paid. Each line needs an id, and a space before any name.", file=sys.stderr)
+
     random.SystemRandom().shuffle(paid)
     plan.entrants, plan.start_time = dict(paid), int(time.time()) + args.start_in
     plan.save(args.state)
@@ -587,10 +621,12 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--level-seconds", "--level", type=int, metavar="SECONDS",
                         help="the length of each level and break (default: 600, or 2 with --demo)")
     DEFAULTS.add_options(parser)
+
     args = parser.parse_args()
     args.state = args.state or Path(f"{args.name}.json")
     if args.level_seconds is None:
         args.level_seconds = 2 if args.demo else 600
+
     if not re.fullmatch("[a-z0-9_-]{1,40}", args.name):
         parser.error("the name must have 1 to 40 characters from a-z, 0-9, - and _")
     if not 1 <= args.level_seconds <= 86_400 or not 0 <= args.start_in <= 86_400:
@@ -621,10 +657,12 @@ def main() -> None:
         plan = saved_plan(args) if args.state.exists() else new_plan(dealer, args)
         if args.demo:
             directing.bots.start(dealer, plan.name)
+
         while True:
             with directing.expecting("RESUME_TOKEN_INVALID"), suppress(HandLostError):
                 direct(dealer, plan, args)
                 return
+
             print("The database has lost records, as in a restore. Starting again from the plan.", file=sys.stderr)
             time.sleep(1)
             plan = saved_plan(args)

@@ -142,6 +142,7 @@ class Books:
                 db.execute("ALTER TABLE calls ADD new_key DEFAULT ''")
                 db.execute("CREATE INDEX calls_by_new_key ON calls (new_key)")
             db.execute("INSERT INTO feed SELECT ?, '', '' WHERE NOT EXISTS (SELECT * FROM feed)", (currency,))
+
         (saved,) = db.execute("SELECT currency FROM feed").fetchone()
         if saved != currency:
             raise NotAccepted(f"This file has the currency '{saved}'. Use one file for each currency.")
@@ -179,6 +180,7 @@ class Books:
         change = payment.amount if payment.command == "fund" else -payment.amount
         if change < 0 and (balance := self.balance(payment.player)) < -change:
             raise NotAccepted(f"{payment.player} has only {balance} chips.")
+
         self.db.execute("INSERT INTO payments VALUES (?, ?, ?, ?, ?, ?, ?)", payment)
         self.credit(payment.player, change)
         if payment.command != "fund":
@@ -188,6 +190,7 @@ class Books:
         if not self.payment(call.id):
             self.mark(call, "sent", reason)
             return
+
         self.mark(call, "refused", reason)
         if call.kind == "deposit":
             self.credit(call.player, call.amount)
@@ -228,6 +231,7 @@ class Books:
         seq, external = row or (0, 0)
         if transfer.seq <= seq or player == "house":
             return
+
         # Older versions of the library lack this field.
         if getattr(transfer, "seized", False):
             # A seizure takes the deposits of other cashiers first, and leaves nothing to be repaid.
@@ -238,6 +242,7 @@ class Books:
         elif transfer.type == razz.TRANSFER_TYPE_BUY_IN and external > 0 and not self.call_for(transfer):
             # Another caller's buy-in spends the deposits of other cashiers first.
             external = max(external + transfer.amount, 0)
+
         self.db.execute("REPLACE INTO wallets VALUES (?, ?, ?, ?)",
                         (player, transfer.seq, transfer.balance, min(external, transfer.balance)))
 
@@ -258,11 +263,13 @@ class Books:
         open_calls: dict[str, list[Call]] = {player: [] for player in ours}
         for call in self.open_calls():
             open_calls.setdefault(call.player, []).append(call)
+
         for player, calls in open_calls.items():
             due = max(ours.get(player, 0) - sum(call.amount for call in calls if call.kind == "seat"), 0)
             withdrawals = [call for call in calls if call.kind == "withdraw"]
             if due == sum(call.amount for call in withdrawals):
                 continue
+
             for call in withdrawals:
                 if call.state == "new":
                     self.db.execute("DELETE FROM calls WHERE id = ? AND player = ? AND kind = ?", call[:3])
@@ -316,9 +323,11 @@ class Cashier:
         (token,) = self.db.execute("SELECT token FROM feed").fetchone()
         if not token or self.db.execute("SELECT 1 FROM wallets LIMIT 1").fetchone():
             return
+
         # A wrong or restored dealer refuses the token, before we save its balances.
         with self.dealer.watch_log(resume_token=token) as stream:
             next(stream)
+
         with self.db:
             for wallet in self.dealer.each.list_wallets(currency=self.books.currency):
                 for transfer in self.transfers(wallet.player_id):
@@ -343,17 +352,20 @@ class Cashier:
         (token,) = self.db.execute("SELECT token FROM feed").fetchone()
         if token == (end := self.end_of_feed()):
             return
+
         with self.dealer.watch_log(resume_token=token) as stream:
             for message in stream:
                 self.heard_at = time.monotonic()
                 if message.resume_token == token:
                     # A restore may have taken away the end that we wait for.
                     end = self.end_of_feed()
+
                 token = message.resume_token
                 with self.db:
                     for entry in message.entries:
                         self.books.on_entry(entry)
                     self.db.execute("UPDATE feed SET token = ?", (token,))
+
                 if end in (token, *(entry.resume_token for entry in message.entries)):
                     return
 
@@ -374,6 +386,7 @@ class Cashier:
         self.tried.add((call.key, call.player, call.kind))
         with self.db:
             self.books.mark(call, "sent", call.reason)
+
         with self.db:
             try:
                 self.request(call)
@@ -406,12 +419,14 @@ class Cashier:
             with self.db:
                 self.check_answered_calls()
                 self.books.adjust_withdrawals()
+
             untried = [call for call in self.books.open_calls() if (call.key, call.player, call.kind) not in self.tried]
             if not (calls := [call for call in untried if call.kind != "withdraw"]):
                 calls = [call for call in untried if rounds[call.player] < WITHDRAWAL_ROUNDS]
                 rounds.update({call.player for call in calls})
             if not calls:
                 return
+
             for call in calls:
                 self.send(call)
 
@@ -423,6 +438,7 @@ class Cashier:
             if is_refusal(error):
                 raise NotAccepted(error) from error
             raise
+
         if table.settings.currency != self.books.currency:
             raise NotAccepted(f"Choose a table with the currency '{self.books.currency}'.")
 
@@ -435,6 +451,7 @@ class Cashier:
                 self.books.accept(payment)
         elif saved != payment:
             raise NotAccepted(f"{payment.id} is another payment. Use a new id.")
+
         if payment.command != "fund":
             self.sync()
             self.books.require_seated(payment)
@@ -459,11 +476,13 @@ def run(books: Books, args: argparse.Namespace) -> None:
     if args.command == "status":
         for row in books.db.execute("SELECT player, balance FROM accounts ORDER BY player"):
             print("account:", *row)
+
     (review,) = books.db.execute("SELECT review FROM feed").fetchone()
     if review and args.command != "resume":
         raise Review(review)
     if args.command == "status":
         return
+
     cashier = Cashier(books, args)
     try:
         with books.db:
@@ -491,10 +510,12 @@ def parse(words: list[str]) -> argparse.Namespace:
     parser.add_argument("--ca", type=Path, metavar="FILE", help="the CA certificates for TLS")
     parser.add_argument("--timeout", type=float, default=30, metavar="SECONDS", help="how long to retry (default: 30)")
     parser.set_defaults(table_id="", seat=0, name="")
+
     commands = parser.add_subparsers(dest="command", required=True)
     fund = commands.add_parser("fund", help="credit an account, or debit it with a negative amount")
     sit = commands.add_parser("sit", help="debit an account, and seat the player")
     add = commands.add_parser("add", help="debit an account, and add the chips to the player's seat")
+
     for command in (fund, sit, add):
         command.add_argument("id", help="a new one for each payment, and the same one for a repeat")
         command.add_argument("player")
@@ -503,9 +524,11 @@ def parse(words: list[str]) -> argparse.Namespace:
         command.add_argument("table_id")
     sit.add_argument("--seat", type=int, choices=range(1, 9), default=0)
     sit.add_argument("--name", default="", help="the display name")
+
     commands.add_parser("sync", help="finish open payments, and credit cash-outs")
     commands.add_parser("status", help="print the accounts and the queue, without calling the dealer")
     commands.add_parser("resume", help="end a stop for review, and sync")
+
     args = parser.parse_args(words)
     if not re.fullmatch("[a-z0-9_-]{0,40}", args.currency):
         parser.error("a currency has up to 40 characters from a-z, 0-9, - and _")

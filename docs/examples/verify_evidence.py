@@ -30,11 +30,13 @@ def verify(paths: list[Path], trusted: Trusted) -> int:
         report.unreadable(path, why)
     for path in found.skipped:
         report.skipped(path)
+
     batch = Batch(trusted, report)
     batch.verify(found.files)
     for path in found.lists:
         with batch.answering(path):
             batch.tally.listed |= read_hand_list(path)
+
     are_several = found.files != paths or len(paths) > 1
     if are_several:
         print(report.summary())
@@ -58,6 +60,7 @@ def run(
     """`lone_proof` is for `verify_proof.py --proof`, where a key does not change the answer for a proof file."""
     default_key = os.environ.get("RAZZ_VERIFIER_KEY", "").strip()
     keys = keys or ([default_key] if default_key else [])
+
     try:
         trusted = Trusted(
             keys=[key for argument in keys for key in keys_in(argument)],
@@ -69,6 +72,7 @@ def run(
     except (ValueError, OSError) as error:
         complain(str(error))
         return 2
+
     return verify([Path(path) for path in paths], trusted)
 
 
@@ -80,6 +84,7 @@ def main(argv: list[str]) -> int:
     parser.add_argument("--card-key", metavar="FILE", type=Path, help="your secret key, to check your sealed cards")
     about_receipts = "the receipts of your cutting program; repeat it for each device"
     parser.add_argument("--receipts", metavar="FILE", type=Path, action="append", default=[], help=about_receipts)
+
     args = parser.parse_intermixed_args(argv)
     return run(args.files, args.verifier_key, args.root, args.card_key, receipts=args.receipts)
 

@@ -131,11 +131,13 @@ def client_code(files: Any, pool: Any, words: dict[str, str]) -> str:
             if method.client_streaming or method.name in names:
                 raise ValueError(f"{method.full_name}: a call needs a single request, and a name that no other has")
             names.add(method.name)
+
             response = class_name(method.output_type)
             if method.server_streaming:
                 calls += method_code(method, comment, f"{words['Async']}Stream[{response}]", "self._stream({})")
             else:
                 calls += method_code(method, comment, response, words["await"] + "self._call({})", words["def"])
+
             if "next_page_token" in method.output_type.fields_by_name:
                 items = next(field for field in method.output_type.fields if field.is_repeated)
                 body = f"(item {words['for']} page in self._caller._pages({{}}) for item in page.{items.name})"
@@ -152,9 +154,11 @@ def write_client(descriptors: Path, out: Path) -> None:
     pool = DescriptorPool()
     for file in files:
         pool.Add(file)
+
     shutil.copytree(Path(__file__).with_name("client"), out, ignore=shutil.ignore_patterns("__pycache__", ".*"))
     for words in (BLOCKING, ASYNCIO):
         (out / f"{words['prefix']}methods.py").write_text(client_code(files, pool, words), encoding="utf-8")
+
     values = pool.FindEnumTypeByName("razz.dealer.v1.ErrorReason").values
     reasons = [value.name.removeprefix("ERROR_REASON_") for value in values if value.number]
     (out / "reasons.py").write_text(f"from typing import Literal\n\nReason = Literal{reasons}\n")

@@ -26,4 +26,5 @@ def make_portable(package: Path) -> None:
                 code, count = re.subn(pattern, "", code)
                 if not count:
                     raise ValueError(f"{file.name} lacks {pattern}: build with the grpcio-tools of pyproject.toml")
+
             file.write_text(code, encoding="utf-8")

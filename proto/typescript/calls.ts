@@ -50,6 +50,7 @@ function identify(schema: DescMessage, request: Fields): string | undefined {
     });
     return nested.find(Boolean);
   }
+
   if (request.requestId === "") {
     // Avoid `crypto.randomUUID`, which is missing on pages served without HTTPS.
     const bytes = crypto.getRandomValues(new Uint8Array(16));
@@ -102,6 +103,7 @@ export class Caller {
     const deadline = performance.now() + this.limitMs(options);
     const [requestId, backoff, scope] = [identify(method.input, request), this.backoff(), this.scope(options)];
     let isUnknown = false;
+
     try {
       for (;;) {
         try {
@@ -126,6 +128,7 @@ export class Caller {
     do {
       const page = await this.call(method, request, options);
       request.pageToken = page.nextPageToken;
+
       for (const field of ["damagedHandIds", "damagedTableIds"]) {
         const ids: string[] = Reflect.get(page, field) ?? [];
         if (ids.length > 0) console.warn(`a list is not complete: ${field} has ${ids.join(", ")}`);
@@ -138,6 +141,7 @@ export class Caller {
     const { name } = method;
     let [patienceMs, backoff, deadline, canRepeat] = [this.limitMs(options), this.backoff(), Infinity, true];
     const scope = this.scope(options);
+
     try {
       for (;;) {
         try {
@@ -146,13 +150,16 @@ export class Caller {
             [backoff, deadline] = [this.backoff(), Infinity];
             // A message proves that the address is correct, so keep retrying through an outage of any length.
             if (name.startsWith("Watch")) patienceMs = Infinity;
+
             const check = isMessage(message, ReconcileResponseSchema) ? message : undefined;
             if (request.resumeToken !== undefined) request.resumeToken = message.resumeToken || request.resumeToken;
             // Restarting would deliver this message twice, which is acceptable only for progress updates.
             else if (!check || check.findings.length || check.currencyTotals.length) canRepeat = false;
+
             yield message;
             if (check?.summary) return;
           }
+
           if (!["WatchTable", "WatchLog", "Reconcile"].includes(name)) return;
           throw failure(Code.Unavailable, "the stream ended early");
         } catch (error) {
@@ -162,6 +169,7 @@ export class Caller {
           // or an export would deliver everything twice.
           const canStartOver = ["WatchTable", "WatchHand"].includes(name) && request.resumeToken;
           if (error.reason === "RESUME_TOKEN_INVALID" && canStartOver) [request.resumeToken, delayMs] = ["", 0];
+
           deadline = Math.min(deadline, performance.now() + patienceMs);
           await this.pause(error, delayMs, deadline, scope);
         }
@@ -183,6 +191,7 @@ export class Caller {
     const leftMs = () => Math.max(1, Math.ceil(deadline - performance.now()));
     const late = () => Promise.reject(failure(Code.DeadlineExceeded, "the answer did not come in time"));
     const { transport, headers, signal, fail, end } = await this.link.attempt(scope, leftMs());
+
     try {
       const metadata = { ...headers, ...this.routes.headers(request) };
       const ask = () => transport.unary(method, signal, leftMs(), metadata, request);
@@ -202,10 +211,12 @@ export class Caller {
     const limitMs = request.resumeToken === undefined ? Infinity : this.silenceMs;
     const late = () => Promise.reject(failure(Code.Unavailable, `the stream was silent for ${limitMs} ms`));
     const { transport, headers, signal, fail, end } = await this.link.attempt(scope, this.timeoutMs);
+
     try {
       const metadata = { ...headers, ...this.routes.headers(request) };
       const open = () => transport.stream(method, signal, undefined, metadata, createAsyncIterable([request]));
       const messages = (await scope.wait(open, limitMs, late)).message[Symbol.asyncIterator]();
+
       for (;;) {
         const next = await scope.wait(() => messages.next(), limitMs, late);
         if (next.done) return;

@@ -42,6 +42,7 @@ export function makeClient(
   const caller = new Caller(connect, remedies, clientOptions);
   const calls: Untyped = {};
   const each: Untyped = {};
+
   for (const method of Object.values<DescMethod>(methods)) {
     const { input, output, localName } = method;
     // Encode the request here, so that a bad value fails immediately. In the transport, the failure would look
@@ -51,17 +52,21 @@ export function makeClient(
       checkCallOptions(input, options);
       return fromBinary(input, toBinary(input, create(input, request)));
     };
+
     if (method.methodKind !== "unary") {
       const streaming = method as DescMethodStreaming;
       calls[localName] = (request, options) => caller.stream(streaming, copy(request, options), options);
       continue;
     }
+
     const unary = method as DescMethodUnary;
     calls[localName] = async (request, options) => caller.call(unary, copy(request, options), options);
+
     const list = output.fields.find((field) => field.fieldKind === "list");
     if (list && "nextPageToken" in output.field) {
       each[localName] = (request, options) => caller.items(unary, list.localName, copy(request, options), options);
     }
   }
+
   return { ...calls, each, cutDecks: cutDecks.bind(null, caller, openFile), close: () => caller.close() } as Client;
 }

@@ -58,6 +58,7 @@ export class Cutter {
   remember(receipts: Iterable<Receipt>): void {
     for (const receipt of receipts) {
       if (receipt.table_id !== this.tableId || receipt.player_id !== this.playerId) continue;
+
       const { hand_number: number, hand_id: id, seat, opening = receipt.other_opening } = receipt;
       this.lastLine = receipt;
       this.noted.set(number, (this.noted.get(number) ?? new Set<string>()).add(`${id} ${seat}`));
@@ -81,14 +82,17 @@ export class Cutter {
   onMessage({ table = create(TableSchema), events }: WatchTableResponse, fresh: Fresh): Step {
     const before = this.hasWatched ? this.latest : undefined;
     this.hasWatched = true;
+
     const isOurs = ({ playerId }: { playerId: string }) => playerId === this.playerId;
     const { hand } = table;
     const dealt = hand?.players.find(isOurs);
     const note = this.receipt(hand?.handNumber ?? 0, dealt?.seat ?? 1, hand?.handId);
     const isShown = hand && isValid(note) && (!hand.cut || hand.cut.opening.length === 32);
     const shown = isShown ? hand.handNumber : undefined;
+
     const step = this.notShown(table, shown);
     if (step.error) return step;
+
     if (isShown && dealt) step.call = this.cut(hand, note, fresh);
     if (step.call?.receipt) step.receipts.push(step.call.receipt);
     else if (isShown) {
@@ -96,6 +100,7 @@ export class Cutter {
       step.receipts.push(...this.otherOpening(hand));
     }
     this.remember(step.receipts);
+
     if (before !== undefined) step.notCounted = this.notCounted(before, shown);
 
     const player = table.players.find(isOurs);
@@ -106,6 +111,7 @@ export class Cutter {
     this.seat = seat;
     // Sitting out counts only at cash tables, because a tournament deals in every player.
     this.isSittingOut = Boolean(seat && player?.sittingOut && !table.level && !table.settings?.tournament);
+
     if (seat && !this.unused.has(hex(player?.cutPledge))) step.call ??= this.pledge(table, fresh);
     return { ...step, isLast: table.status === TableStatus.CLOSED };
   }
@@ -118,6 +124,7 @@ export class Cutter {
     const before = this.latest;
     const receipts: Receipt[] = [];
     this.latest = Math.max(hand?.handNumber ?? 0, nextHandNumber - 1, 0);
+
     for (let number = before + 1; this.seat && !this.isSittingOut && number <= this.latest; number++) {
       if (number === shown || this.noted.has(number)) continue;
       if (receipts.length === MAX_NOT_SHOWN) {
@@ -133,11 +140,13 @@ export class Cutter {
     let [first, last] = [before + 1, this.latest];
     while (first <= last && this.noted.has(first)) first++;
     while (first <= last && this.noted.has(last)) last--;
+
     if (first <= last) {
       const [low, high] = this.range ?? [first, last];
       this.range = [Math.min(low, first), Math.max(high, last)];
       if (this.isSittingOut && (first !== shown || last !== shown)) this.lastLine ??= this.receipt(first, this.seat);
     }
+
     if (!this.lastLine || !this.range) return undefined;
     const [not_counted_from, not_counted_to] = this.range;
     this.range = undefined;
@@ -148,6 +157,7 @@ export class Cutter {
     const pledge = hex(wait?.awaited.find(({ seat }) => seat === note.seat)?.pledge);
     const cut = this.unused.get(pledge);
     if (!cut || this.cutNumbers.has(handNumber)) return undefined;
+
     this.unused.delete(pledge);
     this.sentPledge = pledge;
     const request = create(CutRequestSchema, { handId, playerId: this.playerId, cut, nextPledge: this.keep(fresh) });
@@ -157,6 +167,7 @@ export class Cutter {
   private otherOpening({ handId, cut }: Hand): Receipt[] {
     const [known, opening] = [this.openings.get(handId), hex(cut?.opening)];
     if (!known || !opening || known.has(opening)) return [];
+
     // Use the seat from the cut's receipt, because the second opening may omit the player.
     const [first] = known.values();
     return [{ ...this.receipt(first.hand_number, first.seat, handId), other_opening: opening }];
@@ -167,10 +178,12 @@ export class Cutter {
     const takesCuts = status === TableStatus.OPEN && time && (time.seconds > 0 || time.nanos > 0);
     const isCutting = hand?.cut?.awaited.some(({ pledge }) => hex(pledge) === this.sentPledge);
     if (!takesCuts || isCutting || this.cutNumbers.has(number)) return undefined;
+
     if (!this.pledges.has(number)) {
       const fields = { tableId: this.tableId, playerId: this.playerId, pledge: this.keep(fresh) };
       this.pledges.set(number, { request: create(PledgeCutRequestSchema, fields) });
     } else if (this.pledges.get(number) !== this.unanswered) return undefined;
+
     this.unanswered = undefined;
     return this.pledges.get(number);
   }

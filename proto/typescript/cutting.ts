@@ -60,9 +60,11 @@ class Cutting {
     const [{ signal }, abort] = [this.options, () => this.ending.abort()];
     if (signal?.aborted) abort();
     signal?.addEventListener("abort", abort);
+
     await this.cutAll(store).catch(this.fail);
     await Promise.all(this.calls);
     await this.reports.catch(this.fail);
+
     signal?.removeEventListener("abort", abort);
     if (this.errors.length > 0) throw this.errors[0];
   }
@@ -77,15 +79,18 @@ class Cutting {
       const { receipts, notCounted, error, call, isLast } = this.cutter.onMessage(message, await draw());
       const lines = notCounted ? [...receipts, notCounted] : receipts;
       if (lines.length > 0) await store.append(lines.map((line) => `${JSON.stringify(line)}\n`).join(""));
+
       if (call) {
         const sent = this.send(call).catch(this.fail);
         this.calls.add(sent);
         sent.then(() => this.calls.delete(sent));
       }
+
       for (const receipt of receipts) {
         this.report(() => this.options.onReceipt?.({ ...receipt }));
         if (!receipt.opening) this.report(() => this.options.onMiss?.({ ...receipt }));
       }
+
       if (error) throw error;
       if (isLast) return;
     }
@@ -133,6 +138,7 @@ export async function cutDecks(
   checkCallback("onMiss", options.onMiss);
   checkSignal(options.signal);
   if (!crypto.subtle) throw new Error("cutDecks needs crypto.subtle: serve the page with HTTPS, or from localhost");
+
   const { tableId, playerId, receipts } = request;
   const cutter = new Cutter(tableId, playerId);
   const store = typeof receipts === "string" ? openFile?.(receipts) : receipts;
@@ -140,10 +146,12 @@ export async function cutDecks(
     const expected = '{ read, append }, or with "razz-dealer/node" the path of a file as a string';
     throw wrong("cutDecks.receipts", expected, receipts);
   }
+
   const text = await store.read();
   if (typeof text !== "string") throw new TypeError('cutDecks.receipts: expected read() to give a string, or ""');
   cutter.remember(parse(typeof receipts === "string" ? receipts : "receipts", text));
   // Append even an empty string, so that an unwritable file fails before the first pledge.
   await store.append(text === "" || text.endsWith("\n") ? "" : "\n");
+
   return new Cutting(caller, cutter, options).run(store);
 }

@@ -28,6 +28,7 @@ export class RazzError extends Error {
   constructor(cause: ConnectError, description = cause.rawMessage) {
     const info = cause.findDetails(ErrorInfoSchema).find(({ domain }) => domain === "razz.dealer.v1");
     super(`${info?.reason ?? Code[cause.code]}: ${description}`, { cause });
+
     this.code = cause.code;
     this.reason = info?.reason as Reason | undefined;
     this.metadata = info?.metadata ?? {};

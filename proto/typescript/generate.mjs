@@ -35,17 +35,20 @@ const lists = [];
 for (const proto of protos) {
   const module = `./${proto.replace(".proto", "_pb.js")}`;
   lines.push(`export * from "${module}";`);
+
   const source = readFileSync(proto, "utf8");
   for (const [, service] of source.matchAll(/^service (\w+)/gm)) {
     lines.push(`import { ${service} } from "${module}";`);
     services.push(service);
   }
+
   // The items of a page are its first repeated field. Types have no order of fields, so they need its name.
   for (const [, name, body] of source.matchAll(/^message (\w+) \{$(.*?)^\}/gms)) {
     const field = /^ {2}repeated \S+ (\w+)/m.exec(body)?.[1].replace(/_(.)/g, (_, letter) => letter.toUpperCase());
     if (field && body.includes("string next_page_token =")) lists.push(`"razz.dealer.v1.${name}": "${field}"`);
   }
 }
+
 lines.push(`export type Methods = ${services.map((service) => `(typeof ${service})["method"]`).join(" & ")};`);
 lines.push(`export const methods: Methods = { ${services.map((service) => `...${service}.method`).join(", ")} };`);
 writeFileSync(`${OUT}/api.ts`, `${lines.join("\n")}\n`);

@@ -19,6 +19,7 @@ function checkObject(path: string, value: unknown, expected = "an object"): asse
 function checkNames(path: string, given: string[], known: string[]): void {
   const unknown = given.find((name) => !known.includes(name));
   if (unknown === undefined) return;
+
   const letters = (name: string) => name.replaceAll("_", "").toLowerCase();
   const expected = known.find((name) => letters(name) === letters(unknown)) ?? known.join(", ");
   throw new TypeError(`${path}: ${JSON.stringify(unknown)} is unknown; expected ${expected || "no fields"}`);
@@ -34,6 +35,7 @@ export function milliseconds(name: string, value: unknown): number {
   const isNumeric = ["number", "bigint", "string", "object"].includes(typeof value);
   const number = isNumeric ? Number(value) : NaN;
   if (number > 0 && number <= 86_400_000) return number;
+
   if (typeof value !== "number" && Number.isNaN(number)) throw wrong(name, "a number of milliseconds", value);
   throw new RangeError(`${name} must be above 0 and at most 86400000, not ${number}`);
 }
@@ -67,6 +69,7 @@ export function checkClientOptions(options: { token?: unknown; onRetry?: unknown
 
 export function checkCallOptions(request: DescMessage, options: unknown): void {
   checkObject("options", options, "an object with any of timeoutMs, signal");
+
   const field = request.fields.find(({ name, localName }) => name in options || localName in options);
   if (field) throw new TypeError(`options: ${field.localName} belongs in the request, the first argument`);
   checkNames("options", Object.keys(options), ["timeoutMs", "signal"]);
@@ -78,9 +81,11 @@ export function checkMessage(path: string, { typeName, members }: DescMessage, v
   const names = members.map(({ localName }) => localName);
   const isTime = typeName === "google.protobuf.Timestamp";
   checkObject(path, value, isTime ? "timestampFromDate(date)" : `{ ${names.join(", ")} }`);
+
   const { $typeName = typeName, $unknown: _, ...fields } = value;
   if ($typeName !== typeName) throw new TypeError(`${path}: expected ${typeName}, got ${$typeName}`);
   checkNames(path, Object.keys(fields), names);
+
   for (const member of members) {
     const part = value[member.localName];
     if (part !== undefined && part !== null) checkMember(`${path}.${member.localName}`, member, part);
@@ -92,6 +97,7 @@ function checkMember(path: string, member: DescField | DescOneof, value: unknown
     const expected = `{ case: ${member.fields.map(({ localName }) => `"${localName}"`).join(" | ")}, value }`;
     checkObject(path, value, expected);
     checkNames(path, Object.keys(value), ["case", "value"]);
+
     const field = member.fields.find(({ localName }) => localName === value.case);
     if (field) checkValue(`${path}.value`, field, value.value);
     else if (value.case !== undefined || value.value !== undefined) throw wrong(path, expected, value);

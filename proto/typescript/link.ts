@@ -34,6 +34,7 @@ export function baseUrl(address: unknown): string {
   } catch {
     // The URL is invalid, which is reported below.
   }
+
   if (["String", "URL"].includes(typeOf(address))) {
     throw new TypeError(`the address must be ${form}, such as 127.0.0.1:50051`);
   }
@@ -42,8 +43,10 @@ export function baseUrl(address: unknown): string {
 
 async function authorize(source?: Token): Promise<Metadata> {
   if (source === undefined || source === null) return {};
+
   const given = typeof source === "function" ? await source() : source;
   if (typeOf(given) !== "String") throw wrongToken("the result of the token function", "a string", given);
+
   const token = given.trim();
   if (!token) throw new TypeError("the token is empty. To call without one, leave out the option");
   if (token.includes("\0")) throw new TypeError("the token seems to come from a file in UTF-16: save it as UTF-8");
@@ -77,6 +80,7 @@ export class Link {
       forgetToken();
       throw failure(Code.DeadlineExceeded, "the token did not come in time");
     });
+
     const connection = this.acquire();
     const controller = new AbortController();
     const fail = (cause: unknown) => {
@@ -86,12 +90,14 @@ export class Link {
       if (isFull || !(error.reason || scope.isCancelled)) connection.isRetired = true;
       return scope.isCancelled ? error : this.remedies.explain(error);
     };
+
     const end = () => {
       if (controller.signal.aborted) return;
       controller.abort();
       connection.calls -= 1;
       if (connection.isRetired && connection.calls === 0 && this.connections.delete(connection)) connection.close?.();
     };
+
     scope.onCancel = end;
     return { transport: connection.transport, headers, signal: controller.signal, fail, end };
   }

@@ -32,6 +32,7 @@ export function createClient(address: string | URL = "127.0.0.1:50051", options:
   const hasTls = url.startsWith("https:");
   if (options.tls) checkTls(options.tls);
   if (options.tls && !hasTls) throw new TypeError("with tls, the address must begin with https://");
+
   const connect = () => {
     const sessionManager = new Session(url, options.tls);
     return { transport: createGrpcTransport({ baseUrl: url, sessionManager }), close: () => sessionManager.close() };

@@ -29,6 +29,7 @@ async function read(path: string): Promise<string> {
     if (error.code !== "ENOENT") throw error;
   });
   if (!status) return "";
+
   if (status.isFile() && status.size <= MAX_BYTES) return decode(path, await readFile(path));
   throw new Error(`${path}: expected a regular file of at most 256 MiB. Name a new file for the receipts`);
 }
@@ -39,16 +40,19 @@ async function append(path: string, text: string): Promise<void> {
   try {
     const [{ size }, { buffer: start }] = [await file.stat(), await file.read(Buffer.alloc(2), 0, 2, 0)];
     const [newline, last] = [encode(start, "\n"), encode(start, "\n")];
+
     // Terminate a torn last line. Another program that shares this file may have crashed since the last append, even in
     // the middle of a UTF-16 code unit.
     if (size > 0 && text !== "\n") await file.read(last, 0, last.length, size - last.length);
     const padding = Buffer.alloc(size % newline.length);
     const isEnded = padding.length === 0 && last.equals(newline);
     const data = Buffer.concat([padding, encode(start, isEnded ? text : `\n${text}`)]);
+
     if ((await file.write(data)).bytesWritten !== data.length) {
       throw new Error(`${path}: only a part of a receipt was written. The disk may be full`);
     }
     await file.sync();
+
     // Sync the directory of a new file, except on Windows, which cannot sync directories.
     if (size > 0 || process.platform === "win32") return;
     const folder = await open(dirname(await realpath(path)));

@@ -41,6 +41,7 @@ export function isValid(receipt: Receipt): boolean {
   if (!(isUuid(table_id) && isCount(hand_number, 2 ** 31 - 1) && isPlayerId(player_id) && isCount(seat, 8))) {
     return false;
   }
+
   const hashes = [opening, pledge, other_opening].filter((value) => value !== undefined).length;
   if (hashes === 0) return hand_id === undefined || isUuid(hand_id);
   return isUuid(hand_id) && (hashes === 1 ? isHash(other_opening) : hashes === 2 && isHash(opening) && isHash(pledge));
@@ -56,12 +57,14 @@ export function* parse(name: string, text: string): Generator<Receipt> {
   for (const [index, padded] of text.split("\n").entries()) {
     const line = /[^ \t\r\ufeff](.*[^ \t\r\ufeff])?/s.exec(padded)?.[0];
     if (!line) continue;
+
     let receipt: Line | undefined;
     try {
       receipt = JSON.parse(line);
     } catch {
       if ("{\0".includes(line[0]) && line.split('"table_id"').length <= 2) continue;
     }
+
     if (!receipt || !isValid(receipt) || !hasValidRange(receipt)) {
       throw new Error(`${name}: line ${index + 1} is not a receipt. Name a file of receipts, or a new file`);
     }

@@ -84,6 +84,7 @@ export class Remedies {
       this.onResponse();
       return error;
     }
+
     const cause = ConnectError.from(error.cause);
     const text = cause.rawMessage.trim();
     const isLate = error.code === Code.DeadlineExceeded;
@@ -91,6 +92,7 @@ export class Remedies {
     if (isLate && this.lastFailure) {
       return new RazzError(cause, `${text}. An earlier attempt failed: ${this.lastFailure}`);
     }
+
     const remedy = this.find(error.code, text, codesOf(cause));
     if (!remedy) return error;
     const description = `${remedy}. Cause: ${text}`;
@@ -101,6 +103,7 @@ export class Remedies {
   private find(code: Code, message: string, causes: string): string | undefined {
     const remedy = remediesByCode(this.platform).find(([pattern]) => pattern.test(causes))?.[1];
     if (remedy || this.hasResponse) return remedy;
+
     const text = `${message} ${causes}`;
     if (HIDDEN.test(text)) {
       const tls = this.hasTls
@@ -119,6 +122,7 @@ export class Remedies {
     if (code === Code.DeadlineExceeded || UNREACHABLE.test(text)) {
       return "no dealer has responded yet. It may be slow or unreachable: check the address and any firewall";
     }
+
     if (!CLOSED.test(text)) return undefined;
     const guess = this.hasTls
       ? `requires a client certificate, ${CERTIFICATE}${this.platform === "node" ? "" : ' with "razz-dealer/node"'}`

@@ -21,6 +21,7 @@ export class Backoff {
     // Renew the token only once: if the new one is rejected too, a third will not help.
     if (this.hasRenewed) return this.canRenewToken && !hadRenewed ? 0 : undefined;
     if (error.reason && !TRANSIENT.includes(error.code)) return undefined;
+
     this.delayMs = Math.min(delayMs * 2, MAX_DELAY_MS);
     // Add jitter, so that clients do not all retry together after a dealer restarts.
     return Math.max(delayMs, error.retryAfterMs ?? 0) * (1 + Math.random() / 4);

@@ -17,6 +17,7 @@ export class Routes {
     const handId = request.handId?.toLowerCase() ?? "";
     const remembered = this.tables.get(handId);
     this.remember(handId, remembered);
+
     const tableId = (request.tableId || request.filter?.tableId || remembered || "").toLowerCase();
     // Omit the header for a malformed ID, which may be illegal in a header. The dealer then reports the invalid ID.
     return UUID.test(tableId) ? { "razz-table": tableId } : {};
@@ -38,8 +39,10 @@ export class Routes {
 
   private remember(handId?: string, tableId?: string): void {
     if (!handId || !tableId || !UUID.test(handId) || !UUID.test(tableId)) return;
+
     this.tables.delete(handId);
     this.tables.set(handId, tableId);
+
     if (this.tables.size <= MAX_HANDS) return;
     const [oldest] = this.tables.keys();
     this.tables.delete(oldest);

@@ -91,6 +91,7 @@ async function launch(args: string[], stdout: number, stderr: number): Promise<C
 async function waitUntilReady(child: ChildProcess, stdout: number, stderr: number, timeoutMs: number): Promise<Ready> {
   const [command, deadline] = [child.spawnfile, performance.now() + timeoutMs];
   const failure = (problem: string) => new SandboxError(`${command} sandbox ${problem}.\n${tail(stderr)}`.trim());
+
   while (isRunning(child)) {
     const [line, ...rest] = tail(stdout).split("\n");
     if (rest.length > 0) {
@@ -98,9 +99,11 @@ async function waitUntilReady(child: ChildProcess, stdout: number, stderr: numbe
       if (!ready) throw failure(`printed ${JSON.stringify(line)} instead of its address`);
       return ready;
     }
+
     if (performance.now() > deadline) throw failure(`was not ready within the timeout of ${timeoutMs} ms`);
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
+
   if (tail(stderr).includes("unrecognized subcommand 'sandbox'")) {
     throw new SandboxError(`${command} is too old: it has no sandbox command. ${INSTALL}`);
   }
@@ -114,6 +117,7 @@ function isRunning(child: ChildProcess): boolean {
 async function stop(child: ChildProcess, graceMs: number): Promise<void> {
   child.stdin?.destroy();
   if (!isRunning(child)) return;
+
   const send = (signal: NodeJS.Signals) => {
     try {
       if (child.pid) process.kill(-child.pid, signal);
@@ -122,6 +126,7 @@ async function stop(child: ChildProcess, graceMs: number): Promise<void> {
       child.kill(signal);
     }
   };
+
   const timers = [setTimeout(send, graceMs, "SIGTERM"), setTimeout(send, graceMs + STOP_MS, "SIGKILL")];
   child.ref();
   await new Promise((resolve) => child.once("exit", resolve));
@@ -133,12 +138,14 @@ export async function runSandbox(options: SandboxOptions, connect: (address: str
   checkToken(options.token);
   const [args, timeoutMs] = [options.args ?? [], milliseconds("timeoutMs", options.timeoutMs ?? 60_000)];
   if (!Array.isArray(args)) throw new TypeError("options.args: expected an array of strings");
+
   const [stdout, stderr] = [unnamedFile(), unnamedFile()];
   try {
     const child = await launch(args, stdout, stderr);
     try {
       const ready = await waitUntilReady(child, stdout, stderr, timeoutMs);
       const client = connect(ready.address);
+
       // A forgotten `close` must not keep the test runner alive.
       child.unref();
       const close = () => {

@@ -25,6 +25,7 @@ export class Session {
     // After a GOAWAY, the old session needs no cleanup: it closes automatically when its last stream ends.
     if (!this.session || this.session.closed || this.session.destroyed) this.session = this.open();
     const stream = this.session.request({ ...headers, ":method": method, ":path": path });
+
     // Reference the session only while it has streams, so that an idle connection does not keep the process alive.
     this.streams += 1;
     this.session.ref();
@@ -32,6 +33,7 @@ export class Session {
       this.streams -= 1;
       if (this.streams === 0) this.session?.unref();
     });
+
     // Ignore late errors, because the transport listens for them only while its call is open.
     return stream.on("error", () => {});
   }
@@ -45,6 +47,7 @@ export class Session {
 
   private open(): ClientHttp2Session {
     const session = connect(this.authority, this.tls);
+
     let isAnswered = true;
     const pings = setInterval(() => {
       if (!isAnswered || session.connecting) return session.destroy(new Error("the connection does not answer"));
@@ -54,6 +57,7 @@ export class Session {
         isAnswered = true;
       });
     }, PING_MS).unref();
+
     // Ignore session errors, because the session's streams receive them too.
     return session.on("error", () => {}).once("close", () => clearInterval(pings));
   }

@@ -16,13 +16,16 @@ export function checkTls(tls: ConnectionOptions): void {
   if (typeOf(tls) !== "Object") {
     throw wrong("options.tls", "{ ca, cert, key }", tls, `${CA_USAGE}. For a public CA, https:// is enough`);
   }
+
   // Node ignores the other options then.
   if (tls.secureContext) return;
+
   // Node ignores a `ca` that is not PEM, and then trusts nothing.
   const needsCa = tls.rejectUnauthorized !== false && process.env.NODE_TLS_REJECT_UNAUTHORIZED !== "0" && !tls.pfx;
   if (needsCa && tls.ca && ![tls.ca].flat().some(isPem)) {
     throw new TypeError(`options.tls.ca: expected the content of a PEM file in UTF-8, not a path. ${CA_USAGE}`);
   }
+
   try {
     createSecureContext(tls);
   } catch (cause) {

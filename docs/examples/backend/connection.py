@@ -43,6 +43,7 @@ class Connection:
         writer = asyncio.create_task(self.write())
         self.lobby.listeners[self.send] = self.player
         self.send(type="lobby", tables=self.lobby.rows)
+
         try:
             with suppress(ConnectionClosed):
                 async for text in self.socket:

@@ -89,6 +89,7 @@ class BackendTest(IsolatedAsyncioTestCase):
         self.stack, self.backend = AsyncExitStack(), AsyncExitStack()
         self.addAsyncCleanup(self.stack.aclose)
         self.addAsyncCleanup(self.backend.aclose)
+
         self.address = await self.start_dealer()
         self.dealer = await self.stack.enter_async_context(razz.AsyncClient(self.address))
         await self.restart_backend()
@@ -127,6 +128,7 @@ class BackendTest(IsolatedAsyncioTestCase):
         await self.dealer.deposit(player_id=name, currency=CURRENCY, amount=1000, request_id="first-deposit")
         self.logins[f"/{name}"] = name
         player = await self.open(name, f"{self.url}/{name}")
+
         if table_id:
             await until(lambda: table_id in player.lobby)
             await player.do("watch", tableId=table_id)
@@ -143,6 +145,7 @@ class BackendTest(IsolatedAsyncioTestCase):
         self.table_id = await self.create_table(seat_count=len(names))
         await self.script(self.table_id, len(names))
         players = [await self.log_in(name, self.table_id) for name in names]
+
         # All join before the host's next step, so that all are in the first hand.
         await asyncio.gather(*(self.lobby.hosts[self.table_id].join(name, 100) for name in names))
         await until(lambda: all(player.hand.hand_number for player in players))

@@ -48,6 +48,7 @@ class Host:
                 raise ValueError("this table is no longer in the lobby")
             if player in self.waiting or any(seat.player_id == player for seat in self.table.players):
                 raise ValueError("you already have a seat or a place on the waiting list")
+
             self.waiting[player] = razz.TakeSeatRequest(player_id=player, buy_in=buy_in, request_id=str(uuid4()))
             self.changed.set()
 
@@ -61,6 +62,7 @@ class Host:
             self.waiting.pop(player, None)
             self.top_up_levels.pop(player, None)
             self.changed.set()
+
             try:
                 await self.dealer.leave_seat(table_id=self.table_id, player_id=player, play_on=True)
             except razz.RazzError as error:
@@ -72,6 +74,7 @@ class Host:
         while self.changed.is_set() or can_host(self.table):
             await self.changed.wait()
             self.changed.clear()
+
             try:
                 async with self.lock:
                     await self.step()
@@ -95,19 +98,23 @@ class Host:
         await self.refresh()
         if self.table.play_stopped or not can_host(self.table):
             return
+
         await self.seat_waiting_players()
         is_playing = self.table.hand.status in (razz.HAND_STATUS_PLAYING, razz.HAND_STATUS_PLAYED_OUT)
         if is_playing or sum(not seat.sitting_out for seat in self.table.players) < 2:
             return
+
         if self.scheduled_hand != self.table.next_hand_number:
             self.scheduled_hand, self.deal_time = self.table.next_hand_number, monotonic() + self.pause
         if (delay := self.deal_time - monotonic()) > 0:
             asyncio.get_running_loop().call_later(delay, self.changed.set)
             return
+
         # The deal waits for the top-ups, which `deal_after` would not. Those who sit out may sit in at any moment.
         for seat in self.table.players:
             if (missing := self.top_up_levels.get(seat.player_id, 0) - seat.chips) > 0:
                 await self.top_up(seat.player_id, missing)
+
         try:
             await self.dealer.deal(table_id=self.table_id, hand_number=self.scheduled_hand)
         except razz.RazzError as error:

@@ -23,6 +23,7 @@ class Lobby:
                 await anext(feed)  # Subscribe before listing, so that no table is missed in between.
                 async for table in self.dealer.each.list_tables(currency=CURRENCY):
                     self.wake(table.table_id)
+
                 async for message in feed:
                     if not message.entries:
                         # A restore can remove an open hand without any entry, so each heartbeat rereads the tables.
@@ -56,6 +57,7 @@ class Lobby:
                 "players": [seat.player_id for seat in host.table.players],
                 "waiting": list(host.waiting),
             }
+
         if (row := self.rows.get(host.table_id)) != previous:
             for send in self.listeners:
                 send(type="lobby", tables={host.table_id: row})

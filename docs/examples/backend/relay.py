@@ -45,6 +45,7 @@ class Relay:
         advance, hand = self.advance, self.hand
         if advance is None or (advance.is_current(hand) and hand.turn.player_id != self.player):
             return
+
         self.advance = None
         for legal in hand.turn.legal_actions:
             if advance.is_current(hand) and (legal.action, legal.chips) == (advance.action, advance.chips):

@@ -48,6 +48,7 @@ async def main(address: str, players: list[str], port: int) -> None:
         await dealer.create_table(table_id=TABLE_ID, settings=SETTINGS, request_id="example-table")
         for player in players:
             await dealer.deposit(player_id=player, currency=CURRENCY, amount=1000, request_id="example-chips")
+
         lobby = Lobby(dealer, pause=3)
         logins = {f"/{secrets.token_urlsafe(16)}": player for player in players}
         async with listen(lobby, logins, port) as server:
@@ -62,6 +63,7 @@ if __name__ == "__main__":
     parser.add_argument("address", help="the dealer's HOST:PORT; set RAZZ_TOKEN_FILE if it needs a token")
     parser.add_argument("players", nargs="+", help="the ids of the players who may log in")
     parser.add_argument("--port", type=int, default=0, help="the WebSocket port (default: any free one)")
+
     try:
         with suppress(KeyboardInterrupt):
             asyncio.run(main(**vars(parser.parse_args())))

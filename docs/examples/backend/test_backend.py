@@ -36,10 +36,13 @@ class LobbyAndViews(BackendTest):
         ann = await self.log_in("ann")
         private = await self.create_table(guests=razz.Guests(player_ids=["bob"]))
         public = await self.create_table()
+
         await (await self.log_in("bob", public)).do("join", buyIn=100)
         await until(lambda: ann.lobby.get(public, {}).get("players") == ["bob"])
+
         await self.dealer.close_table(table_id=public, after_hand=True)
         await until(lambda: ann.lobby == {public: None} and not self.lobby.hosts)
+
         await ann.do("watch", tableId=private)
         self.assertEqual((await ann.expect("viewEnded"))["reason"], "TABLE_NOT_FOUND")
         self.assertEqual(await ann.ask('{"do": "join", "buyIn": 100}'), "BAD_COMMAND")
@@ -47,10 +50,13 @@ class LobbyAndViews(BackendTest):
     async def test_players_get_only_their_own_hole_cards(self) -> None:
         ann, bob = await self.start_game("ann", "bob")
         eve = await self.log_in("eve")
+
         await eve.do("watch", tableId=self.table_id, asPlayer="ann")
         act = {"do": "act", "handId": ann.hand.hand_id, "seq": ann.hand.seq, "action": "ACTION_TYPE_BRING_IN"}
         self.assertEqual(await eve.ask(json.dumps(act | {"playerId": "ann"})), "NOT_IN_HAND")
+
         await lose_nine_chips(ann, bob)
+
         for player, own in ((ann, CARDS[0]), (bob, CARDS[1]), (eve, "")):
             await player.starting_stacks(2)
             cards = re.findall(r'(?<=[" \[])[2-9TJQKA][shdc](?=[" \].,])', json.dumps(player.messages))
@@ -66,10 +72,12 @@ class LobbyAndViews(BackendTest):
         slow = await self.log_in("slow", self.table_id)
         slow.socket.transport.pause_reading()
         self.addCleanup(slow.socket.transport.abort)
+
         for _ in range(40):  # Enough to fill the socket's buffers.
             self.lobby.notify("slow", type="filler", text="x" * 500_000)
         await lose_nine_chips(ann, bob)
         await ann.starting_stacks(2)
+
         for _ in range(MAX_QUEUED_MESSAGES):
             self.lobby.notify("slow", type="filler")
         await until(lambda: list(self.lobby.listeners.values()) == ["ann", "bob"])
@@ -79,8 +87,10 @@ class LobbyAndViews(BackendTest):
         ann, bob = await self.start_game("ann", "bob")
         amounts = [json.dumps({"do": "topUp", "to": amount}) for amount in (-1, 1.5, True, None, "x", 2**63)]
         actions = [json.dumps({"do": "act", "handId": "x", "seq": 2**63, "action": a}) for a in ("", "ACTION_TYPE_BET")]
+
         for text in ("", "[" * 4000, "[]", '{"do": "join"}', '{"do": "join", "buyIn": 1}', *amounts, *actions):
             self.assertEqual(await ann.ask(text), "BAD_COMMAND", text)
+
         await lose_nine_chips(ann, bob)
 
 
@@ -91,12 +101,14 @@ class WaitingList(BackendTest):
         poor, suspended, gone, zoe, abe = queue
         for player in queue:
             await player.do("join", buyIn=5000 if player is poor else 100)
+
         await self.dealer.suspend_player(player_id="suspended", reason="test")
         await gone.do("leave")
         await ann.do("leave")
         await lose_nine_chips(ann, bob)
         await zoe.expect("seated")
         await ann.do("join", buyIn=100)
+
         await until(lambda: abe.lobby[self.table_id]["waiting"] == ["abe", "ann"])
         self.assertEqual(abe.lobby[self.table_id]["players"], ["zoe", "bob"])
         self.assertEqual((await poor.expect("seatRefused"))["reason"], "BALANCE_TOO_LOW")
@@ -114,6 +126,7 @@ class WaitingList(BackendTest):
 
         with patch.object(self.lobby.dealer, "take_seat", take_seat), self.assertLogs(level="ERROR"):
             ann, _ = await self.start_game("ann", "bob")
+
         self.assertEqual((len(ann.received("seated")), await self.buy_ins("ann")), (1, [100]))
 
 
@@ -125,10 +138,12 @@ class TopUp(BackendTest):
 
         ann, bob = await self.start_game("ann", "bob")
         await ann.do("topUp", to=100)
+
         with patch.object(self.lobby.dealer, "add_chips", slow_add_chips):
             for played in range(1, 16):
                 await lose_nine_chips(ann, bob)
                 self.assertEqual(await ann.starting_stacks(played + 1), [100, 100 + 9 * played])
+
         self.assertEqual(await self.buy_ins("ann"), [100] + [9] * 15)
 
     async def test_deal_after_does_not_wait_for_a_top_up(self) -> None:
@@ -137,24 +152,29 @@ class TopUp(BackendTest):
         request = razz.UpdateTableRequest(table_id=self.table_id, settings=razz.TableSettings(deal_after=Duration()))
         request.update_mask.paths.append("deal_after")
         await self.dealer.update_table(request)
+
         await lose_nine_chips(ann, bob)
         await ann.starting_stacks(2)
         await self.dealer.add_chips(table_id=self.table_id, player_id="ann", amount=9)
+
         self.assertEqual((await self.current_hand()).players[0].starting_stack, 91)
         await until(lambda: ann.lobby[self.table_id] is None)
 
     async def test_a_delayed_top_up_is_not_booked_again_after_a_restart(self) -> None:
         ann, bob = await self.start_game("ann", "bob")
         await ann.do("topUp", to=100)
+
         with patch.object(self.lobby.dealer, "add_chips", side_effect=NO_RESPONSE) as lost, self.assertLogs():
             await lose_nine_chips(ann, bob)
             await until(lambda: lost.call_count >= 2)
             await self.dealer.sit_out(table_id=self.table_id, player_id="bob")  # Holds the next hand back.
             await self.restart_backend()
+
         ann, bob = [await self.log_in(name, self.table_id) for name in ("ann", "bob")]
         await ann.do("topUp", to=100)
         await bob.do("sitIn")
         self.assertEqual(await ann.starting_stacks(2), [100, 109])
+
         for call in lost.call_args_list:  # The old requests finally arrive.
             await self.dealer.add_chips(**call.kwargs)
         self.assertEqual(await self.buy_ins("ann"), [100, 9])
@@ -163,7 +183,9 @@ class TopUp(BackendTest):
         ann, bob = await self.start_game("ann", "bob")
         await ann.do("topUp", to=5000)
         await bob.do("topUp", to=200)
+
         await lose_nine_chips(ann, bob)
+
         self.assertEqual(await ann.starting_stacks(2), [91, 200])
         self.assertEqual((await ann.expect("topUpStopped"))["reason"], "BALANCE_TOO_LOW")
 
@@ -171,11 +193,13 @@ class TopUp(BackendTest):
         ann, bob = await self.start_game("ann", "bob")
         await ann.do("topUp", to=100)
         self.lobby.hosts[self.table_id].pause = 0.5
+
         hand = ann.hand
         while hand.HasField("turn"):
             last_action_time = monotonic()
             request = razz.ActRequest(hand_id=hand.hand_id, player_id=hand.turn.player_id, expected_seq=hand.seq)
             hand = (await self.dealer.act(request, action=hand.turn.legal_actions[-1].action)).hand
+
         self.assertEqual(await bob.starting_stacks(2), [100, 200])
         self.assertGreaterEqual(monotonic() - last_action_time, 0.5)
 
@@ -200,6 +224,7 @@ class StoppedPlay(BackendTest):
         async def stop_once(name: str, *request: Any, **fields: Any) -> Any:
             if name in stopped:
                 return await getattr(self.dealer, name)(*request, **fields)
+
             stopped.append(name)
             await self.dealer.stop_play(reason="test")
             try:
@@ -238,8 +263,10 @@ class ActionsInAdvance(BackendTest):
         ann, bob, cy = await self.start_game("ann", "bob", "cy")
         await ann.act("BRING_IN")
         await until(lambda: bob.hand.seq == cy.hand.seq == ann.hand.seq)
+
         await cy.advance(cy.hand, "CALL", 5)
         await bob.advance(bob.hand, "CALL", 5)
+
         await until(lambda: ann.hand.street == razz.STREET_FOURTH)
         self.assertEqual([player.paid_in for player in ann.hand.players], [9, 9, 9])
 
@@ -249,7 +276,9 @@ class ActionsInAdvance(BackendTest):
             await ann.act("BRING_IN")
             cy = await self.log_in("cy", self.table_id)
             await cy.advance(cy.hand, action, chips)
+
             await bob.act("COMPLETE")
+
             await self.assert_dropped(cy)
 
     async def test_it_never_pays_another_amount(self) -> None:
@@ -265,7 +294,9 @@ class ActionsInAdvance(BackendTest):
         await bob.act("CHECK")
         await ann.act("CHECK")
         await until(lambda: bob.hand.street == razz.STREET_FIFTH)
+
         await bob.advance(seen, "CHECK", 0)
+
         await self.assert_dropped(bob)
 
     async def test_a_late_one_does_not_apply_to_the_next_hand(self) -> None:
@@ -273,7 +304,9 @@ class ActionsInAdvance(BackendTest):
         seen = ann.hand
         await lose_nine_chips(ann, bob)
         await ann.starting_stacks(2)
+
         await ann.advance(seen, "COMPLETE", 20)
+
         await self.assert_dropped(ann)
 
     async def test_it_can_be_cancelled(self) -> None:
@@ -282,9 +315,11 @@ class ActionsInAdvance(BackendTest):
         await bob.act("CALL")
         await until(lambda: ann.hand.street == razz.STREET_FOURTH)
         await ann.advance(ann.hand, "CHECK", 0)
+
         await ann.do("cancelAdvance")
         await bob.act("CHECK")
         await ann.act("BET")
+
         self.assertEqual(ann.hand.street, razz.STREET_FOURTH)
 
 
@@ -306,6 +341,7 @@ class Processes(BackendTest):
         log = Path(self.stack.enter_context(TemporaryDirectory()), "log")
         with log.open("w") as file:
             self.process = process = await asyncio.create_subprocess_exec(*command, env=env, stdout=file, stderr=file)
+
         self.stack.push_async_callback(self.kill, process)
         await until(lambda: process.returncode is not None or re.search(ready, log.read_text("utf-8")))
         self.assertIsNone(process.returncode, log.read_text("utf-8"))
@@ -326,9 +362,11 @@ class Processes(BackendTest):
         await cy.do("join", buyIn=100)
         await loser.do("topUp", to=100)
         await winner.do("leave")
+
         await self.kill(self.process)
         await self.serve(self.address)
         await lose_nine_chips(loser, winner)
+
         self.assertEqual(await cy.starting_stacks(2), [100, 100])
         await until(lambda: "cy" in winner.lobby[self.table_id]["players"])
 
@@ -361,6 +399,8 @@ class Processes(BackendTest):
         url = await self.spawn(sys.executable, "-B", str(here / "server.py"), self.address, "ann", ready=r"(ws:.*)\n")
         ann = await self.open("ann", url)
         await until(lambda: TABLE_ID in ann.lobby)
+
         for command in re.findall(r"^> (.*)", (here / "README.md").read_text("utf-8"), re.MULTILINE):
             self.assertEqual(await ann.ask(command), "ok")
+
         await ann.expect("seated")

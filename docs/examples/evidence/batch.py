@@ -76,6 +76,7 @@ class Batch:
                     proofs.append((path, verify_proof.parse(raw)))
                 else:
                     self.evidence(path, read_evidence(unwrap_response(value)))
+
         for path, proof in proofs:
             with self.answering(path):
                 self.proof(path, proof)
@@ -104,14 +105,17 @@ class Batch:
         keys, root, secret_key, receipts, _ = self.trusted
         signers = check_signed(file.ended.checkpoint, keys) if keys else []
         self.signed_with = [f"The checkpoint is signed with the key {key.name}+{key.id.hex()}." for key in signers]
+
         checked = check_evidence(file, root, secret_key, receipts)
         if not keys:
             self.tally.unchecked.add(checked.hand.id)
             self.report.unchecked(path, NEEDS_KEY)
             return
+
         self.joined.add_hand(path, checked)
         self.tally.add_proved(checked)
         self.deals[str(file.hand_id)] = Deal(checked.hand.opened.root, checked.table.dealt, self.signed_with)
+
         doubts = list(doubts_of(checked.hand, checked.table))
         self.report.warnings.update(doubt.name for doubt in doubts)
         head = [*map(str, doubts), *grade_lines(checked, receipts)]
@@ -124,8 +128,10 @@ class Batch:
         if deal:
             lines = [line for line in lines if line != verify_proof.SEAT_NOT_CHECKED]
             lines += [*check_dealt(proof, deal), *deal.signed_with]
+
         if root is None and self.trusted.needs_root:
             self.report.unchecked(path, NEEDS_ROOT)
             return
+
         self.joined.add_cards(path, UUID(proof["hand_id"]), root or bytes.fromhex(proof["root"]), cards_in(proof))
         self.report.proved(path, [], lines if root else [verify_proof.ONLY_ITSELF, *lines])

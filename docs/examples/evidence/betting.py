@@ -45,6 +45,7 @@ class Round:
         opener = self.table.opener
         if self.table.street != THIRD or opener is None or self.last_raise or self.has_opponent():
             return self.price
+
         posted = self.wagers[opener]
         return self.price if any(self.wagers[other] > posted for other in self.table.live if other != seat) else posted
 
@@ -66,6 +67,7 @@ class Round:
             if self.most(seat) > self.stakes.bring_in:
                 choices.append(self.wager("completed", seat, self.bet))
             return [*choices, fold] if rules.bring_in_may_fold else choices
+
         raises = [self.increase(seat)] if self.may_raise(seat) else []
         if self.wagers[seat] < self.price_for(seat):
             return [fold, self.wager("called", seat, self.price_for(seat)), *raises]
@@ -80,6 +82,7 @@ class Round:
         to = min(self.full_level + self.bet, self.most(seat))
         if not self.price:
             return self.wager("bet_made", seat, to)
+
         completes = self.price > self.full_level and self.is_half_a_bet(to - self.full_level)
         return self.wager("completed" if completes else "raised", seat, to)
 
@@ -91,11 +94,13 @@ class Round:
         elif kind != "checked":
             self.table.stacks[seat] -= action.body.to - self.wagers[seat]
             self.wagers[seat] = action.body.to
+
         if kind == "brought_in":
             self.table.opener, self.price = seat, self.stakes.bring_in
         elif kind in ("completed", "bet_made", "raised"):
             self.table.aggressors.append((self.table.street, seat))
             self.raise_price(action.body.to)
+
         self.acted.add(seat)
         self.acted_since_raise.add(seat)
 

@@ -69,6 +69,7 @@ def check_hidden(hand: Hand, file: Evidence, revealed: Known) -> Known:
     viewer = hand.dealt_in(file.player_id)
     visible = [one.seat for one in hand.all_of("hand_mucked")] + ([viewer.seat] if viewer else [])
     sees_all = file.player_id is None or file.deck is not None or hand.opened.settings.open_decks
+
     for proof in file.cards:
         position = proof["position"]
         check_same_hand(hand, file, proof)
@@ -83,9 +84,11 @@ def check_sealed(hand: Hand, file: Evidence, secret_key: bytes | None) -> Known:
     viewer = hand.dealt_in(file.player_id)
     if file.sealed_cards is None or secret_key is None or viewer is None or viewer.card_key != public_key(secret_key):
         return []
+
     cards = open_cards(secret_key, hand.id, viewer.seat, file.sealed_cards)
     down = [one.position for one in hand.all_of("card_dealt") if one.seat == viewer.seat and one.card is None]
     check([card[0] for card in cards] == down, "WRONG_SEAT", f"the sealed cards are not those of seat {viewer.seat}")
+
     if len(file.sealed_paths) != len(cards):
         return []
     for card, path in zip(cards, file.sealed_paths, strict=True):
@@ -102,9 +105,11 @@ def check_cards(
     # Only a settlement has a deck, and check 11 refuses a second one.
     if decks := [record.deck for record in hand.records if record.deck]:
         known += check_recorded_deck(hand, decks[-1])
+
     check_cut(hand)
     check_receipts(hand, receipts)
     check(root in (None, hand.opened.root), "ROOT_MISMATCH", f"the hand has the root {hand.opened.root.hex()}")
+
     known += check_hidden(hand, file, revealed)
     if file.deck is not None:
         check_same_hand(hand, file, file.deck)

@@ -28,6 +28,7 @@ def check_evidence(file: Evidence, root: bytes | None, secret_key: bytes | None,
     hand_id = file.hand_id.bytes
     last_hash = last_hash_of(hand_id, file.records)
     log_roots = check_included(leaf_of(hand_id, file.records[0], last_hash), file.ended)
+
     hand = read_hand(hand_id, file.records)
     table = check_play(hand, check_cards(hand, file, root, secret_key, receipts))
     check_actors(hand)

@@ -63,6 +63,7 @@ class Cursor:
         due = next((choice for choice in choices if choice.kind == found.kind), None)
         if due is None or getattr(due.body, "seat", None) != getattr(found.body, "seat", None):
             self.refuse(f"it has {describe(found)}, but {' or '.join(map(describe, choices))} is due")
+
         self.expect(due)
         return due
 

@@ -32,6 +32,7 @@ def check_cut(hand: Hand) -> None:
     pledges, is_cut = hand.pledges, False
     cuts: dict[int, bytes] = {}
     require(not pledges or len(hand.opened.dealt_in) <= MAX_SEATS, f"more than {MAX_SEATS} seats cannot cut")
+
     for kind, body in hand.events:
         if kind == "cut_made":
             is_pledged = pledges.get(body.seat) == sha256(b"razz.pledge.v1", body.cut)
@@ -83,6 +84,7 @@ def grade_of(hand: Hand, receipts: Receipts) -> Grade:
     for seat in seats:
         if why := why_not_cut(hand, receipts, seat):
             return Grade("none", f"{why} The house could have picked this deal.", seats)
+
     own = "You cut in " + " and ".join(f"seat {seat}" for seat in seats)
     if missing := " and ".join(f"seat {seat}" for seat in hand.missing_cuts):
         choice = f"The house had up to {2 ** (len(hand.pledges) - len(seats))} deals to pick from."

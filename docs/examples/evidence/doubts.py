@@ -51,9 +51,11 @@ def about_record(record: Message, settings: Message, took: int, bank_used: dict[
         if not free or is_before(allowed):
             limit = f"had {allowed} ms" if free else "the table has no clock"
             yield Doubt("early time-out", f"seat {body.seat} was timed out after {in_ms(took)}, but {limit}", CAME_BACK)
+
     if bank and is_before(free + bank.millis):
         lost = f"seat {bank.seat} lost {bank.millis} ms of its time bank"
         yield Doubt("time bank overcharged", f"{lost}, but took {in_ms(took)} and {free} ms were free", SET_BACK)
+
     if kind == "hand_settled" and actor_of(record) == DEALER and took >= 0 and is_before(settings.settle_after_ms):
         facts = f"the dealer settled after {in_ms(took)}, but settle_after is {settings.settle_after_ms} ms"
         yield Doubt("early settlement", facts, SET_BACK)
@@ -65,16 +67,19 @@ def about_time(hand: Hand) -> Iterator[Doubt]:
     for seq, (before, record) in enumerate(pairwise(hand.records), 2):
         took, back = time_of(record) - time_of(before), latest - time_of(record)
         doubts = list(about_record(record, hand.opened.settings, took, bank_used))
+
         waited, due = max(time_of(record) - time_of(hand.records[0]), took), hand.opened.cut_time_ms
         if command_of(record).kind == "deck_cut" and took >= 0 and waited + MARGIN_US < 1000 * due:
             facts = f"the dealer waited {in_ms(waited)} for the cuts, but cut_time is {due} ms"
             doubts.append(Doubt("cuts not awaited", facts, SET_BACK))
         if back > MAX_STEP_BACK_US:
             doubts.append(Doubt("time runs backwards", f"it is {in_ms(back)} older than a record before it", SET_BACK))
+
         if not 0 <= back <= MAX_STEP_BACK_US:
             latest = time_of(record)
         for doubt in doubts[:1]:
             yield doubt._replace(facts=f"record {seq}: {doubt.facts}")
+
         if bank := bank_event(record):
             bank_used[bank.seat] += bank.millis
 

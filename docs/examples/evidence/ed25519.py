@@ -43,6 +43,7 @@ def decode(encoded: bytes) -> Point | None:
     x = pow(square, (PRIME + 3) // 8, PRIME)
     if x * x % PRIME != square:
         x = x * pow(2, (PRIME - 1) // 4, PRIME) % PRIME
+
     if y >= PRIME or x * x % PRIME != square or (x == 0 and is_odd):
         return None
     if x & 1 != is_odd:
@@ -61,6 +62,7 @@ def verify(public_key: bytes, message: bytes, signature: bytes) -> bool:
     r, s = signature[:32], int.from_bytes(signature[32:], "little")
     if key is None or len(signature) != 64 or s >= ORDER:
         return False
+
     k = int.from_bytes(hashlib.sha512(r + public_key + message).digest(), "little") % ORDER
     x, y, z, t = multiply(k, key)
     return encode(add(multiply(s, BASE), (-x, y, z, -t))) == r

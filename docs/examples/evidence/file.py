@@ -35,6 +35,7 @@ class Evidence:
 def parse_json(raw: bytes) -> Any:
     if len(raw) > MAX_BYTES:
         raise Unreadable(f"the file is too large; at most {MAX_BYTES // 1024 // 1024} MiB are expected")
+
     try:
         text = raw.decode("utf-16" if raw[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig")
         if text.startswith('{"table_id"'):
@@ -90,9 +91,11 @@ def proof_of(kind: str, value: object) -> dict[str, Any]:
 def read_evidence(value: object) -> Evidence:
     if not isinstance(value, dict) or value.get("format") != FORMAT:
         raise Unreadable(f"an object with the format {FORMAT!r} or 'razz.proof.v1' is expected")
+
     required = {name: field for name, field in value.items() if name not in OPTIONAL}
     _, hand_id, records, ended, cards = fields(required, "format", "hand_id", "records", "ended", "cards")
     paths = sized(value.get("sealed_paths", []), 0, 3)
+
     return Evidence(
         hand_id=uuid.UUID(bytes=id_of(hand_id)),
         records=[record_of(record) for record in sized(records, 1, MAX_VALUES)],

@@ -41,6 +41,7 @@ class Found:
         self.lists: list[Path] = []
         self.skipped: list[Path] = []
         self.errors: list[tuple[Path, str]] = []
+
         for path in paths:
             before = len(self.files), len(self.errors)
             self.walk(path, is_alone=len(paths) == 1)

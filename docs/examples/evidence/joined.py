@@ -68,6 +68,7 @@ def table_facts(checked: Checked) -> Iterator[Fact]:
     yield state, hand.start.table_hash
     yield f"the settings in {state}", vars(opened.settings) | ({"stakes": None} if opened.level else {})
     yield f"the stakes of level {opened.level} in {state}", opened.settings.stakes
+
     bank_used = bank_used_before(opened)
     for one in opened.dealt_in:
         yield f"the player in seat {one.seat} in {state}", (one.player_id, one.card_key, one.display_name)
@@ -108,10 +109,12 @@ class Joined:
                 raise two_versions(other, topic)
         for topic, place in places.items():
             self.check_order(topic, place)
+
         hand_id, root = checked.file.hand_id, checked.hand.opened.root
         self.add_cards(path, hand_id, root, list(checked.table.known.items()))
         if checked.hand.all_of("show_offered"):
             self.decks[hand_id, root].hand = checked.hand
+
         for topic, value in facts:
             self.facts.setdefault(topic, (value, path))
         for topic, place in places.items():
@@ -130,11 +133,13 @@ class Joined:
         deck = self.decks[hand_id, root]
         if set(cards) <= deck.known.items():
             return
+
         try:
             known = check_one_deck([*deck.known.items(), *cards])
             if deck.hand:
                 check_play(deck.hand, known)
         except Refused as refused:
             raise Contradiction(refused.name, deck.paths, str(refused)) from None
+
         deck.known = known
         deck.paths.append(path)

@@ -30,9 +30,11 @@ def keys_in(argument: str) -> list[Key]:
     is_text = argument.count("+") >= 2 and not os.access(argument, os.F_OK)
     raw = os.fsencode(argument) if is_text else read(Path(argument), MAX_BYTES)
     expect(len(raw) <= MAX_BYTES, f"a key file of at most {MAX_BYTES // 1024} KiB")
+
     words = re.sub(r"(?<!\S)#[^\r\n]*", "", text_of(raw).replace("\ufeff", " ")).split()
     keys = [key_in(word) for word in words if word.count("+") >= 2]
     expect(keys, "a verifier key: NAME+ID+KEY")
+
     # Such words may say that one of the keys was stolen.
     has_other_words = any(word.count("+") < 2 and re.search(r"\w", word) for word in words)
     expect(len(keys) == 1 or not has_other_words, "only the keys that you trust: put # before all other text")

@@ -79,6 +79,7 @@ def read_key(text: str) -> Key:
     parts = text.split("+", 2)
     # The message must not quote the text: it may be the secret key.
     expect(len(parts) == 3 and not text.startswith("PRIVATE+KEY+"), "a verifier key of the form NAME+ID+KEY")
+
     name, typed = read_name(parts[0]), from_base64(parts[2])
     key_id = sha256(name.encode(), b"\n", typed)[:4]
     expect(len(typed) == 33 and typed[:1] == ED25519, "an Ed25519 verifier key")
@@ -97,11 +98,13 @@ def read_signature(line: str) -> Signature:
 def read_checkpoint(note: str) -> Checkpoint:
     expect(len(note.encode()) <= MAX_NOTE_BYTES, f"a note of at most {MAX_NOTE_BYTES // 1024} KiB")
     expect(not re.search("[\x00-\x09\x0b-\x1f]", note), "a note without control characters")
+
     text, _, signatures = note.rpartition("\n\n")
     lines = text.split("\n")
     expect(len(lines) >= 3 and all(lines), "a checkpoint with an origin, a size and a root")
     *signed, rest = signatures.split("\n")
     expect(not rest and 1 <= len(signed) <= MAX_SIGNATURES, f"a note with 1 to {MAX_SIGNATURES} signature lines")
+
     size, root = read_number(lines[1]), read_hash(lines[2])
     return Checkpoint(lines[0], size, root, f"{text}\n".encode(), [read_signature(line) for line in signed])
 
@@ -110,6 +113,7 @@ def read_inclusion(text: str) -> Inclusion:
     proof, _, note = text.partition("\n\n")
     header, *lines = proof.split("\n")
     expect(header == "c2sp.org/tlog-proof@v1", "a tlog-proof")
+
     if lines and lines[0].startswith("extra "):
         from_base64(lines.pop(0).removeprefix("extra "))
     expect(lines and lines[0].startswith("index "), "a tlog-proof with an index")
@@ -127,6 +131,7 @@ def check_signed(checkpoint: Checkpoint, keys: list[Key]) -> list[Key]:
         if (signature.name, signature.key_id) == (key.name, key.id) and key.name == checkpoint.origin
     ]
     check(signed, "NOT_SIGNED", f"none of your keys has signed this checkpoint of {checkpoint.origin}")
+
     is_valid = all(ed25519.verify(key.public, checkpoint.text, signature) for key, signature in set(signed))
     check(is_valid, "NOT_SIGNED", "the signature of the checkpoint is not valid")
     return list(dict(signed))
@@ -137,6 +142,7 @@ def roots_from(leaf: bytes, index: int, size: int, path: list[bytes]) -> dict[in
     check(index < size and (size == 1) == (not path), "NOT_IN_LOG", "the inclusion proof does not fit the log's size")
     if size == 1:
         return {1: sha256(b"\x00", leaf)}
+
     split = 1 << (size - 1).bit_length() - 1
     if index < split:
         left = roots_from(leaf, index, split, path[:-1])

@@ -61,6 +61,7 @@ def winners_of(pot: Pot, shown: dict[int, list[int]], rules: Message) -> list[in
     """The winners, in the order in which they get odd chips."""
     if len(pot.contenders) == 1:
         return pot.contenders
+
     lows = {seat: low(shown[seat]) for seat in pot.contenders if seat in shown}
     winners = [seat for seat, value in lows.items() if value == min(lows.values())]
     if rules.odd_chip == HIGH_CARD:

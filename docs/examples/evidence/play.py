@@ -50,6 +50,7 @@ class Referee:
             if cursor.peek().kind != "cut_made":
                 break
             self.awaited.remove(cursor.take().body.seat)
+
         if self.awaited and cursor.peek().kind != "deck_cut":
             cursor.refuse(f"it has {describe(cursor.peek())}, but cut_made or deck_cut is due")
         self.table.positions = getattr(cursor.peek().body, "positions", b"")
@@ -112,6 +113,7 @@ class Referee:
         table = self.table
         cards = [Message(position=at, card=table.known.get(at, FACE_UP)) for at in table.down_positions(seat)]
         show = event_of("hand_shown", seat=seat, cards=cards)
+
         if may_muck(table, seat):
             self.cursor.expect(event_of("show_offered", seat=seat))
             if self.turn(seat, [event_of("hand_mucked", seat=seat), show]) != show:
@@ -133,8 +135,10 @@ class Referee:
         while cursor.peek().kind == "clock_restarted" and self.table.settings.time_to_act_ms:
             cursor.expect(event_of("clock_restarted", seat=seat))
             self.next_command()
+
         if cursor.peek().kind == "time_bank_used":
             self.use_bank(seat, cursor.peek().body.millis)
+
         if cursor.peek().kind != "timed_out":
             return cursor.expect_one_of(choices)
         cursor.expect(event_of("timed_out", seat=seat, away=cursor.peek().body.away))
@@ -154,6 +158,7 @@ class Referee:
         table, pots = self.table, self.table.pots()
         total = sum(pot.amount for pot in pots)
         rake = rake_of(table.rules.rake, total, len(table.brought), is_over_on_third=table.street == THIRD)
+
         shown = {seat: table.cards_of(seat) for seat in table.shown}
         for award in reversed(awards_of(pots, rake, shown, table.rules)):
             self.cursor.expect(award)
@@ -164,6 +169,7 @@ class Referee:
         table = self.table
         table.stacks = {seat: stack + table.won[seat] for seat, stack in table.stacks.items()}
         settled = event_of("hand_settled", stacks=by_seat(table.stacks), rake=rake)
+
         if table.settings.settle_after_ms or self.cursor.peek() == END:
             self.next_command()
             self.cursor.expect_one_of([settled])

@@ -66,6 +66,7 @@ def read_entry(data: bytes, at: int, depth: int) -> tuple[int, int, Any, int]:
     number, wire_type = divmod(tag, 8)
     if not 0 < number < 2**29 or wire_type > FIXED_32:
         raise Malformed(f"{tag} is not a tag")
+
     if wire_type == VARINT:
         return number, wire_type, *read_varint(data, at)
     if wire_type in (GROUP, END_OF_GROUP):
@@ -80,6 +81,7 @@ def skip_group(data: bytes, at: int, number: int, depth: int) -> int:
     """No valid record has a group, but one that has is still protobuf, and can be in the log."""
     if depth > MAX_DEPTH:
         raise Malformed("groups are nested too deeply")
+
     wire_type = GROUP
     while wire_type != END_OF_GROUP:
         last, wire_type, _, at = read_entry(data, at, depth)
@@ -114,16 +116,20 @@ def decode(schema: Schema, data: bytes, earlier: Message | None = None) -> Messa
     values = {} if is_choice(schema) else {field.name: default(field) for field in schema.values()}
     if earlier:
         values = vars(earlier)
+
     for number, wire_type, value in entries(data):
         if number not in schema:
             continue
+
         name, kind, label = schema[number]
         if wire_type != (VARINT if isinstance(kind, Number) else LENGTH):
             raise Malformed(f"{name} has the wrong wire type")
         if isinstance(kind, Bytes) and kind.is_text and value.decode(errors="ignore").encode() != value:
             raise Malformed(f"{name} is not UTF-8")
+
         if isinstance(kind, dict):
             value = decode(kind, value, None if label is Label.REPEATED else values.get(name))
+
         if label is Label.REPEATED:
             values[name].append(value)
         elif label is Label.ONE_OF:
@@ -164,6 +170,7 @@ def validate(schema: Schema, message: Message) -> None:
     """Checks that what is required is there, and that each value is in its range."""
     if is_choice(schema) and not vars(message):
         raise Malformed("it needs exactly one kind")
+
     for field in fields_of(schema, message).values():
         values = values_of(message, field)
         if field.label is Label.REQUIRED and not values:

@@ -66,6 +66,7 @@ def receipt_of(value: Any) -> Receipt:
                 found[name] = reader(value.get(name))
         except Unreadable:
             raise Unreadable(f"{name} must be {form}") from None
+
     receipt = Receipt(**found)
     expect(bool(receipt.opening) == bool(receipt.pledge), "an opening together with its pledge")
     expect(not (receipt.opening and receipt.other_opening), "other_opening without opening and pledge")
@@ -85,10 +86,12 @@ def lines_of(path: Path, limit: int) -> Iterator[tuple[int, str]]:
     raw = read(path, limit)
     if len(raw) > limit:
         raise Unreadable(f"{path}: a file of at most {limit >> 20} MiB is expected")
+
     try:
         text = raw.decode("utf-16" if raw[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8")
     except UnicodeDecodeError:
         raise Unreadable(f"{path}: text in UTF-8, or in UTF-16 with a byte order mark, is expected") from None
+
     for count, padded in enumerate(text.split("\n"), 1):
         if line := padded.strip(AROUND_A_LINE):
             yield count, line
@@ -136,10 +139,12 @@ class Receipts:
             expect(line[0] in "{\0" and line.count('"table_id"') < 2, "one JSON object in each line")
             self.torn += 1
             return
+
         receipt = receipt_of(value)
         if receipt.not_counted_to:
             self.range_ends |= {(receipt.table_id, end) for end in (receipt.not_counted_from, receipt.not_counted_to)}
             return
+
         self.by_hand.setdefault(receipt.hand_id, []).append(receipt)
         if receipt.hand_id:
             self.ids[receipt.slot].add(receipt.hand_id)

@@ -97,6 +97,7 @@ def leaf_of(hand_id: bytes, first_record: bytes, last_hash: bytes) -> bytes:
         first = decode(HAND_RECORD, first_record)
     except Malformed as error:
         raise Refused("NOT_IN_LOG", f"the first record cannot be read: {error}") from None
+
     opened = getattr(first.events[0], "hand_opened", None) if first.events else None
     if opened is None or first.start is None or len(first.start.table_id) != 16:
         raise Refused("NOT_IN_LOG", "the first record does not open a hand at a table")
@@ -148,9 +149,11 @@ def read_record(seq: int, stored: bytes) -> Message:
     if record.format % 2**32 > NEWEST_FORMAT:
         raise Unreadable(f"record {seq} has a format above {NEWEST_FORMAT}; use a newer verifier")
     validate(HAND_RECORD, record)
+
     openings = [body for kind, body in events_of(record) if kind == "hand_opened"]
     for opened in openings:
         validate_opening(opened)
+
     script = getattr(record.deck, "script", None)
     opens = any(hasattr(event, "hand_opened") for event in record.events[:1])
     oldest_format = oldest_format_of(record, openings[0] if opens else None)
@@ -184,6 +187,7 @@ def read_hand(hand_id: bytes, stored: list[bytes]) -> Hand:
             records.append(read_record(seq, data))
         except Malformed as error:
             raise Refused("BAD_RECORD", f"record {seq}: {error}") from None
+
     opening = last_hash_of(hand_id, stored[:1])
     hand = Hand(hand_id, opening, records, [event for record in records for event in events_of(record)])
     check(hand.opened.number, "BAD_RECORD", "record 1: hands are numbered from 1")
@@ -191,8 +195,10 @@ def read_hand(hand_id: bytes, stored: list[bytes]) -> Hand:
         check(is_ascending([one.seat for one in seats]), "BAD_RECORD", "record 1: seats are not in order")
     fits_tournament = hand.opened.settings.stakes.ante and hand.opened.settings.rules.rake is None
     check(not hand.opened.level or fits_tournament, "BAD_RECORD", "record 1: a tournament has an ante and no rake")
+
     has_ended = records[-1].events and hand.events[-1].kind in ("hand_settled", "hand_voided")
     check(has_ended, "NOT_ENDED", "the hand is not settled or voided")
+
     end_of_play = last_of_play(hand)
     for seq, record in enumerate(records, 1):
         may_open = has(record, "hand_settled") and hand.opened.settings.open_decks

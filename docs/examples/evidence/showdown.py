@@ -16,6 +16,7 @@ def first_to_show(table: Table) -> int:
     for street, seat in reversed(table.aggressors):
         if seat in table.live and rule != SEAT_ORDER and (rule == LAST_AGGRESSOR or street == SEVENTH):
             return seat
+
     if rule == LAST_AGGRESSOR and table.opener in table.live:
         return table.opener
     return table.lowest_board() if rule == SEVENTH_STREET_THEN_BOARD else table.live[0]
@@ -43,6 +44,7 @@ def may_muck(table: Table, seat: int) -> bool:
     """Whether the hand can lose to a shown one, in each contested pot that it could win."""
     if table.rules.losing_hands == ALL_SHOWN or opens_all_hands(table):
         return False
+
     contests = [pot.contenders for pot in table.pots() if seat in pot.contenders and len(pot.contenders) > 1]
     shown = [[low(table.cards_of(other)) for other in seats if other in table.shown] for seats in contests]
     return all(shown) and any(all(low(cards) > min(lows) for lows in shown) for cards in possible_hands(table, seat))

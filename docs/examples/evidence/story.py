@@ -42,6 +42,7 @@ def limits(checked: Checked) -> Iterator[str]:
     file, hand, table = checked.file, checked.hand, checked.table
     hidden = [seat for seat in table.brought if len(table.cards_of(seat)) < len(table.positions_of(seat))]
     viewer = hand.dealt_in(file.player_id)
+
     if file.sealed_cards and viewer and viewer.seat in hidden:
         yield "Not checked: the sealed cards. They need their secret key (--card-key) and their paths."
     if table.dealt and file.deck is None and not any(record.proof_nodes for record in hand.records):
@@ -51,12 +52,14 @@ def limits(checked: Checked) -> Iterator[str]:
             yield f"Not proved: that the mucked hand of seat {mucked.seat} lost. The file lacks some of its cards."
     for seat in sorted({one.seat for one in hand.all_of("timed_out") if one.away}):
         yield f"Not proved: that the player in seat {seat} was away. Only the records of the table show that."
+
     yield "Not proved: that the players chose these actions, or that the stacks, stakes and times are those you saw."
     if table.positions and hand.missing_cuts:
         yield "Not proved: that a missing cut was really late."
     if checked.grade.name == "none":
         yield "Not proved: that the house shuffled fairly, kept the cards secret, or shows the same log to everybody."
         return
+
     if len(table.known) < CARDS:
         yield "Not proved: that the deck had 52 different cards. Only an opened deck shows that."
     yield "Not proved: that the house kept the cards secret, or shows the same log to everybody."
@@ -67,6 +70,7 @@ def story_of(checked: Checked) -> Iterator[str]:
     yield f"Hand {file.hand_id} is leaf {file.ended.leaf_index} of the signed log {file.ended.checkpoint.origin}."
     yield f"Its stakes are: ante {stakes.ante}, bring-in {stakes.bring_in}, small bet {stakes.small_bet}."
     yield "The order of dealing, the betting and the payments follow the rules that its first record states."
+
     yield from cards(checked)
     yield from folds_and_time_outs(checked.hand)
     yield from outcome(checked)

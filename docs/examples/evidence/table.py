@@ -32,6 +32,7 @@ class Table:
         self.live = list(self.brought)
         self.shown: set[int] = set()
         self.street = THIRD
+
         # The seat that got each position, or None for the common card, in the order dealt.
         self.dealt: dict[int, int | None] = {}
         # The order that the cuts have given, if any.

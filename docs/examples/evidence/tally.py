@@ -60,6 +60,7 @@ def named(in_order: Iterable[Slot], count: int) -> str:
     for table, group in groupby(first, key=lambda slot: slot[0]):
         numbers = [str(number) for _, number in group]
         parts.append(f"{'hands' if numbers[1:] else 'hand'} {', '.join(numbers)} of table {UUID(bytes=table)}")
+
     if len(first) < count:
         parts.append(f"and {count - len(first)} more")
     return ": " + "; ".join(parts) if first else ""
@@ -75,12 +76,14 @@ def not_counted_lines(counted: set[Slot], range_ends: set[Slot], listed: set[Slo
     if own := sorted(listed - counted):
         hands = named(own, len(own))
         yield f"Not counted: {len(own)} of your hands without a receipt{hands}. Nothing shows that you cut them."
+
     inner, known = spans_of(counted), counted | listed
     in_order, between, outside = sorted(known), [], []
     for table, (start, end) in spans_of(counted | range_ends).items():
         low, high = inner.get(table, (end, end))
         between.append((table, low, high))
         outside += [(table, start, low), (table, high, end)]
+
     for ranges, place in [
         (between, "in between, without receipt or evidence"),
         (outside, "before or after your hands, as when you sit out or have no seat"),
@@ -126,6 +129,7 @@ class Tally:
             for slot, shown in openings.items():
                 if hand_id or not self.ids_at(slot):
                     yield from [(slot, hand_id)] * max(1, len(shown - {None}))
+
         for hand_id in (self.unchecked | self.false | self.proved.keys()) - self.receipts.by_hand.keys():
             yield self.proved[hand_id].slot if hand_id in self.proved else None, hand_id
         yield from [(None, None)] * self.receipts.torn
@@ -145,16 +149,20 @@ class Tally:
         by_cause: defaultdict[str | None, list[Slot | None]] = defaultdict(list)
         for slot, hand_id in self.hands():
             by_cause[self.cause_of(slot, hand_id)].append(slot)
+
         full, total = len(by_cause[None]), sum(map(len, by_cause.values()))
         yield f"Cuts: {full} of {total} hands count as full."
         for cause in CAUSES:
             if slots := by_cause[cause]:
                 yield f"  {len(slots)} {cause}{named(sorted(filter(None, slots)), len(slots))}"
+
         counted = {slot for slots in by_cause.values() for slot in slots if slot}
         yield from not_counted_lines(counted, self.receipts.range_ends, self.listed)
+
         if not full:
             yield "No hand counts as full, so nothing limits how far the house can have moved your results."
             return
+
         tenths = (1000 * (total - full) + total - 1) // total
         yield (
             "By picking among deals, the house can have moved your expected chance in an average hand "

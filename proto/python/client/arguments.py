@@ -21,6 +21,7 @@ def wrong_type(name: str, expected: str, value: object) -> TypeError:
 def seconds(name: str, value: object) -> float:
     if not isinstance(value, Real | Decimal):
         raise wrong_type(name, "a number of seconds", value)
+
     number = value if isinstance(value, int) else float(value)
     if not 0 < number <= 86_400:
         raise ValueError(f"{name} must be above 0 and at most 86400 seconds, not {value}")

@@ -40,6 +40,7 @@ class AsyncStream(AsyncIterator[M]):
         # An interrupted generator just stops, so raise an error. Otherwise a partial export would look complete.
         if self._was_interrupted:
             raise cancelled()
+
         self._is_reading = True
         try:
             return await anext(self._messages)
@@ -92,6 +93,7 @@ class AsyncCaller:
         """
         check_token(token, can_await=True)
         check_callback("on_retry", on_retry, can_await=True)
+
         self._link = Link(address, tls, grpc.aio.insecure_channel, grpc.aio.secure_channel)
         self._options = Options(timeout, silence, callable(token))
         self._token, self._token_lock = token, asyncio.Lock()
@@ -130,6 +132,7 @@ class AsyncCaller:
         if self._loop is not asyncio.get_running_loop():
             raise RuntimeError("this client belongs to another event loop: make an AsyncClient for each loop")
         scope.check()
+
         headers = self._link.headers
         if not headers and self._token is not None:
             headers = await scope.wait(self._authorize, limit, late_token)

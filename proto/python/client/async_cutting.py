@@ -40,10 +40,12 @@ class AsyncCuttingCaller(AsyncCaller):
         Raise an exception in a callback to abort the call.
         """
         check_arguments(receipts, on_receipt, on_miss, can_await=True)
+
         reports: asyncio.Queue[Report] = asyncio.Queue()
         reporter = Reporter(reports.put_nowait, on_receipt, on_miss)
         watcher = asyncio.create_task(self._cut_all(Cutter(table_id, player_id), Path(receipts).absolute(), reporter))
         watcher.add_done_callback(lambda _: reporter.put(None))
+
         try:
             while (report := await reports.get()) is not None:
                 if isinstance(report, BaseException):
@@ -71,15 +73,18 @@ class AsyncCuttingCaller(AsyncCaller):
         # Use a dedicated thread, because in the loop's default executor a receipt could queue behind unrelated work.
         disk = ThreadPoolExecutor(1)
         in_thread = partial(asyncio.get_running_loop().run_in_executor, disk)
+
         try:
             await in_thread(lambda: cutter.remember(read(path)))
             await in_thread(partial(append, path, []))
+
             async with aclosing(self._watch_for(cutter)) as messages:
                 async for message in messages:
                     step = cutter.on_message(message, token_bytes(32))
                     if step.lines:
                         await in_thread(partial(append, path, step.lines))
                     reporter.saved(step.receipts)
+
                     if step.error:
                         raise step.error
                     if step.call:
@@ -87,6 +92,7 @@ class AsyncCuttingCaller(AsyncCaller):
                         sender.add_done_callback(senders.discard)
                     if step.is_last:
                         break
+
             await asyncio.gather(*senders)
         finally:
             disk.shutdown(wait=False)

@@ -81,6 +81,7 @@ class Caller:
         """
         check_token(token, can_await=False)
         check_callback("on_retry", on_retry, can_await=False)
+
         self._link = Link(address, tls, grpc.insecure_channel, grpc.secure_channel)
         self._options = Options(timeout, silence, callable(token))
         self._token, self._token_lock = token, Lock()
@@ -127,6 +128,7 @@ class Caller:
             raise cancelled() from None
         if delay is None:
             raise error
+
         self._on_retry(error)
         if stop.wait(delay):
             raise cancelled() from None
@@ -175,6 +177,7 @@ class Caller:
         with self._attempt(state.request) as (channel, headers):
             send = channel.unary_stream(state.path, type(state.request).SerializeToString, response.FromString)
             call = stop.call = send(state.request, metadata=headers)
+
             try:
                 while not stop.is_set():
                     if (message := receive(call, state.silence)) is None:
@@ -185,6 +188,7 @@ class Caller:
                     raise
             finally:
                 call.cancel()
+
         # Raise outside `_attempt`, so that the connection is not retired: it is still usable.
         raise cancelled()
 
@@ -201,9 +205,11 @@ def receive(call: Any, silence: float | None) -> Any:
     """
     if silence is None:
         return next(call, None)
+
     timer, began = Timer(silence, call.cancel), monotonic()
     timer.daemon = True
     timer.start()
+
     try:
         return next(call, None)
     except grpc.RpcError:

@@ -64,21 +64,25 @@ class Cutter:
         if not matches(PLAYER_ID, player_id):
             raise ValueError("player_id: expected 1 to 64 printable ASCII characters without spaces, as a str")
         self._table_id, self._player_id = table_id, player_id
+
         # An index of the saved receipts: the hand IDs and seats for each hand number, the hand numbers that were cut,
         # and the openings for each hand ID.
         self._noted: dict[int, set[tuple[str | None, int]]] = {}
         self._cut_numbers: set[int] = set()
         self._openings: dict[str | None, dict[str, Receipt]] = {}
+
         # The hand number and seat of the file's latest line. A range of uncounted hands must repeat them, so it stays
         # in `_range` until such a line exists.
         self._last_line: tuple[int, int] | None = None
         self._range: tuple[int, int] | None = None
+
         # The unused cuts by pledge, oldest first.
         self._unused: dict[bytes, bytes] = {}
         self._sent_pledge: bytes | None = None
         # The `PledgeCut` call for each hand number since the player sat down.
         self._pledges: dict[int, Call] = {}
         self._unanswered: Call | None = None
+
         # The state as of the previous message. Seat 0 means that the player is not seated.
         self._seat = self._latest = 0
         self._is_sitting_out = self._has_watched = False
@@ -87,6 +91,7 @@ class Cutter:
         for receipt in receipts:
             if (receipt.table_id, receipt.player_id) != (self._table_id, self._player_id):
                 continue
+
             self._last_line = receipt.hand_number, receipt.seat
             self._noted.setdefault(receipt.hand_number, set()).add((receipt.hand_id, receipt.seat))
             if receipt.opening:
@@ -113,13 +118,16 @@ class Cutter:
         table, hand = message.table, message.table.hand
         before = self._latest if self._has_watched else None
         self._has_watched = True
+
         seat = next((player.seat for player in hand.players if player.player_id == self._player_id), None)
         note = self._receipt(hand.hand_number, 1 if seat is None else seat, hand.hand_id)
         is_shown = is_valid(note) and (not hand.HasField("cut") or len(hand.cut.opening) == 32)
         shown = hand.hand_number if is_shown else None
+
         step = self._not_shown(table, shown)
         if step.error:
             return step
+
         if is_shown and seat and (cut := self._cut(hand, note, fresh)) and cut.receipt:
             step.call = cut
             step.receipts.append(cut.receipt)
@@ -128,8 +136,10 @@ class Cutter:
                 step.receipts.append(note)
             step.receipts += self._other_opening(hand)
         self.remember(step.receipts)
+
         if before is not None:
             step.not_counted = self._not_counted(range(before + 1, self._latest + 1), shown)
+
         pledge = self._follow_seat(message)
         if not step.call and self._seat and pledge not in self._unused:
             step.call = self._pledge(table, fresh)
@@ -144,6 +154,7 @@ class Cutter:
         since = range(before + 1, self._latest + 1) if self._seat and not self._is_sitting_out else ()
         missing = (number for number in since if number != shown and number not in self._noted)
         step = Step([self._receipt(number, self._seat) for number in islice(missing, MAX_NOT_SHOWN)])
+
         if next(missing, None):
             jump = f"the hand number jumped from {before} to {self._latest}"
             step.error = RazzError(StatusCode.DATA_LOSS, f"{jump}: more than {MAX_NOT_SHOWN} hands were not shown")
@@ -156,8 +167,10 @@ class Cutter:
             self._range = min(low, first), max(high, last)
             if self._is_sitting_out and not first == last == shown:
                 self._last_line = self._last_line or (first, self._seat)
+
         if not self._last_line or not self._range:
             return None
+
         (number, seat), (low, high) = self._last_line, self._range
         self._range = None
         return NotCounted(
@@ -173,6 +186,7 @@ class Cutter:
         pledge = next((awaited.pledge for awaited in hand.cut.awaited if awaited.seat == note.seat), b"")
         if pledge not in self._unused or hand.hand_number in self._cut_numbers:
             return None
+
         cut, self._sent_pledge = self._unused.pop(pledge), pledge
         request = CutRequest(hand_id=hand.hand_id, player_id=self._player_id, cut=cut, next_pledge=self._keep(fresh))
         receipt = replace(note, opening=hand.cut.opening.hex(), pledge=pledge.hex())
@@ -182,6 +196,7 @@ class Cutter:
         known, opening = self._openings.get(hand.hand_id), hand.cut.opening.hex()
         if not known or not opening or opening in known:
             return []
+
         # Use the seat from the cut's receipt, because the second opening may omit the player.
         return [replace(next(iter(known.values())), opening=None, pledge=None, other_opening=opening)]
 
@@ -189,11 +204,13 @@ class Cutter:
         """Returns the pledge that the table shows for the player."""
         player = next((player for player in message.table.players if player.player_id == self._player_id), None)
         seat = player.seat if player and is_count(player.seat, 8) else 0
+
         # A single message can cover the player both leaving and sitting down again.
         arrivals = (event.player_id for event in message.events if event.type == GAME_EVENT_TYPE_SEAT_TAKEN)
         if seat != self._seat or self._player_id in arrivals:
             self._pledges.clear()
         self._seat = seat
+
         # Sitting out counts only at cash tables, because a tournament deals in every player.
         is_tournament = message.table.HasField("level") or message.table.settings.HasField("tournament")
         self._is_sitting_out = bool(seat and player and player.sitting_out and not is_tournament)
@@ -205,11 +222,13 @@ class Cutter:
         takes_cuts = table.status == TABLE_STATUS_OPEN and (time.seconds > 0 or time.nanos > 0)
         if not takes_cuts or is_cutting or number in self._cut_numbers:
             return None
+
         if number not in self._pledges:
             request = PledgeCutRequest(table_id=self._table_id, player_id=self._player_id, pledge=self._keep(fresh))
             self._pledges[number] = Call("/razz.dealer.v1.FairnessService/PledgeCut", request, PledgeCutResponse)
         elif self._pledges[number] is not self._unanswered:
             return None
+
         self._unanswered = None
         return self._pledges[number]
 

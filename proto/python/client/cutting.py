@@ -77,13 +77,16 @@ class CuttingCaller(Caller):
         check_arguments(receipts, on_receipt, on_miss, can_await=False)
         if stop and not hasattr(stop, "is_set"):
             raise wrong_type("stop", "a threading.Event", stop)
+
         cutter, path, ending = Cutter(table_id, player_id), Path(receipts).absolute(), Cancellation()
         cutter.remember(read(path))
         append(path, [])
+
         reports: SimpleQueue[Report] = SimpleQueue()
         reporter = Reporter(reports.put, on_receipt, on_miss)
         watcher = Thread(target=self._cut_all, args=(cutter, path, reporter, ending), daemon=True)
         watcher.start()
+
         try:
             while True:
                 if stop and stop.is_set():
@@ -121,12 +124,14 @@ class CuttingCaller(Caller):
                     if step.lines:
                         append(path, step.lines)
                     reporter.saved(step.receipts)
+
                     if step.error:
                         raise step.error
                     if step.call:
                         senders.submit(send, step.call)
                     if step.is_last:
                         break
+
             senders.shutdown()
             reporter.put(None)
         except BaseException as error:

@@ -44,12 +44,14 @@ class RazzError(Exception):
 
 def unpack(cause: grpc.RpcError) -> RazzError:
     error = RazzError(cause.code(), cause.details() or "")
+
     status = status_pb2.Status()
     # Use `iter`, because `dict` would treat the metadata of `grpc.aio` as a mapping, although it yields pairs.
     trailers = dict(iter(cast("list[tuple[str, bytes]] | None", cause.trailing_metadata()) or ()))
     # Ignore malformed details, which a proxy might send.
     with suppress(DecodeError):
         status.ParseFromString(trailers.get("grpc-status-details-bin", b""))
+
     for detail in status.details:
         if detail.Unpack(info := error_details_pb2.ErrorInfo()) and info.domain == "razz.dealer.v1":
             error.reason, error.metadata = cast(Reason, info.reason), dict(info.metadata)

@@ -74,15 +74,18 @@ class Link(Generic[Channel]):
         parts = re.fullmatch(r"(?:(https?)://)?([\w.-]+|\[[\w:.]+\])(:\d+)?/?", address.strip())
         if not parts or not (parts[1] or parts[3]) or int((parts[3] or ":0")[1:]) > 65_535:
             raise ValueError("the address must be HOST:PORT or https://HOST:PORT, such as 127.0.0.1:50051")
+
         if tls and not isinstance(tls, grpc.ChannelCredentials):
             raise TypeError(f"{wrong_type('tls', 'channel credentials', tls)}. {TLS_USAGE}")
         if tls and parts[1] != "https":
             raise ValueError("with tls, the address must begin with https://")
+
         self._tls = (tls or grpc.ssl_channel_credentials()) if parts[1] == "https" else None
         self.target = parts[2] + (parts[3] or (":443" if self._tls else ":80"))
         self._insecure_channel, self._secure_channel = insecure_channel, secure_channel
         self.headers: Headers = ()
         self.remedies = Remedies(self._tls is not None)
+
         self._connections: list[Connection[Channel]] = []
         # The lock is reentrant because the garbage collector can close an abandoned stream at any point.
         self._lock = RLock()
@@ -91,6 +94,7 @@ class Link(Generic[Channel]):
     def use_token(self, token: object) -> Headers:
         if not isinstance(token, str):
             raise wrong_token("the result of the token function", "a str", token)
+
         token = token.lstrip("\ufeff").strip()
         if not token:
             raise ValueError("the token is empty. To call without one, pass token=None")
@@ -98,6 +102,7 @@ class Link(Generic[Channel]):
             raise ValueError("the token seems to come from a file in UTF-16: read it with razz.read_text(path)")
         if not re.fullmatch(r"[!-~]+", token):
             raise ValueError("the token must be one word of ASCII characters, without 'Bearer'")
+
         headers = self.headers = (("authorization", f"Bearer {token}"),)
         return headers
 
@@ -105,11 +110,13 @@ class Link(Generic[Channel]):
         with self._lock:
             if self.closed.is_set():
                 raise cancelled()
+
             usable = (each for each in self._connections if not each.is_retired and each.calls < CALLS_PER_CONNECTION)
             connection = next(usable, None)
             if connection is None:
                 connection = Connection(self._open())
                 self._connections.append(connection)
+
             connection.calls += 1
             return Lease(connection, headers)
 
@@ -128,6 +135,7 @@ class Link(Generic[Channel]):
         error = cause if isinstance(cause, RazzError) else unpack(cause)
         if self.remedies.explain(error) and error is not cause:
             error.__cause__ = cause
+
         if error.code == grpc.StatusCode.UNAUTHENTICATED and self.headers is lease.headers:
             self.headers = ()
         if error.reason is None or (error.reason == "OVERLOADED" and error.retry_after is None):
@@ -141,6 +149,7 @@ class Link(Generic[Channel]):
             connection.calls -= 1
             if connection.calls or not connection.is_retired:
                 return False
+
             self._connections.remove(connection)
             return True
 

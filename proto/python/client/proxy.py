@@ -14,6 +14,7 @@ def channel_options(target: str) -> list[tuple[str, int]]:
     """Returns options for your own gRPC channel that bypass the HTTP proxy if `target` is a loopback address."""
     if not isinstance(target, str):
         raise wrong_type("target", "a str with HOST:PORT", target)
+
     is_direct = target.startswith("unix-abstract:") or all(map(is_local, SCHEME.sub("", target).split(",")))
     return [("grpc.enable_http_proxy", 0)] if is_direct else []
 
@@ -22,6 +23,7 @@ def is_local(address: str) -> bool:
     """Returns whether `address` is this machine. Does no DNS lookup, since often only the proxy can resolve names."""
     parts = re.fullmatch(r"(\[.*\]|[^:]*):\w+", address)
     host = (parts[1] if parts else address).strip("[]").removesuffix(".").lower()
+
     try:
         # Unlike `ipaddress`, `inet_aton` accepts short forms such as 127.1.
         ip = IPv6Address(host).ipv4_mapped or IPv6Address(host) if ":" in host else IPv4Address(socket.inet_aton(host))

@@ -72,6 +72,7 @@ def is_valid(receipt: Receipt) -> bool:
 def from_json(value: object) -> Receipt | NotCounted | None:
     if not isinstance(value, dict):
         return None
+
     known = {field.name: value[field.name] for field in fields(Receipt) if field.name in value}
     try:
         receipt = Receipt(**known)
@@ -79,6 +80,7 @@ def from_json(value: object) -> Receipt | NotCounted | None:
         return None
     if None in known.values() or not is_valid(receipt):
         return None
+
     if not value.keys() & {"not_counted_from", "not_counted_to"}:
         return receipt
     first, last = value.get("not_counted_from", 0), value.get("not_counted_to", 0)
@@ -99,10 +101,12 @@ def read(path: Path) -> Iterator[Receipt]:
         return
     if not stat.S_ISREG(status.st_mode) or status.st_size > MAX_BYTES:
         raise ValueError(f"{path}: expected a regular file of at most 256 MiB. Name a new file for the receipts")
+
     with path.open("rb") as raw:
         encoding = UTF_16.get(raw.read(2), "utf-8")
     if encoding != "utf-8" and status.st_size % 2:
         raise ValueError(f"{path}: expected text in UTF-8, or in UTF-16 with a byte order mark")
+
     with path.open(encoding=encoding, errors="replace", newline="\n") as file:
         for number, line in enumerate((line.strip(" \t\r\n\ufeff") for line in file), 1):
             try:
@@ -143,6 +147,7 @@ def append(path: Path, receipts: Iterable[Receipt | NotCounted]) -> None:
         file.seek(0)
         encoding = UTF_16.get(file.read(2), "utf-8")
         data, newline = "".join(map(to_line, receipts)).encode(encoding), "\n".encode(encoding)
+
         size = file.seek(0, os.SEEK_END)
         file.seek(max(size - len(newline), 0))
         # Terminate a torn last line. Another program that shares this file may have crashed since the last append, even
@@ -150,9 +155,11 @@ def append(path: Path, receipts: Iterable[Receipt | NotCounted]) -> None:
         padding = bytes(size % len(newline))
         if size and (padding or file.read(len(newline)) != newline):
             data = padding + newline + data
+
         if file.write(data) != len(data):
             raise OSError(f"{path}: only a part of a receipt was written. The disk may be full")
         os.fsync(file.fileno())
+
     # Sync the directory of a new file, except on Windows, which cannot open directories.
     if not size and os.name != "nt":
         folder = os.open(path.resolve().parent, os.O_RDONLY)

@@ -72,13 +72,16 @@ class Remedies:
         if error.reason:
             self.on_response()
             return False
+
         is_late = error.code == StatusCode.DEADLINE_EXCEEDED
         # The last attempt of a call may have too little time left to fail in the same way as the others.
         if is_late and (last_failure := self._last_failure):
             error.message += f". An earlier attempt failed: {last_failure}"
             return True
+
         if not (remedy := self._find(error)):
             return False
+
         options = {"tls": self.tls_option, "ca": self.ca_option, "certificate": self.certificate_option}
         error.message = f"{remedy.format(port=CHECK_PORT, **options)}. Cause: {error.message}"
         if not is_late:
@@ -89,9 +92,11 @@ class Remedies:
         # Envoy reports its own connection to the dealer in the same words, but no option of the client can fix that.
         if error.message.startswith("upstream "):
             return None
+
         for pattern, remedy in REMEDIES:
             if re.search(pattern, error.message):
                 return remedy
+
         if self._has_response:
             return None
         if error.code == StatusCode.UNIMPLEMENTED or re.search(OTHER_SERVER, error.message):
@@ -100,6 +105,7 @@ class Remedies:
             return "no dealer has responded yet. It may be slow or unreachable: check the address and any firewall"
         if not re.search(CLOSED, error.message):
             return None
+
         guess = (
             "requires a client certificate, pass one that its --client-ca signed, as in {certificate}"
             if self._has_tls

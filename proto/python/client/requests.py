@@ -24,13 +24,16 @@ def build(kind: type[M], request: M | None, /, **fields: Any) -> M:
             message.CopyFrom(request)
         except (TypeError, AttributeError):
             raise wrong_type("request", f"{kind.__name__}, or its fields as keyword arguments", request) from None
+
     for name, value in fields.items():
         if value is None:
             continue
         message.ClearField(name)
+
         # Protobuf would make a list of the string's characters.
         if value and isinstance(value, str) and isinstance(getattr(message, name), MutableSequence):
             raise wrong_type(name, "a list", value)
+
         # Add the field's name to protobuf's errors, which omit it.
         try:
             message.MergeFrom(kind(**{name: convert_time(value)}))
@@ -74,5 +77,6 @@ def identify(request: Any) -> str | None:
     if has_idempotency_key(request.DESCRIPTOR):
         request.request_id = request.request_id or str(uuid4())
         return str(request.request_id)
+
     nested = (identify(value) for _, value in request.ListFields() if isinstance(value, Message))
     return next(filter(None, nested), None)

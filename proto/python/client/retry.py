@@ -27,6 +27,7 @@ class Backoff:
             return 0 if self._can_renew_token and not had_renewed else None
         if error.reason and error.code not in TRANSIENT:
             return None
+
         delay, self._delay = self._delay, min(self._delay * 2, MAX_DELAY)
         # Add jitter, so that clients do not all retry together after a dealer restarts.
         return max(delay, error.retry_after or 0) * random.uniform(1, 1.25)

@@ -30,6 +30,7 @@ class Routes:
             if not table_id and hand_id in self._tables:
                 self._tables.move_to_end(hand_id)
                 table_id = self._tables[hand_id]
+
         # Omit the header for a malformed ID, which may be illegal in a header. The dealer then reports the invalid ID.
         return (("razz-table", table_id.lower()),) if UUID.fullmatch(table_id.lower()) else ()
 
@@ -49,6 +50,7 @@ def hands_in(message: Any) -> Iterator[tuple[str, str]]:
         yield message.events_hand_id, message.table.table_id
     if has_both_ids(message.DESCRIPTOR):
         yield message.hand_id, message.table_id
+
     for name in fields_with_hands(message.DESCRIPTOR):
         value = getattr(message, name)
         if not isinstance(value, Message):

@@ -61,6 +61,7 @@ class Process:
         self._command = os.environ.get("RAZZ_DEALER") or "razz-dealer"
         self._timeout, self._deadline = timeout, time.monotonic() + seconds("timeout", timeout)
         self._is_ready = False
+
         with ExitStack() as files:
             self._stdout = Output(files.enter_context(TemporaryFile()), files)
             self._stderr = Output(files.enter_context(TemporaryFile()), files)
@@ -83,11 +84,13 @@ class Process:
             if "unrecognized subcommand 'sandbox'" in self._stderr.tail():
                 raise SandboxError(f"{self._command} is too old: it has no sandbox command. {INSTALL}")
             raise self._failure(f"exited with status {status} before it was ready")
+
         line, newline, _ = self._stdout.tail().partition("\n")
         if not newline:
             if time.monotonic() > self._deadline:
                 raise self._failure(f"was not ready within the timeout of {self._timeout} s")
             return None
+
         with suppress(ValueError):
             match json.loads(line):
                 case {"address": str(address), "verifier_key": str(key), **rest}:
@@ -102,6 +105,7 @@ class Process:
         self._files.close()
         if self._child.stdin:
             self._child.stdin.close()
+
         for limit, force in ((STOP_SECONDS if self._is_ready else 0, False), (STOP_SECONDS, True)):
             try:
                 self._child.wait(limit)
@@ -138,6 +142,7 @@ class Sandbox:
         timeout: How many seconds to wait for the sandbox to start.
         """
         check_arguments(options, token, timeout, can_await=False)
+
         self._process = Process(options, timeout)
         try:
             while not (ready := self._process.poll()):
@@ -179,6 +184,7 @@ class AsyncSandbox:
     async def __aenter__(self) -> "AsyncSandbox":
         if self._process:
             raise SandboxError("This sandbox is already running. Create an AsyncSandbox for each `async with`.")
+
         self._process = Process(self._options, self._timeout)
         try:
             while not (ready := self._process.poll()):

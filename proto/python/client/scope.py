@@ -38,17 +38,20 @@ class Scope:
     ) -> T:
         """Calls `start` and awaits its result. After `limit` seconds, raises the error that `late` returns."""
         self.check()
+
         # Use a separate task, so that the CancelledError of a cancelled gRPC call does not reach the caller's task.
         work = asyncio.ensure_future(start())
         self._work = work
         # Retrieve the exception of an abandoned task, so that asyncio does not log it.
         work.add_done_callback(lambda ended: ended.cancelled() or ended.exception())
+
         try:
             done, _ = await asyncio.wait([work], timeout=limit)
         finally:
             self._work = None
             if work.cancel():
                 await asyncio.wait([work])
+
         self.check()
         if not done:
             raise late()

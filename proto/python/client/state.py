@@ -64,6 +64,7 @@ class StreamState:
         self._can_resume = hasattr(request, "resume_token")
         # Only resumable streams have a heartbeat, so the silence limit applies only to them.
         self.silence = silence if self._can_resume else None
+
         self._name = path.rpartition("/")[2]
         self._patience, self._can_renew_token = patience, can_renew_token
         self._backoff, self._deadline = Backoff(can_renew_token), math.inf
@@ -73,6 +74,7 @@ class StreamState:
     def on_message(self, message: Any) -> list[Any]:
         if self._name != "ExportHands":
             return [self._deliver(message)]
+
         # Hold back the last chunk until the status arrives, because resuming after that chunk would hide a DATA_LOSS.
         ready = self._release()
         self._held = [message]
@@ -93,11 +95,13 @@ class StreamState:
     def delay_after(self, error: RazzError, now: float) -> float | None:
         """Returns the seconds to wait before retrying, or None to give up."""
         delay = self._backoff.after(error) if self._can_repeat else None
+
         # Only these two streams can restart without a token, because each message carries the full state. The feed or
         # an export would deliver everything twice.
         can_start_over = self._name in ("WatchTable", "WatchHand") and self.request.resume_token
         if error.reason == "RESUME_TOKEN_INVALID" and can_start_over:
             self.request.resume_token, delay = "", 0
+
         self._deadline = min(self._deadline, now + self._patience)
         return within(delay, self._deadline - now)
 
@@ -110,10 +114,12 @@ class StreamState:
         if self._name.startswith("Watch"):
             # A message proves that the address is correct, so keep retrying through an outage of any length.
             self._patience = math.inf
+
         if self._can_resume:
             self.request.resume_token = message.resume_token or self.request.resume_token
         elif self._name != "Reconcile" or message.findings or message.currency_totals:
             # Restarting would deliver this message twice, which is acceptable only for progress updates.
             self._can_repeat = False
+
         self.is_complete |= self._name == "Reconcile" and message.HasField("summary")
         return message

@@ -27,11 +27,13 @@ def _read_as_utf8(path: str | Path) -> bytes:
     # The error for a missing file would repeat the key or token.
     if re.search(r"-----BEGIN |^\s*eyJ[\w-]+\.eyJ[\w-]+\.[\w-]+\s*$", str(path)):
         raise ValueError("path: expected the path of a file, not its content")
+
     content = Path(path).read_bytes()
     if start := re.match(rb"(\xff\xfe|[\x01-\x7f]\0)|\xfe\xff|\0[\x01-\x7f]", content):
         try:
             content = content.decode("utf-16-le" if start[1] else "utf-16-be").encode()
         except UnicodeError:
             raise ValueError(f"{path} is not valid UTF-16: save it as UTF-8") from None
+
     # Strip byte order marks from every line, because concatenated files have one at the start of each part.
     return re.sub(rb"(?m)^(\xef\xbb\xbf)+", b"", content)

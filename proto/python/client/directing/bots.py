@@ -17,6 +17,7 @@ def play_hand(dealer: razz.Client, table: razz.Table) -> None:
             # `sit_in` fails for a suspended player, which must not stop the others from playing.
             with suppress(razz.RazzError):
                 dealer.sit_in(table_id=table.table_id, player_id=player.player_id)
+
     hand = table.hand
     while hand.HasField("turn"):
         action = random.choice(hand.turn.legal_actions).action

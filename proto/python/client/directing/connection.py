@@ -96,6 +96,7 @@ class Dealer(Client):
                 print(f"Retrying {request_type.__name__}: {error.code.name}", file=sys.stderr)
                 if delay == FIRST_DELAY:
                     print(f"  {error.message}", file=sys.stderr)
+
             time.sleep(delay)
             delay = min(2 * delay, MAX_DELAY)
 
@@ -137,6 +138,7 @@ class TournamentDealer(Dealer):
                 if isinstance(request, DepositRequest | WithdrawRequest) and self._is_paid(request, error):
                     print(f"Another cashier has made the payment {key} of {request.player_id}", file=sys.stderr)
                     return response()
+
             print(f"Another caller has used the request id {request.request_id}", file=sys.stderr)
             request = copy(request)
             request.request_id = f"{key}~{next(numbers)}"
@@ -174,12 +176,15 @@ def connect(args: argparse.Namespace, *, tournament: str = "") -> Dealer:
     """
     if bool(args.certificate) != bool(args.certificate_key):
         raise ValueError("Give --certificate and --certificate-key together")
+
     ca, key, own = (read_pem(path) if path else None for path in (args.ca, args.certificate_key, args.certificate))
     tls = grpc.ssl_channel_credentials(ca, key, own) if ca or own else None
     token = (lambda: read_text(args.token_file)) if args.token_file else None
+
     dealer = (TournamentDealer if tournament else Dealer)(args.address, token=token, tls=tls)
     if isinstance(dealer, TournamentDealer):
         dealer.reference_prefix = f"{tournament}: "
+
     remedies = dealer._link.remedies
     remedies.tls_option = "--ca"
     remedies.ca_option = "--ca FILE"

@@ -30,6 +30,7 @@ def read_players(path: Path) -> dict[str, str]:
     for number, line in enumerate(read_text(path).splitlines(), 1):
         if not line.strip():
             continue
+
         player, *words = line.split()
         if not re.fullmatch("[!-~]{1,64}", player) or player == "house" or player in players:
             raise ValueError(f"{path}:{number}: an id has 1 to 64 ASCII characters, occurs once, and is not `house`")

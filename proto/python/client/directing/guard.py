@@ -106,6 +106,7 @@ class GuardedDealer(Dealer):
     def _check_feed(self) -> None:
         with self._dealer.watch_log(from_now=True) as stream:
             end = next(stream).resume_token
+
         for token in {self._end_token, self._read_token} - {"", end}:
             with self._dealer.watch_log(resume_token=token) as stream:
                 next(stream)

@@ -99,6 +99,7 @@ class HandForHand:
         while (table := self.dealer.get_table(table_id=table_id).table).next_hand_number <= number:
             if len(table.players) < 2:
                 return False
+
             # Let the clock run during a break, which would otherwise never end.
             has_stakes = table.level.HasField("stakes")
             staff_have_paused = self._set_clock(table_id, stopped=has_stakes)
@@ -108,6 +109,7 @@ class HandForHand:
             if staff_have_paused or not has_stakes:
                 time.sleep(0.2)
                 continue
+
             with one_attempt("TOURNAMENT_PAUSED", "NOT_ENOUGH_PLAYERS", "HAND_ALREADY_DEALT"):
                 self.dealer.deal(table_id=table_id, hand_number=number, during_pause=bool(self._pauses),
                                  request_id=f"{OURS}{number}", timeout=10)
@@ -125,6 +127,7 @@ class HandForHand:
             must_stop = stopped or staff_have_paused
             if must_stop == (latest.kind == PAUSED):
                 return staff_have_paused
+
             change = self.dealer.pause_tournament if must_stop else self.dealer.resume_tournament
             reason = by_staff.reason if staff_have_paused else "Hand-for-hand"
             with one_attempt():

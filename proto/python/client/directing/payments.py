@@ -20,4 +20,5 @@ def withdraw_with_seq(dealer: Dealer, request: WithdrawRequest) -> None:
                 break
             if error.reason != "WALLET_CHANGED":
                 raise
+
     dealer.withdraw(request)

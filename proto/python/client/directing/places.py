@@ -45,6 +45,7 @@ class Places:
             stacks = sorted(set(hand.starting_stacks.values()), reverse=True)
             for player, stack in hand.starting_stacks.items():
                 ranks[player] = (*hand.order, -stacks.index(stack))
+
         best_first = sorted(ranks, key=lambda player: ranks[player], reverse=True)
         return [list(tied) for _, tied in groupby(best_first, key=ranks.get)]
 
