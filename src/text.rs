@@ -174,6 +174,7 @@ mod tests {
             ("דן", "\u{200e}דן\u{200e}   "),
             ("a\u{202e}b", "a    "),
         ];
+
         for (name, expected) in cases {
             assert_eq!((fit_to_column(name, 5).as_str(), display_width(expected)), (expected, 5));
         }
@@ -186,6 +187,7 @@ mod tests {
             texts.iter().flat_map(|text| pieces.map(|piece| format!("{text}{piece}"))).collect()
         };
         let texts = (0..4).fold(BTreeSet::from([String::new()]), longer);
+
         for write in [|text: &str| escape_for_terminal(text).into_owned(), escape_csv] {
             assert_eq!(texts.iter().map(|text| write(text)).collect::<BTreeSet<_>>().len(), texts.len());
         }

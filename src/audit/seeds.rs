@@ -84,6 +84,7 @@ mod tests {
                 assert_eq!(seeds.insert(&Seed::new([number; 32]), HandId([number; 16]), 4), None);
                 assert!(seeds.newer.len() + seeds.older.len() <= 8);
             }
+
             let earlier = count - distance;
             assert_eq!(seeds.insert(&Seed::new([earlier; 32]), HandId([count; 16]), 4), Some(HandId([earlier; 16])));
         }

@@ -139,8 +139,10 @@ mod tests {
         let pool = Pool::new("127.0.0.1:0".parse().expect("an address"));
         let mut leases: Vec<_> = (0..BUSY_LEASES).map(|_| pool.lease(None).expect("room")).collect();
         assert_eq!(pool.shared.lock().len(), 1);
+
         leases.extend((BUSY_LEASES..MAX_SHARED_CONNECTIONS * MAX_LEASES).map(|_| pool.lease(None).expect("room")));
         assert_eq!(pool.lease(None).err().map(|status| status.code()), Some(Code::ResourceExhausted));
+
         leases.pop();
         assert!(pool.lease(None).is_ok());
     }
@@ -149,6 +151,7 @@ mod tests {
     async fn unknown_token_is_checked_without_using_shared_connections() {
         let dealer = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let pool = Pool::new(dealer.local_addr().expect("an address").into());
+
         tokio::select! {
             response = pool.identify_token_holder(Some("unknown")) => panic!("nobody has answered: {response:?}"),
             _ = dealer.accept() => assert!(pool.shared.lock().is_empty()),

@@ -220,12 +220,14 @@ mod tests {
         for files in [tonic_health::pb::FILE_DESCRIPTOR_SET, v1::FILE_DESCRIPTOR_SET, v1alpha::FILE_DESCRIPTOR_SET] {
             pool.decode_file_descriptor_set(files).expect("descriptors");
         }
+
         let mut declared = HashMap::new();
         for service in pool.services() {
             for method in service.methods() {
                 declared.insert(format!("{}/{}", service.full_name(), method.name()), method.is_server_streaming());
             }
         }
+
         assert_eq!(declared, BY_NAME.iter().map(|(name, (kind, _))| (name.clone(), kind.is_stream())).collect());
     }
 }

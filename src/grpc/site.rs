@@ -140,6 +140,7 @@ mod tests {
         });
         let get =
             |path: &str| handle_request(Arc::clone(&pages), Request::get(path).body(Body::empty()).expect("a request"));
+
         assert_eq!(get("/page").await.status(), StatusCode::INTERNAL_SERVER_ERROR);
         assert!(get("/stream").await.into_body().collect().await.is_err());
     }

@@ -68,6 +68,7 @@ mod tests {
             (["Ann", "Ann", "Ann (a)"], ["Ann (a)", "Ann (b)", "Ann (a) (c)"]),
             (["Ann", "an\u{200b}n", "\u{200b}"], ["Ann (a)", "an\u{200b}n (b)", "\u{200b} (c)"]),
         ];
+
         for (names, expected) in cases {
             let players = [0, 1, 2].map(|index| PlayerLabel { id: ["a", "b", "c"][index], name: names[index] });
             assert_eq!(players.map(|player| player.unambiguous_name(players)), expected);

@@ -159,10 +159,12 @@ mod tests {
         let commands = [("a", 1), ("b", 2), ("c", 1), ("d", 1), ("e", 3)];
         let (mut queue, _callers): (VecDeque<_>, Vec<_>) =
             commands.iter().map(|(name, hand)| pending_action(name, *hand)).unzip();
+
         let mut batches = Vec::new();
         while !queue.is_empty() {
             batches.push(command_names(&take_next_batch(&mut queue)));
         }
+
         assert_eq!(batches, ["abe", "c", "d"]);
     }
 
@@ -172,6 +174,7 @@ mod tests {
         let (next, _caller) = pending_action("b", 1);
         drop(caller);
         let mut queue = VecDeque::from([gone, next]);
+
         assert_eq!(command_names(&take_next_batch(&mut queue)), "b");
         assert!(queue.is_empty());
     }

@@ -153,6 +153,7 @@ mod tests {
             let files = files.map(|file| file.path()).filter(|path| path.extension().is_some_and(|end| end == "sql"));
             let mut files: Vec<_> = files.map(|path| (std::fs::read_to_string(&path).expect("SQL"), path)).collect();
             files.sort_by(|one, other| one.1.cmp(&other.1));
+
             let file = |&(version, name, sql): &(i64, &str, &str)| {
                 (sql.to_owned(), folder.join(format!("{version:04}_{name}.sql")))
             };
@@ -174,9 +175,11 @@ mod tests {
     fn only_pre_release_schemas_are_rejected() {
         let check = |sums: [&str; 2]| reject_pre_release_schema(&sums.map(|sum| (hex::decode(sum).expect("hex"),)));
         let refusal = |sums| check(sums).expect_err("it is too old").to_string();
+
         assert!(refusal(["d16f4fb36a7541cb00", "e00d2ac95f4653d100"]).ends_with("commit 603530c reads it"));
         assert!(refusal(["d16f4fb36a7541cb00", "f3da06fa76d1c9b000"]).ends_with("the build that wrote it"));
         assert!(refusal(["3fb83d255c41ce4f00"; 2]).ends_with("the build that wrote it"));
+
         for migrator in [postgres_migrator(&[]), sqlite_migrator(&[])] {
             let released: Vec<_> = migrator.iter().map(|migration| (migration.checksum.to_vec(),)).collect();
             assert_eq!(reject_pre_release_schema(&released), Ok(()));

@@ -74,6 +74,7 @@ mod tests {
         for ((before, after), changed) in pairs.flat_map(|pair| (0..12).map(move |changed| (pair, changed))) {
             let earlier = Tile::from_leaves(leaves(before, u8::MAX), &Tile::default());
             let [reused, fresh] = [earlier, Tile::default()].map(|it| Tile::from_leaves(leaves(after, changed), &it));
+
             assert_eq!(reused.rows, fresh.rows, "{before} and then {after} leaves, of which {changed} differs");
         }
     }

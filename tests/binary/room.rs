@@ -97,6 +97,7 @@ async fn three_way_all_in_survives_kills() {
     folder.expect(&format!("show {id} --database HERE/room/razz.db"), 0, "Side pot");
     fs::remove_file(folder.path("room/razz.db-shm")).expect("the index");
     folder.expect(&format!("show {id} --database HERE/room/razz.db"), 0, "Side pot");
+
     folder.expect(&format!("reconcile --check-decks --state HERE/state --full {CONFIG}"), 0, "");
     folder.expect(&format!("reconcile --state HERE/state {CONFIG}"), 0, "");
     folder.expect(&format!("backup --out HERE/copy.db {CONFIG}"), 0, "");
@@ -113,13 +114,16 @@ async fn cut_is_saved_and_verified() {
 
     let cutter = Process::spawn(folder.command(&format!("cut {TABLE} --player player-1 {receipts}")));
     eventually("a pledge", async || !dealer.table().await.players[0].cut_pledge.is_empty()).await;
+
     dealer.client.dealer.deal(requests::deal(1)).await.expect("a deal");
     let hand = eventually("the cards", async || dealer.table().await.hand.filter(|hand| hand.turn.is_some())).await;
+
     dealer.play_all_in(hand).await;
     dealer.client.tables.close_table(requests::close_table()).await.expect("closed");
     assert_eq!(cutter.finish(TIMEOUT).code, Some(0));
 
     folder.expect(&format!("evidence --out HERE/hands {receipts}"), 0, "1 written");
+
     // A copy from a Mac has such a file beside each real one.
     fs::write(folder.path("hands/._hand.json"), b"\x00\x05\x16\x07\x00\x02\x00\x00Mac OS X").expect("written");
     folder.expect(&format!("verify HERE/hands --receipts HERE/receipts.jsonl {KEY}"), 0, "1 of 1 hand");

@@ -25,6 +25,7 @@ impl CutHand {
         let table = Table::new(TableSettings { cut_time_ms: 1000, seat_count: Cut::MAX_SEATS, ..settings }, NOW);
         let deck = Deck::new(Card::all().collect::<Vec<_>>().try_into().expect("52 cards")).expect("each card once");
         let mut hand = CutHand { table, deck, dealt: Vec::new() };
+
         for &seat in seats {
             hand.change_table(&TableCommand::TakeSeat { seat: Some(seat), player: player(seat), chips: chips(stack) });
             if pledges {
@@ -32,6 +33,7 @@ impl CutHand {
                 hand.change_table(&TableCommand::PledgeCut { player: player(seat), pledge: pledge_of(&Cut([0; 32])) });
             }
         }
+
         let bond = RecordedDeck { origin: DeckOrigin::Scripted, root: [0; 32] };
         hand.apply(&hand.table.deal(1, &hand.deck, bond).expect("a hand"));
         hand
@@ -70,6 +72,7 @@ fn play_and_collect_cards(seats: &[Seat], cut: Option<Cut>, percent: u64, dice: 
     let mut hand = CutHand::open(seats, 100, cut.is_some());
     let mut order = seats.to_vec();
     dice.shuffle(&mut order);
+
     for seat in order {
         if let Some(cut) = cut {
             hand.cut(seat, cut);
@@ -78,11 +81,13 @@ fn play_and_collect_cards(seats: &[Seat], cut: Option<Cut>, percent: u64, dice: 
             hand.change_table(&TableCommand::LeaveSeat { player: player(seat), after_hand: true });
         }
     }
+
     while let Some(seat) = hand.table.hand().waits_for() {
         let mut wanted = dice.chance(percent).then_some(Action::Fold).into_iter().chain([Action::Call]);
         let action = wanted.find(|it| hand.table.hand().legal().offer(*it).is_some() && !hand.table.is_absent(seat));
         hand.play(&action.map_or(Command::TimeOut, |action| Command::Act { seat, action, to: None }));
     }
+
     PerSeat::from_fn(|seat| hand.dealt.iter().filter(|dealt| dealt.0 == seat).map(|dealt| dealt.1).collect())
 }
 
@@ -95,15 +100,19 @@ fn r47_folding_or_leaving_after_cut_changes_no_cards() {
         let mut seats: Vec<Seat> = Seat::all().take(Cut::MAX_SEATS.into()).collect();
         dice.shuffle(&mut seats);
         seats.truncate(usize::from(2 + number % 6));
+
         let baseline = play_and_collect_cards(&seats, cut, 0, dice);
         assert!(seats.iter().all(|&seat| baseline[seat].len() == 7));
+
         (1..=8).any(|run| {
             play_and_collect_cards(&seats, cut, 4 * run, dice)
                 .iter()
                 .any(|(seat, got)| !baseline[seat].starts_with(got))
         })
     };
+
     assert_eq!((0..240).find(|&number| changes_cards(number, true)), None);
+
     // Control: without a cut, the same play does change the cards, unless there are only two players.
     assert!((0..240).filter(|&number| changes_cards(number, false)).count() > 180);
 }

@@ -47,6 +47,7 @@ fn best_of_seven(cards: [Card; 7]) -> OracleValue {
         packed_value(five)
     });
     let best = fives.min().expect("21 of them");
+
     let digit = |place: u32| u8::try_from(best >> (4 * place) & 15).expect("four bits");
     let digits = |from: u32| (from..from + 5).rev().map(digit).filter(|&digit| digit > 0).collect();
     (digits(5), digits(0))
@@ -57,6 +58,7 @@ fn best_of_seven(cards: [Card; 7]) -> OracleValue {
 fn packed_value(five: [Card; 5]) -> u64 {
     let mut ranks = five.map(|card| card.rank().index() + 1);
     ranks.sort_unstable_by(|a, b| b.cmp(a));
+
     let mut groups = [(0u8, 0u8); 5];
     let mut count = 0;
     for rank in ranks {
@@ -68,6 +70,7 @@ fn packed_value(five: [Card; 5]) -> u64 {
         }
     }
     groups.sort_unstable_by(|a, b| b.cmp(a));
+
     let digits = |of: fn((u8, u8)) -> u8| groups.iter().fold(0u64, |number, &group| number << 4 | u64::from(of(group)));
     digits(|group| group.0) << 20 | digits(|group| group.1)
 }
@@ -112,6 +115,7 @@ fn for_each_combination(size: usize, each: &mut impl FnMut(&[Card])) {
             held.pop();
         }
     }
+
     let all: Vec<Card> = Card::all().collect();
     extend_combination(0, size, &all, &mut Vec::new(), each);
 }
@@ -120,6 +124,7 @@ fn for_each_combination(size: usize, each: &mut impl FnMut(&[Card])) {
 fn assert_all_combinations_match_oracle(size: usize, sets: usize, different_values: usize) {
     let mut seen: BTreeMap<Low, OracleValue> = BTreeMap::new();
     let mut count = 0;
+
     for_each_combination(size, &mut |cards| {
         count += 1;
         let low = Low::of(card_set(cards));
@@ -130,8 +135,10 @@ fn assert_all_combinations_match_oracle(size: usize, sets: usize, different_valu
         });
         assert_eq!(*first, key, "{cards:?}");
     });
+
     assert_eq!(count, sets);
     assert_eq!(seen.len(), different_values);
+
     // The two orderings agree if the oracle's values ascend when sorted by the engine's values.
     let keys: Vec<&OracleValue> = seen.values().collect();
     for neighbours in keys.windows(2) {
@@ -161,10 +168,12 @@ fn r28_random_seven_card_hands_use_best_five_cards() {
     let mut dice = Dice::new(28, 7);
     let mut cards: Vec<Card> = Card::all().collect();
     let mut before: Option<(Low, OracleValue)> = None;
+
     for _ in 0..support::sample::size("RAZZ_LOW_HANDS", 10_000, 1_000_000) {
         let seven = draw_cards::<7>(&mut dice, &mut cards);
         let low = Low::of(card_set(&seven));
         let key = best_of_seven(seven);
+
         assert_matches_oracle(low, &key, &seven);
         if let Some((other_low, other_key)) = before {
             assert_eq!(low.cmp(&other_low), key.cmp(&other_key), "{seven:?} against the hand before");
@@ -182,6 +191,7 @@ fn r28_heavily_paired_hands_use_best_five_cards() {
         let ranks = 2 + round % 12;
         let mut cards: Vec<Card> = Card::all().filter(|card| u32::from(card.rank().index()) < ranks).collect();
         let seven = draw_cards::<7>(&mut dice, &mut cards);
+
         assert_eq!(best_value(&seven), best_of_seven(seven), "{seven:?}");
         for cards in [&seven[..], &seven[..6]] {
             assert_matches_oracle(Low::of(card_set(cards)), &best_value(cards), cards);
@@ -219,9 +229,11 @@ fn r28_example_hands_rank_in_expected_order() {
         "6c 4d 3h 2s Ac",
         "5c 4d 3h 2s Ac",
     ];
+
     for pair in worst_to_best.windows(2) {
         assert!(parse_low(pair[1]) < parse_low(pair[0]), "{} beats {}", pair[1], pair[0]);
     }
+
     // Straights and flushes are ignored.
     assert_eq!(parse_low("5c 4c 3c 2c Ac"), parse_low("5c 4d 3h 2s Ac"));
 }
@@ -246,6 +258,7 @@ fn r33_each_hand_class_has_expected_description() {
         ("8c 8d 3c 3d", "two pair, eights and threes"),
         ("8c 8d 8h Kc", "three eights, king"),
     ];
+
     for (cards, expected) in words {
         assert_eq!(low_in_words(parse_low(cards)), expected, "{cards}");
     }

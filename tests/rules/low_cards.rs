@@ -41,9 +41,11 @@ fn r33_low_cards_are_ordered_like_the_hand_description() {
         ("the common card counts", "?? ?? 8c 6d 4h 2s", "5c", "8c 6d 5c 4h 2s"),
         ("the common card is dealt last", "Ah Kd 8c 6d 4h 2s", "Ac", "8c 6d 4h 2s Ah"),
     ];
+
     for (name, dealt, common, expected) in cases {
         let cards: Vec<_> = dealt.split_whitespace().map(|card| card.parse().ok()).collect();
         let hand = message_with_cards(single_seat_view(), &cards, common.parse().ok());
+
         assert_eq!(hand.players[0].cards.join(" "), dealt, "{name}");
         assert_eq!(hand.players[0].low_cards.join(" "), expected, "{name}");
         assert_eq!(find_mismatch(&hand), None, "{name}");
@@ -56,9 +58,11 @@ fn r33_low_cards_are_ordered_like_the_hand_description() {
 fn r28_low_cards_form_best_hand_on_every_street() {
     let view = single_seat_view();
     let mut dice = Dice::new(28, 5);
+
     for round in 0..3_000 {
         let mut deck: Vec<_> = Card::all().take(4 * (2 + round % 12)).map(Some).collect();
         dice.shuffle(&mut deck);
+
         for (count, common) in [(3, None), (4, None), (5, None), (6, None), (7, None), (6, deck[6])] {
             assert_eq!(find_mismatch(&message_with_cards(view.clone(), &deck[..count], common)), None);
         }

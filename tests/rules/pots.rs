@@ -32,6 +32,7 @@ pub fn build_pots(mut put_in: Vec<Contribution>) -> Vec<ReferencePot> {
         if put_in.is_empty() {
             return built;
         }
+
         let seats: Vec<Seat> = put_in.iter().filter(|entry| entry.live).map(|entry| entry.seat).collect();
         if built.last().is_none_or(|pot| !seats.is_empty() && pot.seats != seats) {
             built.push(ReferencePot { chips: 0, seats });
@@ -78,6 +79,7 @@ pub fn rake_per_pot(pots: &[i64], rake: i64) -> Vec<i64> {
             part
         })
         .collect();
+
     let mut turn = 0;
     while parts.iter().sum::<i64>() < rake {
         parts[turn] += 1;
@@ -116,6 +118,7 @@ fn compare_by_high_card(a: &PotWinner, b: &PotWinner, suits: SuitOrder) -> Order
         let held = |suit: Suit| holder.cards.iter().any(|card| card.rank().index() + 1 == rank && card.suit() == suit);
         highest_first.iter().position(|&suit| held(suit))
     };
+
     let mut ranks = a.ranks.clone();
     ranks.sort_unstable();
     let places = ranks.into_iter().rev().map(|rank| (place(a, rank), place(b, rank)));
@@ -154,6 +157,7 @@ fn assert_pots(amounts: &[i64], live: &[u8], expected: &[(i64, &[u8])]) {
         expected.iter().map(|&(amount, numbers)| Pot { amount: chips(amount), seats: seats(numbers) }).collect();
     assert_eq!(pots, wanted);
     assert_eq!(pots.iter().map(|pot| pot.amount.units()).sum::<i64>(), amounts.iter().sum::<i64>(), "no chip vanishes");
+
     let entry = |(number, &chips): (u8, &i64)| Contribution { seat: seat(number), chips, live: live.contains(&number) };
     let reference = build_pots((1..).zip(amounts).map(entry).collect());
     let wanted: Vec<ReferencePot> = expected
@@ -216,9 +220,11 @@ fn r21_only_unmatched_chips_are_returned() {
         (&[0, 8, 0], Some((2, 8))),
         (&[0, 0, 0], None),
     ];
+
     for (amounts, expected) in cases {
         let unmatched = pots::unmatched(&chips_per_seat(amounts)).map(|(seat, amount)| (seat.number(), amount.units()));
         assert_eq!(unmatched, expected, "{amounts:?}");
+
         let wagers: Vec<(Seat, i64)> = (1..).zip(amounts).map(|(number, &chips)| (seat(number), chips)).collect();
         let reference = unmatched_wager(&wagers).map(|(seat, amount)| (seat.number(), amount));
         assert_eq!(reference, expected, "the reference of {amounts:?}");
@@ -261,6 +267,7 @@ fn r37_reference_implementation_charges_rake_only_on_full_increments() {
 /// Asserts that both the engine and the reference split a pot into the expected shares.
 fn assert_split(amount: i64, winners: &[(u8, &str)], rules: (OddChip, SuitOrder), expected: &[(u8, i64)]) {
     let held = |cards: &str| -> Vec<Card> { cards.split(' ').map(|card| card.parse().expect("a card")).collect() };
+
     let engine_winners: Vec<Winner> = winners
         .iter()
         .map(|&(number, cards)| Winner { seat: seat(number), cards: held(cards).into_iter().collect::<CardSet>() })
@@ -268,6 +275,7 @@ fn assert_split(amount: i64, winners: &[(u8, &str)], rules: (OddChip, SuitOrder)
     let shares = pots::split(chips(amount), &engine_winners, rules.0, rules.1);
     let shares: Vec<(u8, i64)> = shares.into_iter().map(|(seat, share)| (seat.number(), share.units())).collect();
     assert_eq!(shares, expected);
+
     let reference = winners
         .iter()
         .map(|&(number, cards)| PotWinner {
@@ -288,14 +296,17 @@ const CLUBS_HIGH: (OddChip, SuitOrder) = (OddChip::HighCard, SuitOrder::ClubsHig
 #[test]
 fn r36_odd_chips_go_to_lowest_seat_or_high_card() {
     let winners = [(2, "7h 5c 4c 3c Ac Kc Qc"), (5, "7c 5d 4d 3d Ad Kd Qd"), (8, "7s 5h 4h 3h Ah Kh Qh")];
+
     assert_split(30, &winners, LOWEST_SEAT, &[(2, 10), (5, 10), (8, 10)]);
     assert_split(31, &winners, LOWEST_SEAT, &[(2, 11), (5, 10), (8, 10)]);
     assert_split(32, &winners, LOWEST_SEAT, &[(2, 11), (5, 11), (8, 10)]);
+
     // The sevens decide: spades, then hearts, then clubs. If clubs are highest, the order is reversed. The kings are
     // not among the five cards that win, so they do not count.
     assert_split(31, &winners, SPADES_HIGH, &[(2, 10), (5, 10), (8, 11)]);
     assert_split(32, &winners, SPADES_HIGH, &[(2, 11), (5, 10), (8, 11)]);
     assert_split(31, &winners, CLUBS_HIGH, &[(2, 10), (5, 11), (8, 10)]);
+
     assert_split(2, &winners, LOWEST_SEAT, &[(2, 1), (5, 1), (8, 0)]);
 }
 

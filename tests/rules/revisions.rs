@@ -52,6 +52,7 @@ fn play_hand(opening: Arc<Opening>, first_folds: bool) -> (Hand, Vec<Seat>) {
     let deck = deck(3, opening.number);
     let mut asked = Vec::new();
     apply_command(&mut hand, &deck, &Command::Deal(opening));
+
     while let Some(seat) = hand.waits_for() {
         let folds = (first_folds && seat.number() == 1).then_some(Action::Fold);
         let mut wanted = folds.into_iter().chain([Action::Check, Action::Call, Action::BringIn]);
@@ -76,6 +77,7 @@ fn r37_revision_2_spreads_rake_evenly_over_time() {
         (vec![1, 2, 8],          24,    vec![24, 0, 0],           vec![8; 3]),
         (vec![2, 3, 5, 6, 7],    20,    vec![20, 20, 0, 0, 0],    vec![8; 5]),
     ];
+
     for (seats, hands, old, new) in cases {
         let stacks: Vec<_> = seats.iter().map(|&seat| (seat, 100)).collect();
         for (revision, expected) in [(1, old), (2, new)] {
@@ -93,6 +95,7 @@ fn r37_revision_2_rounds_rake_by_largest_remainder() {
     let stacks = [(1, 100), (2, 100), (3, 100)];
     let hands = |revision| (1..=30).map(move |number| play_hand(opening(revision, number, &stacks), true).0);
     let first = Seat::new(1).expect("a seat");
+
     for (revision, expected) in [(1, Chips::ONE), (2, Chips::ZERO)] {
         let folded: Vec<_> = hands(revision).filter(|hand| hand.total_pot() == chips(22)).collect();
         assert!(folded.len() > 5);
@@ -119,9 +122,11 @@ fn revision_2_hand_requires_record_format_2() {
         events: vec![Event::HandOpened(opening(revision, 1, &[(1, 100), (2, 100)]))],
         ..crate::record::golden::opening()
     };
+
     for (revision, format, is_valid) in [(1, 1, true), (2, 2, true), (2, 1, false), (1, 2, false), (3, 2, false)] {
         let written = pb::HandRecord::decode(&record(revision).encode()[..]).expect("a record");
         assert_eq!(written.format, revision.min(2));
+
         let read = HandRecord::decode(&pb::HandRecord { format, ..written }.encode_to_vec());
         assert_eq!(read.ok(), is_valid.then(|| record(revision)), "revision {revision} in format {format}");
     }

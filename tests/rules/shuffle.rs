@@ -53,6 +53,7 @@ fn deck_order_matches_test_vectors() {
              Jh 2s 2h 8d 8c 8s 5c Th 3h Kd Td 5d Qd 4d Jd 5s 4h",
         ),
     ];
+
     for (seed, expected) in vectors {
         assert_eq!(format_deck(&order(&Seed::new(seed))), expected);
     }
@@ -79,6 +80,7 @@ fn bounded_draw_is_exactly_uniform() {
                 rejected += 1;
             }
         }
+
         assert!(counts.iter().all(|&times| times == counts[0] && times > 0), "{choices} choices: {counts:?}");
         assert!(rejected < u32::from(choices), "{choices} choices: {rejected} of 256 are thrown away");
     }
@@ -92,6 +94,7 @@ fn chi_square_per_position(shuffles: u32, mut deal: impl FnMut(u32) -> [u8; 52])
             counts[position][usize::from(card)] += 1;
         }
     }
+
     let expected = f64::from(shuffles) / 52.0;
     let square = |&count: &u32| (f64::from(count) - expected).powi(2) / expected;
     counts.iter().map(|cards| cards.iter().map(square).sum()).collect()
@@ -110,6 +113,7 @@ fn shuffle_is_uniform_at_every_position() {
         seed[..4].copy_from_slice(&number.to_be_bytes());
         order(&Seed::new(seed)).order().map(Card::index)
     });
+
     for (position, statistic) in chi_squares.iter().enumerate() {
         assert!((10.0..CHI_SQUARE_LIMIT).contains(statistic), "position {position}: chi-square {statistic}");
     }
@@ -128,6 +132,7 @@ fn chi_square_detects_biased_shuffle() {
         }
         cards
     });
+
     assert!(chi_squares.iter().any(|&statistic| statistic > CHI_SQUARE_LIMIT), "{chi_squares:?}");
 }
 
@@ -175,6 +180,7 @@ fn sealed_deck_matches_test_vector() {
                     f00c72f658f4f15cfc1a7ed9fda2905b3d57637c165089fadda2ec16594910d61f3c107d2b6d9f7d31\
                     d3e1496e935e5ac111aa14ac3ba470aee497577d66943d41e0e28462dbbc65c5721999e4aec9be4b57\
                     c90ba5ac24838c1871e33b4318d9f725c57962";
+
     assert_eq!(hex, expected);
     assert_eq!(sealing_key().id().to_string(), "028fd79cc503162a3f0f61d0747a19d0");
 }
@@ -182,6 +188,7 @@ fn sealed_deck_matches_test_vector() {
 #[test]
 fn tampered_sealed_deck_fails_to_open() {
     let original = sealed_deck();
+
     for at in 0..original.len() {
         let mut changed = original.clone();
         changed[at] ^= 1;
@@ -195,6 +202,7 @@ fn tampered_sealed_deck_fails_to_open() {
             _ => assert_eq!(why, SealError::Damaged, "byte {at}"),
         }
     }
+
     for length in 0..original.len() {
         assert_eq!(open_error(&sealing_key(), TABLE, HAND, &original[..length]), SealError::WrongLength(length));
     }
@@ -212,6 +220,7 @@ fn sealed_deck_rejects_wrong_table_hand_or_key() {
     let other_key = SealingKey::new([9; 32]);
     let why = open_error(&other_key, TABLE, HAND, &sealed_deck());
     assert_eq!(why, SealError::WrongKey { id: sealing_key().id(), given: other_key.id() });
+
     // Forging the key ID does not let the other key open the deck.
     let mut forged = sealed_deck();
     forged[1..17].copy_from_slice(&other_key.id().0);
@@ -237,6 +246,7 @@ fn key_file_is_created_once_with_mode_0600() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = key_path(&folder);
     let world = World::scripted(0, 1, 1);
+
     let created = load_or_create(&path, &world).expect("makes");
     let text = fs::read_to_string(&path).expect("reads");
     #[cfg(unix)]
@@ -263,11 +273,13 @@ fn key_file_accessible_to_others_is_rejected() {
     let path = key_path(&folder);
     let world = World::scripted(0, 1, 1);
     load_or_create(&path, &world).expect("makes");
+
     for mode in [0o640, 0o604, 0o620, 0o601] {
         fs::set_permissions(&path, fs::Permissions::from_mode(mode)).expect("sets the mode");
         let why = load_or_create(&path, &world).expect_err("is refused").to_string();
         assert!(why.contains(&format!("{mode:04o}")) && why.contains("chmod 600"), "{why}");
     }
+
     fs::set_permissions(&path, fs::Permissions::from_mode(0o400)).expect("sets the mode");
     load_or_create(&path, &world).expect("its owner may be kept from writing");
 }
@@ -281,6 +293,7 @@ fn damaged_key_file_is_rejected_and_not_overwritten() {
     let original = fs::read_to_string(&path).expect("reads");
     let hex = original.split_whitespace().last().expect("a key").to_owned();
     let other_digit = if hex.starts_with('0') { "1" } else { "0" };
+
     let damaged = [
         String::new(),
         "razz-dealer-key".to_owned(),
@@ -293,6 +306,7 @@ fn damaged_key_file_is_rejected_and_not_overwritten() {
         format!("razz-dealer-key {hex}"),
         original.repeat(600),
     ];
+
     for text in damaged {
         fs::write(&path, &text).expect("writes");
         let why = load_or_create(&path, &world).expect_err("is refused");
@@ -300,6 +314,7 @@ fn damaged_key_file_is_rejected_and_not_overwritten() {
         assert!(!why.to_string().contains(&hex[2..10]), "the key is in no error text");
         assert_eq!(fs::read_to_string(&path).expect("reads"), text, "never overwritten");
     }
+
     fs::write(&path, original.replace("v1", "v2")).expect("writes");
     let why = load_or_create(&path, &world).expect_err("is refused");
     assert!(matches!(why, KeyFileError::UnknownVersion { found, .. } if found == "v2"));
@@ -309,9 +324,11 @@ fn damaged_key_file_is_rejected_and_not_overwritten() {
 fn key_file_creation_fails_without_entropy_or_directory() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = key_path(&folder);
+
     let why = load_or_create(&path, &World::without_entropy()).expect_err("is refused");
     assert!(matches!(why, KeyFileError::NoEntropy(_)));
     assert!(!path.exists());
+
     let nowhere = folder.path().join("no-such-folder").join("dealer.key");
     let why = load_or_create(&nowhere, &World::system()).expect_err("is refused");
     assert!(matches!(why, KeyFileError::Unwritable { .. }), "{why}");
@@ -325,11 +342,13 @@ fn scripted_clock_and_randomness_are_deterministic() {
         let random = [world.random::<32>(), shared.random::<32>()].map(|bytes| bytes.expect("draws"));
         (world.now(), shared.now(), random, world.uuid_v7(1_000).expect("makes"))
     };
+
     assert_eq!(sample(1), sample(1));
     let (first, second, random, _) = sample(1);
     assert_eq!((first, second), (1_000, 1_010));
     assert_ne!(random[0], random[1]);
     assert_ne!(random, sample(2).2);
+
     // The length of one draw does not affect the next.
     let world = World::scripted(0, 1, 1);
     world.random::<1000>().expect("draws");
@@ -350,6 +369,7 @@ fn generated_ids_are_uuid_v7_and_sort_by_time() {
     let world = World::system();
     let id = |micros: i64| world.uuid_v7(1_700_000_000_000_000 + micros).expect("makes");
     let ids: Vec<[u8; 16]> = (0..100).map(|millis| id(millis * 1000)).collect();
+
     assert!(ids.is_sorted_by(|earlier, later| earlier < later));
     assert_eq!(ids[0][..6], 1_700_000_000_000u64.to_be_bytes()[2..]);
     assert!(ids.iter().all(|id| id[6] >> 4 == 7 && id[8] >> 6 == 0b10));

@@ -87,6 +87,7 @@ fn r43_pauses_and_outages_do_not_count_towards_tournament_level_time() {
     let stakes = Stakes::new(chips(1), chips(2), chips(10)).ok();
     let levels = [stakes, None, stakes, stakes].map(|stakes| Level { stakes, length_ms: 60_000 });
     let schedule = Tournament::new(at_second(100), levels.to_vec()).expect("a schedule");
+
     for &(name, steps, version, paused, number, end) in CASES {
         let clock = steps.iter().fold(TournamentClock::new(at_second(100)), |clock, step| match *step {
             EnableHeartbeats(second) => clock.with_heartbeats(true, at_second(second)),
@@ -96,6 +97,7 @@ fn r43_pauses_and_outages_do_not_count_towards_tournament_level_time() {
             Reopen(second) => clock.follow_play(PlayStatus::Resumed(at_second(second)), at_second(second + 2)),
             Resume(second) => clock.resume(at_second(second)),
         });
+
         assert_eq!((clock.stops.version, clock.stops.paused_ms), (version, paused * 1000), "{name}");
         let level = schedule.clone().with_clock(false, clock.stops).level_at(at_second(250));
         assert_eq!((level.number, level.ends_at), (number, end.map(at_second)), "{name}");

@@ -49,6 +49,7 @@ pub fn import_violations(path: &str, text: &str) -> Vec<(usize, String)> {
             violations.push((1, format!("{own} has no layer in {folder}: add it to tests/tidy/layers.rs")));
             continue;
         };
+
         for (line, used) in Source::read(text).paths(&module_path(path)) {
             let used: Vec<&str> = used.iter().map(String::as_str).collect();
             let Some(&[name, ..]) = used.strip_prefix(&module_path(folder)[..]) else { continue };
@@ -78,16 +79,19 @@ pub fn method_violations(files: &[(String, String)]) -> Vec<String> {
     let (folder, layers) = LAYERS[0];
     let files: Vec<_> =
         files.iter().filter_map(|(path, text)| Some((path, child_module(path, folder)?, text))).collect();
+
     let mut methods = Vec::new();
     for (_, part, text) in &files {
         let names = impl_lines(text, "Dealer").filter_map(|(_, line)| line.split_once(" fn ")?.1.split_once('('));
         methods.extend(names.map(|(name, _)| (name, *part)));
     }
+
     let mut violations = Vec::new();
     for (path, own, text) in &files {
         if let Some((line, _)) = impl_lines(text, "State").next().filter(|_| *own != "state") {
             violations.push(format!("{path}:{line}: only state may add methods to State"));
         }
+
         let not_below =
             methods.iter().filter(|(_, part)| part != own && layer_of(layers, part) >= layer_of(layers, own));
         for (name, part) in not_below {

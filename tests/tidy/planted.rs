@@ -37,6 +37,7 @@ fn forbidden_module_import_is_detected() {
         ("src/store/mod.rs", "use self::{super::dealer::Dealer};", "may not import the whole crate"),
         ("src/parlour.rs", "", "parlour is missing from ALLOWED_IMPORTS"),
     ];
+
     for (path, text, what) in plants {
         assert_detected(path, text, what);
     }
@@ -61,6 +62,7 @@ fn import_from_higher_layer_is_detected() {
         ("watch/hub.rs", "use crate::dealer::*;", "import * from its layer"),
         ("attic/mod.rs", "", "attic has no layer in src/dealer"),
     ];
+
     for (path, text, what) in plants {
         assert_detected(&format!("src/dealer/{path}"), text, what);
     }
@@ -77,6 +79,7 @@ fn method_call_into_higher_layer_is_detected() {
         ("jobs/clock.rs", "impl Dealer {\n    fn f(&self) { self.play() }\n}", None),
         ("watch/hub.rs", "impl Hub {\n    fn f(&self) { self.play() }\n}", None),
     ];
+
     for (path, text, what) in plants {
         let all = method_violations(&[play.clone(), (format!("src/dealer/{path}"), text.to_owned())]);
         assert!(what.map_or(all.is_empty(), |what| all.iter().any(|it| it.contains(what))), "{path}: {text}\n{all:?}");
@@ -102,6 +105,7 @@ fn banned_word_is_detected() {
         ("src/audit/mod.rs", "let q =\n    \"SELECT 1\";", "src/audit/mod.rs:2: SQL is allowed only in the store"),
         ("src/audit/mod.rs", "let q = r#\"\n  UPDATE heads SET \"seq\" = 1\"#;", "SQL is allowed only in the store"),
     ];
+
     for (path, text, what) in plants {
         assert_detected(path, text, what);
     }
@@ -145,10 +149,12 @@ fn code_that_only_resembles_a_violation_passes() {
         ("tests/rules/low.rs", "use razz_dealer::engine::Low;"),
         ("Cargo.lock", "a line may be as long as it likes"),
     ];
+
     for (path, text) in innocent {
         let all = violations(path, text);
         assert!(all.is_empty(), "{path}: {text}\n{all:?}");
     }
+
     // The folder's name may be in the middle of another path.
     assert_eq!(violations("README.md", &format!("deploy{}x", LOCAL_FOLDERS[0])), Vec::<String>::new());
 }

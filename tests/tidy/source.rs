@@ -38,6 +38,7 @@ impl Source {
                 }
                 1
             };
+
             line += rest[..taken].iter().filter(|c| **c == '\n').count();
             at += taken;
         }
@@ -54,6 +55,7 @@ impl Source {
         if self.token(at) != "{" {
             return vec![head(at)];
         }
+
         let mut heads = Vec::new();
         let mut depth = 0;
         for here in at..self.tokens.len() {
@@ -154,6 +156,7 @@ impl Source {
                 .find(|(_, head)| *head == module)
                 .map(|(line, _)| line);
         }
+
         let fits = |token: &str| match word.strip_suffix('*') {
             Some(start) => token.starts_with(start),
             // A number literal may end in its type, as in 1f64.
@@ -190,6 +193,7 @@ fn string_literal_lengths(rest: &[char]) -> Option<(usize, usize, usize)> {
     if prefix > 2 || rest.get(open - 1) != Some(&'"') || (hashes > 0 && prefix == 0) {
         return None;
     }
+
     let raw = rest[..prefix].contains(&'r');
     let mut inside = 0;
     while let Some(sign) = rest.get(open + inside) {
@@ -198,6 +202,7 @@ fn string_literal_lengths(rest: &[char]) -> Option<(usize, usize, usize)> {
         }
         inside += if *sign == '\\' && !raw { 2 } else { 1 };
     }
+
     let inside = inside.min(rest.len() - open);
     Some((open, inside, (1 + hashes).min(rest.len() - open - inside)))
 }

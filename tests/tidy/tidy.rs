@@ -201,6 +201,7 @@ fn dependency_violations(path: &str, text: &str) -> Vec<(usize, String)> {
     let Some((_, allowed)) = ALLOWED_IMPORTS.iter().find(|(name, _)| *name == module) else {
         return vec![(1, format!("{module} is missing from ALLOWED_IMPORTS"))];
     };
+
     let source = Source::read(text);
     let mut violations = Vec::new();
     if *allowed != ALL {
@@ -208,6 +209,7 @@ fn dependency_violations(path: &str, text: &str) -> Vec<(usize, String)> {
             source.modules_used(depth).into_iter().filter(|(_, named)| *named != module && !allowed.contains(named));
         violations.extend(foreign.map(|(line, named)| (line, format!("{module} may not import {named}"))));
     }
+
     if let Some(at) =
         text.lines().position(|line| line.contains("ChainedRecord::next") || line.contains("Sealed::next"))
         && module == "dealer"
@@ -215,11 +217,13 @@ fn dependency_violations(path: &str, text: &str) -> Vec<(usize, String)> {
     {
         violations.push((at + 1, "create records with State::chain, which checks their format".to_owned()));
     }
+
     let banned = BANNED_WORDS.iter().filter(|(modules, _)| modules.contains(&module));
     let restricted = RESTRICTED_WORDS.iter().filter(|(modules, _)| !modules.contains(&module));
     for word in banned.chain(restricted).flat_map(|(_, words)| *words) {
         violations.extend(source.first_use(word).map(|line| (line, format!("{word} is not allowed in {module}"))));
     }
+
     for (line, text) in source.texts.iter().filter(|_| module != "store") {
         let mut words = text.split_whitespace();
         if words.next().is_some_and(|word| SQL.contains(&word)) && words.next().is_some() {
@@ -243,6 +247,7 @@ fn size_violations(path: &str, text: &str) -> Vec<(usize, String)> {
     if ["rs", "proto", "sql", "hand", "script"].contains(&kind) && lines > limit && !is_tool_output {
         violations.push((lines, format!("{lines} lines, at most {limit} are allowed")));
     }
+
     for (number, line) in (1..).zip(text.lines()) {
         let length = line.chars().count();
         // A string in JSON cannot be wrapped.
@@ -251,9 +256,11 @@ fn size_violations(path: &str, text: &str) -> Vec<(usize, String)> {
         if !is_free && length > LINE_CHARS {
             violations.push((number, format!("{length} characters, at most {LINE_CHARS} are allowed")));
         }
+
         if kind == "rs" && path != "src/world.rs" && line.contains(WORLD_LINT) {
             violations.push((number, "only src/world.rs may read a clock or draw random numbers".to_owned()));
         }
+
         for folder in LOCAL_FOLDERS {
             // A match in the middle of a path is a different folder.
             let inside = |before: &str| before.ends_with(|c: char| c.is_alphanumeric() || "._-})".contains(c));
@@ -329,6 +336,7 @@ fn collect_files(folder: &str, found: &mut Vec<(String, String)>) {
 fn modules_follow_the_dependency_rules() {
     let mut found = Vec::new();
     collect_files("", &mut found);
+
     let mut all: Vec<String> = found.iter().flat_map(|(path, text)| violations(path, text)).collect();
     all.extend(layers::method_violations(&found));
     for (name, _) in ALLOWED_IMPORTS {
@@ -336,6 +344,7 @@ fn modules_follow_the_dependency_rules() {
             all.push(format!("tests/tidy/tidy.rs: the module {name} of the table is not in src"));
         }
     }
+
     assert!(all.is_empty(), "\n{}\n", all.join("\n"));
 }
 
@@ -353,6 +362,7 @@ fn manual_shows_the_current_dependency_rules() {
         page.split_once("<!-- dependencies -->").and_then(|(_, rest)| rest.split_once("<!-- /dependencies -->"));
     let expected = rules_as_markdown();
     let shown = shown.map(|(table, _)| table.trim());
+
     assert!(
         shown == Some(expected.trim()),
         "{ARCHITECTURE} must hold, between <!-- dependencies --> and <!-- /dependencies -->:\n\n{expected}"
@@ -368,6 +378,7 @@ fn client_library_versions_match_the_service() {
         ("proto/pyproject.toml", format!("version = {version}")),
         ("proto/package.json", format!("\"version\": {version},")),
     ];
+
     for (path, expected) in lines {
         assert!(read(path).lines().any(|line| line.trim() == expected), "{path} needs the line: {expected}");
     }

@@ -283,10 +283,12 @@ mod tests {
         let slot = Slot::default();
         let by_command = new_cached_table();
         let generation = slot.generation();
+
         slot.publish_loaded_table(Arc::clone(&by_command), generation);
         slot.publish_loaded_table(new_cached_table(), generation);
         slot.invalidate_snapshot(&by_command);
         assert!(slot.latest().is_none(), "the snapshot must be dropped, because the commit may have succeeded");
+
         slot.publish_loaded_table(new_cached_table(), generation);
         assert!(slot.latest().is_none(), "a load that began before the invalidation must not be cached");
     }

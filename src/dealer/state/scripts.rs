@@ -98,10 +98,13 @@ mod tests {
         let deck = Deck::starting_with(&[]).expect("a deck");
         let script = Script { seats: SeatSet::EMPTY, deck };
         let accepts = |id, hand| scripts.set(&new_cached_table(id, 0, false), hand, script.clone()).is_ok();
+
         assert!((1..).take(MAX_SCRIPTS).all(|hand| accepts(1, hand)));
         assert!(accepts(1, 1) && !accepts(2, 1), "at the limit, only a replacement is accepted");
+
         scripts.prune(&new_cached_table(1, 1, false));
         assert!(accepts(2, 1) && !accepts(2, 2), "a deal makes room for one more script");
+
         scripts.prune(&new_cached_table(1, 1, true));
         assert_eq!(scripts.0.lock().len(), 1);
     }

@@ -82,6 +82,7 @@ mod tests {
     #[test]
     fn r40_overload_restarts_the_clock_at_most_once() {
         let cases = [(9_999, false, Fair), (15_000, false, Interrupted), (15_000, true, Fair), (20_001, false, Fair)];
+
         for (refused, was_restarted, expected) in cases {
             let inputs = FairnessInputs {
                 turn_began: from_millis(10_000),
@@ -93,6 +94,7 @@ mod tests {
                 queued: QueueWait::default(),
                 now: from_millis(20_100),
             };
+
             assert_eq!(assess_fairness(&inputs), expected, "refused at {refused}");
         }
     }

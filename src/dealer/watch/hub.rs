@@ -140,9 +140,11 @@ mod tests {
     fn channels_without_watchers_are_dropped() {
         let hub = Hub::default();
         let _stays = hub.subscribe(TableId([255; 16]), TableCursor::default());
+
         for number in 0..100 {
             drop(hub.subscribe(TableId([number; 16]), TableCursor::default()));
         }
+
         assert!(hub.channels.lock().len() < 10);
         assert!(hub.is_watched(TableId([255; 16])));
     }
@@ -153,7 +155,9 @@ mod tests {
         let table = TableId([1; 16]);
         let mut watcher = hub.subscribe(table, TableCursor::default());
         assert!(matches!(watcher.try_recv(), Err(TryRecvError::Empty)));
+
         hub.close(table);
+
         assert!(matches!(watcher.try_recv(), Err(TryRecvError::Closed)));
     }
 }

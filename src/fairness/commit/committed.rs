@@ -75,7 +75,9 @@ mod tests {
         let hand = HandRef([7; 16]);
         let deck = CommittedDeck::new(hand, DeckSecret::Seed(Seed::new([1; 32])).dealt());
         let whole = deck.commit(hand);
+
         assert_eq!(deck.root(), whole.root());
+
         // These sets include every single card, the whole deck, no card, and a position beyond the deck.
         for (first, step) in (0..=53).flat_map(|first| [1, 2, 3, 7, 53].map(|step| (first, step))) {
             let positions: Vec<u8> = (first..52.max(first + u8::from(first == 53))).step_by(step).collect();

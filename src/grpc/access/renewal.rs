@@ -187,6 +187,7 @@ mod tests {
             let (caller, lifetime) = issue(&format!("job-{number}"), Role::Cashier, 0, 2 * DAY + number);
             in_use.record_use(&caller, &lifetime.expect("long-lived"), at(1));
         }
+
         assert_eq!(in_use.0.len(), MAX_TRACKED);
         assert_eq!(in_use.summarise(at(1)), [RoleCredentials { role: "cashier", first_expiry: 172_800, expiring: 0 }]);
     }

@@ -81,10 +81,12 @@ mod tests {
             let frames = poll_fn(|_| -> Poll<Option<Result<Frame<Bytes>, Status>>> { panic!("a planted panic") });
             Ok::<_, Infallible>(Response::new(Body::new(StreamBody::new(frames))))
         }));
+
         for path in ["/unary", "/stream"] {
             let request = Request::post(path).body(Body::empty()).expect("a request");
             let (head, body) = service.clone().oneshot(request).await.expect("a response").into_parts();
             let body = body.collect().await.expect("a body");
+
             assert_eq!(body.trailers().unwrap_or(&head.headers)["grpc-status"], "13", "{path}");
         }
     }

@@ -254,12 +254,14 @@ mod tests {
     fn list_calls_queue_separately_for_each_caller() {
         let many = Allowance { rate: 0, calls: 1_000, streams: 0 };
         let callers = caller_limits(many, many);
+
         let mut held = Vec::new();
         for (name, is_player, most) in [("lobby", false, 3), ("ann", true, 1), ("bob", true, 1)] {
             let call = |_| callers.try_begin_call(Some(&new_caller(name, is_player)), None, false).expect("a call");
             let calls: Vec<_> = (0..100).map(call).collect();
             let lists: Vec<_> =
                 calls.iter().map_while(|call| call.acquire_list_permit(Kind::List).now_or_never()).collect();
+
             assert_eq!(lists.len(), most, "{name}");
             held.push(lists);
         }
@@ -271,12 +273,14 @@ mod tests {
         let callers = caller_limits(slow, Allowance { rate: 0, ..slow });
         let ann = new_caller("ann", true);
         let platform = new_caller("platform", false);
+
         assert!((0..2).all(|_| callers.try_begin_call(Some(&ann), None, false).is_ok()));
         let exceeded = callers.try_begin_call(Some(&ann), None, false).err().expect("too fast");
         assert!(
             exceeded.retry_after > Duration::ZERO && exceeded.retry_after <= Duration::from_secs(1),
             "{exceeded:?}"
         );
+
         assert!((0..10_000).all(|_| callers.try_begin_call(Some(&platform), None, false).is_ok()), "0 is no limit");
     }
 }

@@ -318,6 +318,7 @@ mod tests {
         let mut limit = ReadThrottle::new();
         limit.record_bytes_read(64 * 1024);
         assert!(limit.pause.is_none(), "a long request is normal");
+
         (0..20).for_each(|_| limit.record_bytes_read(64 * 1024));
         assert!(limit.pause.is_some());
     }

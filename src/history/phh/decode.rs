@@ -115,6 +115,7 @@ mod tests {
                 let mut decoder = Decoder::new(OneByteReader(&bytes));
                 let mut read = String::new();
                 while decoder.read_into(&mut read).expect("bytes in memory") {}
+
                 assert_eq!(read, plain);
             }
         }

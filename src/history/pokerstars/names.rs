@@ -142,6 +142,7 @@ mod tests {
             ("*** SUMMARY ***", r"\u{2a}** SUMMARY *** <u1>"),
             ("a\u{2028}b", r"a\u{2028}b <u1>"),
         ];
+
         for (name, expected) in cases {
             assert_eq!(format_player_name(PlayerLabel { id: "u1", name }), expected);
         }

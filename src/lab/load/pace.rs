@@ -79,6 +79,7 @@ mod tests {
         let later = World::scripted(3600 * SECOND, 0, 0);
         let new = |table| Pace::new(Duration::from_secs(10), Dice::new(1, table), start.clone());
         let mut tables: Vec<Pace> = (0..10_000).map(new).collect();
+
         for clock in [start, later] {
             let mut due = 0;
             for table in &mut tables {
@@ -86,6 +87,7 @@ mod tests {
                 due += u32::from(table.due_time() < clock.now() + SECOND);
                 table.suspend();
             }
+
             assert!((900..1100).contains(&due), "{due} of 10,000 tables act in the first tenth of a pause");
         }
     }

@@ -98,11 +98,13 @@ mod tests {
     async fn warning_outside_commit_does_not_hide_later_warnings() {
         let warn = || tracing::warn!(target: NOTICE_TARGET, "not replicated");
         assert_eq!(capture_warning(async { Ok(()) }).await.expect("done").1, None);
+
         warn();
         let warned = capture_warning(async {
             warn();
             Ok(())
         });
+
         assert_eq!(warned.await.expect("done").1.as_deref(), Some("not replicated"));
     }
 }

@@ -32,9 +32,11 @@ async fn long_reads_do_not_block_commands() {
     let mut slow = store.slow_reads.lock().await;
     let read = raw_sql("BEGIN; SELECT * FROM hand_records");
     read.execute(slow.get_or_reconnect().await.expect("a connection")).await.expect("an open read transaction");
+
     let list = store.lists.lock().await;
     commit_action(&store, 2, 10).await.expect("a command");
     drop(list);
+
     let _command = store.connection.lock().await;
     store.lobby(&LobbyFilter::default(), None, 10).await.expect("a list");
 }
@@ -54,6 +56,7 @@ async fn dropping_slow_read_cancels_its_query() {
     let (store, _folder) = new_store().await;
     let read = |sql, millis| timeout(Duration::from_millis(millis), store.run_slow_read::<(i64,)>(query_as(sql)));
     let endless = "WITH RECURSIVE ones (one) AS (SELECT 1 UNION ALL SELECT 1 FROM ones) SELECT count(*) FROM ones";
+
     assert!(read(endless, 200).await.is_err());
     assert_eq!(read("SELECT 7", 60_000).await, Ok(Ok(vec![(7,)])));
 }
@@ -62,7 +65,9 @@ async fn dropping_slow_read_cancels_its_query() {
 async fn deleted_writer_lock_is_reacquired() {
     let (store, folder) = new_store().await;
     std::fs::remove_file(folder.path().join("razz.db-lock")).expect("deleted");
+
     store.check_writable().await.expect("healthy");
+
     assert_eq!(SqliteStore::open(&folder.path().join("razz.db")).await.err(), Some(StoreError::Held));
     commit_action(&store, 2, 10).await.expect("a command");
 }
@@ -81,8 +86,10 @@ async fn store_recovers_after_failed_commit() {
         conn.lock_handle().await.expect("its handle").set_commit_hook(|| !FAILS.load(Ordering::Relaxed));
     }
     commit_action(&store, 2, 10).await.expect("the hook lets it pass");
+
     FAILS.store(true, Ordering::Relaxed);
     assert_eq!(commit_action(&store, 3, 10).await, Err(StoreError::OutcomeUnknown));
+
     // The store has reconnected, which removed the hook.
     assert_eq!(record_count(&store).await, 2, "nothing was committed");
     commit_action(&store, 3, 10).await.expect("a new attempt");
@@ -97,8 +104,10 @@ async fn store_recovers_after_full_disk() {
         let conn = connection.get_or_reconnect().await.expect("a connection");
         sqlx::query("PRAGMA max_page_count = 1").fetch_all(conn).await.expect("the page limit is set");
     }
+
     let full = commit_action(&store, 2, 200_000).await;
     assert!(matches!(full, Err(StoreError::Unreachable(_))), "{full:?}");
+
     // The store has reconnected, which removed the page limit.
     assert_eq!(record_count(&store).await, 1, "nothing was committed");
     commit_action(&store, 2, 200_000).await.expect("there is room again");

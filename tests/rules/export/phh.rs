@@ -23,15 +23,18 @@ fn random_hands_are_unchanged_by_phh_round_trip() {
     let mut file = String::new();
     let for_pokerkit = export_sample_size(1_000);
     let replayed = support::sample::size("RAZZ_REPLAYED_HANDS", 500, 10_000);
+
     for (index, played) in random_hands(SEED, true, replayed.max(for_pokerkit)).enumerate() {
         let text = phh::write(&played.ended).expect("it was settled");
         let again = play_recorded(&parse_hand(&text).expect("a hand"), Preset::Romanian);
         let again = phh::write(&again.ended).expect("it was settled");
         assert_eq!(stable_lines(&again), stable_lines(&text), "{text}");
+
         if index < for_pokerkit {
             file += &phh::write_table(&played.ended).expect("it was settled");
         }
     }
+
     std::fs::write(concat!(env!("CARGO_TARGET_TMPDIR"), "/random.phhs"), file).expect("written");
 }
 
@@ -41,9 +44,11 @@ fn phh_export_writes_hidden_cards_as_question_marks() {
     for played in random_hands(SEED, false, 200) {
         let hand = &played.ended.hand;
         let own = hand.opening().dealt_in[0].player.clone();
+
         for viewer in [Viewer::Public, Viewer::Player(own)] {
             let text = phh::write(&played.seen_by(&viewer)).expect("it was settled");
             let actions = text.split(['[', ']']).find(|part| part.contains("d dh")).expect("the actions");
+
             let mut expected = String::new();
             for position in 0..52 {
                 let card = played.deck.card(position).expect("52 cards").to_string();
@@ -53,9 +58,11 @@ fn phh_export_writes_hidden_cards_as_question_marks() {
                 }
             }
             assert!(expected.is_empty(), "{viewer:?} {expected} in\n{text}");
+
             hidden += text.matches("??").count();
         }
     }
+
     assert!(hidden > 500, "only {hidden} cards were hidden");
     assert!(
         random_hand(SEED, 0, true).is_none_or(|played| !phh::write(&played.ended).expect("settled").contains("??"))
@@ -68,6 +75,7 @@ fn r37_rake_of_each_pot_is_attributed_to_its_contributors() {
     let three_pots = include_str!("../../fuzz/inputs/histories/r37-rake-over-three-pots.phh");
     let heads_up = replace_once(SHOWDOWN, "'p2 pb', 'p1 cc'", "'p2 pb', 'p1 cbr 10', 'p2 cc'");
     let heads_up = heads_up + "_rake_amount = 1\n_rake_step = 20\n";
+
     for (text, expected) in [(three_pots, &[1, 2, 2, 1][..]), (&heads_up, &[1, 0])] {
         let played = play_recorded(&parse_hand(text).expect("a hand"), Preset::Pokerstars);
         let parts: Vec<i64> = results(&played.ended.hand).iter().map(|result| result.rake.units()).collect();

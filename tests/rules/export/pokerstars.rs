@@ -61,6 +61,7 @@ fn pokerstars_export_matches_expected_text() {
     let hand = phh::read("hand.phh", &text).next().expect("a hand").hand.expect("a hand");
     let played = play_recorded(&hand, Preset::Pokerstars);
     let viewer = Viewer::Player(PlayerId::new("p2").expect("an id"));
+
     assert_eq!(pokerstars::write(&played.seen_by(&viewer)).expect("it was settled"), EXPECTED);
 }
 
@@ -78,6 +79,7 @@ fn compute_totals(text: &str) -> (BTreeMap<String, i64>, i64, i64) {
     let mut bets = BTreeMap::<String, i64>::new();
     let mut pot = 0;
     let mut rake = 0;
+
     for line in text.lines() {
         let words: Vec<&str> = line.split(' ').collect();
         let player = words[0].trim_end_matches(':').to_owned();
@@ -99,6 +101,7 @@ fn compute_totals(text: &str) -> (BTreeMap<String, i64>, i64, i64) {
             _ => {}
         }
     }
+
     (gains, pot, rake)
 }
 
@@ -108,16 +111,19 @@ fn pokerstars_amounts_add_up_for_random_hands() {
     for played in random_hands(77, false, 2000) {
         let text = pokerstars::write(&played.ended).expect("it was settled");
         let (gains, pot, rake) = compute_totals(&text);
+
         let hand = &played.ended.hand;
         assert_eq!((pot, rake), (hand.total_pot().units(), hand.rake_taken().units()), "{text}");
         for result in results(hand) {
             assert_eq!(gains.get(result.player.as_str()).copied().unwrap_or_default(), result.gain(), "{text}");
         }
+
         // If there are several pots, the summary lists each one net of rake.
         let summary = text.lines().find(|line| line.starts_with("Total pot")).expect("a summary");
         let parts = summary.split("pot").skip(2).map(|part| part.split(' ').nth(1).expect("an amount"));
         let parts: i64 = parts.map(parse_cents).sum();
         assert!(parts == 0 || parts == pot - rake, "{summary}");
+
         // A tracker may read the winnings from the summary's seat lines alone, so those must add up too.
         let seats = text.lines().skip_while(|line| !line.starts_with("Total pot"));
         let won = seats.filter_map(|line| line.split_once("won (").or_else(|| line.split_once("collected (")));

@@ -18,6 +18,7 @@ pub fn records(data: &[u8]) {
         assert_round_trip(bytes, TableRecord::decode, TableRecord::encode);
         assert_round_trip(bytes, WalletRecord::decode, WalletRecord::encode);
     }
+
     let hand = HandId([1; 16]);
     let forged = chain_records(&Stream::Hand(hand), &records);
     if let Ok(played) = PlayedHand::replay(hand, &forged) {
@@ -25,11 +26,13 @@ pub fn records(data: &[u8]) {
         HandCards::of(hand, &forged).expect("the same records");
         history::replay_with_events(hand, &forged).expect("the same records");
     }
+
     let table = TableId([1; 16]);
     let mut forged = chain_records(&Stream::Table(table), &records).into_iter();
     if let Some(Ok((mut played, _))) = forged.next().map(|first| PlayedTable::begin(table, &first)) {
         let _ = forged.try_for_each(|record| played.take(&record).map(drop));
     }
+
     let player = PlayerId::new("lucja-7").expect("an id");
     let mut wallet = PlayedWallet::empty(player.clone());
     let _ =

@@ -70,15 +70,18 @@ impl DeckBuilder {
                 Event::CommonCardDealt { position, .. } => (*position, self.common),
                 _ => continue,
             };
+
             let place = usize::from(position);
             if self.placed[place].is_some() || !self.is_cut && place != self.dealt {
                 return Err(format!("R3: card {position} of the deck is dealt, but card {} is next", self.dealt));
             }
+
             let card =
                 specified.or_else(|| self.highest_free_card()).ok_or("all free cards are stated for other seats")?;
             if self.placed.contains(&Some(card)) {
                 return Err(format!("R3: {card} is dealt twice"));
             }
+
             self.placed[place] = Some(card);
             self.dealt += 1;
         }

@@ -31,6 +31,7 @@ fn full_departure_list_drops_the_smallest_stack() {
     let hand = Settings::new(stakes, Preset::Pokerstars.rules());
     let settings = TableSettings { return_window_ms: 60_000, ..hand.into() };
     let mut table = Table::new(settings, Micros(0));
+
     for number in 0..=100 {
         sit_down(&mut table, number, if number == 7 { 40 } else { 50 }, Micros(number)).expect("a free seat");
         change_table(
@@ -40,13 +41,17 @@ fn full_departure_list_drops_the_smallest_stack() {
         )
         .expect("gone");
     }
+
     assert_eq!(table.state().departures.len(), 100);
+
     sit_down(&mut table, 7, 1, Micros(101)).expect("a free seat");
     let refused = Rejection::BuyInOutOfRange { chips: chips(49), min: chips(50), max: None };
     assert_eq!(sit_down(&mut table, 0, 49, Micros(101)), Err(refused));
+
     // The table forgets players who return, and players whose return window has expired.
     sit_down(&mut table, 0, 50, Micros(101)).expect("a free seat");
     assert_eq!(table.state().departures.len(), 99);
+
     change_table(&mut table, &TableCommand::LeaveSeat { player: player(7), after_hand: false }, Micros(MINUTE + 99))
         .expect("gone");
     let left: Vec<PlayerId> = table.state().departures.iter().map(|left| left.player.clone()).collect();

@@ -24,6 +24,7 @@ impl Runner {
             let player = hand.player_id(viewer)?.clone();
             Some((viewer, self.view(&Viewer::Player(player))))
         });
+
         ObservedResult {
             stacks: self.stacks(),
             shown: hand.shown().collect(),

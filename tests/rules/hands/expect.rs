@@ -91,6 +91,7 @@ fn check_legal(runner: &Runner, rest: &str) -> Result<(), String> {
         None if rest == "none" => (None, Vec::new()),
         None => return Err("a seat and a colon, or `none`, is missing".to_owned()),
     };
+
     if (seat, &expected) == (found.seat, &offers) {
         return Ok(());
     }
@@ -123,6 +124,7 @@ fn check_dealt(runner: &Runner, mut words: Words<'_>) -> Result<(), String> {
     while words.peek().is_some() {
         expected.push(if words.consume_if("common") { None } else { Some(words.seat()?) });
     }
+
     check_eq(
         &expected,
         &latest_events(runner, |event| match event {
@@ -156,6 +158,7 @@ fn check_pots(runner: &Runner, rest: &str) -> Result<(), String> {
         let (amount, seats) = pot.split_once('[').ok_or("a pot's seats are missing")?;
         expected.push((Words::new(amount).chips()?, Words::new(seats).seats()?));
     }
+
     let found = runner.hand().pots();
     check_eq(&expected, &found.iter().map(|pot| (pot.amount, pot.seats.iter().collect())).collect())
 }
@@ -173,6 +176,7 @@ fn check_award(runner: &mut Runner, rest: &str) -> Result<(), String> {
     let amount = words.chips()?;
     let rake = if words.consume_if("rake") { words.chips()? } else { Chips::ZERO };
     words.expect_end()?;
+
     let mut shares = Vec::new();
     for share in gets.split(',') {
         let mut words = Words::new(share);
@@ -181,6 +185,7 @@ fn check_award(runner: &mut Runner, rest: &str) -> Result<(), String> {
         shares.push((seat, words.chips()?));
         words.expect_end()?;
     }
+
     let awards = runner.hand().awards();
     let found = awards.get(runner.awards_checked).ok_or_else(|| format!("there are {} awards", awards.len()))?;
     let found = (u64::from(found.pot), found.amount, found.rake, found.shares.clone());
@@ -238,13 +243,16 @@ fn check_visible_cards(runner: &Runner, mut words: Words<'_>) -> Result<(), Stri
     if !matches!(&viewer, Viewer::Player(player) if player.as_str() != "stranger") {
         words.next();
     }
+
     words.expect_word("of")?;
     let owner = words.next().unwrap_or_default().trim_end_matches(':').parse().ok().and_then(Seat::new);
     let owner = owner.ok_or("the seat that is looked at is missing")?;
+
     let sealed = words.consume_if("sealed");
     let expected =
         if words.consume_if("nothing") { Vec::new() } else { words.cards()?.into_iter().flatten().collect() };
     words.expect_end()?;
+
     check_eq(&sealed, &matches!(runner.hand().sight(&viewer, owner), CardVisibility::Sealed(_)))?;
     let view = runner.view(&viewer);
     let seat = view.seats.iter().find(|view| view.seat == owner).ok_or("the seat is not dealt in")?;

@@ -14,6 +14,7 @@ impl Runner {
         if hand.is_open() {
             return if after == before { Ok(()) } else { Err(format!("{before:?} became {after:?}")) };
         }
+
         let seats = self.view(&Viewer::Public).seats;
         let brought = |seat| hand.player(seat).map_or(Chips::ZERO, |player| player.brought);
         let wrong = seats
@@ -31,18 +32,21 @@ impl Runner {
         if (counted, chips.total(), chips.rake) != (self.brought, self.brought, self.raked) {
             return Err(format!("{} chips came to the table, {counted} are there: {chips:?}", self.brought));
         }
+
         let ended: Chips = hand.stacks().into_iter().map(|(_, stack)| stack).sum();
         let came: Chips = hand.players().map(|(_, player)| player.brought).sum();
         let taken = if hand.outcome() == Some(&Outcome::Settled) { hand.rake_taken() } else { Chips::ZERO };
         if hand.outcome().is_some() && ended + taken != came {
             return Err(format!("the hand's players came with {came} and end with {ended} after a rake of {taken}"));
         }
+
         for award in hand.awards() {
             let paid: Chips = award.shares.iter().map(|share| share.1).sum();
             if paid + award.rake != award.amount {
                 return Err(format!("a pot of {} is awarded as {paid} and rake {}", award.amount, award.rake));
             }
         }
+
         let awarded: Chips = hand.awards().iter().map(|award| award.amount).sum();
         if hand.is_played_out() && hand.is_open() && awarded != hand.total_pot() {
             return Err(format!("{awarded} of a pot of {} are awarded", hand.total_pot()));

@@ -95,6 +95,7 @@ fn play_all_scripts() -> Vec<(Script, Vec<ScriptRun>)> {
 fn all_hand_scripts_pass() {
     let scripts = load_scripts();
     let problems: Vec<String> = scripts.iter().filter_map(|script| script.play().err()).collect();
+
     let wrong = problems.len();
     let all = scripts.len();
     assert!(problems.is_empty(), "{wrong} of {all} scripts fail:\n{}", problems.join("\n"));
@@ -130,12 +131,14 @@ fn every_preset_difference_is_covered_by_a_script() {
             values.entry("shares").or_default().insert(preset.name().to_owned());
         }
     }
+
     for (field, values) in values {
         for (a, b) in all_pairs(&values.into_iter().collect::<Vec<_>>()) {
             wanted.insert((field.to_owned(), a, b));
         }
     }
     assert!(wanted.len() > 10, "the presets of section 9 have more differences: {wanted:?}");
+
     for (script, runs) in play_all_scripts() {
         let Some(field) = &script.flip else { continue };
         let others = all_pairs(&runs).into_iter().filter(|(a, b)| a.ending != b.ending);
@@ -146,6 +149,7 @@ fn every_preset_difference_is_covered_by_a_script() {
             wanted.remove(&(field.clone(), low, high));
         }
     }
+
     assert!(wanted.is_empty(), "no script ends differently under these values: {wanted:?}");
 }
 
@@ -187,11 +191,13 @@ const FIELDS: [(&str, [&str; 5]); 11] = [
 #[test]
 fn presets_match_documented_rules() {
     assert_eq!(PRESETS, Preset::ALL.map(Preset::name));
+
     for (index, preset) in Preset::ALL.into_iter().enumerate() {
         let wanted: Vec<_> = FIELDS.iter().map(|(field, values)| (*field, values[index].to_owned())).collect();
         assert_eq!(rules::fields(&preset.rules()), wanted, "{}", preset.name());
         assert_eq!((Preset::named(preset.name()), preset.rules().preset), (Some(preset), preset));
     }
+
     assert_eq!(Preset::ALL.map(Preset::ante_divisor), [Some(5), Some(10), None, Some(3), None]);
     assert_eq!(Preset::ALL.map(Preset::bring_in_divisor), [Some(4), None, None, Some(3), None]);
 }
@@ -226,6 +232,7 @@ fn script_errors_report_file_and_line() {
         ("time-out 2 -> fold", "sample:6: the dealer did"),
         ("under no: deal", "sample:6: `under` needs a `flip` line"),
     ];
+
     for (lines, problem) in samples {
         let script = Script::parse("sample", &format!("{SAMPLE_SCRIPT_START}{lines}\n")).expect("it can be read");
         let found = script.play().map(|_| ()).expect_err(lines);
@@ -237,6 +244,7 @@ fn script_errors_report_file_and_line() {
 fn hand_script_requires_a_complete_header() {
     assert!(Script::parse("sample", "deal\n").is_err_and(|problem| problem.starts_with("sample:1: the header")));
     assert!(Script::parse("sample", "# R12: a\ndeal\n").is_err_and(|problem| problem.contains("By hand")));
+
     let script = Script::parse("sample", "# R12 R41: a\n# By hand: b\n").expect("it can be read");
     assert_eq!(script.rules, [12, 41]);
 }

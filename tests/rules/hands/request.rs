@@ -59,6 +59,7 @@ pub fn parse(runner: &Runner, text: &str) -> Result<Vec<Request>, ParseError> {
     if let Some(settings) = parse_settings(runner, text)? {
         return Ok(vec![Request::Table(TableCommand::ChangeSettings(settings))]);
     }
+
     let mut words = Words::new(text);
     let request = match words.next().unwrap_or_default() {
         "seat" => return Ok(vec![parse_take_seat(&mut words)?]),
@@ -111,6 +112,7 @@ pub fn parse(runner: &Runner, text: &str) -> Result<Vec<Request>, ParseError> {
         "close" => Request::Table(TableCommand::Close),
         _ => return Err(ParseError::NotARequest),
     };
+
     words.expect_end()?;
     Ok(vec![request])
 }
@@ -161,6 +163,7 @@ fn parse_actions(text: &str) -> Result<Vec<Request>, String> {
     let to = if has_amount { Some(words.chips()?) } else { None };
     let all_in = words.consume_if("all-in");
     words.expect_end()?;
+
     let seats = Words::new(seats).seats()?;
     Ok(seats.into_iter().map(|seat| Request::Act { seat, action, to, all_in }).collect())
 }
@@ -171,12 +174,14 @@ fn parse_take_seat(words: &mut Words<'_>) -> Result<Request, String> {
     let seat = if words.consume_if("any") { None } else { Some(words.seat()?) };
     words.expect_word("stack")?;
     let chips = words.chips()?;
+
     let player = if words.consume_if("player") {
         let name = words.next().unwrap_or_default();
         PlayerId::new(name).ok_or_else(|| format!("`{name}` is not a player id"))?
     } else {
         default_player(seat.ok_or("a player is missing")?)
     };
+
     if words.peek() != Some("cards") {
         words.expect_end()?;
     }

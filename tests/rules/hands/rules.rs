@@ -94,6 +94,7 @@ pub fn parse_rake(words: &mut Words<'_>) -> Result<Result<Rake, String>, String>
     let amount = words.chips()?;
     words.expect_word("per")?;
     let step = words.chips()?;
+
     let mut caps: [Option<Chips>; 7] = [None; 7];
     let mut none_on_third_street = false;
     while let Some(word) = words.next() {
@@ -113,5 +114,6 @@ pub fn parse_rake(words: &mut Words<'_>) -> Result<Result<Rake, String>, String>
             other => return Err(format!("`{other}` is no part of a rake")),
         }
     }
+
     Ok(Rake::new(amount, step, caps, none_on_third_street).map_err(|error| format!("{error:?}")))
 }

@@ -139,6 +139,7 @@ impl Runner {
         if let Some(rest) = statement.strip_prefix("create ") {
             return self.recreate_table(rest);
         }
+
         match request::parse(self, statement) {
             Ok(requests) => {
                 requests.iter().try_for_each(|request| self.execute(request))?;
@@ -154,6 +155,7 @@ impl Runner {
         if self.table.occupants().next().is_some() || self.table.next_number() > 1 {
             return Err("`create` must come before the first player".to_owned());
         }
+
         let settings = match parse_settings(self, setting) {
             Ok(Some(settings)) => settings,
             Err(ParseError::Invalid(_, words) | ParseError::Syntax(words)) => return Err(words),
@@ -241,6 +243,7 @@ impl Runner {
             Err(ParseError::Syntax(problem)) => return Err(problem),
             Err(ParseError::NotARequest) => return Err(format!("`{statement}` asks nothing of the table")),
         };
+
         if found == expected { Ok(()) } else { Err(format!("refused as {found}; the script says {expected}")) }
     }
 
@@ -248,6 +251,7 @@ impl Runner {
         let deck = builder.deck();
         let latest = self.hand().number();
         let play = |command| self.table.play(&deck, latest, &command);
+
         let events = match request {
             Request::Table(command) => {
                 return Ok(NewEvents::Table(self.table.decide(command, self.now)?.map(Box::new)));
@@ -271,11 +275,13 @@ impl Runner {
             self.verify_awards_checked()?;
             self.awards_checked = 0;
         }
+
         let before = if deals { self.deck_builder.for_next_hand() } else { self.deck_builder.clone() };
         let waits_for = self.hand().waits_for();
         let decide = |builder: &DeckBuilder| {
             self.decide_request(request, builder).map_err(|refused| format!("refused: {refused}"))
         };
+
         // Decide twice: first to learn which positions are dealt, then with the script's cards in those positions.
         let mut builder = before.clone();
         builder.place_cards(decide(&before)?.hand_events())?;
@@ -285,6 +291,7 @@ impl Runner {
         if again.deck() != builder.deck() {
             return Err("R3: who is dealt which position hangs on the cards".to_owned());
         }
+
         self.deck_builder = builder;
         self.apply(&new_events)?;
         self.latest = new_events;
@@ -306,6 +313,7 @@ impl Runner {
             }
             self.check_chips_conserved().map_err(|error| problem(event, &error))?;
         }
+
         for event in new_events.hand_events() {
             let before = *self.table.chips();
             self.table.apply_to_hand(event).map_err(|error| problem(event, &error))?;

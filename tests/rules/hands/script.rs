@@ -37,6 +37,7 @@ impl Script {
         if !text.lines().any(|line| line.starts_with("# By hand")) {
             return Err(format!("{name}:2: the arithmetic, `# By hand: ...`, is missing"));
         }
+
         let mut script = Script {
             name: name.to_owned(),
             rules,
@@ -45,6 +46,7 @@ impl Script {
             statements: Vec::new(),
             end: text.lines().count() + 1,
         };
+
         for (index, line) in text.lines().enumerate() {
             let statement = line.trim();
             match statement.strip_prefix("flip ") {
@@ -75,6 +77,7 @@ impl Script {
         let value = flip.as_ref().map(|flip| flip.value.clone()).unwrap_or_default();
         let run = if value.is_empty() { String::new() } else { format!(" (under {value})") };
         let mut runner = Runner::new(flip);
+
         for (line, statement) in &self.statements {
             runner.run(statement).map_err(|problem| format!("{}:{line}: {problem}{run}", self.name))?;
         }

@@ -14,6 +14,7 @@ pub fn parse_settings(runner: &Runner, text: &str) -> Result<Option<TableSetting
     let mut settings = runner.table().state().settings.clone();
     let mut words = Words::new(text);
     let hand = &mut settings.hand;
+
     match words.next().unwrap_or_default() {
         "rules" => hand.rules = HouseRules { rake: hand.rules.rake, ..parse_preset(&mut words)?.rules() },
         "rule" => {
@@ -47,6 +48,7 @@ pub fn parse_settings(runner: &Runner, text: &str) -> Result<Option<TableSetting
         "levels" => return Ok(Some(TableSettings { tournament: Some(parse_tournament(runner, text)?), ..settings })),
         _ => return Ok(None),
     }
+
     words.expect_end()?;
     Ok(Some(settings))
 }
@@ -57,6 +59,7 @@ fn parse_tournament(runner: &Runner, text: &str) -> Result<Arc<Tournament>, Pars
     let parts = text.strip_prefix("levels in ").and_then(|rest| rest.split_once(':'));
     let (delay, levels) = parts.ok_or_else(|| "`in`, the seconds until the start, or a colon is missing".to_owned())?;
     let start = Micros(START.0 + i64::from(parse_seconds_as_millis(&mut Words::new(delay))?) * 1000);
+
     let level = |text| {
         let mut words = Words::new(text);
         let stakes = if words.consume_if("break") { None } else { Some(parse_stakes(runner, &mut words)?) };
@@ -64,6 +67,7 @@ fn parse_tournament(runner: &Runner, text: &str) -> Result<Arc<Tournament>, Pars
         words.expect_end()?;
         Ok(Level { stakes, length_ms })
     };
+
     let tournament = Tournament::new(start, levels.split(',').map(level).collect::<Result<_, ParseError>>()?);
     tournament.map(Arc::new).map_err(|error| ParseError::Invalid(format!("{error:?}"), error.to_string()))
 }

@@ -30,6 +30,7 @@ impl Reference {
         let mut levels =
             BettingLevels { full: 0, highest: 0, count: 0, is_full_increase: Vec::new(), increased: false };
         let mut last = 0;
+
         for act in &self.acts {
             let increase = is_increase(act);
             levels.is_full_increase.push(increase && 2 * (act.to - last) >= bet);
@@ -66,6 +67,7 @@ impl Reference {
             }
             return self.clockwise(first).find(|player| player.can_act()).map(|player| player.seat);
         }
+
         if self.live_players().count() < 2 {
             return None;
         }
@@ -117,6 +119,7 @@ impl Reference {
         let free = |action: Action| Offer { action, to: Chips::ZERO, all_in: false };
         let bring_in = units(self.stakes.bring_in());
         let small_bet = units(self.stakes.small_bet());
+
         let mut offers = Vec::new();
         if self.street == 3 && self.acts.iter().all(|act| act.action == Action::Fold) {
             if self.rules.bring_in_may_fold {
@@ -128,6 +131,7 @@ impl Reference {
             }
             return offers;
         }
+
         let price = self.price_to_call(player);
         if player.wager < price {
             offers.extend([free(Action::Fold), offer(Action::Call, price)]);
@@ -135,6 +139,7 @@ impl Reference {
             offers.extend(self.rules.fold_without_bet.then(|| free(Action::Fold)));
             offers.push(free(Action::Check));
         }
+
         let levels = self.levels();
         if self.may_increase(player, &levels) {
             let to = (levels.full + self.bet_size()).min(everything);
@@ -159,6 +164,7 @@ impl Reference {
                     || 2 * (levels.highest - player.wager) >= self.bet_size()
             }
         };
+
         has_more && opponents && below_cap && reopened
     }
 

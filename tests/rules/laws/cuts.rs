@@ -19,6 +19,7 @@ pub fn maybe_enable_cuts(table: Table, game_index: u64) -> Table {
     if game_index % 9 != 2 {
         return table;
     }
+
     let mut state = table.state().clone();
     let mut chips = *table.chips();
     (state.settings.cut_time_ms, state.settings.seat_count) = (CUT_TIME_MS, Cut::MAX_SEATS);
@@ -57,10 +58,12 @@ impl Game {
             let mut order = std::array::from_fn(|place| u8::try_from(place).expect("52 places"));
             self.dice.shuffle(&mut order);
             let positions = Positions::new(order);
+
             assert_only_cuts_accepted(self.table.hand(), play, &awaited, &positions);
             if thorough {
                 views::assert_card_visibility(self.table.hand(), play, thorough);
             }
+
             let deck_cut = Event::DeckCut { positions: positions.clone() };
             match self.dice.below(100) {
                 0..3 => self.void_hand(play),
@@ -86,10 +89,12 @@ fn assert_only_cuts_accepted(hand: &Hand, play: &HandRun, awaited: &[Seat], posi
     assert_eq!(hand.legal().seat, None);
     assert_eq!(try_command(Command::TimeOut), Err(Rejection::NoTurnYet { hand: number }.into()));
     assert_eq!(try_command(Command::Settle), Err(Rejection::StillCutting { hand: number }.into()));
+
     for seat in Seat::all() {
         let cut = Command::Cut { seat, cut: Cut([0; 32]), next_pledge: None, positions: positions.clone() };
         assert_eq!(try_command(cut).is_ok(), awaited.contains(&seat), "seat {seat} after {:?}", play.log);
     }
+
     let one_card = Command::EndCut { positions: Positions::new([0; 52]) };
     assert!(try_command(one_card).is_err(), "a position would be dealt twice");
 }

@@ -126,6 +126,7 @@ impl Game {
             assert!(matches!(refused, Rejection::TooFewStacks { .. }), "{refused}");
             return None;
         }
+
         let bond = RecordedDeck { origin: DeckOrigin::Scripted, root: [0; 32] };
         self.advance_to_deal(&deck, bond);
         self.make_pledges();
@@ -133,6 +134,7 @@ impl Game {
         let Some(Event::HandOpened(opening)) = events.first() else { panic!("{events:?}") };
         self.assert_opening(opening);
         self.assert_pledges(opening);
+
         let mut play = HandRun {
             reference: Reference::new(opening),
             deck,
@@ -144,8 +146,10 @@ impl Game {
         };
         let opened = Event::HandOpened(Arc::clone(opening));
         self.apply_and_check_events(&mut play, &Command::Deal(Arc::clone(opening)), events, VecDeque::from([opened]));
+
         self.maybe_move_player(&mut play);
         self.make_cuts(&mut play, thorough);
+
         let most = max_decisions(&play.reference);
         let mut decisions = 0;
         while let NextStep::Player(seat, offers) = self.check_before_decision(&mut play, thorough) {
@@ -153,8 +157,10 @@ impl Game {
             assert!(decisions <= most, "a hand of more than {most} decisions");
             self.make_random_decision(&mut play, seat, &offers);
         }
+
         self.end_hand(&mut play);
         self.assert_hand_is_final(&play);
+
         if thorough {
             replay::assert_table_adopts_hand(&play, &self.table);
             replay::assert_forged_events_rejected(&play, &mut self.dice);
@@ -162,6 +168,7 @@ impl Game {
             scale::assert_scale_invariant(&play);
         }
         views::assert_hidden_cards_have_no_effect(&play, &mut self.dice);
+
         self.free_seats(&play);
         Some(Tally::from_hand(&play, decisions))
     }
@@ -184,6 +191,7 @@ impl Game {
         if self.dice.below(1000) < self.temper.voids {
             return self.void_hand(play);
         }
+
         let find = |action: Action| offers.iter().copied().find(|offer| offer.action == action);
         let away = self.is_away(seat);
         assert_eq!(self.table.is_absent(seat), away, "R42 and R45 for seat {seat}");
@@ -195,6 +203,7 @@ impl Game {
             let expected = VecDeque::from([Event::TimedOut { seat, away }, acted]);
             return self.send_command(play, &Command::TimeOut, expected);
         }
+
         let increase = [Action::Complete, Action::Bet, Action::Raise].into_iter().find_map(find);
         let drawn = self.dice.below(100);
         let offer = match (find(Action::Fold), increase) {
@@ -206,6 +215,7 @@ impl Game {
                 stay[usize::try_from(place).expect("small")]
             }
         };
+
         let to = if self.dice.chance(50) { Some(offer.to) } else { None };
         let expected = VecDeque::from([event_for_offer(seat, offer, &play.reference, &play.deck)]);
         self.send_command(play, &Command::Act { seat, action: offer.action, to }, expected);
@@ -247,6 +257,7 @@ impl Game {
         mut expected: VecDeque<Event>,
     ) {
         play.commands.push((command.clone(), play.log.len()));
+
         // The replica must decide the same events, so that a restarted dealer can resume from any point in the log
         // (R40).
         let mut replayed = decide(&play.replica, &play.deck, command).expect("as the table did");
@@ -255,13 +266,16 @@ impl Game {
             *away = self.is_away(*seat);
         }
         assert_eq!(replayed, events, "a replayed hand decides otherwise");
+
         for event in events {
             let due = expected.pop_front().map_or_else(|| play.reference.next(&play.deck), NextStep::Dealer);
             assert_eq!(NextStep::Dealer(event.clone()), due, "after {:?}", play.log);
+
             self.table.apply_to_hand(&event).expect("what was decided");
             play.replica.apply(&event).expect("what was decided");
             assert_eq!(play.replica, *self.table.hand(), "this beginning of the log replays otherwise");
             play.reference.apply(&event);
+
             if let Event::HandSettled { stacks, rake } = &event {
                 self.rake += units(*rake);
                 for &(seat, stack) in stacks {
@@ -271,6 +285,7 @@ impl Game {
             play.log.push(event);
             self.assert_consistent(play);
         }
+
         assert!(expected.is_empty(), "{expected:?} is missing");
         let due = play.reference.next(&play.deck);
         assert!(!matches!(due, NextStep::Dealer(_)), "{due:?} is missing after {:?}", play.log);
@@ -283,6 +298,7 @@ impl Game {
         let (brought, counted) = chips_in_play(hand);
         assert_eq!(brought, counted, "after {:?}", play.log);
         self.assert_table_chips(play);
+
         // Advance the reference to any new round that the engine has already begun.
         play.reference.next(&play.deck);
         for (state, (seat, player)) in play.reference.players.iter().zip(hand.players()) {
@@ -292,6 +308,7 @@ impl Game {
             assert_eq!((seat, engine, player.folded), (state.seat, known, state.folded), "after {:?}", play.log);
             assert!(player.down().eq(state.down.iter().copied()) && player.board().eq(state.up.iter().copied()));
         }
+
         self.assert_pots(play);
         assert_eq!((play.replica.due(), play.replica.legal()), (hand.due(), hand.legal()));
     }
@@ -301,6 +318,7 @@ impl Game {
     fn assert_table_chips(&self, play: &HandRun) {
         let chips = self.table.chips();
         assert_eq!(units(chips.rake), self.rake, "after {:?}", play.log);
+
         for seat in Seat::all() {
             assert_eq!(units(chips.seats[seat]), self.expected_chips[seat], "seat {seat} after {:?}", play.log);
             let state = play.reference.players.iter().find(|state| state.seat == seat && self.table.hand().is_open());
@@ -308,6 +326,7 @@ impl Game {
             let in_front = units(self.table.chips_in_front(seat));
             assert_eq!(in_front, self.expected_chips[seat] - in_play, "seat {seat} after {:?}", play.log);
         }
+
         let seats: i64 = self.expected_chips.iter().map(|(_, held)| held).sum();
         assert_eq!(units(chips.total()), seats + self.rake);
     }
@@ -320,6 +339,7 @@ impl Game {
         let open = matches!(hand.due(), Due::Bet(_) | Due::Ante(_));
         let wagers: Chips = hand.players().filter(|_| open).map(|(_, player)| player.wager).sum();
         assert_eq!(in_pots + wagers, hand.total_pot(), "after {:?}", play.log);
+
         if matches!(hand.due(), Due::Choice(_) | Due::Award(_) | Due::Settlement) {
             let expected_pots = play.reference.pots();
             let same = |(pot, expected): (&razz_dealer::engine::pots::Pot, &super::super::pots::ReferencePot)| {
@@ -337,9 +357,11 @@ impl Game {
         let hand = self.table.hand();
         assert!(!hand.is_open() && hand.waits_for().is_none() && hand.legal().seat.is_none());
         assert_eq!(format!("{:?}", play.replica), format!("{hand:?}"));
+
         let voided = matches!(play.log.last(), Some(Event::HandVoided { .. }));
         let again = if voided { Command::Void { reason: "again".into() } } else { Command::Settle };
         assert_eq!(decide(hand, &play.deck, &again), Ok(Vec::new()), "to end it again changes nothing");
+
         let number = hand.number();
         let closed =
             if voided { Rejection::HandVoided { hand: number } } else { Rejection::HandSettled { hand: number } };

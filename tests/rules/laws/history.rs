@@ -41,10 +41,12 @@ impl HistoryTotals {
             let cards = self.cards.get(&Some(seat)).map_or(0, Vec::len);
             assert_eq!(cards, player.board().count() + player.down().count(), "the cards of seat {seat}");
         }
+
         let won = |seat| hand.awards().iter().flat_map(|award| &award.shares).filter(move |share| share.0 == seat);
         for (seat, _) in hand.players() {
             assert_eq!(self.won[seat], won(seat).map(|share| share.1).sum(), "what seat {seat} has won");
         }
+
         assert_eq!(self.cards.contains_key(&None), hand.common().is_some(), "the common card");
         assert!(self.streets.is_sorted_by(|one, next| one.next() == Some(*next)), "{:?}", self.streets);
     }
@@ -64,11 +66,13 @@ fn assert_no_hidden_card_leaks(hand: &Hand, deck: &Deck, history: &[GameEvent]) 
         let may_see = |position: &u8| visible.contains(position);
         let hidden: Vec<String> =
             (0..52).filter(|at| !may_see(at)).map(|at| deck.card(at).expect("a card").to_string()).collect();
+
         for event in history {
             if let GameEventKind::CardsDealt(cards) | GameEventKind::HandShown(cards, _) = &event.what {
                 let expected = |dealt: &CardDealt| deck.card(dealt.position).filter(|_| may_see(&dealt.position));
                 assert_eq!(event.cards(&known), cards.iter().map(expected).collect::<Vec<_>>(), "for {viewer:?}");
             }
+
             let text = event.text(&known);
             let leaked =
                 text.split(|letter: char| !letter.is_alphanumeric()).find(|word| hidden.iter().any(|it| it == word));
@@ -82,6 +86,7 @@ pub fn assert_history_matches_hand(play: &HandRun) {
     let mut hand = Hand::default();
     let mut totals = HistoryTotals::default();
     let mut history = Vec::new();
+
     let ends = play.commands.iter().skip(1).map(|(_, begins)| *begins).chain([play.log.len()]);
     let mut begins = 0;
     for end in ends {
@@ -93,6 +98,7 @@ pub fn assert_history_matches_hand(play: &HandRun) {
         totals.assert_matches_hand(&hand);
         history.extend(events);
     }
+
     assert_no_hidden_card_leaks(&hand, &play.deck, &history);
     let last = history.last().map(|event| &event.what);
     match hand.outcome() {

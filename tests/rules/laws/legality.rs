@@ -29,9 +29,11 @@ pub fn assert_accepted_iff_legal(hand: &Hand, play: &HandRun, next: &NextStep, t
         NextStep::Player(seat, offers) => (Some(*seat), offers),
         _ => (None, &[]),
     };
+
     assert_eq!(legal.seat, turn, "after {:?}", play.log);
     assert_eq!(legal.offers().collect::<Vec<_>>(), offers, "after {:?}", play.log);
     assert_offer_amounts(hand, turn, offers);
+
     // A rejection must not depend on the deck, so rejected commands are also tried with another hand's deck.
     let other_deck = players::deck(dice.below(1000), 1);
     let mut try_action = |seat: Seat, action: Action| {
@@ -44,6 +46,7 @@ pub fn assert_accepted_iff_legal(hand: &Hand, play: &HandRun, next: &NextStep, t
             assert_action_result(hand, &play.deck, &other_deck, &command, (turn, offer));
         }
     };
+
     for seat in Seat::all().filter(|&seat| thorough || turn == Some(seat)) {
         for action in ACTIONS {
             try_action(seat, action);
@@ -57,6 +60,7 @@ pub fn assert_accepted_iff_legal(hand: &Hand, play: &HandRun, next: &NextStep, t
         let command = Command::Act { seat, action, to: None };
         assert_action_result(hand, &play.deck, &other_deck, &command, (turn, offer));
     }
+
     assert_settle_and_time_out(hand, &play.deck, turn);
 }
 
@@ -86,6 +90,7 @@ fn assert_action_result(
         assert!(result.is_ok(), "{command:?} is offered, but {result:?}");
         return;
     }
+
     let Err(DecideError::Rejected(rejection)) = result else { panic!("{command:?} is not offered, but {result:?}") };
     let legal = hand.legal();
     let right = match (due.0, due.1) {
@@ -105,6 +110,7 @@ fn assert_action_result(
             _ => false,
         },
     };
+
     assert!(right, "{command:?}: {rejection:?}");
     assert_eq!(decide(hand, other_deck, command), Err(rejection.into()), "a refusal depends on the deck");
 }

@@ -63,11 +63,13 @@ fn engine_invariants_hold_over_random_hands() {
         }
         tally
     };
+
     let threads = std::thread::available_parallelism().map_or(2, usize::from);
     let tally = std::thread::scope(|scope| {
         let workers: Vec<_> = (0..threads).map(|_| scope.spawn(work)).collect();
         workers.into_iter().map(|worker| worker.join().expect("the laws hold")).fold(Tally::default(), Tally::merge)
     });
+
     println!("{tally:?}");
     assert!(tally.hands >= wanted);
     assert!(

@@ -45,6 +45,7 @@ fn r3_eight_player_hands_never_repeat_a_card() {
             .step_by(usize::try_from(threads).expect("few"))
             .for_each(|n| assert_no_card_dealt_twice(&deal, n));
     };
+
     std::thread::scope(|scope| {
         (0..threads).for_each(|from| {
             scope.spawn(move || check_hands(from));
@@ -66,6 +67,7 @@ fn assert_no_card_dealt_twice(deal: &Command, number: u64) {
         assert_eq!(deck.card(position), Some(card));
         assert!(cards.insert(card), "{card} comes twice in hand {number}");
     };
+
     for event in decide(&Hand::default(), &deck, deal).expect("a hand") {
         match event {
             Event::CardDealt { position, card, .. } => {
@@ -86,6 +88,7 @@ fn assert_no_card_dealt_twice(deal: &Command, number: u64) {
             _ => {}
         }
     }
+
     assert_eq!((places.count_ones(), cards.len()), (49, 49));
 }
 
@@ -95,11 +98,13 @@ fn play_with_bots(bots: &mut Bots, deck: &Deck) -> (u32, Vec<Event>) {
     let mut command = Command::Deal(opening(6, 2000, Preset::Pokerstars));
     let mut acts = 0;
     let mut log = Vec::new();
+
     loop {
         for event in decide(&hand, deck, &command).expect("what the players do is legal") {
             hand.apply(&event).expect("what was decided");
             log.push(event);
         }
+
         let viewer = hand.waits_for().map_or(Viewer::Public, |seat| Viewer::Player(player(seat)));
         let Some((seat, action)) = bots.choose(&View::of(&hand, &viewer, Some(deck))) else { return (acts, log) };
         command = Command::Act { seat, action, to: None };
@@ -117,6 +122,7 @@ fn seeded_bots_are_deterministic_and_use_varied_actions() {
     let mut shown = 0;
     let mut raises = 0;
     let mut folds = 0;
+
     for number in 0..500 {
         let deck = players::deck(7, number);
         let (more, log) = play_with_bots(&mut bots, &deck);
@@ -126,6 +132,7 @@ fn seeded_bots_are_deterministic_and_use_varied_actions() {
         raises += u32::from(log.iter().any(|event| matches!(event, Event::Raised { .. })));
         folds += u32::from(log.iter().any(|event| matches!(event, Event::Folded { .. })));
     }
+
     println!("{acts} acts, {shown} hands shown, {raises} raised, {folds} folded in 500 hands");
     assert!(acts >= 15 * 500, "{acts} acts in 500 hands");
     assert!(shown > 250 && raises > 250 && folds > 250, "{shown} shown, {raises} raised, {folds} folded");
@@ -138,6 +145,7 @@ fn seeded_decks_and_random_numbers_match_pinned_values() {
     assert_eq!(first.join(" "), "Td 6h 9c 2s 5c 9s 6d Ac");
     assert_ne!(players::deck(1, 1), players::deck(1, 2));
     assert_ne!(players::deck(1, 1), players::deck(2, 1));
+
     let mut dice = Dice::new(1, 1);
     let draws: Vec<u64> = (0..8).map(|_| dice.below(100)).collect();
     assert_eq!(draws, [5, 29, 50, 26, 92, 55, 30, 16]);
@@ -149,6 +157,7 @@ fn seeded_decks_and_random_numbers_match_pinned_values() {
 fn top_card_of_seeded_decks_is_uniform() {
     let mut tops = [0u32; Card::COUNT];
     (0..52_000).for_each(|number| tops[usize::from(players::deck(5, number).order()[0].index())] += 1);
+
     // Expect each card 1,000 times, within six standard deviations of 31.
     assert!(tops.iter().all(|count| count.abs_diff(1000) < 190), "{tops:?}");
 }

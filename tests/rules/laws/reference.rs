@@ -133,6 +133,7 @@ impl Reference {
         };
         let awaited: Vec<Seat> =
             opening.dealt_in.iter().filter(|it| it.cut_pledge.is_some()).map(|it| it.seat).collect();
+
         Reference {
             stakes: opening.settings.stakes,
             rules: opening.settings.rules,
@@ -226,6 +227,7 @@ impl Reference {
             Action::Check => {}
             _ => self.player_mut(seat).wager_to(to),
         }
+
         match action {
             Action::BringIn => self.opener = Some(seat),
             Action::Complete | Action::Bet | Action::Raise => self.aggressions.push((self.street, seat)),
@@ -251,6 +253,7 @@ impl Reference {
             if let Some(next) = next {
                 return next;
             }
+
             self.phase = self.next_phase();
             match self.phase {
                 Phase::Deal => self.begin_street(),
@@ -323,6 +326,7 @@ impl Reference {
         let position =
             to.and_then(|seat| self.player(seat).reserved_positions.last().copied()).unwrap_or(self.position);
         let card = deck.card(position)?;
+
         Some(NextStep::Dealer(match to {
             None => Event::CommonCardDealt { position, card },
             Some(seat) => {

@@ -18,13 +18,16 @@ pub fn assert_table_adopts_hand(play: &HandRun, table: &Table) {
     for event in &play.table_events {
         replayed.apply(event, NOW).expect("what happened");
     }
+
     assert_eq!(format!("{replayed:?}"), format!("{table:?}"));
     assert!(replayed.take_hand(table.hand().clone()).is_err(), "the same hand twice");
+
     let Some(Event::HandOpened(opening)) = play.log.first() else { panic!("a log without an opening") };
     for changed in invalid_openings(opening) {
         let refused = play.before.clone().apply_to_hand(&Event::HandOpened(Arc::new(changed.clone())));
         assert!(refused.is_err(), "{changed:?} was accepted");
     }
+
     let first = &opening.dealt_in[0];
     let added = TableEvent::ChipsAdded { seat: first.seat, player: first.player.clone(), chips: Chips::ONE };
     let mut richer = play.before.clone();
@@ -50,6 +53,7 @@ fn invalid_openings(opening: &Opening) -> Vec<Opening> {
         },
         |opening| drop(opening.dealt_in.pop()),
     ];
+
     let other = |change: fn(&mut Opening)| {
         let mut opening = opening.clone();
         change(&mut opening);
@@ -64,6 +68,7 @@ pub fn assert_forged_events_rejected(play: &HandRun, dice: &mut Dice) {
     let Some(Event::HandOpened(opening)) = play.log.first() else { panic!("a log without an opening") };
     let mut hand = Hand::default();
     let mut reference = Reference::new(opening);
+
     for (index, event) in play.log.iter().enumerate() {
         hand.apply(event).expect("what was played");
         let next = reference.next(&play.deck);
@@ -71,6 +76,7 @@ pub fn assert_forged_events_rejected(play: &HandRun, dice: &mut Dice) {
             reference.apply(event);
         }
         let next = if index > 0 { reference.next(&play.deck) } else { next };
+
         for _ in 0..6 {
             let place = usize::try_from(dice.below(play.log.len() as u64)).expect("an index");
             let forged = mutate_event(&play.log[place], dice);
@@ -92,6 +98,7 @@ fn mutate_event(event: &Event, dice: &mut Dice) -> Event {
         2 => *amount = amount.less(Chips::ONE),
         _ => {}
     };
+
     match &mut event {
         Event::AntePosted { amount, .. } | Event::ExcessReturned { amount, .. } => off(amount),
         Event::Called { to, all_in, .. }

@@ -15,6 +15,7 @@ pub fn assert_scale_invariant(play: &HandRun) {
     let most = brought.max(opening.settings.stakes.big_bet());
     let unit = Chips::MAX.count_of(most);
     let large = Command::Deal(Arc::new(scale_opening(opening, unit)));
+
     let mut hand = Hand::default();
     for (command, begin) in &play.commands {
         let command = match command {
@@ -24,6 +25,7 @@ pub fn assert_scale_invariant(play: &HandRun) {
             }
             other => other.clone(),
         };
+
         let small = &play.log[*begin..];
         for (event, small) in decide(&hand, &play.deck, &command).expect("the same is legal").iter().zip(small) {
             match (event, small) {
@@ -39,6 +41,7 @@ pub fn assert_scale_invariant(play: &HandRun) {
             hand.apply(event).expect("what was decided");
         }
     }
+
     assert!(!hand.is_open());
 }
 

@@ -21,6 +21,7 @@ impl Reference {
         let is_live = |seat: Seat| !self.player(seat).folded;
         let mut back = self.aggressions.iter().rev().filter(|aggression| is_live(aggression.1));
         let lowest = self.live_players().next().expect("somebody is in").seat;
+
         match self.rules.first_to_show {
             FirstToShow::SeatOrder => lowest,
             FirstToShow::LastAggressor => match back.next() {
@@ -46,10 +47,12 @@ impl Reference {
             !player.folded && !player.shown && !player.mucked
         };
         let seat = order.into_iter().find(waits)?;
+
         if self.player(seat).offered {
             let free = |action: Action| Offer { action, to: Chips::ZERO, all_in: false };
             return Some(NextStep::Player(seat, vec![free(Action::Show), free(Action::Muck)]));
         }
+
         let forced = self.must_show_all_hands() || self.rules.losing_hands == LosingHands::Shown;
         let shows = forced || self.must_show(seat, deck);
         Some(NextStep::Dealer(if shows { self.show_event(seat, deck) } else { Event::ShowOffered { seat } }))
@@ -78,12 +81,14 @@ impl Reference {
         let pot = &all_pots[number];
         let amounts: Vec<i64> = all_pots.iter().map(|pot| pot.chips).collect();
         let rake = pots::rake_per_pot(&amounts, self.total_rake())[number];
+
         let winners = self.winners(pot, deck);
         let ranked = winners.into_iter().map(|seat| {
             let ranks = if pot.seats.len() > 1 { self.hand_value(seat, deck).1 } else { Vec::new() };
             PotWinner { seat, cards: self.cards(seat, deck), ranks }
         });
         let order = pots::odd_chip_order(ranked.collect(), self.rules.odd_chip, self.rules.suit_order);
+
         let amount = |units: i64| Chips::new(units).expect("an amount");
         let shares = pots::distribute_chips(pot.chips - rake, &order);
         Some(NextStep::Dealer(Event::PotAwarded(Award {

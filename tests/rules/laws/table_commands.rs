@@ -33,8 +33,10 @@ pub fn send_random_command(game: &mut Game, play: &mut HandRun) {
         4 => TableCommand::CollectRake,
         _ => TableCommand::SetSittingOut { player: who, sitting_out: game.dice.chance(30) },
     };
+
     let before = View::of(game.table.hand(), &Viewer::Public, None);
     let is_taken = game.table.occupants().any(|(taken, _)| taken == seat);
+
     match game.table.decide(&command, NOW) {
         Ok(Some(event)) => {
             match (&command, &event) {
@@ -69,5 +71,6 @@ pub fn send_random_command(game: &mut Game, play: &mut HandRun) {
             assert!(rejection == Rejection::NotSeated && (!is_taken || is_too_late), "{rejection:?}");
         }
     }
+
     assert_eq!(before, View::of(game.table.hand(), &Viewer::Public, None));
 }

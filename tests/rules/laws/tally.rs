@@ -53,6 +53,7 @@ impl Tally {
                     | Event::TimedOut { .. }
             )
         });
+
         let is_tournament = play.before.state().settings.tournament.is_some();
         let out = match play.log.last() {
             Some(Event::HandSettled { stacks, .. }) => stacks.iter().filter(|(_, stack)| stack.is_zero()).count(),
@@ -61,6 +62,7 @@ impl Tally {
         let is_cut = play.log.iter().any(|event| matches!(event, Event::DeckCut { .. }));
         let misses_cuts = !play.reference.awaited.is_empty();
         let decisions = u64::try_from(decisions).expect("a count");
+
         Tally {
             hands: 1,
             decisions,

@@ -90,8 +90,10 @@ impl Game {
                 self.change_table(&TableCommand::SetSittingOut { player: player(seat), sitting_out: true });
             }
         }
+
         let passed = i64::try_from(self.dice.below(4)).expect("small") * MILLISECOND;
         self.now = Micros((self.now.0 / MILLISECOND) * MILLISECOND + passed - i64::from(self.dice.chance(30)));
+
         let (until, ..) = next_level(&tournament, self.now);
         if until > self.now {
             let refused = self.table.deal_at(self.now, self.table.next_number(), deck, bond);
@@ -128,6 +130,7 @@ impl Game {
     pub(super) fn free_seats(&mut self, play: &HandRun) {
         let hand = self.table.hand().number();
         let is_tournament = self.tournament().is_some();
+
         for seat in Seat::all() {
             let Some(occupant) = self.table.state().seats[seat].clone() else { continue };
             let cause = if is_tournament && self.expected_chips[seat] == 0 {
@@ -137,6 +140,7 @@ impl Game {
             } else {
                 occupant.leaving.then_some(LeaveCause::Asked)
             };
+
             let chips = chips(self.expected_chips[seat].unsigned_abs());
             let left = cause.map(|cause| TableEvent::SeatLeft { seat, player: occupant.player, chips, cause });
             assert_eq!(self.change_table(&TableCommand::FreeSeat { seat }), left);
@@ -145,6 +149,7 @@ impl Game {
                 (self.expected_chips[seat], self.pledges[seat]) = (0, None);
             }
         }
+
         assert!(!is_tournament || units(self.table.chips().rake) == 0, "R45: there is no rake");
     }
 

@@ -17,6 +17,7 @@ pub fn assert_card_visibility(hand: &Hand, play: &HandRun, thorough: bool) {
     let public = View::of(hand, &Viewer::Public, Some(&play.deck));
     let mut viewers = vec![(Viewer::Public, None), (Viewer::Player(stranger), None)];
     viewers.extend(hand.players().map(|(seat, _)| (Viewer::Player(player(seat)), Some(seat))));
+
     for (viewer, own) in viewers {
         let view = View::of(hand, &viewer, Some(&play.deck));
         let mut hidden: Vec<Card> = play.deck.order().to_vec();
@@ -29,17 +30,21 @@ pub fn assert_card_visibility(hand: &Hand, play: &HandRun, thorough: bool) {
             assert_eq!(seen.best_hand, best_hand(seen, view.common), "seat {} for {viewer:?}", state.seat);
             hidden.retain(|card| !seen.down.contains(card) && !seen.board.contains(card) && view.common != Some(*card));
         }
+
         let is_open = view.seats.iter().zip(&public.seats).all(|(seen, open)| seen.down == open.down);
         assert_eq!(view.confidential, !is_open, "for {viewer:?} after {:?}", play.log);
+
         // A viewer is entitled to proofs for exactly the cards in the view.
         let shown = view.seats.iter().map(|seat| seat.down.len() + seat.board.len()).sum::<usize>();
         assert_eq!(hand.visible(&viewer).len(), shown + usize::from(view.common.is_some()), "for {viewer:?}");
+
         if thorough {
             let text = format!("{view:?}");
             let words: Vec<&str> = text.split(|letter: char| !letter.is_alphanumeric()).collect();
             let leaked = hidden.iter().find(|card| words.contains(&card.to_string().as_str()));
             assert_eq!(leaked, None, "for {viewer:?}: {text}");
         }
+
         // A view built without the deck contains only the down cards that were shown.
         let without = View::of(hand, &viewer, None);
         let open = |seat: Seat| play.reference.player(seat).shown;
@@ -80,8 +85,10 @@ pub fn assert_hidden_cards_have_no_effect(play: &HandRun, dice: &mut Dice) {
     dice.shuffle(&mut hidden);
     hidden.iter().zip(before).for_each(|(&place, card)| order[place] = card);
     let other = Deck::new(order).expect("the same cards");
+
     let reveals = |event: &Event| matches!(event, Event::ShowOffered { .. } | Event::HandShown { .. });
     let until = play.log.iter().position(reveals).unwrap_or(play.log.len());
+
     let mut hand = Hand::default();
     for (command, begin) in play.commands.iter().take_while(|(_, begin)| *begin < until) {
         let events = decide(&hand, &other, command).expect("it was accepted with the cards as they are");
@@ -99,6 +106,7 @@ pub fn assert_hidden_cards_have_no_effect(play: &HandRun, dice: &mut Dice) {
             hand.apply(event).expect("what was decided");
         }
     }
+
     if is_deck_opened(&hand) {
         return;
     }

@@ -125,10 +125,12 @@ fn agreed_verdicts(files: &[Vec<u8>]) -> Vec<String> {
         fs::write(&path, file).expect("written");
         command.arg(path);
     }
+
     let ended = command.output_with_timeout().expect("python3 is needed for this test");
     assert!(ended.status.success(), "{}", String::from_utf8_lossy(&ended.stderr));
     let python: Vec<String> = String::from_utf8(ended.stdout).expect("text").lines().map(str::to_owned).collect();
     assert_eq!(python.len(), files.len());
+
     for (file, python) in files.iter().zip(&python) {
         let ours = str::from_utf8(file).map_or("UNREADABLE", file_verdict);
         assert_eq!(ours, python, "{}", preview(file));
@@ -194,15 +196,18 @@ fn both_verifiers_accept_same_json_syntax() {
             files.push((whole.replacen(from, to, 1).into_bytes(), *is_read));
         }
     }
+
     let proof: Value = card.parse().expect("JSON");
     for digits in [str_field(&proof, "root"), str_field(&proof, "salt")] {
         files.push((card.replace(digits, &digits.to_uppercase()).into_bytes(), UNREADABLE));
     }
+
     let with = |value: &str| card.replacen(r#""position":10"#, &format!(r#""position":{value}"#), 1).into_bytes();
     let deep = |depth: usize| "[".repeat(depth) + &"]".repeat(depth);
     files.extend([100, 200, 5_000, 200_000].map(|depth| (with(&deep(depth)), UNREADABLE)));
     files.push((deep(200_000).into_bytes(), UNREADABLE));
     files.push((with(&"1".repeat(5_000)), UNREADABLE));
+
     let bytes = card.as_bytes();
     files.extend([b"\n".as_slice(), b" \t\r\n"].map(|rest| ([bytes, rest].concat(), READABLE)));
     files.extend([b"{}".as_slice(), b",", b"\0", b"\xff", b"x"].map(|rest| ([bytes, rest].concat(), UNREADABLE)));
@@ -210,6 +215,7 @@ fn both_verifiers_accept_same_json_syntax() {
     files.push((card.encode_utf16().flat_map(u16::to_le_bytes).collect(), UNREADABLE));
     files.push((bytes[..bytes.len() - 1].to_vec(), UNREADABLE));
     files.extend(["", " ", "null", "{}", "[]", "0", "\"\""].map(|text| (text.into(), UNREADABLE)));
+
     let (files, is_read): (Vec<Vec<u8>>, Vec<bool>) = files.into_iter().unzip();
     for ((verdict, is_read), file) in agreed_verdicts(&files).iter().zip(is_read).zip(&files) {
         assert_eq!(verdict != "UNREADABLE", is_read, "{verdict} of {}", preview(file));
@@ -272,7 +278,9 @@ fn both_verifiers_agree_on_randomly_mutated_files() {
         file.splice(at..until, if random_below(&mut rng, 4) == 0 { &[] } else { fragment }.iter().copied());
         file
     };
+
     let verdicts = agreed_verdicts(&(0..2_000).map(mutate).collect::<Vec<_>>());
+
     let reasons: BTreeSet<&String> = verdicts.iter().collect();
     assert!(reasons.len() >= 3, "{reasons:?} of {}", hex(&seed));
 }

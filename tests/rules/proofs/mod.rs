@@ -86,9 +86,11 @@ fn deck_from_vector(hand: &Value) -> CommittedDeck {
 fn commitments_match_test_vectors() {
     let vectors = vectors();
     let hands = array_field(&vectors, "hands");
+
     for hand in hands {
         let name = str_field(hand, "name");
         let committed = deck_from_vector(hand);
+
         let order = committed.deck.order().map(|card| card.to_string());
         assert_eq!(json!(order.to_vec()), hand["order"], "{name}");
         assert_eq!(hex(committed.key.bytes()), str_field(hand, "salts_key"), "{name}");
@@ -98,6 +100,7 @@ fn commitments_match_test_vectors() {
         assert_eq!(json!(leaves), hand["leaves"], "{name}");
         assert_eq!(committed.commitment.root().to_string(), str_field(hand, "root"), "{name}");
     }
+
     let scripted = hands.iter().filter(|hand| hand.get("seed").is_none());
     assert_eq!((hands.len(), scripted.count()), (3, 1), "each kind is among them");
 }
@@ -106,12 +109,14 @@ fn commitments_match_test_vectors() {
 fn generated_proofs_match_test_vectors() {
     let vectors = vectors();
     let hands: Vec<CommittedDeck> = array_field(&vectors, "hands").iter().map(deck_from_vector).collect();
+
     let mut rebuilt = 0;
     for vector in array_field(&vectors, "proofs").iter().filter(|vector| vector["expect"] == "PROVED") {
         let proof = &vector["proof"];
         let of_root = |hand: &&CommittedDeck| hand.commitment.root().to_string() == str_field(proof, "root");
         // Skip the proofs of a deck with a duplicate card, because this crate cannot commit to such a deck.
         let Some(hand) = hands.iter().find(of_root) else { continue };
+
         let position = |value: &Value| u8::try_from(value["position"].as_u64().expect("a position")).expect("small");
         let same = match str_field(proof, "kind") {
             "card" => hand.card_proof(position(proof)),
@@ -121,6 +126,7 @@ fn generated_proofs_match_test_vectors() {
         assert_eq!(&same, proof, "{}", vector["name"]);
         rebuilt += 1;
     }
+
     assert_eq!(rebuilt, 20);
 }
 
@@ -132,6 +138,7 @@ fn proof_vectors_get_their_expected_verdicts() {
         assert_eq!(proof_verdict(&vector["proof"]), str_field(vector, "expect"), "{}", vector["name"]);
         seen.insert(str_field(vector, "expect"));
     }
+
     let spec = specification();
     // Skip the section on sealed cards, which has separate verdict names and vectors.
     let (_, spec) = spec.split_once("## Write your own verifier").expect("the specification");
@@ -141,6 +148,7 @@ fn proof_vectors_get_their_expected_verdicts() {
     let mut documented: BTreeSet<&str> = documented.filter(|word| *word != "DECK_ROOT").collect();
     documented.insert("PROVED");
     documented.insert("UNREADABLE");
+
     assert_eq!(seen, documented, "each name of the specification is in a vector, and no other");
     // There is one verdict for each kind of error, plus `PROVED` and `UNREADABLE`.
     assert_eq!(seen.len(), 11 + 2);
@@ -155,6 +163,7 @@ fn card_proof_with_any_flipped_bit_is_rejected() {
         assert_eq!(proof.verify(HAND_REF, root), Ok(()));
         assert_eq!(Some(proof.revealed.card), hand.deck.card(position));
     }
+
     let proof = hand.commitment.card_proof(37).expect("a position");
     let flipped = |bytes: &[u8], bit: usize| {
         let mut bytes = bytes.to_vec();
@@ -162,6 +171,7 @@ fn card_proof_with_any_flipped_bit_is_rejected() {
         bytes
     };
     let is_refused = |outcome| matches!(outcome, Err(ProofError::RootMismatch { .. }));
+
     for bit in 0..256 {
         let other = Root(flipped(&root.0, bit).try_into().expect("32 bytes"));
         assert_eq!(proof.verify(HAND_REF, other), Err(ProofError::RootMismatch { computed: root, root: other }));
@@ -171,6 +181,7 @@ fn card_proof_with_any_flipped_bit_is_rejected() {
             assert!(is_refused(changed.verify(HAND_REF, root)), "bit {bit} of node {level}");
         }
     }
+
     for bit in 0..128 {
         let mut changed = proof;
         changed.revealed.salt = flipped(&proof.revealed.salt, bit).try_into().expect("16 bytes");
@@ -178,6 +189,7 @@ fn card_proof_with_any_flipped_bit_is_rejected() {
         let hand_ref = HandRef(flipped(&HAND_REF.0, bit).try_into().expect("16 bytes"));
         assert!(is_refused(proof.verify(hand_ref, root)), "bit {bit} of the hand");
     }
+
     for other in (0..52).filter(|&other| other != 37) {
         let mut changed = proof;
         changed.revealed.position = other;
@@ -192,6 +204,7 @@ fn card_proof_with_any_flipped_bit_is_rejected() {
 fn creating_proof_for_invalid_positions_fails() {
     let commitment = CommittedDeck::from_seed(HAND_REF, Seed::new([6; 32])).commitment;
     assert_eq!(commitment.card_proof(52), Err(ProofError::PositionBeyond { position: 52 }));
+
     let refused: [(&[u8], ProofError); 4] = [
         (&[], ProofError::NoCards),
         (&[3, 52], ProofError::PositionBeyond { position: 52 }),
@@ -201,6 +214,7 @@ fn creating_proof_for_invalid_positions_fails() {
     for (positions, error) in refused {
         assert_eq!(commitment.multiproof(positions), Err(error));
     }
+
     // A proof omits the nodes that anyone can compute. For the last four cards, the padding supplies the rest of their
     // side of the tree.
     let nodes = |positions: &[u8]| commitment.multiproof(positions).expect("positions").nodes.len();
@@ -215,6 +229,7 @@ fn merkle_leaves_depend_on_both_hand_and_salts() {
     let other_hand = HandRef([8; 16]);
     let key = SaltsKey::new([1; 32]);
     let other_key = SaltsKey::new([2; 32]);
+
     let mut seen = BTreeSet::new();
     let mut salts = BTreeSet::new();
     for (hand_ref, key) in [(HAND_REF, &key), (other_hand, &key), (HAND_REF, &other_key)] {
@@ -222,6 +237,7 @@ fn merkle_leaves_depend_on_both_hand_and_salts() {
         seen.extend(commitment.leaves()[..52].to_vec());
         salts.extend((0..52).map(|position| commitment.reveal(position).expect("a position").salt));
     }
+
     assert_eq!((seen.len(), salts.len()), (3 * 52, 2 * 52));
 }
 
@@ -230,10 +246,12 @@ fn merkle_leaves_depend_on_both_hand_and_salts() {
 fn hash_tags_are_unique_and_prefix_free() {
     let mut tags = labels_in(&support::root().join("src"));
     tags.sort();
+
     assert!(tags.len() >= 10, "{tags:?}");
     for pair in tags.windows(2) {
         assert!(!pair[1].starts_with(&pair[0]), "{pair:?}");
     }
+
     let spec = specification();
     for tag in ["card", "padding", "node", "order", "salts"] {
         let tag = format!("razz.{tag}.v1");
@@ -245,15 +263,19 @@ fn hash_tags_are_unique_and_prefix_free() {
 fn debug_output_and_errors_hide_cards_and_salts() {
     let hand = CommittedDeck::from_seed(HAND_REF, Seed::new([3; 32]));
     let root = hand.commitment.root();
+
     assert_eq!(format!("{:?}", hand.key), "SaltsKey(hidden)");
     assert_eq!(format!("{:?}", hand.commitment), format!("Commitment(root {root}, hidden)"));
+
     let proof = hand.commitment.card_proof(9).expect("a position");
     assert_eq!(format!("{proof:?}"), "CardProof(position 9, hidden)");
     assert_eq!(format!("{:?}", proof.revealed), "Revealed(position 9, hidden)");
+
     let all: Vec<u8> = (0..52).collect();
     let printed = format!("{:?}", hand.commitment.multiproof(&all).expect("positions"));
     assert_eq!(printed.matches("hidden").count(), 52);
     assert!(!printed.contains("salt") && !printed.contains("card:"), "{printed}");
+
     // The error for a rejected proof does not reveal a card either.
     let mut changed = hand.deck_proof();
     changed["order"].as_array_mut().expect("a list").swap(0, 51);

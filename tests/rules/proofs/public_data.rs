@@ -24,6 +24,7 @@ fn fairness_labels() -> Vec<String> {
 #[test]
 fn fairness_hash_labels_are_unique_and_prefix_free() {
     let labels = fairness_labels();
+
     assert!(labels.len() >= 8, "{labels:?}");
     let different: BTreeSet<&String> = labels.iter().collect();
     assert_eq!(different.len(), labels.len(), "{labels:?}");
@@ -41,12 +42,14 @@ fn hidden_leaves_cannot_be_derived_from_public_data() {
         let commitment = Commitment::new(HAND_REF, &deck, &SaltsKey::of(&seed));
         let leaves: Vec<[u8; 32]> = commitment.leaves().to_vec();
         let hidden: Vec<u8> = (0..52).filter(|position| !REVEALED.contains(position)).collect();
+
         // Collect everything that the record or a response contains before the other cards are revealed.
         let proof = commitment.multiproof(&REVEALED).expect("a proof");
         let mut public: Vec<Vec<u8>> = vec![vec![], vec![0; 16], vec![0xff; 16], HAND_REF.0.to_vec()];
         public.push(commitment.root().0.to_vec());
         public.extend(proof.cards.iter().map(|shown| shown.salt.to_vec()));
         public.extend(proof.nodes.iter().map(|node| node.to_vec()));
+
         // Guess every salt that the hashes and labels in use can derive from the public values.
         let mut guesses: BTreeSet<[u8; 16]> = BTreeSet::new();
         for one in &public {
@@ -64,12 +67,14 @@ fn hidden_leaves_cannot_be_derived_from_public_data() {
             padded.resize(16, 0);
             guesses.insert(padded.try_into().expect("16 bytes"));
         }
+
         for position in hidden {
             for salt in &guesses {
                 let made = Card::all().any(|card| leaves.contains(&leaf_hash(position, salt, card)));
                 assert!(!made, "position {position} is known from what is published");
             }
         }
+
         // No public value is, or yields, the key from which all salts are derived.
         for one in public.iter().filter(|one| one.len() == 32) {
             for label in fairness_labels().iter().map(String::as_bytes).chain([&b""[..]]) {
@@ -81,6 +86,7 @@ fn hidden_leaves_cannot_be_derived_from_public_data() {
                 }
             }
         }
+
         // As a control, check that the real salt does reproduce the leaf.
         let shown = commitment.reveal(0).expect("a card");
         assert_eq!(leaf_hash(0, &shown.salt, shown.card), leaves[0]);
@@ -92,6 +98,7 @@ fn hidden_leaves_cannot_be_derived_from_public_data() {
 fn different_salts_give_different_card_leaves() {
     let deck = order(&Seed::new([1; 32]));
     let [one, other] = [[1; 32], [2; 32]].map(|key| Commitment::new(HAND_REF, &deck, &SaltsKey::new(key)));
+
     let leaves: BTreeSet<&[u8; 32]> = one.leaves()[..52].iter().collect();
     assert!(other.leaves()[..52].iter().all(|leaf| !leaves.contains(leaf)));
     assert_ne!(one.root(), other.root());

@@ -39,6 +39,7 @@ fn assert_python_agrees(vectors: &Path) {
 #[ignore = "needs Python: tests/run"]
 fn python_verifier_agrees_on_test_vectors() {
     assert_python_agrees(&clients_dir().join("vectors.json"));
+
     // Corrupt one leaf and one verdict, to check that the verifier would report a disagreement.
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("wrong.json");
@@ -46,7 +47,9 @@ fn python_verifier_agrees_on_test_vectors() {
     wrong["hands"][0]["leaves"][9] = json!("00".repeat(32));
     wrong["proofs"][0]["expect"] = json!("ROOT_MISMATCH");
     fs::write(&path, wrong.to_string()).expect("written");
+
     let (code, printed) = run_python_verifier(&["--vectors", &path.display().to_string()]);
+
     assert_eq!(code, Some(1), "{printed}");
     assert!(printed.contains("another value of leaves") && printed.ends_with(" 2 wrong\n"), "{printed}");
 }
@@ -68,6 +71,7 @@ fn random_hand(rng: &mut ChaCha20Rng, scripted: bool) -> CommittedDeck {
 fn python_verifier_agrees_on_random_decks() {
     let seed = World::system().random::<32>().expect("entropy");
     let mut rng = ChaCha20Rng::from_seed(seed);
+
     let mut tried = Vec::new();
     let mut reasons = BTreeSet::new();
     for number in 0..30 {
@@ -78,6 +82,7 @@ fn python_verifier_agrees_on_random_decks() {
         if positions.is_empty() {
             positions.push(position);
         }
+
         for proof in [hand.card_proof(position), hand.hand_proof(&positions), hand.deck_proof()] {
             assert_eq!(proof_verdict(&proof), "PROVED", "{} of {}", proof["kind"], hex(&seed));
             for _ in 0..6 {
@@ -92,10 +97,12 @@ fn python_verifier_agrees_on_random_decks() {
         }
     }
     assert!(reasons.contains("ROOT_MISMATCH") && reasons.len() >= 5, "it tampers in many ways: {reasons:?}");
+
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("fresh.json");
     let fresh = json!({ "format": "razz.proof-vectors.v1", "hands": [], "proofs": tried });
     fs::write(&path, fresh.to_string()).expect("written");
+
     assert_python_agrees(&path);
 }
 
@@ -120,11 +127,14 @@ fn verifiers_warn_when_no_root_is_given() {
     let path = folder.path().join("proof.json").display().to_string();
     let hand = CommittedDeck::from_seed(HAND_REF, Seed::new([5; 32]));
     fs::write(&path, hand.card_proof(4).to_string()).expect("written");
+
     let alone = run_cli(&["verify", "--proof", &path]).out;
     assert!(alone.contains("only checked against itself") && alone.contains("add --root"), "{alone}");
+
     let root = hand.commitment.root().to_string();
     let compared = run_cli(&["verify", "--proof", &path, "--root", &root]).out;
     assert!(compared.starts_with("PROVED\n") && !compared.contains("itself"), "{compared}");
+
     for (files, warns) in [(&["--proof", &path][..], true), (&[&path], true), (&[&path, "--root", &root], false)] {
         assert_eq!(run_python_verifier(files).1.contains("only checked against itself"), warns, "{files:?}");
     }
@@ -144,6 +154,7 @@ fn both_verifiers_give_same_exit_code_and_verdict() {
     };
     let card = hand.card_proof(4);
     let root = hand.commitment.root().to_string();
+
     assert_result(&card.to_string(), &[], 0, &format!("position 4: {}", str_field(&card, "card")));
     assert_result(
         &hand.hand_proof(&[1, 4, 51]).to_string(),
@@ -153,6 +164,7 @@ fn both_verifiers_give_same_exit_code_and_verdict() {
     );
     assert_result(&hand.deck_proof().to_string(), &[], 0, "which the house chose");
     assert_result(&card.to_string(), &["--root", &root], 0, &root);
+
     // Accept the root in base64 as JSON clients show it, with or without padding, and in other forms that people may
     // paste.
     let base64 = STANDARD.encode(hand.commitment.root().0);
@@ -162,15 +174,18 @@ fn both_verifiers_give_same_exit_code_and_verdict() {
         assert_result(&card.to_string(), &["--root", spelled], 0, &root);
         assert_result(&card.to_string(), &["--root", &spelled[1..]], 2, "");
     }
+
     // A root given on the command line overrides the root in the file.
     let mut foreign = card.clone();
     foreign["root"] = json!("00".repeat(32));
     assert_result(&foreign.to_string(), &[], 1, "ROOT_MISMATCH");
     assert_result(&foreign.to_string(), &["--root", &root], 0, "PROVED");
     assert_result(&card.to_string(), &["--root", &"00".repeat(32)], 1, &root);
+
     assert_result("{}", &[], 2, "");
     assert_result("", &[], 2, "");
     assert_result(&card.to_string(), &["--root", "00"], 2, "64");
+
     fs::write(&path, [0xff, 0xfe]).expect("written");
     assert_eq!(run_both_verifiers(&["--proof", &path]).0, Some(2));
     assert_eq!(run_both_verifiers(&["--proof", &folder.path().join("none").display().to_string()]).0, Some(2));

@@ -16,6 +16,7 @@ pub fn tamper(rng: &mut ChaCha20Rng, proof: &mut Value) -> String {
     collect_pointers(proof, "", &mut places);
     places.retain(|place| !["/format", "/kind"].contains(&place.as_str()));
     let place = places[random_below(rng, places.len())].clone();
+
     let value = proof.pointer_mut(&place).expect("it is there");
     let before = value.clone();
     while *value == before {

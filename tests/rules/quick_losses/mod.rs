@@ -47,6 +47,7 @@ fn find_losses_numbered(steps: impl IntoIterator<Item = (u8, Step)>) -> Vec<Quic
     let mut finder = QuickLossFinder::default();
     let mut table = TableId([0; 16]);
     let mut small_bet = 10;
+
     for (index, step) in steps {
         let at = Micros(index.into());
         match step {
@@ -62,6 +63,7 @@ fn find_losses_numbered(steps: impl IntoIterator<Item = (u8, Step)>) -> Vec<Quic
             }
         }
     }
+
     finder.finish().losses
 }
 
@@ -100,6 +102,7 @@ fn quick_loss_is_flagged_exactly_at_each_threshold() {
         ("a gain in chips", &[Sit(400), Stakes(100), Lose(1, -1000, "c"), Stakes(10), DUMP, DUMP], ""),
         ("once", &[Sit(500), DUMP, Lose(80, 0, "b"), Sit(700), Lose(20, 30, "c")], "600 of 700 in 20 to c"),
     ];
+
     for (name, steps, expected) in cases {
         let describe = |QuickLoss { loss, receivers, .. }: &QuickLoss| {
             format!("{} of {} in {} to {}", loss.chips, loss.bought_in, loss.hands, receivers.join(" "))

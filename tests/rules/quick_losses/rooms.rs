@@ -22,6 +22,7 @@ pub fn examine(hands: impl IntoIterator<Item = (Hand, Vec<Event>)>) -> Vec<Quick
     let mut stacks = BTreeMap::new();
     // No player sits at two tables at once, so all tables can share one ID.
     let table = TableId([0; 16]);
+
     for (at, (hand, events)) in (0..).map(Micros).zip(hands) {
         for (dealt, (_, after)) in hand.opening().dealt_in.iter().zip(hand.stacks()) {
             let (change, before) = match stacks.insert(dealt.seat, after.units()) {
@@ -32,6 +33,7 @@ pub fn examine(hands: impl IntoIterator<Item = (Hand, Vec<Event>)>) -> Vec<Quick
         }
         finder.add_hand(at, table, HandId::first_at(at), &Facts::from_hand(&hand, &events));
     }
+
     finder.finish().losses
 }
 

@@ -18,6 +18,7 @@ fn pick<T: Copy>(values: &[T], random: &mut ChaCha8Rng) -> T {
 fn high_stakes_session(random: &mut ChaCha8Rng) -> Vec<(i64, Step)> {
     let stakes = pick(&[[HIGH_STAKES; 2], [HIGH_STAKES, 2 * HIGH_STAKES], [HIGH_STAKES, 10 * HIGH_STAKES]], random);
     let mut steps = vec![(HIGH_STAKES, Sit(HIGH_STAKES * random.random_range(100..250)))];
+
     for _ in 0..random.random_range(15..45) {
         let small_bet = pick(&stakes, random);
         let to = pick(&["b", "b", "b", "b", "c", "d", "e"], random);
@@ -61,23 +62,28 @@ fn tiny_stakes_do_not_hide_a_large_loss() {
             mixed.extend(steps);
         }
         mixed.extend(tiny_stakes_steps(random).map(|tiny| (u8::MAX, tiny)));
+
         let (expected, mut found) = (find_losses_numbered(alone), find_losses_numbered(mixed));
         listed += expected.len();
+
         if expected.is_empty() {
             // The play at tiny stakes may be flagged on its own, so ignore small losses.
             found.retain(|found| found.loss.chips >= i128::from(50 * HIGH_STAKES));
         }
         assert_eq!(found, expected, "seed {seed}");
     }
+
     assert!((75..225).contains(&listed), "both verdicts must be common, but {listed} of 300 were listed");
 }
 
 #[test]
 fn each_opponents_share_of_a_loss_is_measured_in_chips() {
     let dump = [Sit(200_000), Stakes(2000), Lose(20, 10_000, "partner")];
+
     for (small_bet, each, chips, share) in [(2, 22, 200_000, 1.0), (200, 1000, 250_000, 0.8)] {
         let other = [Table(1), Sit(50 * each), Stakes(small_bet), Lose(50, each, "stranger")];
         let found = super::find_losses(&[&dump[..], &other].concat()).remove(0);
+
         assert_eq!((found.receivers, found.loss.chips), (vec!["partner".to_owned()], chips));
         assert!((found.loss.share - share).abs() < 1e-9, "{}", found.loss.share);
     }

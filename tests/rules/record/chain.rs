@@ -22,6 +22,7 @@ fn golden_records_keep_their_bytes_and_hashes() {
         let first = ChainedRecord::next(&stream, Tip::default(), record.encode());
         assert_eq!(hex(&first.bytes), frozen.bytes);
         assert_eq!((first.seq, hex(&first.hash.0).as_str()), (Seq(1), frozen.hashes[0]));
+
         let later = ChainedRecord::next(&stream, Tip { seq: Seq(257), hash: Hash([0x11; 32]) }, record.encode());
         assert_eq!((later.seq, hex(&later.hash.0).as_str()), (Seq(258), frozen.hashes[1]));
         assert_eq!(record.decode_same_kind(&first.bytes), Ok(record));
@@ -37,6 +38,7 @@ fn chain_hash_depends_on_every_input() {
     let hand = Stream::Hand(HandId([b'x'; 16]));
     let streams =
         [&hand, &Stream::Table(razz_dealer::ledger::TableId([b'x'; 16])), &Stream::Wallet(player(&"x".repeat(16)))];
+
     let mut hashes: Vec<Hash> = streams.iter().map(|stream| chain(previous, stream, seq, &bytes)).collect();
     for place in 0..bytes.len() {
         let mut changed = bytes.clone();
@@ -55,8 +57,10 @@ fn chain_hash_depends_on_every_input() {
         hashes.push(chain(previous, &Stream::Hand(HandId(id)), seq, &bytes));
     }
     hashes.extend((0..64).map(|bit| chain(previous, &hand, Seq(seq.0 ^ (1 << bit)), &bytes)));
+
     let different: BTreeSet<[u8; 32]> = hashes.iter().map(|hash| hash.0).collect();
     assert_eq!(different.len(), hashes.len());
+
     // The hash also covers where the ID ends. Both inputs concatenate to the bytes "ab", seven zeros and a one.
     let wallet = |id: &str, seq: u64, bytes: &[u8]| chain(previous, &Stream::Wallet(player(id)), Seq(seq), bytes);
     assert_ne!(wallet("a", u64::from(b'b') << 56, &[1]), wallet("ab", 1, &[]));
@@ -122,29 +126,36 @@ fn replay_detects_changed_removed_moved_and_added_records() {
             random_play::wallet_history().iter().map(WalletRecord::encode).collect(),
         ),
     ];
+
     for (stream, other, records) in streams {
         let whole = seal_stream(&stream, records);
         assert_eq!(replay_stream(&history, &stream, &whole), Ok(()));
         let first_invalid_seq = |stream: &Stream, records: &[ChainedRecord]| {
             replay_stream(&history, stream, records).expect_err("it is found").seq.0
         };
+
         assert_eq!(first_invalid_seq(&other, &whole), 1, "in the place of {stream}");
+
         for place in 0..whole.len() - 1 {
             let seq = place as u64 + 1;
             let mut changed = whole.clone();
             changed[place].bytes[10] ^= 1;
             assert_eq!(first_invalid_seq(&stream, &changed), seq, "changed in {stream}");
+
             // A forger can recompute the changed record's hash, but then the next record's hash does not match.
             let mut changed = whole.clone();
             let before = place.checked_sub(1).map_or(Tip::default(), |before| whole[before].tip());
             changed[place] = ChainedRecord::next(&stream, before, whole[place + 1].bytes.clone());
             assert!([seq, seq + 1].contains(&first_invalid_seq(&stream, &changed)), "forged in {stream}");
+
             let mut removed = whole.clone();
             removed.remove(place);
             assert_eq!(first_invalid_seq(&stream, &removed), seq + 1, "removed from {stream}");
+
             let mut moved = whole.clone();
             moved.swap(place, place + 1);
             assert_eq!(first_invalid_seq(&stream, &moved), seq + 1, "moved in {stream}");
+
             let mut added = whole.clone();
             added.insert(place, whole[place].clone());
             assert_eq!(first_invalid_seq(&stream, &added), seq, "added to {stream}");

@@ -85,6 +85,7 @@ pub fn format_5_records() -> Vec<Record> {
 #[test]
 fn cut_records_match_golden_bytes() {
     let last_cut = hand_record(vec![cut_made(Some(pledge())), deck_cut()]);
+
     for (record, frozen) in
         [(opening_with_pledge(), OPENING), (last_cut, LAST_CUT), (with_pledge(with_cut_time()), PLEDGE)]
     {

@@ -86,6 +86,7 @@ fn invalid_field_of_hand_record_is_named_in_error() {
     let raised = |to| event_error(Kind::Raised(pb::Wager { seat: 2, to, all_in: false }));
     let shown = pb::HandShown { seat: 2, cards: vec![pb::ShownCard { position: 0, card: None }] };
     let unnamed = pb::DealtIn { seat: 1, player_id: "a\nb".to_owned(), stack: 1, ..pb::DealtIn::default() };
+
     assert_errors_contain(&[
         (action_error(|message| message.origin = None), "origin must be set"),
         (
@@ -131,6 +132,7 @@ fn invalid_field_of_hand_record_is_named_in_error() {
 fn only_a_hands_first_record_has_a_start_field() {
     let link = |edit: fn(&mut pb::HandStart)| start_error(|message| edit(message.start.as_mut().expect("a start")));
     let set = "start must be set if the record opens a hand, and only then";
+
     assert_errors_contain(&[
         (start_error(|message| message.start = None), set),
         (start_error(|message| message.events.clear()), set),
@@ -156,6 +158,7 @@ fn invalid_field_of_table_record_is_named_in_error() {
             all.push(another);
         })
     };
+
     assert_errors_contain(&[
         (table_error(|message| message.event = None), "event.kind must be set"),
         (table_error(|message| message.state = None), "state must be set"),
@@ -200,6 +203,7 @@ fn invalid_field_of_cut_is_named_in_error() {
         |bytes, hand| occupants_error(|all| (all[0].cut_pledge, all[0].pledged_for_hand) = (vec![1; bytes], hand));
     let pledged = |seat| table_event_error(table_event::Kind::CutPledged(pb::CutPledged { seat }));
     let range = "cut_time_ms must be 0, or from 100 to 10000 together with time_to_act_ms";
+
     assert_errors_contain(&[
         (made(0, 32, 0), "cut_made.seat must be from 1 to 8"),
         (made(1, 0, 0), "cut_made.cut must be 32 bytes"),
@@ -235,6 +239,7 @@ fn invalid_field_of_wallet_record_is_named_in_error() {
         })
     };
     let rake = pb::AtTable { table_id: vec![1; 16], table_seq: 1, seat: 1 };
+
     assert_errors_contain(&[
         (wallet_error(|message| message.transfer = None), "transfer must be set"),
         (wallet_error(|message| message.balance = -1), "balance must be from 0 to 10^15"),
@@ -254,6 +259,7 @@ fn invalid_field_of_opened_deck_is_named_in_error() {
     use pb::deck_secret::{From, Script};
     let deck = |from| action_error(|message| message.deck = Some(pb::DeckSecret { from }));
     let script = |order: Vec<u8>, key: usize| deck(Some(From::Script(Script { order, salts_key: vec![1; key] })));
+
     assert_errors_contain(&[
         (deck(None), "deck.from must be set"),
         (deck(Some(From::Seed(vec![1; 31]))), "deck.seed must be 32 bytes"),
@@ -285,6 +291,7 @@ fn record_with_out_of_range_settings_is_rejected() {
         settings(&|settings| settings.rules.as_mut().expect("rules").rake = Some(rake.clone()))
     };
     let stakes = |stakes: pb::Stakes| settings(&|settings| settings.stakes = Some(stakes));
+
     let cases = [
         (settings(&|settings| settings.rules = None), "rules"),
         (settings(&|settings| settings.stakes = None), "stakes"),
@@ -307,6 +314,7 @@ fn record_with_out_of_range_settings_is_rejected() {
         (stakes(pb::Stakes { small_bet: 10, ante: 1, bring_in: -1 }), "stakes.bring_in"),
         (stakes(pb::Stakes { small_bet: 3, ante: 1, bring_in: 3 }), "stakes"),
     ];
+
     for (error, field) in cases {
         assert!(error.starts_with(&format!("{field} must be ")), "said {error:?}, not {field:?}");
     }
@@ -317,6 +325,7 @@ fn newer_format_is_reported_before_other_errors() {
     // Every kind of record has its format number in the same field.
     let newer = pb::HandRecord { format: FORMAT + 1, ..pb::HandRecord::default() }.encode_to_vec();
     let none = pb::HandRecord::default().encode_to_vec();
+
     for (record, ..) in golden::all() {
         assert_eq!(record.decode_same_kind(&newer), Err(RecordError::NewerFormat(FORMAT + 1)));
         assert_eq!(field_error(record.decode_same_kind(&none)), "format must be at least 1");
@@ -331,6 +340,7 @@ fn non_canonical_record_encoding_is_rejected() {
         let duplicate_field = [bytes.as_slice(), &bytes[..2]].concat();
         let out_of_order = [&bytes[2..], &bytes[..2]].concat();
         let longer_number = [&[8, 0x81, 0], &bytes[2..]].concat();
+
         for changed in [unknown_field, duplicate_field, out_of_order, longer_number] {
             assert_eq!(record.decode_same_kind(&changed), Err(RecordError::NotCanonical));
         }

@@ -153,6 +153,7 @@ fn record_with_new_fields_requires_the_newer_format() {
     for (number, record) in additions() {
         let mut bytes = record.encode();
         assert_eq!((format_number(&bytes), record.decode_same_kind(&bytes).as_ref()), (number, Ok(&record)));
+
         for older in 1..number {
             bytes[1] = older;
             assert!(record.decode_same_kind(&bytes).is_err(), "{record:?} is read in format {older}");
@@ -167,6 +168,7 @@ fn record_without_new_fields_keeps_older_format() {
     {
         let mut bytes = record.encode();
         assert!(format_number(&bytes) < 4, "{record:?}");
+
         for newer in [4, 5] {
             bytes[1] = newer;
             assert!(record.decode_same_kind(&bytes).is_err(), "{record:?} has a second encoding");
@@ -182,12 +184,14 @@ fn invalid_field_added_by_newer_format_is_named_in_error() {
     fn levels(state: &mut pb::TableState) -> &mut Vec<pb::Level> {
         &mut settings(state).tournament.as_mut().expect("a schedule").levels
     }
+
     let refused = |edit: fn(&mut pb::TableState)| {
         let bytes = edited_table(|record| record.state.settings.tournament = Some(tournament())).encode();
         let mut message = pb::TableRecord::decode(bytes.as_slice()).expect("a record");
         edit(message.state.as_mut().expect("a state"));
         TableRecord::decode(&message.encode_to_vec()).expect_err("a field is wrong").to_string()
     };
+
     for (error, field) in [
         (refused(|state| settings(state).currency = "Cup".into()), "settings.currency"),
         (

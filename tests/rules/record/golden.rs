@@ -112,6 +112,7 @@ fn settings() -> Settings {
         odd_chip: OddChip::HighCard,
         rake: Some(Rake::new(chips(1), chips(20), caps, true).expect("a rake")),
     };
+
     let stakes = Stakes::new(chips(1), chips(2), chips(10)).expect("stakes");
     Settings { settle_after_ms: 30_000, open_decks: true, ..Settings::new(stakes, rules) }
 }
@@ -136,6 +137,7 @@ pub fn opening() -> HandRecord {
         level: None,
         cut_time_ms: 0,
     };
+
     let table_tip = Tip { seq: Seq(258), hash: Hash([0x11; 32]) };
     HandRecord {
         origin: origin(),
@@ -173,6 +175,7 @@ pub fn departure() -> TableRecord {
     };
     let left = |name, chips, at| Departure { player: player(name), chips, at: Micros(at) };
     let departures = vec![left("cid", chips(20), 1_699_999_999_000_000), left("bob", chips(500), origin().at.0)];
+
     TableRecord {
         origin: origin(),
         event: TableEvent::SeatLeft {

@@ -110,6 +110,7 @@ fn every_event_kind_round_trips_through_encoding() {
         .chain(cut::format_5_records())
     {
         assert_eq!(record.decode_same_kind(&record.encode()).as_ref(), Ok(&record));
+
         let names = event_names(&record);
         let written = encoded_kinds(&record);
         assert_eq!(names.len(), written.len());
@@ -120,6 +121,7 @@ fn every_event_kind_round_trips_through_encoding() {
             seen.insert(name);
         }
     }
+
     assert_eq!(seen.len(), EVENT_KINDS, "only these came: {seen:?}");
 }
 
@@ -129,6 +131,7 @@ fn record_bytes_do_not_depend_on_down_cards() {
     // The two decks differ only in that two players' down cards are swapped.
     let mut order = *deck.order();
     order.swap(0, 3);
+
     let bytes = [deck, Deck::new(order).expect("each card once")].map(|deck| {
         let mut life = TableHistory::new(random_table_settings(&mut Dice(1)));
         for number in [2, 6] {
@@ -139,6 +142,7 @@ fn record_bytes_do_not_depend_on_down_cards() {
         life.deal(&deck, DeckOrigin::Scripted);
         life.hands[0].1[0].encode()
     });
+
     assert_eq!(bytes[0], bytes[1]);
 }
 
@@ -150,6 +154,7 @@ fn changed_bytes_never_decode_to_same_record() {
         golden_records().chain(wallet_records()).chain(additions).chain(random_table_records(3).into_iter().step_by(7))
     {
         let bytes = record.encode();
+
         for place in 0..bytes.len() {
             assert_ne!(record.decode_same_kind(&bytes[..place]).as_ref(), Ok(&record), "cut at {place}");
             for bit in 0..8 {
@@ -174,6 +179,7 @@ fn mutated_records_are_rejected_or_round_trip() {
         .chain(wallet_records())
         .chain(golden_records())
         .chain([Record::Hand(scripted)]);
+
     let dice = &mut Dice(7);
     let mut read = [0; 3];
     for record in records.chain(cut::format_5_records()) {
@@ -190,6 +196,7 @@ fn mutated_records_are_rejected_or_round_trip() {
                     _ => changed.truncate(changed.len().max(at + 2) - 1),
                 }
             }
+
             if let Ok(other) = record.decode_same_kind(&changed) {
                 assert_eq!(other.encode(), changed);
                 read[match record {
@@ -200,6 +207,7 @@ fn mutated_records_are_rejected_or_round_trip() {
             }
         }
     }
+
     assert!(read.iter().all(|&read| read > 100), "changes that are no damage are met too: {read:?}");
 }
 
@@ -211,8 +219,10 @@ fn random_record_bytes_are_rejected_without_panic() {
         for _ in 0..25_000 {
             let length = dice.below(80);
             let noise: Vec<u8> = (0..length).map(|_| dice.roll().to_le_bytes()[0]).collect();
+
             // Prefix the format number, so that some of the noise gets past the first check.
             assert!(record.decode_same_kind(&[&[8, 1], noise.as_slice()].concat()).is_err());
+
             let from = dice.below(bytes.len());
             let mixed = [&bytes[..from], noise.as_slice()].concat();
             if let Ok(other) = record.decode_same_kind(&mixed) {

@@ -70,6 +70,7 @@ fn random_hand_settings(dice: &mut Dice) -> Settings {
     caps[dice.below(7)] = Some(Chips::ZERO);
     let rake = Rake::new(chips(1), chips(20), caps, dice.below(2) == 0).expect("a rake");
     rules.rake = (dice.below(2) == 0).then_some(rake);
+
     let stakes = Stakes::new(chips(2), chips(3), chips(10)).expect("stakes");
     Settings {
         stakes,
@@ -112,6 +113,7 @@ impl TableHistory {
         let dice = &mut Dice(seed);
         let mut history = TableHistory::new(random_table_settings(dice));
         history.apply_command(&TableCommand::ChangeSettings(random_table_settings(dice)));
+
         let stay_in = dice.below(3) == 0;
         for number in Seat::all() {
             let stack = if stay_in { 1000 } else { 1 + dice.below(120) };
@@ -122,6 +124,7 @@ impl TableHistory {
             history.apply_command(&TableCommand::SetCardKey { player: player.clone(), card_key });
             history.apply_command(&TableCommand::SetConnected { player, connected: dice.below(2) == 0 });
         }
+
         for hand in 1..=2 {
             for number in Seat::all() {
                 history.apply_command(&TableCommand::AddChips {
@@ -135,6 +138,7 @@ impl TableHistory {
             });
             history.play_random_hand(dice, stay_in);
         }
+
         history.apply_command(&TableCommand::OpenDeck {
             hand: 1,
             auditor: "board".into(),
@@ -145,6 +149,7 @@ impl TableHistory {
             auditor: "board".into(),
             reason: "a suspect".into(),
         });
+
         if !history.table.chips().rake.is_zero() {
             history.apply_command(&TableCommand::CollectRake);
         }
@@ -186,6 +191,7 @@ impl TableHistory {
         for event in &events {
             self.table.apply_to_hand(event).expect("an event that the engine made");
         }
+
         let mut record = HandRecord { origin: origin(request_id), start, events, proof: Proof::default() };
         record.proof.salts = record.revealed().iter().map(|(position, _)| [*position; 16]).collect();
         if self.table.hand().is_played_out() && !was_played_out {
@@ -213,6 +219,7 @@ impl TableHistory {
         if let Some(player) = self.table.hand().player_id(seat(2)).filter(|_| !stay_in).cloned() {
             self.apply_command(&TableCommand::LeaveSeat { player, after_hand: true });
         }
+
         while let Some(seat) = self.table.hand().waits_for() {
             let offers: Vec<_> = self.table.hand().legal().offers().collect();
             // If no player folds, the deck runs out and a common card is dealt (R27).
@@ -226,12 +233,14 @@ impl TableHistory {
                 self.apply_command(&TableCommand::SitOutAbsent { seat });
             }
         }
+
         if self.table.hand().is_open() {
             let void = Command::Void { reason: Arc::from("the cards were exposed: \u{1f0cf}") };
             let command = if dice.below(2) == 0 { Command::Settle } else { void };
             let events = self.table.end(number, &command).expect("played out");
             self.record_hand("end", None, events);
         }
+
         let (id, records) = self.hands.last().expect("a hand");
         self.last_hand =
             seal_stream(&Stream::Hand(*id), records.iter().map(HandRecord::encode)).last().expect("one").hash;
@@ -259,6 +268,7 @@ pub fn wallet_history() -> Vec<WalletRecord> {
         (TransferKind::Rake { table, seq: Seq(9) }, chips(10)),
         (TransferKind::Withdrawal, chips(77)),
     ];
+
     let mut balance = Chips::ZERO;
     let record = |(kind, chips)| {
         let transfer = Transfer::for_wallet(&player("lucja-7"), chips, kind);

@@ -36,6 +36,7 @@ fn naive_swap_shuffle_is_rejected() {
         }
         cards
     };
+
     assert_rejected(naive, &[POSITION_TEST, "adjacent pairs"]);
 }
 
@@ -52,6 +53,7 @@ fn shuffle_with_modulo_bias_is_rejected() {
         }
         cards
     };
+
     assert_rejected(modulo, &[POSITION_TEST, "cards at position 52"]);
 }
 
@@ -64,6 +66,7 @@ fn shuffle_with_fixed_last_card_is_rejected() {
         Dice::new(3, hand).shuffle(&mut cards[..51]);
         cards
     };
+
     assert_rejected(stuck, &[POSITION_TEST, "cards at position 52", "first card against the same hand's last"]);
 }
 
@@ -80,6 +83,7 @@ fn off_by_one_fisher_yates_is_rejected() {
         }
         cards
     };
+
     assert_rejected(sattolo, &[POSITION_TEST]);
 }
 
@@ -100,6 +104,7 @@ fn seed_reuse_in_distant_hands_is_detected() {
     let reused = run_report(SHUFFLES, reused);
     assert_eq!(finding_names(&reused), ["identical hands"], "no other test can find it");
     assert!(!reused.passes());
+
     assert_rejected(|hand| cards(&numbered_seed(6, hand % 1000)), &[POSITION_TEST, "identical hands"]);
 }
 
@@ -116,6 +121,7 @@ fn shuffle_that_separates_pairs_is_rejected() {
         }
         cards
     };
+
     assert_rejected(apart, &["pairs and triplets in five", "adjacent pairs"]);
 }
 
@@ -130,6 +136,7 @@ fn shuffle_that_sorts_adjacent_cards_is_rejected() {
         cards[at..at + 2].sort_unstable();
         cards
     };
+
     assert_rejected(ordered, &["permutations of five", "adjacent pairs"]);
 }
 
@@ -141,6 +148,7 @@ fn ordering_consecutive_decks_is_detected_as_bias() {
         two.sort_unstable();
         two[usize::from(hand % 2 == 1)]
     };
+
     assert_rejected_across_hands(sorted, &["number of runs", "lengths of rising runs", "lengths of falling runs"]);
 }
 
@@ -155,6 +163,7 @@ fn serially_correlated_first_card_is_detected() {
         // closer.
         if hand % 2 == 1 && far { two[1].map(|card| 51 - card) } else { two[usize::from(hand % 2 == 1)] }
     };
+
     assert_rejected(lingering, &["first card, serial correlation", "first card against the next hand's first"]);
 }
 
@@ -170,6 +179,7 @@ fn dependence_on_last_card_of_previous_deck_is_detected() {
         }
         cards
     };
+
     assert_rejected_across_hands(remembering, &["last card against the next hand's first"]);
 }
 
@@ -184,6 +194,7 @@ fn evenly_spaced_clubs_fail_the_gap_test() {
         cards.swap(0, at);
         cards
     };
+
     assert_rejected(regular, &["first card, gaps between clubs"]);
 }
 
@@ -199,6 +210,7 @@ fn cyclic_first_card_fails_the_coupon_collector_test() {
         cards
     };
     let turn = |hand: u64, of: u64| u8::try_from(hand % of).expect("small");
+
     assert_rejected(|hand| first(hand, turn(hand, 52)), &["first card, coupon collector"]);
     assert_rejected(|hand| first(hand, turn(hand, 51)), &["first card, coupon collector"]);
 }

@@ -21,10 +21,13 @@ fn is_close(value: &serde_json::Value, number: f64) -> bool {
 fn seeded_rng_report_is_reproducible() {
     let folder = tempfile::tempdir().expect("a folder");
     let picture = folder.path().join("picture.svg").display().to_string();
+
     let ended = run_cli(&["rng-report", "--shuffles", SHUFFLES, "--seed", "7", "--json", "--picture", &picture]);
+
     assert_eq!(ended.code, Some(0), "{}{}", ended.out, ended.err);
     let json: serde_json::Value = serde_json::from_str(&ended.out).expect("one object");
     let report = run_report(100_000, |hand| cards(&numbered_seed(7, hand)));
+
     let tests = json["tests"].as_array().expect("tests");
     assert_eq!(tests.len(), report.outcomes.len());
     for (test, outcome) in tests.iter().zip(&report.outcomes) {
@@ -36,6 +39,7 @@ fn seeded_rng_report_is_reproducible() {
         let degrees = if let NullDistribution::ChiSquare(degrees) = outcome.law { Some(degrees) } else { None };
         assert_eq!(test["degrees_of_freedom"], serde_json::json!(degrees));
     }
+
     assert!(is_close(&json["kolmogorov_smirnov"]["p"], report.kolmogorov_smirnov.p), "{json}");
     assert_eq!((&json["passed"], &json["shuffles"]), (&true.into(), &100_000.into()));
     assert_eq!(std::fs::read_to_string(&picture).expect("a picture"), svg(&report));
@@ -46,6 +50,7 @@ fn seeded_rng_report_is_reproducible() {
 fn unseeded_rng_reports_differ() {
     let run_command = |args: &[&str]| run_cli(&[&["rng-report", "--shuffles", SHUFFLES], args].concat());
     let (first, second) = (run_command(&[]), run_command(&["--os"]));
+
     for ended in [&first, &second] {
         // One run in 10,000 fails by chance, so check only that the text and the exit code agree.
         let passed = ended.out.starts_with("PASSED: ");
@@ -63,8 +68,10 @@ fn unseeded_rng_reports_differ() {
 fn rng_report_begins_with_verdict() {
     let folder = tempfile::tempdir().expect("a folder");
     let picture = folder.path().join("picture.svg").display().to_string();
+
     let passed = run_cli(&["rng-report", "--shuffles", SHUFFLES, "--seed", "7", "--picture", &picture]).out;
     assert!(passed.starts_with("PASSED: ") && passed.contains(&format!("{picture}: a fair shuffle looks")), "{passed}");
+
     let failed = run_report(100_000, |_| unshuffled()).text("from nowhere");
     assert!(failed.starts_with("FAILED: ") && failed.lines().nth(1).is_some_and(|line| line.starts_with("FINDING: ")));
 }
@@ -74,6 +81,7 @@ fn rng_report_begins_with_verdict() {
 fn each_rng_report_outcome_has_its_own_exit_code() {
     assert_eq!(report_code(&run_report(100_000, |hand| cards(&numbered_seed(1, hand)))), 0);
     assert_eq!(report_code(&run_report(100_000, |_| unshuffled())), 1);
+
     let failed = World::without_entropy().random::<1>().expect_err("it fails");
     assert_eq!(exit_code(&failed.into()), 3);
 }
@@ -82,6 +90,7 @@ fn each_rng_report_outcome_has_its_own_exit_code() {
 fn rng_report_rejects_invalid_arguments_before_shuffling() {
     let folder = tempfile::tempdir().expect("a folder");
     let nowhere = folder.path().join("no-such-folder").join("picture.svg").display().to_string();
+
     for (args, code) in [
         (&["--shuffles", "99999"][..], 2),
         (&["--shuffles", "many"], 2),

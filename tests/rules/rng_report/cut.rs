@@ -26,6 +26,7 @@ fn random_cut_makes_an_unshuffled_deck_random() {
         // The report needs all 52 cards, so add the undealt ones. In a sorted deck, a card's position equals its index.
         std::array::from_fn(|place| hand.dealt.get(place).map_or(order[place], |(_, card)| card.index()))
     };
+
     let with = run_report(HANDS, |hand| {
         let mut dice = Dice::new(46, hand);
         deal(Cut(std::array::from_fn(|_| dice.below(256).to_le_bytes()[0])))

@@ -26,6 +26,7 @@ fn chi_square_tail_matches_reference_values() {
     ] {
         assert_close(chi_square_tail(statistic, degrees), p, 1e-9);
     }
+
     assert!(chi_square_tail(0.0, 51) >= 1.0 && chi_square_tail(1e9, 51) <= 0.0);
 }
 
@@ -58,6 +59,7 @@ fn kolmogorov_smirnov_tail_matches_reference_values() {
     ] {
         assert_close(distance_tail(scaled_distance / 1e6, many), p, 1e-5);
     }
+
     // For small samples, compare with published tables: the 5% and 1% critical values for 20 numbers, and the 5% value
     // for 66 numbers from the tables' formula.
     assert_close(distance_tail(0.29408, 20), 0.05, 0.02);

@@ -48,6 +48,7 @@ fn finding_names(report: &Report) -> Vec<&str> {
 #[ignore = "needs an optimised build: tests/run"]
 fn real_shuffle_passes_all_statistical_tests() {
     let report = run_report(SHUFFLES, |hand| cards(&numbered_seed(1, hand)));
+
     assert!(report.passes(), "{:?}: {:?}", finding_names(&report), report.kolmogorov_smirnov);
     assert_eq!((report.outcomes.len(), report.kolmogorov_smirnov.count), (67, 66));
     assert!(report.positions.chunks(52).all(|cards| cards.iter().sum::<u64>() == SHUFFLES), "each hand is counted");
@@ -64,9 +65,11 @@ fn report_shuffles_each_hand_exactly_once() {
         calls.lock().expect("whole")[usize::try_from(hand).expect("small")] += 1;
         Ok::<_, Infallible>(unshuffled())
     };
+
     let Ok(_) = examine(150_001, deal, |hands| {
         counted.fetch_add(hands, std::sync::atomic::Ordering::Relaxed);
     });
+
     assert!(calls.into_inner().expect("whole").iter().all(|&times| times == 1));
     assert_eq!(counted.into_inner(), 150_001);
 }
@@ -75,6 +78,7 @@ fn report_shuffles_each_hand_exactly_once() {
 fn report_fails_without_entropy() {
     let world = World::without_entropy();
     let deal = |hand| world.random::<32>().map(|_| fair_shuffle(1, hand));
+
     let why: NoEntropy = examine(SHUFFLES, deal, |_| ()).expect_err("it fails");
     assert_eq!(why, world.random::<1>().expect_err("it fails"));
 }
@@ -91,6 +95,7 @@ fn rng_report_fails_if_a_p_value_is_too_close_to_0_or_1() {
         (finding_names(&changed).len(), changed.passes())
     };
     let rare = LIMIT / 67.0 / 2.0;
+
     for (p, evenness, expected) in [
         (0.5, 0.5, (0, true)),
         (rare * 1.01, 0.5, (0, true)),

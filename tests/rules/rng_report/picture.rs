@@ -11,14 +11,17 @@ fn xml_element_names(text: &str) -> Vec<String> {
     let mut open = Vec::new();
     let mut all = Vec::new();
     let mut rest = text;
+
     while let Some((before, tag)) = rest.split_once('<') {
         assert!(!before.contains(['>', '&']) && (!open.is_empty() || before.trim().is_empty()), "{before}");
         let (tag, after) = tag.split_once('>').expect("every tag ends");
         rest = after;
+
         if let Some(name) = tag.strip_prefix('/') {
             assert_eq!(open.pop().as_deref(), Some(name), "closed in order");
             continue;
         }
+
         let is_empty = tag.ends_with('/');
         let tag = tag.trim_end_matches('/');
         let (name, attributes) = tag.split_once(' ').unwrap_or((tag, ""));
@@ -28,11 +31,13 @@ fn xml_element_names(text: &str) -> Vec<String> {
             assert!(name.chars().all(|c| c.is_ascii_alphabetic() || c == '-'), "{name}");
             parts.next().expect("a quoted value");
         }
+
         all.push(name.to_owned());
         if !is_empty {
             open.push(name.to_owned());
         }
     }
+
     assert!(open.is_empty() && rest.trim().is_empty(), "{open:?} {rest}");
     all
 }
@@ -45,7 +50,9 @@ fn heat_map_highlights_a_card_that_never_moves() {
         Dice::new(1, hand).shuffle(&mut cards[..51]);
         cards
     });
+
     let picture = svg(&report);
+
     let elements = xml_element_names(&picture);
     let count = |name: &str| elements.iter().filter(|element| *element == name).count();
     assert_eq!((elements[0].as_str(), count("svg"), count("title")), ("svg", 1, 1));
@@ -54,6 +61,7 @@ fn heat_map_highlights_a_card_that_never_moves() {
     for word in ["100000 shuffles", ">Ac<", ">Ks<", ">52<", "position in the deck", ">+4<", ">-4<", "tests failed"] {
         assert!(picture.contains(word), "{word} is missing");
     }
+
     let cell = |position: usize, card: usize| {
         let place = format!("<rect x=\"{}\" y=\"{}\" ", 60 + position * 14, 90 + card * 14);
         let line = picture.lines().find(|line| line.starts_with(&place)).expect("a cell");

@@ -32,7 +32,9 @@ fn honest_room_has_at_most_one_flagged_pair() {
 fn suspicion_includes_statistics_and_example_hands() {
     for (bond, kind) in CHEATERS {
         let hands: Vec<Facts> = facts(&club_with_pair(bond)).collect();
+
         let verdict = examine(hands.clone());
+
         assert_eq!(verdict, examine(hands.clone()));
         let [pair] = &verdict.pairs[..] else { panic!("{verdict:?}") };
         let moved = |hand: &Facts, from: &str, to: &str| -> i64 {
@@ -49,6 +51,7 @@ fn suspicion_includes_statistics_and_example_hands() {
         assert_eq!((suspicion.kind, suspicion.examples.len()), (kind, 5));
         let numbers = format!("of {} heads-up pots ({:.0}%)", suspicion.hands, 100.0 * suspicion.value);
         assert!(suspicion.text.contains(&numbers) && suspicion.value > suspicion.usual, "{suspicion:?}");
+
         for example in &suspicion.examples {
             let hand = &hands[usize::try_from(u128::from_be_bytes(example.0)).expect("an index")];
             assert!(ids.iter().all(|id| hand.players().any(|player| player == id)));
@@ -82,8 +85,10 @@ fn tiny_stakes_do_not_hide_chip_dumping() {
         ("a dump in the other direction", swapped(0, 1).collect()),
     ];
     let expected = examine(dump.clone()).pairs.remove(0).suspicions.remove(0);
+
     for (name, tiny) in cases {
         let verdict = examine(dump.iter().chain(tiny.iter().cycle().take(10_000)).cloned());
+
         let pair = verdict.pairs.iter().find(|pair| pair.player == player_id(0) && pair.other == player_id(1));
         let found = &pair.expect(name).suspicions[0];
         assert_eq!(found.text, expected.text.replace("%).", "%) at a small bet of 1000 or more."), "{name}");
@@ -103,6 +108,7 @@ fn timeouts_do_not_count_as_soft_play() {
         };
         Facts::from_hand(&hand, &events.into_iter().flat_map(absent).collect::<Vec<_>>())
     }));
+
     assert!(verdict.tested_pairs > 0 && verdict.pairs.is_empty(), "{verdict:?}");
 }
 
@@ -110,6 +116,7 @@ fn timeouts_do_not_count_as_soft_play() {
 #[ignore = "needs an optimised build: tests/run"]
 fn detector_tolerates_damaged_hand_facts() {
     assert_eq!(examine([Facts::default()]), Verdict::default());
+
     let mut hands: Vec<Facts> = facts(&club_with_pair(Relationship::SoftPlay)).collect();
     for hand in facts(&club_with_pair(Relationship::Friends)).step_by(300) {
         let bytes = hand.encode_to_vec();
@@ -125,7 +132,9 @@ fn detector_tolerates_damaged_hand_facts() {
             hands.push(hand);
         }
     }
+
     let verdict = examine(hands);
+
     assert!(verdict.hands > 1500 && !verdict.pairs.is_empty());
     for suspicion in verdict.pairs.iter().flat_map(|pair| &pair.suspicions) {
         assert!([suspicion.value, suspicion.usual, suspicion.chance].iter().all(|share| (0.0..=1.0).contains(share)));

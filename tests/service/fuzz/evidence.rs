@@ -12,9 +12,11 @@ use support::fuzz::split_records;
 /// Verifies the input as an evidence file, and then as the records of a hand signed by the house.
 pub fn evidence(data: &[u8]) {
     verdict(data);
+
     let records: Vec<Vec<u8>> = split_records(data).into_iter().map(<[u8]>::to_vec).collect();
     let chained = forger::chain_records(HAND, &records);
     let word = verdict(forger::signed_evidence(HAND, records).to_json(Root([0; 32])));
+
     assert!(!["NOT_SIGNED", "UNCHECKED"].contains(&word), "{word}");
     if word == "PROVED" {
         let hand = PlayedHand::replay(HAND, &chained).expect("a replay accepts what is proved").hand;
@@ -29,14 +31,17 @@ pub fn log(data: &[u8]) {
     if let Ok(leaf) = Leaf::decode(data) {
         assert_eq!(leaf.encode(), data, "a leaf has one encoding");
     }
+
     let Ok(text) = str::from_utf8(data) else { return };
     parse_and_round_trip::<Verifier>(text);
     if let Ok(signer) = text.parse::<Signer>() {
         let again: Signer = signer.to_secret_text().parse().expect("what was written");
         assert_eq!(again.verifier(), signer.verifier());
     }
+
     let inclusion = parse_and_round_trip::<Inclusion>(text);
     assert!(!inclusion.as_ref().is_some_and(|inclusion| inclusion.proves(data)), "no proof holds for its own text");
+
     let checkpoint = inclusion.map(|inclusion| inclusion.checkpoint().clone()).or_else(|| text.parse().ok());
     let signer = forger::signer();
     if let Some(checkpoint) =

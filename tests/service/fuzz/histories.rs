@@ -26,6 +26,7 @@ pub fn histories(data: &[u8]) {
                     continue;
                 }
             };
+
             let (runtime, service) = &*SERVICE;
             let mut service = service.lock().unwrap_or_else(PoisonError::into_inner);
             match runtime.block_on(play(&mut service, &hand)) {

@@ -39,8 +39,10 @@ impl FuzzedService {
         let Some((method, _)) = ROLES.iter().find(|(method, _)| method.as_bytes() == name) else { return };
         let hand = self.state.table.as_ref().and_then(|table| table.hand.as_ref()).map(|hand| hand.hand_id.clone());
         let bytes = replace_bytes(bytes, LATEST_HAND.as_bytes(), hand.unwrap_or_default().as_bytes());
+
         let response = call_raw(&self.channel, method, bytes).await;
         let state = self.server.snapshot().await;
+
         if let Err(status) = response {
             let has_reason = !reason(&status).is_empty() && !status.message().is_empty();
             let is_server_error =

@@ -21,6 +21,7 @@ fn event_text_explains_why_player_leaves() {
         (GameEventKind::LeavesAfterPlay, "will play this hand to its end, and then leave"),
         (GameEventKind::RanOutOfChips, "has no chips left"),
     ];
+
     for (what, expected) in cases {
         let event = GameEvent { at: Micros(0), about: Some((seat(3), player(3))), name: None, what };
         assert_eq!(event.text(&KnownCards::default()), format!("Seat 3 {expected}"));
@@ -48,10 +49,12 @@ async fn seat_left_event_has_display_name_and_reason() {
         let sit = pb::TakeSeatRequest { display_name: name.to_owned(), ..take_seat(number, 100) };
         s.client.tables.take_seat(sit).await.expect("a seat");
     }
+
     let watch = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..pb::WatchTableRequest::default() };
     let mut live = s.client.watch.watch_table(watch.clone()).await.expect("a stream").into_inner();
     let resume_token =
         live.message().with_timeout("a message").await.expect("an update").expect("the table").resume_token;
+
     s.client.tables.leave_seat(leave_seat(1)).await.expect("a free seat");
     s.client.tables.close_table(pb::CloseTableRequest { after_hand: true, ..close_table() }).await.expect("closing");
 
@@ -65,7 +68,9 @@ async fn seat_left_event_has_display_name_and_reason() {
         (Type::TableClosed, "", LeaveReason::Unspecified),
     ];
     assert_eq!(found, expected);
+
     let resumed = s.client.watch.watch_table(pb::WatchTableRequest { resume_token, ..watch }).await;
     assert_eq!(read_until_closed(resumed.expect("a stream").into_inner()).await, live);
+
     s.stop().await;
 }

@@ -30,10 +30,12 @@ async fn random_hands_replay_identically_through_service() {
     let mut service = Service::start(Preset::Romanian).await.expect("a service");
     let mut replayed = 0;
     let count = export_sample_size(100);
+
     for played in random_hands(SEED, true, count) {
         assert_eq!(replay_difference(&mut service, &played.ended).await, None);
         replayed += 1;
     }
+
     assert_eq!(replayed, count);
     service.shut_down().await.expect("no failure");
 }
@@ -58,6 +60,7 @@ async fn recorded_hands_are_unchanged_by_export_and_replay() {
         texts.extend(files.map(|path| std::fs::read_to_string(path).expect("a file")));
     }
     assert!(!texts.is_empty(), "RAZZ_RECORDED_HANDS names no folder with hands");
+
     let exports = assert_export_round_trip(texts).await;
     std::fs::write(concat!(env!("CARGO_TARGET_TMPDIR"), "/recorded.phhs"), exports).expect("written");
 }
@@ -66,12 +69,14 @@ async fn recorded_hands_are_unchanged_by_export_and_replay() {
 async fn assert_export_round_trip(texts: Vec<String>) -> String {
     let mut exports = String::new();
     let mut service = Service::start(Preset::Romanian).await.expect("a service");
+
     for (index, text) in (1..).zip(texts) {
         let hand = parse_hand(&text).expect("a hand");
         let played = play_recorded(&hand, Preset::Pokerstars);
         let stacks: Vec<i64> = played.ended.hand.stacks().iter().map(|(_, stack)| stack.units()).collect();
         assert_eq!(Some(&stacks), hand.expected.stacks.as_ref(), "{text}");
         assert_eq!(replay_difference(&mut service, &played.ended).await, None);
+
         let written = phh::write(&played.ended).expect("it was settled");
         // These hands all have the same ID, so name them by index in the file.
         writeln!(exports, "[{index}]\n{written}").expect("a text");
@@ -83,6 +88,7 @@ async fn assert_export_round_trip(texts: Vec<String>) -> String {
         };
         assert_eq!(cards(&again), cards(&hand), "{text}");
     }
+
     service.shut_down().await.expect("no failure");
     exports
 }

@@ -34,6 +34,7 @@ async fn script_error(address: SocketAddr, path: &str, role: Option<Role>) -> St
         let bearer = format!("Bearer {}", issue_token(&signing_key(1), &[role], "ann", 3600));
         request.metadata_mut().insert("authorization", bearer.parse().expect("a header"));
     }
+
     let mut grpc = tonic::client::Grpc::new(channel(address));
     grpc.ready().await.expect("connected");
     grpc.unary(request, path.parse().expect("a path"), RawCodec).await.expect_err("a refusal")
@@ -46,6 +47,7 @@ async fn script_hand_requires_sandbox_and_platform_role() {
     std::fs::write(folder.path().join("keys.json"), keys.to_string()).expect("written");
     let sandbox = Sandbox::spawn(command(&["sandbox", "--token-keys", "keys.json"]).current_dir(folder.path()));
     let real = serve(folder.path(), &["--token-keys", "keys.json"]);
+
     for role in Role::every().map(|(role, _)| Some(role)).chain([None]) {
         let expected = match role {
             None => Code::Unauthenticated,
@@ -53,10 +55,12 @@ async fn script_hand_requires_sandbox_and_platform_role() {
             Some(_) => Code::PermissionDenied,
         };
         assert_eq!(script_error(sandbox.address, SCRIPT_HAND, role).await.code(), expected, "{role:?}");
+
         let found = script_error(real.addr(), SCRIPT_HAND, role).await;
         let unknown = script_error(real.addr(), UNKNOWN, role).await;
         assert_eq!((found.code(), found.details()), (unknown.code(), unknown.details()), "{role:?}");
     }
+
     sandbox.stop(Some("TERM"));
 }
 
@@ -74,6 +78,7 @@ async fn serve_does_not_expose_sandbox_service_even_without_access_control() {
     let folder = tempfile::tempdir().expect("a folder");
     let real = serve(folder.path(), &[]);
     let sandbox = Sandbox::spawn(&mut command(&["sandbox"]));
+
     assert_eq!(script_error(real.addr(), SCRIPT_HAND, None).await.code(), Code::Unimplemented);
     for json in ["{}", r#"{"seats": 1}"#] {
         let [found, unknown] = [SCRIPT_HAND, UNKNOWN].map(|path| {
@@ -82,6 +87,7 @@ async fn serve_does_not_expose_sandbox_service_even_without_access_control() {
         });
         assert_eq!(found, unknown);
     }
+
     for query in [
         MessageRequest::ListServices(String::new()),
         MessageRequest::FileContainingSymbol("razz.dealer.v1.ScriptHandRequest".to_owned()),
@@ -92,5 +98,6 @@ async fn serve_does_not_expose_sandbox_service_even_without_access_control() {
             assert_eq!(answer.is_some_and(|text| text.contains("SandboxService")), is_listed, "{query:?}");
         }
     }
+
     sandbox.stop(Some("TERM"));
 }

@@ -14,6 +14,7 @@ async fn invalid_script_does_not_replace_the_previous_one() {
     let second = |seat, cards| script(1, &[(1, "As 2s 3s"), (seat, cards)]);
     let eight = |cards: &str| script(1, &(1..=8).map(|seat| (seat, cards)).collect::<Vec<_>>());
     let common = |card: &str| pb::ScriptHandRequest { common_card: card.to_owned(), ..script(1, TWO_SEATS) };
+
     for (request, text) in [
         (script(0, TWO_SEATS), "hand_number"),
         (script(1, &TWO_SEATS[..1]), "seats: expected all 2 to 8 seats that are dealt in, not 1"),
@@ -32,6 +33,7 @@ async fn invalid_script_does_not_replace_the_previous_one() {
     ] {
         assert_refused(sandbox.scripts.script_hand(request).await, Code::InvalidArgument, "FIELD_INVALID", text);
     }
+
     sandbox.seat_players([1, 2], 200).await;
     let hand = sandbox.deal(1).await;
     sandbox.assert_cards(&hand, TWO_SEATS).await;
@@ -43,22 +45,29 @@ async fn script_is_rejected_if_table_cannot_deal_it() {
     let mut sandbox =
         Sandbox::with_table(pb::TableSettings { seat_count: 6, time_to_act: ONE_HOUR, ..club_settings() }).await;
     let mut scripts = sandbox.scripts.clone();
+
     let elsewhere = pb::ScriptHandRequest { table_id: UNKNOWN_ID.to_owned(), ..script(1, TWO_SEATS) };
     assert_refused(scripts.script_hand(elsewhere).await, Code::NotFound, "TABLE_NOT_FOUND", UNKNOWN_ID);
+
     let mut send = async |number| scripts.script_hand(script(number, TWO_SEATS)).await;
     send(1).await.expect("a script");
     sandbox.seat_players([1, 2], 200).await;
+
     let set_cut = |cut_time| update(pb::TableSettings { cut_time, ..club_settings() }, &["cut_time"]);
     sandbox.client.tables.update_table(set_cut(Some(seconds(1)))).await.expect("updated");
     assert_refused(send(2).await, Code::FailedPrecondition, "SCRIPT_MISMATCH", "cut_time");
     assert_refused(sandbox.client.dealer.deal(deal(1)).await, Code::FailedPrecondition, "SCRIPT_MISMATCH", "cut_time");
+
     sandbox.client.tables.update_table(set_cut(None)).await.expect("updated");
     let hand = sandbox.deal(1).await;
     sandbox.assert_cards(&hand, TWO_SEATS).await;
+
     assert_refused(send(1).await, Code::AlreadyExists, "HAND_ALREADY_DEALT", "hand 1");
     assert_eq!(error_info_value(&send(1).await.expect_err("dealt"), "handId").as_ref(), Some(&hand.hand_id));
+
     sandbox.play(hand, &[]).await;
     sandbox.client.tables.close_table(close_table()).await.expect("closed");
     assert_refused(send(2).await, Code::FailedPrecondition, "TABLE_CLOSED", "closed");
+
     sandbox.stop(None);
 }

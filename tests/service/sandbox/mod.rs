@@ -40,9 +40,11 @@ impl Sandbox {
         let stdin = child.stdin.take();
         let mut stdout = Box::new(lines_with_timeout(child.stdout.take().expect("piped")));
         let process = Process::from(child);
+
         let Some(line) = stdout.next() else { panic!("the sandbox ended: {}", process.finish(TIMEOUT).err) };
         let ready: Value = serde_json::from_str(&line).expect("JSON");
         let address: SocketAddr = ready["address"].as_str().and_then(|text| text.parse().ok()).expect("an address");
+
         let client = Client::lazy(address);
         let scripts = SandboxServiceClient::new(channel(address));
         Sandbox { process, stdin, stdout, ready, address, client, scripts }

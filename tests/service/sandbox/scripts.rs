@@ -15,8 +15,10 @@ async fn short_stack_wins_main_pot_and_others_split_side_pot() {
     sandbox.script_hand(1, &seats).await;
     sandbox.seat_players([1], 20).await;
     sandbox.seat_players([2, 3], 50).await;
+
     let hand = sandbox.deal(1).await;
     let hand = sandbox.play(hand, &seats).await;
+
     let winners = |pot: &pb::Pot| pot.winners.iter().map(|winner| (winner.seat, winner.amount)).collect::<Vec<_>>();
     assert_eq!(hand.pots.iter().map(winners).collect::<Vec<_>>(), [vec![(1, 60)], vec![(2, 30), (3, 30)]]);
     sandbox.stop(None);
@@ -27,13 +29,16 @@ async fn short_stack_wins_main_pot_and_others_split_side_pot() {
 async fn each_seat_receives_its_scripted_cards() {
     let folds = vec![(7, "As 2s 3s 4s 5s Ks Qs"), (2, "?? ?? 9c"), (5, "Ac ?? Kh 4h ?? 6h Qh"), (4, "7d 8d 9d Td")];
     let full = (1..=8).map(|seat| (seat, if seat == 8 { "As 2s 3s 4s 5s 6s" } else { "?? ?? ?? ?? ?? ??" })).collect();
+
     for (seats, common) in [(folds, ""), (full, "Ad")] {
         let mut sandbox = Sandbox::with_table(pb::TableSettings { seat_count: 8, ..club_settings() }).await;
         let request = pb::ScriptHandRequest { common_card: common.to_owned(), ..script(1, &seats) };
         sandbox.scripts.script_hand(request).await.expect("a script");
         sandbox.seat_players(seats.iter().map(|(seat, _)| *seat), 200).await;
+
         let hand = sandbox.deal(1).await;
         let hand = sandbox.play(hand, &seats).await;
+
         sandbox.assert_cards(&hand, &seats).await;
         assert_eq!(hand.common_card, common);
         sandbox.stop(None);
@@ -49,6 +54,7 @@ async fn only_scripted_hands_are_marked_as_scripted() {
         sandbox.script_hand(number, seats).await;
     }
     sandbox.seat_players([1, 2], 500).await;
+
     let address = sandbox.address.to_string();
     let key = sandbox.ready["verifier_key"].clone();
     let output = |args: &[&str]| {
@@ -56,14 +62,17 @@ async fn only_scripted_hands_are_marked_as_scripted() {
         assert_eq!(ended.code, Some(0), "{args:?}: {}{}", ended.out, ended.err);
         ended.out
     };
+
     for (number, is_scripted) in [(1, true), (2, false), (3, true)] {
         let hand = sandbox.deal(number).await;
         if is_scripted {
             sandbox.assert_cards(&hand, TWO_SEATS).await;
         }
         let id = sandbox.play(hand, &[]).await.hand_id;
+
         let proofs = sandbox.client.fairness.get_card_proofs(card_proofs(&id, "")).await.expect("proofs").into_inner();
         assert_eq!(proofs.commitment.expect("a commitment").scripted, is_scripted);
+
         let files = folder.path().join(&id).display().to_string();
         let evidence = format!("{files}/evidence.json");
         output(&["proof", "--connect", &address, "--hand", &id, "--out", &files]);
@@ -71,6 +80,7 @@ async fn only_scripted_hands_are_marked_as_scripted() {
         let verdict = output(&["verify", &files, "--verifier-key", key.as_str().expect("a key")]);
         assert_eq!(verdict.contains("scripted"), is_scripted, "{verdict}");
     }
+
     let report = output(&["reconcile", "--connect", &address]);
     assert!(report.contains("not random: 2 hands"), "{report}");
     sandbox.stop(None);
@@ -82,19 +92,24 @@ async fn automatic_deal_waits_until_seats_match_script() {
     sandbox.script_hand(1, THREE_SEATS).await;
     sandbox.script_hand(2, TWO_SEATS).await;
     sandbox.seat_players([1, 2], 200).await;
+
     let refused = sandbox.client.dealer.deal(deal(1)).await;
     let text = "is for seats 1, 2, 3, but seats 1, 2 would";
     assert_refused(refused, Code::FailedPrecondition, "SCRIPT_MISMATCH", text);
+
     sandbox.seat_players([3], 200).await;
     let first = sandbox.wait_for_deal(1).await;
     sandbox.assert_cards(&first, THREE_SEATS).await;
     sandbox.play(first, &[]).await;
+
     let refused = sandbox.client.dealer.deal(deal(2)).await;
     let text = "is for seats 1, 2, but seats 1, 2, 3 would";
     assert_refused(refused, Code::FailedPrecondition, "SCRIPT_MISMATCH", text);
+
     sandbox.script_hand(2, THREE_SEATS).await;
     let second = sandbox.wait_for_deal(2).await;
     sandbox.assert_cards(&second, THREE_SEATS).await;
+
     sandbox.stop(None);
 }
 
@@ -105,7 +120,9 @@ async fn deal_blocked_by_script_does_not_block_other_timers() {
     let mut sandbox = Sandbox::with_table(settings).await;
     sandbox.script_hand(1, THREE_SEATS).await;
     sandbox.seat_players([1, 2, 4], 200).await;
+
     sandbox.client.tables.sit_out(sit_out(4)).await.expect("sitting out");
+
     eventually("a free seat", async || sandbox.table().await.players.len() == 2).await;
     assert_eq!(sandbox.table().await.hand, None);
     sandbox.stop(None);
@@ -115,15 +132,19 @@ async fn deal_blocked_by_script_does_not_block_other_timers() {
 async fn script_racing_with_deal_is_either_used_or_rejected() {
     let mut sandbox = Sandbox::with_table(club_settings()).await;
     sandbox.seat_players([1, 2], 200).await;
+
     for number in 1..=30 {
         let mut scripts = sandbox.scripts.clone();
         let (hand, scripted) = tokio::join!(sandbox.deal(number), scripts.script_hand(script(number, TWO_SEATS)));
+
         if scripted.is_ok() {
             sandbox.assert_cards(&hand, TWO_SEATS).await;
         } else {
             assert_refused(scripted, Code::AlreadyExists, "HAND_ALREADY_DEALT", "");
         }
+
         sandbox.client.dealer.void_hand(void(&hand.hand_id, "next")).await.expect("voided");
     }
+
     sandbox.stop(None);
 }

@@ -21,8 +21,10 @@ async fn receive_post(listener: &TcpListener) -> (BTreeMap<String, String>, Stri
     while !head.ends_with("\r\n\r\n") {
         assert!(socket.read_line(&mut head).await.expect("a line") > 0, "{head}");
     }
+
     let headers = head.lines().filter_map(|line| line.split_once(": "));
     let headers: BTreeMap<_, _> = headers.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
+
     let mut body = vec![0; headers["content-length"].parse().expect("a length")];
     socket.read_exact(&mut body).await.expect("the body");
     (headers, String::from_utf8(body).expect("UTF-8"))
@@ -33,6 +35,7 @@ async fn webhook_is_signed_with_the_given_or_the_printed_secret() {
     let given = format!("whsec_{}", STANDARD.encode([7; 32]));
     let file = tempfile::NamedTempFile::new().expect("a file");
     std::fs::write(&file, &given).expect("written");
+
     for options in [&["--webhook-secret-file", file.path().to_str().expect("a path")][..], &[]] {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let url = format!("http://{}/razz", listener.local_addr().expect("an address"));

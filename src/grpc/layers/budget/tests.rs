@@ -29,6 +29,7 @@ async fn cancelled_call_counts_against_read_rate_limit() {
     let silent = BudgetLayer::default().layer(service_fn(|_| pending::<Result<Response<Body>, Infallible>>()));
     assert!(silent.oneshot(empty_request("/any", &peer)).now_or_never().is_none());
     assert!(peer.budget.take_wasted_bytes() > 0);
+
     let quick = BudgetLayer::default().layer(service_fn(|_| ready(Ok::<_, Infallible>(Response::new(Body::empty())))));
     assert!(quick.oneshot(empty_request("/any", &peer)).now_or_never().is_some());
     assert_eq!(peer.budget.take_wasted_bytes(), 0);
@@ -67,7 +68,9 @@ async fn finished_list_call_releases_its_permit() {
     let callers = Arc::new(CallerLimits::new(Allowances { player: all, platform: all, lists: 1 }));
     let list = service_fn(|_| ready(Ok::<_, Infallible>(Response::new(Body::empty()))));
     let service = BudgetLayer(Some(Arc::clone(&callers))).layer(list);
+
     let _unread = service.oneshot(empty_request(LIST, &Peer::default())).await.expect("a response");
+
     assert!(
         callers
             .try_begin_call(None, None, false)

@@ -106,15 +106,19 @@ fn idle_connections_evict_only_each_other() {
     let (probe, _) = admission.accept(IpAddr::from([10, 0, 1, 1]));
     admission.record_use(probe);
     let (slow, _) = admission.accept(IpAddr::from([10, 0, 1, 2]));
+
     for number in 0..200 {
         let (_, eviction) = admission.accept(IpAddr::from([10, 0, 0, number % 3]));
         assert!(eviction.is_none_or(|eviction| eviction.id > slow));
         assert!(max_connections_for(admission.all.len() as u64) <= u64::from(LIMITS.total));
     }
+
     assert_eq!(admission.admit(slow, &QuotaOwner::Name("lobby".to_owned()), CallKind::Unary), Ok(None));
+
     (0..FIRST_CALL_TIMEOUT_TICKS).for_each(|_| _ = admission.evict_overdue_connections());
     assert_eq!(admission.all.len(), LIMITS.total as usize);
     assert!(admission.connections.contains_key(&probe));
+
     (0..=admission.next).for_each(|id| _ = admission.remove(id));
     assert!(admission.by_network.is_empty() && admission.all.owned.is_empty());
 }

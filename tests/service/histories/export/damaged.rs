@@ -19,6 +19,7 @@ async fn export_skips_and_reports_bad_hands(db: &TestDb) {
         ids.push(dealer.play_hand().await.id.to_string());
     }
     dealer.close().await;
+
     let hand_filter = |number: u8| format!("hand = (SELECT hand FROM hands WHERE number = {number})");
     // SQLite can store a row that cannot even be decoded.
     let change = if matches!(db, TestDb::Sqlite(_)) { "hash = x'00'" } else { "bytes = hash" };
@@ -31,6 +32,7 @@ async fn export_skips_and_reports_bad_hands(db: &TestDb) {
     );
     db.tamper(&sql).await;
     let bad = [&ids[0], &ids[2], &ids[4]];
+
     let folder = tempfile::tempdir().expect("a folder");
     let export = |source: [&str; 2], format: &str, name: &str| {
         let out = folder.path().join(name).display().to_string();
@@ -39,6 +41,7 @@ async fn export_skips_and_reports_bad_hands(db: &TestDb) {
         assert!(ids.iter().all(|id| ended.err.contains(id) == bad.contains(&id)), "{}", ended.err);
         std::fs::read_to_string(out).unwrap_or_default()
     };
+
     let url = db.url();
     export(["--database", &url], "phh", "");
     assert_eq!(file_names(folder.path()).len(), 4);
@@ -49,11 +52,13 @@ async fn export_skips_and_reports_bad_hands(db: &TestDb) {
     let serve = db.serve();
     let address = serve.addr().to_string();
     assert_eq!(formats.map(|format| export(["--connect", &address], format, &format!("{format}-asked"))), read);
+
     let listed = run(&["hands", "--connect", &address]);
     // A hand that has lost only its last records is still listed, as far as it is stored.
     let unread = |id| [bad[0], bad[2]].contains(&id);
     let is_named = |id| (listed.out.contains(id), listed.err.contains(id)) == (!unread(id), unread(id));
     assert!(listed.code == Some(1) && ids.iter().all(is_named), "{}{}", listed.out, listed.err);
+
     let mut client = serve.client().await;
     let request = |resume_token: &str| pb::ExportHandsRequest {
         format: ExportFormat::Csv.into(),
@@ -64,6 +69,7 @@ async fn export_skips_and_reports_bad_hands(db: &TestDb) {
     let status = status.expect("an error, so that no client takes the export for complete");
     assert_eq!((status.code(), reason(&status)), (tonic::Code::DataLoss, "RECORD_DAMAGED".to_owned()));
     assert_eq!(error_info_value(&status, "hand_ids"), Some(bad.map(String::as_str).join(",")));
+
     // A client that disconnected before the error gets it on resuming. Resuming from the last part does not repeat the
     // error.
     let (_, status) = export_parts(&mut client, request(&sent[0].resume_token)).await;
@@ -75,6 +81,7 @@ async fn export_skips_and_reports_bad_hands(db: &TestDb) {
 async fn list_commands_fail_and_identify_the_damaged_table(db: &TestDb) {
     TestDealer::with_table(db, settings(), 2).await.close().await;
     let table = TABLE.to_string();
+
     for change in ["UPDATE table_records SET bytes = hash", "DELETE FROM table_records"] {
         db.tamper(&format!("{change} WHERE seq = 3")).await;
         let serve = db.serve();
@@ -92,20 +99,25 @@ async fn transfer_list_can_be_resumed_after_a_damaged_record(db: &TestDb) {
         server.deposit(1, 10).await;
     }
     server.stop().await;
+
     db.tamper("UPDATE wallet_records SET bytes = substr(bytes, 1, 5) WHERE seq = 3").await;
     let server = TestServer::with_store(db.store().await).await;
+
     for all_currencies in [false, true] {
         let page = async |page_token| {
             let request =
                 pb::ListTransfersRequest { player_id: player(1), all_currencies, page_token, ..Default::default() };
             server.client.wallets.clone().list_transfers(request).await.map(tonic::Response::into_inner)
         };
+
         let before = page(String::new()).await.expect("a page");
         let error = page(before.next_page_token).await.expect_err("damage");
         assert!(reason(&error) == "RECORD_DAMAGED" && error.message().contains("transfer 3 of"), "{error:?}");
         let after = page(error_info_value(&error, "nextPageToken").expect("a token")).await.expect("a page");
+
         assert!(before.transfers.iter().chain(&after.transfers).map(|transfer| transfer.seq).eq([5, 4, 2, 1]));
     }
+
     server.stop().await;
 }
 
@@ -125,7 +137,9 @@ async fn export_fails_if_an_old_hand_has_no_records() {
     let id = server.play_out(hand).await.hand_id;
     server.stop().await;
     db.tamper("DELETE FROM hand_records").await;
+
     let ended = run(&["export", "--database", &db.url(), "--format", "csv", "--out", "-"]);
+
     assert!(ended.code == Some(2) && ended.err.contains(&id), "{}", ended.err);
 }
 
@@ -133,6 +147,7 @@ async fn export_fails_if_an_old_hand_has_no_records() {
 async fn export_with_missing_key_leaves_no_file() {
     let db = TestDb::sqlite();
     let dealer = TestDealer::with_table(&db, Settings { settle_after_ms: 0, ..settings() }, 2).await;
+
     // End the hand with a fold, because cards shown at a showdown can be exported without a key.
     let mut hand = dealer.deal().await;
     for action in [Action::BringIn, Action::Fold] {
@@ -140,9 +155,11 @@ async fn export_with_missing_key_leaves_no_file() {
     }
     let id = hand.id.to_string();
     dealer.close().await;
+
     let folder = tempfile::tempdir().expect("a folder");
     let out = folder.path().join("x.csv").display().to_string();
     let ended = run(&["export", "--database", &db.url(), "--format", "csv", "--as-player", "p1", "--out", &out]);
+
     assert!(ended.code == Some(2) && ended.err.contains(&id), "{}", ended.err);
     assert!(file_names(folder.path()).is_empty());
 }

@@ -26,7 +26,9 @@ async fn csv_export_escapes_formulas_in_player_ids() {
     }
     let pot = dealer.play_hand().await.view.total_pot;
     dealer.close().await;
+
     let text = export_text(&db, "csv", &[]);
+
     for ((seat, (_, written)), line) in (1..).zip(names).zip(text.lines().skip(1)) {
         assert!(line.contains(&format!(",settled,10,20,1,2,{pot},{seat},{written},")), "{line}");
     }
@@ -43,12 +45,14 @@ async fn table_name_cannot_inject_pokerstars_lines() {
         ("*** SUMMARY ***", r"\u{2a}** SUMMARY ***"),
         ("*** Стол: $1/$2 (李雷) ***", "*** Стол: $1/$2 (李雷) ***"),
     ];
+
     for (name, written) in names {
         let db = TestDb::sqlite();
         let settings = TableSettings { display_name: name.into(), ..settings().into() };
         let mut dealer = TestDealer::with_table(&db, settings, 2).await;
         dealer.play_hand().await;
         dealer.close().await;
+
         let text = export_text(&db, "pokerstars", &[]);
         assert_eq!(text.lines().nth(1), Some(format!("Table '{written}' 8-max").as_str()));
     }
@@ -61,18 +65,22 @@ async fn control_characters_in_reasons_and_errors_are_escaped() {
     dealer.set_up_table(settings(), 2).await;
     let id = dealer.deal().await.id.to_string();
     dealer.close().await;
+
     let serve = db.serve();
     let address = serve.addr().to_string();
     let run_remote = |args: &[&str]| run(&[args, &["--connect", &address]].concat());
     let reason = "a\u{2029}RESULT\u{2066}é";
     let escaped = r"a\u{2029}RESULT\u{2066}é";
+
     for ended in [run_remote(&["void", &id, "--reason", reason]), run_remote(&["show", &id])] {
         assert!(ended.out.contains(escaped) && !ended.out.contains(reason), "{}{}", ended.out, ended.err);
     }
+
     let json = run_remote(&["export", "--format", "json", "--out", "-"]).out;
     assert!(!json.contains(['\u{2029}', '\u{2066}']), "{json}");
     let hand: serde_json::Value = serde_json::from_str(&json).expect("JSON");
     assert_eq!(hand["hand"]["voidReason"], reason);
+
     let failed = run_remote(&["export", "--format", "json", "--out", "no\u{1b}[2J\r\nrazz-dealer: such/file"]);
     assert!(failed.err.starts_with("razz-dealer: no\\u{1b}[2J\\u{d}\n  razz-dealer: such/file: "), "{}", failed.err);
 }

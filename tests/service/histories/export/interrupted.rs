@@ -45,6 +45,7 @@ async fn interrupted_export_leaves_no_file() {
     play_hands(&db, 22).await;
     let serve = db.serve();
     let whole = run(&["export", "--connect", &serve.addr().to_string(), "--format", "json", "--out", "-"]).out;
+
     for (signal, code) in [(None, 3), (Some("INT"), 130), (Some("TERM"), 143)] {
         let folder = tempfile::tempdir().expect("a folder");
         let out = folder.path().join("hands.json");
@@ -56,11 +57,13 @@ async fn interrupted_export_leaves_no_file() {
             .await;
         assert!(export.is_running(), "{}", export.finish(TIMEOUT).err);
         assert!(!out.exists(), "not even `kill -9` leaves a partial file under the final name");
+
         match signal {
             Some(signal) => export.signal(signal),
             None => relay.abort(),
         }
         let ended = export.finish(TIMEOUT);
+
         assert_eq!((ended.code, file_names(folder.path())), (Some(code), Vec::new()), "{}", ended.err);
         let lost = format!("the connection to the service at {address} was lost\n");
         assert_eq!(ended.err.ends_with(&lost), signal.is_none(), "{}", ended.err);
@@ -77,7 +80,9 @@ async fn export_exits_with_code_3_when_database_connection_is_lost() {
     let folder = tempfile::tempdir().expect("a folder");
     let url = relay.proxied_url(&db.url());
     let out = folder.path().join("x.csv").display().to_string();
+
     let ended = run(&["export", "--database", &url, "--format", "csv", "--out", &out]);
+
     assert_eq!((ended.code, file_names(folder.path())), (Some(3), Vec::new()), "{}", ended.err);
 }
 
@@ -100,6 +105,7 @@ async fn commands_on_full_disk_leave_no_files() {
         &["proof", "--connect", &address, "--hand", &hand, "--out", &all],
         &["cards", "new-key", &new],
     ];
+
     for args in commands {
         let ended = run_on_full_disk(args);
         assert_eq!((ended.code, file_names(folder.path())), (Some(3), Vec::new()), "{args:?}: {}", ended.err);
@@ -115,7 +121,9 @@ fn killed_rng_report_does_not_overwrite_existing_svg() {
     let mut report = Process::start(&["rng-report", "--shuffles", "100000000", "--picture", &path.to_string_lossy()]);
     eventually_blocking(TIMEOUT, "the first shuffles", || !report.is_running() || report.cpu_ticks() >= 30);
     assert!(report.is_running(), "{}", report.finish(TIMEOUT).err);
+
     drop(report);
+
     assert_eq!(file_names(folder.path()), ["old.svg"]);
     assert_eq!(fs::read_to_string(&path).expect("the older file"), "older");
 }
@@ -131,11 +139,13 @@ async fn export_preserves_symlinks_and_writes_to_pipes() {
     std::os::unix::fs::symlink("old", &link).expect("a link");
     std::os::unix::fs::symlink("missing", &nowhere).expect("a link");
     let export = |out: &str| run(&["export", "--database", &url, "--format", "csv", "--out", out]);
+
     for taken in [&old, &link, &nowhere] {
         assert_eq!(export(taken).code, Some(2), "{taken}");
     }
     assert_eq!(file_names(folder.path()), ["link", "nowhere", "old"]);
     assert_eq!(fs::read_to_string(&link).expect("the older file"), "older");
+
     let text = export("-").out;
     assert!(text.contains(&hand), "{text}");
     for pipe in ["/dev/stdout", "/dev/fd/1"] {

@@ -29,6 +29,7 @@ pub async fn play_long_hand(db: &TestDb, raises: i64) -> String {
         dealer.dealer.deposit(player.clone(), chips, &context()).await.expect("a deposit");
         dealer.change(TableCommand::TakeSeat { seat: None, player, chips }).await.expect("a seat");
     }
+
     let mut hand = dealer.deal().await;
     let mut seats = Vec::new();
     for action in [Action::BringIn, Action::Complete] {
@@ -38,6 +39,7 @@ pub async fn play_long_hand(db: &TestDb, raises: i64) -> String {
     }
     let mut record = dealer.hand_records(1).await.pop().expect("a record");
     dealer.close().await;
+
     let mut tip = hand.tip;
     let mut rows = Vec::new();
     for (raise, &seat) in (1..=raises).zip(seats.iter().cycle()) {
@@ -55,6 +57,7 @@ pub async fn play_long_hand(db: &TestDb, raises: i64) -> String {
     }
     let sql = format!("INSERT INTO hand_records (hand, seq, hash, bytes) VALUES {}", rows.join(","));
     tamper(db.url().as_ref(), &sql).await;
+
     let dealer = dealer_with_key_file(db).await;
     let hand = dealer.dealer.hand(hand.id, &Viewer::Public).await.expect("the hand");
     dealer.play(act(&hand, hand.view.legal.seat.expect("a turn"), Action::Fold)).await.expect("a fold");
@@ -90,6 +93,7 @@ async fn very_long_hand_can_be_exported_shown_and_proved() {
     let db = TestDb::sqlite();
     let id = play_long_hand(&db, RAISES).await;
     let serve = db.serve();
+
     // This client has the default limit on message size.
     let channel = tonic::transport::Endpoint::new(format!("http://{}", serve.addr())).expect("an address");
     let mut client = HistoryServiceClient::new(channel.connect_lazy());
@@ -104,18 +108,23 @@ async fn very_long_hand_can_be_exported_shown_and_proved() {
         }
         parts
     };
+
     let parts = export("").await;
     let text: String = parts.iter().map(|part| part.text.as_str()).collect();
     assert_eq!((text.lines().count(), parts.iter().map(|part| part.hand_count).sum()), (1, 1));
     assert_eq!(i64::try_from(text.matches("ACTION_TYPE_RAISE").count()), Ok(RAISES));
+
     assert!(export(&parts[1].resume_token).await == parts[2..], "a token continues inside the hand");
     let (token, rest) = legacy_token_and_rest(&parts[0], &text);
     let resumed: String = export(&token).await.into_iter().map(|part| part.text).collect();
     assert!(resumed == rest, "a token of release 0.2.0 continues the text of that release");
+
     let too_long = client.get_hand_history(pb::GetHandHistoryRequest { hand_id: id.clone(), as_player: String::new() });
     assert_eq!(too_long.await.err().map(|status| status.code()), Some(tonic::Code::OutOfRange));
+
     let shown = run(&["show", &id, "--connect", &serve.addr().to_string()]);
     assert_eq!(i64::try_from(shown.out.matches("raises to").count()), Ok(RAISES), "{}", shown.err);
+
     let file = format!("{}.json", db.url());
     let key = format!("{}.tlog-key.pub", db.url());
     let written = run(&["evidence", &id, "--connect", &serve.addr().to_string(), "--out", &file]);

@@ -86,12 +86,15 @@ async fn each_hand_is_exported_exactly_once(db: &TestDb) {
         dealer.play_hand().await;
     }
     let open = dealer.deal().await;
+
     let all: Vec<u64> = (1..=25).collect();
     let mut export = dealer.dealer.begin_export(HandQuery::default(), Viewer::Public, HandEnd::default());
     assert_eq!(exported_numbers(&dealer, &mut export).await, all);
+
     // A resumed export contains the open hand once it has ended, and does not repeat the others.
     let mut next = dealer.dealer.begin_export(HandQuery::default(), Viewer::Public, export.place());
     assert!(exported_numbers(&dealer, &mut next).await.is_empty());
+
     dealer.play_out(open).await;
     dealer.play(TableRequest::Settle { hand: 26 }).await.expect("a settlement");
     let mut next = dealer.dealer.begin_export(HandQuery::default(), Viewer::Public, next.place());
@@ -102,6 +105,7 @@ async fn each_hand_is_exported_exactly_once(db: &TestDb) {
         let mut whole = dealer.dealer.begin_export(query, Viewer::Public, HandEnd::default());
         assert_eq!(exported_numbers(&dealer, &mut whole).await.len(), hands);
     }
+
     dealer.close().await;
 }
 
@@ -111,6 +115,7 @@ async fn export_from_unknown_position_is_rejected(db: &TestDb) {
     dealer.play_hand().await;
     let mut export = dealer.dealer.begin_export(HandQuery::default(), Viewer::Public, HandEnd::default());
     assert_eq!(exported_numbers(&dealer, &mut export).await, [1]);
+
     let place = export.place();
     let mut other = place;
     other.hand.0[15] ^= 1;
@@ -119,6 +124,7 @@ async fn export_from_unknown_position_is_rejected(db: &TestDb) {
         let refused = dealer.dealer.export_page(&mut export).await.expect_err("no such end");
         assert!(matches!(refused, DealerError::PlaceUnknown), "{refused}");
     }
+
     dealer.close().await;
 }
 
@@ -134,17 +140,20 @@ async fn abandoned_hands_do_not_block_export() {
     let mut client = Client::connect(service.addr()).await.expect("a client");
     let mut bots = Bots::new(5);
     let mut resume_token = String::new();
+
     for number in 1..=70 {
         let mut table = SixMaxTable::new(number, 100, NO_DELAY);
         for request in table.setup_requests() {
             request.send(&mut client).await.expect("seated");
         }
+
         let mut hand = table.deal(1).send(&mut client).await.expect("dealt").hand.expect("a hand");
         while number % 70 < 2
             && let Some((_, action)) = bots.choose(&decode_view(&hand))
         {
             hand = table.act(&hand, action, "").send(&mut client).await.expect("a legal action").hand.expect("a hand");
         }
+
         if number % 70 < 2 {
             let format = pb::ExportFormat::Csv.into();
             let export = pb::ExportHandsRequest { format, resume_token, ..pb::ExportHandsRequest::default() };
@@ -155,6 +164,7 @@ async fn abandoned_hands_do_not_block_export() {
             resume_token = part.resume_token;
         }
     }
+
     service.shut_down().await.expect("stopped");
 }
 
@@ -162,12 +172,15 @@ async fn abandoned_hands_do_not_block_export() {
 async fn empty_csv_export_sends_header_once() {
     let db = TestDb::sqlite();
     let serve = db.serve();
+
     let ended = run(&["export", "--connect", &serve.addr().to_string(), "--format", "csv", "--out", "-"]);
     assert_eq!((ended.code, ended.out.as_str()), (Some(0), csv::HEADER), "{}", ended.err);
+
     let mut client = serve.client().await;
     let request = pb::ExportHandsRequest { format: ExportFormat::Csv.into(), ..pb::ExportHandsRequest::default() };
     let (sent, _) = export_parts(&mut client, request.clone()).await;
     assert!(matches!(&sent[..], [part] if part.text == csv::HEADER && part.hand_count == 0), "{sent:?}");
+
     let (again, status) =
         export_parts(&mut client, pb::ExportHandsRequest { resume_token: sent[0].resume_token.clone(), ..request })
             .await;
@@ -206,12 +219,14 @@ async fn export_command_writes_each_format() {
         expected.push((name, text(format, &Viewer::Public).await, text(format, &viewer(2)).await));
     }
     dealer.close().await;
+
     let url = db.url();
     let keys = keys.display().to_string();
     let export = |format: &str, out: &str, rest: &[&str]| {
         let args = ["export", "--database", &url, "--key-file", &keys, "--format", format, "--out", out];
         run(&[&args[..], rest].concat())
     };
+
     for (format, public, own) in expected {
         let ended = export(format, "-", &[]);
         // Histories from the library have no actors, so remove those before comparing.
@@ -219,17 +234,20 @@ async fn export_command_writes_each_format() {
         let plain = ended.out.replace(&actor("CALLER"), "").replace(&actor("DEALER"), "");
         assert_eq!(plain != ended.out, format == "json", "{format}");
         assert_eq!((ended.code, plain.ends_with(&public)), (Some(0), true), "{}{}", ended.out, ended.err);
+
         let seen = export(format, "-", &["--as-player", "p2"]);
         assert!(seen.out.ends_with(&own), "{}{}", seen.out, seen.err);
         assert_eq!(own != public, format != "csv", "{format}");
         assert!(public.len() > 6 * 50, "{public}");
     }
+
     let folder = tempfile::tempdir().expect("a folder");
     let out = folder.path().display().to_string();
     let ended = export("phh", &out, &["--player", "p1"]);
     assert_eq!((ended.code, ended.out), (Some(0), format!("6 hands in {out}\n")), "{}", ended.err);
     assert_eq!(std::fs::read_dir(folder.path()).expect("the folder").count(), 6);
     assert_eq!(export("phh", &out, &[]).code, Some(2), "no file is overwritten");
+
     let ended = export("csv", &folder.path().join("none.csv").display().to_string(), &["--until", "2020-01-01"]);
     assert!(ended.out.starts_with("0 hands in "), "{}{}", ended.out, ended.err);
     assert_eq!(export("phh", "-", &["--from", "soon"]).code, Some(2));
@@ -240,7 +258,9 @@ fn failed_export_leaves_no_output_file() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("hands.txt");
     let out = path.to_str().expect("text");
+
     let failed = run(&["export", "--connect", "127.0.0.1:1", "--format", "pokerstars", "--out", out]);
+
     assert_eq!(failed.code, Some(3), "{}", failed.err);
     assert!(!path.exists());
 }

@@ -25,6 +25,7 @@ async fn play_with_names(db: &TestDb, settings: TableSettings, names: &[&str]) -
         };
         dealer.change(sit).await.expect("a seat");
     }
+
     let hand = dealer.deal().await;
     dealer.play_out(hand).await;
     let id = dealer.play(TableRequest::Settle { hand: 1 }).await.expect("a settlement").id;
@@ -92,16 +93,19 @@ async fn histories_show_custom_currency_instead_of_dollars() {
         (None, "Currency: cup\n", ":  Razz Limit (10/20) - ", "'UTC'\n_currency = 'cup'\n", Value::Null),
         (Some(cup), "cup. Tournament level 4\n", ", Razz Limit - Level IV (10/20) - ", "\nlevel = 4\n_curr", json!(4)),
     ];
+
     for (tournament, in_show, in_stars, in_phh, level) in cases {
         let db = TestDb::sqlite();
         let currency = Currency::new("cup").expect("a currency");
         let mut settings = TableSettings { currency, tournament, ..settings().into() };
         settings.hand.clock.time_to_act_ms = HOUR_MS;
         let id = play_with_names(&db, settings, &["", ""]).await;
+
         assert_contains(&run(&["show", &id, "--database", &db.url()]).out, &[in_show]);
         let table = support::test_dealer::TABLE.to_string();
         let [stars, phh, json] =
             ["pokerstars", "phh", "json"].map(|format| export_text(&db, format, &["--table", &table]));
+
         assert_contains(&stars, &[in_stars, "' 8-max (currency cup)\nSeat 1: p1 (500 in chips)\n", " | Rake 0\n"]);
         assert!(!stars.contains('$') && !stars.contains("USD"), "{stars}");
         assert_contains(&phh, &[in_phh]);
@@ -120,7 +124,9 @@ async fn displayed_tournament_level_does_not_count_breaks() {
     let currency = Currency::new("cup").expect("a currency");
     let mut settings = TableSettings { currency, tournament, ..settings().into() };
     settings.hand.clock.time_to_act_ms = HOUR_MS;
+
     let id = play_with_names(&db, settings, &["", ""]).await;
+
     assert_contains(&run(&["show", &id, "--database", &db.url()]).out, &["Tournament level 2\n"]);
     let cases = [("pokerstars", "Level II (10/20)"), ("phh", "\nlevel = 2\n"), ("json", "\"tournamentLevel\":5")];
     for (format, expected) in cases {

@@ -14,6 +14,7 @@ use super::export_text;
 async fn export_uses_table_settings_at_time_of_deal(db: &TestDb) {
     let named = |name: &str, seat_count| TableSettings { display_name: name.into(), seat_count, ..settings().into() };
     let mut dealer = TestDealer::with_table(db, named("Alpha", 6), 2).await;
+
     dealer.play_hand().await;
     let second = dealer.deal().await;
     let update = SettingsUpdate { bytes: Vec::new(), apply: Arc::new(move |_| Ok(named("Beta", 3))) };
@@ -22,6 +23,7 @@ async fn export_uses_table_settings_at_time_of_deal(db: &TestDb) {
     dealer.play(TableRequest::Settle { hand: 2 }).await.expect("a settlement");
     dealer.play_hand().await;
     dealer.close().await;
+
     let text = export_text(db, "pokerstars", &[]);
     let tables: Vec<&str> = text.lines().filter(|line| line.starts_with("Table ")).collect();
     assert_eq!(tables, ["Table 'Alpha' 6-max", "Table 'Alpha' 6-max", "Table 'Beta' 3-max"]);
@@ -34,6 +36,7 @@ async fn pokerstars_export_puts_common_card_on_board() {
     let db = TestDb::sqlite();
     let dealer = super::dealer_with_key_file(&db).await;
     dealer.set_up_table(settings(), 8).await;
+
     let mut hand = dealer.deal().await;
     while let Some(seat) = hand.view.legal.seat {
         let mut next = None;
@@ -46,7 +49,9 @@ async fn pokerstars_export_puts_common_card_on_board() {
     }
     let card = dealer.play(TableRequest::Settle { hand: 1 }).await.expect("a settlement").view.common.expect("a card");
     dealer.close().await;
+
     let text = export_text(&db, "pokerstars", &["--as-player", "p1"]);
+
     assert!(text.contains(&format!("\n*** RIVER *** [{card}]\np")), "{text}");
     assert!(text.contains(&format!("| Rake $0\nBoard [{card}]\nSeat 1: ")), "{text}");
     // The common card is not listed among any player's cards.
@@ -61,6 +66,7 @@ async fn pokerstars_export_has_line_for_timeout() {
     let mut settings = Settings { settle_after_ms: 0, ..settings() };
     settings.clock.time_to_act_ms = 300;
     let dealer = TestDealer::with_table(&db, settings, 2).await;
+
     let id = dealer.deal().await.id;
     eventually("the end of the hand", async || {
         dealer.dealer.do_due().await;
@@ -68,6 +74,7 @@ async fn pokerstars_export_has_line_for_timeout() {
     })
     .await;
     dealer.close().await;
+
     let text = export_text(&db, "pokerstars", &[]);
     let folder = text.lines().find_map(|line| line.strip_suffix(": folds")).expect("a fold");
     assert!(text.contains(&format!("\n{folder} has timed out\n{folder}: folds\n")), "{text}");
@@ -81,6 +88,7 @@ async fn r42_tournament_export_marks_players_sitting_out() {
     let sit_out = async |seat, sitting_out| {
         dealer.change(TableCommand::SetSittingOut { player: player(seat), sitting_out }).await.expect("changed");
     };
+
     let mut turns = Vec::new();
     for number in 1..=2 {
         let hand = dealer.deal().await;
@@ -96,7 +104,9 @@ async fn r42_tournament_export_marks_players_sitting_out() {
         turns.push([first, second]);
     }
     dealer.close().await;
+
     let text = export_text(&db, "pokerstars", &["--table", &TABLE.to_string()]);
+
     let ([_, leaves], [returns, stays_out]) = (turns[0], turns[1]);
     let expected = [
         (0, format!(" for 2\np{leaves} is sitting out\np{leaves}: folds\n")),
@@ -117,6 +127,7 @@ async fn exported_player_names_stay_unique_when_truncated_to_32_characters() {
     let uuid = "9f1c2b7e-55a0-4c3d-8e21-7b6a5d4c3f10";
     let players =
         [("a", &*long), ("b", &long), (&one, ""), (&other, ""), (&long, ""), ("c", &fits), (uuid, ""), (counted, "")];
+
     let db = TestDb::sqlite();
     let mut dealer = TestDealer::with_table(&db, settings(), 0).await;
     for (id, name) in players {
@@ -133,7 +144,9 @@ async fn exported_player_names_stay_unique_when_truncated_to_32_characters() {
     dealer.play_hand().await;
     dealer.play_hand().await;
     dealer.close().await;
+
     let text = export_text(&db, "pokerstars", &[]);
+
     let names: Vec<&str> = text.lines().filter_map(|line| line.strip_suffix(": posts the ante $0.01")).collect();
     let truncated: BTreeSet<String> = names.iter().map(|name| name.chars().take(32).collect()).collect();
     assert_eq!(truncated.len(), players.len(), "{text}");

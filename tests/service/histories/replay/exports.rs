@@ -26,10 +26,12 @@ fn public_and_player_exports_replay_successfully() {
     for kind in [" sm',", " # time is up", " # away", "d db ", "_rake = 1"] {
         assert!(public.contains(kind), "no hand has {kind:?}");
     }
+
     let mut files = Files::new();
     files.add("public.phhs", &public);
     files.add("own.phhs", &own);
     let run = replay(&files, &[]);
+
     let others: Vec<&String> = run.lines.iter().filter(|line| !line.ends_with(": ok")).collect();
     assert_eq!(others, [&format!("{0} hands: {0} ok", 2 * played.len())]);
 
@@ -60,11 +62,13 @@ fn export_never_says_that_a_side_pot_winner_mucked() {
     let played = play_recorded(&parse_hand(SIDE_POT).expect("a hand"), Preset::Pokerstars);
     // The table opens its decks, so build the public view without the deck to keep the down cards hidden.
     let public = EndedHand { known: KnownCards::of(&played.ended.hand, &Viewer::Public, None), ..played.ended.clone() };
+
     let mut cases = Cases::default();
     for (ended, cards) in [(&played.ended, "9h9sKdQdJdTd8d"), (&public, "????KdQdJdTd??")] {
         let text = phh::write(ended).expect("it was settled");
         assert!(text.contains(&format!("'p2 sm {cards} # not shown'")) && text.contains("[9, 105, 89]"), "{text}");
         cases.add(&text, "ok");
     }
+
     cases.check_engine_and_service();
 }

@@ -31,6 +31,7 @@ fn crlf_and_bom_do_not_change_line_numbers() {
             "hand 2: line 34: the text is not valid TOML: ",
         ),
     ];
+
     let mut files = Files::new();
     let mut expected = Vec::new();
     for (number, (text, kind, error)) in cases.iter().enumerate() {
@@ -40,7 +41,9 @@ fn crlf_and_bom_do_not_change_line_numbers() {
             expected.push(format!("{name}: {error}"));
         }
     }
+
     let lines = replay(&files, &[]).lines;
+
     let broken: Vec<&String> = lines.iter().filter(|line| line.contains(" line ")).collect();
     assert_eq!(broken.len(), expected.len(), "{lines:#?}");
     for (line, expected) in broken.iter().zip(&expected) {
@@ -80,7 +83,9 @@ fn malformed_hand_does_not_affect_replay_of_others_in_same_file() {
     for (broken, expected) in BROKEN_HANDS {
         let mut files = Files::new();
         files.add("night.phhs", &format!("[1]\n{ANTE_STEAL}\n{broken}\n[3]\n{ANTE_STEAL}"));
+
         let lines = replay(&files, &[]).lines;
+
         let expected = [&["hand 1: ok"], *expected, &["hand 3: ok"]].concat();
         let actual = lines.iter().map(|line| line.trim_start_matches("night.phhs: "));
         if lines.len() != expected.len() + 1
@@ -89,6 +94,7 @@ fn malformed_hand_does_not_affect_replay_of_others_in_same_file() {
             writeln!(wrong, "{broken}expected {expected:#?}\nsaid {lines:#?}").expect("a text can be written to");
         }
     }
+
     assert!(wrong.is_empty(), "\n{wrong}");
 }
 
@@ -100,9 +106,11 @@ fn long_phh_files_report_correct_error_line() {
     let long_hand =
         replace_once(ANTE_STEAL, "actions = [\n", &format!("actions = [\n{comments}")) + "_rules = 'vegas'\n";
     let many_hands = (1..=50_000).map(|number| format!("[{number}]\nvariant = 'NT'\n")).collect::<Vec<_>>().concat();
+
     for (file, text, hands) in [("long.phh", long_hand, 1), ("many.phhs", many_hands, 50_000)] {
         let last = text.lines().count();
         let entries: Vec<phh::Entry> = phh::read(file, &text).collect();
+
         assert_eq!(entries.len(), hands);
         let wrong = entries.last().and_then(|entry| entry.hand.as_ref().err()).expect("the last hand is wrong");
         assert_eq!(wrong.line, last, "{wrong}");
@@ -125,7 +133,9 @@ fn replay_accepts_common_encodings_and_any_extension() {
         files.add_bytes(&format!("{number}"), &utf16(&text, u16::to_be_bytes));
     }
     files.add_bytes("latin-1.phh", &[ANTE_STEAL.as_bytes(), b"players = ['Zo\xeb', 'Al']\n"].concat());
+
     let run = replay(&files, &[]);
+
     assert_eq!(run.lines.last().map(String::as_str), Some("81 hands: 81 ok"), "{:#?}", run.lines);
 }
 
@@ -135,10 +145,12 @@ fn replay_skips_other_variants_in_a_mixed_file() {
     let mut files = Files::new();
     files.add("mixed", &format!("{}[2]\n{ANTE_STEAL}{}", other(1), other(3)));
     let skipped = "skipped (the variant NT is not Razz)";
+
     let run = replay(&files, &[]);
     let expected = [&format!("mixed: hand 1: {skipped}"), "mixed: hand 2: ok", &format!("mixed: hand 3: {skipped}")];
     assert_eq!(run.lines[..3], expected);
     assert_eq!((run.lines[3].as_str(), run.code), ("3 hands: 1 ok, 2 skipped", 0));
+
     files.add("no-razz", &(other(1) + &other(2)));
     files.add("misspelt", &format!("[1]\n{ANTE_STEAL}[2]\nvariant = 'fr'\n"));
     let run = replay(&files, &[]);
@@ -155,7 +167,9 @@ fn poker_site_history_is_rejected_with_hint() {
     files.add("long.txt", &site.replace('[', "").repeat(20_000));
     files.add_bytes("wide.txt", &utf16(site, u16::to_le_bytes));
     files.add("broken.phh", &format!("# Game #1\n{ANTE_STEAL}_rake = \n"));
+
     let lines = replay(&files, &[]).lines;
+
     let error = ": line 1: this is the text of a poker site; expected PHH (Poker Hand History): replay reads PHH only, \
                 as from `export --format phh`";
     assert!(lines[..3].iter().all(|line| line.ends_with(error)), "{lines:#?}");
@@ -179,6 +193,7 @@ fn replay_output_escapes_control_characters() {
         files.add(&format!("{number}\n\u{1b}[2J.phh"), hand);
     }
     files.add_missing("missing\n\u{9b}");
+
     for (options, count) in [(&[][..], 10), (&["--json"], 9)] {
         let lines = replay(&files, options).lines;
         let is_unsafe = |letter: char| letter.is_control() || ('\u{2028}'..='\u{202e}').contains(&letter);

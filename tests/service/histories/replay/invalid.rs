@@ -120,7 +120,9 @@ fn invalid_hands_are_reported_with_line_and_reason() {
     }
     files.add("fine.phh", ANTE_STEAL);
     expected.push("fine.phh: hand 1: ok".to_owned());
+
     let run = replay(&files, &[]);
+
     let mut wrong = String::new();
     for (line, expected) in run.lines.iter().zip(&expected) {
         if !line.starts_with(expected.as_str()) {
@@ -141,7 +143,9 @@ fn replay_reports_files_without_valid_hands() {
     files.add("flat.phhs", "title = 'Friday'\n");
     files.add("inline.phh", "1 = { variant = 'FR' }\n");
     files.add("below.phh", &format!("{ANTE_STEAL}[more]\n[more.2]\n{ANTE_STEAL}"));
+
     let run = replay(&files, &[]);
+
     assert!(run.lines[3].starts_with("inline.phh: line 1: a hand is in the inline table 1; "), "{}", run.lines[3]);
     assert!(run.lines[5].starts_with("below.phh: line 17: a hand is in the sub-table more.2; "), "{}", run.lines[5]);
     assert!(run.lines[0].starts_with("none.phh: line 1: the file cannot be read: "), "{}", run.lines[0]);

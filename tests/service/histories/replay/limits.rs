@@ -24,11 +24,14 @@ fn oversized_hand_is_rejected_and_others_are_replayed() {
         (format!("_x{} = 1", ".a".repeat(32)), deep.to_owned()),
         (format!("[2{}]", ".a".repeat(32)), deep.to_owned()),
     ];
+
     for (line, error) in cases {
         let mut files = Files::new();
         files.add("one", &format!("{ANTE_STEAL}{line}\n"));
         files.add("three", &format!("[1]\n{ANTE_STEAL}[2]\n{ANTE_STEAL}{line}\n[3]\n{ANTE_STEAL}"));
+
         let run = replay(&files, &[]);
+
         let expected = [
             &format!("one: line 1: the hand is {error}"),
             "three: hand 1: ok",
@@ -48,6 +51,7 @@ fn hand_with_twenty_thousand_raises_is_accepted() {
         ANTE_STEAL.replace("'p2 f'", &(raises.collect::<String>() + "'p2 f'")).replace("[100, 100]", "[inf, 1e6]");
     let mut files = Files::new();
     files.add("long", &(hand.replace("[103, 97]", "[inf, 799_999]") + "_rules = 'wsop'\n"));
+
     assert_eq!(replay(&files, &[]).lines[0], "long: hand 1: ok (unknown stacks were not compared)");
 }
 
@@ -59,14 +63,17 @@ fn replay_rejects_endless_input() {
         ("", "y\n", "line 1: the hand is too large"),
         ("[1]\n_x = '", "a", "(the rest of the file was not read)"),
     ];
+
     for (start, repeated, error) in cases {
         let mut child = command(&["replay", "/dev/stdin"]).stdin(Stdio::piped()).spawn().expect("it starts");
         let mut input = child.stdin.take().expect("a pipe");
         let chunk = repeated.repeat(64 * 1024);
+
         input.write_all(start.as_bytes()).expect("written");
         let is_closed = (0..512).any(|_| input.write_all(chunk.as_bytes()).is_err());
         drop(input);
         let support::command::RunOutput { code, out, .. } = Process::from(child).finish(TIMEOUT);
+
         assert!(is_closed && out.contains(error) && code == Some(2), "{repeated:?}: {out}");
     }
 }
@@ -76,8 +83,10 @@ fn replay_prints_results_before_input_ends() {
     let mut child = command(&["replay", "/dev/stdin"]).stdin(Stdio::piped()).spawn().expect("it starts");
     let mut input = child.stdin.take().expect("a pipe");
     let mut output = lines_with_timeout(child.stdout.take().expect("a pipe"));
+
     writeln!(input, "[1]\n{ANTE_STEAL}[2]").expect("written");
     assert_eq!(output.next().as_deref(), Some("/dev/stdin: hand 1: ok"));
+
     write!(input, "{ANTE_STEAL}").expect("written");
     drop(input);
     assert_eq!(output.collect::<Vec<_>>(), ["/dev/stdin: hand 2: ok", "2 hands: 2 ok"]);
@@ -94,6 +103,7 @@ fn replay_needs_temp_folder_only_with_service_flag() {
         command.current_dir(folder.path()).env("TMPDIR", folder.path().join("missing"));
         command.output_with_timeout().expect("it runs").status.success()
     };
+
     assert!(succeeds(&["replay", "hand.phh"]));
     assert!(!succeeds(&["replay", "--service", "hand.phh"]));
 }

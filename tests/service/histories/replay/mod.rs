@@ -17,7 +17,9 @@ fn replay_accepts_hands_that_end_as_recorded() {
     let mut files = Files::new();
     files.add("stolen.phh", ANTE_STEAL);
     files.add("showdown.phh", SHOWDOWN);
+
     let run = replay(&files, &[]);
+
     assert_eq!(run.lines, ["stolen.phh: hand 1: ok", "showdown.phh: hand 1: ok", "2 hands: 2 ok"]);
     assert_eq!(run.code, 0);
 }
@@ -26,14 +28,17 @@ fn replay_accepts_hands_that_end_as_recorded() {
 fn order_of_players_is_their_position_and_seats_only_number_them() {
     let across = format!("{SHOWDOWN}seats = [6, 3]\n_rules = 'pokerstars'\n");
     let mut cases = Cases::default();
+
     // The first player shows first, although the second has the lower seat (R29).
     cases.add(&format!("{across}_show_order = 'p1 p2'\n"), "ok");
+
     // Equal boards on fourth street leave the turn with the first player (R26).
     let equal_boards = "variant = 'FR'\nantes = [1, 1, 1]\nbring_in = 2\nsmall_bet = 10\nbig_bet = 20\n\
         starting_stacks = [50, 50, 50]\nseats = [4, 8, 1]\nfinishing_stacks = [56, 47, 47]\nactions = [\
         'd dh p1 7c8c5s', 'd dh p2 7d8dQh', 'd dh p3 7h8h5d', 'p2 pb', 'p3 cc', 'p1 cc', \
         'd dh p1 6s', 'd dh p2 6h', 'd dh p3 6d', 'p1 cbr 10', 'p2 f', 'p3 f']\n";
     cases.add(equal_boards, "ok");
+
     // Messages use the file's numbers.
     cases.add(
         &replace_once(equal_boards, "'p2 f', ", ""),
@@ -41,7 +46,9 @@ fn order_of_players_is_their_position_and_seats_only_number_them() {
     );
     cases.add(&replace_once(equal_boards, "47, 47", "47, 48"), "seat 1 ends with 47, the file says 48");
     cases.add(&replace_once(&across, "'p1 sm Ac2c3c4c5dTcJs'", "'p1 sm'"), "seat 6 shows, the file says it mucks");
+
     cases.check_engine_and_service();
+
     let mut files = Files::new();
     files.add("across.phh", &across);
     let json = replay(&files, &["--json"]).lines.remove(0);
@@ -55,7 +62,9 @@ fn eight_player_replay_requires_known_common_card() {
     // Here the common card is unknown, but the showdown needs it.
     files.add("unseen.phh", &eight_player_hand("d db ??"));
     files.add("own.phh", &eight_player_hand("d dh p1 Qh"));
+
     let run = replay(&files, &[]);
+
     assert_eq!(run.lines[0], "common.phh: hand 1: ok");
     assert!(
         run.lines[1].contains("'d db ??' has an unspecified card (written with '?'), but the hand goes to showdown"),
@@ -73,7 +82,9 @@ fn cards_shown_before_showdown_must_match_cards_dealt_so_far() {
     files.add("tabled.phh", ALL_IN_SHOWN);
     files.add("other.phh", &replace_once(ALL_IN_SHOWN, "'p1 sm Ac2c3c'", "'p1 sm Ac2c4c'"));
     files.add("late.phh", &replace_once(ALL_IN_SHOWN, "_rules = 'wsop'\n", ""));
+
     let run = replay(&files, &[]);
+
     let expected = [
         "tabled.phh: hand 1: ok",
         "other.phh: hand 1: seat 1 shows Ac2c3c, the file says Ac2c4c (line 10)",
@@ -91,7 +102,9 @@ fn replay_reports_one_chip_difference() {
     files.add("more.phh", &replace_once(ANTE_STEAL, "[103, 97]", "[102, 97]"));
     files.add("less.phh", &replace_once(ANTE_STEAL, "[103, 97]", "[103, 98.0]"));
     files.add("fine.phh", ANTE_STEAL);
+
     let run = replay(&files, &[]);
+
     let expected = [
         "more.phh: hand 1: seat 2 ends with 103, the file says 102 (1 more)",
         "less.phh: hand 1: seat 5 ends with 97, the file says 98 (1 less)",
@@ -106,7 +119,9 @@ fn replay_reports_one_chip_difference() {
 fn replay_passes_with_a_note_if_finishing_stacks_are_missing() {
     let mut files = Files::new();
     files.add("open.phh", &replace_once(ANTE_STEAL, "finishing_stacks = [103, 97]\n", ""));
+
     let run = replay(&files, &[]);
+
     let expected = "open.phh: hand 1: ok (the stacks were not compared: there are no finishing_stacks)";
     assert_eq!((run.lines[0].as_str(), run.code), (expected, 0));
 }
@@ -123,7 +138,9 @@ fn unknown_cards_are_accepted_unless_they_affect_play() {
     let silent = replace_once(SHOWDOWN, "'p1 sm Ac2c3c4c5dTcJs', 'p2 sm'", "");
     files.add("showdown.phh", &replace_once(&silent, "9h9sKd'", "9h??Kd'"));
     files.add("seventh.phh", &replace_once(&silent, "'d dh p2 8d'", "'d dh p2 ??'"));
+
     let run = replay(&files, &[]);
+
     assert_eq!(run.lines[..2], ["both.phh: hand 1: ok", "learned.phh: hand 1: ok"]);
     let door =
         "door.phh: hand 1: line 10: 'd dh p1 2c3d??' has an unspecified card (written with '?'), but up cards decide";
@@ -144,7 +161,9 @@ fn phhs_file_replays_one_hand_per_toml_table() {
         "night.phhs",
         &format!("[1]\n{ANTE_STEAL}\n[2]\n{second}\n[3]\n{}", replace_once(ANTE_STEAL, "5s6sKd", "5s6s4h")),
     );
+
     let run = replay(&files, &[]);
+
     let expected = [
         "night.phhs: hand 1: ok",
         "night.phhs: hand 2: seat 1 ends with 103, the file says 97 (6 more)",
@@ -162,7 +181,9 @@ fn replay_json_prints_one_object_per_hand() {
     files.add("fine.phh", ANTE_STEAL);
     files.add("more.phh", &replace_once(ANTE_STEAL, "[103, 97]", "[102, 97]"));
     files.add("bad.phh", "variant = ");
+
     let run = replay(&files, &["--json"]);
+
     let objects: Vec<serde_json::Value> =
         run.lines.iter().map(|line| serde_json::from_str(line).expect("a line of JSON")).collect();
     let seats = serde_json::json!([{ "seat": 2, "stack": 103 }, { "seat": 5, "stack": 97 }]);
@@ -170,8 +191,10 @@ fn replay_json_prints_one_object_per_hand() {
         "file": "fine.phh", "hand": 1, "ok": true, "difference": null, "error": null, "seats": seats
     });
     assert_eq!(objects[0], fine);
+
     assert_eq!((&objects[1]["ok"], &objects[1]["seats"]), (&serde_json::json!(false), &seats));
     assert_eq!(objects[1]["difference"], "seat 2 ends with 103, the file says 102 (1 more)");
+
     assert_eq!((&objects[2]["ok"], &objects[2]["hand"]), (&serde_json::json!(false), &serde_json::Value::Null));
     let error = objects[2]["error"].as_str().unwrap_or_default();
     assert!(error.starts_with("bad.phh: line 1: the text is not valid TOML: "), "{error}");
@@ -185,7 +208,9 @@ fn json_output_of_replay_describes_each_hand_as_recorded() {
     let unfinished = replace_once(&replace_once(ANTE_STEAL, "'p2 f'", ""), "[103, 97]", "[89, 97]");
     let mut files = Files::new();
     files.add("night", &format!("[1]\n{raked}[2]\n{unfinished}[3]\nvariant = 'FT'\n"));
+
     let run = replay(&files, &["--json"]);
+
     let objects: Vec<serde_json::Value> = run.lines.iter().map(|line| line.parse().expect("a line of JSON")).collect();
     let fields = |hand: usize, names: [&str; 2]| names.map(|name| objects[hand][name].to_string()).join(" ");
     assert_eq!(fields(0, ["rake", "seats"]), r#"0.5 [{"seat":2,"stack":102.75},{"seat":5,"stack":null}]"#);
@@ -208,7 +233,9 @@ fn replay_detects_wrong_legal_actions_or_showdown() {
     files.add("cards.phh", &replace_once(SHOWDOWN, "Ac2c3c4c5dTcJs'", "Ac2c3c4c5dTcJh'"));
     files.add("part.phh", &replace_once(SHOWDOWN, "'p1 sm Ac2c3c4c5dTcJs'", "'p1 sm Ac2c3c'"));
     files.add("mucked.phh", &replace_once(SHOWDOWN, "'p1 sm Ac2c3c4c5dTcJs'", "'p1 sm'"));
+
     let run = replay(&files, &[]);
+
     let expected = [
         "right.phh: hand 1: ok",
         "offer.phh: hand 1: the service offers 'p1: fold, call 2, complete 10', the file says 'p1: fold, call 2, \
@@ -232,6 +259,7 @@ fn replayed_loser_shows_cards_when_required() {
     files.add("shown.phh", &shown);
     files.add("silent.phh", &replace_once(&shown, ", 'p2 sm 9h9sKdQdJdTd8d'", ""));
     assert_eq!(replay(&files, &[]).lines.last().map(String::as_str), Some("2 hands: 2 ok"));
+
     // Under Romanian rules every hand is shown, so no player can muck.
     files.add("mucked.phh", SHOWDOWN);
     files.add("own.phh", &format!("{SHOWDOWN}_rules = 'pokerstars'\n"));
@@ -247,7 +275,9 @@ fn replay_computes_rake_and_compares_it_with_the_file() {
     files.add("raked.phh", &raked);
     files.add("other.phh", &replace_once(&raked, "_rake = 2", "_rake = 3"));
     files.add("capped.phh", &format!("{raked}_rake_cap = 1\n"));
+
     let run = replay(&files, &[]);
+
     let expected = [
         "raked.phh: hand 1: ok",
         "other.phh: hand 1: the rake is 2, the file says 3 (1 less)",

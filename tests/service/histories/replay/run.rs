@@ -66,7 +66,9 @@ impl Cases {
         for (number, (hand, _)) in self.0.iter().enumerate() {
             files.add(&format!("{number}.phh"), hand);
         }
+
         let lines = replay(&files, options).lines;
+
         assert_eq!(lines.len(), self.0.len() + 1, "{lines:#?}");
         let wrong = lines.iter().zip(&self.0).filter_map(|(line, (hand, expected))| {
             let actual = line.split_once(".phh: ").expect("a file").1.trim_start_matches("hand 1: ");

@@ -47,6 +47,7 @@ fn replay_accepts_all_show_and_muck_notations() {
     );
     cases.add(&with_shows("'p1 sm -', 'p2 sm ??9sKd??'"), "ok");
     cases.add(&with_shows("'p1 sm -', 'p2 sm ??2sKd??'"), "line 18: 'p2 sm ??2sKd??': p2 does not have these cards");
+
     cases.add(&replace_once(ANTE_STEAL, "'p2 f'", "'p2 f', 'p1 sm 2c3d4h'"), "ok");
     cases.add(&replace_once(ANTE_STEAL, "'p2 f'", "'p2 f', 'p1 sm -'"), "ok");
     cases.add(&replace_once(ANTE_STEAL, "'p2 f'", "'p2 f', 'p1 sm'"), "ok");
@@ -55,16 +56,20 @@ fn replay_accepts_all_show_and_muck_notations() {
         "seat 2 shows 2c3d4h, the file says Ac3d4h",
     );
     cases.add(&replace_once(ANTE_STEAL, "'p2 f'", "'p2 f', 'p2 sm -'"), "seat 5 does not show, the file says it shows");
+
     cases.add(&replace_once(ALL_IN_SHOWN, "'d dh p2 8d'", "'d dh p2 8d', 'p1 sm -', 'p2 sm 9h9sKdQdJdTd8d'"), "ok");
     cases.add(&with_shows("'p1 sm -', 'p2 sm 9h??', 'p2 sm'"), "ok");
     let other_up_card = hiding_p2(&with_shows("'p1 sm -', 'p2 sm 9h9sKsQdJdTd8d'"));
     cases.add(&other_up_card, "seat 2 shows ????KdQdJdTd??, the file says 9h9sKsQdJdTd8d");
     cases.add(&hiding_p2(&with_shows("'p1 sm -', 'p2 sm 9hKd'")), "seat 2 shows 9h??KdQdJdTd??, the file says 9hKd");
+
     cases.add(&better_hand_last(SHOWS), "ok");
     cases.add(&(better_hand_last(SHOWS) + "_rules = 'pokerstars'\n"), "seat 1 shows, the file says it mucks");
     cases.add(&better_hand_last("'p2 sm -', 'p1 sm'"), "seat 2 shows, the file says it mucks");
+
     let common = eight_player_hand("d db Qh");
     cases.add(&replace_once(&common, "\"p8 cc\"]", "\"p8 cc\", \"p1 sm 5c6cAc2c3c4cQh\"]"), "ok");
+
     cases.check_engine_and_service();
 
     let mut named = Cases::default();
@@ -83,19 +88,24 @@ fn unknown_cards_never_decide_replayed_showdown() {
     cases.add(&hiding_p2(&with_shows("'p1 sm -'")), "ok");
     cases.add(&hiding_p2(&with_shows("'p1 sm -', 'p2 sm ??????????????'")), "ok");
     cases.add(&replace_once(&hiding_p2(SHOWDOWN), "[103, 97]", "[97, 103]"), "seat 1 ends with 103, the file says 97");
+
     // If the unknown cards were low, the player who mucks would win.
     let upset = hiding_p1(&with_shows("'p2 sm -', 'p1 sm'"));
     let upset = with_edits(&upset, &[("[103, 97]", "[97, 103]"), ("9h9sKd", "Ah2sKd")]);
     cases.add(&upset, "ok");
+
     // The wheel wins regardless of the unknown card.
     let wheel = with_edits(&with_shows("'p2 sm -', 'p1 sm'"), &[("p1 Js'", "p1 ??'"), ("[103, 97]", "[97, 103]")]);
     cases.add(&wheel, "seat 1 shows, the file says it mucks");
+
     // The last player wins without showing.
     cases.add(&hiding_p1(&hiding_p2(&with_shows("'p2 sm'"))), "ok");
     cases.add(&hiding_p1(&hiding_p2(&with_shows("'p2 sm', 'p1 sm'"))), "seat 1 shows, the file says it mucks");
+
     cases.add(&hiding_p2(&with_shows("")), undecided);
     cases
         .add(&replace_once(&hiding_p2(&with_shows("")), STACKS, ""), "unfinished (the actions end on seventh street; ");
+
     // Only the rank or only the suit of a card is known.
     cases.add(&replace_once(ANTE_STEAL, "5s6sKd", "5??sKd"), "ok");
     let shown = with_shows("'p1 sm -', 'p2 sm 9h9sKdQdJdTd8d'");
@@ -104,6 +114,7 @@ fn unknown_cards_never_decide_replayed_showdown() {
         &replace_once(&shown, "9h9sKd'", "A?9sKd'"),
         "line 11: 'd dh p2 A?9sKd' has an unspecified card (written with '?')",
     );
+
     cases.check_engine_and_service();
 }
 
@@ -112,6 +123,7 @@ fn replay_compares_amounts_exactly_in_file_units() {
     let stakes = [("[1, 1]", "[0.01, 1e-2]"), ("= 2\n", "= 0.020\n"), ("= 10\n", "= 0.1\n"), ("= 20\n", "= +2E-1\n")];
     let cents = with_edits(&with_edits(ANTE_STEAL, &stakes), &[("[100, 100]", "[1, 1_0.0]"), ("cbr 10", "cbr 0.10")]);
     let cents = replace_once(&cents, "[103, 97]", "[1.03, 9.97]");
+
     let mut cases = Cases::default();
     cases.add(&cents, "ok");
     cases.add(&replace_once(&cents, "1.03", "1.02"), "seat 2 ends with 1.03, the file says 1.02 (0.01 more)");
@@ -127,12 +139,14 @@ fn replay_compares_amounts_exactly_in_file_units() {
     let call = "line 12: 'p2 cc' is not legal: call is not legal now; legal: bring_in 0.02, complete 0.10";
     cases.add(&replace_once(&cents, "'p2 pb'", "'p2 cc'"), call);
     cases.add(&replace_once(&cents, "+2E-1", "0.3"), "line 6: big_bet is 0.3; expected 0.20, twice small_bet");
+
     cases.add(&with_edits(ANTE_STEAL, &[("[100, 100]", "[1e2, 0x64]"), ("cbr 10", "cbr 1E+1")]), "ok");
     cases.add(&replace_once(ANTE_STEAL, "[100, 100]", "[1e400, 100]"), "line 7: ");
     cases.add(
         &replace_once(ANTE_STEAL, "[100, 100]", "[1e15, 100]"),
         "line 1: the service rejects this hand: a table can",
     );
+
     let unknown = with_edits(ANTE_STEAL, &[("[100, 100]", "[inf, 100]"), ("[103, 97]", "[inf, 97]")]);
     cases.add(&unknown, "ok (unknown stacks were not compared)");
     cases.add(&replace_once(&unknown, "97]", "98]"), "seat 5 ends with 97, the file says 98");
@@ -141,8 +155,10 @@ fn replay_compares_amounts_exactly_in_file_units() {
         &replace_once(ANTE_STEAL, "[100, 100]", "[-inf, 100]"),
         "line 7: starting_stacks is -inf; expected an amount",
     );
+
     let unused = "time_limit = inf\ntime_banks = [0.123456789012, inf]\ntime = 12:34:56\ncurrency_symbol = '€'\n";
     cases.add(&format!("{ANTE_STEAL}{unused}_notes = {{ a = [1] }}\n[_more]\nb = 1\n"), "ok");
+
     cases.check_engine_and_service();
 }
 
@@ -172,10 +188,12 @@ fn replay_accepts_alternative_short_stack_notations() {
         cases.add(&short_stack_hand(wager), &illegal);
     }
     cases.add(&truncate_after(&short_stack_hand("7"), "'p2 cbr 7'", "[7, 92]"), "unfinished");
+
     let all_in = with_edits(&short_stack_hand("2"), &[("[8, 100]", "[100, 3]"), ("[16, 92]", "[103, 0]")]);
     cases.add(&all_in, "ok");
     cases
         .add(&replace_once(&all_in, "cbr 2", "cbr 3"), "line 7: 'p2 cbr 3' is not legal: the amount for bring_in is 2");
+
     let changes =
         [("[1, 1]", "[3, 3]"), ("[8, 100]", "[1, 100]"), ("'p2 cbr 7', 'p1 cc', ", ""), ("[16, 92]", "[2, 99]")];
     let short_ante = with_edits(&short_stack_hand("7"), &changes);
@@ -184,6 +202,7 @@ fn replay_accepts_alternative_short_stack_notations() {
     let untrimmed = "seat 1 ends with 2, the file says 4 (2 less); a short ante wins only as much from each player \
                      (R8), but ante_trimming_status is not true";
     cases.add(&replace_once(&short_ante, "[2, 99]", "[4, 97]"), untrimmed);
+
     cases.check_engine_and_service();
 }
 
@@ -197,13 +216,16 @@ fn unfinished_hand_is_replayed_to_last_action() {
     cases.add(&truncate_after(SHOWDOWN, "'d dh p1 5d'", "[97, 97]"), &on("fifth"));
     cases.add(&truncate_after(SHOWDOWN, "'d dh p2 8d', 'p1 cc'", "[97, 97]"), &on("seventh"));
     cases.add(&truncate_after(SHOWDOWN, "'d dh p2 8d', 'p1 cc', 'p2 cc'", "[97, 97]"), &on("seventh"));
+
     cases.add(&truncate_after(&short_stack_hand("10"), "'d dh p2 Qd'", "[0, 92]"), &on("fourth"));
     let early = "seat 1 ends with 0, the file says 16 (16 less); the actions end before the hand does";
     cases.add(&truncate_after(&short_stack_hand("10"), "'d dh p2 Qd'", "[16, 92]"), early);
+
     cases.add(
         &(replace_once(&with_shows("'p1 sm -'"), "[103, 97]", "[97, 97]") + "_rake_amount = 1\n_rake_step = 1\n"),
         "ok",
     );
+
     let missing = "line 12: 'the end of the actions' is not legal: the hand is waiting for p1 (seat 1) on third street";
     cases.add(
         &truncate_after(&replace_once(SHOWDOWN, "'p2 pb', 'p1 cc'", "'p2 pb'"), "'d dh p1 4c'", "[99, 97]"),
@@ -213,6 +235,7 @@ fn unfinished_hand_is_replayed_to_last_action() {
         &replace_once(SHOWDOWN, "8d', 'p1 cc', 'p2 cc'", "8d', 'p1 cc'"),
         "line 17: 'the end of the actions' is not",
     );
+
     cases.check_engine_and_service();
 }
 
@@ -224,21 +247,26 @@ fn replay_compares_winnings_and_infers_rake() {
     let split =
         with_edits(&hand, &[("9h9sKd", "Ad2dKd"), ("Qd", "3d"), ("Jd", "4d"), ("8d", "5h"), ("'p2 sm'", "'p2 sm -'")]);
     let results = |hand: &str, stacks, winnings| format!("{hand}finishing_stacks = {stacks}\nwinnings = {winnings}\n");
+
     let mut cases = Cases::default();
     cases.add(&results(&hand, "[111, 89]", "[22, 0]"), "ok");
     cases.add(&results(&hand, "[110, 89]", "[21, 0]"), "ok (the results show a rake of 1)");
     cases.add(&results(&hand, "[110.5, 89]", "[21.5, 0]"), "ok (the results show a rake of 0.5)");
     cases.add(&format!("{hand}winnings = [21, 0]\n"), "ok (the results show a rake of 1; the stacks were not");
+
     cases.add(&format!("{hand}winnings = [0, 22]\n"), "the winnings of seat 1 are 22, the file says 0 (22 more)");
     cases.add(&results(&hand, "[111, 89]", "[21, 0]"), "the winnings of seat 1 are 22, the file says 21 (1 more)");
     cases.add(&results(&hand, "[109, 89]", "[21, 0]"), "seat 1 ends with 111, the file says 109");
     cases.add(&results(&hand, "[109, 90]", "[20, 1]"), "seat 1 ends with 111, the file says 109");
     cases.add(&results(&hand, "[112, 89]", "[23, 0]"), "seat 1 ends with 111, the file says 112");
     cases.add(&results(&hand, "[90, 89]", "[1, 0]"), "seat 1 ends with 111, the file says 90");
+
     cases.add(&(results(&hand, "[110, 89]", "[21, 0]") + "_rake = 2\n"), "the rake is 1, the file says 2");
     let ruled = results(&hand, "[109, 89]", "[20, 0]") + "_rake_amount = 1\n_rake_step = 20\n";
     cases.add(&ruled, "seat 1 ends with 110, the file says 109");
+
     cases.add(&results(&split, "[99, 100]", "[10, 11]"), "ok (the results show a rake of 1)");
     cases.add(&results(&split, "[97, 100]", "[8, 11]"), "seat 1 ends with 100, the file says 97");
+
     cases.check_engine_and_service();
 }

@@ -86,6 +86,7 @@ fn every_response_type_is_written_as_prost_reflect_writes_it() {
 fn damaged_message_never_panics() {
     let mut rng = ChaCha8Rng::seed_from_u64(2);
     let descriptor = DESCRIPTORS.get_message_by_name("razz.dealer.v1.WatchTableResponse").expect("a message");
+
     let mut errors = 0;
     for _ in 0..300 {
         let mut bytes = random_message(&mut rng, &descriptor).encode_to_vec();
@@ -93,5 +94,6 @@ fn damaged_message_never_panics() {
         let mut writer = JsonWriter::new(Layout::of(&descriptor).expect("a layout"), bytes.into());
         errors += u32::from(writer.write_piece(&mut Vec::new(), usize::MAX).is_err());
     }
+
     assert!(errors > 100, "{errors}");
 }
