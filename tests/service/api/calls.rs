@@ -103,6 +103,7 @@ impl Refusal {
         assert_eq!(reason(&status), self.reason, "{name}: {status}");
         assert!(documented.has_code(status.code()), "{name}: {:?} is not {documented:?}", status.code());
         assert!(rpc_documents_reason(name, self.reason), "the comment of {name} does not name {}", self.reason);
+
         let info = status.get_details_error_info().expect("a reason");
         assert_eq!(info.domain, "razz.dealer.v1");
         for key in &documented.metadata {
@@ -111,6 +112,7 @@ impl Refusal {
         for (key, value) in &self.metadata {
             assert_eq!(info.metadata.get(*key), Some(value), "{name}: the fact {key} of {message}");
         }
+
         let wrong = status.get_details_bad_request().map(|wrong| wrong.field_violations);
         assert_eq!(wrong.is_some(), documented.has_bad_request, "{name}: {wrong:?}");
         let wrong = wrong.unwrap_or_default();
@@ -121,9 +123,11 @@ impl Refusal {
                 "{name}: {field} {expected} {wrong:?}"
             );
         }
+
         assert_eq!(status.get_details_retry_info().is_some(), documented.has_retry_info, "{name}");
         let has_turn = documented.has_turn && !message.contains("waits for the players' cuts");
         assert!(turn_detail(&status).is_some() || !has_turn, "{name}: {} carries the turn", self.reason);
+
         for part in &self.message_parts {
             assert!(message.contains(part), "{name}: {part:?} is not in {message:?}");
         }
@@ -136,6 +140,7 @@ impl Refusal {
 pub async fn check_all(server: &mut TestServer, rows: Vec<(Call, Refusal)>) {
     let before = server.snapshot().await;
     let hand = before.table.as_ref().and_then(|table| table.hand.as_ref());
+
     for (call, refusal) in rows {
         let id = fresh_id();
         let status = refusal.check(call.name, call.send(server, &id).await);
@@ -145,5 +150,6 @@ pub async fn check_all(server: &mut TestServer, rows: Vec<(Call, Refusal)>) {
         assert_eq!(server.snapshot().await, before, "{} {} changed something", call.name, refusal.reason);
         refusal.check(call.name, call.send(server, &id).await);
     }
+
     assert_eq!(server.snapshot().await, before);
 }

@@ -50,9 +50,11 @@ async fn pending_command_does_not_block_reads(db: &TestDb) {
     let (dealer, faulty) = dealer_with_fault(db, Fault::Block).await;
     let seated = dealer.table().await.tip;
     let dealt = dealer.deal().await;
+
     faulty.fail_next_commit();
     let act = spawn_request(&dealer, first_legal_action(&dealt), context());
     faulty.wait_for_fault().await;
+
     let read = async {
         let hand = dealer.dealer.hand(dealt.id, &viewer(1)).await.expect("a hand");
         let tables = dealer.dealer.lobby(&LobbyFilter::default(), None, 10).await.expect("tables");
@@ -60,6 +62,7 @@ async fn pending_command_does_not_block_reads(db: &TestDb) {
     };
     let seen = read.with_timeout("the readers, while the commit is held back").await;
     assert_eq!(seen, (dealt.tip, seated, 1), "what is not committed is not shown");
+
     faulty.release();
     let acted = act.await.expect("it ends").expect("a legal action");
     assert_eq!(dealer.dealer.hand(dealt.id, &Viewer::Public).await.expect("a hand").tip.seq.0, acted);
@@ -69,6 +72,7 @@ async fn concurrent_reads_share_store_lookups(db: &TestDb) {
     let (dealer, faulty) = dealer_with_fault(db, Fault::Block).await;
     let hand = dealer.deal().await.id;
     let before = faulty.position_reads.load(Ordering::Relaxed);
+
     let mut readers = JoinSet::new();
     for _ in 0..500 {
         let dealer = Arc::clone(&dealer);
@@ -77,6 +81,7 @@ async fn concurrent_reads_share_store_lookups(db: &TestDb) {
     while let Some(read) = readers.join_next().await {
         read.expect("it ends").expect("a hand");
     }
+
     let lookups = faulty.position_reads.load(Ordering::Relaxed) - before;
     assert!(lookups < 250, "{lookups} lookups for 500 readers");
 }
@@ -91,13 +96,16 @@ async fn read_failure_after_commit_returns_outcome_unknown(db: &TestDb) {
     dealer.set_up_table(Settings { rules: HouseRules { rake: Some(rake), ..settings().rules }, ..settings() }, 3).await;
     let hand = dealer.play_hand().await;
     let rake = hand.view.awards.iter().map(|award| award.rake.units()).sum::<i64>();
+
     let service = Embedded::start_with_store(store, World::system(), Decks::OsEntropy).await.expect("a service");
     let mut client = Client::connect(service.addr()).await.expect("it listens");
     let collect = pb::CollectRakeRequest { table_id: TABLE.to_string(), request_id: "rake".to_owned() };
+
     faulty.fail_next_commit();
     let status = client.wallets.collect_rake(collect.clone()).await.expect_err("its answer cannot be read");
     assert_eq!(reason(&status), "OUTCOME_UNKNOWN", "{status:?}");
     assert!(status.message().contains("was carried out"), "{status:?}");
+
     faulty.restore_reads();
     let again = client.wallets.collect_rake(collect).await.expect("the repeat brings the answer").into_inner();
     let wallet = again.wallet.expect("the wallet of the house");
@@ -111,12 +119,14 @@ async fn action_on_an_earlier_hand_is_rejected(db: &TestDb) {
     let voided = dealer.deal().await.view.number;
     dealer.play(TableRequest::Void { hand: voided, reason: "a test".into() }).await.expect("voided");
     let open = dealer.deal().await;
+
     for (hand, expected) in [(1, Rejection::HandSettled { hand: 1 }), (2, Rejection::HandVoided { hand: 2 })] {
         let TableRequest::Act { player, action, .. } = first_legal_action(&open) else { unreachable!("it is an act") };
         let late = TableRequest::Act { hand, player, action, expected_seq: Some(1) };
         let refused = dealer.play(late).await.expect_err("it is over");
         assert!(matches!(&refused, DealerError::Rejected { why, .. } if *why == expected), "{refused:?}");
     }
+
     // Settling a hand that is already settled is not an error.
     dealer.play(TableRequest::Settle { hand: 1 }).await.expect("settled before");
 }
@@ -127,12 +137,15 @@ async fn overloaded_table_does_not_block_other_tables(db: &TestDb) {
     faulty.fail_next_commit();
     let first = spawn_request(&dealer, first_legal_action(&dealt), context());
     faulty.wait_for_fault().await;
+
     let flood: Vec<_> = (0..5_000).map(|_| spawn_request(&dealer, first_legal_action(&dealt), context())).collect();
     eventually("the refusal of most commands", async || Arc::strong_count(&dealer) <= 200).await;
+
     let other = TableId([4; 16]);
     dealer.dealer.create_table(other, settings().into(), &context()).await.expect("there is place for other tables");
     let sit = TableCommand::TakeSeat { seat: Some(seat(1)), player: player(1), chips: chips(10) };
     dealer.dealer.change_table(other, sit, &context()).await.expect("there is place for other tables");
+
     faulty.release();
     first.await.expect("it ends").expect("a legal action");
     let mut crowded = 0;
@@ -149,8 +162,10 @@ async fn lobby_skips_damaged_table_and_lists_the_rest(db: &TestDb) {
         dealer.dealer.create_table(TableId([id; 16]), settings().into(), &context()).await.expect("a table");
     }
     faulty.corrupt_table.set(TableId([2; 16])).expect("it is set once");
+
     // Read through a second dealer, which has none of the tables in its cache.
     let reader = TestDealer::with_store(Arc::clone(&faulty) as Arc<dyn Store>, sealing_key(1), Decks::OsEntropy);
+
     for size in 1..=5 {
         let mut next = None;
         let mut listed = Vec::new();
@@ -164,6 +179,7 @@ async fn lobby_skips_damaged_table_and_lists_the_rest(db: &TestDb) {
         }
         assert_eq!(listed, [4, 1, 3], "pages of {size}");
     }
+
     let direct_read = reader.dealer.table(TableId([2; 16]), &Viewer::Public).await;
     assert!(
         matches!(direct_read, Err(DealerError::Store(StoreError::Corrupt(_)))),

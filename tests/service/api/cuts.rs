@@ -50,6 +50,7 @@ async fn cut_time_is_rejected_with_incompatible_settings() {
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
     let new = |settings| change!(tables.create_table(create(UNKNOWN_ID, settings)));
     let seven = || invalid_field("settings.seat_count", "from 2 to 7 seats, or no value for 7: with cut_time");
+
     let mut rows = vec![
         (new(pb::TableSettings { seat_count: 8, ..cut_time(1000) }), seven()),
         (change!(tables.update_table(update(cut_time(1000), &["cut_time", "time_to_act"]))), seven()),
@@ -63,9 +64,11 @@ async fn cut_time_is_rejected_with_incompatible_settings() {
         [-1000, 99, 10_001].map(|millis| (new(cut_time(millis)), invalid_field("settings.cut_time", "0.1 to 10"))),
     );
     check_all(&mut s, rows).await;
+
     s.client.tables.update_table(enable_cuts()).await.expect("updated");
     let shown = s.table().await.settings.expect("settings");
     assert_eq!((shown.seat_count, shown.cut_time), (7, cut_time(10_000).cut_time));
+
     let short = pb::PledgeCutRequest { pledge: vec![1; 31], ..pledge(1, 1) };
     let rows = vec![
         (change!(tables.update_table(update(pb::TableSettings { seat_count: 8, ..shown }, &["seat_count"]))), seven()),
@@ -73,9 +76,11 @@ async fn cut_time_is_rejected_with_incompatible_settings() {
         (change!(fairness.pledge_cut(pledge(4, 1))), refusal!("NOT_SEATED")),
     ];
     check_all(&mut s, rows).await;
+
     let hand = s.deal().await;
     assert!(hand.cut.is_none() && hand.turn.is_some(), "without a pledge, nobody waits");
     s.play_out(hand).await;
+
     s.client.tables.close_table(close_table()).await.expect("closed");
     check_all(&mut s, vec![(change!(fairness.pledge_cut(pledge(1, 2))), refusal!("TABLE_CLOSED"))]).await;
     s.stop().await;
@@ -85,11 +90,13 @@ async fn invalid_cut_is_rejected_and_hand_keeps_waiting(db: &TestDb) {
     let mut s = TestServer::with_store(db.store().await).await;
     s.seat_three(pb::RulesPreset::Pokerstars, true).await;
     s.client.tables.update_table(enable_cuts()).await.expect("updated");
+
     let replaced = pledge(1, 9);
     // The last request is a late retry of the first, and must not restore the replaced pledge.
     for request in [replaced.clone(), pledge(1, 1), pledge(2, 1), replaced] {
         s.client.fairness.pledge_cut(request).await.expect("pledged");
     }
+
     let hand = s.deal().await;
     assert_eq!((hand.status(), hand.street(), &hand.turn), (pb::HandStatus::Playing, pb::Street::Unspecified, &None));
     assert!(hand.total_pot == 0 && hand.players.iter().all(|player| player.cards.is_empty()));
@@ -105,8 +112,10 @@ async fn invalid_cut_is_rejected_and_hand_keeps_waiting(db: &TestDb) {
     wait.awaited.pop();
     let waiting = s.latest_hand().await;
     assert_eq!((waiting.seq, waiting.cut.as_ref()), (2, Some(&wait)));
+
     let listed = support::command::run(&["recover", "--dry-run", "--database", &db.dealer_url()]);
     assert!(listed.out.contains("hand 1: waits for a cut from seat 1\n"), "{}{}", listed.out, listed.err);
+
     let with = |bytes: Vec<u8>| change!(fairness.cut(pb::CutRequest { cut: bytes, ..cut(1, &hand) }));
     let bad_next = pb::CutRequest { next_pledge: vec![1], ..cut(1, &hand) };
     let reused = pb::CutRequest { next_pledge: Vec::new(), ..first.clone() };
@@ -124,6 +133,7 @@ async fn invalid_cut_is_rejected_and_hand_keeps_waiting(db: &TestDb) {
         (change!(dealer.deal(deal(2))), refusal!("HAND_IN_PROGRESS")),
     ];
     check_all(&mut s, rows).await;
+
     s.client.fairness.cut(cut(1, &hand)).await.expect("the last cut");
     let dealt = s.latest_hand().await;
     assert_eq!((dealt.seq, dealt.street(), &dealt.cut, dealt.total_pot), (3, pb::Street::Third, &None, 3));
@@ -136,6 +146,7 @@ async fn invalid_cut_is_rejected_and_hand_keeps_waiting(db: &TestDb) {
     s.client.dealer.void_hand(void(&voided.hand_id, "a test")).await.expect("voided");
     let pledges: Vec<Vec<u8>> = s.table().await.players.into_iter().map(|player| player.cut_pledge).collect();
     assert_eq!(pledges, [pledge(1, 3).pledge, Vec::new(), Vec::new()]);
+
     let late = || vec![(change!(fairness.cut(cut(2, &voided))), refusal!("CUT_NOT_AWAITED", "no more cuts"))];
     check_all(&mut s, late()).await;
     s.deal().await;
@@ -155,7 +166,9 @@ async fn cut_time_is_rejected_until_upgrade_finishes() {
     let calls = || {
         [change!(tables.create_table(create(UNKNOWN_ID, cut_time(100)))), change!(tables.update_table(enable_cuts()))]
     };
+
     check_all(&mut s, calls().map(|call| (call, refusal!("UPGRADE_NOT_FINISHED", "cut_time needs"))).into()).await;
+
     let finish = || support::command::run(&["migrate", "--finish", "--database", &db.url()]);
     assert_eq!(tokio::task::block_in_place(finish).code, Some(0));
     for call in calls() {

@@ -12,6 +12,7 @@ async fn open_deck_requires_valid_fields_and_finished_hand() {
     let hand = s.deal().await;
     let open = || open_deck(&hand.hand_id);
     let is_open = || refusal!("HAND_IN_PROGRESS" { "handId": &hand.hand_id }, "hand 1");
+
     let mut rows = vec![(change!(audits.open_deck(open())), is_open())];
     for name in ["", "a\nb", &"x".repeat(65)] {
         let request = pb::OpenDeckRequest { opened_by: name.to_owned(), ..open() };
@@ -22,8 +23,10 @@ async fn open_deck_requires_valid_fields_and_finished_hand() {
         rows.push((change!(audits.open_deck(request)), invalid_field("reason", "1 to 200 characters")));
     }
     check_all(&mut s, rows).await;
+
     s.play_out(hand.clone()).await;
     check_all(&mut s, vec![(change!(audits.open_deck(open())), is_open())]).await;
+
     s.settle(&hand.hand_id).await;
     // Decks and proofs of a closed table are still available.
     s.client.tables.close_table(close_table()).await.expect("closed");

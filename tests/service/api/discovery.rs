@@ -20,12 +20,14 @@ const SERVICES: [&str; 8] = [
 async fn health_check_reports_every_service_as_serving() {
     let server = TestServer::start().await;
     let mut health = HealthClient::new(server.channel().await);
+
     for service in SERVICES {
         let service = format!("razz.dealer.v1.{service}");
         let response = health.check(HealthCheckRequest { service }).await.expect("an answer");
         assert_eq!(response.into_inner().status, i32::from(ServingStatus::Serving));
     }
     health.check(HealthCheckRequest::default()).await.expect("the server as a whole is healthy");
+
     drop(health);
     server.stop().await;
 }
@@ -43,6 +45,7 @@ async fn health_watch_reports_shutdown_and_ends_cleanly() {
         assert_eq!(first.status(), ServingStatus::Serving);
         watches.push(watch);
     }
+
     let check_watches = async {
         for mut watch in watches {
             let last = watch.message().with_timeout("a message").await.expect("a message").expect("a status");
@@ -70,6 +73,7 @@ macro_rules! reflects {
             let mut client = ServerReflectionClient::new(server.channel().await);
             let list = MessageRequest::ListServices(String::new());
             let ask = ServerReflectionRequest { host: String::new(), message_request: Some(list) };
+
             let mut answers =
                 client.server_reflection_info(single_request_stream(ask)).await.expect("a stream").into_inner();
             let answer = answers
@@ -78,12 +82,14 @@ macro_rules! reflects {
                 .await
                 .expect("an answer")
                 .and_then(|answer| answer.message_response);
+
             let Some(MessageResponse::ListServicesResponse(list)) = answer else { panic!("{answer:?}") };
             let names: Vec<String> = list.service.into_iter().map(|service| service.name).collect();
             for service in SERVICES {
                 let name = format!("razz.dealer.v1.{service}");
                 assert!(names.contains(&name), "{name} is not in {names:?}");
             }
+
             drop((answers, client));
             server.stop().await;
         }

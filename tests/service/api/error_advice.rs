@@ -26,12 +26,15 @@ async fn error_explains_how_to_close_an_auto_dealing_table() {
         request_id: "close".to_owned(),
         ..pb::CloseTableRequest::default()
     };
+
     let refused = s.client.tables.close_table(close.clone()).await.expect_err("a hand is open");
     assert_eq!(reason(&refused), "HAND_IN_PROGRESS");
     assert!(refused.message().contains("clear deal_after with UpdateTable"), "{refused:?}");
+
     s.update_table(pb::TableSettings::default(), &["deal_after"]).await;
     let refused = s.client.tables.close_table(close.clone()).await.expect_err("it is still open");
     assert!(!refused.message().contains("deal_after"), "{refused:?}");
+
     s.play_out(hand).await;
     s.client.tables.close_table(close).await.expect("closed");
     s.stop().await;
@@ -49,9 +52,11 @@ async fn add_chips_error_says_how_many_chips_can_still_be_added() {
         hand = s.act(pb::ActRequest { action: action.into(), ..act }).await;
         seat = turn.seat;
     }
+
     let table = s.table().await;
     let stack = table.players.iter().find(|seated| seated.seat == seat).expect("seated").chips;
     assert!(stack < 200, "the ante is in the pot");
+
     for (amount, advice) in [(230 - stack, "add at most 30"), (30, ""), (1, "nothing can be added now")] {
         let result = s.client.tables.add_chips(add_chips(seat, amount)).await;
         let message = result.err().map(|refused| refused.message().to_owned()).unwrap_or_default();

@@ -21,6 +21,7 @@ fn rare_errors_have_machine_readable_metadata() {
         (crowded(LimitKind::Reads), "cause", None),
         (Rejection::Removed.into(), "cause", Some("PLAYER_REMOVED")),
     ];
+
     for (error, key, expected) in cases {
         let status = Status::from(error);
         assert_eq!(error_info_value(&status, key).as_deref(), expected, "{status}");

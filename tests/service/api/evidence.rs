@@ -61,6 +61,7 @@ async fn evidence_requires_finished_hand_and_intact_signed_log() {
     let db = TestDb::sqlite();
     let (mut s, hand) = start_with_open_hand(&db).await;
     check_all(&mut s, evidence_cases(&hand, || refusal!("HAND_IN_PROGRESS" { "handId": &hand }, "hand 1"))).await;
+
     s.client.dealer.void_hand(void(&hand, "misdeal")).await.expect("voided");
     let not_signed = || refusal!("LOG_NOT_SIGNED", "tlog start");
     let mut rows = evidence_cases(&hand, not_signed);
@@ -72,6 +73,7 @@ async fn evidence_requires_finished_hand_and_intact_signed_log() {
     let hand = s.deal().await.hand_id;
     s.client.dealer.void_hand(void(&hand, "misdeal")).await.expect("voided");
     check_all(&mut s, evidence_cases(&hand, || refusal!("NOT_LOGGED_YET", "try again"))).await;
+
     log.catch_up().await.expect("signed");
     s.client.log.get_evidence(evidence(&hand, "")).await.expect("evidence");
     s.stop().await;
@@ -99,6 +101,7 @@ async fn log_and_audit_calls_reject_invalid_fields() {
     let changes = |id: &str, page_token| pb::ListTableChangesRequest { table_id: id.into(), page_token, page_size: 0 };
     // This page token is valid only for `ListDeckOpenings` without a filter.
     let page_token = || format!("o{:016x}", 1);
+
     let rows = vec![
         (
             read!(log.get_evidence(with(pb::OpenDeckOptions::default()))),
@@ -134,6 +137,7 @@ async fn log_and_audit_calls_reject_invalid_fields() {
         (read!(audits.list_deck_openings(of_table(UNKNOWN_ID))), refusal!("TABLE_NOT_FOUND", UNKNOWN_ID)),
         (read!(audits.list_deck_openings(of_hand(UNKNOWN_ID))), refusal!("HAND_NOT_FOUND", UNKNOWN_ID)),
     ];
+
     check_all(&mut s, rows).await;
     s.stop().await;
 }
@@ -146,6 +150,7 @@ async fn quiet_deck_opening_is_rejected_during_an_upgrade() {
     let (mut s, hand) = start_with_open_hand(&db).await;
     s.client.dealer.void_hand(void(&hand, "misdeal")).await.expect("voided");
     sign_log(&s).await;
+
     let quiet = Some(pb::OpenDeckOptions { quiet: true, request_id: fresh_id(), ..open_deck_options() });
     let too_early = || refusal!("UPGRADE_NOT_FINISHED", "a quiet opening needs", "migrate --finish");
     let rows = vec![
@@ -153,6 +158,7 @@ async fn quiet_deck_opening_is_rejected_during_an_upgrade() {
         (read!(log.get_evidence(pb::GetEvidenceRequest { open_deck: quiet, ..evidence(&hand, "") })), too_early()),
     ];
     check_all(&mut s, rows).await;
+
     let listed = s.client.audits.list_deck_openings(pb::ListDeckOpeningsRequest::default()).await.expect("a list");
     assert_eq!(listed.into_inner(), pb::ListDeckOpeningsResponse::default(), "no opening, and no quiet ones yet");
     s.client.audits.open_deck(open_deck(&hand)).await.expect("an opening that older dealers can read");

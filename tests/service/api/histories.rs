@@ -26,11 +26,13 @@ fn assert_events_match_hand(events: &[pb::GameEvent], hand: &pb::Hand) {
     assert!(events.is_sorted_by_key(|event| comparable_time(event.time)), "{events:#?}");
     assert_eq!(comparable_time(events[0].time), comparable_time(hand.start_time));
     assert!(events.iter().all(|event| !event.text.is_empty() && event.r#type() != Type::Unspecified));
+
     for player in &hand.players {
         let own = || events.iter().filter(|event| event.seat == player.seat);
         assert!(own().all(|event| event.player_id == player.player_id));
         let cards = own().filter(|event| event.r#type() == Type::CardsDealt).flat_map(|event| &event.cards);
         assert_eq!(cards.collect::<Vec<_>>(), player.cards.iter().collect::<Vec<_>>(), "{events:#?}");
+
         let sum = |types: &[Type]| {
             own().filter(|event| types.contains(&event.r#type())).map(|event| event.chips).sum::<i64>()
         };
@@ -52,6 +54,7 @@ async fn history_matches_hand_for_every_viewer() {
                 &get_history(&mut s, &hand.hand_id, &player(1)).await.events,
                 &s.hand(&hand.hand_id, &player(1)).await,
             );
+
             let finished = s.play_out(hand).await;
             for viewer in [String::new(), player(1), player(2), player(3), player(4)] {
                 let response = get_history(&mut s, &finished.hand_id, &viewer).await;
@@ -64,6 +67,7 @@ async fn history_matches_hand_for_every_viewer() {
                 );
                 assert_eq!((response.hand, response.rules.expect("rules").preset()), (Some(seen), rules));
             }
+
             s.top_up().await;
         }
         s.stop().await;
@@ -93,11 +97,13 @@ fn assert_summary_matches_hand(summary: &pb::HandSummary, hand: &pb::Hand) {
     );
     assert_eq!((summary.status, summary.stakes), (hand.status, hand.stakes));
     assert_eq!((summary.start_time, summary.end_time), (hand.start_time, hand.end_time));
+
     let (pot, result) = match summary.status() {
         pb::HandStatus::Voided => (0, "The hand was voided: misdeal"),
         _ => (hand.total_pot, hand.result.as_str()),
     };
     assert_eq!((summary.total_pot, summary.result.as_str(), summary.rake), (pot, result, hand.rake));
+
     let sum = |amount: fn(&pb::HandSummaryPlayer) -> i64| summary.players.iter().map(amount).sum::<i64>();
     let paid_in = sum(|entry| entry.paid_in);
     let won = sum(|entry| entry.won);
@@ -108,6 +114,7 @@ fn assert_summary_matches_hand(summary: &pb::HandSummary, hand: &pb::Hand) {
         pb::HandStatus::Playing => assert_eq!((paid_in, won), (summary.total_pot, 0)),
         _ => assert_eq!((paid_in, won + rake), (summary.total_pot, summary.total_pot), "{summary:#?}"),
     }
+
     for player in summary.players.iter().filter(|_| summary.status() != pb::HandStatus::Voided) {
         let own = seat(hand, player.seat);
         assert_eq!((&player.player_id, player.paid_in, player.won), (&own.player_id, own.paid_in, own.won));
@@ -130,11 +137,13 @@ async fn list_hands_returns_every_hand_with_correct_totals() {
         }
         ids.insert(0, hand.hand_id);
     }
+
     let all = list_all_hands(&mut s, &pb::HandFilter::default(), 0).await;
     assert_eq!(all.iter().map(|summary| &summary.hand_id).collect::<Vec<_>>(), ids.iter().collect::<Vec<_>>());
     for summary in &all {
         assert_summary_matches_hand(summary, &s.hand(&summary.hand_id, "").await);
     }
+
     let named = pb::TableSettings { display_name: "Kitchen".to_owned(), ..pb::TableSettings::default() };
     s.update_table(named, &["display_name"]).await;
     // The export has six of the nine hands: this format omits the two voided hands, and the last hand is still open.
@@ -145,15 +154,18 @@ async fn list_hands_returns_every_hand_with_correct_totals() {
     // The export shows the table's ID, because the table had no name when the hands were dealt.
     let table = format!("\nTable '{TABLE}' 8-max\n");
     assert_eq!((part.hand_count, part.text.matches(&table).count()), (6, 6), "{}", part.text);
+
     let middle = all[4].start_time;
     let filter = |player_id: &str, table_id: &str| pb::HandFilter {
         player_id: player_id.to_owned(),
         table_id: table_id.to_owned(),
         ..pb::HandFilter::default()
     };
+
     // Player 4 takes a seat during the last hand, and so has played in no hand.
     s.deposit(4, 100).await;
     s.client.tables.take_seat(take_seat(4, 100)).await.expect("a seat");
+
     let cases = [
         (filter("", TABLE), &all[..]),
         (filter(&player(2), ""), &all[..]),
@@ -185,12 +197,14 @@ async fn history_calls_reject_unknown_hand_and_invalid_fields() {
         filter: Some(pb::HandFilter { player_id: player_id.to_owned(), ..pb::HandFilter::default() }),
         page_size: 0,
     };
+
     let rows = vec![
         (read!(histories.get_hand_history(of(UNKNOWN_ID))), refusal!("HAND_NOT_FOUND", UNKNOWN_ID)),
         (read!(histories.get_hand_history(of("one"))), invalid_field("hand_id", "a UUID")),
         (read!(histories.list_hands(list("x00", ""))), invalid_field("page_token", "next_page_token")),
         (read!(histories.list_hands(list("", "two words"))), invalid_field("filter.player_id", "without spaces")),
     ];
+
     super::calls::check_all(&mut s, rows).await;
     s.stop().await;
 }

@@ -64,6 +64,7 @@ async fn invalid_or_unknown_table_and_hand_ids_are_rejected() {
         ];
         hand_commands(id).into_iter().chain(reads)
     };
+
     let upper = TABLE.to_uppercase();
     let nil = "00000000-0000-0000-0000-000000000000";
     for id in ["", "7", nil, &upper, "0198c0de-0000-7000-8000-0000000000a", "' or 1=1 --", "\u{0}"] {
@@ -73,6 +74,7 @@ async fn invalid_or_unknown_table_and_hand_ids_are_rejected() {
         rows.extend(of_hand(id).map(|call| (call, invalid_field("hand_id", "UUID"))));
         check_all(&mut s, rows).await;
     }
+
     let mut rows: Vec<_> = of_table(UNKNOWN_ID).map(|call| (call, refusal!("TABLE_NOT_FOUND", UNKNOWN_ID))).collect();
     rows.extend(of_hand(UNKNOWN_ID).map(|call| (call, refusal!("HAND_NOT_FOUND", UNKNOWN_ID))));
     check_all(&mut s, rows).await;
@@ -90,14 +92,17 @@ async fn invalid_request_ids_are_rejected() {
     calls.push(change!(wallets.deposit(deposit(1, 1))));
     calls.push(change!(wallets.withdraw(withdraw(1, 1))));
     assert_eq!(calls.len(), 21, "the changing calls of the contract");
+
     for call in calls {
         for id in ["", &"x".repeat(65), "é", "a\tb"] {
             invalid_field("request_id", "1 to 64 printable ASCII characters").check(call.name, call.send(&s, id).await);
         }
     }
+
     assert_eq!(s.snapshot().await, before);
     let tables = s.client.tables.list_tables(pb::ListTablesRequest::default()).await.expect("tables").into_inner();
     assert_eq!(tables.tables.len(), 1);
+
     // A request ID of exactly 64 characters is valid.
     let request = pb::DepositRequest { request_id: " ~".repeat(32), ..deposit(1, 1) };
     s.client.wallets.deposit(request).await.expect("a deposit");
@@ -109,6 +114,7 @@ async fn invalid_request_ids_are_rejected() {
 async fn invalid_player_ids_are_rejected() {
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     let hand = s.deal().await;
+
     let mut rows = Vec::new();
     for name in ["x".repeat(65), "é".to_owned(), "a b".to_owned(), "a\u{7}b".to_owned(), "\n".to_owned()] {
         macro_rules! of {
@@ -144,10 +150,12 @@ async fn invalid_player_ids_are_rejected() {
         rows.extend(viewers.map(|call| (call, invalid_field("as_player", expected))));
         rows.extend(players.map(|call| (call, invalid_field("player_id", expected))));
     }
+
     let nobody = || pb::GetWalletRequest::default();
     rows.push((read!(wallets.get_wallet(nobody())), invalid_field("player_id", "1 to 64")));
     let house = pb::TakeSeatRequest { player_id: "house".to_owned(), ..take_seat(4, 1) };
     rows.push((change!(tables.take_seat(house)), invalid_field("player_id", "the wallet of the house")));
+
     check_all(&mut s, rows).await;
     s.stop().await;
 }
@@ -160,10 +168,12 @@ async fn invalid_list_filters_and_paging_fields_are_rejected() {
         let table_id = table_id.to_owned();
         pb::ListTransfersRequest { player_id, table_id, ..Default::default() }
     };
+
     let mut rows = vec![
         (read!(wallets.list_transfers(of("", ""))), invalid_field("player_id", "a player ID, unless table_id is set")),
         (read!(wallets.list_transfers(of("", "x"))), invalid_field("table_id", "UUID")),
     ];
+
     let tokens = ["x", "t", "zz", &"t0".repeat(20), &format!("t{}", "0g".repeat(24)), &format!("x{}", "é".repeat(8))];
     // Each list has its own page token format, and must reject the other list's tokens.
     let of_transfers = format!("x{}", "0".repeat(16));
@@ -176,18 +186,22 @@ async fn invalid_list_filters_and_paging_fields_are_rejected() {
         let list = pb::ListTablesRequest { page_token: token.to_owned(), ..Default::default() };
         rows.push((read!(tables.list_tables(list)), invalid_field("page_token", "next_page_token")));
     }
+
     for page_size in [-1, i32::MIN, 1001] {
         let list = pb::ListTransfersRequest { page_size, ..of("x", "") };
         rows.push((read!(wallets.list_transfers(list)), invalid_field("page_size", "from 1 to 1000")));
         let list = pb::ListTablesRequest { page_size, ..Default::default() };
         rows.push((read!(tables.list_tables(list)), invalid_field("page_size", "from 1 to 1000")));
     }
+
     let invalid_time = Some(prost_types::Timestamp { seconds: 0, nanos: -1 });
     let list = pb::ListTransfersRequest { start_time: invalid_time, ..of("x", "") };
     rows.push((read!(wallets.list_transfers(list)), invalid_field("start_time", "a valid timestamp")));
     let list = pb::ListTablesRequest { min_small_bet: -1, ..Default::default() };
     rows.push((read!(tables.list_tables(list)), invalid_field("min_small_bet", "not -1")));
+
     check_all(&mut s, rows).await;
+
     for (list, count) in
         [(of("nobody", ""), 0), (of("", UNKNOWN_ID), 0), (of("", TABLE), 3), (of("player-1", TABLE), 1)]
     {

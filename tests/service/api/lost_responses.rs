@@ -38,9 +38,11 @@ async fn check_retries_after_lost_responses(store: Arc<dyn Store>) {
     let mut s = TestServer::with_store(Arc::clone(&faulty) as Arc<dyn Store>).await;
     let mut done = CallLog { lossy_store: Some(faulty), ..CallLog::default() };
     send_all_commands(&mut s, &mut done).await;
+
     let mut twin = TestServer::start().await;
     let mut expected = CallLog::default();
     send_all_commands(&mut twin, &mut expected).await;
+
     assert_eq!(done.all.len(), expected.all.len());
     for (done, expected) in done.all.iter().zip(&expected.all) {
         assert_eq!(
@@ -54,6 +56,7 @@ async fn check_retries_after_lost_responses(store: Arc<dyn Store>) {
         strip_volatile_fields(&format!("{:?}", s.snapshot().await)),
         strip_volatile_fields(&format!("{:?}", twin.snapshot().await))
     );
+
     s.stop().await;
     twin.stop().await;
 }
@@ -83,13 +86,16 @@ async fn check_action_survives_caller_disconnect(store: Arc<dyn Store>) {
     let act = s.choose_action(&dealt).expect("an act");
     let call = change!(dealer.act(act));
     let id = fresh_id();
+
     faulty.fail_next_commit();
     tokio::select! {
         response = call.send(&s, &id) => panic!("{response:?}"),
         () = faulty.wait_for_fault() => {}
     }
+
     let hand = s.latest_hand().with_timeout("a read, which must not wait for that caller").await;
     assert_eq!(hand.seq, dealt.seq + 1, "the committed action is visible");
+
     let second = s.choose_action(&hand).expect("an act");
     let second = s.act(second).await;
     assert_eq!(second.seq, dealt.seq + 2);
@@ -125,8 +131,10 @@ async fn dealer_with_a_stale_cache_handles_retries_correctly() {
         hand = behind.act(act.clone()).await;
         last = Some(act);
     }
+
     assert_eq!(other.deal().await.hand_number, 2);
     assert_eq!(behind.act(last.expect("an act")).await, hand);
+
     behind.stop().await;
     other.stop().await;
 }

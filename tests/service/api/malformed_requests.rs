@@ -95,17 +95,22 @@ async fn truncated_requests_are_rejected() {
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     let channel = s.channel().await;
     let before = s.snapshot().await;
+
     let whole = pb::TakeSeatRequest { player_id: player(1), ..take_seat(4, 100) }.encode_to_vec();
     for length in 0..whole.len() {
         assert_client_error("TakeSeat", send_raw(&channel, "TableService/TakeSeat", whole[..length].to_vec()).await);
     }
+
     let whole = deal(1).encode_to_vec();
     for length in 0..whole.len() {
         assert_client_error("Deal", send_raw(&channel, "DealerService/Deal", whole[..length].to_vec()).await);
     }
+
     assert_eq!(s.snapshot().await, before);
+
     send_raw(&channel, "DealerService/Deal", whole).await.expect("whole, it is a request");
     assert_eq!(s.latest_hand().await.hand_number, 1);
+
     drop(channel);
     s.stop().await;
 }
@@ -122,6 +127,7 @@ pub fn unreadable_request_cases(channel: &Channel) -> Vec<(Call, Refusal)> {
         };
         (Call { name: path, send: Box::new(answer) }, refusal)
     };
+
     let no_method = |path| row(path, Vec::new(), refusal!("METHOD_NOT_FOUND", "no such method"));
     // Field 3 is the integer `buy_in` in this request, but the string `request_id` in a `DealRequest`.
     let other = take_seat(1, 7).encode_to_vec();
@@ -148,9 +154,12 @@ async fn unsupported_compression_returns_unimplemented() {
     let mut raw = tonic::client::Grpc::new(s.channel().await);
     raw.ready().await.expect("ready");
     let path = PathAndQuery::from_static("/razz.dealer.v1.DealerService/Deal");
+
     let status = raw.unary(compressed, path, RawCodec).await.expect_err("it is not unpacked");
+
     assert_eq!((status.code(), reason(&status).as_str()), (Code::Unimplemented, "REQUEST_UNREADABLE"), "{status}");
     assert!(status.message().contains("zstd"), "{status}");
+
     drop(raw);
     s.stop().await;
 }
@@ -163,6 +172,7 @@ async fn every_method_handles_random_and_oversized_requests() {
     let channel = s.channel().await;
     let before = s.snapshot().await;
     let mut dice = Dice::new(7, 1);
+
     for path in PATHS {
         for _ in 0..30 {
             let length = 1 + dice.below(80);
@@ -172,6 +182,7 @@ async fn every_method_handles_random_and_oversized_requests() {
                 refused => assert_client_error(path, refused),
             }
         }
+
         let huge = send_raw(&channel, path, vec![0x7a; 64 * 1024 + 1]).await.expect_err("too large");
         assert_eq!(
             (huge.code(), reason(&huge).as_str()),
@@ -180,6 +191,7 @@ async fn every_method_handles_random_and_oversized_requests() {
         );
         assert_eq!(error_info_value(&huge, "limit").as_deref(), Some("65536"), "{path}: {huge:?}");
     }
+
     assert_eq!(s.snapshot().await, before);
     drop(channel);
     s.stop().await;
@@ -194,6 +206,7 @@ async fn incomplete_grpc_frames_are_rejected() {
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     let mut channel = s.channel().await;
     let before = s.snapshot().await;
+
     // The cases are a frame that declares 100 bytes but has three, a frame that declares two gigabytes, and half a
     // header.
     for frame in ["\0\0\0\0\u{64}abc", "\0\u{7f}\u{7f}\u{7f}\u{7f}abc", "\0\0"] {
@@ -204,10 +217,12 @@ async fn incomplete_grpc_frames_are_rejected() {
             .header("content-type", "application/grpc")
             .body(tonic::body::Body::new(frame.to_owned()))
             .expect("a request");
+
         let response = channel.call(request).await.expect("an answer");
         let status = response.headers().get("grpc-status").expect("a status alone").to_str().expect("a number");
         assert_ne!(status, "0", "{frame:?}");
     }
+
     drop(channel);
     assert_eq!(s.snapshot().await, before);
     s.deal().await;
@@ -218,6 +233,7 @@ async fn incomplete_grpc_frames_are_rejected() {
 async fn server_survives_bytes_that_are_not_http2() {
     let world = World::scripted(1_750_000_000_000_000, 1000, 11);
     let service = Embedded::start(world, Decks::OsEntropy).await.expect("a service");
+
     let preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
     let noise = format!("{preface}{}", "x".repeat(99));
     for bytes in ["GET / HTTP/1.1\r\nHost: x\r\n\r\n", "\u{1}\u{2}\u{3}", &preface[..9], &noise] {
@@ -228,9 +244,11 @@ async fn server_survives_bytes_that_are_not_http2() {
         let mut rest = Vec::new();
         let _ = socket.read_to_end(&mut rest).with_timeout("the end of the answer").await;
     }
+
     let mut client = Client::connect(service.addr()).await.expect("it still listens");
     let list = client.tables.list_tables(pb::ListTablesRequest::default()).await.expect("it still answers");
     assert!(list.get_ref().tables.is_empty());
+
     drop(client);
     service.shut_down().await.expect("stopped");
 }
@@ -246,6 +264,7 @@ async fn deal_without_entropy_returns_randomness_unavailable() {
     let (stop, stopped) = tokio::sync::oneshot::channel::<()>();
     let until = async move { stopped.await.unwrap_or_default() };
     let server = tokio::spawn(razz_dealer::grpc::serve(listener, Arc::new(dealer), until));
+
     let mut client = Client::connect(addr).await.expect("a client");
     client.tables.create_table(create(TABLE, settings(pb::RulesPreset::Club))).await.expect("a table");
     for number in 1..=2 {
@@ -253,11 +272,14 @@ async fn deal_without_entropy_returns_randomness_unavailable() {
         client.tables.take_seat(take_seat(number, 100)).await.expect("a seat");
     }
     let before = client.tables.get_table(get_table(TABLE)).await.expect("a table").into_inner().table;
+
     let call = change!(dealer.deal(deal(1)));
     let result = (call.send)(client.clone(), fresh_id()).await;
+
     refusal!("RANDOMNESS_UNAVAILABLE", "random numbers").check(call.name, result);
     assert_eq!(client.tables.get_table(get_table(TABLE)).await.expect("a table").into_inner().table, before);
     assert_eq!(before.map(|table| (table.next_hand_number, table.hand)), Some((1, None)));
+
     drop(client);
     stop.send(()).expect("it runs");
     server.await.expect("ended").expect("stopped");

@@ -25,18 +25,22 @@ pub async fn enable_rake(s: &mut TestServer) {
 #[tokio::test]
 async fn player_who_sits_out_is_not_dealt_in() {
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
+
     s.client.tables.sit_out(sit_out(2)).await.expect("out");
     let hand = s.deal().await;
     assert_eq!(seat_numbers(&hand), [1, 3]);
+
     // Sitting out or in during a hand takes effect with the next hand.
     s.client.tables.sit_out(sit_out(3)).await.expect("out");
     s.client.tables.sit_in(sit_in(2)).await.expect("in");
     assert_eq!(seat_numbers(&s.latest_hand().await), [1, 3]);
     s.play_out(hand).await;
     assert_eq!(s.table().await.players[1].chips, 200);
+
     let hand = s.deal().await;
     assert_eq!(seat_numbers(&hand), [1, 2]);
     s.play_out(hand).await;
+
     s.client.tables.sit_out(sit_out(1)).await.expect("out");
     let few = refusal!("NOT_ENOUGH_PLAYERS", "at least 2 players", "not 1");
     check_all(&mut s, vec![(change!(dealer.deal(deal(3))), few)]).await;
@@ -51,6 +55,7 @@ async fn last_action_pays_winners_unless_settle_after_is_set() {
         let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, settles_at_once).await;
         let before = s.snapshot().await;
         let seated_chips = |table: &pb::Table| table.players.iter().map(|seated| seated.chips).sum::<i64>();
+
         let hand = s.deal().await;
         let finished = s.play_out(hand).await;
         assert_eq!(
@@ -59,6 +64,7 @@ async fn last_action_pays_winners_unless_settle_after_is_set() {
         );
         assert_eq!(finished.settle_time.is_none(), settles_at_once);
         assert_eq!(seated_chips(&s.table().await), if settles_at_once { 600 } else { 600 - finished.total_pot });
+
         let paid = if settles_at_once { finished.clone() } else { s.settle(&finished.hand_id).await };
         assert_eq!(paid.seq, finished.seq + i32::from(!settles_at_once));
         assert_eq!(
@@ -66,6 +72,7 @@ async fn last_action_pays_winners_unless_settle_after_is_set() {
             (&finished.pots, &finished.result),
             "the awards stand from the last action on"
         );
+
         let after = s.snapshot().await;
         let table = after.table.expect("a table");
         assert_eq!((seated_chips(&table), table.hand), (600, Some(paid)));
@@ -86,6 +93,7 @@ async fn collect_rake_moves_rake_to_house_wallet() {
     }
     assert!(expected > 0, "no hand was raked");
     assert_eq!(s.balance("house").await, 0);
+
     // Rake can be collected while a hand is open. The second call finds nothing left to collect.
     s.deal().await;
     for amount in [expected, 0] {
@@ -93,6 +101,7 @@ async fn collect_rake_moves_rake_to_house_wallet() {
         assert_eq!((response.amount, response.wallet.expect("a wallet").balance), (amount, expected));
         assert_eq!(s.balance("house").await, expected);
     }
+
     let list = pb::ListTransfersRequest { player_id: "house".to_owned(), ..Default::default() };
     let [rake] = &s.client.wallets.list_transfers(list).await.expect("a page").into_inner().transfers[..] else {
         panic!("one transfer")
@@ -112,16 +121,19 @@ async fn dealer_without_cashier_role_rejects_deposits_and_withdrawals() {
     cashier.seat_three(pb::RulesPreset::Pokerstars, true).await;
     let store = PostgresStore::open(PostgresSettings::new(&database.clerk_url())).await.expect("a store");
     let mut s = TestServer::with_store(Arc::new(store)).await;
+
     let refused = || refusal!("NOT_CASHIER", "razz_cashier");
     let rows = vec![
         (change!(wallets.deposit(deposit(1, 5))), refused()),
         (change!(wallets.withdraw(withdraw(1, 5))), refused()),
     ];
     check_all(&mut s, rows).await;
+
     let hand = s.deal().await;
     s.play_out(hand).await;
     s.client.tables.leave_seat(leave_seat(1)).await.expect("left");
     assert_eq!(cashier.total_chips().await, 1500);
+
     s.stop().await;
     cashier.stop().await;
 }

@@ -22,9 +22,11 @@ async fn only_times_and_page_size_may_change_between_pages() {
     let (mut s, page_token) = start_with_token().await;
     let next = pb::ListTransfersRequest { page_token, ..first_page_of_statement() };
     let [start_time, end_time] = [1, 4_000_000_000].map(|seconds| Some(Timestamp { seconds, nanos: 0 }));
+
     let changed = pb::ListTransfersRequest { start_time, end_time, page_size: 9, ..next.clone() };
     let page = s.client.wallets.list_transfers(changed).await.expect("a page").into_inner();
     assert_eq!(page.transfers.iter().map(|transfer| transfer.seq).collect::<Vec<_>>(), [1]);
+
     let others = [
         pb::ListTransfersRequest { player_id: player(2), ..next.clone() },
         pb::ListTransfersRequest { currency: "eur".to_owned(), ..next.clone() },
@@ -75,9 +77,11 @@ async fn every_list_rejects_the_token_of_another_list() {
         wallets.list_transfers(ListTransfersRequest)
         wallets.list_wallets(ListWalletsRequest)
     };
+
     let protos = support::source_files("proto/razz/dealer/v1", "proto");
     let protos = protos.iter().map(|path| std::fs::read_to_string(path).expect("text"));
     assert_eq!(protos.map(|text| text.matches("string page_token =").count()).sum::<usize>(), calls.len());
+
     check_all(&mut s, calls.map(|call| (call, invalid_field("page_token", "the same list"))).into()).await;
     s.stop().await;
 }

@@ -22,6 +22,7 @@ async fn list_tables_returns_each_table_once_for_any_page_size() {
         // SQLite stores times in milliseconds, so wait to give each table a distinct creation time.
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
+
     for page_size in [0, 1, 2, 3, 7, 8, 1000] {
         let mut page_token = String::new();
         let mut ids = Vec::new();
@@ -35,6 +36,7 @@ async fn list_tables_returns_each_table_once_for_any_page_size() {
                 break;
             }
         }
+
         assert_eq!(ids, expected, "the newest first, in pages of {page_size}");
     }
     s.stop().await;
@@ -56,6 +58,7 @@ async fn list_tables_applies_each_filter() {
     let close =
         pb::CloseTableRequest { table_id: ids[2].clone(), request_id: fresh_id(), ..pb::CloseTableRequest::default() };
     s.client.tables.close_table(close).await.expect("closed");
+
     let list = pb::ListTablesRequest::default;
     let rows: [(pb::ListTablesRequest, &[&str]); 7] = [
         (list(), &[&ids[1], &ids[0], TABLE]),
@@ -66,6 +69,7 @@ async fn list_tables_applies_each_filter() {
         (pb::ListTablesRequest { player_id: player(2), ..list() }, &[&ids[1], TABLE]),
         (pb::ListTablesRequest { player_id: player(3), max_small_bet: 4, ..list() }, &[]),
     ];
+
     for (list, expected) in rows {
         let listed = s.client.tables.list_tables(list.clone()).await.expect("a page").into_inner().tables;
         assert_eq!(listed.iter().map(|table| &table.table_id).collect::<Vec<_>>(), expected, "{list:?}");
@@ -127,6 +131,7 @@ async fn listed_transfers_add_up_to_wallet_balances() {
     s.client.wallets.collect_rake(collect_rake()).await.expect("collected");
     let leave = leave_seat(2);
     s.client.tables.leave_seat(leave.clone()).await.expect("left");
+
     let mut at_table = Vec::new();
     for player_id in [player(1), player(2), player(3), "house".to_owned()] {
         let balance = s.balance(&player_id).await;
@@ -139,6 +144,7 @@ async fn listed_transfers_add_up_to_wallet_balances() {
                 "pages of {page_size}"
             );
         }
+
         let here: Vec<_> = whole.into_iter().filter(|transfer| transfer.table_id == TABLE).collect();
         assert_eq!(
             list_all_transfers(&mut s, transfers_request(&player_id, TABLE), 2).await,
@@ -147,6 +153,7 @@ async fn listed_transfers_add_up_to_wallet_balances() {
         );
         at_table.extend(here);
     }
+
     // Listing by table returns the same transfers in chronological order.
     at_table.sort_by_key(transfer_time);
     for page_size in [0, 1, 2, 5, 1000] {
@@ -158,6 +165,7 @@ async fn listed_transfers_add_up_to_wallet_balances() {
     }
     let last = at_table.last().expect("a transfer");
     assert_eq!((last.r#type(), last.seat, &last.request_id), (pb::TransferType::CashOut, 2, &leave.request_id));
+
     // Unless `oldest_first` is set, the newest transfers are listed first.
     let far = Some(prost_types::Timestamp { seconds: 4_000_000_000, nanos: 0 });
     let newest_first = at_table.iter().rev();
@@ -165,6 +173,7 @@ async fn listed_transfers_add_up_to_wallet_balances() {
     assert_eq!(list_all_transfers(&mut s, before, 2).await, newest_first.cloned().collect::<Vec<_>>());
     let after = pb::ListTransfersRequest { start_time: far, ..transfers_request("", TABLE) };
     assert_eq!(list_all_transfers(&mut s, after, 2).await, []);
+
     let brought: i64 = at_table.iter().map(|transfer| -transfer.amount).sum();
     assert_eq!(
         brought,
@@ -185,6 +194,7 @@ async fn paging_during_concurrent_deposits_skips_no_transfer() {
     let sent: Vec<_> = (0..DEPOSITS)
         .map(|_| tokio::spawn((change!(wallets.deposit(deposit(1, 1))).send)(s.client.clone(), fresh_id())))
         .collect();
+
     let mut seen = 0;
     let wait = async {
         while seen < DEPOSITS {
@@ -196,6 +206,7 @@ async fn paging_during_concurrent_deposits_skips_no_transfer() {
         }
     };
     wait.with_timeout("all deposits").await;
+
     for call in sent {
         call.await.expect("an answer").expect("deposited");
     }

@@ -31,7 +31,9 @@ async fn list(s: &mut TestServer, request: pb::ListTransfersRequest) -> Vec<pb::
 async fn expected_seq_makes_a_rejection_final(db: &TestDb) {
     let mut s = TestServer::with_store(db.store().await).await;
     let changed = |seq: i32, balance: i64| refusal!("WALLET_CHANGED" { "seq": seq, "balance": balance });
+
     check_all(&mut s, vec![(change!(wallets.deposit(deposit_at(Some(1), "", 100))), changed(0, 0))]).await;
+
     s.client.wallets.deposit(deposit_at(Some(0), "first", 100)).await.expect("0 is a new wallet");
     let late = withdraw_at(Some(1), "out", 500);
     let rows = vec![
@@ -44,8 +46,10 @@ async fn expected_seq_makes_a_rejection_final(db: &TestDb) {
         (read!(wallets.deposit(deposit_at(Some(0), "first", 101))), refusal!("REQUEST_ID_REUSED")),
     ];
     check_all(&mut s, rows).await;
+
     s.deposit(1, 1_000).await;
     check_all(&mut s, vec![(read!(wallets.withdraw(late)), changed(2, 1_100))]).await;
+
     for seq in [Some(2), Some(2), Some(1), Some(3), None] {
         let response = s.client.wallets.withdraw(withdraw_at(seq, "out", 500)).await.expect("booked").into_inner();
         assert_eq!(response.wallet.map(|wallet| (wallet.seq, wallet.balance)), Some((3, 600)), "{seq:?}");
@@ -56,6 +60,7 @@ async fn expected_seq_makes_a_rejection_final(db: &TestDb) {
 async fn payment_is_returned_and_found_by_its_request_id(db: &TestDb) {
     let mut s = TestServer::with_store(db.store().await).await;
     s.create_table(settings(pb::RulesPreset::Club)).await;
+
     let first = s.client.wallets.deposit(deposit_at(None, "pay-1", 517)).await.expect("booked").into_inner();
     s.client.wallets.deposit(deposit_at(None, "pay-2", 7_000)).await.expect("booked");
     let buy_in = pb::TakeSeatRequest { request_id: "pay-3".to_owned(), ..take_seat(1, 200) };
@@ -67,6 +72,7 @@ async fn payment_is_returned_and_found_by_its_request_id(db: &TestDb) {
     assert_eq!((&retried.transfer, retried.wallet.map(|wallet| wallet.balance)), (&first.transfer, Some(7_300)));
     let all = list(&mut s, pb::ListTransfersRequest { oldest_first: true, ..lookup("") }).await;
     assert_eq!([first.transfer.as_ref(), out.transfer.as_ref()], [all.first(), all.last()]);
+
     let time = all[0].time;
     for (request, expected) in [
         (lookup("pay-1"), &all[..1]),
@@ -79,6 +85,7 @@ async fn payment_is_returned_and_found_by_its_request_id(db: &TestDb) {
     ] {
         assert_eq!(list(&mut s, request.clone()).await, expected, "{request:?}");
     }
+
     let invalid = [
         (pb::ListTransfersRequest { table_id: TABLE.to_owned(), ..lookup("a") }, "table_id", "no table"),
         (pb::ListTransfersRequest { all_currencies: true, ..lookup("a") }, "all_currencies", "one wallet"),
@@ -99,12 +106,14 @@ async fn new_fields_and_page_tokens_wait_until_upgrade_finishes() {
     let mut s = TestServer::with_store(db.store().await).await;
     s.client.wallets.deposit(deposit_at(None, "old", 100)).await.expect("booked");
     s.client.wallets.deposit(deposit_at(Some(0), "old", 100)).await.expect("a retry of what an old dealer booked");
+
     let calls = [
         change!(wallets.deposit(deposit_at(Some(1), "", 1))),
         change!(wallets.withdraw(withdraw_at(Some(1), "", 1))),
         read!(wallets.list_transfers(lookup("old"))),
     ];
     check_all(&mut s, calls.map(|call| (call, refusal!("UPGRADE_NOT_FINISHED", "--finish"))).into()).await;
+
     let page = pb::ListTransfersRequest { page_size: 1, ..lookup("") };
     let old = s.client.wallets.list_transfers(page.clone()).await.expect("a page").into_inner().next_page_token;
     assert_eq!(old, "x0000000000000001");

@@ -132,12 +132,14 @@ impl ReasonCoverage {
     async fn play_and_void_hand(&mut self) {
         let mut hand = self.server.deal().await;
         self.check_rejected(cases_during_hand(&hand)).await;
+
         hand = self.act_in_turn(&hand, Action::Complete).await;
         for _ in 0..3 {
             hand = self.act_in_turn(&hand, Action::Raise).await;
         }
         self.check_rejected(rejected_raise_case(&hand, refusal!("RAISE_CAP_REACHED", "3 raises", "fold, call 40")))
             .await;
+
         self.server.client.dealer.void_hand(void(&hand.hand_id, "misdeal")).await.expect("voided");
         let fold = act(&hand, 1, Action::Fold);
         self.check_rejected(vec![(change!(dealer.act(fold)), refusal!("HAND_VOIDED", "hand 1"))]).await;
@@ -151,11 +153,13 @@ impl ReasonCoverage {
             self.server.client.tables.leave_seat(leave_seat(number)).await.expect("left");
             self.server.client.tables.take_seat(take_seat(number, chips)).await.expect("a seat");
         }
+
         let mut hand = self.server.deal().await;
         for action in [Action::Complete, Action::Raise, Action::Call] {
             hand = self.act_in_turn(&hand, action).await;
         }
         self.check_rejected(rejected_raise_case(&hand, refusal!("BETTING_NOT_REOPENED", "fold, call 13"))).await;
+
         hand = self.act_in_turn(&hand, Action::Call).await;
         if hand.turn.as_ref().expect("a turn").seat == 2 {
             hand = self.act_in_turn(&hand, Action::Check).await;
@@ -163,10 +167,12 @@ impl ReasonCoverage {
         hand = self.act_in_turn(&hand, Action::Bet).await;
         self.check_rejected(rejected_raise_case(&hand, refusal!("OPPONENTS_ALL_IN", "fold, call 8"))).await;
         assert_eq!(seat(&hand, 1).stack, 0);
+
         hand = self.act_in_turn(&hand, Action::Call).await;
         hand = self.server.play_out(hand).await;
         let fold = || act(&hand, 1, Action::Fold);
         self.check_rejected(vec![(change!(dealer.act(fold())), refusal!("HAND_PLAYED_OUT", "call Settle"))]).await;
+
         self.server.settle(&hand.hand_id).await;
         self.check_rejected(vec![(change!(dealer.act(fold())), refusal!("HAND_SETTLED", "hand 2"))]).await;
     }
@@ -204,9 +210,11 @@ async fn every_error_reason_is_triggered_or_tested_elsewhere() {
     let used = deposit(4, 100);
     s.client.wallets.deposit(used.clone()).await.expect("deposited");
     let channel = s.channel().await;
+
     let (other, call) = start_overloaded_server().await;
     coverage.check_rejected(vec![(call, refusal!("OVERLOADED"))]).await;
     other.shut_down().await.expect("stopped");
+
     coverage.check_rejected(malformed_requests::unreadable_request_cases(&channel)).await;
     coverage.check_rejected(cases_before_first_hand(used.request_id)).await;
     coverage.play_and_void_hand().await;
@@ -225,12 +233,15 @@ async fn every_error_reason_is_triggered_or_tested_elsewhere() {
         coverage.server.client.tables.sit_out(sit_out(number)).await.expect("sitting out");
     }
     coverage.check_rejected(vec![(change!(dealer.deal(deal(3))), refusal!("NOT_ENOUGH_PLAYERS", "at least 2"))]).await;
+
     coverage.server.client.tables.close_table(close_table()).await.expect("closed");
     coverage.check_rejected(vec![(change!(dealer.deal(deal(3))), refusal!("TABLE_CLOSED"))]).await;
+
     let all: BTreeSet<&str> = documented_errors::all_reasons().collect();
     assert!(TESTED_ELSEWHERE.iter().all(|name| !coverage.covered.contains(name)));
     coverage.covered.extend(TESTED_ELSEWHERE);
     assert_eq!(coverage.covered, all, "each reason has a test");
+
     drop(channel);
     coverage.server.stop().await;
 }

@@ -18,8 +18,10 @@ async fn commands_on_finished_hand_are_rejected() {
     let mut s = TestServer::with_table(pb::RulesPreset::Wsop, false).await;
     let dealt = s.deal().await;
     let first = s.play_out(dealt).await;
+
     let open = || refusal!("HAND_IN_PROGRESS" { "handId": &first.hand_id }, "hand 1");
     check_all(&mut s, vec![(change!(dealer.deal(deal(2))), open())]).await;
+
     s.settle(&first.hand_id).await;
     let settled = || refusal!("HAND_SETTLED", "hand 1");
     let rows = vec![
@@ -30,6 +32,7 @@ async fn commands_on_finished_hand_are_rejected() {
         (change!(dealer.deal(deal(i32::MAX))), refusal!("HAND_NUMBER_WRONG" { "nextHandNumber": 2 })),
     ];
     check_all(&mut s, rows).await;
+
     let second = s.deal().await;
     // The limit on a void reason is 200 characters, not 200 bytes.
     s.client.dealer.void_hand(void(&second.hand_id, &"é".repeat(200))).await.expect("voided");
@@ -49,6 +52,7 @@ async fn hand_commands_reject_invalid_fields() {
     let mut s = TestServer::with_table(pb::RulesPreset::Wsop, false).await;
     let hand = s.deal().await;
     let bring_in = act(&hand, hand.turn.as_ref().expect("a turn").seat, Action::BringIn);
+
     let mut rows = Vec::new();
     for action in [0, 99, -1] {
         let request = pb::ActRequest { action, ..bring_in.clone() };
@@ -67,6 +71,7 @@ async fn hand_commands_reject_invalid_fields() {
     for number in [0, -1, i32::MIN] {
         rows.push((change!(dealer.deal(deal(number))), invalid_field("hand_number", "next_hand_number")));
     }
+
     check_all(&mut s, rows).await;
     s.stop().await;
 }
@@ -79,6 +84,7 @@ async fn invalid_seat_and_wallet_commands_are_rejected() {
         refusal!("BALANCE_TOO_LOW" { "balance": balance }, message)
     };
     let none = || refusal!("NOT_SEATED", "no seat");
+
     let mut rows = vec![
         (change!(tables.take_seat(take_seat(4, 1))), low(4, 0, 1)),
         (change!(tables.add_chips(add_chips(1, 301))), low(1, 300, 301)),
@@ -88,6 +94,7 @@ async fn invalid_seat_and_wallet_commands_are_rejected() {
         (change!(tables.sit_in(sit_in(4))), none()),
         (change!(fairness.set_card_key(set_card_key(4, &[]))), none()),
     ];
+
     for chips in [0, -1, 1_000_000_000_000_001, i64::MAX, i64::MIN] {
         let range = |field| invalid_field(field, &format!("from 1 to 1000000000000000 chips, not {chips}"));
         rows.push((change!(tables.take_seat(take_seat(4, chips))), range("buy_in")));
@@ -95,10 +102,12 @@ async fn invalid_seat_and_wallet_commands_are_rejected() {
         rows.push((change!(wallets.deposit(deposit(1, chips))), range("amount")));
         rows.push((change!(wallets.withdraw(withdraw(1, chips))), range("amount")));
     }
+
     for seat in [-1, 9, i32::MAX] {
         let request = pb::TakeSeatRequest { seat, ..take_seat(4, 1) };
         rows.push((change!(tables.take_seat(request)), invalid_field("seat", "from 1 to 8")));
     }
+
     check_all(&mut s, rows).await;
     s.stop().await;
 }
@@ -111,11 +120,13 @@ async fn wallets_and_tables_enforce_the_chip_limit(db: &TestDb) {
     let mut s = TestServer::with_store(db.store().await).await;
     s.seat_three(pb::RulesPreset::Pokerstars, false).await;
     let limit = || refusal!("CHIP_LIMIT_REACHED", "1000000000000000");
+
     let rows = vec![
         (change!(wallets.deposit(deposit(1, LIMIT))), limit()),
         (change!(wallets.deposit(deposit(1, LIMIT - 299))), limit()),
     ];
     check_all(&mut s, rows).await;
+
     let filling = change!(wallets.deposit(deposit(1, LIMIT - 300)));
     let id = fresh_id();
     filling.send(&s, &id).await.expect("deposited");
@@ -130,12 +141,14 @@ async fn wallets_and_tables_enforce_the_chip_limit(db: &TestDb) {
     ];
     check_all(&mut s, rows).await;
     filling.send(&s, &id).await.expect("a repeat brings no chips");
+
     s.client.tables.take_seat(take_seat(4, LIMIT - 601)).await.expect("a seat");
     let filling = change!(tables.add_chips(add_chips(4, 1)));
     let id = fresh_id();
     filling.send(&s, &id).await.expect("added");
     check_all(&mut s, vec![(change!(tables.add_chips(add_chips(4, 1))), limit())]).await;
     filling.send(&s, &id).await.expect("a repeat brings no chips");
+
     // A late retry of `LeaveSeat` succeeds without effect, although the player is seated again and their wallet is
     // full.
     let left = change!(tables.leave_seat(leave_seat(3)));
@@ -144,6 +157,7 @@ async fn wallets_and_tables_enforce_the_chip_limit(db: &TestDb) {
     s.client.tables.take_seat(take_seat(3, 200)).await.expect("a seat");
     s.deposit(3, LIMIT - 300).await;
     left.send(&s, &id).await.expect("a repeat takes nobody's seat");
+
     assert_eq!(s.table().await.players.len(), 4);
     assert_eq!(s.total_chips().await, 3 * LIMIT + 900);
     s.stop().await;
@@ -153,6 +167,7 @@ async fn wallets_and_tables_enforce_the_chip_limit(db: &TestDb) {
 async fn closed_table_only_lets_players_leave() {
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     s.client.tables.close_table(close_table()).await.expect("closed");
+
     let closed = || refusal!("TABLE_CLOSED", "closed");
     let rows = vec![
         (change!(dealer.deal(deal(1))), closed()),
@@ -162,6 +177,7 @@ async fn closed_table_only_lets_players_leave() {
         (change!(tables.update_table(update(settings(pb::RulesPreset::Club), &["rules"]))), closed()),
     ];
     check_all(&mut s, rows).await;
+
     // Players at a closed table can still leave and get their chips back.
     s.client.tables.sit_out(sit_out(1)).await.expect("sitting out");
     s.client.fairness.set_card_key(set_card_key(1, &[])).await.expect("no key");

@@ -73,6 +73,7 @@ impl Resource {
             Resource::HouseWallet => vec![wallet("house".to_owned())],
             Resource::Stateless => Vec::new(),
         };
+
         let mut rest = response.to_owned();
         for read in reads {
             let now = read.send(s, "").await.expect(read.name);
@@ -105,10 +106,12 @@ async fn send_retried(s: &mut TestServer, done: &mut CallLog, resource: Resource
         }
         None => send_concurrent_copies(s, &call, &id).await,
     };
+
     let before = s.snapshot().await;
     let response = call.send(s, &id).await.expect(call.name);
     assert!(responses.iter().all(|other| *other == response), "{}: {response} {responses:#?}", call.name);
     assert_eq!(s.snapshot().await, before, "{} had a second effect", call.name);
+
     let own_result = resource.strip_current_state(s, call.name, &response).await;
     done.all.push(CompletedCall { call, response, id, resource, own_result });
 }
@@ -154,6 +157,7 @@ async fn send_setup_commands(s: &mut TestServer, done: &mut CallLog) {
         send_retried(s, done, Resource::Wallet(number), change!(wallets.deposit(deposit(number, 300)))).await;
         send_retried(s, done, Resource::Seat(number), change!(tables.take_seat(take_seat(number, 200)))).await;
     }
+
     // This call empties the wallet, so it could not be executed twice. Its retry must still succeed.
     send_retried(s, done, Resource::Seat(1), change!(tables.add_chips(add_chips(1, 100)))).await;
     send_retried(s, done, Resource::Table, change!(tables.sit_out(sit_out(3)))).await;
@@ -171,6 +175,7 @@ async fn send_hand_commands(s: &mut TestServer, done: &mut CallLog) {
     let first = s.choose_action(&hand).expect("an act");
     send_retried(s, done, public_hand(), change!(dealer.act(first))).await;
     send_retried(s, done, public_hand(), change!(dealer.void_hand(void(&hand.hand_id, "misdeal")))).await;
+
     enable_rake(s).await;
     send_retried(s, done, public_hand(), change!(dealer.deal(deal(2)))).await;
     let mut hand = s.latest_hand().await;
@@ -179,6 +184,7 @@ async fn send_hand_commands(s: &mut TestServer, done: &mut CallLog) {
         send_retried(s, done, Resource::Hand(player(2)), change!(dealer.act(act))).await;
         hand = s.latest_hand().await;
     }
+
     send_retried(s, done, public_hand(), change!(dealer.settle(settle(&hand.hand_id)))).await;
     send_retried(s, done, Resource::Stateless, change!(audits.open_deck(open_deck(&hand.hand_id)))).await;
 }
@@ -203,6 +209,7 @@ async fn retried_commands_take_effect_once() {
     send_all_commands(&mut s, &mut done).await;
     let before = s.snapshot().await;
     assert_eq!(before.balances[..8], [0; 8], "everybody has gone with all chips");
+
     // Each retry returns the current state, although the table has since changed and been closed.
     for done in &done.all {
         done.assert_retry_returns_current_state(&s).await;
@@ -210,6 +217,7 @@ async fn retried_commands_take_effect_once() {
         let other = done.resource.other_call_in_scope(&done.response);
         refusal!("REQUEST_ID_REUSED", "request_id").check(other.name, other.send(&s, &done.id).await);
     }
+
     assert_eq!(s.snapshot().await, before);
     s.stop().await;
 }
@@ -222,17 +230,20 @@ async fn retry_succeeds_even_if_wallet_could_not_pay_a_second_time() {
     let added = change!(tables.add_chips(add_chips(1, 300)));
     let id = fresh_id();
     let response = added.send(&s, &id).await.expect("added");
+
     let before = s.snapshot().await;
     assert_eq!(added.send(&s, &id).await.expect("the same"), response);
     let other = change!(tables.add_chips(add_chips(1, 301)));
     refusal!("REQUEST_ID_REUSED").check("add_chips", other.send(&s, &id).await);
     assert_eq!(s.snapshot().await, before);
+
     // A retry of `TakeSeat` also succeeds after the player has left and emptied their wallet.
     s.deposit(4, 50).await;
     let sit = take_seat(4, 50);
     s.client.tables.take_seat(sit.clone()).await.expect("seated");
     s.client.tables.leave_seat(leave_seat(4)).await.expect("left");
     s.client.wallets.withdraw(withdraw(4, 50)).await.expect("withdrawn");
+
     let before = s.snapshot().await;
     let again = s.client.tables.take_seat(sit).await.expect("done before").into_inner();
     assert_eq!((&again.table, again.seat), (&before.table, 4), "the seat is free");
@@ -249,10 +260,12 @@ async fn retry_may_specify_a_different_viewer() {
     let dealt = s.deal().await;
     let act = s.choose_action(&dealt).expect("an act");
     let first = s.act(act.clone()).await;
+
     let own = s.act(pb::ActRequest { as_player: player(1), ..act.clone() }).await;
     assert_eq!((own.seq, &own.turn, own.confidential), (first.seq, &first.turn, true));
     assert!(!down_cards(&own.players[0]).contains(&"??".to_owned()));
     assert!(!first.confidential);
+
     let later = s.client.dealer.act(pb::ActRequest { expected_seq: first.seq, ..act }).await;
     refusal!("REQUEST_ID_REUSED").check("act", later.map(|response| format!("{response:?}")));
     s.stop().await;
@@ -265,6 +278,7 @@ async fn settling_or_voiding_again_has_no_effect() {
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     let hand = s.deal().await;
     let id = s.play_out(hand).await.hand_id;
+
     let call = || tokio::spawn((change!(dealer.settle(settle(&id))).send)(s.client.clone(), fresh_id()));
     let calls: Vec<_> = (0..20).map(|_| call()).collect();
     let mut responses = Vec::new();
@@ -272,9 +286,11 @@ async fn settling_or_voiding_again_has_no_effect() {
         responses.push(call.await.expect("an answer").expect("settled"));
     }
     assert!(responses.iter().all(|response| *response == responses[0]));
+
     let before = s.snapshot().await;
     assert_eq!(s.settle(&id).await, s.latest_hand().await);
     assert_eq!(s.snapshot().await, before);
+
     let id = s.deal().await.hand_id;
     let first = change!(dealer.void_hand(void(&id, "misdeal"))).send(&s, &fresh_id()).await.expect("voided");
     let before = s.snapshot().await;
@@ -294,6 +310,7 @@ async fn concurrent_withdrawals_never_overdraw_wallet() {
     for call in sent {
         call.await.expect("an answer").expect("deposited");
     }
+
     let sent: Vec<_> = (0..40)
         .map(|_| tokio::spawn((change!(wallets.withdraw(withdraw(1, 5))).send)(s.client.clone(), fresh_id())))
         .collect();
@@ -304,6 +321,7 @@ async fn concurrent_withdrawals_never_overdraw_wallet() {
             refused => drop(refusal!("BALANCE_TOO_LOW", "needs 5").check("withdraw", refused)),
         }
     }
+
     assert_eq!(paid, 24, "120 chips, 5 at a time");
     assert_eq!((s.balance(&player(1)).await, s.total_chips().await), (0, 0));
     s.stop().await;

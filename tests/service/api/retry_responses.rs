@@ -14,16 +14,19 @@ async fn retry_changes_nothing_and_returns_current_state() {
     let add = add_chips(1, 7);
     let deposit = deposit(1, 9);
     let deal = deal(1);
+
     tables.add_chips(add.clone()).await.expect("added");
     wallets.deposit(deposit.clone()).await.expect("deposited");
     let dealt = dealer.deal(deal.clone()).await.expect("dealt").into_inner();
     let act = s.choose_action(dealt.hand.as_ref().expect("a hand")).expect("an act");
     let acted = dealer.act(act.clone()).await.expect("acted").into_inner();
+
     let finished = s.play_out(acted.hand.expect("a hand")).await;
     let settled = s.settle(&finished.hand_id).await;
     s.deposit(1, 100).await;
     s.deal().await;
     let before = s.snapshot().await;
+
     assert_eq!(tables.add_chips(add).await.expect("again").into_inner().table, before.table);
     let again = wallets.deposit(deposit).await.expect("again").into_inner().wallet.expect("a wallet");
     // The wallet has five records: two deposits, the buy-in, the added chips and the later deposit.
@@ -42,6 +45,7 @@ async fn concurrent_duplicate_actions_apply_once_and_get_same_response() {
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     let dealt = s.deal().await;
     let act = s.choose_action(&dealt).expect("an act");
+
     let copies = (0..50).map(|_| {
         let mut dealer = s.client.dealer.clone();
         let act = act.clone();
@@ -52,6 +56,7 @@ async fn concurrent_duplicate_actions_apply_once_and_get_same_response() {
     for copy in copies {
         responses.push(copy.await.expect("an answer"));
     }
+
     assert!(responses.iter().all(|response| *response == responses[0]));
     assert_eq!(responses[0].hand.as_ref().expect("a hand").seq, dealt.seq + 1);
     s.stop().await;
@@ -61,7 +66,9 @@ async fn concurrent_duplicate_actions_apply_once_and_get_same_response() {
 async fn concurrent_deals_open_only_one_hand() {
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     let (mut one, mut other) = (s.client.dealer.clone(), s.client.dealer.clone());
+
     let responses = tokio::join!(one.deal(deal(1)), other.deal(deal(1)));
+
     let refused = [responses.0.err(), responses.1.err()].into_iter().flatten().collect::<Vec<_>>();
     assert_eq!(refused.len(), 1);
     assert_eq!(reason(&refused[0]), "HAND_ALREADY_DEALT");
@@ -75,13 +82,16 @@ async fn concurrent_deals_open_only_one_hand() {
 async fn request_id_is_scoped_to_the_commands_target() {
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     let id = || "one".to_owned();
+
     for number in 1..=2 {
         let deposit = pb::DepositRequest { request_id: id(), ..deposit(number, 5) };
         s.client.wallets.deposit(deposit).await.expect("deposited");
         assert_eq!(s.balance(&player(number)).await, 305);
     }
+
     s.client.tables.add_chips(pb::AddChipsRequest { request_id: id(), ..add_chips(1, 5) }).await.expect("added");
     assert_eq!(s.table().await.players[0].chips, 205);
+
     for hand_number in 1..=2 {
         let deal = pb::DealRequest { request_id: id(), ..deal(hand_number) };
         let hand = s.client.dealer.deal(deal).await.expect("dealt").into_inner().hand.expect("a hand");
@@ -104,6 +114,7 @@ async fn list_transfers_is_identical_for_any_page_size() {
     }
     let hand = s.deal().await;
     s.play_out(hand).await;
+
     let mut listings = Vec::new();
     for page_size in [1, 3, 1000] {
         let mut page_token = String::new();
@@ -121,6 +132,7 @@ async fn list_transfers_is_identical_for_any_page_size() {
         }
         listings.push(seen);
     }
+
     assert_eq!(listings[0].len(), 8, "one buy-in a player");
     assert!(listings.iter().all(|seen| *seen == listings[0]));
     let tables = s.client.tables.list_tables(pb::ListTablesRequest::default()).await.expect("tables").into_inner();
@@ -136,13 +148,16 @@ async fn retrying_a_no_op_does_not_undo_later_changes() {
     let again = sit_out(1);
     let back = sit_in(1);
     let mut tables = s.client.tables.clone();
+
     tables.sit_out(out).await.expect("out");
     tables.sit_out(again.clone()).await.expect("out already");
     tables.sit_in(back).await.expect("back");
+
     let bare = pb::TableSettings::default;
     let change = update(pb::TableSettings { settle_after: ONE_HOUR, ..bare() }, &["settle_after"]);
     tables.update_table(change.clone()).await.expect("as it is");
     tables.update_table(update(bare(), &["settle_after"])).await.expect("changed");
+
     let before = s.snapshot().await;
     assert_eq!(tables.sit_out(again).await.expect("again").into_inner().table, before.table);
     assert_eq!(tables.update_table(change).await.expect("again").into_inner().table, before.table);

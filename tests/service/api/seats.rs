@@ -14,10 +14,13 @@ fn take_any_seat(number: i32, buy_in: i64) -> pb::TakeSeatRequest {
 async fn take_seat_defaults_to_lowest_free_seat() {
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
     s.client.tables.leave_seat(leave_seat(2)).await.expect("left");
+
     for (number, expected) in [(7, 2), (8, 4), (2, 5)] {
         s.deposit(number, 100).await;
         let sit = take_any_seat(number, 40);
+
         let taken = s.client.tables.take_seat(sit.clone()).await.expect("a seat").into_inner();
+
         let table = taken.table.clone().expect("a table");
         let seated = table.players.iter().find(|seated| seated.player_id == player(number)).expect("seated");
         assert_eq!((taken.seat, seated.seat, seated.chips), (expected, expected, 40));
@@ -36,6 +39,7 @@ async fn table_enforces_seat_count_and_buy_in_limits() {
     for number in 1..=4 {
         s.deposit(number, 500).await;
     }
+
     let range = |min: i64| refusal!("BUY_IN_OUT_OF_RANGE" { "min": min, "max": 120 });
     let rows = vec![
         (change!(tables.take_seat(take_seat(1, 49))), range(50)),
@@ -43,6 +47,7 @@ async fn table_enforces_seat_count_and_buy_in_limits() {
         (change!(tables.take_seat(take_seat(4, 100))), invalid_field("seat", "1 to 3")),
     ];
     check_all(&mut s, rows).await;
+
     for (number, chips) in [(1, 50), (2, 120), (3, 100)] {
         s.client.tables.take_seat(take_seat(number, chips)).await.expect("a seat");
     }
@@ -56,12 +61,15 @@ async fn table_enforces_seat_count_and_buy_in_limits() {
         ),
     ];
     check_all(&mut s, rows).await;
+
     s.client.tables.add_chips(add_chips(1, 70)).await.expect("up to the limit");
+
     let lobby = |has_free_seat| pb::ListTablesRequest { has_free_seat, ..pb::ListTablesRequest::default() };
     for (has_free_seat, count) in [(false, 1), (true, 0)] {
         let listed = s.client.tables.list_tables(lobby(has_free_seat)).await.expect("a page").into_inner().tables;
         assert_eq!(listed.len(), count, "free seat: {has_free_seat}");
     }
+
     s.client.tables.leave_seat(leave_seat(3)).await.expect("left");
     assert_eq!(s.update_table(fewer, &["seat_count"]).await.settings.expect("settings").seat_count, 2);
     s.stop().await;
@@ -80,12 +88,15 @@ async fn player_who_rejoins_within_return_window_must_bring_back_winnings() {
         s.deposit(number, 500).await;
         s.client.tables.take_seat(take_seat(number, 100)).await.expect("a seat");
     }
+
     let hand = s.deal().await;
     s.play_out(hand).await;
     let table = s.table().await;
     let winner = table.players.iter().find(|seated| seated.chips > 100).expect("somebody won").clone();
+
     let left = s.client.tables.leave_seat(leave_seat(winner.seat)).await.expect("left").into_inner();
     assert_eq!((left.amount, left.wallet.expect("a wallet").balance), (winner.chips, 400 + winner.chips));
+
     let range = || refusal!("BUY_IN_OUT_OF_RANGE" { "min": winner.chips, "max": winner.chips });
     let rows = vec![
         (change!(tables.take_seat(take_seat(winner.seat, 100))), range()),
@@ -93,6 +104,7 @@ async fn player_who_rejoins_within_return_window_must_bring_back_winnings() {
     ];
     check_all(&mut s, rows).await;
     s.client.tables.take_seat(take_seat(winner.seat, winner.chips)).await.expect("back with the winnings");
+
     // The test server's clock advances 1 ms each time it is read, so the deposits below use up the 100 ms window.
     s.client.tables.leave_seat(leave_seat(winner.seat)).await.expect("left");
     for _ in 0..100 {

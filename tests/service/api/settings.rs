@@ -121,10 +121,12 @@ async fn invalid_settings_are_rejected_on_create_and_update() {
         "settle_after",
         "open_decks",
     ];
+
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     let row = |call: Call, field: &str, expected| -> (Call, Refusal) {
         (call, invalid_field(&format!("settings.{field}"), expected))
     };
+
     let mut rows = Vec::new();
     for (settings, field, expected) in invalid_settings() {
         rows.push(row(change!(tables.create_table(create(UNKNOWN_ID, settings.clone()))), field, expected));
@@ -132,6 +134,7 @@ async fn invalid_settings_are_rejected_on_create_and_update() {
     }
     let without = pb::CreateTableRequest { settings: None, ..create(UNKNOWN_ID, valid_settings()) };
     rows.push((change!(tables.create_table(without)), invalid_field("settings", "stakes, rules and rake")));
+
     check_all(&mut s, rows).await;
     s.client.tables.get_table(get_table(UNKNOWN_ID)).await.expect_err("it was never made");
     s.stop().await;
@@ -150,7 +153,9 @@ async fn one_error_lists_all_invalid_fields() {
     };
     let create =
         pb::CreateTableRequest { table_id: "7".to_owned(), settings: Some(settings), request_id: String::new() };
+
     let status = s.client.tables.create_table(create).await.expect_err("all is wrong");
+
     let wrong = status.get_details_bad_request().expect("the fields").field_violations;
     assert!(wrong.iter().all(|wrong| wrong.description.starts_with("expected ")), "{wrong:?}");
     let mut fields: Vec<String> = wrong.into_iter().map(|wrong| wrong.field).collect();
@@ -167,6 +172,7 @@ async fn one_error_lists_all_invalid_fields() {
         "table_id",
     ];
     assert_eq!(fields, expected);
+
     let act = pb::ActRequest { as_player: "é".to_owned(), ..pb::ActRequest::default() };
     let status = s.client.dealer.act(act).await.expect_err("all is missing");
     let wrong = status.get_details_bad_request().expect("the fields").field_violations;
@@ -197,6 +203,7 @@ async fn update_preserves_settings_outside_mask() {
     let mut s = TestServer::start().await;
     let mut expected = s.create_table(full_settings()).await.settings.expect("settings");
     assert_eq!(expected, pb::TableSettings { rules: expected.rules, ..full_settings() });
+
     let new = pb::TableSettings {
         display_name: "Cellar".to_owned(),
         stakes: Some(pb::Stakes { small_bet: 20, ante: Some(3), bring_in: 5 }),
@@ -219,10 +226,12 @@ async fn update_preserves_settings_outside_mask() {
         ("open_decks", |current| current.open_decks = false),
         ("rules.odd_chip", |_| {}),
     ];
+
     for (path, change) in changes {
         change(&mut expected);
         assert_eq!(s.update_table(new.clone(), &[path]).await.settings.as_ref(), Some(&expected), "{path}");
     }
+
     let whole = s.update_table(new, &["rules", "display_name"]).await.settings.expect("settings").rules.expect("rules");
     assert_eq!((whole.preset(), whole.max_raises), (pb::RulesPreset::Romanian, 5));
     assert_eq!(whole.losing_hands(), pb::LosingHands::Shown, "the other rules come from the new preset");
@@ -234,6 +243,7 @@ async fn invalid_settings_update_is_rejected() {
     let mut s = TestServer::start().await;
     s.create_table(full_settings()).await;
     let bare = pb::TableSettings::default;
+
     let mut rows = vec![
         (
             change!(tables.update_table(update(valid_settings(), &[]))),
@@ -253,6 +263,7 @@ async fn invalid_settings_update_is_rejected() {
             invalid_field("settings.max_buy_in", "at least min_buy_in, 20"),
         ),
     ];
+
     for path in
         ["", "*", "raek", "maxBuyIn", "settings.rake", "rake.step", "rules.preset", "rules.", "stakes.x", "a.b.c"]
     {
@@ -262,6 +273,7 @@ async fn invalid_settings_update_is_rejected() {
     let unknown = |path: &str| ("update_mask".to_owned(), format!("\"{path}\" is not a setting"));
     let twice = Refusal { fields: vec![unknown("x"), unknown("y")], ..refusal!("FIELD_INVALID") };
     rows.push((change!(tables.update_table(update(valid_settings(), &["x", "rake", "y"]))), twice));
+
     check_all(&mut s, rows).await;
     s.stop().await;
 }
@@ -271,14 +283,17 @@ async fn invalid_settings_update_is_rejected() {
 async fn changed_settings_apply_from_next_hand() {
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     let first = s.deal().await;
+
     let new = pb::Stakes { small_bet: 20, ante: Some(3), bring_in: 5 };
     let settings = pb::TableSettings { stakes: Some(new), ..settings(pb::RulesPreset::Romanian) };
     let table = s.update_table(settings, &["stakes", "rules", "settle_after"]).await;
     let current = table.settings.expect("settings");
     assert_eq!((current.stakes, current.settle_after), (Some(new), None));
+
     let first = s.play_out(first).await;
     assert_eq!((first.status(), first.stakes), (pb::HandStatus::PlayedOut, STAKES), "it began with the old settings");
     s.settle(&first.hand_id).await;
+
     let second = s.deal().await;
     assert_eq!((second.stakes, second.total_pot), (Some(new), 9));
     let finished = s.play_out(second).await;

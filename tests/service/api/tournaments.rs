@@ -71,8 +71,10 @@ async fn invalid_tournament_settings_are_reported_by_field() {
             "tournament.levels",
         ),
     ];
+
     let mut s = TestServer::start().await;
     s.create_table(tournament_settings()).await;
+
     for (mistake, field, mask) in mistakes {
         let mut wrong = tournament_settings();
         mistake(&mut wrong);
@@ -82,6 +84,7 @@ async fn invalid_tournament_settings_are_reported_by_field() {
             assert_eq!(invalid_field_paths(&refusal), [format!("settings.{field}")], "{refusal:?}");
         }
     }
+
     let cleared = s.client.tables.update_table(update(pb::TableSettings::default(), &["tournament"])).await;
     assert_eq!(invalid_field_paths(&cleared.expect_err("it stays a tournament")), ["settings.tournament"]);
     s.stop().await;
@@ -92,8 +95,10 @@ async fn tournament_table_uses_the_current_levels_stakes() {
     let mut s = TestServer::start().await;
     let table = s.create_table(tournament_settings()).await;
     assert_eq!(table.level, Some(pb::CurrentLevel { next_level_time: FAR_FUTURE, ..pb::CurrentLevel::default() }));
+
     let copy = create(UNKNOWN_ID, table.settings.expect("settings"));
     s.client.tables.create_table(copy).await.expect("the settings of an answer make the next table");
+
     for number in 1..=2 {
         let chips = pb::DepositRequest { currency: "cup".to_owned(), ..deposit(number, 500) };
         s.client.wallets.deposit(chips).await.expect("a deposit");
@@ -102,11 +107,13 @@ async fn tournament_table_uses_the_current_levels_stakes() {
     let early = s.client.dealer.deal(deal(1)).await.expect_err("too early");
     assert_eq!(reason(&early), "TOURNAMENT_PAUSED");
     assert_eq!(early.get_details_error_info().expect("details").metadata["resumeTime"], "2286-11-20T17:46:40Z");
+
     let mut started = tournament_settings();
     tournament_mut(&mut started).start_time = FAR_PAST;
     let level = s.update_table(started, &["tournament.start_time"]).await.level;
     assert_eq!(level, Some(pb::CurrentLevel { number: 3, stakes: HIGH_STAKES, ..pb::CurrentLevel::default() }));
     assert_eq!(s.deal().await.stakes, HIGH_STAKES);
+
     let moved = pb::LeaveSeatRequest { play_on: true, ..leave_seat(1) };
     let table = s.client.tables.leave_seat(moved).await.expect("moved").into_inner().table.expect("a table");
     assert!(table.players[0].leaving && table.players[0].plays_on);
@@ -119,12 +126,14 @@ async fn display_name_accepts_only_visible_text() {
     s.create_table(settings(pb::RulesPreset::Club)).await;
     s.deposit(1, 100).await;
     let named = |name: &str| pb::TakeSeatRequest { display_name: name.to_owned(), ..take_seat(1, 100) };
+
     for name in [" ", " ann", "a\nb", "\u{1b}[2J", "a\u{202e}b", "\u{200b}\u{3164}", &"ü".repeat(41)] {
         assert_eq!(
             invalid_field_paths(&s.client.tables.take_seat(named(name)).await.expect_err(name)),
             ["display_name"]
         );
     }
+
     for name in ["Jürgen", "Big C", "李雷", "می\u{200c}رود", "=1+1", &"ü".repeat(40)] {
         s.client.tables.take_seat(named(name)).await.expect(name);
         assert_eq!(s.table().await.players[0].display_name, name);
@@ -141,12 +150,14 @@ async fn idle_table_closes_immediately_when_after_hand_is_set() {
         if was_closed {
             s.client.tables.close_table(close_table()).await.expect("closed");
         }
+
         let close = pb::CloseTableRequest { after_hand: true, ..close_table() };
         for _ in 0..2 {
             let table = s.client.tables.close_table(close.clone()).await.expect("closed").into_inner().table;
             let table = table.expect("a table");
             assert_eq!((table.status(), table.closing, table.players), (pb::TableStatus::Closed, false, vec![]));
         }
+
         assert_eq!(s.balances().await.iter().sum::<i64>(), total);
         s.stop().await;
     }
@@ -174,6 +185,7 @@ async fn lobby_filters_tournaments_by_current_level(db: &TestDb) {
         tournament_mut(&mut settings).start_time = Some(Timestamp { seconds: now - minutes * 60, nanos: 0 });
         server.client.tables.create_table(create(&Uuid::from_u128(id).to_string(), settings)).await.expect("a table");
     }
+
     for (min_small_bet, max_small_bet, names) in [(0, 10, ["first", "before"]), (11, 20, ["last", "break"])] {
         let base = pb::ListTablesRequest { all_currencies: true, page_size: 1, ..Default::default() };
         let pages = list_table_names(&mut server, pb::ListTablesRequest { min_small_bet, max_small_bet, ..base }).await;
@@ -194,6 +206,7 @@ async fn lobby_can_page_through_many_tournaments_with_long_schedules() {
         let settings = pb::TableSettings { display_name: id.to_string(), ..settings.clone() };
         server.client.tables.create_table(create(&Uuid::from_u128(id).to_string(), settings)).await.expect("a table");
     }
+
     let all = pb::ListTablesRequest { all_currencies: true, page_size: 1_000, ..Default::default() };
     assert!(
         list_table_names(&mut server, all).await.concat().into_iter().eq((1..=1_000).rev().map(|id| id.to_string()))

@@ -12,6 +12,7 @@ use super::calls::{change, check_all, refusal};
 async fn action_out_of_turn_is_rejected() {
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     let mut hand = s.deal().await;
+
     while let Some(turn) = hand.turn.clone() {
         let mut rows = Vec::new();
         for number in (1..=4).filter(|number| player(*number) != turn.player_id) {
@@ -22,6 +23,7 @@ async fn action_out_of_turn_is_rejected() {
             }
         }
         check_all(&mut s, rows).await;
+
         let next = s.choose_action(&hand).expect("an act");
         hand = s.act(next).await;
     }
@@ -36,6 +38,7 @@ async fn stale_action_is_rejected_and_costs_no_chips() {
     let first = dealt.turn.as_ref().expect("a turn").seat;
     let after_bring_in = s.act(act(&dealt, first, Action::BringIn)).await;
     let (second, third) = (first % 3 + 1, (first + 1) % 3 + 1);
+
     let click = act(&after_bring_in, second, Action::Call);
     let after_call = s.act(click.clone()).await;
     let after_completion = s.act(act(&after_call, third, Action::Complete)).await;
@@ -43,9 +46,11 @@ async fn stale_action_is_rejected_and_costs_no_chips() {
     let turn = hand.turn.as_ref().expect("a turn");
     let price = turn.legal_actions.iter().find(|legal| legal.action() == pb::ActionType::Call).expect("a call");
     assert_eq!((turn.seat, price.chips), (second, 8), "the button said 2");
+
     let late = pb::ActRequest { request_id: fresh_id(), ..click.clone() };
     let changed = refusal!("HAND_CHANGED" { "seq": hand.seq }, format!("expected_seq is {}", after_bring_in.seq));
     check_all(&mut s, vec![(change!(dealer.act(late)), changed)]).await;
+
     // With the original request ID, the click is a retry and returns the current state.
     assert_eq!(s.act(click).await, hand);
     assert_eq!(seat(&s.latest_hand().await, second).stack, 200 - 1 - 2);

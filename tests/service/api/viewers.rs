@@ -21,12 +21,14 @@ fn assert_card_visibility(hand: &pb::Hand, viewer: Option<i32>, is_finished: boo
         let own = viewer == Some(player.seat);
         let mucked = is_finished && viewer.is_some() && player.status() == pb::HandPlayerStatus::Mucked;
         let may_see = own || mucked || player.status() == pb::HandPlayerStatus::Shown;
+
         let is_revealed = |card: &String| card.parse::<Card>().is_ok();
         let down = down_cards(player);
         assert!(
             down.iter().all(|card| is_revealed(card) == may_see && (may_see || card == "??")),
             "{viewer:?} sees {player:?}"
         );
+
         let text = format!("{hand:?}");
         for card in first_down_cards(player.seat).iter().filter(|_| !may_see) {
             assert!(is_revealed(card) && !text.contains(&format!("\"{card}\"")), "{card} in {text}");
@@ -40,6 +42,7 @@ async fn down_cards_are_visible_only_to_their_owner() {
     let mut hand = s.deal().await;
     assert_card_visibility(&hand, None, false);
     assert_eq!(down_cards(seat(&s.hand(&hand.hand_id, &player(2)).await, 2)), first_down_cards(2));
+
     while let Some(act) = s.choose_action(&hand) {
         for viewer in 0..=4 {
             // Viewer 0 is the public, 1 to 3 are the players, and 4 is a player who is not in the hand.
@@ -50,9 +53,11 @@ async fn down_cards_are_visible_only_to_their_owner() {
                 false,
             );
         }
+
         hand = s.act(pb::ActRequest { as_player: player(1), ..act }).await;
         assert_card_visibility(&hand, Some(1), hand.status() == pb::HandStatus::PlayedOut);
     }
+
     assert_card_visibility(&s.settle(&hand.hand_id).await, None, true);
     s.stop().await;
 }
@@ -62,10 +67,12 @@ async fn down_cards_are_visible_only_to_their_owner() {
 async fn mucked_hands_are_visible_only_if_house_rules_allow() {
     for (rules, seen) in [(pb::RulesPreset::Pokerstars, true), (pb::RulesPreset::Club, false)] {
         let mut s = TestServer::with_table(rules, true).await;
+
         let mut found = 0;
         for _ in 0..12 {
             let hand = s.deal().await;
             let id = s.play_out(hand).await.hand_id;
+
             for viewer in [1, 2, 3] {
                 let own = s.hand(&id, &player(viewer)).await;
                 for other in own.players.iter().filter(|other| other.seat != viewer) {
@@ -81,6 +88,7 @@ async fn mucked_hands_are_visible_only_if_house_rules_allow() {
                 }
             }
         }
+
         assert!(found > 0, "no hand was mucked");
         s.stop().await;
     }
@@ -95,18 +103,22 @@ async fn seated_chips(s: &mut TestServer) -> Vec<i64> {
 async fn chips_stay_in_pot_until_hand_is_settled() {
     for settles_at_once in [false, true] {
         let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, settles_at_once).await;
+
         let hand = s.deal().await;
         assert_eq!((seated_chips(&mut s).await, hand.total_pot), (vec![199; 3], 3), "the antes");
+
         // R4: chips that are added during a hand are in front of the player, and play from the next hand.
         s.client.tables.add_chips(add_chips(1, 50)).await.expect("added");
         assert_eq!(seated_chips(&mut s).await, [249, 199, 199]);
         assert_eq!(seat(&s.latest_hand().await, 1).stack, 199);
+
         let mut finished = s.play_out(hand).await;
         if !settles_at_once {
             assert_eq!(finished.status(), pb::HandStatus::PlayedOut);
             assert_eq!(seated_chips(&mut s).await.iter().sum::<i64>() + finished.total_pot, 650, "nothing is paid yet");
             finished = s.settle(&finished.hand_id).await;
         }
+
         assert_eq!(finished.status(), pb::HandStatus::Settled);
         let stack = |number| seat(&finished, number).stack;
         assert_eq!(seated_chips(&mut s).await, [stack(1) + 50, stack(2), stack(3)], "the seats are paid");
@@ -126,8 +138,10 @@ async fn voiding_hand_returns_every_chip() {
         if played {
             hand = s.play_out(hand).await;
         }
+
         let void = void(&hand.hand_id, "misdeal");
         let voided = s.client.dealer.void_hand(void).await.expect("voided").into_inner().hand.expect("a hand");
+
         assert_eq!((voided.status(), voided.void_reason.as_str()), (pb::HandStatus::Voided, "misdeal"));
         assert!(voided.result.is_empty() && voided.pots.iter().all(|pot| pot.winners.is_empty()));
         assert!(voided.players.iter().all(|player| player.stack == player.starting_stack && player.won == 0));

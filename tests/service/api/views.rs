@@ -29,6 +29,7 @@ async fn play_and_collect_views(s: &mut TestServer) -> Vec<ViewerResponse> {
             let table = s.client.tables.get_table(get).await.expect("a table").into_inner().table.expect("a table");
             responses.push((viewer, table.hand.expect("a hand")));
         }
+
         // The player to act chooses an action from their own view.
         let Some(to_act) = hand.turn.as_ref() else { break };
         let own = s.hand(&hand.hand_id, &to_act.player_id).await;
@@ -38,6 +39,7 @@ async fn play_and_collect_views(s: &mut TestServer) -> Vec<ViewerResponse> {
         hand = s.act(pb::ActRequest { as_player: as_player(viewer), ..act }).await;
         responses.push((viewer, hand.clone()));
     }
+
     responses.push((None, s.settle(&hand.hand_id).await));
     for viewer in VIEWERS {
         responses.push((viewer, s.hand(&hand.hand_id, &as_player(viewer)).await));
@@ -68,6 +70,7 @@ fn assert_no_early_cards(responses: &[ViewerResponse], mucked_are_seen: bool, co
         let dealt =
             [position - 1, position + 2].map(|position| deck(11, number).card(position).expect("a card").to_string());
         assert_eq!(cards[..2], dealt, "R9: the owner sees the cards that were dealt to the seat");
+
         for (viewer, hand) in responses {
             let player = seat(hand, owner);
             let is_finished = hand.status() != pb::HandStatus::Playing;
@@ -82,6 +85,7 @@ fn assert_no_early_cards(responses: &[ViewerResponse], mucked_are_seen: bool, co
                 counts.mucked += u32::from(mucked);
                 continue;
             }
+
             counts.folded += u32::from(is_finished && player.status() == pb::HandPlayerStatus::Folded);
             assert!(down.iter().all(|card| card == "??"), "{viewer:?} sees {player:?}");
             // At most four up cards are visible, which is too few for a best hand.
@@ -105,6 +109,7 @@ async fn no_response_reveals_card_too_early() {
         (pb::RulesPreset::Romanian, false),
     ];
     let sample = support::sample::size("RAZZ_VIEW_PRESETS", 1, presets.len());
+
     for (rules, mucked_are_seen) in presets.into_iter().take(sample) {
         let mut s = TestServer::with_table(rules, false).await;
         let mut counts = CaseCounts::default();
@@ -113,6 +118,7 @@ async fn no_response_reveals_card_too_early() {
             hands += 1;
             assert_no_early_cards(&play_and_collect_views(&mut s).await, mucked_are_seen, &mut counts);
         }
+
         assert!(hands >= 4, "{rules:?}: {hands} hands");
         assert!(counts.folded > 0 && counts.shown > 0, "{rules:?}: nobody folded or showed");
         assert_eq!(counts.mucked > 0, mucked_are_seen, "{rules:?}: {} mucked hands seen", counts.mucked);
@@ -131,10 +137,12 @@ async fn new_occupant_of_seat_cannot_see_earlier_cards() {
         hand = s.act(act(&hand, turn.seat, action)).await;
         action = Action::Fold;
     }
+
     s.client.tables.leave_seat(leave_seat(1)).await.expect("left");
     s.deposit(4, 100).await;
     s.client.tables.take_seat(pb::TakeSeatRequest { seat: 1, ..take_seat(4, 100) }).await.expect("seated");
     let (first, second) = (hand.hand_id, s.deal().await.hand_id);
+
     let known = |hand: &pb::Hand| {
         let known = |player| down_cards(player).iter().filter(|card| *card != "??").count();
         hand.players.iter().map(known).collect::<Vec<_>>()

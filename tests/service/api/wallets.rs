@@ -48,8 +48,10 @@ async fn start_with_two_currencies(db: &TestDb) -> TestServer {
 
 async fn each_call_uses_the_wallet_of_its_currency(db: &TestDb) {
     let mut s = start_with_two_currencies(db).await;
+
     let added = s.client.tables.add_chips(add_chips(1, 50)).await.expect("added").into_inner();
     assert_eq!(describe_wallet(added.wallet), "player-1/cup/250");
+
     let out = pb::WithdrawRequest { currency: "cup".to_owned(), reference: "prize".to_owned(), ..withdraw(1, 250) };
     let emptied = s.client.wallets.withdraw(out).await.expect("withdrawn").into_inner();
     assert_eq!(describe_wallet(emptied.wallet), "player-1/cup/0");
@@ -64,8 +66,10 @@ async fn each_call_uses_the_wallet_of_its_currency(db: &TestDb) {
     }
     let collected = s.client.wallets.collect_rake(collect_rake()).await.expect("collected").into_inner();
     assert_eq!(describe_wallet(collected.wallet), format!("house/cup/{rake}"));
+
     let left = s.client.tables.leave_seat(leave_seat(2)).await.expect("left").into_inner();
     assert_eq!(describe_wallet(left.wallet), format!("player-2/cup/{}", 300 + left.amount));
+
     for (player_id, currency, balance) in [("player-1", "", 70), ("player-2", "", 70), ("house", "", 0), ("x", "y", 0)]
     {
         let get = pb::GetWalletRequest { player_id: player_id.to_owned(), currency: currency.to_owned() };
@@ -82,6 +86,7 @@ fn currency_filter(currency: &str) -> (String, bool) {
 
 async fn lists_cover_one_currency_unless_all_are_requested(db: &TestDb) {
     let mut s = start_with_two_currencies(db).await;
+
     let wallets: [(&str, &str, &[&str]); 6] = [
         ("", "", &["player-1//70", "player-2//70"]),
         ("", "cup", &["player-1/cup/300", "player-2/cup/300"]),
@@ -103,6 +108,7 @@ async fn lists_cover_one_currency_unless_all_are_requested(db: &TestDb) {
         }
         assert_eq!(found.concat().into_iter().map(Some).map(describe_wallet).collect::<Vec<_>>(), expected, "{list:?}");
     }
+
     let cash = "player-1//70";
     let cup = "player-1/cup/500";
     let seat = "player-1/cup/-200";
@@ -142,18 +148,22 @@ async fn request_id_is_scoped_to_one_wallet() {
     let request_id = "payment-1".to_owned();
     let reference = "Rückzahlung für Hand 7";
     let refund = pb::DepositRequest { request_id, ..deposit_with_reference(reference) };
+
     for currency in ["", "", "cup", "cup"] {
         let again = pb::DepositRequest { currency: currency.to_owned(), ..refund.clone() };
         let wallet = s.client.wallets.deposit(again).await.expect("a deposit").into_inner().wallet;
         assert_eq!(describe_wallet(wallet), format!("player-1/{currency}/5"));
     }
+
     for other in ["", "hand 8"] {
         let call = change!(wallets.deposit(deposit_with_reference(other)));
         refusal!("REQUEST_ID_REUSED").check(call.name, call.send(&s, &refund.request_id).await);
     }
+
     let list = pb::ListTransfersRequest { player_id: player(1), ..Default::default() };
     let transfers = s.client.wallets.list_transfers(list).await.expect("a page").into_inner().transfers;
     assert_eq!(transfers.iter().map(|transfer| &transfer.reference).collect::<Vec<_>>(), [reference]);
+
     s.client.wallets.deposit(deposit_with_reference(&"語".repeat(200))).await.expect("the longest reference");
     s.stop().await;
 }
@@ -163,6 +173,7 @@ async fn wallet_calls_reject_invalid_fields() {
     let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
     let transfers = || pb::ListTransfersRequest { player_id: player(1), ..Default::default() };
     let wallets = pb::ListWalletsRequest::default;
+
     let mut rows = Vec::new();
     for name in ["USD", "a cup", " ", "é", &"z".repeat(41)] {
         let currency = || name.to_owned();
@@ -175,12 +186,14 @@ async fn wallet_calls_reject_invalid_fields() {
         ];
         rows.extend(calls.map(|call| (call, invalid_field("currency", "40"))));
     }
+
     for reference in ["two\nlines", "\0", &"x".repeat(201)] {
         rows.push((
             change!(wallets.deposit(deposit_with_reference(reference))),
             invalid_field("reference", "200 characters"),
         ));
     }
+
     for token in ["w", "w20", "wzz", "y00", "x0000000000000001"] {
         let page_token = token.to_owned();
         let expected = || invalid_field("page_token", "next_page_token");
@@ -189,11 +202,13 @@ async fn wallet_calls_reject_invalid_fields() {
         let list = pb::ListTransfersRequest { page_token, all_currencies: true, ..transfers() };
         rows.push((read!(wallets.list_transfers(list)), expected()));
     }
+
     let both = pb::ListWalletsRequest { currency: "cup".to_owned(), all_currencies: true, ..wallets() };
     rows.push((read!(wallets.list_wallets(both)), invalid_field("currency", "all_currencies")));
     // A wallet's key (player ID, space, currency) must not be accepted as a player ID.
     let key = pb::DepositRequest { player_id: "ann cup".to_owned(), ..deposit(1, 5) };
     rows.push((change!(wallets.deposit(key)), invalid_field("player_id", "without spaces")));
+
     check_all(&mut s, rows).await;
     s.stop().await;
 }
@@ -208,6 +223,7 @@ async fn new_features_are_rejected_until_upgrade_finishes() {
     s.seat_three(pb::RulesPreset::Pokerstars, true).await;
     s.deposit(4, 500).await;
     s.deal().await;
+
     let minute = Some(prost_types::Duration { seconds: 60, nanos: 0 });
     let limited = pb::TableSettings { sit_out_limit: minute, ..settings_in("") };
     let levels = vec![pb::Level { stakes: support::requests::STAKES, duration: minute }];
@@ -233,12 +249,14 @@ async fn new_features_are_rejected_until_upgrade_finishes() {
             change!(tables.close_table(pb::CloseTableRequest { after_hand: true, ..close_table() })),
         ]
     };
+
     let features = "a currency, a reference, a currency, a reference, a currency, a tournament table, sit_out_limit, \
                     sit_out_limit, a player's display_name, play_on, CloseTable with after_hand";
     assert_eq!(features.split(", ").count(), calls().len());
     let too_early =
         |(call, feature)| (call, refusal!("UPGRADE_NOT_FINISHED", format!("{feature} needs"), "migrate --finish"));
     check_all(&mut s, calls().into_iter().zip(features.split(", ")).map(too_early).collect()).await;
+
     let finish = ["migrate", "--finish", "--database", &db.url()].map(str::to_owned);
     let finished = tokio::task::block_in_place(|| support::command::run(&finish.each_ref().map(String::as_str)));
     assert_eq!(finished.code, Some(0), "{}", finished.err);

@@ -56,6 +56,7 @@ fn forge_first_record(case: &Value) -> ForgedHand {
         cut_time_ms: 100,
         ..Hand::default().opening().clone()
     };
+
     forged.secret = DeckSecret::Seed(Seed::new(parse_hash(&case["deck_seed"]).unwrap_or_default()));
     forged.records.truncate(1);
     forged.records[0].events = vec![Event::HandOpened(Arc::new(opening))];
@@ -68,6 +69,7 @@ fn forge_hand(case: &Value, positions: Positions) -> ForgedHand {
     let mut forged = forge_first_record(case);
     let deck = forged.secret.dealt().deck;
     let events = |forged: &ForgedHand, command| decide(&forged.replay()?, &deck, &command).ok();
+
     for (seat, cut) in parse_cuts(case) {
         let command = Command::Cut { seat, cut, next_pledge: None, positions: positions.clone() };
         let Some(events) = events(&forged, command) else {
@@ -79,6 +81,7 @@ fn forge_hand(case: &Value, positions: Positions) -> ForgedHand {
         };
         forged.records.push(forger::record(events));
     }
+
     if let Some(mut record) = events(&forged, Command::EndCut { positions }).map(forger::record) {
         (record.origin.actor, record.origin.at.0) = ("dealer".to_owned(), record.origin.at.0 + 100_000);
         forged.records.push(record);
@@ -97,6 +100,7 @@ fn run_verify(program: &str, case: &Value, has_receipt: bool) -> RunOutput {
         case,
         if matches_formula { positions_of(&real.0, parse_cuts(case)) } else { claimed_positions(case) },
     );
+
     let mut receipt = case["receipt"].clone();
     if receipt["opening"] == case["opening"] {
         receipt["opening"] = json!(real.to_string());
@@ -105,10 +109,12 @@ fn run_verify(program: &str, case: &Value, has_receipt: bool) -> RunOutput {
     receipt["hand_number"] = json!(1);
     receipt["hand_id"] = json!(HAND.to_string());
     receipt["player_id"] = json!(player(parse_seat(&case["player_seat"])).as_str());
+
     let folder = tempfile::tempdir().expect("a folder");
     std::fs::create_dir(folder.path().join("hands")).expect("a folder");
     std::fs::write(folder.path().join("hands/1.json"), forged.json(&Viewer::Public)).expect("written");
     std::fs::write(folder.path().join("receipts"), receipt.to_string()).expect("written");
+
     let key = forger::signer().verifier().to_string();
     let mut command = command_for(program, &["verify", "hands", "--verifier-key", &key]);
     command.args(has_receipt.then_some("--receipts=receipts")).current_dir(folder.path());
@@ -128,20 +134,25 @@ fn cut_vectors_give_expected_positions_cards_and_verdict() {
     for case in load_cases() {
         let name = &case["name"];
         let expected = case["expected"].as_str().expect("a word");
+
         let ended = run_verify(&program(), &case, true);
+
         let Some(cards) = case["cards"].as_object() else {
             assert!(ended.code == Some(1) && ended.out.starts_with(expected), "{name}: {}{}", ended.out, ended.err);
             assert!(ended.out.contains("Cuts: 0 of 1 hands count as full.\n  1 false"), "{name}: {}", ended.out);
             continue;
         };
+
         let start = format!("PROVED: hands/1.json\nCut: {expected}.");
         assert!(ended.code == Some(0) && ended.out.starts_with(&start), "{name}: {}{}", ended.out, ended.err);
         assert_eq!(ended.out.contains("Cuts: 1 of 1 hands"), expected == "full", "{name}");
+
         assert_eq!(
             positions_of(&parse_hash(&case["opening"]).expect("an opening"), parse_cuts(&case)),
             claimed_positions(&case),
             "{name}"
         );
+
         let mut forged = forge_hand(&case, claimed_positions(&case));
         let deck = forged.secret.dealt().deck;
         for (owner, expected_cards) in cards {
@@ -160,6 +171,7 @@ fn released_verifier_never_misjudges_a_cut_vector() {
     let release = std::env::var("RAZZ_RELEASED_DEALER").expect("the release");
     let supports_cuts =
         Process::spawn(command_for(&release, &["verify", "--help"])).finish(TIMEOUT).out.contains("--receipts");
+
     for case in load_cases() {
         let ended = run_verify(&release, &case, supports_cuts);
         if supports_cuts {
@@ -169,6 +181,7 @@ fn released_verifier_never_misjudges_a_cut_vector() {
             assert!(ended.code == Some(code) && ended.out.starts_with(&start), "{}: {}", case["name"], ended.out);
             continue;
         }
+
         // The first release cannot read evidence at all.
         let says_why = ["Use a newer razz-dealer", "unexpected argument"].iter().any(|why| ended.err.contains(why));
         assert!(ended.code == Some(2) && says_why, "{}: {}{}", case["name"], ended.out, ended.err);

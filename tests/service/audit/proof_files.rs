@@ -25,6 +25,7 @@ fn both_verifiers_accept_and_reject_the_same_files() {
     let utf16 = |bytes: fn(u16) -> [u8; 2]| with_bom.encode_utf16().flat_map(bytes).collect::<Vec<u8>>();
     let padded = |bytes: usize| proof.clone() + &" ".repeat(bytes - proof.len());
     let field = |name: &str| proof.replacen('{', &format!("{{\"{name}\": 1,"), 1);
+
     let cases: [(Vec<u8>, i32, &str); 10] = [
         (with_bom.clone().into(), 0, "PROVED"),
         (utf16(u16::to_le_bytes), 0, "PROVED"),
@@ -39,10 +40,12 @@ fn both_verifiers_accept_and_reject_the_same_files() {
     ];
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("a\n\u{1b}[2J.json").display().to_string();
+
     for (number, (bytes, code, expected)) in cases.into_iter().enumerate() {
         fs::write(&path, bytes).expect("written");
         for mut verifier in verifier_commands(&path) {
             let ended = verifier.output_with_timeout().expect("it runs");
+
             let out = String::from_utf8_lossy(&ended.stdout);
             let err = String::from_utf8_lossy(&ended.stderr);
             assert_eq!(ended.status.code(), Some(code), "case {number}: {out}{err}");

@@ -24,6 +24,7 @@ async fn verify_table_passes_until_record_hash_changes() {
     let mut model = Model::with_played_hand(&store, 1).await;
     model.commit(&store, model.settle("settle")).await.expect("settled");
     store.close().await;
+
     let hash = model.hand.expect("a hand").tip.hash;
     let table = model.id;
     let records = model.tip.seq.0 + model.hand.expect("a hand").tip.seq.0;

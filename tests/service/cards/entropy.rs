@@ -22,12 +22,15 @@ async fn deal_fails_until_entropy_is_available() {
         dealer.change_table(TABLE, sit, &context()).await.expect("a seat");
     }
     let before = dealer.table(TABLE, &Viewer::Public).await.expect("a table").tip;
+
     let deal = TableRequest::Deal { hand: 1 };
     let deal_context = context();
     let refused = dealer.play(TABLE, &deal_context, &deal, &Viewer::Public).await.expect_err("nothing to shuffle with");
+
     assert!(matches!(refused, DealerError::NoEntropy), "{refused}");
     let table = dealer.table(TABLE, &Viewer::Public).await.expect("a table");
     assert_eq!((table.tip, table.next_hand), (before, 1));
+
     // The failure was not stored, so the same request succeeds once entropy is available. The record shows where the
     // deck came from.
     let dealer = dealer_with(World::system());

@@ -76,6 +76,7 @@ async fn hidden_cards_are_unreadable_without_deck_key(db: &TestDb) {
         assert_eq!(again.view.seats, dealt.view.seats);
         dealer.close().await;
     }
+
     let dealer = TestDealer::open(db, sealing_key(9)).await;
     dealer.play(TableRequest::Void { hand: 1, reason: "the key is lost".into() }).await.expect("every chip goes back");
     dealer.close().await;
@@ -92,12 +93,14 @@ async fn rewrapped_decks_are_readable_without_old_key(db: &TestDb) {
     let folder = tempfile::tempdir().expect("a folder");
     let (old, new) = (write_key_file(&folder, "old", &[1]), write_key_file(&folder, "new", &[2]));
     let url = db.url();
+
     // Without the old key, no deck can be re-encrypted. The command reports this and exits with code 1.
     check_keys(
         &["rewrap", "--database", &url, "--key-file", &new],
         1,
         &format!("4 decks were not changed, the first is that of table {TABLE} hand "),
     );
+
     let both = format!("{new}:{old}");
     if let TestDb::Postgres(Fleet { database, .. }) = db {
         // The dealer's database role is not allowed to change a deck.
@@ -105,6 +108,7 @@ async fn rewrapped_decks_are_readable_without_old_key(db: &TestDb) {
     }
     check_keys(&["rewrap", "--database", &url, "--key-file", &both], 0, "4 decks were encrypted");
     check_keys(&["rewrap", "--database", &url, "--key-file", &new], 0, "0 decks were encrypted");
+
     let dealer = TestDealer::open(db, sealing_key(2)).await;
     let again = dealer.dealer.hand(dealt.id, &viewer(2)).await.expect("readable under the new key alone");
     assert_eq!(again.view.seats, dealt.view.seats);
@@ -132,7 +136,9 @@ async fn concurrent_rewraps_leave_all_decks_readable(db: &TestDb) {
     }
     dealer.close().await;
     let store = db.owner_store().await;
+
     tokio::join!(rewrap(&*store, 2), rewrap(&*store, 3), rewrap(&*store, 2), rewrap(&*store, 3));
+
     let decks = store.decks(None, 100).await.expect("decks");
     assert_eq!(decks.len(), 8);
     for StoredDeck { hand, number, deck, .. } in decks {
@@ -151,7 +157,9 @@ async fn only_a_known_unused_key_can_be_retired(db: &TestDb) {
     dealer.close().await;
     let url = db.url();
     let id = sealing_key(1).id().to_string();
+
     check_keys(&["retire", "--database", &url, &id], 1, "1 decks use it. The newest deck is among them");
+
     // The key is still the current one, so `rewrap` would not help, and the error suggests `keys new`.
     let folder = tempfile::tempdir().expect("a folder");
     check_keys(
@@ -159,6 +167,7 @@ async fn only_a_known_unused_key_can_be_retired(db: &TestDb) {
         1,
         "keys new",
     );
+
     // An argument that is not a key ID might be a secret key, so the error must not echo it. An ID that has never
     // encrypted a deck is treated as a typo.
     let secret_key = "ab".repeat(32);
@@ -183,6 +192,7 @@ async fn retired_key_cannot_encrypt_decks(db: &TestDb) {
         dealer.close().await;
         None
     };
+
     check_keys(&["rewrap", "--database", &url, "--key-file", &both], 0, "1 decks were encrypted");
     // `keys list` shows the old key even without its key file.
     let free = format!("key {id}: decks: 0, for open hands: 0; not available, no longer needed: it can be retired");
@@ -191,6 +201,7 @@ async fn retired_key_cannot_encrypt_decks(db: &TestDb) {
     check_keys(&["retire", "--database", &url, &id], 0, "is retired");
     // `rewrap` refuses to encrypt stored decks with the retired key.
     check_keys(&["rewrap", "--database", &url, "--key-file", &format!("{old}:{new}")], 2, "is retired");
+
     let dealer = match dealer {
         Some(dealer) => dealer,
         None => TestDealer::open(db, sealing_key(1)).await,
@@ -201,10 +212,12 @@ async fn retired_key_cannot_encrypt_decks(db: &TestDb) {
     }
     assert_eq!(dealer.next_hand().await, 2, "nothing was dealt");
     dealer.close().await;
+
     let dealer =
         TestDealer::with_store(db.store().await, SealingKeys::new(sealing_key(2), [sealing_key(1)]), Decks::OsEntropy);
     dealer.deal().await;
     dealer.close().await;
+
     // The dealer refuses to start if its first key is retired.
     let url = if let TestDb::Postgres(fleet) = db { fleet.database.dealer_url() } else { url };
     let refused = run(&["serve", "--listen", "127.0.0.1:0", "--database", &url, "--key-file", &old]);
@@ -221,8 +234,10 @@ async fn keys_list_shows_deck_counts_per_key(db: &TestDb) {
     let files = write_key_file(&folder, "several", &[2, 1]);
     let url = db.url();
     let args = ["list", "--database", &url, "--key-file", &files];
+
     check_keys(&args, 0, &format!("key {}: decks: 2, for open hands: 1; available\n", sealing_key(1).id()));
     check_keys(&args, 0, &format!("key {}: decks: 0, for open hands: 0; current\n", sealing_key(2).id()));
+
     let listing = check_keys(&[&args[..], &["--json"]].concat(), 0, "");
     let listing: serde_json::Value = serde_json::from_str(&listing).expect("JSON");
     let one = listing["keys"].as_array().expect("a list").iter().find(|one| one["decks"] == 2).expect("the old key");
@@ -237,6 +252,7 @@ async fn deck_key_list_includes_missing_and_retired_keys(db: &TestDb) {
     let dealer = TestDealer::with_table(db, settings(), 3).await;
     dealer.deal().await;
     dealer.close().await;
+
     // Key 1 is retired, the open hand needs key 2, and the dealer has loaded keys 4 and 3.
     let folder = tempfile::tempdir().expect("a folder");
     let url = db.url();
@@ -244,6 +260,7 @@ async fn deck_key_list_includes_missing_and_retired_keys(db: &TestDb) {
     let own = write_key_file(&folder, "own", &[4, 3]);
     check_keys(&["rewrap", "--database", &url, "--key-file", &both], 0, "1 decks were encrypted");
     check_keys(&["retire", "--database", &url, &sealing_key(1).id().to_string()], 0, "is retired");
+
     let listed =
         |byte: u8| pb::DeckKey { key_id: sealing_key(byte).id().to_string(), loaded: byte > 2, retired: byte == 1 };
     let mut expected = [4, 3, 2, 1].map(listed);
@@ -253,6 +270,7 @@ async fn deck_key_list_includes_missing_and_retired_keys(db: &TestDb) {
     let args = ["serve", "--listen", "127.0.0.1:0", "--database", &url, "--key-file", &own, "--log-json"];
     let serve = ServeProcess::spawn(command(&args));
     let mut client = serve.client().await;
+
     for (page_size, length) in [(0, 4), (1, 1), (3, 3), (4, 4)] {
         let mut page_token = String::new();
         for part in expected.chunks(length) {
@@ -276,6 +294,7 @@ async fn serve_logs_missing_deck_key_at_startup() {
     let folder = tempfile::tempdir().expect("a folder");
     let other = write_key_file(&folder, "other", &[2]);
     let log = folder.path().join("log");
+
     let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--database", &db.url(), "--key-file", &other]);
     serve.stderr(fs::File::create(&log).expect("a file"));
     let mut serve = Process::spawn(serve);
@@ -285,6 +304,7 @@ async fn serve_logs_missing_deck_key_at_startup() {
         if log_text.contains("need a key") { Ok(log_text) } else { Err(log_text) }
     })
     .await;
+
     let line = log_text
         .lines()
         .find(|line| line.contains("open hands need a key that this dealer does not have"))
@@ -304,11 +324,14 @@ fn serve_reads_deck_keys_from_environment() {
         command.env("RAZZ_KEYS", keys);
         ServeProcess::spawn(command)
     };
+
     assert_eq!(serve(&format!("{}; {}", line(5), line(6))).terminate(), Some(0));
     assert!(!folder.path().join("x.db.key").exists(), "no key file is made if keys are given");
+
     // An empty `RAZZ_KEYS` is ignored, so the dealer uses the key file next to the database.
     assert_eq!(serve("").terminate(), Some(0));
     assert!(folder.path().join("x.db.key").exists());
+
     let mut bad = command(&["serve", "--listen", "127.0.0.1:0", "--database", &url]);
     bad.env("RAZZ_KEYS", line(5).replace("05", "07"));
     let ended = bad.output_with_timeout().expect("it ends");

@@ -59,6 +59,7 @@ fn sealed_card_vectors_pass_in_rust_and_python() {
     let path = clients_dir().join("sealed-cards.json");
     let vectors: Value = serde_json::from_str(&fs::read_to_string(&path).expect("the vectors")).expect("JSON");
     let vectors = vectors["vectors"].as_array().expect("a list");
+
     for vector in vectors {
         let text = |name: &str| vector[name].as_str().expect("a text");
         let secret = CardSecret::new(from_hex(text("secret_key")).try_into().expect("32 bytes"));
@@ -67,6 +68,7 @@ fn sealed_card_vectors_pass_in_rust_and_python() {
         let seat = u8::try_from(vector["seat"].as_u64().expect("a seat")).ok().and_then(Seat::new).expect("a seat");
         let parts = vector["sealed"].as_array().expect("a list").iter();
         let sealed = from_hex(&parts.map(|part| part.as_str().expect("a text")).collect::<String>());
+
         let found = match take_over(&secret, of, seat, &sealed) {
             Ok(cards) => {
                 json!(
@@ -78,8 +80,10 @@ fn sealed_card_vectors_pass_in_rust_and_python() {
             }
             Err(why) => json!(why.name()),
         };
+
         assert_eq!(found, vector["expect"], "{}", text("name"));
     }
+
     let (code, printed) = run_python_opener(&["--vectors", &path.display().to_string()]);
     assert_eq!((code, printed), (Some(0), format!("{} sealed texts tried, 0 wrong\n", vectors.len())));
 }
@@ -90,6 +94,7 @@ fn sealed_cards_with_any_flipped_bit_fail_to_open() {
     let sealed =
         hand_over(&secret.card_key(), &Zeroizing::new([1; 32]), HAND, third_seat(), &sample_cards()).expect("sealed");
     assert_eq!(take_over(&secret, HAND, third_seat(), &sealed).as_deref(), Ok(&sample_cards()[..]));
+
     for at in 0..8 * sealed.len() {
         let mut changed = sealed.clone();
         changed[at / 8] ^= 1 << (at % 8);
@@ -97,6 +102,7 @@ fn sealed_cards_with_any_flipped_bit_fail_to_open() {
         // is detected too.
         assert_eq!(take_over(&secret, HAND, third_seat(), &changed), Err(HandoverError::NotOpened), "bit {at}");
     }
+
     // Different entropy produces a different ciphertext of the same length, in which bytes match only by chance.
     let other =
         hand_over(&secret.card_key(), &Zeroizing::new([2; 32]), HAND, third_seat(), &sample_cards()).expect("sealed");
@@ -117,12 +123,15 @@ fn low_order_and_non_canonical_card_keys_are_rejected() {
         "5f9c95bca3508c24b1d0b1559c83ef5b04445cc4581c8e86d8224eddd09f1157",
         "ecffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
     ];
+
     for key in low {
         let key = CardKey::new(from_hex(key).try_into().expect("32 bytes"));
         assert_eq!(check_card_key(&key), Err(HandoverError::LowOrderKey), "{key:?}");
     }
+
     let valid = CardSecret::new([1; 32]).card_key();
     assert_eq!(check_card_key(&valid), Ok(()));
+
     // A non-canonical encoding of a valid key is rejected too, because its owner could never open cards sealed to it.
     let mut high = *valid.bytes();
     high[31] |= 0x80;
@@ -161,6 +170,7 @@ fn assert_same_exit_codes(args: &[&str; 8]) {
             ours.err
         );
     };
+
     let hand = args[3];
     let sealed = args[7];
     let braced = format!("{{{hand}}}");
@@ -169,6 +179,7 @@ fn assert_same_exit_codes(args: &[&str; 8]) {
     let capitals = sealed.to_uppercase();
     let odd = format!("{sealed}0");
     let blank = format!("{sealed} ");
+
     let rows: [(usize, &[&str], i32); 7] = [
         (3, &[&hand.to_uppercase(), &braced, &plain, ""], 2),
         (3, &[UNKNOWN_ID], 1),
@@ -178,6 +189,7 @@ fn assert_same_exit_codes(args: &[&str; 8]) {
         (7, &["", "00", "0x00"], 1),
         (7, &[&capitals, &base64], 0),
     ];
+
     for (place, spellings, code) in rows {
         for spelling in spellings {
             let mut changed = *args;
@@ -185,6 +197,7 @@ fn assert_same_exit_codes(args: &[&str; 8]) {
             check_both(&changed, code);
         }
     }
+
     let key = fs::read_to_string(args[1]).expect("the key");
     for (text, code) in [
         (format!("{key}\n"), 0),
@@ -219,6 +232,7 @@ async fn player_with_card_key_receives_only_sealed_cards() {
     let secret = CardSecret::new([0x42; 32]);
     let mut s = start_with_card_key(&secret).await;
     let id = s.deal().await.hand_id;
+
     let dealt = s.hand(&id, &player(1)).await;
     let own = seat(&dealt, 1);
     assert!(is_hidden(own) && dealt.confidential);
@@ -262,10 +276,12 @@ async fn proofs_verify_sealed_cards_without_revealing_them() {
     let secret = CardSecret::new([0x43; 32]);
     let mut s = start_with_card_key(&secret).await;
     let id = s.deal().await.hand_id;
+
     let proofs = s.client.fairness.get_card_proofs(card_proofs(&id, &player(1))).await.expect("proofs").into_inner();
     let root = Root(proofs.commitment.expect("a commitment").deck_root.as_slice().try_into().expect("a root"));
     let opened =
         take_over(&secret, hand_ref(&id), Seat::new(1).expect("a seat"), &proofs.sealed_cards).expect("opened");
+
     let hidden = proofs.cards.iter().filter(|card| card.card.is_empty());
     let hidden: Vec<&pb::CardProof> = hidden.collect();
     assert_eq!(hidden.iter().map(|card| card.position).collect::<Vec<_>>(), [0, 3]);
@@ -284,6 +300,7 @@ async fn proofs_verify_sealed_cards_without_revealing_them() {
 async fn r32_card_key_opts_a_player_out_of_sharing_mucked_hands() {
     let secret = CardSecret::new([0x44; 32]);
     let mut s = start_with_card_key(&secret).await;
+
     let mut of_keyed = 0;
     let mut for_keyed = 0;
     for _ in 0..40 {
@@ -291,6 +308,7 @@ async fn r32_card_key_opts_a_player_out_of_sharing_mucked_hands() {
         let hand = s.play_out(dealt).await;
         let keyed = s.hand(&hand.hand_id, &player(1)).await;
         let plain = s.hand(&hand.hand_id, &player(2)).await;
+
         // The proofs include the player's own sealed cards, and no other player's.
         let proofs = s.client.fairness.get_card_proofs(card_proofs(&hand.hand_id, &player(1))).await.expect("proofs");
         let own = &proofs.get_ref().sealed_cards;
@@ -300,6 +318,7 @@ async fn r32_card_key_opts_a_player_out_of_sharing_mucked_hands() {
         } else {
             take_over(&secret, hand_ref(&hand.hand_id), first, own).expect("opened");
         }
+
         for mucked in hand.players.iter().filter(|player| player.status() == pb::HandPlayerStatus::Mucked) {
             let keyed = seat(&keyed, mucked.seat);
             let plain = seat(&plain, mucked.seat);
@@ -308,8 +327,10 @@ async fn r32_card_key_opts_a_player_out_of_sharing_mucked_hands() {
             assert_eq!((is_hidden(plain), plain.sealed_cards.len()), (is_own, 0));
             *if mucked.seat == 1 { &mut of_keyed } else { &mut for_keyed } += 1;
         }
+
         s.top_up().await;
     }
+
     assert!(of_keyed > 0 && for_keyed > 0, "{of_keyed} and {for_keyed}");
     s.stop().await;
 }
@@ -322,8 +343,10 @@ async fn card_key_change_takes_effect_from_next_hand() {
     for key in [secret.card_key().bytes().to_vec(), Vec::new(), Vec::new()] {
         let hand = s.deal().await;
         s.client.fairness.set_card_key(set_card_key(1, &key)).await.expect("a key");
+
         let seen = s.hand(&hand.hand_id, &player(1)).await;
         assert_eq!((is_hidden(seat(&seen, 1)), !seat(&seen, 1).sealed_cards.is_empty()), (is_sealed, is_sealed));
+
         is_sealed = !key.is_empty();
         s.play_out(hand).await;
     }

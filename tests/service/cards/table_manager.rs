@@ -24,6 +24,7 @@ fn build_request(method: &MethodDescriptor, hand: &pb::Hand, as_player: &str, fo
         "UpdateTable" => return requests::update(settings, &["stakes"]).encode_to_vec(),
         _ => {}
     }
+
     let mut message = DynamicMessage::new(method.input());
     let text = |text: &str| Value::String(text.to_owned());
     for field in method.input().fields() {
@@ -60,8 +61,10 @@ async fn call_as(
     // The token has a player's name, which must not give staff access to that player's cards.
     let bearer = format!("Bearer {}", issue_token(&signing_key(1), &[role], "ann", 3600));
     request.metadata_mut().insert("authorization", bearer.parse().expect("a header"));
+
     let path = format!("/{}/{}", method.parent_service().full_name(), method.name()).parse().expect("a path");
     let mut stream = raw.server_streaming(request, path, RawCodec).await?.into_inner();
+
     let mut messages = Vec::new();
     while let Some(bytes) = stream.message().with_timeout("a message").await? {
         messages.push(Value::Message(DynamicMessage::decode(method.output(), &bytes[..]).expect("a message")));
@@ -104,6 +107,7 @@ impl LeakSearch {
             let own = platform.dealer.get_hand(requests::get_hand(&hand.hand_id, &player.player_id)).await;
             hidden.extend(down_cards(&own.expect("a hand").into_inner().hand.expect("a hand").players[place]));
         }
+
         let pool = DescriptorPool::decode(pb::FILE_DESCRIPTOR_SET).expect("descriptors");
         let methods: Vec<_> = pool.services().flat_map(|service| service.methods().collect::<Vec<_>>()).collect();
         for method in &methods {
@@ -136,6 +140,7 @@ async fn table_manager_never_receives_hidden_cards() {
     let mut search = LeakSearch::default();
     let mut platform = server.client(&[Role::Platform, Role::Cashier], "lobby").await;
     platform.wallets.deposit(requests::deposit(3, 500)).await.expect("chips");
+
     while let Some(turn) = hand.turn.clone() {
         let mut preferred = vec![ActionType::BringIn, ActionType::Check, ActionType::Call];
         if hand.street() == pb::Street::Seventh {
@@ -155,6 +160,7 @@ async fn table_manager_never_receives_hidden_cards() {
         hand = platform.dealer.act(act).await.expect("an action").into_inner().hand.expect("a hand");
     }
     search.check_all_calls(&server, &hand).await;
+
     // The tournament calls are excluded, because a cash table cannot be paused.
     let allowed =
         ROLES.iter().filter(|(name, roles)| roles.contains(&Role::TableManager) && !name.ends_with("Tournament"));

@@ -47,11 +47,13 @@ fn tokens_keys_and_config_are_read_in_windows_encodings() {
             fs::write(folder.join(name), text).expect("written");
             reencode_files(folder, &[name], encoding);
         };
+
         run("tokens new-key first.pem --jwks clés.json");
         reencode_files(folder, &["first.pem", "clés.json"], encoding);
         run("tokens new-key second.pem --jwks clés.json");
         let set: Value = serde_json::from_slice(&fs::read(folder.join("clés.json")).expect("a file")).expect("JSON");
         assert_eq!(set["keys"].as_array().map(Vec::len), Some(2));
+
         reencode_files(folder, &["clés.json"], encoding);
         save("token", &run("tokens issue --key first.pem --role auditor --name ann"));
         save("razz.toml", "token-keys = 'clés.json'\nlisten = '127.0.0.1:0'\n");
@@ -61,6 +63,7 @@ fn tokens_keys_and_config_are_read_in_windows_encodings() {
         let serve = ServeProcess::spawn(command_in(folder, "serve --config razz.toml --log-json --database x.db"));
         let list = format!("tables --connect {} --token-file token", serve.addr());
         run(&list);
+
         save("token", "“quoted”\n");
         let refused = command_in(folder, &list).output_with_timeout().expect("the program");
         assert!(String::from_utf8_lossy(&refused.stderr).contains("token file token: expected only the token"));
@@ -78,10 +81,12 @@ fn certificates_are_read_in_windows_encodings() {
         reencode_files(folder, &["other.pem", "ca.pem", "own.pem", "own.key"], encoding);
         let parts = ["other.pem", "ca.pem"].map(|name| fs::read(folder.join(name)).expect("a file"));
         fs::write(folder.join("both.pem"), parts.concat()).expect("written");
+
         let tls = "--tls-certificate own.pem --tls-key own.key --client-ca both.pem";
         let line = format!("serve --listen 127.0.0.1:0 --log-json --database x.db {tls}");
         let serve = ServeProcess::spawn(command_in(folder, &line));
         let list = format!("tables --connect https://{} --certificate own.pem --certificate-key own.key", serve.addr());
+
         run_successfully(command_in(folder, &list).args(["--ca", "both.pem"]));
         run_successfully(command_in(folder, &list).env("SSL_CERT_FILE", "both.pem"));
         run_successfully(command_in(folder, &list).env("SSL_CERT_DIR", "."));

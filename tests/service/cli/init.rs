@@ -76,8 +76,10 @@ impl InitDir {
         let serve = self.serve();
         let refused = serve.client().await.wallets.deposit(deposit(1, 5)).await.expect_err("no token");
         assert_eq!(reason(&refused), "NOT_AUTHENTICATED");
+
         let address = Address::from(serve.addr()).with_token(Some(self.path("platform.token")));
         Client::connect(address).await.expect("a client").wallets.deposit(deposit(1, 5)).await.expect("booked");
+
         let mut check = command(&["tlog", "checkpoint", "--token-file=platform.token", "--verifier-key=tlog.key.pub"]);
         check.arg(format!("--connect={}", serve.addr())).current_dir(self.path(""));
         let ended = Process::spawn(check).finish(TIMEOUT);
@@ -107,7 +109,9 @@ async fn second_init_changes_nothing(db: &TestDb) {
     drop_schema(&db.url()).await;
     let mut dir = InitDir::for_database(db);
     let options = ["--tlog-name=poker.example/1", "--token-issuer=us", "--token-audience=room"];
+
     let output = dir.init(&options, 0, "above all deck.key and tlog.key");
+
     let files = dir.files();
     assert!(output.contains("It expires at 20") && !output.contains("warning"), "{output}");
     assert!(files["tlog.key.pub"].starts_with("poker.example/1+") && !files["razz.toml"].contains("owner"));
@@ -115,15 +119,18 @@ async fn second_init_changes_nothing(db: &TestDb) {
         assert_eq!(dir.path(file).metadata().expect(file).permissions().mode() & 0o777, 0o600, "{file}");
         assert!(files[file].split_whitespace().all(|word| word.len() < 40 || !output.contains(word)), "{file}");
     }
+
     fs::remove_file(dir.path("token-key.pem")).expect("moved to another machine");
     dir.assert_dealer_works().await;
     let files = dir.files();
     db.tamper("UPDATE tlog_head SET checkpoint = NULL").await;
     assert!(!dir.init(&options, 0, "Nothing was changed").contains("warning"));
     dir.init(&["--http-json"], 0, "--http-json differs from razz.toml");
+
     let databases = std::mem::take(&mut dir.1);
     dir.init(&["--database=other.db"], 2, "use another folder");
     assert_eq!(dir.files(), files);
+
     dir.1 = databases;
     fs::remove_file(dir.path("deck.key")).expect("lost");
     dir.init(&[], 2, "is missing: restore it from a backup");
@@ -135,14 +142,17 @@ async fn second_init_changes_nothing(db: &TestDb) {
 async fn init_rejects_database_in_use(db: &TestDb) {
     let [first, second] = [db; 2].map(InitDir::for_database);
     first.init(&[], 0, "is ready");
+
     let serve = first.serve();
     second.init(&[], 2, "copy the first dealer's folder");
     assert_eq!(serve.terminate(), Some(0));
     first.assert_dealer_works().await;
+
     for file in ["razz.toml", "deck.key"] {
         fs::remove_file(first.path(file)).expect("lost");
     }
     first.init(&[], 2, "deck.key does not exist");
+
     db.tamper("DELETE FROM tlog_leaves; UPDATE tlog_head SET size = 0, checkpoint = NULL").await;
     second.init(&[], 2, "already in use");
     assert!(second.files().is_empty() && !first.path("deck.key").exists());
@@ -151,8 +161,10 @@ async fn init_rejects_database_in_use(db: &TestDb) {
 async fn concurrent_inits_agree_on_one_set_of_keys(db: &TestDb) {
     drop_schema(&db.url()).await;
     let dirs = [db; 2].map(InitDir::for_database);
+
     let runs = [0, 1, 0, 1].map(|index| Process::spawn(dirs[index].command(&[])));
     let ended = runs.map(|running| running.finish(TIMEOUT)).map(|ended| (ended.code, ended.err));
+
     let winner = ended.iter().position(|(code, _)| *code == Some(0)).unwrap_or_else(|| panic!("{ended:?}")) % 2;
     dirs[1 - winner].init(&[], 2, "already in use");
     dirs[winner].assert_rerun_keeps_keys().await;
@@ -169,6 +181,7 @@ async fn init_can_resume_after_writing_any_file() {
             std::thread::yield_now();
         }
         drop(running);
+
         dir.assert_rerun_keeps_keys().await;
     }
 }
@@ -182,12 +195,14 @@ async fn init_can_resume_after_any_sql_statement() {
         let relay = Relay::start(host_and_port(&database.owner_url())).await;
         let [dealer, owner] = [database.dealer_url(), database.owner_url()].map(|url| relay.proxied_url(&url));
         let dir = InitDir::new(&["--database", &dealer, "--owner-database", &owner]);
+
         relay.stop_at(statement.as_bytes());
         let running = Process::spawn(dir.command(&[]));
         eventually(statement, async || relay.has_stopped()).await;
         drop(running);
         relay.cut();
         relay.restore();
+
         dir.assert_rerun_keeps_keys().await;
     }
 }
@@ -200,19 +215,24 @@ async fn init_explains_wrong_urls_and_missing_privileges() {
     let dealer = database.dealer_url();
     let owner = database.owner_url();
     let init = |url: &str, owner: &str, words| dir.init(&["--database", url, "--owner-database", owner], 2, words);
+
     database::run(&owner, "DELETE FROM _sqlx_migrations WHERE version > 19").await;
     init(&dealer, &owner, "an earlier release");
+
     drop_schema(&owner).await;
     let elsewhere = dealer.replace(database.name(), "nothing");
     init(&elsewhere, &elsewhere, "\"nothing\" does not exist");
     init(&dealer, &elsewhere, "the same Postgres database");
     init(&dealer, &owner.replace("//owner", "//nobody"), "\"nobody\"");
     assert!(dir.files().is_empty());
+
     init(&dealer, &dealer, "--owner-database");
     dir.init(&["--database", &database.clerk_url(), "--owner-database", &owner], 0, "GRANT razz_cashier");
+
     fs::remove_file(dir.path("razz.toml")).expect("removed");
     database::run(&owner, "REVOKE ALL ON tlog_head FROM razz_dealer").await;
     init(&dealer, &owner, "member of razz_dealer");
+
     fs::write(dir.0.path().join("pass words"), "").expect("written");
     let url = format!("{owner}{}passfile=pass%20words", if owner.contains('?') { '&' } else { '?' });
     dir.init(&["--database", &url], 0, "A separate role can only add records");
@@ -224,6 +244,7 @@ fn init_rejects_invalid_options() {
     let dir = InitDir::new(&[]);
     let [key, key_set] = ["own.pem", "own.json"].map(|file| dir.0.path().join(file).display().to_string());
     assert_eq!(run(&["tokens", "new-key", &key, "--jwks", &key_set]).code, Some(0));
+
     for (option, words) in [
         ("--database=postgres:/ann:hunter2@db/razz", "postgres://ROLE@HOST"),
         ("--owner-database=postgres://ann:hunter2@127.0.0.1/razz", "the same Postgres database"),
@@ -236,12 +257,15 @@ fn init_rejects_invalid_options() {
         assert!(!dir.init(&["--token-keys=own.json", option], 2, words).contains("hunter2"));
         assert!(!dir.path("razz.toml").exists() && !dir.path("razz.db").exists(), "{option}");
     }
+
     let secret = format!("whsec_{}", "A".repeat(32));
     fs::write(dir.0.path().join("secret"), secret).expect("written");
     fs::set_permissions(dir.0.path().join("secret"), fs::Permissions::from_mode(0o600)).expect("private");
     let options = "--token-keys=own.json --database=sqlite:own.db --grpc-web-origin=http://a.test,http://b.test \
                    --webhook-url=books=http://127.0.0.1:1 --webhook-secret-file=books=secret";
+
     dir.init(&options.split(' ').collect::<Vec<_>>(), 0, "/own.db is ready");
+
     assert!(dir.files().into_keys().eq(["deck.key", "razz.toml", "tlog.key", "tlog.key.pub"]));
     let printed = run(&["config", "print", "--strict", "--config", &dir.path("razz.toml").display().to_string()]);
     assert!(printed.out.contains(r#"["http://a.test", "http://b.test"]"#), "{}", printed.err);
@@ -254,6 +278,7 @@ async fn init_checks_restored_folder_against_its_database() {
     fs::create_dir(dir.path("")).expect("created");
     dir.init(&["--database=ann's room/../own.db"], 0, "is ready");
     assert!(!dir.files()["razz.toml"].contains(".."));
+
     let serve = dir.serve();
     let mut table = SixMaxTable::new(1, 100, NO_DELAY);
     let address = Address::from(serve.addr()).with_token(Some(dir.path("platform.token")));
@@ -261,9 +286,11 @@ async fn init_checks_restored_folder_against_its_database() {
     set_up_table(&mut client, &mut table).await;
     send_ok(&mut client, &table.deal(1)).await;
     serve.kill();
+
     other.init(&[], 0, "is ready");
     fs::rename(dir.path("razz.toml"), other.path("razz.toml")).expect("moved");
     other.init(&[], 0, "correct its paths");
+
     dir.init(&["--database=staging.db"], 2, "never sign two logs");
     fs::copy(other.path("deck.key"), dir.path("deck.key")).expect("copied");
     dir.init(&["--database=own.db"], 2, "restore the right deck.key");
@@ -294,11 +321,13 @@ fn secret_passed_as_wrong_argument_is_neither_printed_nor_sent() {
     let serve = dir.serve();
     let token = dir.files()["platform.token"].trim().to_owned();
     let [deck_key, log_key] = ["deck.key", "tlog.key"].map(|file| dir.path(file).display().to_string());
+
     for (value, words) in [(&token, "not the token itself"), (&deck_key, "was not sent"), (&log_key, "was not sent")] {
         let RunOutput { code, err, .. } =
             run(&["tables", "--connect", &serve.addr().to_string(), "--token-file", value]);
         assert!(code == Some(2) && err.contains(words) && !err.contains(&token), "{err}");
     }
+
     let RunOutput { err, .. } = run(&["init", "postgres://ann:hunter2@127.0.0.1/razz"]);
     assert!(err.contains("--database URL") && !err.contains("hunter2"), "{err}");
 }
@@ -328,7 +357,9 @@ async fn init_checks_the_database_before_it_creates_anything() {
         }
         database::run(&owner, tables).await;
         let dir = InitDir::new(&["--database", &database.dealer_url(), "--owner-database", &owner]);
+
         dir.init(&[], code, words);
+
         let mut check = format!("ASSERT (to_regclass('hands') IS NULL) = {};", code != 0);
         if code != 0 {
             let migrated = run(&["migrate", "--database", &owner]);

@@ -41,17 +41,21 @@ async fn load_test_report_and_journal_match_the_database() {
     let url = format!("sqlite:{}", database.display());
     let path = journal_path.display().to_string();
     let args = ["--tables", "4", "--hands", "3", "--database", &url, "--journal", &path];
+
     let first = run_load(&args);
+
     assert_eq!((count(&first, "hands"), count(&first, "retries")), (12, 0), "{first}");
     assert_eq!(first["errors"], serde_json::json!({}));
     assert!(first["acts_per_hand"].as_f64() >= Some(10.0), "{first}");
     let latency = |name: &str| first["latency_ms"][name].as_f64().expect("a latency");
     let rising = ["p50", "p90", "p99", "p99.9", "max"].map(latency);
     assert!(rising[0] > 0.0 && rising.is_sorted(), "{first}");
+
     // For each of the four tables, the journal has one table creation, six deposits, six buy-ins, three deals, and the
     // actions. No player runs out of chips in three hands.
     let expected_lines = |report| 4 * (1 + 6 + 6 + 3) + count(report, "acts");
     assert_eq!(check_journal(&database, &journal_path).await, expected_lines(&first));
+
     // A second run on the same database uses other tables and players, and appends to the journal.
     let second = run_load(&args);
     assert_eq!(check_journal(&database, &journal_path).await, expected_lines(&first) + expected_lines(&second));
@@ -62,9 +66,11 @@ async fn dealer_embedded_in_load_test_keeps_reports_up_to_date() {
     let folder = tempfile::tempdir().expect("a folder");
     let url = format!("sqlite:{}", folder.path().join("load.db").display());
     let journal_path = folder.path().join("journal");
+
     let load = ["load", "--tables", "1", "--rate", "50", "--seconds", "600", "--database", &url];
     let _load = Process::start(&[&load[..], &["--journal", &journal_path.display().to_string()]].concat());
     eventually("the service to start", async || journal_path.exists()).await;
+
     let mut file = SqliteConnection::connect(&url).await.expect("the file");
     eventually("a counted hand", async || {
         sqlx::query("SELECT 1 FROM report_hands").fetch_optional(&mut file).await.expect("any tool can read")
@@ -81,7 +87,9 @@ async fn load_test_plays_through_several_dealer_addresses() {
     let serve = ServeProcess::start(&database);
     let addrs = format!("{0},{0}", serve.addr());
     let path = journal_path.display().to_string();
+
     let report = run_load(&["--tables", "4", "--hands", "3", "--connect", &addrs, "--journal", &path]);
+
     assert_eq!((count(&report, "hands"), count(&report, "retries")), (12, 0), "{report}");
     assert_eq!(serve.terminate(), Some(0));
     assert!(check_journal(&database, &journal_path).await > 12 * 10, "{report}");
@@ -94,17 +102,20 @@ fn load_test_can_watch_another_load_tests_tables() {
     let serve = ServeProcess::start(&folder.path().join("load.db"));
     let addr = serve.addr().to_string();
     let load = |args: &[&str]| run_load(&[&["--connect", &addr, "--tables", "2", "--warm-up", "0"], args].concat());
+
     let watched = thread::scope(|scope| {
         // The watchers start first, so they must wait for the tables to be created.
         let watchers = scope.spawn(|| load(&["--watchers", "6", "--seconds", "5"]));
         load(&["--rate", "50", "--seconds", "8"]);
         watchers.join().expect("no panic")
     });
+
     // Seating the players accounts for at most six updates per watcher, so any others come from play.
     assert!(count(&watched, "updates") > 6 * 6 && count(&watched, "retries") == 0, "{watched}");
     assert_eq!(count(&watched, "active_watchers"), 6, "{watched}");
     let delay = watched["delay_ms"]["p50"].as_f64().expect("a delay");
     assert!(delay > 0.0 && delay < 60_000.0, "{watched}");
+
     let late = ["load", "--connect", &addr, "--tables", "2", "--watchers", "6", "--seconds", "1"];
     let waiting = run(&[&late[..], &["--repeat"]].concat());
     assert!(waiting.code == Some(0) && waiting.out.is_empty(), "no line, so no measurement: {}", waiting.err);
@@ -121,7 +132,9 @@ fn repeated_load_test_reuses_its_tables() {
     let path = journal_path.display().to_string();
     let mut load = command(&["load", "--json", "--repeat", "--tables", "2", "--hands", "1", "--journal", &path]);
     load.stdin(File::open(&input).expect("a file"));
+
     let ended = Process::spawn(load).finish(TIMEOUT);
+
     assert!(ended.code == Some(0) && ended.err.starts_with("Ready"), "{}{}", ended.out, ended.err);
     let reports: Vec<_> = ended.out.lines().map(parse_report).collect();
     assert_eq!(reports.iter().map(|report| count(report, "hands")).collect::<Vec<_>>(), [2, 2, 2]);
@@ -130,6 +143,7 @@ fn repeated_load_test_reuses_its_tables() {
             serde_json::from_value(report["latency_histogram_us"].clone()).expect("a histogram");
         assert_eq!(histogram.iter().map(|(_, count)| count).sum::<u64>(), count(report, "acts"), "{report}");
     }
+
     // Each table is created and filled once, and then has three deals.
     let acts: u64 = reports.iter().map(|report| count(report, "acts")).sum();
     assert_eq!(journal::read(&journal_path).len() as u64, 2 * (1 + 6 + 6 + 3) + acts);
@@ -140,7 +154,9 @@ fn repeated_load_test_reuses_its_tables() {
 fn load_test_reports_throughput_relative_to_each_echo_baseline() {
     let folder = tempfile::tempdir().expect("a folder");
     let scratch = format!("sqlite:{}", folder.path().join("scratch.db").display());
+
     let report = run_load(&["--tables", "2", "--seconds", "2", "--warm-up", "0", "--echo", "--scratch", &scratch]);
+
     let acts = report["acts_per_second"].as_f64().expect("acts");
     for name in ["echo", "committing_echo"] {
         let echo = |value: &str| report[name][value].as_f64().unwrap_or_default();

@@ -34,11 +34,14 @@ fn only_background_panics_terminate_the_process() {
         ("call", 0, "the dealer keeps running"),
         ("clock", 0, "the dealer keeps running"),
     ];
+
     for (place, code, line) in places {
         let folder = tempfile::tempdir().expect("a folder");
         let mut command = command_for(&program, &["--exact", "cli::panics::serve_and_panic", "--ignored"]);
         command.env(PANIC_SITE_VAR, place).current_dir(folder.path());
+
         let ended = Process::spawn(command).finish(TIMEOUT);
+
         assert_eq!(ended.code, Some(code), "{place}: {}{}", ended.out, ended.err);
         let logged = ended.err.lines().find(|logged| logged.contains(line));
         let logged = logged.unwrap_or_else(|| panic!("{place}: {}", ended.err));
@@ -51,6 +54,7 @@ fn only_background_panics_terminate_the_process() {
 async fn serve_and_panic() {
     let place = std::env::var(PANIC_SITE_VAR).expect("a place");
     let serve = cli::run(Cli::parse_from(["razz-dealer", "serve", "--listen", "127.0.0.1:0"]));
+
     let plant = async {
         eventually("the key file", async || std::path::Path::new("razz-dealer.db.key").exists()).await;
         let panic = || panic!("a planted panic");
@@ -61,6 +65,7 @@ async fn serve_and_panic() {
             _ => deal_after_a_panic(place == "clock").await,
         }
     };
+
     tokio::select! {
         ended = Box::pin(serve) => panic!("serve has ended: {ended:?}"),
         () = Box::pin(plant) => {}
@@ -78,6 +83,7 @@ async fn deal_after_a_panic(by_clock: bool) {
     let dealer = Arc::new(Dealer::new(Arc::clone(&store), World::system(), SealingKey::new([1; 32]), decks));
     let mut server = TestServer::serve(store, Arc::clone(&dealer), Incoming::from).await;
     server.seat_three(pb::RulesPreset::Pokerstars, true).await;
+
     if by_clock {
         tokio::spawn(dealer.run_clock());
         let deal_after = Some(prost_types::Duration { seconds: 1, nanos: 0 });
@@ -89,5 +95,6 @@ async fn deal_after_a_panic(by_clock: bool) {
         server.client.dealer.deal(first.clone()).await.expect_err("the call fails");
         server.client.dealer.deal(first).await.expect("its retry works");
     }
+
     assert_eq!(server.table().await.next_hand_number, 2);
 }

@@ -13,6 +13,7 @@ fn endless_input_file_is_rejected() {
         "config print --strict --token-keys /dev/zero".to_owned(),
         "config print --strict --database postgres://127.0.0.1:1/razz?sslmode=require&sslrootcert=/dev/zero".to_owned(),
     ];
+
     for line in lines {
         let ended = run(&line.split(' ').collect::<Vec<_>>());
         assert!(ended.code == Some(2) && ended.err.contains("expected at most 4096 KiB"), "{line}: {}", ended.err);

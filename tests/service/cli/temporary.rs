@@ -47,6 +47,7 @@ impl Folders {
         let mut command = command(args);
         command.current_dir(self.working.path()).env("TMPDIR", self.temporary.path());
         command.stdout(File::create(&output).expect("an output file"));
+
         let mut running = Process::spawn(command);
         let has_output = |output: &Path| fs::metadata(output).expect("the output file").len() > 0;
         eventually_blocking(TIMEOUT, "the moment for the signal", || {
@@ -54,6 +55,7 @@ impl Folders {
                 || has_output(&output)
                 || (moment != SignalTime::Play && !self.temporary_files().is_empty())
         });
+
         running.signal(signal);
         running.finish(TIMEOUT).code
     }
@@ -64,16 +66,19 @@ impl Folders {
 fn temporary_database_is_removed_after_any_signal() {
     let folders = Folders::new();
     let load = ["load", "--tables", "2", "--seconds", "600", "--journal", "output"];
+
     for (signal, code) in SIGNALS {
         for args in [&load[..], &["replay", "--service", "long.phhs"]] {
             assert_eq!(folders.interrupt(args, signal, SignalTime::Play), *code, "{args:?} after SIG{signal}");
             assert_eq!(folders.temporary_files(), [""; 0], "{args:?} after SIG{signal}");
         }
+
         // The demo plays only one hand, so it may have finished before the signal arrived.
         let ended = folders.interrupt(&["demo"], signal, SignalTime::Play);
         assert!(ended == *code || ended == Some(0), "the demo after SIG{signal}: {ended:?}");
         assert_eq!(folders.temporary_files(), [""; 0], "the demo after SIG{signal}");
     }
+
     for (signal, code) in &SIGNALS[..2] {
         assert_eq!(folders.interrupt(&load, signal, SignalTime::Start), *code, "SIG{signal} at the start");
         assert_eq!(folders.temporary_files(), [""; 0], "SIG{signal} at the start");

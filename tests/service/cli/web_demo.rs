@@ -43,6 +43,7 @@ async fn web_demo_runs_end_to_end() {
     let output = output_dir.path().join("output");
     demo.current_dir(temporary.path()).env("TMPDIR", temporary.path()).stdout(File::create(&output).expect("a file"));
     let mut demo = Process::spawn(demo);
+
     let checks = async {
         let printed = || fs::read_to_string(&output).expect("the output");
         eventually_within(DEMO_TIMEOUT, "the start of the demo", async || {
@@ -58,6 +59,7 @@ async fn web_demo_runs_end_to_end() {
         assert_reconciles(&mut client).await;
     };
     timeout(DEMO_TIMEOUT, Box::pin(checks)).await.expect("the demo goes on");
+
     demo.signal("KILL");
     assert_eq!(demo.finish(TIMEOUT).code, None);
     assert_eq!(fs::read_dir(temporary.path()).expect("the folder").count(), 0);
@@ -100,12 +102,14 @@ async fn assert_bots_survive_staff_actions(client: &mut Client) {
     let tables = call!(client.tables, list_tables, ListTablesRequest { has_free_seat: true }).tables;
     let table = &tables[0].table_id[..];
     let other = &tables[1].table_id[..];
+
     call!(client.tables, close_table, CloseTableRequest { table_id: other, after_hand: true, request_id: "close" });
     call!(
         client.tables,
         take_seat,
         TakeSeatRequest { table_id: table, player_id: "you", buy_in: 400, request_id: "sit" }
     );
+
     let hand = wait_for_visitors_turn(client, table).await;
     sleep(Duration::from_secs(1)).await;
     assert_eq!(wait_for_visitors_turn(client, table).await.seq, hand.seq, "nobody acts for the visitor");
@@ -122,6 +126,7 @@ async fn assert_bots_survive_staff_actions(client: &mut Client) {
         void_hand,
         VoidHandRequest { hand_id: hand.hand_id[..], reason: "a test", request_id: "void" }
     );
+
     let next = wait_for_visitors_turn(client, table).await;
     assert_eq!((hand.players.len(), next.players.len()), (4, 2), "one bot comes back");
 }

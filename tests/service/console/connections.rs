@@ -26,6 +26,7 @@ async fn console_supports_hundreds_of_live_views() {
         Client::lazy(Address::from(dealer.addr()).with_token(Some(file)))
     };
     create_table(&mut client(Role::Platform)).await;
+
     let path = format!("/tables/{TABLE}/events");
     let mut views = Vec::new();
     for number in 0..320 {
@@ -36,12 +37,14 @@ async fn console_supports_hundreds_of_live_views() {
         view.read_until("data:").await;
         view.bytes.clear();
     }
+
     assert_eq!(get_status(console, "/", &token(Role::Auditor, "ada")).await, 200);
     client(Role::Cashier).wallets.deposit(requests::deposit(1, 500)).await.expect("chips");
     client(Role::Platform).tables.take_seat(requests::take_seat(1, 500)).await.expect("a seat");
     for view in &mut views {
         view.read_until(&requests::player(1)).await;
     }
+
     dealer.signal("TERM");
     for mut view in views {
         view.read_until(LAST_CHUNK).await;
@@ -54,6 +57,7 @@ async fn live_view_can_reconnect_after_max_connection_age() {
     let folder = folder_with_keys();
     let (dealer, console) = serve_with_console(&folder, "--max-connection-age 2");
     create_table(&mut dealer.client().await).await;
+
     for _ in 0..3 {
         let mut view = Page::get(console, &format!("/tables/{TABLE}/events"), "").await;
         assert_eq!(view.get_status().await, 200);
@@ -67,6 +71,7 @@ async fn console_returns_503_above_connection_limit() {
     let (dealer, _) = serve_with_console(&folder, "");
     let line = format!("console --connect {} --listen 127.0.0.1:0 --max-connections 2", dealer.addr());
     let (_running, console) = start_console(command_in(&folder, &line)).await;
+
     let mut held = Vec::new();
     // Eight loopback connections are admitted beyond the limit.
     for expected in [200; 2 + 8].into_iter().chain([503]) {

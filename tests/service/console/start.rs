@@ -22,6 +22,7 @@ fn invalid_console_options_fail_with_hint() {
     let (dealer, taken) = serve_with_console(&folder, "");
     let console = format!("console --connect {}", dealer.addr());
     let other = "serve --listen 127.0.0.1:0";
+
     let cases = [
         (format!("{console} --listen 0.0.0.0:0"), 2, "Give the dealer --token-keys"),
         (format!("{console} --listen {taken}"), 3, "console address"),
@@ -34,6 +35,7 @@ fn invalid_console_options_fail_with_hint() {
         (format!("{other} --console 127.0.0.1:0 {TLS} --client-ca ca.pem"), 2, "Add --token-keys"),
         (format!("serve --listen {taken} --console {taken}"), 2, "need different ports"),
     ];
+
     for (line, code, advice) in cases {
         let ended = Process::spawn(command_in(&folder, &line)).finish(TIMEOUT);
         assert!(ended.code == Some(code) && ended.err.contains(advice), "{line}: {:?}, {}", ended.code, ended.err);
@@ -46,7 +48,9 @@ async fn serve_passes_verifier_key_to_its_console() {
     let (dealer, console) = serve_with_console(&folder, "");
     let log = dealer.log();
     let name = log.split_once("\"verifier_key\":\"razz-dealer/").and_then(|(_, rest)| rest.split('+').next());
+
     let page = Page::get(console, "/", "").await.read_until("</html>").await;
+
     assert!(page.contains(&format!("key=razz-dealer%2F{}", name.expect("a key"))), "{page}");
 }
 
@@ -69,10 +73,13 @@ async fn console_ignores_credentials_and_listen_address_in_environment() {
         ("RAZZ_CERTIFICATE", "server.pem"),
         ("RAZZ_CERTIFICATE_KEY", "server.key"),
     ]);
+
     let (running, console) = start_console(command).await;
+
     for (token, expected) in [("", 303), ("wrong", 303), (auditor.as_str(), 200)] {
         assert_eq!(get_status(console, "/audit", token).await, expected, "{token}");
     }
+
     running.signal("TERM");
     let ended = running.finish(TIMEOUT);
     assert!(ended.code == Some(0) && ended.err.contains("plain HTTP"), "{}", ended.err);
@@ -84,6 +91,7 @@ async fn status_over_tls(authority: &Authority, address: SocketAddr, token: &str
     assert_eq!(socket.get_ref().1.alpn_protocol(), Some(&b"h2"[..]));
     let (mut client, connection) = h2::client::handshake(socket).await.expect("HTTP/2");
     tokio::spawn(connection);
+
     let cookies = format!("other={}; razz_token_{}={token}", "x".repeat(10_000), address.port());
     let request = Request::get(format!("https://{address}/audit")).header("cookie", cookies).body(());
     let (response, _) = client.send_request(request.expect("a request"), true).expect("sent");
@@ -99,6 +107,7 @@ async fn embedded_and_standalone_consoles_check_tokens_over_tls() {
     let (dealer, embedded) = serve_with_console(&folder, &format!("{TLS} --client-ca ca.pem --token-keys keys.json"));
     let line = format!("console --connect {} --ca ca.pem --listen 127.0.0.1:0 {TLS}", dealer.addr());
     let (_running, standalone) = start_console(command_in(&folder, &line)).await;
+
     let cases = [("wrong".to_owned(), 303), (token(Role::Player, "ann"), 403), (token(Role::Auditor, "ada"), 200)];
     for (token, expected) in cases {
         for console in [embedded, standalone] {

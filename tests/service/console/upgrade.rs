@@ -40,11 +40,14 @@ async fn console_uses_one_suspension_case_during_an_upgrade() {
         let head = submit_suspension(address, &token, request_id).await;
         assert!(head.contains(&format!("done={notice}\r\n")), "{head}");
     };
+
     expect("before", "suspend-shared").await;
+
     assert_eq!(support::command::run(&["migrate", "--finish", "--database", &owner]).code, Some(0));
     for (request_id, notice) in [("before", "suspend-shared"), ("after", "suspend"), ("after", "suspend")] {
         expect(request_id, notice).await;
     }
+
     let page = Page::get(address, "/player?id=ann", &token).await.read_until("</html>").await;
     assert_eq!(page.matches("End this case").count(), 2, "{page}");
 }

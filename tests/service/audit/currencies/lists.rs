@@ -69,6 +69,7 @@ async fn export_csv(client: &mut Client, filter: &pb::HandFilter, token: &str) -
         ..Default::default()
     };
     let mut parts = client.histories.export_hands(request).await?.into_inner();
+
     let mut text = String::new();
     let mut token = String::new();
     while let Some(part) = parts.message().with_timeout("a message").await? {
@@ -84,6 +85,7 @@ fn check_csv(text: &str, all_currencies: bool, expected: &[usize]) {
     let mut lines = text.lines();
     let column = if all_currencies { ",currency" } else { "" };
     assert_eq!(lines.next(), Some(format!("{}{column}", HEADER.trim_end()).as_str()));
+
     let found: Vec<_> =
         lines.map(|line| (line.split(',').nth(1).map(str::to_owned), line.split(',').nth(17))).collect();
     let line = |&index: &usize| (Some(table_id(index)), all_currencies.then_some(CURRENCIES[index]));
@@ -98,13 +100,16 @@ async fn check_filters(client: &mut Client) {
             let table_filter = table.map(table_id).unwrap_or_default();
             let filter =
                 pb::HandFilter { player_id, table_id: table_filter, currency, all_currencies, ..Default::default() };
+
             if table.is_none() {
                 let ids: Vec<String> = expected.iter().copied().map(table_id).collect();
                 assert_eq!(list_table_ids(client, &filter).await.expect("tables"), ids, "{filter:?}");
             }
+
             let hand = |&index: &usize| (table_id(index), CURRENCIES[index].to_owned());
             let both: Vec<_> = expected.iter().flat_map(|index| [hand(index), hand(index)]).collect();
             assert_eq!(list_hand_currencies(client, &filter).await.expect("hands"), both, "{filter:?}");
+
             let (text, token) = export_csv(client, &filter, "").await.expect("an export");
             check_csv(&text, all_currencies, expected);
             assert_eq!(export_csv(client, &filter, &token).await.expect("the rest").0, "", "{filter:?}");
@@ -118,6 +123,7 @@ async fn check_invalid_filters(client: &mut Client) {
         all_currencies,
         ..Default::default()
     };
+
     for (wrong, words) in [(filter("play", true), "all_currencies"), (filter("Play money", false), "currency")] {
         let refusals = [
             list_table_ids(client, &wrong).await.err(),
@@ -128,6 +134,7 @@ async fn check_invalid_filters(client: &mut Client) {
             assert!(status.code() == Code::InvalidArgument && status.message().contains(words), "{status}");
         }
     }
+
     let (_, token) = export_csv(client, &filter("", false), "").await.expect("an export");
     export_csv(client, &filter("play", false), &token).await.expect_err("the token is of another currency");
 }
@@ -136,6 +143,7 @@ async fn lists_and_exports_filter_by_currency(db: &TestDb) {
     let serve = db.serve();
     let mut client = serve.client().await;
     populate_tables(&mut client).await;
+
     check_filters(&mut client).await;
     check_invalid_filters(&mut client).await;
 
@@ -148,9 +156,11 @@ async fn lists_and_exports_filter_by_currency(db: &TestDb) {
         check_csv(&csv(source, &["--all-currencies"]).out, true, &[0, 1, 2, 3]);
         assert_eq!(csv(source, &["--currency", "play", "--all-currencies"]).code, Some(2));
     };
+
     let address = serve.addr().to_string();
     let url = db.dealer_url();
     check_command(["--connect", &address]);
+
     drop(client);
     assert_eq!(serve.terminate(), Some(0));
     check_command(["--database", &url]);

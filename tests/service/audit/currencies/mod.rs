@@ -21,6 +21,7 @@ async fn populate_tables(client: &mut Client) {
         let table_id = table_id(index);
         let settings = pb::TableSettings { currency: currency.clone(), ..settings(pb::RulesPreset::Pokerstars) };
         client.tables.create_table(create(&table_id, settings)).await.expect("a table");
+
         for number in [1, 2] {
             let deposit =
                 pb::DepositRequest { currency: currency.clone(), reference: "a bonus".into(), ..deposit(number, 500) };
@@ -30,6 +31,7 @@ async fn populate_tables(client: &mut Client) {
             let sit = pb::TakeSeatRequest { table_id, display_name, ..take_seat(number, 200) };
             client.tables.take_seat(sit).await.expect("a seat");
         }
+
         let deal = |number| pb::DealRequest { table_id: table_id.clone(), ..deal(number) };
         let first = client.dealer.deal(deal(1)).await.expect("dealt").into_inner().hand.expect("a hand");
         client.dealer.void_hand(void(&first.hand_id, "a test")).await.expect("voided");

@@ -52,14 +52,17 @@ async fn run_without_triggers(db: &TestDb, sql: &str) {
 
 fn check_summaries(source: [&str; 2]) {
     let reconcile = |more: &[&str]| run(&[&["reconcile"], &source[..], more].concat()).out;
+
     let text = reconcile(&[]);
     assert!(
         text.contains("\ncurrency cup: 1000 chips\ncurrency play: 2000 chips\n4 tables, 8 hands, 6 wallets"),
         "{text}"
     );
     assert!(text.ends_with(" 1000 chips: 0 findings\n"), "{text}");
+
     let text = reconcile(&["--table", &table_id(2)]);
     assert!(text.contains("\ncurrency cup: 400 chips\n1 table") && text.ends_with(" 0 chips: 0 findings\n"), "{text}");
+
     let summary: Value = serde_json::from_str(&reconcile(&["--json"])).expect("one object");
     assert_eq!((&summary["chips"], &summary["currencies"]), (&json!(1000), &json!({"cup": 1000, "play": 2000})));
 }
@@ -67,6 +70,7 @@ fn check_summaries(source: [&str; 2]) {
 async fn reconcile_totals_each_currency_separately(db: &TestDb) {
     let serve = db.serve();
     populate_tables(&mut serve.client().await).await;
+
     check_summaries(["--connect", &serve.addr().to_string()]);
     assert_eq!(serve.terminate(), Some(0));
     let url = db.dealer_url();

@@ -37,6 +37,7 @@ async fn acknowledged_finding_is_tolerated_until_the_damage_changes() {
     let zeros = "bytes = zeroblob(9)";
     let of_hand = format!("{LAST_HAND} AND seq = 2");
     let of_ann = "player = 'ann' AND seq = 1";
+
     // The further damage changes the text of the finding only in the first case.
     for (table, rows, damage, further) in [
         ("wallets", "player = 'cy'", "balance = 301", "balance = 302"),
@@ -49,6 +50,7 @@ async fn acknowledged_finding_is_tolerated_until_the_damage_changes() {
         let mut audited = AuditedDb::new().await;
         audited.owner.run(&format!("UPDATE {table} SET {damage} WHERE {rows}")).await;
         let ids = audited.finding_ids();
+
         let accepted = audited.acknowledge(&ids);
         assert_exit(&accepted, 0, &[&format!("[id {}] (at 20", ids[0]), "ticket 7"]);
         assert!(!accepted.out.contains('\u{1b}'));
@@ -63,6 +65,7 @@ async fn acknowledged_finding_is_tolerated_until_the_damage_changes() {
         audited.owner.run(&format!("UPDATE {table} SET {further} WHERE {rows}")).await;
         audited.assert_both_checks_exit(1, &[]);
         assert_exit(&audited.acknowledge(&ids), 2, &["no finding has the ID"]);
+
         audited.owner.write_and_sign(&audited.honest).await;
         let fixed = audited.check(&["--full"]);
         assert_eq!((fixed.code, fixed.out.contains("acknowledged")), (Some(0), false), "{damage}: {}", fixed.out);
@@ -76,10 +79,12 @@ async fn acknowledgement_stays_valid_after_further_play() {
     let damage = format!("UPDATE hand_records SET bytes = zeroblob(9) WHERE {LAST_HAND} AND seq = 2");
     audited.owner.run(&damage).await;
     assert_exit(&audited.acknowledge(&audited.finding_ids()), 0, &[]);
+
     steps.push(Step { id: 50, operation: Operation::Hand { table: 1, seed: 4, calls: 1 } });
     audited.owner.write_and_sign(&audited.owner.books(&steps)).await;
     audited.owner.run(&damage).await;
     audited.assert_both_checks_exit(0, &["acknowledged findings: 1\n"]);
+
     audited.owner.run(&damage.replace("seq = 2", "seq = 3")).await;
     audited.assert_both_checks_exit(1, &["(changed since it was acknowledged at 20"]);
 }
@@ -87,6 +92,7 @@ async fn acknowledgement_stays_valid_after_further_play() {
 #[tokio::test]
 async fn rejected_acknowledgement_leaves_state_file_unchanged() {
     let mut audited = AuditedDb::new().await;
+
     for (damage, why) in [
         ("INSERT INTO report_rake VALUES ('', 0, false, 0, '', 1, 1)", "the finding is about the reports"),
         (
@@ -103,6 +109,7 @@ async fn rejected_acknowledgement_leaves_state_file_unchanged() {
         }
         assert_eq!(audited.saved_state(), before);
     }
+
     let id = "0123456789abcdef";
     for (options, why) in [
         (&["--acknowledge", id][..], "--reason"),
@@ -122,6 +129,7 @@ async fn findings_beyond_state_file_limit_still_fail_the_check() {
     steps.extend((100..1_101).map(|id| Step { id, operation: Operation::Deposit(player("dee"), 1) }));
     audited.owner.write_and_sign(&audited.owner.books(&steps)).await;
     audited.owner.run("UPDATE wallet_records SET stored_at = stored_at - 9000000 WHERE player = 'dee'").await;
+
     assert_exit(&audited.acknowledge(&audited.finding_ids()), 1, &["more findings than the state file keeps"]);
     assert_exit(&audited.acknowledge(&audited.finding_ids()), 0, &["acknowledged findings: 1001\n"]);
 }
@@ -139,6 +147,7 @@ async fn each_lost_staff_record_is_a_separate_finding() {
     audited.owner.run(&[add(1, "ann"), add(2, "bob")].join(";")).await;
     assert_exit(&audited.check(&[]), 0, &["not checked: 2 staff records that no earlier check has seen"]);
     audited.assert_both_checks_exit(0, &["checked: 2 staff records against the state file"]);
+
     for (lost, next) in [("bob", "cy"), ("cy", "dee")] {
         audited.owner.run("DELETE FROM staff_records WHERE number = 2").await;
         audited.assert_both_checks_exit(
@@ -150,6 +159,7 @@ async fn each_lost_staff_record_is_a_separate_finding() {
         audited.owner.run(&add(2, next)).await;
         audited.assert_both_checks_exit(0, &[]);
     }
+
     audited.owner.run(&add(5, "eve")).await;
     audited.assert_both_checks_exit(1, &["staff records 3 to 4 are missing"]);
 }
@@ -158,6 +168,7 @@ async fn each_lost_staff_record_is_a_separate_finding() {
 async fn changed_report_version_fails_the_full_check() {
     let mut audited = AuditedDb::new().await;
     assert_exit(&audited.check(&["--full"]), 0, &["checked: the reports"]);
+
     audited.owner.run("UPDATE report_cursor SET version = version + 1").await;
     assert_exit(&audited.check(&[]), 0, &[]);
     assert_exit(
@@ -165,6 +176,7 @@ async fn changed_report_version_fails_the_full_check() {
         2,
         &["another version of the dealer", "an earlier check compared the reports"],
     );
+
     audited.owner.run("UPDATE report_cursor SET version = version - 1").await;
     audited.assert_both_checks_exit(0, &[]);
 }

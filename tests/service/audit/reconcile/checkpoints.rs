@@ -40,6 +40,7 @@ async fn assert_forgery_detected(forgery: impl FnOnce(&mut Vec<Step>), name: &st
         0,
         &["checked: 1 checkpoint from outside, confirming 21 of 21 leaves\n"],
     );
+
     forgery(&mut steps);
     let forged = owner.books(&steps);
 
@@ -104,6 +105,7 @@ async fn multiple_checkpoints_help_locate_a_change_to_the_log() {
     }
     write_file(folder.path(), "notes.txt", "Other files do not matter.");
     owner.write(&honest, &honest, &honest).await;
+
     let words =
         ["5 checkpoints from outside, confirming 18 of 21 leaves\n", "not checked: 3 leaves that no checkpoint"];
     assert_exit(&reconcile_against(&owner, &path, &[]), 0, &words);
@@ -114,12 +116,14 @@ async fn multiple_checkpoints_help_locate_a_change_to_the_log() {
     let words =
         ["The checkpoint of size 8 matches. The first change is in leaves 8 to 10, ", "wallet of thief, record 1"];
     assert_exit(&reconcile_against(&owner, &path, &[]), 1, &words);
+
     // The root hash covers all tables, so `--table` reports the same finding.
     assert_exit(
         &reconcile_against(&owner, &path, &["--table", &support::forged_db::table_id(1).to_string()]),
         1,
         &words,
     );
+
     let output = reconcile_against(&owner, &path, &["--json"]).out;
     let lines: Vec<serde_json::Value> = output.lines().map(|line| line.parse().expect("JSON")).collect();
     let [finding, summary] = lines.as_slice() else { panic!("{lines:?}") };
@@ -134,6 +138,7 @@ async fn unverifiable_checkpoint_is_an_input_error() {
     let folder = tempfile::tempdir().expect("a folder");
     let books = owner.books(&history());
     let note = owner.write_and_sign(&books).await;
+
     assert_exit(
         &reconcile_against(&owner, &folder.path().display().to_string(), &[]),
         2,
@@ -144,6 +149,7 @@ async fn unverifiable_checkpoint_is_an_input_error() {
         2,
         &["checkpoint missing.checkpoint: No such file"],
     );
+
     let cases = [
         (Checkpoint::sign(books.head(21), &[signer(2)]).expect("a note"), 2, "it is not signed with this key"),
         (note.replace("\n21\n", "\n20\n"), 2, "its signature is false"),
@@ -154,6 +160,7 @@ async fn unverifiable_checkpoint_is_an_input_error() {
     for (content, code, words) in cases {
         assert_exit(&reconcile_against(&owner, &write_file(folder.path(), "kept", &content), &[]), code, &[words]);
     }
+
     assert_exit(
         &reconcile(&owner, &["--checkpoint", &write_file(folder.path(), "kept", &note)]),
         2,

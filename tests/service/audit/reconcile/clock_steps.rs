@@ -25,6 +25,7 @@ async fn assert_finding_count(case: &str, wallets: &[Times], expected: usize) {
     let start = World::system().now() - 600 * SECOND;
     let db = TestDb::sqlite();
     let store = db.store().await;
+
     let mut updates = Vec::new();
     for (number, times) in (0..).zip(wallets) {
         for (seq, (signed_at, stored_at)) in (1..).zip(*times) {
@@ -60,6 +61,7 @@ async fn step_that_dealers_follow_later_is_no_finding() {
         ("one dealer follows at once", &[&[(0, 0), (-9, -9)], &[(29, 19)]]),
         ("two dealers take turns", &[&[(0, 0), (1, -9), (-8, -8), (27, 17), (18, 18), (29, 19)]]),
     ];
+
     for (case, wallets) in cases {
         assert_finding_count(case, wallets, 0).await;
     }
@@ -76,6 +78,7 @@ async fn step_excuses_only_what_both_kinds_of_time_show() {
         ("stored_at forged during a step", &[STEP, &[(30, 30), (31, 1)]], 1),
         ("signed time forged during a step", &[STEP, &[(60, 30), (31, 31)]], 1),
     ];
+
     for (case, wallets, findings) in cases {
         assert_finding_count(case, wallets, findings).await;
     }
@@ -90,6 +93,7 @@ async fn step_at_a_table_is_no_finding_even_just_after_a_check() {
         let folder = tempfile::tempdir().expect("a folder");
         let state = folder.path().join("audit.state").display().to_string();
         let url = owner.url();
+
         let mut steps = history()[..5].to_vec();
         let mut updates = Vec::new();
         for (seed, (signed_at, stored_at)) in (1..).zip(STEP) {
@@ -99,6 +103,7 @@ async fn step_at_a_table_is_no_finding_even_just_after_a_check() {
                 updates.push(format!("UPDATE {kind}_records SET stored_at = {new} WHERE stored_at = {old}"));
             }
         }
+
         owner.write_and_sign(&owner.books(&steps[..6])).await;
         assert_exit(&run(&["reconcile", "--database", &url, "--state", &state, "--full"]), 0, &[]);
 

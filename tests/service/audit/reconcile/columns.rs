@@ -44,7 +44,9 @@ const UNCHECKED: &[(&str, &str, &str)] = &[
 async fn every_column_is_audited_or_documented_as_unchecked() {
     let file = TestDb::sqlite();
     let server = TestDb::postgres().await;
+
     let (in_file, in_server) = tokio::join!(change_each_column(&file), change_each_column(&server));
+
     let listed =
         UNCHECKED.iter().flat_map(|(table, names, _)| names.split(' ').map(move |name| format!("{table}.{name}")));
     let gone: Vec<String> = listed.filter(|name| !in_file.contains(name) && !in_server.contains(name)).collect();
@@ -55,6 +57,7 @@ async fn every_column_is_audited_or_documented_as_unchecked() {
 async fn change_each_column(db: &TestDb) -> BTreeSet<String> {
     let mut filled = PopulatedDb::new(db).await;
     let all = filled.columns().await;
+
     let mut wrong = Vec::new();
     for columns in all.chunk_by(|one, next| one.table == next.table) {
         let table = &columns[0].table;
@@ -77,6 +80,7 @@ async fn change_each_column(db: &TestDb) -> BTreeSet<String> {
             }
         }
     }
+
     assert!(wrong.is_empty(), "{:?}: {wrong:#?}", filled.dialect);
     filled.close().await;
     all.iter().map(|column| format!("{}.{}", column.table, column.name)).collect()
@@ -184,6 +188,7 @@ async fn plausible_looking_edits_and_extra_rows_are_reported(db: &TestDb) {
             ),
         ],
     };
+
     let table_cases = [SINGLE_TABLE_CASES, dialect_cases].concat();
     for (cases, only) in [(WHOLE_DATABASE_CASES, None), (&table_cases, None), (&table_cases, Some(TABLE))] {
         for (table, change, expected) in cases {

@@ -29,6 +29,7 @@ pub fn assert_exit(ended: &RunOutput, code: i32, words: &[&str]) {
 async fn reconcile_exit_code_distinguishes_findings_from_errors() {
     let played = PlayedDb::new().await;
     let path = played.copy();
+
     assert_exit(&reconcile(&path, &[]), 0, &["2 tables, 4 hands, 5 wallets, ", " chips: 0 findings\n"]);
     assert_exit(&reconcile(&path, &[]), 0, &["not checked: the reports", "not checked: the positions of webhooks"]);
     assert_exit(
@@ -43,6 +44,7 @@ async fn reconcile_exit_code_distinguishes_findings_from_errors() {
     tamper(&path, DAMAGE).await;
     let words = ["wallet of p1-of-2: the balance is 95, replay gives 100\n", ": 2 findings\n"];
     assert_exit(&reconcile(&path, &[]), 1, &words);
+
     let output = reconcile(&path, &["--json"]);
     assert_eq!(output.code, Some(1));
     let lines: Vec<serde_json::Value> = output.out.lines().map(|line| line.parse().expect("JSON")).collect();
@@ -57,8 +59,10 @@ async fn finding_includes_the_hands_number_and_id() {
     let played = PlayedDb::new().await;
     let path = played.damaged_copy("UPDATE hand_records SET hash = zeroblob(32) WHERE hand = :H2 AND seq = 3").await;
     let id = played.names.expand_sql(":H2", ToString::to_string);
+
     let output = reconcile(&path, &[]);
     assert!(output.out.contains(&format!("table {TABLE} hand 2 ({id}), record 3: ")), "{}", output.out);
+
     let output = reconcile(&path, &["--json"]).out;
     let first: serde_json::Value = output.lines().next().expect("a finding").parse().expect("JSON");
     assert_eq!((&first["hand"], &first["hand_number"]), (&id.into(), &2.into()));
@@ -70,6 +74,7 @@ fn non_database_files_are_rejected_and_left_unchanged() {
     let missing = folder.path().join("missing.db");
     assert_exit(&reconcile(&missing, &[]), 2, &["missing.db", "No such file"]);
     assert!(!missing.exists(), "no database is made");
+
     let files = [("empty.db", &b""[..]), ("letter.txt", b"Dear auditor"), ("short.db", b"SQLite format 3\0")];
     for (name, content) in files {
         let other = folder.path().join(name);
@@ -92,11 +97,14 @@ async fn reconcile_rpc_returns_findings_and_summary() {
     let path = played.copy();
     let serve = ServeProcess::start(&path);
     assert_exit(&reconcile(&path, &[]), 0, &[]);
+
     let (findings, summary) = reconcile_by_rpc(&serve, "").await.expect("an answer");
     assert_eq!(findings, []);
     assert_eq!((summary.table_count, summary.hand_count, summary.wallet_count), (2, 4, 5));
+
     let (findings, summary) = reconcile_by_rpc(&serve, &TABLE.to_string()).await.expect("an answer");
     assert_eq!((findings, summary.table_count, summary.wallet_count), (vec![], 1, 0));
+
     assert_eq!(reconcile_by_rpc(&serve, "nine").await.expect_err("no id").code(), Code::InvalidArgument);
     assert_eq!(reconcile_by_rpc(&serve, UNKNOWN_TABLE).await.expect_err("no table").code(), Code::NotFound);
     assert_eq!(serve.terminate(), Some(0));
@@ -108,6 +116,7 @@ async fn reconcile_rpc_returns_findings_and_summary() {
     assert_eq!(types, [pb::FindingType::Balance, pb::FindingType::Total]);
     assert_eq!(findings[0].player_id, "p1-of-2");
     assert_eq!(findings[0].text, "wallet of p1-of-2: the balance is 95, replay gives 100");
+
     let (findings, _) = reconcile_by_rpc(&serve, &EMPTY_TABLE.to_string()).await.expect("an answer");
     assert_eq!(findings, [], "the damage is elsewhere");
     assert_eq!(serve.terminate(), Some(0));
@@ -121,6 +130,7 @@ async fn reconcile_by_rpc(
     let mut client = serve.client().await;
     let request = pb::ReconcileRequest { table_id: table_id.to_owned(), ..pb::ReconcileRequest::default() };
     let mut responses = client.audits.reconcile(request).await?.into_inner();
+
     let mut findings = Vec::new();
     let mut summary = None;
     while let Some(response) = responses.message().with_timeout("a message").await? {
@@ -130,6 +140,7 @@ async fn reconcile_by_rpc(
         findings.extend(response.findings);
         summary = response.summary;
     }
+
     let summary = summary.expect("a summary");
     assert_eq!(usize::try_from(summary.finding_count), Ok(findings.len()));
     Ok((findings, summary))

@@ -38,6 +38,7 @@ async fn play_hands(store: Arc<dyn Store>, number: u16) {
 async fn audit_during_play_has_no_findings(db: &TestDb) {
     let store = db.store().await;
     let tables: Vec<_> = (1..=3).map(|number| tokio::spawn(play_hands(Arc::clone(&store), number))).collect();
+
     // Keep moving leaves from the queue to the log, and advancing the head, while the audits run.
     let log = Log::new(Arc::clone(&store), vec![signer(1)]);
     let audited = Arc::new(AtomicBool::new(false));
@@ -49,6 +50,7 @@ async fn audit_during_play_has_no_findings(db: &TestDb) {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     });
+
     let mut hands = 0;
     let mut moved = 0;
     let mut baselines = Baselines::default();
@@ -59,11 +61,13 @@ async fn audit_during_play_has_no_findings(db: &TestDb) {
         hands = reconciled.progress.hands;
         baselines = assert_clean_audit(&*store, &baselines, Extent::New).await;
     }
+
     audited.store(true, Ordering::Relaxed);
     turns.await.expect("turns");
     for table in tables {
         table.await.expect("played");
     }
+
     assert!(moved > 5, "only {moved} audits saw something new");
     assert_eq!(
         assert_clean_audit(&*store, &baselines, Extent::New).await,

@@ -264,6 +264,7 @@ async fn each_kind_of_damage_gives_exactly_its_findings() {
     for only in [None, Some(TABLE), Some(EMPTY_TABLE)] {
         assert_eq!(audit_file(&played.copy(), only).await.findings, []);
     }
+
     for (change, expected) in [TABLES, TABLE_RECORDS, WALLETS, HANDS].concat() {
         let path = played.damaged_copy(change).await;
         let findings = played.names.describe(&audit_file(&path, None).await.findings);
@@ -376,7 +377,9 @@ async fn every_damaged_row_is_reported_in_a_single_audit() {
                    UPDATE wallets SET hash = x'00' WHERE player = 'house'; \
                    UPDATE wallets SET balance = balance + 1 WHERE player = 'p1-of-2'";
     let path = played.damaged_copy(changes).await;
+
     let findings = played.names.describe(&audit_file(&path, None).await.findings);
+
     let expected = [
         "record: hand H1, record 1: ",
         "record: hand H2, record 9: ",
@@ -395,6 +398,7 @@ async fn every_damaged_row_is_reported_in_a_single_audit() {
 async fn single_table_audit_ignores_damage_at_other_tables() {
     let played = PlayedDb::new().await;
     let path = played.damaged_copy("UPDATE tables SET bank = 7 WHERE id = :T").await;
+
     assert_eq!(audit_file(&path, Some(EMPTY_TABLE)).await.findings, []);
     let findings = played.names.describe(&audit_file(&path, Some(TABLE)).await.findings);
     assert!(findings_match(&findings, &["balance: table T: the bank is 7"]), "{findings:?}");
@@ -409,7 +413,9 @@ async fn aborted_audit_keeps_earlier_findings() {
     connection.execute("ALTER TABLE wallets RENAME TO purses").await.expect("renamed");
     connection.close().await.expect("closed");
     let store = SqliteStore::open(&path).await.expect("a store");
+
     let unfinished = reconcile(&store, None, &mut |_| {}).await.expect_err("there are no wallets");
+
     assert_eq!(unfinished.so_far.findings.len(), 1, "{unfinished:?}");
     assert!(unfinished.to_string().starts_with("not finished after "), "{unfinished}");
 }

@@ -22,6 +22,7 @@ async fn check_deck_audit(mut owner: DbOwner) {
     let books = owner.books(&history());
     // The second hand of the first table is step 13 of the history, and uses seed 3.
     let hand = HandId::first_at(Micros(owner.start.0 + 13_000));
+
     let mut destroyed = encrypted_deck(&sealing_key(1), hand, 2, 3);
     destroyed[100] ^= 1;
     let unreadable = ["table 0101* hand 2 (*): its deck cannot be read: it was changed, or it is the deck of another"];
@@ -30,6 +31,7 @@ async fn check_deck_audit(mut owner: DbOwner) {
     let seed = Seed::new([3; 32]);
     let script = DeckSecret::Script { salts: SaltsKey::of(&seed), deck: DeckSecret::Seed(seed).dealt().deck };
     let scripted = ["table 0101* hand 2 (*): *it is a script, but the first record calls it random"];
+
     // Each case has the key, the encrypted deck, the expected findings, and how many of the three decks are checked.
     let cases: [(u8, Vec<u8>, &[&str], u64); 6] = [
         (1, encrypted_deck(&sealing_key(1), hand, 2, 3), &[], 3),
@@ -39,13 +41,16 @@ async fn check_deck_audit(mut owner: DbOwner) {
         (1, seal(&sealing_key(1), [0; 24], hand.0, 2, &script), &scripted, 3),
         (2, encrypted_deck(&sealing_key(2), hand, 2, 4), &[], 2),
     ];
+
     owner.write(&books, &books, &books).await;
     for (sealer, deck, expected, opened) in cases {
         let key_id = owner.dialect().bytes_literal(&sealing_key(sealer).id().0);
         let deck = owner.dialect().bytes_literal(&deck);
         owner.run(&format!("UPDATE hands SET key_id = {key_id}, sealed = {deck} WHERE number = 2")).await;
+
         let without_keys = owner.audit(&Scope::default()).await;
         assert_eq!((without_keys.records.findings, without_keys.coverage.opened_decks), (vec![], 0));
+
         for (only, opened) in [(None, opened), (Some(table_id(1)), opened - 1)] {
             let report = owner.audit(&Scope { only, keys: Some(sealing_key(1).into()), ..Scope::default() }).await;
             let findings: Vec<String> = report.records.findings.iter().map(ToString::to_string).collect();
@@ -72,17 +77,21 @@ async fn seed_reused_across_tables_is_a_finding(db: &TestDb) {
     let mut models = [Model::with_open_hand(&*store, 1).await, Model::with_open_hand(&*store, 2).await];
     let scope = Scope { keys: Some(models[0].key.clone().into()), ..Scope::default() };
     let mut baselines = Baselines::default();
+
     for (model, expected) in
         models.iter_mut().zip([&[][..], &["table * hand 1 (*): its deck has the same seed as hand "]])
     {
         model.commit(&*store, model.void("void")).await.expect("voided");
         hash_log(&store).await;
+
         let (incremental, next_baselines) = check_since(&*store, &scope, &baselines, Extent::New, &mut |_| {}).await;
+
         let findings: Vec<String> = incremental.records.findings.iter().map(ToString::to_string).collect();
         assert!(findings_match(&findings, expected), "{findings:#?}");
         assert_eq!(check(&*store, &scope, &mut |_| {}).await.0.records.findings, incremental.records.findings);
         baselines = next_baselines.expect("a whole audit").expect("baselines");
     }
+
     store.close().await;
 }
 
@@ -94,6 +103,7 @@ async fn seed_reused_at_one_table_is_a_finding() {
     owner.write_and_sign(&owner.books(&steps)).await;
     let expected =
         format!("table 0101* hand 2 (*): *same seed as hand {}", HandId::first_at(Micros(owner.start.0 + 5_000)));
+
     for only in [None, Some(table_id(1))] {
         let report = owner.audit(&Scope { only, keys: Some(sealing_key(1).into()), ..Scope::default() }).await;
         let findings: Vec<String> = report.records.findings.iter().map(ToString::to_string).collect();

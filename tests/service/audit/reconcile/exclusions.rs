@@ -53,6 +53,7 @@ async fn hands_after_a_buy_in_are_reported_too() {
         "ann was dealt in at 2026-01-15T08:00:20",
         "the first of 3 such hands, and the last was dealt at 2026-01-15T08:01:00",
     ];
+
     for (suspended_at, code) in [(-60, 0), (-DAY, 1)] {
         assert_exit(&audit_with_staff_records(&[suspended_at]).await, code, &words);
     }

@@ -41,6 +41,7 @@ async fn forge(path: &Path, forgery: Forgery) {
     let transfers =
         store.transfers(&TransferQuery::all(TransferScope::wallet(wallet.clone())), None, 1_000).await.expect("read");
     store.close().await;
+
     let mut sql = Vec::new();
     let mut write = |stream: &Stream, tip: &mut Tip, bytes: Vec<u8>| {
         let record = ChainedRecord::next(stream, *tip, bytes);
@@ -55,6 +56,7 @@ async fn forge(path: &Path, forgery: Forgery) {
         sql.push(format!("UPDATE {table} SET bytes = {bytes}, hash = {hash} WHERE {row} AND seq = {seq}"));
         *tip = record.tip();
     };
+
     let mut tip = Tip::default();
     let mut tips = vec![Tip::default()];
     for stored in records {
@@ -63,6 +65,7 @@ async fn forge(path: &Path, forgery: Forgery) {
         write(&Stream::Table(TABLE), &mut tip, record.encode());
         tips.push(tip);
     }
+
     let mut last_hand = Hash::default();
     let mut last_hash = Hash::default();
     for hand in hands {
@@ -79,12 +82,14 @@ async fn forge(path: &Path, forgery: Forgery) {
         last_hand = tip.hash;
         last_hash = if hand.results.is_empty() { last_hash } else { tip.hash };
     }
+
     let mut wallet_tip = Tip::default();
     for transfer in transfers {
         let mut record = WalletRecord::decode(&transfer.stored.record.bytes).expect("a record");
         forgery(Record::Wallet(&mut record));
         write(&Stream::Wallet(wallet.clone()), &mut wallet_tip, record.encode());
     }
+
     let hash = blob_literal(&tip.hash.0);
     let last_hash = blob_literal(&last_hash.0);
     let wallet_tip = blob_literal(&wallet_tip.hash.0);
@@ -316,6 +321,7 @@ async fn hand_marked_as_scripted_is_counted_in_summary() {
     let url = format!("sqlite:{}", path.display());
     let keys = write_key_file(path.parent().expect("a folder"));
     let reconcile = |more: &[&str]| run(&[&["reconcile", "--database", &url], more].concat());
+
     assert_exit(&reconcile(&[]), 0, &["\nnot random: 1 hand with a scripted deck\n"]);
     assert_exit(&reconcile(&["--json"]), 0, &[r#""scripted_hands":1"#]);
     assert_exit(
@@ -332,8 +338,10 @@ async fn hand_id_with_a_wrong_timestamp_is_a_finding() {
     let path =
         played.damaged_copy("UPDATE hand_records SET stored_at = stored_at + 86400000000 WHERE hand = :H4").await;
     forge(&path, |record| edit_hand(4, record, |record| record.origin.at.0 += 86_400_000_000)).await;
+
     let findings = played.names.describe(&audit_file(&path, None).await.findings);
     assert!(findings_match(&findings, &["time: hand H4: its time is 864"]), "{findings:?}");
+
     // A first record that is older than the ID is a finding too, because no stall can explain it.
     let path = played.copy();
     forge(&path, |record| edit_hand(4, record, |record| record.origin.at.0 -= 86_400_000_000)).await;
@@ -344,6 +352,7 @@ async fn hand_id_with_a_wrong_timestamp_is_a_finding() {
 #[tokio::test(flavor = "multi_thread")]
 async fn forged_records_with_valid_hashes_are_detected() {
     let played = PlayedDb::new().await;
+
     for (name, forgery, expected) in [CARD_FORGERIES, GAME_FORGERIES, CHIP_FORGERIES].concat() {
         let path = played.copy();
         forge(&path, forgery).await;
@@ -359,6 +368,7 @@ async fn audit_with_keys_detects_wrong_action_after_timeout() {
     let path = played.copy();
     let scope = Scope { keys: Some(support::test_dealer::sealing_key(1).into()), ..Scope::default() };
     assert_eq!(record_findings(&played, &path, &scope).await, [""; 0]);
+
     let forgery: Forgery = |record| {
         edit_hand(2, record, |record| {
             if let [Event::Called { seat, .. }] = record.events[..] {
@@ -367,7 +377,9 @@ async fn audit_with_keys_detects_wrong_action_after_timeout() {
         });
     };
     forge(&path, forgery).await;
+
     let findings = record_findings(&played, &path, &scope).await;
+
     let expected = [
         "replay: hand H2, record *: after this time-out, the action must be fold",
         "replay: hand H2, record *: seat * calls *, but by the rules seat * folds",

@@ -74,13 +74,16 @@ async fn incremental_audit_can_resume_after_any_commit(db: &TestDb) {
         Some(|it, id| it.leave(1, id)),
         Some(|it, id| it.withdraw(1, id, 5)),
     ];
+
     for step in script {
         loop {
             let commit = step.unwrap_or(until_played_out)(&model, &splits.len().to_string());
             model.commit(store, commit).await.expect("committed");
+
             // The baselines do not advance past records that the log has not hashed yet.
             let last = splits.last().expect("baselines");
             assert_eq!(assert_clean_audit(store, last, Extent::New).await, *last);
+
             hash_log(&shared).await;
             let next = assert_clean_audit(store, last, Extent::New).await;
             assert_eq!(next, assert_clean_audit(store, &Baselines::default(), Extent::Full).await);
@@ -90,6 +93,7 @@ async fn incremental_audit_can_resume_after_any_commit(db: &TestDb) {
             }
         }
     }
+
     splits.dedup();
     assert_eq!(splits.last().map(Baselines::hand_count), Some(3));
     for split in &splits {
@@ -107,11 +111,14 @@ async fn incremental_audit_detects_an_erased_mid_hand_record(db: &TestDb) {
     hash_log(&store).await;
     let baselines = assert_clean_audit(&*store, &Baselines::default(), Extent::Full).await;
     store.close().await;
+
     let erase = "DELETE FROM table_records WHERE request_id = 'out'; \
                  UPDATE tables SET (seq, hash) = (SELECT seq, hash FROM table_records ORDER BY seq DESC LIMIT 1)";
     db.tamper(erase).await;
+
     let store = db.store().await;
     let found = findings_text(audit_from_baselines(&*store, &baselines, Extent::New).await.0);
+
     assert!(found.ends_with("is missing, or has changed since an earlier check") && !found.contains('\n'), "{found}");
     store.close().await;
 }
@@ -125,6 +132,7 @@ async fn transfers_without_matching_table_record_are_detected() {
         let honest = owner.books(&history());
         owner.write(&honest, &honest, &honest).await;
         let baselines = owner.audit_since(&Baselines::default(), Extent::Full).await.1.expect("baselines");
+
         // The transfers refer to records that move no chips, to records before the first or after the last, or to a
         // table that does not exist.
         for places in [[(1, 1), (2, 1)], [(1, 0), (2, 0)], [(1, 90), (1, 91)], [(9, 1), (9, 2)]] {
@@ -141,6 +149,7 @@ async fn transfers_without_matching_table_record_are_detected() {
             }
             let forged = owner.books(&steps);
             owner.write(&forged, &forged, &forged).await;
+
             for extent in [Extent::New, Extent::Full] {
                 let found = findings_text(owner.audit_since(&baselines, extent).await.0);
                 assert!(found.contains("transfer"), "{:?}, {extent:?}, {places:?}: {found}", owner.dialect());
@@ -159,11 +168,13 @@ async fn cost_of_incremental_audit_does_not_grow_with_number_of_old_hands() {
         }
         hash_log(store).await;
     }
+
     // Use a private server, because dead rows count as reads and `VACUUM` keeps them while an older transaction is open
     // in any database. Disable autovacuum, because new statistics could change a query plan.
     let cluster = Cluster::start();
     run(cluster.url(), "ALTER SYSTEM SET autovacuum = off").await;
     run(cluster.url(), "SELECT pg_reload_conf()").await;
+
     let cost = async |old: u32| {
         let db = TestDb::Postgres(Fleet::with_database(cluster.create_database().await));
         let store = db.store().await;
@@ -173,14 +184,17 @@ async fn cost_of_incremental_audit_does_not_grow_with_number_of_old_hands() {
         play(&store, &mut model, 5).await;
         store.close().await;
         run(&db.url(), "VACUUM FULL tables, tlog_queue, tlog_head, wallets").await;
+
         let before = db.read_count().await;
         let store = db.store().await;
         assert_eq!(assert_clean_audit(&*store, &baselines, Extent::New).await.hand_count(), u64::from(old) + 5);
         store.close().await;
         db.read_count().await - before
     };
+
     let few = cost(24).await;
     let many = cost(240).await;
+
     println!("{few} and {many} rows");
     assert!((1..=few).contains(&many), "{few} and {many} rows");
 }

@@ -20,6 +20,7 @@ async fn row_stored_late_is_only_a_warning() {
     owner.start.0 = 1_768_464_000_000_000;
     let books = owner.books(&history());
     let url = owner.url();
+
     for (table, column, rows) in [
         ("hand_records", "stored_at", "seq = 1"),
         ("table_records", "stored_at", "seq = 2"),
@@ -36,7 +37,9 @@ async fn row_stored_late_is_only_a_warning() {
         ] {
             owner.write_and_sign(&books).await;
             owner.run(&format!("UPDATE {table} SET {column} = {column} {shift} WHERE {rows}")).await;
+
             assert_exit(&run(&["reconcile", "--database", &url]), code, words);
+
             let folder = tempfile::tempdir().expect("a folder");
             let copy = folder.path().join("copy.db").display().to_string();
             let words = if code == 0 { "\nwarnings: " } else { "does not reconcile" };
@@ -55,6 +58,7 @@ async fn every_late_transfer_is_listed_as_a_warning() {
     owner.write(&books, &books, &support::forged_db::ForgedDb::default()).await;
     owner.run("UPDATE wallet_records SET stored_at = stored_at + 86400000000").await;
     let serve = ServeProcess::start(url.trim_start_matches("sqlite:").as_ref());
+
     for source in [["--database", &url], ["--connect", &serve.addr().to_string()]] {
         let words =
             ["wallet of ann, record 1100: it was stored 86400 s late", "warnings: 1100, of which 1100 are listed"];
@@ -67,6 +71,7 @@ async fn row_stored_early_is_only_a_warning_if_other_records_show_the_clock_step
     const HOUR: i64 = 3_600_000_000;
     let start = World::system().now() - 3 * HOUR;
     let finding = "wallet of p1, record 1: its time is 3600 s away";
+
     // The second deposit of p2 is signed at the first of these times, and stored at the second.
     for (times, code, words) in [
         ([0, 0], 0, "Other records show that the clock was set back"),
@@ -84,6 +89,7 @@ async fn row_stored_early_is_only_a_warning_if_other_records_show_the_clock_step
             let newest = format!("stored_at > {}", start + 2 * HOUR);
             db.tamper(&format!("UPDATE wallet_records SET stored_at = {} WHERE {newest}", start + stored_at)).await;
         }
+
         assert_exit(&run(&["reconcile", "--database", &db.url()]), code, &[words]);
     }
 }

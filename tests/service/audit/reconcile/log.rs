@@ -239,6 +239,7 @@ async fn audit_lists_first_100_erased_hands_and_counts_the_rest() {
     let forged = owner.books(&history[..history.len() - 150]);
     owner.write_and_sign(&honest).await;
     owner.write(&forged, &honest, &honest).await;
+
     for only in [None, Some(table_id(1))] {
         let findings = log_findings(&owner.audit(&Scope { only, ..Scope::default() }).await);
         let expected = [

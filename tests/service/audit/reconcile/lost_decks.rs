@@ -87,12 +87,14 @@ fn lost(key: u8, count: &str) -> String {
 async fn decks_that_no_longer_open_give_one_finding_for_each_key_id() {
     let mut audited = AuditedDb::new().await;
     assert_exit(&audited.check_all_decks(&[1]), 0, &[]);
+
     // A check without keys neither reports the decks nor forgets them.
     audited.encrypt_decks([8, 9, 1]).await;
     assert_exit(&audited.check(&["--full"]), 0, &[]);
 
     assert_exit(&audited.check_all_decks(&[1]), 1, &[&lost(8, "1"), &lost(9, "1"), ": 2 findings\n"]);
     assert_exit(&audited.check(&["--full"]), 1, &[": 2 findings\n"]);
+
     audited.encrypt_decks([9, 9, 1]).await;
     let found = audited.check_all_decks(&[1]);
     assert_exit(&found, 1, &[&lost(9, "2"), ": 1 finding\n"]);
@@ -100,6 +102,7 @@ async fn decks_that_no_longer_open_give_one_finding_for_each_key_id() {
     let id = &found.out.split_once("[id ").expect("an ID").1[..16];
     assert_exit(&audited.check(&["--acknowledge", id, "--reason", "lost"]), 0, &[]);
     assert_exit(&audited.check_all_decks(&[1]), 0, &["acknowledged findings: 1\n"]);
+
     // The acknowledgement does not cover another deck, even if the count stays the same.
     audited.encrypt_decks([9, 1, 9]).await;
     assert_exit(&audited.check_all_decks(&[1]), 1, &[&lost(9, "2")]);
@@ -142,6 +145,7 @@ async fn keys_that_open_no_deck_fail_the_check() {
     let mut audited = AuditedDb::new().await;
     let error = "the deck keys opened none of the decks";
     let wrong = ["--key-file", &audited.key_file(&[2])];
+
     assert_exit(&run(&["reconcile", "--database", &audited.owner.url(), wrong[0], wrong[1]]), 2, &[error]);
     assert_exit(&audited.check(&wrong), 2, &[error]);
     // There is no new deck to try.

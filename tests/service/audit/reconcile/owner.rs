@@ -73,11 +73,13 @@ impl DbOwner {
         let folder = tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir()).expect("a folder");
         let path = database_path(&folder);
         SqliteStore::open(&path).await.expect("a store").close().await;
+
         let mut connection = connect(&path).await;
         let drops = "SELECT group_concat('DROP TRIGGER ' || name, ';') FROM sqlite_schema WHERE type = 'trigger'";
         let drops: String = sqlx::query_scalar(drops).fetch_one(&mut connection).await.expect("triggers");
         sqlx::raw_sql(AssertSqlSafe(drops)).execute(&mut connection).await.expect("dropped");
         connection.close().await.expect("closed");
+
         // Begin a minute ago, so that a test can make a row late without moving it into the future.
         DbOwner { start: Micros(World::system().now() - 60_000_000), database: Backend::File(folder) }
     }
@@ -136,6 +138,7 @@ impl DbOwner {
         if self.dialect() == Dialect::Postgres {
             self.run("DELETE FROM tlog_queue").await;
         }
+
         let store = self.open().await;
         let log = Log::new(Arc::clone(&store), vec![signer(1)]);
         log.sign_first_checkpoint().await.expect("started");

@@ -92,19 +92,23 @@ pub async fn play_history_at(store: &dyn Store, mut model: Model) -> Placeholder
     }
     model.commit(store, model.deal("third")).await.expect("dealt");
     model.commit(store, model.void("void")).await.expect("voided");
+
     model.commit(store, model.change("rake", &TableCommand::CollectRake)).await.expect("collected");
     model.commit(store, model.leave(3, "leave")).await.expect("left");
     model.commit(store, model.withdraw(3, "withdraw", 50)).await.expect("withdrawn");
     model.commit(store, model.deposit(1, "more", 100)).await.expect("deposited");
+
     model.commit(store, model.deal("fourth")).await.expect("dealt");
     model.commit(store, model.act("act")).await.expect("acted");
     let add = TableCommand::AddChips { player: model.player(1), chips: chips(60) };
     model.commit(store, model.change("add", &add)).await.expect("added");
+
     let mut other = Model::new(store, 2).await;
     other.commit(store, other.create("create")).await.expect("created");
     other.commit(store, other.deposit(1, "one", 70)).await.expect("deposited");
     other.commit(store, other.deposit(1, "two", 30)).await.expect("deposited");
     assert_eq!((model.id, other.id), (TABLE, EMPTY_TABLE));
+
     let mut names = vec![("T".to_owned(), Uuid::from_bytes(TABLE.0))];
     for number in 1..=4 {
         let hand = store.hand_id(TABLE, number).await.expect("read").expect("a hand");

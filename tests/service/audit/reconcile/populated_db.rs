@@ -75,6 +75,7 @@ impl PopulatedDb {
     pub async fn new(db: &TestDb) -> PopulatedDb {
         let store = db.store().await;
         let (names, early_baselines) = populate(&store).await;
+
         let (dialect, store, owner, setup) = match db {
             TestDb::Sqlite(folder) => {
                 store.close().await;
@@ -96,6 +97,7 @@ impl PopulatedDb {
                 (Dialect::Postgres, store, OwnerConnection::Server(Box::new(server)), setup)
             }
         };
+
         let mut filled = PopulatedDb { dialect, names, store, owner, baselines: Baselines::default(), early_baselines };
         filled.run(&format!("{setup}; {EXTRA_ROWS}").replace(":B", &dialect.bytes_literal(&[9; 32]))).await;
         filled.baselines = assert_clean_audit(&*filled.store, &Baselines::default(), Extent::Full).await;
@@ -135,6 +137,7 @@ impl PopulatedDb {
             [self.names.describe(&AuditResult::from(report).findings), warnings].concat()
         };
         let full = found(&self.baselines, Extent::Full).await;
+
         let start = Baselines::default();
         let before = match table {
             // The tests change the first rows of these tables, so the audit must start from the beginning.
@@ -180,15 +183,18 @@ async fn populate(shared: &Arc<dyn Store>) -> (Placeholders, Baselines) {
     let first = seat_players(store).await;
     hash_log(shared).await;
     let baselines = assert_clean_audit(store, &Baselines::default(), Extent::Full).await;
+
     let names = play_history_at(store, first).await;
     let mut model = Model::with_open_hand(store, 3).await;
     for number in 0..240 {
         model.commit(store, model.deposit(1, &number.to_string(), 2)).await.expect("deposited");
     }
     hash_log(shared).await;
+
     let mut server = TestServer::with_store(Arc::clone(shared)).await;
     wait_for_reports(&mut server.client).await;
     server.stop_server().await;
+
     model.commit(store, model.void("void")).await.expect("voided");
     (names, baselines)
 }

@@ -60,6 +60,7 @@ async fn damaged_rows_are_reported_on_postgres() {
         store.close().await;
         names
     };
+
     for (change, expected) in CASES {
         let copy = database.copy().await;
         let server = url(&Database::server_url(), None, copy.name());
@@ -68,8 +69,10 @@ async fn damaged_rows_are_reported_on_postgres() {
         let sql = format!("SET session_replication_role = replica; {change}");
         sqlx::raw_sql(AssertSqlSafe(sql)).execute(&mut connection).await.expect("changed");
         connection.close().await.expect("closed");
+
         let store = copy.store().await;
         let findings = names.describe(&reconcile(&*store, None, &mut |_| {}).await.expect("reconciled").findings);
+
         assert!(findings_match(&findings, expected), "{change}\nleads to {findings:#?}\nand not to {expected:#?}");
         store.close().await;
     }

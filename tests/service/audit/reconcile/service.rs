@@ -41,10 +41,12 @@ async fn remote_and_direct_reconcile_print_the_same_output() {
     let honest = owner.books(&history());
     let checkpoint = write_file(folder.path(), "kept", &owner.write_and_sign(&honest).await);
     let key = signer(1).verifier().to_string();
+
     let mut steps = history();
     steps.remove(11);
     let forged = owner.books(&steps);
     owner.run(&forged.records_sql(owner.dialect())).await;
+
     let serve = ["serve", "--listen", "127.0.0.1:0", "--log-json", "--database", &url, "--key-file", &keys];
     let serve = ServeProcess::spawn(command(&serve));
     let address = serve.addr().to_string();
@@ -58,19 +60,23 @@ async fn remote_and_direct_reconcile_print_the_same_output() {
         (&["--checkpoint", &checkpoint, "--verifier-key", &key], "confirming 21 of 21 leaves\n"),
         (&["--key-file", &keys], "\nchecked: 2 decks\n"),
     ];
+
     for (options, words) in cases {
         let direct = run(&[&["reconcile", "--database", &url], options].concat());
         let remote = [&["reconcile", "--connect", &address], options].concat();
         let remote = run_with_env("RAZZ_DATABASE", "sqlite:missing.db", &remote);
+
         assert_exit(&remote, 1, &[words]);
         assert_eq!(remote.out, direct.out);
     }
+
     assert_exit(
         &run(&["reconcile", "--connect", &address, "--database", &url]),
         2,
         &["--database conflicts with --connect"],
     );
     assert_exit(&run(&["reconcile"]), 2, &["--database", "--connect"]);
+
     assert_eq!(serve.terminate(), Some(0));
     assert_exit(&run(&["reconcile", "--connect", &address]), 3, &[&address]);
 }
@@ -84,6 +90,7 @@ async fn reconcile_fails_if_an_explicit_key_file_is_unreadable() {
     owner.write(&books, &books, &books).await;
     let reconcile = ["reconcile", "--database", &url];
     let with = |more: &[&str]| run(&[&reconcile, more].concat());
+
     assert_exit(&with(&["--key-file", &write_key_file(folder.path())]), 0, &["\nchecked: 3 decks\n"]);
     assert_exit(&with(&["--key-file", "missing.key"]), 2, &["missing.key"]);
     assert_exit(&run_with_env("RAZZ_KEY_FILE", "", &reconcile), 0, &["not checked: 3 decks"]);
@@ -121,6 +128,7 @@ async fn reconcile_lists_checks_that_an_older_dealer_skips() {
         tonic::transport::Server::builder()
             .serve_with_incoming(AuditServiceServer::new(OldAuditService(sender)), incoming),
     );
+
     let folder = tempfile::tempdir().expect("a folder");
     let checkpoint =
         write_file(folder.path(), "kept", &Checkpoint::sign(Head::default(), &[signer(1)]).expect("a note"));
@@ -134,9 +142,11 @@ async fn reconcile_lists_checks_that_an_older_dealer_skips() {
     responses.send(Ok(progress.clone())).await.expect("sent");
     let mut errors = lines_with_timeout(child.stderr.take().expect("piped"));
     assert!(errors.any(|line| line == "razz-dealer: checked 5 of about 9 records"));
+
     let last = pb::ReconcileResponse { summary: Some(pb::ReconcileSummary::default()), ..progress };
     responses.send(Ok(last)).await.expect("sent");
     assert!(errors.any(|line| line.contains("too old to check checkpoints")));
+
     let ended = Process::from(child).finish(TIMEOUT);
     assert_eq!(ended.code, Some(2));
     assert!(ended.out.starts_with("not checked: the log, checkpoints and decks"));

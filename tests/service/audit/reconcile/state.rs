@@ -33,12 +33,14 @@ impl AuditedDb {
         let honest = owner.books(&history());
         let state = folder.path().join("audit.state");
         let mut audited = AuditedDb { owner, honest, folder, state };
+
         assert_exit(
             &audited.check(&[]),
             2,
             &["audit.state: the file does not exist. If this is the first check, add --full"],
         );
         assert_exit(&audited.check(&["--full"]), 0, &["not checked: that the log only grew: there was no state file"]);
+
         audited.owner.write_and_sign(&audited.honest).await;
         audited
     }
@@ -59,6 +61,7 @@ impl AuditedDb {
 #[tokio::test]
 async fn incremental_and_full_checks_save_the_same_baselines() {
     let audited = AuditedDb::new().await;
+
     let incremental = audited.check(&[]);
     let words = [
         "checked: that the log only grew, from 17 to 21 leaves\n",
@@ -68,8 +71,10 @@ async fn incremental_and_full_checks_save_the_same_baselines() {
     ];
     assert_exit(&incremental, 0, &words);
     assert!(!incremental.out.contains("the log, which has"), "{}", incremental.out);
+
     let summary: serde_json::Value = audited.check(&["--json"]).out.parse().expect("JSON");
     assert_eq!((&summary["records"], &summary["state"]["hands_not_checked"]), (&0.into(), &3.into()));
+
     let baselines = |text: String| text.lines().skip(1).take(5).map(str::to_owned).collect::<Vec<_>>();
     let incremental_baselines = baselines(audited.saved_state());
     assert_exit(&audited.check(&["--full"]), 0, &["only grew, from 21 to 21 leaves\n", "2 tables, 3 hands"]);
@@ -80,6 +85,7 @@ async fn incremental_and_full_checks_save_the_same_baselines() {
 #[ignore = "needs an optimised build: tests/run"]
 async fn finding_persists_until_full_check_confirms_repair() {
     let mut audited = AuditedDb::new().await;
+
     // Each case has whether an incremental check detects the damage, the SQL that causes it, and part of the finding.
     for (is_new, damage, finding) in [
         (true, "UPDATE hand_players SET won = won + 1 WHERE ended = 3", "the result is"),
@@ -95,6 +101,7 @@ async fn finding_persists_until_full_check_confirms_repair() {
             assert_exit(&audited.check(&["--full"]), 1, &[finding]);
         }
         assert_exit(&audited.check(&[]), 1, &[finding]);
+
         audited.owner.write_and_sign(&audited.honest).await;
         assert_exit(&audited.check(&[]), 1, &[finding, "once it is mended, run --full)"]);
         assert_exit(&audited.check(&["--full"]), 0, &[]);
@@ -109,14 +116,17 @@ async fn deck_finding_clears_only_after_all_decks_are_checked() {
     fs::write(&path, format!("razz-dealer-key v1 {} {}\n", sealing_key(1).id(), "01".repeat(32))).expect("a key file");
     fs::set_permissions(&path, fs::Permissions::from_mode(0o600)).expect("private");
     let with_key = ["--full", "--key-file", path.to_str().expect("a path")];
+
     let swap = "UPDATE hands SET sealed = (SELECT min(sealed) FROM hands WHERE number = 1) WHERE number = 2";
     audited.owner.run(swap).await;
     assert_exit(&audited.check(&with_key[1..]), 1, &["its deck cannot be read"]);
     assert_exit(&audited.check(&["--full"]), 1, &["run --full with the keys of all decks)"]);
+
     let [old, new] = [1, 2].map(|byte| sealing_key(byte).id().to_string().to_uppercase());
     let hide = format!("key_id = x'{new}', sealed = unhex(replace(hex(sealed), '{old}', '{new}'))");
     audited.owner.run(&format!("UPDATE hands SET {hide} WHERE number = 2")).await;
     assert_exit(&audited.check(&with_key), 1, &["checked: 2 decks\n", "run --full with the keys of all decks)"]);
+
     audited.owner.write_and_sign(&audited.honest).await;
     assert_exit(&audited.check(&with_key), 0, &[]);
 }
@@ -128,6 +138,7 @@ async fn state_file_is_not_updated_from_truncated_or_rewritten_log() {
     let mut steps = history();
     let shorter = audited.owner.books(&steps[..8]);
     steps[0].operation = Operation::Deposit(player("ann"), 2_000);
+
     for (books, finding) in [(shorter, "it had 17 hashed leaves"), (audited.owner.books(&steps), "The first 17 were")] {
         audited.owner.write_and_sign(&books).await;
         for (options, finding) in [(&[][..], finding), (&["--full"], "the last check's tree")].repeat(2) {
@@ -136,6 +147,7 @@ async fn state_file_is_not_updated_from_truncated_or_rewritten_log() {
             assert!(!ended.out.contains("only grew"), "{}", ended.out);
         }
     }
+
     audited.owner.write_and_sign(&audited.honest).await;
     assert_exit(&audited.check(&["--full"]), 0, &["only grew, from 17 to 21"]);
 }
@@ -152,6 +164,7 @@ async fn smaller_checkpoint_cannot_clear_a_checkpoint_finding() {
     let path = folder.path().display().to_string();
     let key = signer(1).verifier().to_string();
     let full = ["--full", "--checkpoint", &path, "--verifier-key", &key];
+
     for size in [3, 7, 11, 19] {
         save_checkpoint(&audited.honest, size);
     }
@@ -160,13 +173,16 @@ async fn smaller_checkpoint_cannot_clear_a_checkpoint_finding() {
         0,
         &["2 checkpoints from outside, confirming 19 of", "not checked: 2 of 4 check"],
     );
+
     steps[7].operation = Operation::Deposit(player("thief"), 300);
     save_checkpoint(&audited.owner.books(&steps), 20);
     assert_exit(&audited.check(&full[1..]), 1, &["the checkpoint of size 20 has the root"]);
+
     fs::remove_file(folder.path().join("20.checkpoint")).expect("removed");
     for options in [&full[..1], &full] {
         assert_exit(&audited.check(options), 1, &["run --full with a --checkpoint of size 20 or more)"]);
     }
+
     save_checkpoint(&audited.honest, 20);
     assert_exit(&audited.check(&full), 0, &[]);
 }
@@ -184,19 +200,24 @@ async fn unusable_state_file_is_rejected_and_left_unchanged() {
             assert_eq!(audited.saved_state(), text);
         }
     };
+
     for text in ["", "notes", &whole[..whole.len() / 2], body, &whole.replace("\"balance\":300", "\"balance\":301")] {
         assert_rejected(&audited, text, "truncated, modified, or not a state file");
     }
+
     let older = body.replace("\"checks\":", "\"checks\":10").replace("\"stacks\"", "\"other\"");
     let sum = razz_dealer::record::Hash(Sha256::digest(&older).into());
     fs::write(&audited.state, format!("{older}{{\"sha256\":\"{sum}\"}}\n")).expect("written");
     assert_exit(&audited.check(&[]), 2, &["of the checks", "add --full"]);
     assert_exit(&audited.check(&["--full"]), 0, &["only grew, from 17 to 21"]);
+
     fs::write(&audited.state, format!("\u{feff}{}", whole.replace('\n', "\r\n"))).expect("written");
     assert_exit(&audited.check(&[]), 0, &["only grew, from 17 to 21"]);
+
     for option in [["--connect", "127.0.0.1:1"], ["--table", "99999999-9999-9999-9999-999999999999"]] {
         assert_exit(&audited.check(&option), 2, &["cannot be used with"]);
     }
+
     audited.owner = DbOwner::sqlite().await;
     let other = audited.owner.books(&history());
     audited.owner.write(&other, &other, &other).await;
@@ -214,9 +235,11 @@ async fn crash_during_save_leaves_old_state_file_intact() {
     let before = audited.saved_state();
     let link = audited.folder.path().join("link");
     std::os::unix::fs::symlink(&audited.state, &link).expect("a link");
+
     let script = "ulimit -c 0; ulimit -f 1; exec \"$0\" reconcile --database \"$1\" --state \"$2\"";
     let limited = command_for("sh", &["-c", script, &program(), &audited.owner.url(), link.to_str().expect("a path")]);
     let ended = Process::spawn(limited).finish(Duration::from_mins(2));
+
     assert!(ended.code.is_none() || ended.err.contains("cannot be saved"), "{}{}", ended.out, ended.err);
     assert_eq!(audited.saved_state(), before);
     assert_exit(&audited.check(&[]), 0, &["only grew, from 17 to 21"]);
@@ -227,11 +250,13 @@ async fn check_waits_for_state_file_lock() {
     let audited = AuditedDb::new().await;
     let other = fs::File::open(audited.state.with_added_extension("lock")).expect("a lock file");
     other.lock().expect("locked");
+
     let mut command =
         support::command::command(&["reconcile", "--database", &audited.owner.url(), "--state", audited.path()]);
     let mut incremental = command.stderr(std::process::Stdio::piped()).spawn().expect("started");
     let mut lines = support::command::lines_with_timeout(incremental.stderr.take().expect("a pipe"));
     assert!(lines.any(|line| line.contains("waiting for another check")));
+
     other.unlock().expect("unlocked");
     assert!(support::command::wait(&mut incremental, Duration::from_mins(2)).success());
 }
@@ -242,11 +267,13 @@ async fn full_check_clears_an_obsolete_late_record_finding() {
     // The released version reported early and late records with the same text, so an early record produces its finding.
     audited.owner.run("UPDATE wallet_records SET stored_at = stored_at - 7000000 WHERE player = 'cy'").await;
     assert_exit(&audited.check(&["--full"]), 1, &[]);
+
     audited.owner.run("UPDATE wallet_records SET stored_at = stored_at + 14000000 WHERE player = 'cy'").await;
     let whole = audited.saved_state().replace("\"checks\":4", "\"checks\":1");
     let body = &whole[..whole.rfind("{\"sha256").expect("a checksum")];
     let sum = razz_dealer::record::Hash(Sha256::digest(body).into());
     fs::write(&audited.state, format!("{body}{{\"sha256\":\"{sum}\"}}\n")).expect("written");
+
     assert_exit(&audited.check(&[]), 1, &["its time is 7 s away", "run --full"]);
     assert_exit(&audited.check(&["--full"]), 0, &["warning: wallet of cy, record 1: it was stored 7 s late"]);
     assert_exit(&audited.check(&[]), 0, &[]);

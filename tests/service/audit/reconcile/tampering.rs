@@ -93,6 +93,7 @@ fn tampered_history(dice: &mut Dice, operation: TamperKind, target: Target) -> V
     let candidates: Vec<usize> = (0..steps.len()).filter(|&at| target_of(&steps[at].operation) == target).collect();
     let victim = candidates[random_index(dice, candidates.len())];
     let position = random_index(dice, steps.len());
+
     match operation {
         TamperKind::Change => mutate_step(dice, &mut steps[victim]),
         TamperKind::Erase => drop(steps.remove(victim)),
@@ -130,6 +131,7 @@ impl<'a> Round<'a> {
             let Some(first_changed) = (0..size).find(|&at| forged.leaves.get(at) != honest.leaves.get(at)) else {
                 continue;
             };
+
             let mut checkpoint_sizes: BTreeSet<usize> =
                 (0..dice.below(8)).map(|_| random_index(dice, size + 1)).collect();
             // Make sure that at least one checkpoint covers the change.
@@ -142,6 +144,7 @@ impl<'a> Round<'a> {
     fn check_checkpoints(&self, report: &Report) {
         let from = self.checkpoint_sizes.range(..=self.first_changed).next_back().copied().unwrap_or(0);
         let to = *self.checkpoint_sizes.range(self.first_changed + 1..).next().expect("a checkpoint that covers it");
+
         let found: Vec<_> = report.log.iter().filter(|found| found.witness == Witness::Checkpoint).collect();
         let [found] = found[..] else { panic!("{found:#?}") };
         let range = if from + 1 == to { format!("leaf {from}") } else { format!("leaves {from} to {}", to - 1) };
@@ -150,6 +153,7 @@ impl<'a> Round<'a> {
         let (leaves, suspects) = location.split_once(", where the log has: ").unwrap_or((location, ""));
         assert_eq!(leaves, range, "{found}");
         assert_eq!(report.coverage.covered_leaves, from as u64);
+
         let are_few = to.min(self.forged.leaves.len()).saturating_sub(from) <= 10;
         assert_eq!(suspects.is_empty(), !are_few, "{found}");
         if let Some(leaf) = self.forged.leaves.get(self.first_changed).filter(|_| are_few) {
@@ -190,11 +194,13 @@ async fn run_rounds(mut owner: DbOwner, rounds: std::ops::Range<u64>) {
             owner.audit_since(&Baselines::default(), Extent::Full).await.1.expect("baselines"),
         );
     }
+
     let operations = [TamperKind::Change, TamperKind::Erase, TamperKind::Add, TamperKind::Reorder];
     let kinds = operations
         .map(|operation| [Target::Hand, Target::TableRecord, Target::Transfer].map(|target| (operation, target)));
     // Five and twelve are coprime, so cycling through both lists combines each kind with each entry of `covers`.
     let covers = [CoverUp::Everything, CoverUp::Nothing, CoverUp::Everything, CoverUp::Leaves, CoverUp::Everything];
+
     for ((number, &(operation, target)), &cover) in
         rounds.zip(kinds.as_flattened().iter().cycle()).zip(covers.iter().cycle())
     {
@@ -207,6 +213,7 @@ async fn run_rounds(mut owner: DbOwner, rounds: std::ops::Range<u64>) {
             .expect("a forgery");
         let leaves = if cover == CoverUp::Nothing { &honest } else { &round.forged };
         owner.write(&round.forged, leaves, if cover == CoverUp::Everything { &round.forged } else { &honest }).await;
+
         let checkpoints = round.checkpoint_sizes.iter().map(|size| honest.head(*size)).collect();
         let report = owner.audit(&Scope { checkpoints, ..Scope::default() }).await;
 
@@ -226,6 +233,7 @@ async fn run_rounds(mut owner: DbOwner, rounds: std::ops::Range<u64>) {
             }
             CoverUp::Nothing => round.check_finding_subjects(&report),
         }
+
         if cover == CoverUp::Everything {
             // Even without a checkpoint, the baselines of an audit that saw the original leaf reveal the change.
             let (_, baselines) = baselines_by_size.range(round.first_changed + 1..).next().expect("baselines");

@@ -21,9 +21,11 @@ async fn show_command_describes_the_cut() {
     let mut s = start_with_players(db.store().await, pb::TableSettings { cut_time, ..settings() }).await;
     let hand = s.deal().await;
     send_cuts(&mut s, &hand, &[6, 2]).await;
+
     let waiting = run_against(&s, &format!("show {}", hand.hand_id));
     assert!(waiting.ends_with("STILL IN PROGRESS\n  It waits for player-3's cut.\n"), "{waiting}");
     assert_contains(&run_against(&s, "hands"), "playing");
+
     let hand = eventually("the end of the wait", async || {
         s.dealer.do_due().await;
         Some(s.latest_hand().await).filter(|hand| hand.cut.is_none())
@@ -81,17 +83,21 @@ async fn hands_with_a_cut_deck_can_be_exported() {
         assert_contains(&run_expecting(&["replay", &path], 0), "2 hands: 2 ok");
     }
     assert_contains(&run_expecting(&["replay", &path, "--service"], 0), "2 hands: 2 ok");
+
     let text = export("pokerstars --as-player player-6");
     assert_eq!(text.matches("*** SUMMARY ***").count(), 2);
     assert_contains(&text, &format!("Dealt to player-6 [{}]", second.players[2].cards[..3].join(" ")));
     let shown = first.players.iter().find(|player| player.won > 0).expect("a winner");
     assert_contains(&text, &format!("{}: shows [{}]", shown.player_id, shown.cards.join(" ")));
+
     let csv = export("csv");
     assert!(csv.lines().count() == 10 && csv.ends_with(",voided,10,20,1,2,0,6,player-6,0,0,0,0\r\n"), "{csv}");
+
     let json: Vec<Value> = export("json").lines().map(|line| serde_json::from_str(line).expect("JSON")).collect();
     assert_eq!(json[0]["events"][1]["text"], "The deck is cut by seats 2, 3, 6");
     assert_eq!(json[2]["events"][1]["type"], "GAME_EVENT_TYPE_HAND_VOIDED");
     assert!(json[2]["hand"]["street"].is_null() && json[2]["hand"]["cut"].is_null(), "{}", json[2]);
+
     assert_contains(&run_against(&s, "hands --player player-2"), "voided");
     assert_contains(&run_against(&s, "tables --csv"), ",open,,10,7,");
 
@@ -108,6 +114,7 @@ async fn hands_with_a_cut_deck_can_be_exported() {
     }
     assert_eq!(pledged, SEATS.map(|seat| (seat, player(seat))));
     assert_eq!(pots, [first.total_pot, second.total_pot, 0]);
+
     let rake = wait_for_reports(&mut s.client).await;
     assert_eq!((rake.hand_count, rake.coverage.expect("a coverage").unreadable_count), (2, 0));
     let pairs = s.client.reports.list_suspicious_pairs(pb::ListSuspiciousPairsRequest::default()).await;
@@ -115,6 +122,7 @@ async fn hands_with_a_cut_deck_can_be_exported() {
     let request = pb::ListSessionsRequest { player_id: player(2), ..Default::default() };
     let sessions = s.client.reports.list_sessions(request).await.expect("a list").into_inner().sessions;
     assert_eq!(sessions.iter().map(|session| session.hand_count).collect::<Vec<_>>(), [2]);
+
     assert_eq!(s.total_chips().await, 15_000);
     s.stop().await;
 }

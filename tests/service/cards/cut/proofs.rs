@@ -28,8 +28,10 @@ async fn proofs_verify_after_the_deck_is_cut() {
     let db = TestDb::sqlite();
     let mut s = start_with_players(db.store().await, pb::TableSettings { open_decks: true, ..settings() }).await;
     let hand = play_whole_hand(&mut s).await;
+
     let opened = open_deck(&mut s, &hand.hand_id).await;
     let response = get_proofs(&mut s, &hand.hand_id, "").await;
+
     assert_eq!(response.commitment, opened.commitment, "open_decks shows seed and positions to everybody");
     let mut expected = Vec::new();
     for (index, player) in hand.players.iter().enumerate() {
@@ -59,10 +61,12 @@ async fn proofs_verify_after_the_deck_is_cut() {
             let out = folder.path().join(id).display().to_string();
             run_expecting(&[&["proof", "--hand", id, "--out", &out][..], source].concat(), code)
         };
+
         let written = write(&hand.hand_id, 0);
         let files: Vec<&str> = written.lines().skip(1).collect();
         assert_eq!(files.len(), count, "{written}");
         run_expecting(&[&["verify"][..], &files[..]].concat(), 0);
+
         let without = write(&voided.hand_id, code_without_cards);
         assert_contains(&without, if code_without_cards == 0 { "deck.json" } else { "the hand has no cards" });
     }
@@ -80,10 +84,12 @@ async fn sealed_cards_stay_in_deal_order_after_cut() {
     for seat in SEATS {
         s.client.fairness.set_card_key(set_card_key(seat, public.bytes())).await.expect("a key");
     }
+
     let hand = s.deal().await;
     let id = hand.hand_id.clone();
     let early = get_proofs(&mut s, &id, &player(SEATS[0])).await;
     assert!(early.cards.is_empty() && early.sealed_cards.is_empty(), "{early:?}");
+
     let mut hand = send_cuts(&mut s, &hand, &SEATS).await;
     while hand.street() != pb::Street::Seventh {
         hand = play_one_action(&mut s, &hand).await;
@@ -93,6 +99,7 @@ async fn sealed_cards_stay_in_deal_order_after_cut() {
         sealed.push((index, s.hand(&id, &player(seat)).await.players[index].sealed_cards.clone()));
         sealed.push((index, get_proofs(&mut s, &id, &player(seat)).await.sealed_cards));
     }
+
     let hand = play_to_end(&mut s, hand).await;
     let opened = open_deck(&mut s, &id).await;
     for (index, bytes) in sealed {
@@ -126,6 +133,7 @@ async fn viewers_see_only_their_permitted_cards_after_a_cut() {
     let db = TestDb::sqlite();
     let mut s = start_with_players(db.store().await, settings()).await;
     let mut hand = s.deal().await;
+
     let mut seen = Vec::new();
     loop {
         for (own, viewer) in [(0, String::new()), (SEATS[0], player(SEATS[0])), (SEATS[1], player(SEATS[1]))] {
@@ -137,6 +145,7 @@ async fn viewers_see_only_their_permitted_cards_after_a_cut() {
             None => break,
         };
     }
+
     let opened = open_deck(&mut s, &hand.hand_id).await;
     let commitment = opened.commitment.clone().expect("a commitment");
     for (own, players, text) in seen {
@@ -148,6 +157,7 @@ async fn viewers_see_only_their_permitted_cards_after_a_cut() {
             let places = (0..player.cards.len()).filter(|place| sees_all || !DOWN_CARDS.contains(place));
             allowed.extend(places.map(|place| assigned_cards(&opened, index)[place].1));
         }
+
         let words: BTreeSet<&str> =
             text.split(|c: char| !c.is_ascii_alphanumeric()).filter(|item| item.len() == 2).collect();
         let found: BTreeSet<&str> =
@@ -165,6 +175,7 @@ async fn viewers_see_only_their_permitted_cards_after_a_cut() {
     }
     secrets.add(commitment.seed, "the seed");
     secrets.add(commitment.deck_root, "the root");
+
     s.stop().await;
     let found = secrets.search(Path::new(&db.url()).parent().expect("a folder"));
     assert!(!found.is_empty() && found.iter().all(|item| item.ends_with("the root")), "{found:?}");

@@ -58,6 +58,7 @@ async fn watchers_see_every_cut_even_after_resuming_on_another_dealer() {
     let hand = s.deal().await;
     let request = pb::WatchHandRequest { hand_id: hand.hand_id.clone(), ..Default::default() };
     let mut hand_stream = other.client.clone().watch.watch_hand(request).await.expect("a stream").into_inner();
+
     for seat in SEATS {
         let now = s.table().await;
         assert_eq!(now.hand.as_ref().and_then(|hand| hand.cut.as_ref()).expect("a wait").awaited[0].seat, seat);
@@ -67,10 +68,12 @@ async fn watchers_see_every_cut_even_after_resuming_on_another_dealer() {
         let same =
             async { while hand_stream.message().await.expect("no error").expect("a message").hand != now.hand {} };
         same.with_timeout("the hand").await;
+
         send_cuts(&mut s, &hand, &[seat]).await;
         let resumed = Watcher::start(&other, &watchers[0].token).await;
         watchers.push(Watcher { events: watchers[0].events.clone(), ..resumed });
     }
+
     pledge(&mut s, SEATS[0], 9).await;
     let now = s.table().await;
     let events = watched_events(&mut s, &hand).await;
@@ -103,24 +106,28 @@ async fn cuts_reveal_nothing_to_delayed_spectators() {
     let store = Arc::new(FaultyStore::new(db.store().await, Fault::Block, 0));
     let mut s = start_with_players(store.clone(), pb::TableSettings { spectator_delay, ..settings() }).await;
     let before = spectator_view(&mut s, None).await;
+
     let hand = s.deal().await;
     assert_eq!(spectator_view(&mut s, Some(&hand)).await, before, "the deal");
     send_cuts(&mut s, &hand, &[2]).await;
     assert_eq!(spectator_view(&mut s, Some(&hand)).await, before, "a pledge that came with a cut");
     pledge(&mut s, 3, 2).await;
     assert_eq!(spectator_view(&mut s, Some(&hand)).await, before, "a pledge for the hand after the hidden one");
+
     let mut watcher = Watcher::start(&s, "").await;
     assert_eq!(
         pb::Table { seq: 0, record_hash: Vec::new(), ..watcher.read_until(|_| true).await },
         before,
         "WatchTable"
     );
+
     s.client.dealer.void_hand(void(&hand.hand_id, "a test")).await.expect("voided");
     assert_eq!(spectator_view(&mut s, Some(&hand)).await, before, "a void");
 
     let request = pb::GetTableRequest { table_id: TABLE.into(), as_player: player(6) };
     let live = s.client.tables.get_table(request).await.expect("a table").into_inner().table.expect("a table");
     assert_eq!(live.players.iter().map(|player| player.cut_pledge.len()).collect::<Vec<_>>(), [32, 32, 0]);
+
     store.clock_offset.store(600_000_000, Ordering::Relaxed);
     let mut resumed = Watcher::start(&s, &watcher.token).await;
     resumed.read_until(|table| table.hand == live.hand).await;

@@ -31,6 +31,7 @@ async fn expect_open_rejected(dealer: &TestDealer, hand: u64) -> Rejection {
 
 async fn opening_deck_requires_finished_hand_and_is_recorded(db: &TestDb) {
     let mut dealer = TestDealer::with_table(db, settings(), 3).await;
+
     assert_eq!(expect_open_rejected(&dealer, 1).await, Rejection::HandUnknown { hand: 1, latest: 0 });
     let hand = dealer.deal().await;
     assert_eq!(expect_open_rejected(&dealer, 1).await, Rejection::HandOpen { hand: 1 });
@@ -39,6 +40,7 @@ async fn opening_deck_requires_finished_hand_and_is_recorded(db: &TestDb) {
     assert_eq!(expect_open_rejected(&dealer, 1).await, Rejection::HandOpen { hand: 1 });
     dealer.play(TableRequest::Settle { hand: 1 }).await.expect("settled");
     assert_eq!(recorded_openings(&dealer).await, []);
+
     let one = open_deck(&dealer, 1, context_with_id("open-1")).await.expect("opened");
     let again = open_deck(&dealer, 1, context_with_id("open-1")).await.expect("the same request");
     assert_eq!((one.deck.order(), one.bond.root), (again.deck.order(), played.view.deck_root));
@@ -48,9 +50,11 @@ async fn opening_deck_requires_finished_hand_and_is_recorded(db: &TestDb) {
     for seat in &played.view.seats {
         assert!(seat.board.iter().all(|card| one.deck.order().contains(card)));
     }
+
     dealer.play_hand().await;
     open_deck(&dealer, 1, context()).await.expect("an earlier hand");
     assert_eq!(expect_open_rejected(&dealer, 3).await, Rejection::HandUnknown { hand: 3, latest: 2 });
+
     razz_dealer::audit::verify_table(&*dealer.store, TABLE).await.expect("whole");
     dealer.close().await;
 }
@@ -59,11 +63,13 @@ async fn failed_deck_opening_is_not_recorded(db: &TestDb) {
     let mut dealer = TestDealer::with_table(db, settings(), 3).await;
     dealer.play_hand().await;
     dealer.close().await;
+
     let dealer = TestDealer::open(db, sealing_key(2)).await;
     let refused = dealer.dealer.open_deck(TABLE, 1, "board".into(), "a test".into(), &context()).await;
     assert!(matches!(refused, Err(DealerError::DeckUnreadable { hand: 1, .. })));
     assert_eq!(recorded_openings(&dealer).await, []);
     dealer.close().await;
+
     // Opening also fails if the deck can be decrypted but does not match the hand's commitment.
     let dealer = TestDealer::open(db, sealing_key(1)).await;
     dealer.close().await;
@@ -74,6 +80,7 @@ async fn failed_deck_opening_is_not_recorded(db: &TestDb) {
     let other = SealedDeck { key_id: b"another key".to_vec(), sealed };
     store.reseal_deck(own.hand, &own.deck, &other).await.expect("exchanged");
     store.close().await;
+
     let dealer = TestDealer::open(db, sealing_key(1)).await;
     let refused = dealer.dealer.open_deck(TABLE, 1, "board".into(), "a test".into(), &context()).await;
     assert!(matches!(refused, Err(DealerError::DeckUnreadable { hand: 1, .. })));

@@ -17,12 +17,14 @@ async fn tampered_deck_is_reported_as_unreadable(db: &TestDb) {
     dealer.play_hand().await;
     dealer.deal().await;
     dealer.close().await;
+
     let store = db.owner_store().await;
     let decks = store.decks(None, 10).await.expect("decks");
     store.close().await;
     let [earlier, own] = [1, 2].map(|number| decks.iter().find(|deck| deck.number == number).expect("a deck").clone());
     let hand = own.hand;
     let own = own.deck;
+
     let other_seed = DeckSecret::Seed(Seed::new([7; 32]));
     let sealed_with = |byte: u8| razz_dealer::fairness::seal(&sealing_key(byte), [3; 24], hand.0, 2, &other_seed);
     let mut bit = own.sealed.clone();
@@ -41,11 +43,13 @@ async fn tampered_deck_is_reported_as_unreadable(db: &TestDb) {
         // This deck is encrypted with the correct key for the correct hand, but does not match the deck root.
         (sealed_with(1), "does not match the commitment in the record"),
     ];
+
     let mut stored = own.clone();
     for (number, (sealed, expected)) in (0..).zip(cases) {
         // The database allows a deck to change only if its key ID changes too.
         let forged = SealedDeck { key_id: vec![number], sealed };
         replace_deck(db, hand, &mut stored, forged).await;
+
         let dealer = TestDealer::open(db, SealingKeys::new(sealing_key(1), [sealing_key(2)])).await;
         match dealer.dealer.hand(hand, &viewer(1)).await {
             Err(DealerError::DeckUnreadable { hand: 2, why }) => assert!(why.contains(expected), "{expected}: {why}"),
@@ -53,6 +57,7 @@ async fn tampered_deck_is_reported_as_unreadable(db: &TestDb) {
         }
         dealer.close().await;
     }
+
     replace_deck(db, hand, &mut stored, own).await;
     let dealer = TestDealer::open(db, sealing_key(1)).await;
     dealer.dealer.hand(hand, &viewer(1)).await.expect("the true one counts again");
@@ -73,6 +78,7 @@ async fn dealing_fails_with_corruption_error_after_record_is_tampered_with() {
         "UPDATE table_records SET bytes = x'00' WHERE seq = (SELECT seq FROM tables)",
         "UPDATE hand_records SET bytes = x'00' WHERE seq = 1",
     ];
+
     for change in changes {
         let db = TestDb::sqlite();
         let dealer = TestDealer::with_table(&db, settings(), 2).await;
@@ -80,8 +86,10 @@ async fn dealing_fails_with_corruption_error_after_record_is_tampered_with() {
         dealer.close().await;
         let TestDb::Sqlite(folder) = &db else { unreachable!("it is a file") };
         tamper(&folder.path().join("x.db"), change).await;
+
         let dealer = TestDealer::open(&db, sealing_key(1)).await;
         let error = dealer.play(TableRequest::Deal { hand: 2 }).await.expect_err(change);
+
         assert!(matches!(error, DealerError::Corrupt(_)), "{change}: {error:?}");
         dealer.close().await;
     }

@@ -16,6 +16,7 @@ fn verify_folder(folder: &Path, root: Option<&str>) -> Vec<(String, String)> {
     let verifier = support::root().join("docs/examples/verify_proof.py");
     let mut names: Vec<_> = fs::read_dir(folder).expect("lists").map(|entry| entry.expect("a file").path()).collect();
     names.sort();
+
     let mut found = Vec::new();
     for path in names {
         let text = path.display().to_string();
@@ -28,6 +29,7 @@ fn verify_folder(folder: &Path, root: Option<&str>) -> Vec<(String, String)> {
             .args(&root)
             .output_with_timeout();
         let python = String::from_utf8(python.expect("python3 is needed for this test").stdout).expect("UTF-8");
+
         let word = |text: &str| text.split([':', '\n']).next().unwrap_or_default().to_owned();
         assert_eq!(word(&ours.out), word(&python), "{text}: {} {} and {python}", ours.out, ours.err);
         found.push((path.file_name().expect("a name").to_string_lossy().into_owned(), word(&ours.out)));
@@ -54,8 +56,10 @@ async fn proof_files_verify_in_rust_and_python() {
     let root: String = hand.deck_root.iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat();
     let id = hand.hand_id.clone();
     play_out(&mut client, hand).await;
+
     let help = run(&["serve", "--help"]).out;
     assert!(["--seed", "--deck", "--script", "--entropy"].iter().all(|option| !help.contains(option)), "{help}");
+
     let addr = serve.addr().to_string();
     let out = folder.path().join("proofs");
     let place = out.display().to_string();
@@ -71,9 +75,11 @@ async fn proof_files_verify_in_rust_and_python() {
     assert_eq!(ended.code, Some(0), "{}{}", ended.out, ended.err);
     // The deck is not opened again if its file already exists.
     assert_eq!(proof(&id, &opening).code, Some(2));
+
     let found = verify_folder(&out, Some(&root));
     assert!(found.len() > 8 && found.iter().all(|(_, word)| word == "PROVED"), "{found:?}");
     assert!(found.iter().any(|(name, _)| name == "deck.json"));
+
     // If some of the files already exist, `proof` leaves them unchanged and does not write the others. It also fails
     // for a hand that the dealer does not know.
     let one = fs::read_dir(&out).expect("a folder").next().expect("a file").expect("an entry").path();
@@ -85,6 +91,7 @@ async fn proof_files_verify_in_rust_and_python() {
     fs::rename(&aside, &one).expect("moved back");
     let none = proof(UNKNOWN_ID, &[]);
     assert_eq!(none.code, Some(2), "{}", none.err);
+
     let opened = client.audits.open_deck(open_deck(&id)).await.expect("opened").into_inner();
     let commitment = opened.commitment.expect("a commitment");
     assert!(!commitment.scripted && commitment.seed.len() == 32, "the deck came from the operating system");
@@ -133,6 +140,7 @@ fn check_tampered_proofs(folder: &Path, root: &str) {
         serde_json::json!(format!("{first}{}", &text[1..]))
     };
     let other_card = |text: &serde_json::Value| serde_json::json!(if *text == "Ac" { "Ad" } else { "Ac" });
+
     let cases: Vec<(&str, &serde_json::Value, Change<'_>, &str)> = vec![
         ("root", &card, Box::new(|json| json["root"] = flip(&json["root"])), "ROOT_MISMATCH"),
         ("salt", &card, Box::new(|json| json["salt"] = flip(&json["salt"])), "ROOT_MISMATCH"),
@@ -168,16 +176,19 @@ fn check_tampered_proofs(folder: &Path, root: &str) {
         ("order", &deck, Box::new(|json| json["order"].as_array_mut().expect("a list").swap(3, 4)), "ORDER_MISMATCH"),
         ("deck root", &deck, Box::new(|json| json["root"] = flip(&json["root"])), "ROOT_MISMATCH"),
     ];
+
     for (name, proof, change, _) in &cases {
         let mut changed = (*proof).clone();
         change(&mut changed);
         fs::write(out.path().join(name), changed.to_string()).expect("written");
     }
+
     let found = verify_folder(out.path(), None);
     for (name, .., expected) in &cases {
         let word = found.iter().find(|(found, _)| found == name).map(|(_, word)| word.as_str());
         assert_eq!(word, Some(*expected), "{name}");
     }
+
     // A root passed with `--root` takes precedence over the root in the file.
     let wrong_roots = found.iter().filter(|(name, _)| name.contains("root")).count();
     let with_root = verify_folder(out.path(), Some(root));

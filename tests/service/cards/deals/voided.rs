@@ -14,6 +14,7 @@ fn mucked_seat(hand: &HandResponse) -> Option<&SeatView> {
 
 async fn retry_after_void_hides_mucked_cards(db: &TestDb) {
     let mut dealer = TestDealer::with_table(db, settings(), 4).await;
+
     for number in 1..=30 {
         let mut hand = dealer.deal().await;
         let mut last = None;
@@ -23,18 +24,22 @@ async fn retry_after_void_hides_mucked_cards(db: &TestDb) {
             hand = dealer.dealer.play(TABLE, &act_context, &act, &Viewer::Public).await.expect("legal");
             last = Some((act_context, act));
         }
+
         let Some(loser) = mucked_seat(&hand) else {
             dealer.play(TableRequest::Settle { hand: number }).await.expect("settled");
             dealer.top_up().await;
             continue;
         };
+
         let other = hand.view.seats.iter().find(|seat| seat.seat != loser.seat).expect("two seats");
         let viewer = Viewer::Player(other.player.clone());
         let before = dealer.hand_as(number, &viewer).await;
         assert_eq!(mucked_seat(&before).expect("mucked").down.len(), 3, "R32: its players see mucked hands");
+
         let voided = dealer.play(TableRequest::Void { hand: number, reason: "a test".into() }).await.expect("voided");
         let (act_context, act) = last.expect("an action");
         let again = dealer.dealer.play(TABLE, &act_context, &act, &viewer).await.expect("the same request");
+
         assert_eq!((again.tip, &again.view.status), (voided.tip, &Status::Voided("a test".into())));
         assert!(mucked_seat(&again).expect("mucked").down.is_empty(), "mucked cards of a voided hand are shown");
         let own = again.view.seats.iter().find(|seat| seat.seat == other.seat).expect("the seat");

@@ -56,6 +56,7 @@ impl Run {
             copy.join("x.db").display().to_string()
         };
         let dump = dump::read(&url).await;
+
         let store: Arc<dyn Store> = if plan.is_postgres() {
             // Use a long timeout, because other tests may be keeping the machine busy.
             let settings = PostgresSettings { acquire_timeout: Duration::from_mins(1), ..PostgresSettings::new(&url) };
@@ -63,6 +64,7 @@ impl Run {
         } else {
             Arc::new(SqliteStore::open(Path::new(&url)).await.expect("a store"))
         };
+
         let table = TableId(uuid::Uuid::parse_str(TABLE).expect("an id").into_bytes());
         let hands = store.hands_of(table, 0, u32::MAX).await.expect("the hands");
         let mut opened = Vec::new();
@@ -74,6 +76,7 @@ impl Run {
             opened.extend(records.iter().any(|record| record.proof.deck.is_some()).then_some(number));
             events.push(records.into_iter().flat_map(|record| record.events).collect());
         }
+
         let key: [u8; 32] = scripted_world(plan.seed).random().expect("scripted");
         let mut secrets =
             vec![("the sealing key".to_owned(), key.to_vec()), ("the key of the log".to_owned(), LOG_SEED.to_vec())];
@@ -84,6 +87,7 @@ impl Run {
             secrets.push((format!("the salts key of hand {}", deck.number), salts.bytes().to_vec()));
         }
         store.close().await;
+
         let log = folder.join("log");
         let telemetry = folder.join("told");
         Run { responses, dump, log, telemetry, files, secrets, opened, hands: events }
@@ -146,9 +150,11 @@ fn search_for_secrets(pair: &RunPair) -> Vec<String> {
             .take(pair.decks.hand_count())
             .any(|hand| has_open_deck(hand) && leak.ends_with(&format!(" of hand {hand}")))
     };
+
     // On Postgres, both runs share a server, so remove duplicate paths.
     let files: BTreeSet<&PathBuf> = pair.runs.iter().flat_map(|run| &run.files).collect();
     let mut found: Vec<String> = files.into_iter().flat_map(|place| secrets.search(place)).filter(is_secret).collect();
+
     for run in &pair.runs {
         found.extend(secrets.search(&run.log));
         found.extend(secrets.search(&run.telemetry));
@@ -167,6 +173,7 @@ fn compare_dumps(one: &dump::Dump, other: &dump::Dump) -> Vec<String> {
     if !one.keys().eq(other.keys()) {
         found.push("database: other tables".to_owned());
     }
+
     for (table, rows) in one {
         let others = other.get(table).map_or(&[][..], Vec::as_slice);
         // Bytes that may differ between the runs can affect the row order, so sort the rows after masking them.
@@ -199,11 +206,13 @@ fn mask_row(table: &str, row: &str) -> String {
             });
         }
     }
+
     for name in ["stored_at", "created_at"] {
         for (begin, end) in [(format!("{name}="), ' '), (format!("\"{name}\":\""), '"')] {
             replace_between(&mut out, &begin, end, |_| "a time".to_owned());
         }
     }
+
     replace_between(&mut out, "checkpoint='", '\'', signed_log::mask_note);
     replace_between(&mut out, "\"checkpoint\":\"", '"', |note| signed_log::mask_note(&note.replace("\\n", "\n")));
     // On Postgres, a hand ID begins with a timestamp from the database server's clock.

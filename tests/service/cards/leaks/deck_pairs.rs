@@ -48,12 +48,14 @@ impl DeckPairs {
         let mut dice = Dice::new(self.seed, 77);
         for (deck, hand) in self.one.iter().zip(run.hands()) {
             let hidden: Vec<u8> = (0..52).filter(|position| !hand.is_revealed(*position)).collect();
+
             // Shuffle all hidden cards if that leaves the hand's events unchanged. Otherwise, shuffle only the cards
             // that were never compared at showdown: folded and undealt cards.
             let live = hand.showdown_positions();
             let unseen: Vec<u8> = hidden.iter().copied().filter(|position| !live.contains(position)).collect();
             let other = [&hidden, &unseen].into_iter().map(|among| shuffle_positions(deck, among, &mut dice));
             let other = other.into_iter().find(|other| hand.has_same_events_with(other));
+
             self.other.push(other.unwrap_or_else(|| deck.clone()));
             self.hidden.push(hidden);
         }

@@ -16,6 +16,7 @@ async fn read_sqlite(path: &str) -> Dump {
     let mut conn = SqliteConnection::connect_with(&options).await.expect("the file");
     let tables = "SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT LIKE '_sqlx%' ORDER BY name";
     let tables: Vec<String> = sqlx::query_scalar(tables).fetch_all(&mut conn).await.expect("tables");
+
     let mut dump = Dump::new();
     for table in tables {
         let columns = format!("SELECT name FROM pragma_table_info('{table}') ORDER BY cid");
@@ -25,6 +26,7 @@ async fn read_sqlite(path: &str) -> Dump {
         let rows = format!("SELECT {} FROM {table}", each.join(" || ' ' || "));
         dump.insert(table, sqlx::query_scalar(AssertSqlSafe(rows)).fetch_all(&mut conn).await.expect("rows"));
     }
+
     conn.close().await.expect("closed");
     dump
 }
@@ -35,12 +37,14 @@ async fn read_postgres(url: &str) -> Dump {
                   WHERE n.nspname = 'public' AND c.relkind IN ('r', 'p') AND NOT c.relispartition \
                   AND c.relname NOT LIKE '\\_sqlx%' ORDER BY 1";
     let tables = sqlx::query(tables).fetch_all(&mut conn).await.expect("tables");
+
     let mut dump = Dump::new();
     for table in tables {
         let table: String = table.get(0);
         let rows = format!("SELECT row_to_json(t)::text FROM {table} t ORDER BY 1");
         dump.insert(table, sqlx::query_scalar(AssertSqlSafe(rows)).fetch_all(&mut conn).await.expect("rows"));
     }
+
     conn.close().await.expect("closed");
     dump
 }

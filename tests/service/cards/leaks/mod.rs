@@ -50,6 +50,7 @@ impl RunPair {
         let folder = tempfile::tempdir().expect("a folder");
         let mut runs = Vec::new();
         let mut decks = DeckPairs::for_first_run(seed, hands);
+
         for name in ["one", "other"] {
             let place = folder.path().join(name);
             std::fs::create_dir_all(&place).expect("a folder");
@@ -62,6 +63,7 @@ impl RunPair {
             }
             runs.push(run);
         }
+
         RunPair { _folder: folder, decks, runs: runs.try_into().ok().expect("two") }
     }
 
@@ -83,12 +85,14 @@ fn assert_no_leaks(pair: &RunPair, (hands, log): (u64, &str)) {
     for kind in ["- span razz_dealer commit", "- metric razz_dealer razz.rake", "- INFO razz_dealer hand settled"] {
         assert!(telemetry.contains(kind), "{kind} is not among {} bytes that the collector was told", telemetry.len());
     }
+
     assert!(pair.decks.differing_count() as u64 > hands * 3 / 4, "only {} hands differ", pair.decks.differing_count());
     let opened = pair.runs[0].opened.len() as u64;
     assert!(opened > hands / 5, "only {opened} hands have an open deck");
     let files =
         pair.runs[0].responses.iter().filter(|response| matches!(response.body, Body::Evidence(..))).count() as u64;
     assert!(files > hands * 3, "only {files} calls got evidence");
+
     assert_eq!(compare::find_leaks(pair), Vec::<String>::new());
 }
 
@@ -118,6 +122,7 @@ async fn hidden_cards_do_not_leak_on_postgres() {
             databases.lock().await.push(database);
             (url, vec![cluster.folder().join("data/pg_wal"), cluster.folder().join("data/base")])
         };
+
         assert_no_leaks(&RunPair::play(url, comparison, seed).await, comparison);
     }
 }

@@ -111,6 +111,7 @@ fn deck_text(deck: &Deck) -> String {
 
 pub fn assert_all_detected(mut pair: RunPair) {
     let deck = pair.decks.per_hand().nth(2).expect("a hand").0[1].clone();
+
     for (name, plant, source, expected) in PLANTED_LEAKS {
         let original = pair.runs[1].clone();
         plant(&mut pair.runs[1], &deck);
@@ -118,6 +119,7 @@ pub fn assert_all_detected(mut pair: RunPair) {
         assert!(found.iter().any(|leak| leak.contains(expected)), "{name} is not found: {found:?}");
         pair.runs[1] = original;
     }
+
     let log = pair.runs[1].log.clone();
     let files = pair.runs[1].files[0].clone();
     let logs = [log, pair.runs[1].telemetry.join("lines")];
@@ -130,6 +132,7 @@ pub fn assert_all_detected(mut pair: RunPair) {
             if (expected == "log, ") != logs.contains(&place) && (expected == "log, " || !text) {
                 continue;
             }
+
             let before = std::fs::metadata(&place).expect("it is there").len();
             append(&place, &leaked);
             let found = find_leaks_in(&pair, if expected == "log, " { LogLines } else { Bytes });
@@ -137,6 +140,7 @@ pub fn assert_all_detected(mut pair: RunPair) {
             OpenOptions::new().write(true).open(&place).expect("opens").set_len(before).expect("as it was");
         }
     }
+
     assert_eq!(find_leaks(&pair), Vec::<String>::new(), "all planted leaks are removed");
 }
 

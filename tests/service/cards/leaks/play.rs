@@ -92,6 +92,7 @@ impl RunDriver {
             self.client.wallets.deposit(numbered!(self, requests::deposit(seat, 1_000_000))).await.expect("a deposit");
             self.client.tables.take_seat(numbered!(self, requests::take_seat(seat, CHIPS))).await.expect("a seat");
         }
+
         self.client
             .fairness
             .set_card_key(numbered!(self, requests::set_card_key(KEYED_SEAT, &[9; 32])))
@@ -108,6 +109,7 @@ impl RunDriver {
             let seen = self.client.tables.get_table(get).await;
             return self.record(name, "table", seen);
         }
+
         let seen = self.client.dealer.get_hand(requests::get_hand(hand_id, as_player)).await;
         self.record(name, "hand", seen);
         if turn % 3 == 2 {
@@ -138,6 +140,7 @@ impl RunDriver {
             let evidence = self.client.log.get_evidence(requests::evidence(hand_id, &as_player)).await;
             self.record(&name, "evidence", evidence);
         }
+
         let get = pb::GetHandRecordsRequest { hand_id: hand_id.to_owned(), page_size: 1000, ..Default::default() };
         let records = self.client.audits.get_hand_records(get).await;
         self.record("auditor", "records", records);
@@ -157,6 +160,7 @@ impl RunDriver {
         let start_time = later(-10);
         let end_time = later(1);
         let filter = Some(pb::HandFilter { start_time, end_time, ..pb::HandFilter::default() });
+
         let keyed = (format!("player {KEYED_SEAT}"), player(KEYED_SEAT));
         for (name, as_player) in viewers().into_iter().take(2).chain([keyed]) {
             for format in FORMATS {
@@ -194,6 +198,7 @@ impl RunDriver {
             pb::ActRequest { action, ..valid.clone() },
             pb::ActRequest { action: 99, ..valid.clone() },
         ];
+
         for act in wrong {
             let refused = self.client.dealer.act(numbered!(self, act)).await;
             self.record("public", "refusal", refused);
@@ -205,6 +210,7 @@ impl RunDriver {
         let open = pb::OpenDeckRequest { quiet, ..requests::open_deck(hand_id) };
         self.client.audits.open_deck(numbered!(self, open)).await.expect("the deck");
         self.service.catch_up();
+
         let opened_by = "board".to_owned();
         let reason = "a second look".to_owned();
         let open = numbered!(self, pb::OpenDeckOptions { opened_by, reason, quiet: !quiet, request_id: String::new() });
@@ -219,6 +225,7 @@ impl RunDriver {
         let checkpoint = self.client.log.get_checkpoint(pb::GetCheckpointRequest { old_size: 3 }).await;
         let mut left = checkpoint.as_ref().expect("a checkpoint").get_ref().size;
         self.record("public", "checkpoint", checkpoint);
+
         let mut feed = self.client.log.watch_log(pb::WatchLogRequest::default()).await.expect("a stream").into_inner();
         let wait = async {
             while left > 0 {
@@ -230,6 +237,7 @@ impl RunDriver {
         };
         wait.with_timeout("all entries").await;
         drop(feed);
+
         let openings = self.client.audits.list_deck_openings(pb::ListDeckOpeningsRequest::default()).await;
         assert!(openings.as_ref().is_ok_and(|list| !list.get_ref().openings.is_empty()), "{openings:?}");
         self.record("auditor", "openings", openings);
@@ -251,12 +259,14 @@ impl RunDriver {
             let update = requests::update(settings, &["open_decks", "settle_after"]);
             self.client.tables.update_table(numbered!(self, update)).await.expect("updated");
         }
+
         let mut streams = None;
         if self.with_streams {
             streams = Some(Streams::watch_and_deal(self, number).await);
         } else {
             self.deal(number).await;
         }
+
         let mut hand = self.latest_hand().await;
         let mut turn = usize::try_from(number).expect("small");
         while let Some((seat, action)) = self.bots.choose(&view_of(&hand).expect("a view")) {
@@ -266,6 +276,7 @@ impl RunDriver {
             if turn.is_multiple_of(5) {
                 self.send_invalid_actions(&hand, &act).await;
             }
+
             let (name, as_player) = viewers()[turn / 2 % viewers().len()].clone();
             let acted = self.client.dealer.act(numbered!(self, pb::ActRequest { as_player, ..act })).await;
             assert!(acted.is_ok(), "{acted:?}");
@@ -275,6 +286,7 @@ impl RunDriver {
             }
             hand = self.latest_hand().await;
         }
+
         if has_open_deck(number) {
             self.fetch_as_all_viewers(&hand.hand_id).await;
             let settled = self.client.dealer.settle(numbered!(self, requests::settle(&hand.hand_id))).await;
@@ -286,6 +298,7 @@ impl RunDriver {
         if let Some(streams) = streams {
             streams.record_resumed_stream(self).await;
         }
+
         if number % 5 == 0 {
             self.open_deck(&hand.hand_id, number % 10 == 0).await;
         }
@@ -294,6 +307,7 @@ impl RunDriver {
         if !has_open_deck(number) {
             self.export(&hand).await;
         }
+
         for seat in hand.players.iter().filter(|seat| seat.stack < CHIPS / 2) {
             let added = self.client.tables.add_chips(numbered!(self, requests::add_chips(seat.seat, CHIPS))).await;
             self.record("public", "table", added);
@@ -316,11 +330,13 @@ pub async fn run(folder: &Path, plan: &Plan) -> Vec<RecordedResponse> {
         responses: Vec::new(),
         request_count: 0,
     };
+
     driver.set_up().await;
     for number in (1..).take(plan.decks.len()) {
         driver.play_hand(number).await;
     }
     driver.read_log().await;
+
     driver.service.stop();
     driver.responses
 }

@@ -22,6 +22,7 @@ pub fn mask_decoded_hand_record(mut record: HandRecord, length: usize, server_cl
     mask_origin(record.origin.as_mut(), server_clock);
     erase(&mut record.salts);
     erase(&mut record.proof_nodes);
+
     // Only a hand with an open deck may have this field, which `compare::compare_rows` checks.
     if let Some(deck) = &mut record.deck {
         deck.from = None;
@@ -35,6 +36,7 @@ pub fn mask_decoded_hand_record(mut record: HandRecord, length: usize, server_cl
             erase(&mut opened.root);
         }
     }
+
     format!("{length} bytes {record:?}")
 }
 

@@ -32,12 +32,14 @@ pub fn find_leaks(one: &[RecordedResponse], other: &[RecordedResponse]) -> Vec<S
     if one.len() != other.len() {
         found.push(format!("answers: {} and {}", one.len(), other.len()));
     }
+
     for (place, pair) in one.iter().zip(other).enumerate() {
         let name = || format!("answer {place} ({}, {})", pair.0.viewer, pair.0.kind);
         let masked = [mask_response(pair.0, &mut known[0]), mask_response(pair.1, &mut known[1])];
         if (&pair.0.viewer, pair.0.kind) != (&pair.1.viewer, pair.1.kind) || masked[0] != masked[1] {
             found.push(format!("{}: it differs: {masked:?}", name()));
         }
+
         let hands = [pair.0, pair.1].into_iter().filter_map(|response| response.body.hand());
         found.extend(hands.clone().filter_map(low_cards::find_mismatch).map(|fault| format!("{}: {fault}", name())));
         let wrong = hands.filter(|hand| hand.confidential != has_secrets(hand));
@@ -67,6 +69,7 @@ fn mask_response(response: &RecordedResponse, known: &mut VisibilityByViewer) ->
     if let Some(hand) = body.hand() {
         known.insert(viewer.to_owned(), visibility_of(hand));
     }
+
     match &mut body {
         Body::Error(_) => {}
         Body::Hand(hand) => mask_hand(hand, viewer),
@@ -124,11 +127,13 @@ fn mask_export(text: &str) -> String {
         mask_json(&mut json);
         return json.to_string();
     }
+
     if text.starts_with("hand_id,") {
         let timed = |column: &usize| [0, 3, 4].contains(column);
         let cells = text.lines().skip(1).flat_map(|line| line.split(',').enumerate());
         return cells.filter(|(column, _)| !timed(column)).map(|(_, cell)| cell).collect::<Vec<_>>().join(",");
     }
+
     let timed = ["PokerStars Hand", "[", "hand =", "year =", "month =", "day =", "time ="];
     let lines = text.lines().filter(|line| !timed.iter().any(|start| line.starts_with(start)));
     lines.collect::<Vec<_>>().join("\n")
@@ -168,6 +173,7 @@ fn mask_hand(hand: &mut pb::Hand, viewer: &str) {
     for time in [&mut hand.start_time, &mut hand.end_time, &mut hand.settle_time] {
         *time = time.map(|_| prost_types::Timestamp::default());
     }
+
     for player in &mut hand.players {
         erase(&mut player.sealed_cards);
         if player.status() != pb::HandPlayerStatus::Shown && may_see(viewer, player.seat, &visibility) {
@@ -187,6 +193,7 @@ fn mask_events(events: &mut [pb::GameEvent], hand: Option<&pb::Hand>, viewer: &s
         player.is_some_and(|player| player.status() == pb::HandPlayerStatus::Shown)
     };
     let visibility = hand.map(visibility_of).unwrap_or_default();
+
     for event in events {
         event.time = None;
         if event.r#type() == pb::GameEventType::CardsDealt

@@ -24,6 +24,7 @@ pub fn collect_secrets(pairs: &DeckPairs, runs: &[Run]) -> Secrets {
             }
         }
     }
+
     for (name, key) in runs.iter().flat_map(|run| &run.secrets) {
         secrets.add(key[..16].to_vec(), name);
         secrets.add(hex(&key[..16]).into_bytes(), name);

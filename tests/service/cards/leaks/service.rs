@@ -59,6 +59,7 @@ impl Plan {
             let cards = deck.as_array().expect("a list").iter().map(|index| card(index).expect("a card"));
             Deck::new(cards.collect::<Vec<_>>().try_into().expect("52 cards")).expect("a deck")
         };
+
         Plan {
             url: plan["url"].as_str().expect("a text").to_owned(),
             seed: plan["seed"].as_u64().expect("a number"),
@@ -89,6 +90,7 @@ impl Service {
     pub fn start(folder: &Path, plan: &Plan) -> (Service, SocketAddr) {
         std::fs::write(folder.join("plan.json"), plan.to_json()).expect("written");
         let log = folder.join("log");
+
         let mut command = Command::new(std::env::current_exe().expect("this test"));
         // On a busy machine, a rejected call or a heartbeat would make the two runs differ.
         command.env(support::timeouts::VARIABLE, "queue,heartbeat");
@@ -99,6 +101,7 @@ impl Service {
             .args(["--exact", "cards::leaks::service::run_service_subprocess", "--ignored", "--nocapture"])
             .env(PLAN_FOLDER_VAR, folder);
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(std::fs::File::create(&log).expect("a file"));
+
         let mut child = command.spawn().expect("it starts");
         let replies = Box::new(lines_with_timeout(child.stdout.take().expect("a pipe")));
         let mut service = Service { child, replies, log };
@@ -144,11 +147,13 @@ async fn start_dealer(plan: Plan) -> Arc<Dealer> {
     } else {
         Arc::new(SqliteStore::open(Path::new(&plan.url)).await.expect("a store"))
     };
+
     let world = scripted_world(plan.seed);
     let key = SealingKey::new(world.random().expect("scripted"));
     let scripted = move |_, hand: u64| plan.decks.get(usize::try_from(hand).ok()? - 1).cloned();
     let signer = Signer::new("example.com/leaks", &LOG_SEED).expect("a key");
     let dealer = Dealer::new(store, world, key, Decks::Scripted(Arc::new(scripted))).with_log_keys(vec![signer]);
+
     dealer.log().sign_first_checkpoint().await.expect("the log starts");
     Arc::new(dealer)
 }
@@ -164,16 +169,19 @@ fn run_service_subprocess() {
         let otlp_endpoint = Some(format!("http://{collector}"));
         let settings = telemetry::Settings { log: plan.log.clone(), otlp_endpoint, ..telemetry::Settings::default() };
         let telemetry = Telemetry::start(&settings, &World::system()).await.expect("telemetry");
+
         let dealer = start_dealer(plan).await;
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         println!("{REPLY_PREFIX}{}", listener.local_addr().expect("an address"));
         let incoming = grpc::Incoming::from(listener).with_http_json(true);
         tokio::spawn(grpc::serve(incoming, Arc::clone(&dealer), std::future::pending()));
+
         let next_line = || std::io::stdin().lines().next();
         while spawn_blocking(next_line).await.expect("joined").is_some() {
             dealer.log().catch_up().await.expect("the log");
             println!("{REPLY_PREFIX}caught up");
         }
+
         telemetry.end().await;
         telemetry_dump::write(&received, &folder.join("told"));
         println!("{REPLY_PREFIX}done");

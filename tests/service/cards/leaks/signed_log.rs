@@ -94,11 +94,13 @@ pub fn mask_evidence(evidence: &mut Value, may_see: impl Fn(i32) -> bool) {
         masked.push(records::mask_decoded_hand_record(record, bytes.len(), true));
     }
     evidence["records"] = masked.into();
+
     let length = |text: &str| text.len().to_string();
     map_strings(&mut evidence["hand_id"], without_time);
     map_strings(&mut evidence["ended"], mask_note);
     map_strings(&mut evidence["sealed_cards"], length);
     map_strings(&mut evidence["sealed_paths"], length);
+
     for card in evidence["cards"].as_array_mut().expect("cards") {
         map_strings(&mut card["hand_id"], without_time);
         for name in ["root", "salt", "path"] {

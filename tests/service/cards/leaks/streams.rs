@@ -80,13 +80,16 @@ impl Streams {
         let first = table.next().await.expect("the table");
         let resume = pb::WatchTableRequest { resume_token: first.resume_token.clone(), ..request };
         driver.record(&name, "table stream", Ok(Response::new(first)));
+
         let hand_id = driver.deal(number).await;
         let table_stream = (name, table);
+
         let (name, as_player) = viewer_for_hand(number + 3);
         let request = pb::WatchHandRequest { hand_id, as_player, resume_token: String::new() };
         let mut hand = watch_hand(driver, request, format_for_hand(number + 1)).await;
         let first = hand.next().await.expect("the hand");
         driver.record(&name, "hand stream", Ok(Response::new(first)));
+
         let mut streams =
             Streams { table_stream, hand_stream: (name, hand), resume: (resume, format_for_hand(number + 2)) };
         streams.record_table_update(driver).await;
@@ -112,6 +115,7 @@ impl Streams {
     pub async fn record_resumed_stream(mut self, driver: &mut RunDriver) {
         let end = self.hand_stream.1.next().await;
         assert!(end.is_none(), "the stream ends with the hand: {end:?}");
+
         let (request, format) = self.resume;
         let mut again = watch_table(driver, request, format).await;
         let wait = async {

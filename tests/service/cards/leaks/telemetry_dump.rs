@@ -12,6 +12,7 @@ use support::collector::{Collector, value_text};
 
 pub fn write(received: &Collector, folder: &Path) {
     std::fs::create_dir_all(folder).expect("a folder");
+
     let mut lines = String::new();
     for span in received.spans() {
         write_line(&mut lines, "span", &span.name, &span.attributes, "");
@@ -23,6 +24,7 @@ pub fn write(received: &Collector, folder: &Path) {
         write_metric(&mut lines, &metric);
     }
     std::fs::write(folder.join("lines"), lines).expect("written");
+
     let mut bytes = Vec::new();
     received.traces.lock().expect("kept").iter().for_each(|one| bytes.extend(one.encode_to_vec()));
     received.metrics.lock().expect("kept").iter().for_each(|one| bytes.extend(one.encode_to_vec()));
@@ -38,6 +40,7 @@ fn write_metric(lines: &mut String, metric: &Metric) {
             write_line(lines, "metric", &metric.name, &point.attributes, &format!("{:?}", point.value));
         }
     };
+
     match &metric.data {
         Some(Data::Sum(sum)) => numbers(&sum.data_points, lines),
         Some(Data::Gauge(gauge)) => numbers(&gauge.data_points, lines),

@@ -29,6 +29,7 @@ async fn cuts_remain_verifiable_after_dealer_and_cutter_crashes() {
     let mut room = Room::open().await;
     room.create_table(None).await;
     let cut = room.start(CUT);
+
     room.wait_for_output("has no cut_time").await;
     let settings = pb::TableSettings { cut_time: CUT_TIME, ..Default::default() };
     room.client.tables.update_table(update(settings, &["cut_time"])).await.expect("updated");
@@ -53,6 +54,7 @@ async fn cuts_remain_verifiable_after_dealer_and_cutter_crashes() {
     room.wait_for_output("the pledge for hand 3 is from an earlier run").await;
     room.wait_for_output("Ready to cut hand 3").await;
     room.play_hand().await;
+
     room.client.tables.close_table(close_table()).await.expect("closed");
     assert_eq!(cut.finish(TIMEOUT).code, Some(0));
     room.wait_for_output("razz-dealer evidence --receipts 'receipts' --out hands --connect").await;
@@ -75,6 +77,7 @@ async fn cutter_survives_blocked_stdout_and_database_restore() {
     for key in ["key", "tlog-key"] {
         fs::copy(room.path(&format!("db.{key}")), room.path(&format!("old.{key}"))).expect(key);
     }
+
     let (mut full, _reader) = UnixStream::pair().expect("sockets");
     full.set_nonblocking(true).expect("a socket");
     while full.write(&[0; 64]).is_ok() {}
@@ -89,6 +92,7 @@ async fn cutter_survives_blocked_stdout_and_database_restore() {
     room.client.dealer.deal(support::requests::deal(1)).await.expect("a deal");
     room.finish_hand().await;
     room.play_hand().await;
+
     cut.signal("INT");
     assert_eq!(cut.finish(TIMEOUT).code, Some(0));
     let was_cut: Vec<bool> = room.read("receipts").lines().map(|line| line.contains("pledge")).collect();
@@ -103,11 +107,13 @@ async fn cutter_saves_a_receipt_before_cutting() {
     let relay = Relay::start(room.serve.addr().to_string()).await;
     let cut = room.start(&format!("cut TABLE --receipts receipts --token-file player-1 --connect {}", relay.addr));
     room.wait_for_output("Ready to cut hand 1").await;
+
     // Match the encoding of a `CutRequest`, in which the player ID is followed by field 3 with 32 bytes.
     relay.stop_at(b"player-1\x1a\x20");
     room.deal().await;
     eventually("the cut", async || relay.has_stopped()).await;
     assert!(room.read("receipts").contains("pledge"));
+
     relay.cut();
     relay.restore();
     room.finish_hand().await;
@@ -129,6 +135,7 @@ async fn cutter_saves_a_receipt_before_cutting() {
 #[tokio::test]
 async fn cut_commands_reject_invalid_files_and_options() {
     let room = Room::open().await;
+
     let files: [(&[u8], &str); 3] =
         [(b"\nmy notes", "line 2 is not a receipt"), (b"{}", "table_id"), (b"\xff\xfe{", "UTF-8")];
     for (bytes, why) in files {
@@ -136,6 +143,7 @@ async fn cut_commands_reject_invalid_files_and_options() {
         room.assert_exit(CUT, 2, &[why]);
         assert_eq!(fs::read(room.path("receipts")).expect("the file"), bytes);
     }
+
     for (line, why) in [
         ("cut TABLE --receipts . as player-1", "regular file"),
         ("cut TABLE --receipts no/folder as player-1", "receipts no/folder"),
@@ -167,10 +175,12 @@ async fn bots_cut_the_deck_when_cut_time_is_set() {
     let mut room = Room::open().await;
     let bots = room.start("bots --players 2 --pace 0 --cut-time 10 as lobby");
     room.wait_for_output("bots play").await;
+
     let listed = room.client.tables.list_tables(pb::ListTablesRequest::default()).await.expect("tables").into_inner();
     for _ in 0..2 {
         wait_for_cut_by(&room.client, &listed.tables[0].table_id, "seats 1, 2").with_timeout("a cut hand").await;
     }
+
     bots.signal("INT");
     assert_eq!(bots.finish(TIMEOUT).code, Some(0));
 }

@@ -23,6 +23,7 @@ async fn missed_hand_counts_only_if_the_player_was_dealt_in() {
     let relay = Relay::start(room.serve.addr().to_string()).await;
     let _cut = room.start(&format!("cut TABLE --receipts receipts --token-file player-1 --connect {}", relay.addr));
     room.play_hand().await;
+
     room.client.wallets.deposit(requests::deposit(3, 500)).await.expect("chips");
     room.client.tables.take_seat(requests::take_seat(3, 500)).await.expect("a seat");
     room.client.tables.sit_out(requests::sit_out(1)).await.expect("sitting out");
@@ -40,6 +41,7 @@ async fn missed_hand_counts_only_if_the_player_was_dealt_in() {
     }
     relay.restore();
     room.wait_for_output("Hand 7: you are not dealt in").await;
+
     room.assert_exit(
         EVIDENCE,
         0,
@@ -59,6 +61,7 @@ async fn hands_at_other_tables_are_listed_as_lacking_receipts() {
     room.seat_two().await;
     let _cut = room.start(CUT);
     room.play_hand().await;
+
     let settings = pb::TableSettings { currency: "cup".to_owned(), ..requests::settings(pb::RulesPreset::FullTilt) };
     room.client.tables.create_table(requests::create(UNKNOWN_ID, settings)).await.expect("a table");
     for seat in [1, 2] {
@@ -70,6 +73,7 @@ async fn hands_at_other_tables_are_listed_as_lacking_receipts() {
     for number in [1, 2] {
         deal_and_void(&mut room, UNKNOWN_ID, number).await;
     }
+
     let hands = format!("hands 1, 2 of table {UNKNOWN_ID}");
     for command in [EVIDENCE, "evidence --receipts receipts --out hands --database sqlite:db"] {
         room.assert_exit(command, 0, &["No receipt for 2 of your hands", &hands]);
@@ -86,11 +90,13 @@ async fn receipts_file_keeps_its_windows_encoding() {
         "\u{feff}\r\n{{\"table_id\":\"{UNKNOWN_ID}\",\"hand_number\":1,\"player_id\":\"player-1\",\"seat\":1}}"
     );
     let utf16 = |unit: fn(u16) -> [u8; 2]| old.encode_utf16().flat_map(unit).collect::<Vec<u8>>();
+
     for bytes in [utf16(u16::to_le_bytes), utf16(u16::to_be_bytes), old.clone().into_bytes()] {
         fs::write(room.path("receipts"), &bytes).expect("a file");
         let _cut = room.start(CUT);
         room.wait_for_output("Ready to cut").await;
         room.play_hand().await;
+
         assert!(fs::read(room.path("receipts")).expect("the file").starts_with(&bytes));
         room.assert_exit(EVIDENCE, 1, &["1 written", "1 missing"]);
         room.assert_exit(VERIFY, 0, &["Cuts: 1 of ", "  1 without evidence"]);

@@ -41,6 +41,7 @@ impl Room {
             let token = run(&format!("tokens issue --key key.pem --role {role} --name {name} --days 1"));
             fs::write(folder.path().join(name), token).expect("a token");
         }
+
         let serve = serve(folder.path(), "127.0.0.1:0", "db");
         Room { client: platform_client(folder.path(), &serve).await, serve, folder }
     }

@@ -85,6 +85,7 @@ fn table_update(words: &str) -> pb::WatchTableResponse {
     let byte = |value: i32| u8::try_from(value).expect("a byte");
     let pledge = |cut: i32| pledge_of(&Cut([byte(cut); 32])).bytes().to_vec();
     let ann_unless = |is_bob: bool| if is_bob { "bob" } else { "ann" }.to_owned();
+
     let hand = value("hand=").map(|hand_number| {
         let id = format!("0198c0de-0000-7000-8000-{:012}", value("id=").unwrap_or(hand_number));
         let seat = value("seat=").unwrap_or(3);
@@ -98,6 +99,7 @@ fn table_update(words: &str) -> pb::WatchTableResponse {
         let players = vec![pb::HandPlayer { seat, player_id, ..Default::default() }];
         pb::Hand { hand_id, hand_number, players, cut, ..Default::default() }
     });
+
     let player_id = ann_unless(has("unseated"));
     let cut_pledge = value("held=").map(pledge).unwrap_or_default();
     let table = pb::Table {
@@ -115,6 +117,7 @@ fn table_update(words: &str) -> pb::WatchTableResponse {
         hand,
         ..Default::default()
     };
+
     let player_id = ann_unless(!has("left"));
     let events = vec![pb::GameEvent { r#type: pb::GameEventType::SeatLeft.into(), player_id, ..Default::default() }];
     pb::WatchTableResponse { table: Some(table), events, ..Default::default() }
@@ -130,6 +133,7 @@ fn describe_effects(effects: &Effects) -> String {
         let (_, kind) = kinds.into_iter().find(|(field, _)| receipt.get(*field).is_some()).expect("a receipt");
         format!("{} {kind}", receipt["hand_number"])
     });
+
     let call = effects.call.as_ref().map(|call| match call {
         CutterCall::Pledge(_) => "pledge".to_owned(),
         CutterCall::Cut { cut, .. } => format!("send {}", cut.0[0]),
@@ -143,6 +147,7 @@ fn cutter_produces_expected_effects_for_each_update() {
     for (name, start, steps) in CASES {
         let mut program = cutter();
         let mut file = String::new();
+
         for (number, (words, expected)) in (1..).zip(start.iter().chain(*steps)) {
             if words.starts_with("restart") {
                 program = cutter();
@@ -152,6 +157,7 @@ fn cutter_produces_expected_effects_for_each_update() {
             assert_eq!(describe_effects(&effects), *expected, "{name}: message {number}");
             file += &effects.lines;
         }
+
         cutter().load_receipts(&file).expect(name);
     }
 }
@@ -161,7 +167,9 @@ fn cutter_writes_at_most_10_000_receipts_per_update() {
     for (words, end) in [("next=10001", None), ("next=2147483647", Some(StopReason::TooManyNotShown))] {
         let mut program = cutter();
         program.handle_message(&table_update(""), Cut([1; 32]));
+
         let effects = program.handle_message(&table_update(words), Cut([2; 32]));
+
         assert_eq!((effects.lines.lines().count(), effects.end), (10_000, end));
     }
 }

@@ -15,14 +15,17 @@ fn settings_with_name(name: &str) -> pb::TableSettings {
 async fn table_list_escapes_names_and_aligns_columns() {
     let mut server = TestServer::start().await;
     let office = OfficeCli(server.address());
+
     assert_eq!(office.run("tables", 0).out, "Tables, default currency\n\nNothing was found.\n");
     assert_eq!(office.run("wallets --csv", 0).out, "player_id,currency,balance,transfer_count\r\n");
     assert_eq!(office.json("tables"), json!({"currency": "", "rows": [], "has_more": false}));
+
     let names = ["李雷", "=1+1, \"x\"", "a\u{202e}b", "דן"];
     for (number, name) in names.iter().rev().enumerate() {
         let id = format!("{}{number}", &TABLE[..35]);
         server.client.tables.create_table(create(&id, settings_with_name(name))).await.expect("a table");
     }
+
     let text = office.run("tables", 0).out;
     let expected = [
         "Name        Status  Small bet  Seats  Players",
@@ -32,6 +35,7 @@ async fn table_list_escapes_names_and_aligns_columns() {
         "\u{200e}דן\u{200e}          open           10      8  -",
     ];
     assert_eq!(text.lines().skip(2).map(|line| &line[38..]).collect::<Vec<_>>(), expected);
+
     assert_contains(&office.run("tables --csv", 0).out, &[r#","'=1+1, ""x""",open,,10,8,"#, r",a\u{202e}b,"]);
     assert_contains(&office.run("tables --json", 0).out, &[r"a\u202eb"]);
     assert_eq!(office.column("tables", "table_name"), names);
@@ -66,6 +70,7 @@ async fn lists_apply_filters_and_resolve_table_names() {
         let hand = server.deal().await;
         server.client.dealer.void_hand(void(&hand.hand_id, "misdeal")).await.expect("voided");
     }
+
     let recent = office.run("hands --table main~room", 0);
     assert_eq!(recent.out.matches("  Main Room  ").count(), 50, "{}", recent.out);
     assert_contains(&recent.out, &["2025-06-15 17:"]);
@@ -80,6 +85,7 @@ async fn lists_apply_filters_and_resolve_table_names() {
     assert_contains(&office.run("hands --table Main~Room", 2).err, &["2 tables", TABLE, UNKNOWN_ID]);
     assert_contains(&office.run("hands --all-currencies", 0).out, &[&format!("Main Room ({TABLE})")]);
     assert_contains(&office.run("wallets --all-currencies", 0).out, &["(default)        300", "play       1,234,567"]);
+
     let cases = [
         ("hands --day 2025-06-15", 51),
         ("hands --until 2025-06-15~17:00", 0),
@@ -97,6 +103,7 @@ async fn lists_apply_filters_and_resolve_table_names() {
     for (line, count) in cases {
         assert_eq!(office.column(line, "currency").len(), count, "{line}");
     }
+
     server.stop().await;
     office.run("tables", 3);
 }

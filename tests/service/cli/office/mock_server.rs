@@ -72,7 +72,9 @@ async fn listing_terminates_even_if_pages_are_endless() {
         let wallets = (page % 2 == 1).then(|| pb::Wallet { balance: page, ..Default::default() }).into_iter().collect();
         Ok(pb::ListWalletsResponse { wallets, next_page_token: (page + 1).to_string() })
     });
+
     assert_eq!(office.column("wallets --limit 3", "balance"), [1, 3, 5]);
+
     let mut closed = office.command("wallets --csv");
     let mut full = office.command("wallets --json");
     closed.stdout(std::io::pipe().expect("a pipe").1);
@@ -86,6 +88,7 @@ async fn unbalanced_books_exit_with_code_1() {
     let office = start_mock(|(): ()| {
         Ok(pb::GetBooksResponse { in_wallets: 100_000, difference: -100_000, ..Default::default() })
     });
+
     for (format, figure) in [("", " -100,000\n"), (" --csv", ",-100000\r\n"), (" --json", "\"difference\":-100000}")] {
         let ended = office.run(&format!("report books{format}"), 1);
         assert_contains(&ended.out, &[figure]);
@@ -110,11 +113,13 @@ async fn suspicious_pairs_report_always_includes_its_caveat() {
         let coverage = Some(pb::ReportCoverage { entry_count: 9, pending_count: 4, unreadable_count: 2 });
         Ok(pb::ListSuspiciousPairsResponse { pairs, coverage, ..Default::default() })
     });
+
     let cases: [(&str, &[&str]); 3] = [
         ("", &["(incomplete)", "7 from bob to -ann", r"Possible soft play: They bet\u{1b} in", "look at h2"]),
         (" --csv", &["\n'-ann,bob,0,-7,soft_play,-0.5,", ",h1 h2\r\n"]),
         (" --json", &[r#""pending_count":4"#, r#""hand_ids":["h1","h2"]"#]),
     ];
+
     for (format, parts) in cases {
         let ended = office.run(&format!("report suspicious{format}"), 0);
         assert_contains(&ended.out, parts);
@@ -130,6 +135,7 @@ async fn error_explains_when_dealer_is_too_old() {
         let office = start_mock::<(), ()>(move |()| Err(status.clone()));
         assert_contains(&office.run("report rake", 2).err, &["too old for this command"]);
     }
+
     // An empty table has the same encoding as an empty hand, so this response serves both lists.
     let tables = vec![pb::TableSummary::default()];
     let office = start_mock(move |(): ()| Ok(pb::ListTablesResponse { tables: tables.clone(), ..Default::default() }));
@@ -145,6 +151,7 @@ async fn error_explains_when_dealer_is_too_old() {
 async fn rpc_error_maps_to_hint_and_exit_code() {
     let cases =
         [(Code::Unauthenticated, "NOT_AUTHENTICATED", 2, "--token-file"), (Code::Unavailable, "", 3, "127.0.0.1")];
+
     for (code, reason, exit_code, advice) in cases {
         let details = ErrorDetails::with_error_info(reason, "razz.dealer.v1", []);
         let office =

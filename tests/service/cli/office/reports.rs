@@ -24,6 +24,7 @@ async fn report_figures_match_the_hands_played() {
         server.deposit(seat, 5000).await;
         server.client.tables.take_seat(take_seat(seat, 2000)).await.expect("a seat");
     }
+
     for _ in 0..3 {
         let hand = server.deal().await;
         server.play_out(hand).await;
@@ -32,6 +33,7 @@ async fn report_figures_match_the_hands_played() {
     let rake = 4000 - stacks[0] - stacks[1];
     assert!(rake > 0);
     server.client.tables.leave_seat(leave_seat(1)).await.expect("left");
+
     server.stop().await;
     let serve = db.serve();
     let office = OfficeCli(serve.addr());
@@ -43,15 +45,18 @@ async fn report_figures_match_the_hands_played() {
     assert_eq!(office.column("report rake --time-zone Asia/Tokyo", "day"), ["2025-06-16"]);
     assert_eq!(office.column("report rake --by player", "hand_count"), [3, 3]);
     assert_contains(&csv("rake --by table"), &[&format!("{TABLE},Main,3,{rake},{rake}\r\n")]);
+
     assert_contains(&csv("books"), &[&format!("\n10000,0,{},{},{rake},0,0\r\n", 6000 + stacks[0], stacks[1])]);
     assert_eq!(office.json("report books --currency play")["deposits"], 0);
     let empty = office.run("report books --currency eru", 0);
     assert_contains(&(empty.out + &empty.err), &["The books are empty", "never had a deposit"]);
+
     for line in ["report pair player-1", "report sessions", "wallets --player", "hands --player", "tables --player"] {
         assert_contains(&office.run(&format!("{line} Player-2"), 0).err, &["spelling of each player", "--currency"]);
         assert_contains(&office.run(&format!("{line} player-2 --currency eru"), 0).err, &["spelling of the currency"]);
         assert_eq!(office.run(&format!("{line} player-2"), 0).err, "");
     }
+
     // One of the results is negative. The CSV must contain it as a plain number, not escaped as a formula.
     let results = [0, 1].map(|seat| format!(",{}\r\n", stacks[seat] - 2000));
     assert_contains(&csv("sessions player-1"), &[&format!("Main,3,2000,{},", stacks[0]), &results[0]]);
@@ -62,12 +67,14 @@ async fn report_figures_match_the_hands_played() {
     let reverse = office.json("report pair player-2 player-1 --limit 1");
     assert_eq!(json!([reverse["hand_count"], reverse["net_flow"], reverse["has_more"]]), json!([3, -flow, true]));
     assert_contains(&office.run("report suspicious", 0).out, &["No pair has shared enough hands", "Hands examined  3"]);
+
     for filter in ["--currency play", "--from 2025-06-16", "--until 2025-06-15"] {
         for report in ["rake", "sessions player-1", "pair player-1 player-2"] {
             assert_contains(&office.run(&format!("report {report} {filter}"), 0).out, &["Nothing was found."]);
         }
         assert_eq!(office.json(&format!("report suspicious {filter}"))["hand_count"], 0);
     }
+
     office.run("report rebuild", 0);
     wait_for_reports(&office).await;
     assert_eq!(csv("rake"), by_day);
@@ -80,6 +87,7 @@ async fn chip_dumping_is_visible_in_reports() {
     let mut server = TestServer::with_store(db.store().await).await;
     let hands = crate::reports::quick_losses::play_chip_dump(&mut server).await;
     let office = OfficeCli(server.address());
+
     let csv = "player_id,display_name,hand_count,bought_in,cashed_out,rake,result\r\n\
                player-2,,14,800,0,0,434\r\nplayer-1,\"'=1+1, \"\"x\"\"\",14,800,0,0,-434\r\n";
     let cases: [(&str, i32, &[&str]); _] = [
@@ -97,6 +105,7 @@ async fn chip_dumping_is_visible_in_reports() {
         ("quick-losses --from 2025-06-16", 0, &["No quick loss was found.", "are missed"]),
         ("quick-losses --currency play", 0, &["No quick loss was found."]),
     ];
+
     for (line, code, parts) in cases {
         let ended = office.run(&format!("report {line}"), code);
         assert_contains(&(ended.out + &ended.err), parts);

@@ -9,6 +9,7 @@ use super::{OfficeCli, assert_contains, run_expecting};
 async fn period_options_are_parsed_in_the_selected_time_zone() {
     let server = TestServer::start().await;
     let office = OfficeCli(server.address());
+
     let periods = [
         ("--from 2027-01-31 --until 2027-01-31~18:00", "2027-01-31T00:00:00+01:00", "2027-01-31T18:00:00+01:00"),
         ("--from 2027-1-5T9:00:30 --until 2027-07-01T00:00Z", "2027-01-05T09:00:30+01:00", "2027-07-01T02:00:00+02:00"),
@@ -19,10 +20,12 @@ async fn period_options_are_parsed_in_the_selected_time_zone() {
         ("--day 2027-10-31", "2027-10-31T00:00:00+02:00", "2027-11-01T00:00:00+01:00"),
         ("--day 2018-11-04 --time-zone america/sao_paulo", "2018-11-04T01:00:00-02:00", "2018-11-05T00:00:00-02:00"),
     ];
+
     for (options, from, until) in periods {
         let list = office.json(&format!("hands {options}"));
         assert_eq!([&list["from"], &list["until"]], [from, until], "{options}");
     }
+
     let mistakes = [
         ("--from 2027-02-30", "does not exist: that month has 28 days"),
         ("--until 2028-02-30T10:00:00Z", "29 days"),
@@ -37,6 +40,7 @@ async fn period_options_are_parsed_in_the_selected_time_zone() {
         ("--day soon", "expected a time such as"),
         ("--time-zone Berlin", "such as Europe/Berlin"),
     ];
+
     for (options, message) in mistakes {
         assert_contains(&office.run(&format!("hands {options}"), 2).err, &[message]);
     }
@@ -53,12 +57,14 @@ async fn system_time_zone_is_used_and_displayed() {
     let [link, target] = ["localtime", "zoneinfo/Asia/Kathmandu"].map(|name| folder.path().join(name));
     std::fs::create_dir_all(&target).expect("a target");
     std::os::unix::fs::symlink(target, &link).expect("a link");
+
     let cases = [
         (":Asia/Tokyo", "(Asia/Tokyo)", false),
         (link.to_str().expect("text"), "(Asia/Kathmandu)", false),
         ("", "(UTC)", false),
         ("CET-1CEST", "(UTC)", true),
     ];
+
     for (variable, zone, warns) in cases {
         let mut command = office.command("hands");
         command.env("TZ", variable);
@@ -66,5 +72,6 @@ async fn system_time_zone_is_used_and_displayed() {
         assert_contains(&ended.out, &[zone]);
         assert_eq!(ended.err.contains("--time-zone"), warns, "{variable}");
     }
+
     assert_contains(&office.run("hands --csv", 0).err, &["Europe/Berlin"]);
 }

@@ -33,9 +33,11 @@ otlp-endpoint = "https://collector:4317/?key=hunter2"
 #[test]
 fn printed_config_merges_all_sources() {
     let args = ["config", "print", "--max-connections", "5"];
+
     let (code, out) = run_with_config(CONFIG_FILE, &args, |command| {
         command.env("RAZZ_MAX_COMMANDS", "77");
     });
+
     assert_eq!(code, Some(0), "{out}");
     assert_contains(
         &out,
@@ -53,6 +55,7 @@ fn printed_config_merges_all_sources() {
         ],
     );
     assert!(!out.contains("hunter2"), "{out}");
+
     // The printed configuration can be read back as a configuration file.
     let (printed, warnings) = out.split_once("razz-dealer: warning:").expect("the key files do not exist");
     assert_contains(warnings, &["a.key"]);
@@ -99,11 +102,13 @@ fn serve_lists_all_config_errors_before_starting() {
             &["3 options", "access control", "nonsense", "--key-file"],
         ),
     ];
+
     for (file, args, expected) in table {
         let (code, out) = run_with_config(file, &[&["serve"], args].concat(), |_| {});
         assert_eq!(code, Some(2), "{file}: {out}");
         assert_contains(&out, expected);
     }
+
     let (code, out) = run_with_config("database = 'sqlite:x.db'\nlog = 'nonsense'", &["serve"], |command| {
         let folder = command.get_current_dir().expect("a folder");
         std::fs::write(folder.join("x.db.key"), "no key").expect("written");
@@ -132,11 +137,13 @@ fn printed_config_values_round_trip() {
     for text in ["007", "7", "1e3", "true", "0x10", "+5", "-0", "1_000", "", "two\nlines", "a # b"] {
         let audience = format!("--token-audience={text}");
         let issuer = format!("--token-issuer={text}");
+
         let out = run_expecting(&["config", "print", &audience, &issuer, "--cache-mib", "007", "--log="], 0).out;
         if !text.contains('\n') {
             assert_contains(&out, &[&format!("\ntoken-audience = \"{text}\" # from")]);
         }
         assert_contains(&out, &["\ncache-mib = 7 # from", "\nlog = \"\" # from"]);
+
         let (code, again) = run_with_config(&out, &["config", "print"], |_| {});
         assert_eq!((code, setting_lines(&again)), (Some(0), setting_lines(&out)), "{text:?}");
     }
@@ -165,6 +172,7 @@ fn config_print_reports_the_same_errors_as_serve() {
         ("key-file = 'long'", false, "at most 64 KiB"),
         ("tls-certificate = '/dev/zero'\ntls-key = 'long'", false, "at most 4096 KiB"),
     ];
+
     for (file, is_wrong, message) in table {
         let print = if is_wrong { 2 } else { 0 };
         for (args, expected) in [("serve", 2), ("config print --strict", 2), ("config print", print)] {
@@ -176,5 +184,6 @@ fn config_print_reports_the_same_errors_as_serve() {
             assert_contains(&out, &[message]);
         }
     }
+
     assert_contains(&run_expecting(&["config", "print", "--config", "/dev/zero"], 2).err, &["at most 256 KiB"]);
 }

@@ -74,6 +74,7 @@ fn wrong_port_error_suggests_a_fix() {
     let console = free_address();
     let metrics = free_address();
     let _dealer = folder.serve(&format!("--console {console} --metrics-listen {metrics}"));
+
     folder.expect_hint(&CLIENT_COMMANDS, &free_address().to_string(), 3, "start it with `razz-dealer serve`");
     folder.expect_hint(&CLIENT_COMMANDS, &console.to_string(), 3, "console and metrics ports");
     folder.expect_hint(&["show ID", CONSOLE, LOAD], &metrics.to_string(), 3, "console and metrics ports");
@@ -99,6 +100,7 @@ fn each_tls_error_suggests_a_fix() {
     let dealers = [tls("good") + " --client-ca ca.pem", tls("old"), tls("ca"), String::new()];
     let dealers = dealers.map(|options| folder.serve(&options));
     let [mutual, expired, self_signed, plain] = dealers.each_ref().map(|dealer| dealer.addr().to_string());
+
     folder.expect_hint(&[&CLIENT_COMMANDS[..], &[LOAD, CONSOLE]].concat(), &mutual, 3, "use --connect https://");
     let client = |name, key| format!("{mutual} --ca ca.pem --certificate {name}.pem --certificate-key {key}.key");
     for (connect, hint) in [
@@ -116,6 +118,7 @@ fn each_tls_error_suggests_a_fix() {
     ] {
         folder.expect_hint(&["show ID", "watch ID", "tlog checkpoint"], &connect, 3, hint);
     }
+
     folder.expect_hint(&["health"], &mutual, 3, "add --tls");
     folder.expect_hint(&["health --tls"], &plain, 3, "without --tls");
     folder.expect_hint(&["health --tls"], &mutual, 3, "add --certificate FILE");
@@ -133,6 +136,7 @@ fn token_errors_explain_how_to_get_a_valid_token() {
     }
     let dealer = folder.serve("--token-keys own.json");
     let address = dealer.addr().to_string();
+
     folder.expect_hint(&CLIENT_COMMANDS, &address, 2, "add --token-file FILE");
     folder.expect_hint(&CLIENT_COMMANDS, &format!("{address} --token-file other"), 2, "tokens issue");
     folder.expect_hint(&["reconcile"], &format!("{address} --token-file own"), 2, "a suitable role");
@@ -144,6 +148,7 @@ fn token_errors_explain_how_to_get_a_valid_token() {
 fn creating_deck_key_prints_backup_reminder() {
     let folder = WorkDir::new();
     assert_contains(&folder.run("keys new deck.key", 0).err, &["back it up", "cannot be replaced"]);
+
     for is_first in [true, false] {
         let dealer = folder.serve("");
         assert_eq!(dealer.log().contains("created the deck key: back it up"), is_first, "{}", dealer.log());
@@ -165,6 +170,7 @@ fn wrong_file_type_error_suggests_the_right_command() {
     run_client(&format!("evidence {} --out evidence", &hands.lines().nth(1).expect("a hand")[..ID.len()]));
     folder.write("checkpoint", &run_client("tlog checkpoint"));
     folder.write("receipts", &format!(r#"{{"table_id":"{ID}","hand_number":1,"player_id":"ann","seat":1}}"#));
+
     for (line, hints) in [
         ("replay pokerstars", ["--format phh", "PokerStars text"]),
         ("replay json", ["--format phh", "a JSON export"]),
@@ -184,6 +190,7 @@ fn wrong_file_type_error_suggests_the_right_command() {
     ] {
         assert_contains(&folder.run(line, 2).err, &hints);
     }
+
     assert_eq!(folder.run("replay phh missing", 2).err, "", "the right kind needs no hint");
 }
 
@@ -197,6 +204,7 @@ fn export_accepts_the_same_time_formats_as_lists() {
     let start = hands.lines().nth(1).and_then(|hand| hand.split(',').nth(1)).expect("a start time");
     let day = &start[..10];
     let minute = &start[..16];
+
     for (period, has_hand) in [
         ("--from yesterday --until now", true),
         ("--until yesterday", false),
@@ -209,5 +217,6 @@ fn export_accepts_the_same_time_formats_as_lists() {
     ] {
         assert_eq!(!run_client(&format!("export --format json --out - {period}")).out.is_empty(), has_hand, "{period}");
     }
+
     assert_contains(&run_client("export --format json --out - --from yesterday").err, &["in UTC"]);
 }

@@ -17,15 +17,18 @@ use super::{assert_contains, run_expecting, sqlite_url};
 fn serve_rejects_a_public_address_without_access_control() {
     let folder = tempfile::tempdir().expect("a folder");
     let database = sqlite_url(&folder.path().join("x.db"));
+
     for addr in ["0.0.0.0:0", "[::]:0", "[::ffff:0.0.0.0]:0", "192.0.2.1:50051"] {
         let refused = run_expecting(&["serve", "--listen", addr, "--database", &database], 2).err;
         assert_contains(&refused, &["--listen", addr, "access control", "--trust-callers"]);
     }
     assert!(!folder.path().join("x.db").exists(), "what is refused leaves nothing");
+
     let args = ["serve", "--log-json", "--database", &database, "--listen"];
     let local = ServeProcess::spawn(command(&[&args[..], &["127.0.0.2:0"]].concat()));
     assert!(!local.log().contains("access control"), "{}", local.log());
     assert_eq!(local.terminate(), Some(0));
+
     let mut trusted = command(&[&args[..], &["0.0.0.0:0"]].concat());
     trusted.env("RAZZ_TRUST_CALLERS", "1");
     let trusted = ServeProcess::spawn(trusted);
@@ -39,26 +42,32 @@ async fn health_command_reports_status_through_exit_code() {
     let folder = tempfile::tempdir().expect("a folder");
     let serve = ServeProcess::start(&folder.path().join("x.db"));
     let addr = serve.addr().to_string();
+
     assert_eq!(run_expecting(&["health", "--connect", &addr], 0).out, "SERVING\n");
     let port = serve.addr().port();
     assert_eq!(run_expecting(&["health", "--connect", &format!("localhost:{port}")], 0).out, "SERVING\n");
+
     // `health` defaults to the address on which `serve` listens, and uses the local address in place of a wildcard.
     for listen in [addr.clone(), format!("0.0.0.0:{port}")] {
         let mut check = command(&["health"]);
         check.env("RAZZ_LISTEN", listen);
         assert_eq!(Process::spawn(check).finish(TIMEOUT).out, "SERVING\n");
     }
+
     for unclear in ["localhost", "ftp://localhost:1", ":1", "localhost:x"] {
         assert_contains(&run_expecting(&["health", "--connect", unclear], 2).err, &["--connect", "expected HOST:PORT"]);
     }
+
     assert_eq!(serve.terminate(), Some(0));
     assert_contains(&run_expecting(&["health", "--connect", &addr], 3).err, &[&addr, "refused"]);
+
     // Check a server that accepts the connection but never responds.
     let silent = TcpListener::bind("127.0.0.1:0").expect("a port");
     let addr = silent.local_addr().expect("an address").to_string();
     let check = Process::start(&["health", "--connect", &addr]).finish(Duration::from_secs(5));
     assert_eq!(check.code, Some(3));
     assert_contains(&check.err, &[&addr, "within 2 seconds"]);
+
     // Check a server that is running but not ready to serve.
     let (reporter, health) = tonic_health::server::health_reporter();
     reporter.set_service_status("razz.dealer.v1.DealerService", tonic_health::ServingStatus::NotServing).await;
@@ -66,6 +75,7 @@ async fn health_command_reports_status_through_exit_code() {
     let incoming = incoming.expect("a port");
     let addr = incoming.local_addr().expect("an address").to_string();
     let server = tokio::spawn(tonic::transport::Server::builder().add_service(health).serve_with_incoming(incoming));
+
     let run_checks = || (run(&["health", "--connect", &addr]), run(&["health", "--live", "--connect", &addr]));
     let (ready, live) = tokio::task::block_in_place(run_checks);
     assert_eq!((ready.code, live.code), (Some(3), Some(0)));
@@ -85,10 +95,12 @@ fn serve_disables_core_dumps() {
     // copy could not be executed.
     assert!(Command::new("cp").arg(support::command::program()).arg(&program).status().expect("cp").success());
     std::fs::create_dir(&data_dir).expect("a folder");
+
     let mut serve = Command::new(&program);
     let standard_command =
         command(&["serve", "--listen", "127.0.0.1:0", "--log-json", "--database", &sqlite_url(&data_dir.join("x.db"))]);
     serve.args(standard_command.get_args()).stderr(std::process::Stdio::piped());
+
     // The `/proc` files of a process belong to its user, or to root if it is not dumpable. To see the difference, the
     // dealer must not run as root.
     let mut user = std::fs::metadata(&data_dir).expect("the folder").uid();
@@ -97,7 +109,9 @@ fn serve_disables_core_dumps() {
         chown(&data_dir, Some(user), Some(user)).expect("given away");
         serve.uid(user).gid(user);
     }
+
     let serve = ServeProcess::spawn(serve);
+
     let proc_path = |name: &str| format!("/proc/{}/{name}", serve.pid());
     let limits = std::fs::read_to_string(proc_path("limits")).expect("its limits");
     let core = limits.lines().find(|line| line.starts_with("Max core file size")).expect("a limit");
@@ -170,6 +184,7 @@ fn command_output_never_contains_passwords() {
     let folder = tempfile::tempdir().expect("a folder");
     let key = folder.path().join("razz.key").display().to_string();
     run_expecting(&["keys", "new", &key], 0);
+
     let assert_no_secret = |args: &[&str], name: &str, given: &str| {
         let mut process = command(args);
         process.current_dir(&folder).env(name, given);
@@ -177,10 +192,12 @@ fn command_output_never_contains_passwords() {
         let text = [ended.out, ended.err].concat();
         assert!(!text.is_empty() && !text.contains(SECRET), "{name}={given} {args:?}: {text}");
     };
+
     for (given, _) in URLS.iter().filter(|(given, _)| !given.contains("::1")) {
         let serve = ["serve", "--listen", "127.0.0.1:0", "--key-file", &key, "--log", "trace"];
         assert_no_secret(&serve, "RAZZ_DATABASE", given);
     }
+
     for given in [URLS[0].0, "host=127.0.0.1 password=geheim"] {
         assert_no_secret(&["serve", "--help"], "RAZZ_DATABASE", given);
         assert_no_secret(&["serve"], "RAZZ_OWNER_DATABASE", given);
@@ -192,6 +209,7 @@ fn command_output_never_contains_passwords() {
         assert_no_secret(&["load", "--tables", given], "RAZZ_NOTHING", "");
         assert_no_secret(&[given], "RAZZ_NOTHING", "");
     }
+
     let names = std::fs::read_dir(&folder).expect("the folder").map(|entry| entry.expect("an entry").file_name());
     assert_eq!(names.collect::<Vec<_>>(), ["razz.key"], "no file is named like a URL");
 }

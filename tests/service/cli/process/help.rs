@@ -11,6 +11,7 @@ use super::{assert_contains, run_expecting};
 #[test]
 fn help_lists_every_command_under_a_heading() {
     let help = run_expecting(&["--help"], 0).out;
+
     let mut names = Vec::new();
     let mut headings = Vec::new();
     let mut heading = "";
@@ -24,6 +25,7 @@ fn help_lists_every_command_under_a_heading() {
             names.push(name);
         }
     }
+
     let command = Cli::command();
     assert_eq!(names, command.get_subcommands().map(clap::Command::get_name).collect::<Vec<_>>());
     assert_eq!(names[..3], ["demo", "serve", "health"], "what everybody needs comes first");
@@ -64,6 +66,7 @@ fn each_command_has_an_example_that_parses() {
         let help = run_expecting(&[&path[..], &["-h"]].concat(), 0).out;
         let examples: Vec<_> = help.lines().filter(|line| line.starts_with("  razz-dealer ")).collect();
         assert!(!examples.is_empty() || help.contains("For example:"), "{help}");
+
         for example in examples {
             let line = example.replace("KEY_ID", &"0".repeat(32));
             let id = "0198c0de-0000-7000-8000-000000000001";
@@ -76,8 +79,10 @@ fn each_command_has_an_example_that_parses() {
                 panic!("{example}: {error}");
             }
         }
+
         command.get_subcommands().for_each(|subcommand| check_examples(subcommand, &path));
     }
+
     Cli::command().get_subcommands().for_each(|command| check_examples(command, &[]));
 }
 
@@ -86,6 +91,7 @@ fn each_command_has_an_example_that_parses() {
 fn shell_completions_include_commands_and_options() {
     let script = run_expecting(&["completions", "bash"], 0).out;
     assert_contains(&script, &["rng-report", "--listen", "--key-file"]);
+
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("razz-dealer");
     std::fs::write(&path, script).expect("written");
@@ -94,6 +100,7 @@ fn shell_completions_include_commands_and_options() {
                  _razz__dealer razz-dealer rec razz-dealer; echo \"${COMPREPLY[*]}\"";
     let ended = Command::new("bash").args(["-c", typed, "bash"]).arg(&path).output_with_timeout().expect("bash");
     assert_eq!(String::from_utf8_lossy(&ended.stdout), "reconcile recover\n", "{ended:?}");
+
     for shell in ["zsh", "fish", "elvish", "powershell"] {
         assert_contains(&run_expecting(&["completions", shell], 0).out, &["rng-report"]);
     }
@@ -104,7 +111,9 @@ fn shell_completions_include_commands_and_options() {
 fn man_writes_pages_for_commands_and_subcommands() {
     let folder = tempfile::tempdir().expect("a folder");
     let man_dir = folder.path().join("man1");
+
     run_expecting(&["man", &man_dir.display().to_string()], 0);
+
     let page = |name: &str| std::fs::read_to_string(man_dir.join(name)).expect("a page");
     assert_contains(&page("razz-dealer.1"), &[".TH razz", "serve", "Exit codes"]);
     assert_contains(
@@ -112,8 +121,10 @@ fn man_writes_pages_for_commands_and_subcommands() {
         &["RAZZ_LISTEN", "max\\-connections", "AUTHENTICATION", "pgbouncer", "Examples"],
     );
     assert_contains(&page("razz-dealer-keys-rewrap.1"), &["key\\-file"]);
+
     // Generating the pages a second time must succeed, as it would be done after an upgrade.
     run_expecting(&["man", &man_dir.display().to_string()], 0);
+
     let file = man_dir.join("razz-dealer.1").display().to_string();
     assert_contains(&run_expecting(&["man", &file], 2).err, &[&file]);
 }

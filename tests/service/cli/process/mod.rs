@@ -42,8 +42,10 @@ fn help_and_version_print_expected_text() {
         &help,
         &["serve", "demo", "replay", "reconcile", "load", "verify", "razz-dealer demo", "reflection"],
     );
+
     let help = run_expecting(&["serve", "--help"], 0).out;
     assert_contains(&help, &["RAZZ_LISTEN", "RAZZ_DATABASE", "RAZZ_KEY_FILE", "127.0.0.1:50051", "razz-dealer.db"]);
+
     let version = run_expecting(&["--version"], 0).out;
     let manifest = include_str!("../../../../Cargo.toml");
     let expected = manifest.lines().find_map(|line| line.strip_prefix("version = ")).expect("a version");
@@ -58,6 +60,7 @@ fn usage_errors_exit_with_code_2() {
     assert_contains(&run_expecting(&["serve", "--log", "bogus"], 2).err, &["bogus", "expected"]);
     run_expecting(&["shuffle"], 2);
     run_expecting(&[], 2);
+
     let postgres =
         run_expecting(&["serve", "--listen", "127.0.0.1:0", "--database", "postgres://127.0.0.1/razz"], 2).err;
     assert_contains(&postgres, &["--key-file"]);
@@ -76,6 +79,7 @@ fn unreadable_or_uncreatable_file_exits_with_code_2() {
     let proof = ["proof", "--hand", hand, "--out", &here, "--database"];
     let new_database = sqlite_url(&folder.path().join("made.db"));
     let serve = ["serve", "--listen", "127.0.0.1:0", "--database", &new_database, "--key-file"];
+
     for file in [&here, &none] {
         for command in [
             &cards[..],
@@ -91,11 +95,13 @@ fn unreadable_or_uncreatable_file_exits_with_code_2() {
             assert_contains(&(ended.out + &ended.err), &[file]);
         }
     }
+
     assert_contains(
         &run_expecting(&[&serve[..], &[&none]].concat(), 2).err,
         &["does not exist", "`razz-dealer keys new`"],
     );
     assert!(!folder.path().join("made.db").exists(), "a failed start leaves no database");
+
     run_expecting(&["cards", "new-key", &here], 2);
     run_expecting(&["cards", "new-key", &format!("{none}/key")], 2);
 }
@@ -106,16 +112,20 @@ fn unavailable_resource_exits_with_code_3() {
     let folder = tempfile::tempdir().expect("a folder");
     let held = folder.path().join("held.db");
     let serve = ServeProcess::start(&held);
+
     let second = run_expecting(&["serve", "--listen", "127.0.0.1:0", "--database", &sqlite_url(&held)], 3).err;
     assert_contains(&second, &["another process is using the database", "held.db"]);
+
     let taken = serve.addr().to_string();
     let other = sqlite_url(&folder.path().join("other.db"));
     assert_contains(&run_expecting(&["serve", "--listen", &taken, "--database", &other], 3).err, &["address", &taken]);
     assert!(!folder.path().join("other.db").exists(), "a failed start leaves no file");
+
     // `/dev/full` acts like a full disk.
     let full = std::fs::File::options().write(true).open("/dev/full").expect("a full disk");
     let demo = Process::from(command(&["demo", "--seed", "7"]).stdout(full).spawn().expect("the demo")).finish(TIMEOUT);
     assert_eq!(demo.code, Some(3), "the demo fails if it cannot write its output");
+
     let nowhere = sqlite_url(&folder.path().join("no/such/folder/x.db"));
     assert_contains(
         &run_expecting(&["serve", "--listen", "127.0.0.1:0", "--database", &nowhere], 3).err,
@@ -129,6 +139,7 @@ fn non_database_file_exits_with_code_2() {
     let folder = tempfile::tempdir().expect("a folder");
     let text = folder.path().join("text.db");
     std::fs::write(&text, "no database at all, but long enough to be looked at\n".repeat(100)).expect("written");
+
     assert_contains(
         &run_expecting(&["serve", "--listen", "127.0.0.1:0", "--database", &sqlite_url(&text)], 2).err,
         &["text.db"],
@@ -146,7 +157,9 @@ async fn newer_database_format_exits_with_code_2() {
     sqlx::raw_sql(raise).execute(&mut file).await.expect("raised");
     file.close().await.expect("closed");
     let before = std::fs::read(&path).expect("the file");
+
     let newer = run_expecting(&["serve", "--listen", "127.0.0.1:0", "--database", &sqlite_url(&path)], 2).err;
+
     assert_contains(&newer, &["newer.db", "format 900"]);
     assert!(before == std::fs::read(&path).expect("the file"), "the file was touched");
 }
@@ -157,6 +170,7 @@ async fn serve_reads_options_from_environment_variables() {
     let database = folder.path().join("env.db");
     let key = folder.path().join("env.key");
     run_expecting(&["keys", "new", &key.display().to_string()], 0);
+
     // Find a port that is currently free.
     let addr = TcpListener::bind("127.0.0.1:0").and_then(|free| free.local_addr()).expect("a free port");
     let mut serve_command = command(&["serve"]);
@@ -165,7 +179,9 @@ async fn serve_reads_options_from_environment_variables() {
         .env("RAZZ_DATABASE", sqlite_url(&database))
         .env("RAZZ_KEY_FILE", &key);
     serve_command.env("RAZZ_LOG", "info").env("RAZZ_LOG_JSON", "on");
+
     let serve = ServeProcess::spawn(serve_command);
+
     assert_eq!(serve.addr(), addr);
     let mut client = serve.client().await;
     client.tables.list_tables(pb::ListTablesRequest::default()).await.expect("it answers");
@@ -175,10 +191,12 @@ async fn serve_reads_options_from_environment_variables() {
     assert_eq!(mode & 0o7777, 0o600, "only the owner can use the key file");
     let mode = std::fs::metadata(&database).expect("the database").permissions().mode();
     assert_eq!(mode & 0o7777, 0o600, "only the owner can use the database");
+
     let mut invalid = command(&["serve", "--listen", "127.0.0.1:0"]);
     let invalid = invalid.env("RAZZ_MIGRATE", "maybe").output_with_timeout().expect("an end");
     assert_eq!(invalid.status.code(), Some(2));
     assert_contains(&String::from_utf8_lossy(&invalid.stderr), &["maybe", "--migrate", "expected 1 or 0"]);
+
     // An idle client connection must not prevent the shutdown.
     assert_eq!(serve.terminate(), Some(0));
     std::fs::set_permissions(&key, PermissionsExt::from_mode(0o644)).expect("its mode");
@@ -209,9 +227,11 @@ async fn every_committed_call_gets_a_response_during_graceful_shutdown() {
             };
             tokio::spawn(async move { client.wallets.deposit(request).await })
         };
+
         let mut calls: Vec<_> = (0..400).map(deposit).collect();
         calls.remove(0).await.expect("a call").expect("answered before the signal");
         serve.signal(signal);
+
         acknowledged += 1;
         for call in calls {
             match call.await.expect("a call") {
@@ -222,6 +242,7 @@ async fn every_committed_call_gets_a_response_during_graceful_shutdown() {
             }
         }
         assert_eq!(serve.wait_for_exit(), Some(0));
+
         let serve = ServeProcess::start(&path);
         let recorded = total_balance(&mut serve.client().await).await;
         assert_eq!(recorded, acknowledged, "exactly the answered deposits are recorded");
@@ -250,19 +271,23 @@ async fn open_hand_with_lost_key_can_only_be_voided() {
         request.send(&mut client).await.expect("seated");
     }
     let dealt = table.deal(1).send(&mut client).await.expect("dealt").hand.expect("a hand");
+
     serve.kill();
     std::fs::remove_file(folder.path().join("lost.db.key")).expect("the key file is deleted");
     let serve = ServeProcess::start(&path);
     let mut client = serve.client().await;
+
     assert_eq!(table.get_hand(&mut client, "").await.expect("the public view needs no key"), dealt);
     let action = decode_view(&dealt).legal.offers().next().expect("somebody must open").action;
     let refused = table.act(&dealt, action, "").send(&mut client).await.expect_err("no action without the deck");
     assert_eq!((reason(&refused).as_str(), refused.code()), ("DECK_UNREADABLE", tonic::Code::DataLoss));
     let own = table.get_hand(&mut client, &table.player(1)).await.expect_err("no down cards without the deck");
     assert_eq!(reason(&own), "DECK_UNREADABLE");
+
     let voided = void_latest_hand(&mut client, &table).await;
     assert_eq!(voided.status(), pb::HandStatus::Voided);
     assert!(voided.players.iter().all(|player| player.stack == 500), "every chip went back: {voided:?}");
+
     // The next hand's deck is sealed with the new key.
     let next = table.deal(2).send(&mut client).await.expect("dealt").hand.expect("a hand");
     assert_eq!(next.hand_number, 2);

@@ -44,6 +44,7 @@ fn sample_table() -> pb::Table {
     ];
     "9-7-5-3-A (nine-seven low)".clone_into(&mut players[1].best_hand);
     players[3].status = HandPlayerStatus::Folded.into();
+
     let turn = pb::Turn {
         player_id: "ann".to_owned(),
         seat: 1,
@@ -56,6 +57,7 @@ fn sample_table() -> pb::Table {
         time_bank: Some(seconds(30)),
         deadline: None,
     };
+
     let pot = |amount| pb::Pot { amount, ..pb::Pot::default() };
     let hand = pb::Hand {
         hand_id: "a-hand".to_owned(),
@@ -68,6 +70,7 @@ fn sample_table() -> pb::Table {
         total_pot: 244,
         ..pb::Hand::default()
     };
+
     let stakes = pb::Stakes { small_bet: 20, ..pb::Stakes::default() };
     let settings = pb::TableSettings {
         display_name: "Friday night".to_owned(),
@@ -108,6 +111,7 @@ fn wide_terminal_shows_the_full_table() {
     let table = sample_table();
     let events = ["Fifth street.", "Seat 2 bets 40.", "Seat 4 calls 40, all-in."].map(str::to_owned);
     let age = Duration::from_millis(1500);
+
     let expected = "\
 Friday night  20/40 limit, 5 of 8 seats taken
 Hand 12, fifth street, pot 244 (main pot: 120, side pot 1: 24)
@@ -125,6 +129,7 @@ Fifth street.
 Seat 2 bets 40.
 Seat 4 calls 40, all-in.
 ";
+
     assert_text_eq(&render(&Scene { events: &events, age, ..scene(&table) }, 100, 24), expected);
 }
 
@@ -142,6 +147,7 @@ Hand 12, fifth street, pot 244 (main pot: 120, side pot 1: 2
 ann: [Fold] [Call 20] [Raise to 80]
 12 s, then 30 s of time bank
 ";
+
     assert_text_eq(&render(&scene(&sample_table()), 60, 10), expected);
 }
 
@@ -150,6 +156,7 @@ fn forty_column_terminal_shows_all_cards_and_buttons() {
     let mut table = sample_table();
     let long = "0198c0de-0000-7000-8000-000000000001";
     table.hand.as_mut().expect("a hand").turn.as_mut().expect("a turn").player_id = long.to_owned();
+
     let expected = "\
 Friday night  20/40 limit, 5 of 8 seats
 Hand 12, fifth street, pot 244 (main pot
@@ -162,6 +169,7 @@ Hand 12, fifth street, pot 244 (main pot
 0198c0de: [Fold] [Call 20] [Raise to 80]
 12 s, then 30 s of time bank
 ";
+
     assert_text_eq(&render(&scene(&table), 40, 10), expected);
 }
 
@@ -177,6 +185,7 @@ fn settled_hand_is_drawn_with_its_result() {
     hand.players[1].won = 124;
     hand.players[1].status = HandPlayerStatus::Shown.into();
     table.players.remove(0);
+
     let expected = "\
 Friday night  20/40 limit, 4 of 8 seats taken
 Hand 12, fifth street, pot 244 (main pot: 120, side pot 1: 24)
@@ -192,6 +201,7 @@ Main pot: seat 4 wins 120. Side pot 1: seat 2 wins 124 with 9-7-5-3-A
 (nine-seven low).
 No connection
 ";
+
     assert_text_eq(&render(&Scene { trouble: "No connection", ..scene(&table) }, 80, 24), expected);
 }
 
@@ -199,8 +209,10 @@ No connection
 fn display_names_cannot_inject_escape_sequences() {
     let mut table = sample_table();
     table.settings.as_mut().expect("settings").display_name = "\x1b[2J\u{9b}2J\u{7}".to_owned();
+
     let text = render(&scene(&table), 100, 24);
     assert!(text.chars().all(|letter| letter == '\n' || !letter.is_control()), "{text:?}");
+
     let lines = draw(&scene(&table), 100, 24);
     let coloured: String = lines.iter().map(|line| line.render(100, true)).collect();
     assert!(coloured.contains("\x1b[1;31m4♥\x1b[0m") && !coloured.contains("\x1b[2J"), "{coloured:?}");
@@ -226,24 +238,29 @@ fn settle(hand: &mut pb::Hand) {
 #[test]
 fn bots_choose_next_step_from_table_state() {
     let [ada, bela] = PLAYERS;
+
     assert_eq!(next_step_after(|_, _| {}), None, "a real player must act");
     let turn = |_: &mut pb::Table, hand: &mut pb::Hand| hand.turn.as_mut().expect("a turn").player_id = ada.to_owned();
     assert_eq!(next_step_after(turn), Some(Step::Act(ada, "a-hand".to_owned())));
     assert_eq!(next_step_after(|_, hand| settle(hand)), Some(Step::Deal(13)));
+
     assert_eq!(next_step_after(|table, _| drop(table.players.remove(4))), Some(Step::Sit(bela)));
     assert_eq!(next_step_after(|table, _| table.players[0].chips = 0), None, "all-in is not broke");
+
     let broke = |table: &mut pb::Table, hand: &mut pb::Hand| {
         settle(hand);
         table.players[0].chips = 0;
     };
     assert_eq!(next_step_after(broke), Some(Step::Refill(ada, 13)));
     assert_eq!(next_step_after(|table, _| table.players[4].sitting_out = true), Some(Step::SitIn(bela)));
+
     let auto_deal = |table: &mut pb::Table, hand: &mut pb::Hand| {
         settle(hand);
         let settings = table.settings.as_mut().expect("settings");
         settings.deal_after = Some(seconds(5));
     };
     assert_eq!(next_step_after(auto_deal), None, "this table deals by itself");
+
     let full = |table: &mut pb::Table, _: &mut pb::Hand| {
         table.players.remove(4);
         table.settings.as_mut().expect("settings").seat_count = 4;
@@ -296,6 +313,7 @@ async fn bots_refuse_to_start_if_table_is_full_or_closed() {
     for request in six_max.setup_requests() {
         request.send(&mut client).await.expect("seated");
     }
+
     let seats = async |client: &mut Client, seat_count: i32| {
         let settings = Some(pb::TableSettings { seat_count, ..pb::TableSettings::default() });
         let update_mask = Some(prost_types::FieldMask { paths: vec!["seat_count".to_owned()] });
@@ -305,15 +323,18 @@ async fn bots_refuse_to_start_if_table_is_full_or_closed() {
         client.tables.update_table(update).await.expect("updated");
     };
     let args = ["bots", &six_max.id, "--connect", &address, "--players", "3"];
+
     seats(&mut client, 6).await;
     let full = run(&args);
     assert!(full.code == Some(2) && full.err.contains("is full: all 6 seats are taken"), "{}{}", full.out, full.err);
+
     seats(&mut client, 8).await;
     let bots = Process::start(&args);
     eventually("a full table", async || {
         six_max.get_table(&mut client, "").await.expect("the table").players.len() >= 8
     })
     .await;
+
     let close = pb::CloseTableRequest {
         table_id: six_max.id.clone(),
         request_id: "close".to_owned(),
@@ -328,6 +349,7 @@ async fn bots_refuse_to_start_if_table_is_full_or_closed() {
         ended.err
     );
     assert!(ended.out.contains(&format!("razz-dealer watch {} --connect {address}\n", six_max.id)), "{}", ended.out);
+
     let closed = run(&args);
     assert!(closed.code == Some(2) && closed.err.contains("is closed"), "{}{}", closed.out, closed.err);
 }
@@ -341,11 +363,13 @@ async fn bots_and_watchers_resume_after_dealer_crash() {
     let address = service.addr().to_string();
     let bots = Process::start(&["bots", "--connect", &address, "--players", "3", "--pace", "0"]);
     let before = wait_for_hand(&mut service.client().await, 3).await;
+
     let output = folder.path().join("told");
     let mut watch = command(&["watch", "--connect", &address]);
     watch.stdout(std::fs::File::create(&output).expect("a file"));
     let watch = Process::spawn(watch);
     eventually("the first output", async || std::fs::metadata(&output).expect("the file").len() > 0).await;
+
     service.kill();
     let service = serve(&address, &database);
     let mut client = service.client().await;
@@ -354,6 +378,7 @@ async fn bots_and_watchers_resume_after_dealer_crash() {
     let later = format!(" Hand {} begins", table.next_hand_number + 1);
     eventually("a later hand", async || std::fs::read_to_string(&output).is_ok_and(|output| output.contains(&later)))
         .await;
+
     watch.signal("INT");
     let ended = watch.finish(TIMEOUT);
     assert_eq!(ended.code, Some(130), "{}", ended.err);
@@ -362,10 +387,12 @@ async fn bots_and_watchers_resume_after_dealer_crash() {
     assert_every_hand_once(&output);
     assert!(output.starts_with("Seats: 1 bot-ada, 2 bot-bela, 3 bot-chen\n"), "{output}");
     assert_eq!(output.matches("Seats: ").count(), 1, "nobody has come or left");
+
     bots.signal("INT");
     let ended = bots.finish(TIMEOUT);
     assert_eq!(ended.code, Some(0), "{}{}", ended.out, ended.err);
     wait_until_empty(&mut client, &table.table_id).await;
+
     let mut deposited = 0;
     let mut held = 0;
     for player_id in ["bot-ada", "bot-bela", "bot-chen"].map(str::to_owned) {
@@ -376,5 +403,6 @@ async fn bots_and_watchers_resume_after_dealer_crash() {
         let get = pb::GetWalletRequest { player_id, ..Default::default() };
         held += client.wallets.get_wallet(get).await.expect("a wallet").into_inner().wallet.expect("it").balance;
     }
+
     assert!(deposited > 0 && held == deposited, "{held} of {deposited}");
 }

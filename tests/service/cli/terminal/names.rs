@@ -16,6 +16,7 @@ fn unicode_names_keep_columns_aligned() {
         name.clone_into(&mut table.players[index].display_name);
         name.clone_into(&mut table.hand.as_mut().expect("a hand").players[index].display_name);
     }
+
     let expected = "  Seat Player          Chips   Bet  Cards
 > 1    李雷李雷李雷      380    20  ?? ??  4♥ 8♣ K♦
   2    \u{200e}דן 7\u{200e}              400    40  A♠ 3♦  5♥ 7♣ 9♠         9-7-5-3-A
@@ -39,6 +40,7 @@ fn table_header_shows_currency_and_level() {
         (Some(level), false, "100/200 limit, currency cup, 5 of 8 seats taken\nLevel 2. Level 3 begins at 1970-01-01"),
         (Some(pause), false, "currency cup, 5 of 8 seats taken\nBreak. Level 3 begins at 1970-01-01 00:01:00 UTC.\n"),
     ];
+
     for (level, closing, expected) in cases {
         let mut table = pb::Table { level, closing, ..sample_table() };
         "cup".clone_into(&mut table.settings.as_mut().expect("settings").currency);
@@ -55,11 +57,13 @@ async fn bots_and_watchers_find_table_in_non_default_currency() {
     let service = db.serve();
     let address = service.addr().to_string();
     let folder = tempfile::tempdir().expect("a folder");
+
     let mut watch = command(&["watch", "--connect", &address]);
     let path = folder.path().join("output");
     watch.stdout(std::fs::File::create(&path).expect("a file"));
     let mut watch = Process::spawn(watch);
     let mut bots = Process::start(&["bots", &TABLE.to_string(), "--connect", &address, "--players", "1"]);
+
     let output = || std::fs::read_to_string(&path).expect("text");
     eventually("the seat of the bot", async || {
         assert!(watch.is_running() && bots.is_running(), "{}", output());

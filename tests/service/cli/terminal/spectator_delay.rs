@@ -26,6 +26,7 @@ async fn bots_play_at_table_with_spectator_delay() {
         request_id: "create".to_owned(),
     };
     client.tables.create_table(create).await.expect("a table");
+
     let bots = Process::start(&["bots", &table_id, "--connect", &address, "--players", "3", "--pace", "0"]);
     wait_for_hand(&mut client, 3).await;
 
@@ -36,6 +37,7 @@ async fn bots_play_at_table_with_spectator_delay() {
     let first = lines_with_timeout(output).next().expect("a line");
     assert!(first.starts_with("Seats: "), "{first}");
     assert_eq!(watch.finish(TIMEOUT).code, Some(0));
+
     bots.signal("INT");
     assert_eq!(bots.finish(TIMEOUT).code, Some(0));
 }

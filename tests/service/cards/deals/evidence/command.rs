@@ -34,6 +34,7 @@ fn verify_explains_its_verdict_in_plain_language() {
     let (mut forged, [own, other]) = plain_hand();
     dir.write("own.json", forged.json(&viewer_in_seat(own)));
     dir.write("audit.json", forged.json(&Viewer::Auditor));
+
     let (winner, won) = forged.replay().expect("a hand").awards()[0].shares[0];
     let yours = format!("Your cards {} were the ones due to seat {own}.", cards_of(&mut forged, own).join(" "));
     let expected_start =
@@ -59,8 +60,10 @@ fn verify_lists_what_evidence_does_not_prove() {
     let dir = WorkDir::new();
     let (seat, mucked) =
         ForgedHand::random_hands().find_map(|mut hand| Some((muck_the_winner(&mut hand)?, hand))).expect("a hand");
+
     dir.write("public.json", mucked.json(&Viewer::Public));
     dir.verify("public.json --verifier-key key", 0, &["That the mucked cards of seat", "it was scripted"]);
+
     dir.write("own.json", mucked.json(&viewer_in_seat(seat)));
     let violation = format!("seat {seat} may muck, but its hand can win");
     dir.verify("own.json --verifier-key key", 1, &["AGAINST_RULES: own.json: record ", &violation]);
@@ -83,11 +86,13 @@ fn verify_checks_sealed_cards_with_players_card_key() {
     let key = CardSecret::new([5; 32]).card_key();
     let [proofs, of_other] = [own, other].map(|seat| forged.evidence(&viewer_in_seat(seat)).cards);
     forged.opening().dealt_in[0].card_key = Some(key.clone());
+
     let mut swapped = proofs.clone();
     swapped[0].revealed.card = of_other[0].revealed.card;
     let mut beyond_deck = proofs.clone();
     beyond_deck[0].revealed.position = u8::MAX;
     let yours = format!("Your cards {} were the ones due", cards_of(&mut forged, own).join(" "));
+
     let cases = [
         (&proofs, 3, "", 0, "They are sealed, and were not opened. Add --card-key"),
         (&proofs, 3, " --card-key secret", 0, yours.as_str()),
@@ -98,6 +103,7 @@ fn verify_checks_sealed_cards_with_players_card_key() {
         (&proofs[..1].to_vec(), 3, " --card-key secret", 1, "WRONG_SEAT: sealed.json: the sealed cards are wrong"),
         (&beyond_deck, 3, " --card-key secret", 1, "NO_CARDS: sealed.json: the sealed cards cannot be opened"),
     ];
+
     for (cards, paths, option, code, expected) in cases {
         let revealed: Vec<_> = cards.iter().map(|proof| proof.revealed).collect();
         let evidence = Evidence {
@@ -107,6 +113,7 @@ fn verify_checks_sealed_cards_with_players_card_key() {
             ..forged.evidence(&viewer_in_seat(own))
         };
         dir.write("sealed.json", evidence.to_json(forged.commitment().root()));
+
         dir.verify(&format!("sealed.json --verifier-key key{option}"), code, &[expected]);
     }
 }
@@ -126,6 +133,7 @@ fn verify_accepts_multiple_files_and_folders() {
     forged.records[1].origin.request_id = "another".into();
     dir.write("twin.json", forged.json(&viewer_in_seat(own)));
     let due = format!("was due to seat {own}.");
+
     let cases: [(&str, i32, &[&str]); 9] = [
         (
             "good",
@@ -141,6 +149,7 @@ fn verify_accepts_multiple_files_and_folders() {
         ("empty", 2, &["empty: the folder has no evidence file"]),
         ("good --proof undealt.json", 2, &["cannot be used with"]),
     ];
+
     for (args, code, expected) in cases {
         dir.verify(&format!("{args} --verifier-key key"), code, expected);
     }
@@ -155,6 +164,7 @@ fn verify_prints_player_names_and_currency() {
     opening.dealt_in[0].name = PlayerName::new("Big C");
     let named = format!("Big C ({})", opening.dealt_in[0].player);
     dir.write("hand.json", forged.json(&viewer_in_seat(own)));
+
     let expected =
         [&format!("the file of {named}.\n"), &format!("Seat {own}, {named}: down"), "in the currency play.\n"];
     dir.verify("hand.json --verifier-key key", 0, &expected);

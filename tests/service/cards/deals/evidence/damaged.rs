@@ -55,6 +55,7 @@ fn each_change_to_evidence_gets_expected_verdict() {
         file["deck"] = deck.clone();
         file["deck"][name] = value.clone();
     };
+
     let not_in_log = "the file or the stored records were changed";
     let other_hand = "does not belong to this hand";
     let cases: [(&str, &str, Change); 30] = [
@@ -106,6 +107,7 @@ fn evidence_verifies_only_with_house_key() {
     let [house, other] = [3, 4].map(|seed| Signer::new("poker.example/razz/1", &[seed; 32]).expect("a key"));
     let [house, other] = [house.verifier().clone(), other.verifier().clone()];
     let cases = [(vec![], "UNCHECKED"), (vec![other.clone()], "NOT_SIGNED"), (vec![other, house], "PROVED")];
+
     for (keys, name) in cases {
         assert_eq!(verdict_name(file.clone().into(), &keys), name);
     }
@@ -122,6 +124,7 @@ fn evidence_parser_accepts_common_encodings_and_enforces_limits() {
     let utf16 = |bytes: fn(u16) -> [u8; 2]| format!("\u{feff}{compact}").encode_utf16().flat_map(bytes).collect();
     let padded = |bytes: usize| (file.clone() + &" ".repeat(bytes - file.len())).into();
     let with_records = |more: &str| file.replacen("\"records\": [", &format!("\"records\": [{more}"), 1).into();
+
     let cases: [(Vec<u8>, &str); 13] = [
         (compact.clone().into(), "PROVED"),
         (format!("\u{feff}{compact}").into(), "PROVED"),
@@ -137,6 +140,7 @@ fn evidence_parser_accepts_common_encodings_and_enforces_limits() {
         (with_records(&format!("\"{}\",", "A".repeat(400_000))), "UNREADABLE"),
         ("[".repeat(100_000).into(), "UNREADABLE"),
     ];
+
     for (number, (bytes, name)) in cases.into_iter().enumerate() {
         assert_eq!(verdict(bytes), name, "case {number}");
     }

@@ -167,12 +167,14 @@ fn rigged_hand_fails_verification_despite_valid_signature() {
             assert_eq!(verdict(forged.json(&Viewer::Public)), "AGAINST_RULES", "{what}");
         }
     }
+
     for (what, name, rig) in EVENT_RIGS {
         for mut forged in rigged_hands(rig) {
             forged.write_proofs();
             assert_eq!(verdict(forged.json(&Viewer::Public)), name, "{what}");
         }
     }
+
     for (what, name, rig) in PROOF_RIGS {
         for forged in rigged_hands(rig) {
             assert_eq!(verdict(forged.json(&Viewer::Public)), name, "{what}");
@@ -186,6 +188,7 @@ pub(super) fn muck_the_winner(forged: &mut ForgedHand) -> Option<Seat> {
     let (seat, player) = hand.players().find(|(_, player)| player.showing() == ShowdownStatus::Mucked)?;
     let mut order: [Card; 52] = *forged.secret.dealt().deck.order();
     let mut held: CardSet = hand.open_cards(seat);
+
     for position in player.down().map(usize::from) {
         let is_hidden = |at: &usize| hand.revealed().all(|open| usize::from(open) != *at);
         let is_new = |at: &usize| held.ranks() >> order[*at].rank().index() & 1 == 0;
@@ -193,6 +196,7 @@ pub(super) fn muck_the_winner(forged: &mut ForgedHand) -> Option<Seat> {
         order.swap(position, lowest);
         held.insert(order[position]);
     }
+
     forged.secret = DeckSecret::Script { deck: Deck::new(order)?, salts: SaltsKey::new([5; 32]) };
     forged.opening().bond.origin = DeckOrigin::Scripted;
     forged.write_proofs();
@@ -204,6 +208,7 @@ fn mucking_the_winning_hand_fails_verification() {
     let hands = ForgedHand::random_hands().filter_map(|mut forged| Some((muck_the_winner(&mut forged)?, forged)));
     let hands: Vec<_> = hands.take(8).collect();
     assert_eq!(hands.len(), 8, "too few hands have a mucked hand that could win");
+
     for (seat, forged) in hands {
         let verdicts =
             [Viewer::Public, viewer_in_seat(seat), Viewer::Auditor].map(|viewer| verdict(forged.json(&viewer)));
@@ -227,6 +232,7 @@ fn illegal_muck_at_showdown_fails_verification() {
         it.records.push(forger::record(vec![Event::HandVoided { reason: "no".into() }]));
         Some(())
     };
+
     for mut forged in rigged_hands(first_to_show) {
         forged.write_proofs();
         assert!(forged.replay().is_some());
@@ -239,11 +245,13 @@ fn opened_deck_exposes_false_up_card_in_voided_hand() {
     for mut forged in rigged_hands(void_without_key) {
         let mut order = *forged.secret.dealt().deck.order();
         let honest = verdict(forged.json(&Viewer::Auditor));
+
         let position = forged.records[0].revealed()[0].0;
         order.swap(position.into(), 51);
         forged.secret = DeckSecret::Script { deck: Deck::new(order).expect("a deck"), salts: SaltsKey::new([5; 32]) };
         forged.opening().bond.origin = DeckOrigin::Scripted;
         forged.opening().bond.root = forged.commitment().root().0;
+
         let verdicts = [Viewer::Public, Viewer::Auditor].map(|viewer| verdict(forged.json(&viewer)));
         assert_eq!((honest, verdicts), ("PROVED", ["PROVED", "CARD_MISMATCH"]));
     }

@@ -147,6 +147,7 @@ fn assert_conflicts_are_detected(verifier: Verifier) {
         let [first, mut second] = two_hands();
         change(&mut second);
         let (first, second) = (first.evidence_json(&second), second.evidence_json(&first));
+
         for files in [[&*first, &second], [&second, &first]] {
             let out = assert_verdicts(verifier, &files, &["PROVED", topic.map_or("PROVED", |_| "TWO_VERSIONS")]);
             let Some(topic) = topic else { continue };
@@ -168,6 +169,7 @@ fn assert_proofs_are_compared_with_evidence(verifier: Verifier) {
     let [LoggedHand { mut hand, .. }, _] = two_hands();
     let honest = hand.json(&Viewer::Public);
     let up = hand.records[0].revealed()[0].0;
+
     assert_verdicts(verifier, &[&card_proof_json(&hand, 0)], &["UNCHECKED"]);
     assert_verdicts(
         verifier,
@@ -207,6 +209,7 @@ fn assert_warnings_are_printed(verifier: Verifier) {
     let file = hand.json(&Viewer::Public);
     let (seat, won) = hand.replay().expect("a hand").awards()[0].shares[0];
     assert_eq!(verdict(file.clone()), "PROVED");
+
     let key = signer(1).verifier().to_string();
     let won = format!("seat {seat} had won {won}");
     let key = format!("signed with the key {}.\n", &key[..29]);
