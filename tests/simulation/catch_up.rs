@@ -52,6 +52,7 @@ impl CatchUp for SimulatedStore {
             Ok((self.store.read_progress(table, hand, seen).await?, stored.zip(Some(self.store.hand(latest).await?))))
         };
         let (mut progress, rows) = self.read(read).await?;
+
         *self.checker.rows.lock().expect("no panic") = rows;
         if let Some(progress) = progress.as_mut().filter(|_| self.checker.drops_age.load(Ordering::Relaxed)) {
             progress.added.idle = std::time::Duration::ZERO;
@@ -69,17 +70,20 @@ fn run_with_failovers(seed: u64, drops_age: bool) -> (u64, usize) {
         let mut dice = Dice::new(seed, 0);
         fleet.checker.drops_age.store(drops_age, Ordering::Relaxed);
         fleet.store.data().journal = Some(Vec::new());
+
         let mut callers = JoinSet::new();
         for (table, kind) in (1..).zip(&TABLES[..3]) {
             let mut caller = Caller::new(&fleet, seed, table, *kind);
             callers.spawn_local(async move { caller.play_with_data_loss(400).await });
         }
+
         let mut lost = 0;
         while !callers.is_empty() {
             tokio::time::advance(STEP).await;
             while let Some(ended) = callers.try_join_next() {
                 ended.unwrap_or_else(|error| std::panic::resume_unwind(error.into_panic()));
             }
+
             fleet.scheduler.step();
             let mut data = fleet.store.data();
             data.clock += 150;

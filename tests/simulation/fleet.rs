@@ -59,6 +59,7 @@ impl Fleet {
         let scheduler = Arc::new(Scheduler::new(seed));
         let checker = Arc::default();
         let mut fleet = Fleet { store, scheduler, checker, dealers: Vec::new(), seed };
+
         for number in 0..count {
             let dealer = Mutex::new(fleet.new_dealer(number));
             fleet.dealers.push(DealerSlot {
@@ -120,6 +121,7 @@ impl Fleet {
             calls.open.insert(call_id, open);
             call_id
         };
+
         let dealer = Arc::clone(&slot.dealer.lock().unwrap_or_else(PoisonError::into_inner));
         let response = tokio::select! {
             biased;
@@ -172,12 +174,14 @@ impl Fleet {
             // Simulate the standby, which eventually confirms all writes.
             self.store.data().log.confirm();
         };
+
         let steps = async {
             loop {
                 tokio::time::advance(STEP).await;
                 self.scheduler.step();
             }
         };
+
         tokio::select! { biased; () = signed => {}, () = steps => {} }
     }
 

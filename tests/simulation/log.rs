@@ -107,6 +107,7 @@ pub fn check_log(data: &Data) {
         tree.push(leaf);
         roots.insert(tree.size(), tree.head().root);
     }
+
     let checkpoints: Vec<Checkpoint> = data.log.signed.iter().map(|note| note.parse().expect("a checkpoint")).collect();
     for head in checkpoints.iter().map(Checkpoint::head) {
         assert_eq!(roots.get(&head.size), Some(&head.root), "a signature covers {} leaves that are lost", head.size);

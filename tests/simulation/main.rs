@@ -92,6 +92,7 @@ fn simulate(seed: u64, start: &dyn Fn(&Rc<Fleet>, &mut Callers)) -> (u64, Hash, 
         let dealers = 2 + dice.below(2);
         let fleet = Rc::new(Fleet::new(seed, dealers));
         fleet.sign_log().await;
+
         let mut callers = JoinSet::new();
         start(&fleet, &mut callers);
         let mut clocks = JoinSet::new();
@@ -104,6 +105,7 @@ fn simulate(seed: u64, start: &dyn Fn(&Rc<Fleet>, &mut Callers)) -> (u64, Hash, 
             let fleet = Rc::clone(&fleet);
             clocks.spawn_local(async move { fleet.run_log_job(number).await });
         }
+
         let mut deposited = BTreeMap::new();
         let mut covered = BTreeSet::new();
         let mut idle = 0;
@@ -120,6 +122,7 @@ fn simulate(seed: u64, start: &dyn Fn(&Rc<Fleet>, &mut Callers)) -> (u64, Hash, 
             if let Some(Err(error)) = clocks.try_join_next() {
                 std::panic::resume_unwind(error.into_panic());
             }
+
             idle = if fleet.scheduler.step() { 0 } else { idle + 1 };
             assert!(idle < MAX_IDLE_STEPS, "everybody waits for somebody else");
             inject_faults(&fleet, &mut dice, dealers);
@@ -131,17 +134,21 @@ fn simulate(seed: u64, start: &dyn Fn(&Rc<Fleet>, &mut Callers)) -> (u64, Hash, 
                 fleet.tick_log();
             }
         }
+
         clocks.shutdown().await;
         fleet.finish_pending_work().await;
+
         covered.extend(seats::check_tables(&fleet.store.data()));
         fleet.sign_log().await;
         log::check_log(&fleet.store.data());
         assert_eq!(fleet.store.data().deposited, deposited, "each deposit and withdrawal was carried out once");
+
         let audited = audit::reconcile(&*fleet.store, None, &mut |_| {}).await.expect("it can be read");
         let findings: Vec<_> = audited.findings.iter().map(ToString::to_string).collect();
         assert!(findings.is_empty(), "{findings:#?}");
         assert!(fleet.checker.compared.load(Ordering::Relaxed) > 0, "no table was caught up");
         verify_hands(&fleet);
+
         let hash = fingerprint(&fleet);
         (fleet.store.data().records, hash, covered)
     })
@@ -198,6 +205,7 @@ fn concurrent_dealers_keep_invariants_under_random_faults() {
     let next = AtomicU64::new(first);
     let done = AtomicU64::new(0);
     let covered = Mutex::new(BTreeSet::new());
+
     std::thread::scope(|scope| {
         for _ in 0..std::thread::available_parallelism().map_or(1, usize::from) {
             scope.spawn(|| {
@@ -214,6 +222,7 @@ fn concurrent_dealers_keep_invariants_under_random_faults() {
             });
         }
     });
+
     let covered = covered.into_inner().expect("no panic under this lock");
     println!("{} records in {} runs, with {covered:?}", done.into_inner(), next.into_inner() - first);
     let all: BTreeSet<_> = seats::REQUIRED_CASES.into_iter().chain(caller::cuts::REQUIRED_CASES).collect();

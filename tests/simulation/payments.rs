@@ -60,6 +60,7 @@ impl Cashier {
         let kind = if self.dice.chance(40) { TransferKind::Deposit } else { TransferKind::Withdrawal };
         let transfer = Transfer::for_wallet(&self.wallet, chips(1 + self.dice.below(100)), kind);
         let expected_seq = self.dice.chance(70).then_some(seq);
+
         let (dealer, context) = (self.fleet.new_dealer(self.dice.below(1_000_000)), context(&id));
         let (first_transfer, first_context) = (transfer.clone(), context.clone());
         let mut attempt: Attempt =
@@ -68,6 +69,7 @@ impl Cashier {
         let head_start = STEP * u32::try_from(self.dice.below(24).saturating_sub(12)).expect("few steps");
         let has_ended = !head_start.is_zero() && tokio::time::timeout(head_start, &mut attempt).await.is_ok();
         let was_booked = self.inspect(&id).2;
+
         let response = loop {
             let retry = async |dealer: Arc<Dealer>| dealer.pay(&transfer, expected_seq, &context).await;
             match Box::pin(self.fleet.call(self.dice.below(8), retry)).await {
@@ -76,12 +78,14 @@ impl Cashier {
                 None => {}
             }
         };
+
         let is_acknowledged = match response {
             Ok(Payment { record, .. }) => record.is_some(),
             Err(DealerError::BalanceTooLow { .. }) => false,
             Err(error) => panic!("{id}: {error:?}"),
         };
         assert_eq!(self.inspect(&id).2, is_acknowledged, "{id}");
+
         self.covered.extend(was_booked.then_some("booked by the first attempt"));
         self.covered.extend((!is_acknowledged && balance + transfer.gain() >= 0).then_some("wallet changed"));
         if is_acknowledged {
@@ -93,8 +97,10 @@ impl Cashier {
     /// Lets a frozen first attempt run to its end.
     async fn wake(&mut self, Stalled { id, attempt, transfer, has_seq, is_acknowledged }: Stalled) {
         let could_pay = self.inspect(&id).1 + transfer.gain() >= 0;
+
         // Nobody is waiting for the response any more.
         _ = attempt.await;
+
         let is_booked_late = self.inspect(&id).2 && !is_acknowledged;
         assert!(!(has_seq && is_booked_late), "{id} was rejected, and then booked");
         if is_booked_late {
@@ -111,12 +117,14 @@ async fn run_cashier(fleet: Rc<Fleet>, seed: u64, number: u64) -> (Currency, i64
     let (booked, covered) = Default::default();
     let mut cashier = Cashier { fleet, dice: Dice::new(seed, 20 + number), wallet, booked, covered };
     let mut stalled = Vec::new();
+
     for payment in 0..PAYMENTS {
         stalled.extend(cashier.pay(format!("{number}-{payment}")).await);
         while !stalled.is_empty() && (cashier.dice.chance(40) || payment + 1 == PAYMENTS) {
             cashier.wake(stalled.remove(0)).await;
         }
     }
+
     (Currency::default(), cashier.booked.values().sum(), cashier.covered)
 }
 
@@ -124,6 +132,7 @@ async fn run_cashier(fleet: Rc<Fleet>, seed: u64, number: u64) -> (Currency, i64
 fn payment_rejected_with_expected_seq_is_never_booked_by_a_delayed_attempt() {
     let first = crate::number_from_env("RAZZ_SIMULATION_SEED").unwrap_or(1);
     let mut covered = BTreeSet::new();
+
     for seed in first..first + support::sample::size("RAZZ_SIMULATION_PAYMENT_RUNS", 1, RUNS) {
         println!("RAZZ_SIMULATION_SEED={seed}");
         let (.., cases) = crate::simulate(seed, &|fleet, callers| {
@@ -138,5 +147,6 @@ fn payment_rejected_with_expected_seq_is_never_booked_by_a_delayed_attempt() {
         });
         covered.extend(cases);
     }
+
     assert!(REQUIRED_CASES.iter().all(|case| covered.contains(case)), "only these were met: {covered:?}");
 }

@@ -64,6 +64,7 @@ impl Scheduler {
         if state.waiting.is_empty() {
             return false;
         }
+
         let count = state.waiting.len() as u64;
         let index = usize::try_from(state.dice.below(count)).expect("an index");
         let outcome = match state.dice.below(400) {
@@ -72,6 +73,7 @@ impl Scheduler {
             4 => CallOutcome::RequestLost,
             _ => CallOutcome::Success,
         };
+
         // Ignore a send error, because the caller may have stopped waiting.
         let _ = state.waiting.swap_remove(index).send(outcome);
         true

@@ -32,15 +32,18 @@ pub fn check_tables(data: &Data) -> BTreeSet<&'static str> {
         let records = table.records.iter().map(|stored| TableRecord::decode(&stored.record.bytes).expect("a record"));
         let records: Vec<TableRecord> = records.collect();
         covered.extend(records.iter().filter_map(|record| rare_case(&record.event)));
+
         if records.iter().any(|record| record.event == TableEvent::ClosesAfterHand) {
             let is_empty = table.bank == 0 && table.players.iter().all(|(_, player)| player.is_none());
             assert!(table.is_closed && is_empty, "table {id} was to close after the hand");
         }
+
         if records[0].state.settings.tournament.is_none() {
             continue;
         }
         let out = table.players.iter().find(|(seat, player)| player.is_some() && table.chips.seats[*seat].is_zero());
         assert_eq!(out, None, "a player without chips sits at table {id}");
+
         let recorded = records.iter().filter_map(|record| match record.event {
             TableEvent::SeatLeft { seat, cause: LeaveCause::Eliminated { hand, stack }, .. } => {
                 Some((hand, seat, stack))
@@ -60,17 +63,20 @@ fn check_hand(data: &Data, table: TableId, records: &[TableRecord], number: u64)
     let Some(Event::HandOpened(opening)) = first.events.first() else { panic!("a hand opens") };
     let seq = usize::try_from(first.start.expect("a first record").table_tip.seq.0).expect("an index");
     let state = &records[seq - 1].state;
+
     let staying = state.seats.iter().filter(|(_, occupant)| occupant.as_ref().is_some_and(|player| !player.leaving));
     assert!(
         staying.map(|(seat, _)| seat).eq(opening.dealt_in.iter().map(|player| player.seat)),
         "R42 in hand {number}"
     );
+
     let stops = state.settings.stops();
     assert_eq!(stops.pause_time, None, "hand {number} was dealt in a pause");
     let on_clock = Micros(first.origin.at.0 - stops.paused_ms * 1000);
     let level = level_at(state.settings.tournament.as_ref().expect("a schedule"), on_clock);
     assert_eq!(opening.level.map(|level| (level, opening.settings.stakes)), level, "R43 in hand {number}");
     assert!(hand.results.iter().all(|result| result.rake.is_zero()), "R45 in hand {number}");
+
     // Chips added during the hand prevent the player's elimination. Chips added after the hand do not.
     let has_added = |seat: Seat| {
         let next = records[seq..].iter().find_map(|record| match record.event {
@@ -80,6 +86,7 @@ fn check_hand(data: &Data, table: TableId, records: &[TableRecord], number: u64)
         });
         next == Some(true)
     };
+
     let has_lost =
         |seat, stack: Chips| hand.results.iter().any(|player| player.seat == seat && player.gain() == -stack.units());
     let out = opening.dealt_in.iter().filter(|player| has_lost(player.seat, player.stack) && !has_added(player.seat));

@@ -51,6 +51,7 @@ impl TableSpec {
             },
             spectator_delay_ms: 0,
         };
+
         let mut table = TableSettings { currency: Currency::new(self.currency).expect("a currency"), ..hand.into() };
         if is_timed && dice.chance(50) {
             (table.cut_time_ms, table.seat_count) = (*Cut::WAIT_MS.start(), Cut::MAX_SEATS);

@@ -28,6 +28,7 @@ async fn retries_and_proofs_do_not_read_later_table_records() {
         Dealer::new(shared, World::scripted(0, 1, 9), SealingKey::new([1; 32]), Decks::OsEntropy)
     };
     let dealer = start();
+
     let stakes = Stakes::new(chips(1), chips(2), chips(10)).expect("stakes");
     let settings = Settings::new(stakes, Preset::Pokerstars.rules());
     dealer.create_table(TABLE, settings.into(), &context("create")).await.expect("a table");
@@ -38,18 +39,21 @@ async fn retries_and_proofs_do_not_read_later_table_records() {
         let sit = TableCommand::TakeSeat { seat: Some(seat), player, chips: chips(100) };
         dealer.change_table(TABLE, sit, &context(&format!("sit {seat}"))).await.expect("a seat");
     }
+
     let deal = TableRequest::Deal { hand: 1 };
     let hand = dealer.play(TABLE, &context("deal"), &deal, &Viewer::Public).await.expect("dealt").id;
     for toggle in 0..support::sample::size("RAZZ_TOGGLES", 300, 3_000) {
         let toggled = TableCommand::SetSittingOut { player: players[0].1.clone(), sitting_out: toggle % 2 == 0 };
         dealer.change_table(TABLE, toggled, &context(&toggle.to_string())).await.expect("toggled");
     }
+
     // The first dealer has the table cached, and the second has just started.
     for dealer in [&dealer, &start()] {
         let before = store.data().records_read;
         dealer.play(TABLE, &context("deal"), &deal, &Viewer::Public).await.expect("a repeat");
         let viewer = Viewer::Player(players[0].1.clone());
         dealer.card_proofs(hand, &viewer).await.expect("proofs");
+
         let read = store.data().records_read - before;
         assert!(read < 10, "{read} records were read");
     }

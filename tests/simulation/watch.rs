@@ -51,12 +51,16 @@ async fn watcher_receives_local_changes_immediately() {
     let mut dealer = dealer_with_players(3, 0).await;
     let mut watch = dealer.watch(&Viewer::Public, None).await;
     let start = watch.next().await.expect("the table").place;
+
     dealer.play_hand().await;
     assert_up_to_date(&dealer, &mut watch).await;
+
     dealer.change(TableCommand::SetSittingOut { player: player(1), sitting_out: true }).await.expect("sits out");
     assert_up_to_date(&dealer, &mut watch).await;
+
     dealer.deal().await;
     assert_up_to_date(&dealer, &mut watch).await;
+
     assert_up_to_date(&dealer, &mut dealer.watch(&Viewer::Public, Some(start)).await).await;
 }
 
@@ -64,9 +68,11 @@ async fn watcher_receives_local_changes_immediately() {
 async fn spectator_who_takes_seat_sees_deal_without_delay() {
     let dealer = dealer_with_players(1, HOUR_MS).await;
     let mut watch = dealer.watch(&viewer(2), None).await;
+
     dealer.dealer.deposit(player(2), chips(500), &context()).await.expect("a deposit");
     dealer.change(TableCommand::TakeSeat { seat: None, player: player(2), chips: chips(500) }).await.expect("a seat");
     dealer.deal().await;
+
     assert_up_to_date(&dealer, &mut watch).await;
 }
 
@@ -76,7 +82,9 @@ async fn idle_table_stream_sends_heartbeats() {
     let dealer = dealer_with_players(2, 0).await;
     let mut watch = dealer.watch(&Viewer::Public, None).await;
     let first = watch.next().await.expect("the table");
+
     let again = timeout(Duration::from_secs(25), watch.next()).await.expect("a heartbeat").expect("an update");
+
     assert_eq!((again.place, again.events.len()), (first.place, 0));
 }
 
@@ -85,6 +93,8 @@ async fn delayed_hand_stream_sends_heartbeats() {
     let dealer = dealer_with_players(2, HOUR_MS).await;
     let dealt = dealer.deal().await;
     let mut watch = dealer.dealer.watch_hand(dealt.id, &Viewer::Public, None).await.expect("a stream");
+
     let heartbeat = timeout(Duration::from_secs(45), watch.next()).await.expect("a heartbeat").expect("no error");
+
     assert!(heartbeat.expect("an update").hand.view.seats.is_empty());
 }

@@ -31,6 +31,7 @@ async fn audit_detects_tampered_report(db: &TestDb) {
     let mut server = TestServer::with_store(db.store().await).await;
     Room::open(server.client.clone(), 1).await.play(2).await;
     let rake = wait_for_reports(&mut server.client).await.total_rake;
+
     // Postgres uses the real clock, so the hands may fall on both sides of midnight.
     let halved = match db {
         TestDb::Sqlite(_) => format!("2025-06-15 (UTC) has {} chips of rake, but the hands give {rake}", rake / 2),
@@ -67,6 +68,7 @@ async fn audit_detects_tampered_report(db: &TestDb) {
     ] {
         server.client.reports.rebuild_reports(pb::RebuildReportsRequest {}).await.expect("discarded");
         wait_for_reports(&mut server.client).await;
+
         let counting = FaultyStore::new(server.store.clone(), Fault::Block, 0);
         let honest = run_full_audit(&counting).await;
         assert_eq!(
@@ -75,6 +77,7 @@ async fn audit_detects_tampered_report(db: &TestDb) {
             "right reports need no second read of the hands"
         );
         assert_eq!((honest.records.findings, honest.coverage.report_leaves), (vec![], Some(honest.coverage.leaves)));
+
         db.tamper(change).await;
         let findings = run_full_audit(&*server.store).await.records.findings;
         let are_expected = findings.iter().all(|finding| finding.to_string().contains(expected));
@@ -87,9 +90,11 @@ async fn negative_cursor_is_a_finding_until_a_dealer_rebuilds_the_reports(db: &T
     Room::open(server.client.clone(), 1).await.play(1).await;
     let rake = wait_for_reports(&mut server.client).await.total_rake;
     let store = server.stop_server().await;
+
     db.tamper("UPDATE report_cursor SET size = -size").await;
     let findings = run_full_audit(&*store).await.records.findings;
     assert!(matches!(&findings[..], [one] if one.to_string().contains("size` is negative")), "{findings:#?}");
+
     let mut server = TestServer::with_store(store).await;
     assert_eq!(wait_for_reports(&mut server.client).await.total_rake, rake);
     assert_eq!(run_full_audit(&*server.store).await.records.findings, []);
@@ -103,6 +108,7 @@ async fn concurrent_play_and_report_rebuilds_cause_no_findings(db: &TestDb) {
     let dealer = razz_dealer::dealer::Dealer::new(store.clone(), world, sealing_key(1), seeded_decks(11));
     let server = TestServer::serve(store, dealer.into(), Into::into).await;
     let mut room = Room::open(server.client.clone(), 2).await;
+
     let play_finished = Cell::new(false);
     let play = async {
         for round in 1..=12 {
@@ -115,6 +121,7 @@ async fn concurrent_play_and_report_rebuilds_cause_no_findings(db: &TestDb) {
         }
         play_finished.set(true);
     };
+
     let audits = async {
         let mut is_last = false;
         while !is_last {
@@ -123,5 +130,6 @@ async fn concurrent_play_and_report_rebuilds_cause_no_findings(db: &TestDb) {
             assert_eq!((report.records.findings, report.coverage.report_leaves.is_some()), (vec![], true));
         }
     };
+
     tokio::join!(play, audits);
 }

@@ -44,6 +44,7 @@ pub async fn wait_for_reports(client: &mut Client) -> pb::GetRakeReportResponse 
 
 pub async fn check_all_reports(client: &mut Client) {
     assert_eq!(wait_for_reports(client).await.coverage.expect("a coverage").unreadable_count, 0);
+
     for currency in ["", "play"] {
         let expected = Expected::read(client, currency).await;
         let end_of = |index: usize| micros(expected.hands[index].end_time);
@@ -56,9 +57,11 @@ pub async fn check_all_reports(client: &mut Client) {
                 check_pair(client, &expected, &period, &player(one), &player(other)).await;
             }
         }
+
         for number in PLAYERS {
             check_sessions(client, &expected, &player(number)).await;
         }
+
         let books = client.reports.get_books(pb::GetBooksRequest { currency: currency.into() }).await;
         assert_eq!(books.expect("the books").into_inner(), expected.books());
         let search = pb::ListSuspiciousPairsRequest { currency: currency.into(), ..Default::default() };
@@ -85,8 +88,10 @@ pub async fn check_rake(
             page_size: 3,
             page_token: String::new(),
         }));
+
         assert!(pages.iter().all(|page| (page.total_rake, page.hand_count) == total), "{pages:?}");
         assert_eq!(pages[0].uncollected_rake, expected.books().uncollected_rake);
+
         let rows: Vec<_> = pages.into_iter().flat_map(|page| page.rows).collect();
         assert!(rows.is_sorted_by_key(|row| (&row.day, -row.rake)), "{rows:?}");
         let wanted = expected.rake(period, by, offset);
@@ -108,10 +113,12 @@ pub async fn check_results(client: &mut Client, expected: &Expected, period: &Ra
         page_size: 3,
         page_token: String::new(),
     }));
+
     let mut rows: Vec<_> = pages.iter().flat_map(|page| page.results.clone()).collect();
     let names: BTreeMap<_, _> =
         rows.iter_mut().map(|row| (row.player_id.clone(), std::mem::take(&mut row.display_name))).collect();
     assert_eq!(rows, expected.results(period, table), "{period:?} {table}");
+
     let hands = expected.hands_during(period).filter(|hand| table.is_empty() || hand.table_id == table);
     let (rake, hands) = hands.fold((0, 0), |(rake, hands), hand| (rake + hand.rake, hands + 1));
     let sum = |figure: fn(&pb::PlayerResult) -> i64| rows.iter().map(figure).sum::<i64>();
@@ -147,6 +154,7 @@ async fn check_sessions(client: &mut Client, expected: &Expected, player: &str) 
     let request = pb::ListSessionsRequest { player_id, currency, page_size: 2, ..Default::default() };
     let mut found: Vec<_> =
         pages!(client.list_sessions(request.clone())).into_iter().flat_map(|it| it.sessions).collect();
+
     if let Some(newest) = found.first() {
         let start_time = newest.start_time;
         let at = micros(newest.start_time);
@@ -154,6 +162,7 @@ async fn check_sessions(client: &mut Client, expected: &Expected, player: &str) 
         let earlier = found[1..].iter().filter(|it| it.end_time.is_none() || micros(it.end_time) >= at);
         assert!(pages!(client.list_sessions(request)).iter().flat_map(|page| &page.sessions).eq(earlier));
     }
+
     for session in &mut found {
         let final_stack = session.end_time.take().map_or(0, |_| session.bought_in + session.result);
         assert_eq!((session.cashed_out, session.start_time.take().is_some()), (final_stack, true));

@@ -32,6 +32,7 @@ async fn report_days_end_at_local_midnight_across_clock_changes(db: &TestDb) {
     Room::open(server.client.clone(), 3).await.play(10).await;
     wait_for_reports(&mut server.client).await;
     let mut expected = Expected::read(&mut server.client, "").await;
+
     let store = report_store(&*server.store);
     let currency = Currency::default();
     let snapshot = Snapshot::load(store, 0).await.expect("a snapshot");
@@ -56,12 +57,14 @@ async fn report_days_end_at_local_midnight_across_clock_changes(db: &TestDb) {
                 facts,
             );
         }
+
         let full = store.report_cursor().await.expect("a cursor");
         store.clear_reports(full.generation, full.version).await.expect("discarded");
         let empty = store.report_cursor().await.expect("a cursor");
         for is_new in [true, false] {
             assert_eq!(store.add_batch(&empty, full.head, &batch).await, Ok(is_new));
         }
+
         let offset = |seconds: i64| 60 * if seconds * 1_000_000 < change { before } else { after };
         for period in [ALL_TIME, micros(expected.hands[2].end_time)..micros(expected.hands[13].end_time) + 1] {
             compare::check_rake(&mut server.client, &expected, &period, zone, &offset).await;

@@ -71,6 +71,7 @@ async fn copy_times_from_table_records(client: &mut Client, transfers: &mut [pb:
     let is_at_seat = |it: &&mut pb::Transfer| matches!(it.r#type(), TransferType::BuyIn | TransferType::CashOut);
     let mut open: Vec<_> = transfers.iter_mut().filter(is_at_seat).collect();
     let mut feed = client.log.watch_log(pb::WatchLogRequest::default()).await.expect("the feed").into_inner();
+
     let read = async {
         while !open.is_empty() {
             for entry in feed.message().await.expect("no error").expect("entries").entries {
@@ -91,6 +92,7 @@ impl Expected {
         let export =
             pb::ExportHandsRequest { format: pb::ExportFormat::JsonLines.into(), filter, ..Default::default() };
         let mut parts = client.histories.export_hands(export).await.expect("an export").into_inner();
+
         let pool = DescriptorPool::decode(pb::FILE_DESCRIPTOR_SET).expect("descriptors");
         let kind = pool.get_message_by_name("razz.dealer.v1.Hand").expect("a message");
         let mut hands = Vec::<pb::Hand>::new();
@@ -102,12 +104,14 @@ impl Expected {
                 hands.push(hand.transcode_to().expect("a hand"));
             }
         }
+
         for player_id in PLAYERS.map(player).chain(["house".to_owned()]) {
             let list = pb::ListTransfersRequest { player_id, currency: currency.into(), ..Default::default() };
             let list = pb::ListTransfersRequest { oldest_first: true, page_size: 1000, ..list };
             transfers.extend(client.wallets.list_transfers(list).await.expect("a list").into_inner().transfers);
         }
         Box::pin(copy_times_from_table_records(client, &mut transfers)).await;
+
         let voided = hands.extract_if(.., |hand| hand.status() == pb::HandStatus::Voided).count();
         Expected { currency: currency.into(), hands, voided, transfers }
     }
@@ -145,6 +149,7 @@ impl Expected {
                 *row = [row[0] + rake, row[1] + 1, 0];
             }
         }
+
         if by == pb::RakeGrouping::Table {
             let collected = self.transfers.iter().filter(|it| it.r#type() == TransferType::Rake);
             let earned = self.hands.iter().map(|hand| (&hand.table_id, hand.rake));
@@ -152,6 +157,7 @@ impl Expected {
                 rows.entry(table.clone()).or_default()[2] += chips;
             }
         }
+
         rows.retain(|_, row| *row != [0; 3]);
         rows
     }
@@ -168,12 +174,14 @@ impl Expected {
                 row.hand_count += 1;
             }
         }
+
         let moved = self.transfers.iter().filter(|it| is_selected(&it.table_id) && it.player_id != "house");
         for transfer in moved.filter(|it| period.contains(&micros(it.time))) {
             let row = rows.entry(&transfer.player_id).or_default();
             row.bought_in -= transfer.amount.min(0);
             row.cashed_out += transfer.amount.max(0);
         }
+
         let mut rows: Vec<_> =
             rows.into_iter().map(|(id, row)| pb::PlayerResult { player_id: id.into(), ..row }).collect();
         rows.sort_by_key(|row| -row.result);
@@ -194,6 +202,7 @@ impl Expected {
             session.bought_in -= transfer.amount.min(0);
             session.cashed_out += transfer.amount.max(0);
         }
+
         for (hand, index) in self.hands.iter().filter_map(|hand| Some((hand, index_of(hand, player)?))) {
             let own = sessions.iter_mut().find(|it| it.1.table_id == hand.table_id && it.0 <= hand.hand_number);
             let (_, session) = own.expect("a session");

@@ -18,6 +18,7 @@ async fn reports_are_kept_when_the_log_has_forked(db: &TestDb) {
     let good = wait_for_reports(&mut server.client).await;
     server.stop().await;
     tamper(db, "CREATE TABLE sound AS SELECT * FROM tlog_leaves").await;
+
     for damage in [
         "DELETE FROM tlog_leaves WHERE n = 521",
         // The periodic update of the log never reads these older leaves.
@@ -33,6 +34,7 @@ async fn reports_are_kept_when_the_log_has_forked(db: &TestDb) {
             let report = server.client.reports.get_rake_report(pb::GetRakeReportRequest::default()).await;
             assert_eq!(report.expect("a report").into_inner(), good, "{damage}");
         };
+
         assert_is_kept().await;
         let ended = tokio::task::spawn_blocking(move || run(&["report", "rebuild", "--connect", &address])).await;
         let ended = ended.expect("it runs");

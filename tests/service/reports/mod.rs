@@ -34,6 +34,7 @@ async fn reports_match_export_before_and_after_rebuild(db: &TestDb) {
         room.play(3).await;
         wait_for_reports(&mut server.client).await;
     }
+
     let expected = Expected::read(&mut server.client, "").await;
     assert!(expected.voided > 0 && expected.hands.iter().any(|hand| hand.pots.len() > 1));
     assert!(expected.sessions("player-3").len() > 2 && expected.books().in_house_wallet > 0);
@@ -51,17 +52,21 @@ async fn rake_report_is_consistent_across_pages(db: &TestDb) {
     let mut room = Room::open(server.client.clone(), 2).await;
     room.play(1).await;
     wait_for_reports(&mut server.client).await;
+
     let mut fetch_page = async |page_size, page_token: &str| {
         let group_by = pb::RakeGrouping::Player.into();
         let page_token = page_token.to_owned();
         let request = pb::GetRakeReportRequest { group_by, page_size, page_token, ..Default::default() };
         server.client.reports.get_rake_report(request).await.map(tonic::Response::into_inner)
     };
+
     let whole = fetch_page(0, "").await.expect("all");
     let first = fetch_page(1, "").await.expect("a page");
+
     room.play(1).await;
     assert!(wait_for_reports(&mut room.client).await.hand_count > whole.hand_count);
     let rest = fetch_page(0, &first.next_page_token).await.expect("a page");
+
     assert_eq!((&rest.rows[..], rest.total_rake, rest.coverage), (&whole.rows[1..], whole.total_rake, whole.coverage));
 
     room.client.reports.rebuild_reports(pb::RebuildReportsRequest {}).await.expect("discarded");
@@ -78,6 +83,7 @@ async fn error_for_invalid_report_request_lists_all_invalid_fields() {
         let wrong = status.get_details_bad_request().expect("fields").field_violations;
         wrong.into_iter().map(|wrong| wrong.field).collect::<Vec<_>>().join(" ")
     };
+
     let rake = pb::GetRakeReportRequest {
         start_time: Some(timestamp(2)),
         end_time: Some(timestamp(1)),
@@ -89,6 +95,7 @@ async fn error_for_invalid_report_request_lists_all_invalid_fields() {
     };
     let error = server.client.reports.get_rake_report(rake).await.expect_err("all is wrong");
     assert_eq!(fields(error), "currency end_time page_size page_token group_by time_zone");
+
     let start_time = Some(timestamp(2));
     let end_time = Some(timestamp(1));
     let page_size = 1001;
@@ -96,12 +103,15 @@ async fn error_for_invalid_report_request_lists_all_invalid_fields() {
     let results = pb::ListResultsRequest { start_time, end_time, table_id, currency, page_size, page_token };
     let error = server.client.reports.list_results(results.clone()).await.expect_err("all is wrong");
     assert_eq!(fields(error), "currency end_time page_size page_token table_id");
+
     let pb::ListResultsRequest { currency, page_token, .. } = results;
     let losses = pb::ListQuickLossesRequest { start_time, end_time, currency, page_size, page_token };
     let error = server.client.reports.list_quick_losses(losses).await.expect_err("all is wrong");
     assert_eq!(fields(error), "currency end_time page_size page_token");
+
     let pair = pb::GetPairReportRequest { player_id: "a".into(), other_player_id: "a".into(), ..Default::default() };
     assert_eq!(fields(server.client.reports.get_pair_report(pair).await.expect_err("one player")), "other_player_id");
+
     let error = server.client.reports.list_sessions(pb::ListSessionsRequest::default()).await.expect_err("nobody");
     assert_eq!(fields(error), "player_id");
 }

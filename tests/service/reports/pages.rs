@@ -19,6 +19,7 @@ async fn play_raked_hand(server: &mut TestServer, table: &str) -> pb::Hand {
         let request = pb::TakeSeatRequest { table_id: table.to_owned(), ..ask::take_seat(seat, 500) };
         server.client.tables.take_seat(request).await.expect("a seat");
     }
+
     // The seeded bots fold some hands before any rake is due, so this can take several deals.
     for number in 1..50 {
         let dealt =
@@ -39,10 +40,12 @@ async fn collecting_rake_between_pages_skips_no_table(db: &TestDb) {
         ends.push(play_raked_hand(&mut server, table).await.end_time);
     }
     wait_for_reports(&mut server.client).await;
+
     // Only the last three tables have hands in the period.
     let group_by = pb::RakeGrouping::Table.into();
     let mut seen = Vec::new();
     let mut request = pb::GetRakeReportRequest { group_by, start_time: ends[9], page_size: 2, ..Default::default() };
+
     while seen.is_empty() || !request.page_token.is_empty() {
         let page = server.client.reports.get_rake_report(request.clone()).await.expect("a page").into_inner();
         request.page_token = page.next_page_token;
@@ -50,6 +53,7 @@ async fn collecting_rake_between_pages_skips_no_table(db: &TestDb) {
             // Truncate the token to the format that release 2f066a2 issued.
             request.page_token.truncate(65);
         }
+
         for row in page.rows {
             let collect = pb::CollectRakeRequest { table_id: row.table_id.clone(), ..ask::collect_rake() };
             server.client.wallets.collect_rake(collect).await.expect("collected");
@@ -57,6 +61,7 @@ async fn collecting_rake_between_pages_skips_no_table(db: &TestDb) {
             seen.push(row.table_id);
         }
     }
+
     seen.sort();
     assert_eq!(seen, tables);
     server.stop().await;

@@ -58,8 +58,10 @@ async fn quick_loss_is_listed_even_if_player_also_sits_at_another_table(db: &Tes
     server.deposit(1, 1000).await;
     let seat = pb::TakeSeatRequest { table_id: ask::UNKNOWN_ID.into(), ..ask::take_seat(1, 1000) };
     server.client.tables.take_seat(seat).await.expect("a seat");
+
     play_losing_hands(&mut server).await;
     let found = server.client.reports.list_quick_losses(pb::ListQuickLossesRequest::default()).await.expect("a list");
+
     let figures: Vec<_> = found.get_ref().losses.iter().map(|loss| (loss.chips_lost, loss.bought_in)).collect();
     assert_eq!(figures, [(434, 800)]);
 }
@@ -68,6 +70,7 @@ async fn quick_loss_threshold_applies_to_the_requested_period(db: &TestDb) {
     let mut server = TestServer::with_store(db.store().await).await;
     let hands = play_chip_dump(&mut server).await;
     let end = |number: usize| micros(hands[number - 1].end_time);
+
     // Each case has a period, a currency, the number of hands that they cover, and the number of hands in the loss.
     let cases = [
         (0..i64::MAX, "", 14, Some(14_u8)),
@@ -77,12 +80,14 @@ async fn quick_loss_threshold_applies_to_the_requested_period(db: &TestDb) {
         (end(14) + 1..i64::MAX, "", 0, None),
         (0..i64::MAX, "play", 0, None),
     ];
+
     for (period, currency, hand_count, lost) in cases {
         let start_time = Some(timestamp(period.start));
         let end_time = Some(timestamp(period.end));
         let currency = currency.into();
         let request = pb::ListQuickLossesRequest { start_time, end_time, currency, ..Default::default() };
         let found = server.client.reports.list_quick_losses(request).await.expect("a list").into_inner();
+
         assert_eq!((found.hand_count, found.losses.len()), (hand_count, lost.iter().len()), "{period:?}");
         let Some((count, loss)) = lost.zip(found.losses.first()) else { continue };
         assert!((loss.steadiness - f64::from(count).sqrt()).abs() < 1e-9 && micros(loss.start_time) < end(1));

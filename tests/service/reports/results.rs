@@ -46,12 +46,14 @@ async fn closed_tournament_table_keeps_results_and_display_names(db: &TestDb) {
     for (number, name) in (1..).zip(names) {
         deposit_and_sit(&mut server, TABLE, number, name).await;
     }
+
     let hand = server.deal().await;
     let end = micros(server.play_out(hand).await.end_time);
     for number in 1..=4 {
         server.client.tables.leave_seat(ask::leave_seat(number)).await.expect("left");
     }
     server.client.tables.close_table(ask::close_table()).await.expect("closed");
+
     let mut request = pb::ListResultsRequest { table_id: OTHER.into(), ..Default::default() };
     let error = server.client.reports.list_results(request.clone()).await.expect_err("no such table");
     assert_eq!(error.code(), tonic::Code::NotFound);
@@ -59,6 +61,7 @@ async fn closed_tournament_table_keeps_results_and_display_names(db: &TestDb) {
     request.currency = "eur".into();
     let error = server.client.reports.list_results(request).await.expect_err("another currency");
     assert!(error.message().contains("the currency of the table"), "{error}");
+
     deposit_and_sit(&mut server, OTHER, 1, "Moved").await;
 
     wait_for_reports(&mut server.client).await;
@@ -82,18 +85,22 @@ async fn results_are_consistent_across_pages(db: &TestDb) {
     let mut room = Room::open(server.client.clone(), 2).await;
     room.play(1).await;
     wait_for_reports(&mut room.client).await;
+
     let mut fetch_page = async |table: &str, page_size, token: &str| {
         let table_id = table.to_owned();
         let page_token = token.to_owned();
         let request = pb::ListResultsRequest { table_id, page_size, page_token, ..Default::default() };
         server.client.reports.list_results(request).await.expect("a page").into_inner()
     };
+
     let mut rest = fetch_page("", 0, "").await;
     let token = fetch_page("", 1, "").await.next_page_token;
     rest.results.remove(0);
+
     // Request the first page of a different query, to evict these results from the dealer's cache.
     fetch_page(TABLES[0].0, 1, "").await;
     assert_eq!(fetch_page("", 0, &token).await, rest);
+
     room.play(1).await;
     wait_for_reports(&mut room.client).await;
     assert!(fetch_page("", 1, "").await.hand_count > rest.hand_count);
@@ -105,6 +112,7 @@ async fn reports_read_in_several_slices_count_each_row_exactly_once(db: &TestDb)
     let mut hands = plan.simulate_hands().map(|(hand, events)| Facts::from_hand(&hand, &events));
     let facts = hands.find(|it| it.chip_flows().any(|flow| flow.chips > it.small_bet)).expect("a large pot");
     let loser = facts.players().min_by_key(|id| facts.gain_and_rake_of(id)).expect("a player");
+
     let currency = Currency::default();
     let table = TableId([0; 16]);
     let mut batch = Batch::default();
@@ -122,10 +130,12 @@ async fn reports_read_in_several_slices_count_each_row_exactly_once(db: &TestDb)
             finder.add_hand(stamp.at, table, id, &facts);
         }
     }
+
     let opened = db.store().await;
     let store = report_store(&*opened);
     let cursor = store.report_cursor().await.expect("a cursor");
     assert_eq!(store.add_batch(&cursor, Head { size: 9000, ..cursor.head }, &batch).await, Ok(true));
+
     let snapshot = Snapshot::load(store, 0).await.expect("a snapshot");
     let always = Period::new(None, None);
     for table in [None, Some(table)] {
@@ -133,6 +143,7 @@ async fn reports_read_in_several_slices_count_each_row_exactly_once(db: &TestDb)
             snapshot.results(&snapshot.build_selection(&currency, table, &always)).await.expect("results").total;
         assert_eq!((total.played.hands, total.bought_in, total.result + total.played.rake), (4545, 4455, 0));
     }
+
     let found = snapshot.quick_losses(&currency, &always).await.expect("a list");
     assert_eq!((found.losses.len(), found), (1, finder.finish()));
 }

@@ -57,6 +57,7 @@ impl Room {
         let chips = 15 + self.dice.below(120).cast_signed();
         let must_play = number <= 2;
         let roll = self.dice.below(8);
+
         let done = match table.players.iter().find(|seated| seated.player_id == player(number)) {
             None if must_play || roll < 6 => {
                 let request_id = format!("seat-{}-{}", table.next_hand_number, fresh_id());

@@ -21,6 +21,7 @@ async fn colluding_pair_is_listed_with_its_hands(db: &TestDb) {
     db.store().await.close().await;
     tamper(db, &append_leaves_sql(db, &unknown_leaves(1500))).await;
     let mut server = TestServer::with_store(db.store().await).await;
+
     let pairs = vec![Relationship::DumpByFolding];
     let plan = Plan { seed: 100, players: 12, hands: 1500, pairs, shared_hands: 500, cheating: 1.0 };
     let mut batch = Batch::default();
@@ -30,6 +31,7 @@ async fn colluding_pair_is_listed_with_its_hands(db: &TestDb) {
         let id = HandId(u128::from(index).to_be_bytes());
         count::add_settled_hand(&mut batch, &Currency::default(), stamp, id, index, &Facts::from_hand(&hand, &events));
     }
+
     server.dealer.log().catch_up().await.expect("hashed");
     let store = report_store(&*server.store);
     let head = server.dealer.log().subscribe().borrow().head;

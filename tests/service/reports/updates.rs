@@ -31,6 +31,7 @@ fn begin_update(room: &Room) {
 async fn reports_stay_correct_when_dealer_is_killed_mid_update(db: &TestDb) {
     let mut serve = db.serve();
     let mut room = Room::open(serve.client().await, 4).await;
+
     for millis in [1, 2, 4, 8, 16, 32] {
         room.play(1).await;
         begin_update(&room);
@@ -39,6 +40,7 @@ async fn reports_stay_correct_when_dealer_is_killed_mid_update(db: &TestDb) {
         serve = db.serve();
         room.client = serve.client().await;
     }
+
     compare::check_all_reports(&mut room.client).await;
 }
 
@@ -54,6 +56,7 @@ async fn reports_stay_correct_when_two_dealers_race_after_crash() {
                 CREATE TRIGGER hold AFTER INSERT ON report_rake FOR EACH ROW EXECUTE FUNCTION hold(); \
                 SELECT pg_advisory_lock(77)";
     holder.execute(hold).await.expect("held");
+
     let serve = fleet.serve();
     let mut room = Room::open(serve.client().await, 5).await;
     room.play(4).await;
@@ -62,8 +65,10 @@ async fn reports_stay_correct_when_two_dealers_race_after_crash() {
         !holder.fetch_all(waiting).await.expect("sessions").is_empty()
     })
     .await;
+
     let stale = room.client.reports.get_rake_report(pb::GetRakeReportRequest::default()).await.expect("an answer");
     assert!(stale.get_ref().coverage.expect("a coverage").pending_count > 0 && stale.get_ref().hand_count == 0);
+
     serve.kill();
     let members = fleet.start_members(2, 5).await;
     for member in &members {
@@ -72,6 +77,7 @@ async fn reports_stay_correct_when_two_dealers_race_after_crash() {
     }
     sleep(Duration::from_millis(100)).await;
     holder.close().await.expect("released");
+
     compare::check_all_reports(&mut room.client).await;
 }
 
@@ -84,10 +90,12 @@ async fn dealer_rebuilds_only_stale_reports() {
     let correct = wait_for_reports(&mut server.client).await;
     let url = database::url(&Database::server_url(), None, fleet.database.name());
     let change = async |sql: &str| database::run(&url, &format!("SET session_replication_role = replica; {sql}")).await;
+
     for cursor in ["version = 0", "root = sha256('other')", "size = size + 5"] {
         change(&format!("UPDATE report_rake SET rake = 999; UPDATE report_cursor SET {cursor}")).await;
         assert_eq!(wait_for_reports(&mut server.client).await, correct, "{cursor}");
     }
+
     change("UPDATE report_cursor SET version = 99").await;
     let result = server.client.reports.get_rake_report(pb::GetRakeReportRequest::default()).await;
     assert_eq!(reason(&result.expect_err("too new")), "RECORD_TOO_NEW");

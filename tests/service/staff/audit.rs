@@ -98,6 +98,7 @@ async fn audit_reports_play_inside_a_suspension(db: &TestDb) {
     for (records, finding_count, warning_count, other) in CASES {
         plant_staff_records(db, records.iter().map(|&(kind, minutes)| (kind, "", "", minutes))).await;
         let (findings, warnings) = audit(&s).await;
+
         let context = format!("{records:?}: {findings:#?} {warnings:#?}");
         assert_eq!(
             [findings.len(), count(&findings), count(&warnings)],
@@ -115,6 +116,7 @@ async fn audit_reports_a_suspended_player_who_is_still_dealt_in(db: &TestDb) {
     for number in [1, 2] {
         s.client.tables.take_seat(take_seat(number, 200)).await.expect("a seat");
     }
+
     // The suspension must begin after the buy-ins, and more than the audit's tolerance before the deal.
     tokio::time::sleep(Duration::from_secs(1)).await;
     plant_staff_records(db, [("suspend", "", "", 0)].into_iter()).await;
@@ -123,9 +125,11 @@ async fn audit_reports_a_suspended_player_who_is_still_dealt_in(db: &TestDb) {
         let hand = s.deal().await;
         s.play_out(hand).await;
     }
+
     let is_deal = |lines: &[String]| matches!(lines, [only] if only.contains("player-1 was dealt in"));
     let (findings, warnings) = audit(&s).await;
     assert!(is_deal(&findings) && warnings.is_empty(), "{findings:#?} {warnings:#?}");
+
     // A stall can explain the deals once the player has left.
     s.client.tables.leave_seat(leave_seat(1)).await.expect("left");
     let (findings, warnings) = audit(&s).await;
@@ -137,6 +141,7 @@ async fn audit_reports_staff_records_with_impossible_times(db: &TestDb) {
     let s = start_server(db).await;
     s.dealer.log().catch_up().await.expect("hashed");
     let records = [("suspend", "", "", -600), ("reinstate", "", "", -300)];
+
     let mut baselines = Baselines::default();
     for (count, is_backdated) in [(1, false), (2, true)] {
         plant_staff_records(db, records[..count].iter().copied()).await;
@@ -144,6 +149,7 @@ async fn audit_reports_staff_records_with_impossible_times(db: &TestDb) {
         assert_eq!(report.warnings.concat().contains("is before the last check"), is_backdated, "{report:#?}");
         baselines = next.expect("a whole audit").expect("baselines");
     }
+
     let infinity = if matches!(db, TestDb::Sqlite(_)) { "9223372036854775807" } else { "'infinity'" };
     db.tamper(&format!("UPDATE staff_records SET stored_at = {infinity} WHERE number = 2")).await;
     assert_eq!(audit(&s).await.0, ["database: staff record 2 has an invalid time"]);
@@ -158,6 +164,7 @@ async fn audit_replays_the_cases(db: &TestDb) {
     s.client.staff.suspend_player(suspend(1)).await.expect("suspended");
     s.client.staff.reinstate_player(reinstate(1)).await.expect("reinstated");
     assert_eq!(audit(&s).await, (vec![], vec![]));
+
     let open = ("suspend", "self", "", -2);
     for (planted, expected) in [
         (

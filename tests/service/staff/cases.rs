@@ -51,6 +51,7 @@ async fn newest_staff_record_reflects_all_open_cases(db: &TestDb) {
     s.seat_three(pb::RulesPreset::Club, true).await;
     let other = pb::SuspendPlayerRequest { case_id: "self".to_owned(), block_withdrawals: true, ..suspend(2) };
     s.client.staff.suspend_player(other).await.expect("the same id for another player");
+
     // `!` marks a case that blocks withdrawals.
     let steps: [(&str, CaseStatus, &[&str]); 10] = [
         ("card", Blocking, &["card!"]),
@@ -65,15 +66,18 @@ async fn newest_staff_record_reflects_all_open_cases(db: &TestDb) {
         ("card", Open, &["card"]),
     ];
     let label = |id: &str, blocks: bool| format!("{id}{}", if blocks { "!" } else { "" });
+
     for (id, to, expected) in steps {
         let open = set_case_status(s.client.clone(), id, to).await.expect("changed");
         assert_eq!(open.iter().map(|it| label(&it.case_id, it.block_withdrawals)).collect::<Vec<_>>(), expected);
         assert!(open.iter().all(|it| it.reason == format!("about {}", it.case_id)), "{open:?}");
+
         let replayed = check_records(&mut s.client).await;
         assert_eq!(replayed.iter().map(|it| label(&it.0, it.1)).collect::<Vec<_>>(), expected);
         let list = pb::ListStaffRecordsRequest { subject: player(1), page_size: 1, ..Default::default() };
         assert_eq!(s.client.staff.list_staff_records(list).await.expect("a page").into_inner().open_cases, open);
     }
+
     let restored = s.client.staff.restore_tokens(restore(&player(1))).await.expect("restored").into_inner().record;
     assert_eq!(restored.map(|it| it.kind()), Some(Kind::TokensRestored), "cases do not affect other records");
     s.stop().await;
@@ -82,6 +86,7 @@ async fn newest_staff_record_reflects_all_open_cases(db: &TestDb) {
 async fn suspending_player_without_wallet_requires_allow_no_wallet(db: &TestDb) {
     let mut s = TestServer::with_store(db.store().await).await;
     s.seat_three(pb::RulesPreset::Club, true).await;
+
     for (number, expected) in [(4, "PLAYER_SUSPENDED"), (5, "")] {
         assert_eq!(error_reason(s.client.staff.suspend_player(suspend(number)).await), "PLAYER_NOT_FOUND");
         let request = pb::SuspendPlayerRequest { allow_no_wallet: true, ..suspend(number) };
@@ -89,6 +94,7 @@ async fn suspending_player_without_wallet_requires_allow_no_wallet(db: &TestDb) 
         if expected.is_empty() {
             s.client.staff.reinstate_player(reinstate(number)).await.expect("reinstated without a wallet");
         }
+
         s.client.wallets.deposit(deposit(number, 200)).await.expect("a first deposit");
         assert_eq!(error_reason(s.client.tables.take_seat(take_seat(number, 200)).await), expected);
     }
@@ -101,6 +107,7 @@ async fn concurrent_case_changes_at_two_dealers_stay_consistent() {
     let fleet = Fleet::create().await;
     let mut members = fleet.start_members(2, 45).await;
     members[0].deposit(1, 200).await;
+
     let mut calls = JoinSet::new();
     for (member, id) in members.iter().cycle().zip(["", "self", "card", "age"]) {
         let client = member.client.clone();
@@ -111,6 +118,7 @@ async fn concurrent_case_changes_at_two_dealers_stay_consistent() {
         });
     }
     calls.join_all().await;
+
     assert_eq!(check_records(&mut members[0].client).await, []);
     shut_down(members).await;
     assert_eq!(count_deadlocks(&fleet).await, 0);
@@ -123,15 +131,18 @@ async fn case_ids_are_rejected_until_upgrade_from_schema_19_is_finished() {
     run(&db.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 19").await;
     let mut s = TestServer::with_store(db.store().await).await;
     s.seat_three(pb::RulesPreset::Club, true).await;
+
     for to in [Open, Ended, Blocking] {
         assert_eq!(error_reason(set_case_status(s.client.clone(), "", to).await), "");
         assert_eq!(error_reason(set_case_status(s.client.clone(), "card", to).await), "UPGRADE_NOT_FINISHED");
     }
+
     let unknown = pb::SuspendPlayerRequest { allow_no_wallet: true, ..suspend(9) };
     s.client.staff.suspend_player(unknown).await.expect("old dealers obey this too");
     s.client.staff.restore_tokens(restore("ann")).await.expect("another kind of staff record");
     let settings = pb::TableSettings { self_service: true, ..Default::default() };
     s.client.tables.update_table(update(settings, &["self_service"])).await.expect("record format 5");
+
     assert_eq!(support::command::run(&["migrate", "--finish", "--database", &db.url()]).code, Some(0));
     assert_eq!(set_case_status(s.client.clone(), "card", Open).await.expect("a second case").len(), 2);
     s.stop().await;

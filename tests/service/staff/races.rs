@@ -41,6 +41,7 @@ async fn concurrent_buy_in_and_suspension_wait_for_each_other() {
     let sleep = "BEGIN PERFORM pg_sleep(0.3); RETURN NULL; END";
     run(&owner, &format!("CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS '{sleep}'")).await;
     let mut observer = PgConnection::connect(&fleet.database.dealer_url()).await.expect("a connection");
+
     for (number, slow, expected) in [(1, "wallet_records", ""), (2, "staff_records", "PLAYER_SUSPENDED")] {
         members[0].deposit(number, 200).await;
         run(&owner, &format!("CREATE TRIGGER slow AFTER INSERT ON {slow} FOR EACH ROW EXECUTE FUNCTION slow()")).await;
@@ -49,6 +50,7 @@ async fn concurrent_buy_in_and_suspension_wait_for_each_other() {
             let mut client = members[1].client.clone();
             tokio::spawn(async move { error_reason(client.staff.suspend_player(suspend(number)).await) })
         };
+
         let first = if number == 1 { start_buy_in() } else { start_suspension() };
         eventually("the first one to sleep", async || {
             let sql = "SELECT FROM pg_stat_activity WHERE datname = current_database() AND wait_event = 'PgSleep'";
@@ -56,10 +58,12 @@ async fn concurrent_buy_in_and_suspension_wait_for_each_other() {
         })
         .await;
         let second = if number == 1 { start_suspension() } else { start_buy_in() };
+
         assert_eq!([first.await.expect("joined"), second.await.expect("joined")], ["", expected], "{slow}");
         assert_eq!(count_seats(&mut members[0].client, number).await, 0, "{slow}");
         run(&owner, &format!("DROP TRIGGER slow ON {slow}")).await;
     }
+
     shut_down(members).await;
     fleet.reconcile().await;
 }
@@ -70,6 +74,7 @@ async fn concurrent_buy_in_cannot_evade_a_suspension() {
     let fleet = Fleet::create().await;
     let mut members = fleet.start_members(2, 45).await;
     open_two_tables(&mut members[0].client).await;
+
     for round in 0..8 {
         let numbers = round * 3..round * 3 + 3;
         let mut calls = JoinSet::new();
@@ -88,11 +93,13 @@ async fn concurrent_buy_in_cannot_evade_a_suspension() {
             }
         }
         let outcomes = calls.join_all().await;
+
         assert!(outcomes.iter().all(|outcome| ["", "PLAYER_SUSPENDED"].contains(&&**outcome)), "{outcomes:?}");
         for number in numbers {
             assert_eq!(members[1].balance(&player(number)).await, 400);
         }
     }
+
     let numbers: Vec<i64> = records(&mut members[0].client, "").await.iter().rev().map(|it| it.number).collect();
     assert_eq!(numbers, (1..=24).collect::<Vec<_>>());
     shut_down(members).await;
@@ -122,20 +129,24 @@ async fn next_dealer_finishes_suspension_interrupted_at_any_step(db: &TestDb) {
     let mut client = killed.client().await;
     open_two_tables(&mut client).await;
     let requests = [1, 2, 3, 4].map(suspend);
+
     for ((number, (write, table, whose, left)), request) in (1..).zip(FAILURE_POINTS).zip(&requests) {
         client.wallets.deposit(deposit(number, 400)).await.expect("chips");
         assert_eq!(
             [buy_in(client.clone(), TABLE, number).await, buy_in(client.clone(), UNKNOWN_ID, number).await],
             [""; 2]
         );
+
         let id = player(number);
         let stop =
             format!("CREATE TRIGGER stop{number} BEFORE {write} ON {table} FOR EACH ROW WHEN ({whose} = '{id}')");
         let postgres = format!("{stop} EXECUTE FUNCTION razz_refuse('stop')");
         change_schema(db, postgres, format!("{stop} BEGIN SELECT RAISE(ABORT, 'stop'); END")).await;
+
         client.staff.suspend_player(request.clone()).await.expect_err("it is not finished");
         assert_eq!(count_seats(&mut client, number).await, left, "player {number}");
     }
+
     killed.kill();
     for (number, (_, table, ..)) in (1..).zip(FAILURE_POINTS) {
         let sql = format!("DROP TRIGGER stop{number}");
@@ -143,10 +154,12 @@ async fn next_dealer_finishes_suspension_interrupted_at_any_step(db: &TestDb) {
     }
     let next = db.serve();
     let mut client = next.client().await;
+
     for number in 2..=4 {
         eventually("free seats, without a retry", async || count_seats(&mut client, number).await == 0).await;
     }
     assert_eq!(count_seats(&mut client, 1).await, 2, "nothing was stored");
+
     for (number, request) in (1..).zip(requests) {
         client.staff.suspend_player(request).await.expect("a retry");
         assert_eq!(buy_in(client.clone(), TABLE, number).await, "PLAYER_SUSPENDED");

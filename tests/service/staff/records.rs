@@ -71,6 +71,7 @@ async fn staff_requests_are_rejected_until_upgrade_finishes() {
     run(&db.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 11").await;
     let mut s = TestServer::with_store(db.store().await).await;
     s.seat_three(pb::RulesPreset::Club, true).await;
+
     let calls =
         [
             change!(staff.suspend_player(suspend(1))),
@@ -85,6 +86,7 @@ async fn staff_requests_are_rejected_until_upgrade_finishes() {
         ];
     check_all(&mut s, calls.map(|call| (call, refusal!("UPGRADE_NOT_FINISHED", "--finish"))).into()).await;
     assert_eq!(records(&mut s.client, "").await, []);
+
     assert_eq!(support::command::run(&["migrate", "--finish", "--database", &db.url()]).code, Some(0));
     assert_eq!(error_reason(s.client.staff.suspend_player(suspend(1)).await), "");
     s.stop().await;

@@ -17,6 +17,7 @@ use crate::identity::auth_server::{AuthServer, issue_token, now_micros, signing_
 use crate::identity::tokens::token_with_claims;
 
 support::on_both_stores!(revocation_rejects_older_and_undated_tokens_even_after_restart);
+
 async fn is_accepted(server: &AuthServer, token: &str) -> bool {
     let outcome =
         error_reason(server.client_with_token(token).await.server.get_server_info(pb::GetServerInfoRequest {}).await);
@@ -43,6 +44,7 @@ async fn revocation_rejects_older_and_undated_tokens_even_after_restart(db: &Tes
         ("other", issue_token(&signing_key(1), &[Role::Platform], "Lobby", 3600)),
     ];
     assert_eq!(accepted_token_names(&server, &tokens).await, "old undated milliseconds other");
+
     let mut operator = server.client(&[Role::Operator], "desk").await;
     let request = revoke("lobby");
     let record = operator.staff.revoke_tokens(request.clone()).await.expect("revoked").into_inner().record;
@@ -50,6 +52,7 @@ async fn revocation_rejects_older_and_undated_tokens_even_after_restart(db: &Tes
     let second = record.and_then(|record| record.time).expect("a time").seconds;
     tokens.push(("same second", issued(format!("{second}.999").parse().expect("a number"))));
     assert_eq!(accepted_token_names(&server, &tokens).await, "other new");
+
     operator.staff.restore_tokens(restore("lobby")).await.expect("restored");
     operator.staff.revoke_tokens(request).await.expect("a late retry");
     assert_eq!(accepted_token_names(&server, &tokens).await, "undated milliseconds other new");
@@ -101,6 +104,7 @@ async fn revocation_ends_open_calls_at_every_dealer_within_3_seconds() {
         start_watching(there.client_with_token(&lost).await).await,
     ];
     let bystander = start_watching(there.client(&[Role::Player], "bob").await).await;
+
     // Start calls but withhold their request bodies. A command gets `UNAVAILABLE`, because it might already have run.
     let mut raw = RawClient::connect(there.address(), 100_000).await;
     let bearer = format!("Bearer {lost}");
@@ -110,6 +114,7 @@ async fn revocation_ends_open_calls_at_every_dealer_within_3_seconds() {
         held.push((call.expect("a call"), code));
     }
     assert!(is_accepted(&there, &lost).await);
+
     let mut operator = here.client(&[Role::Operator], "desk").await;
     let ended = async {
         operator.staff.revoke_tokens(revoke("ann")).await.expect("revoked");
@@ -121,6 +126,7 @@ async fn revocation_ends_open_calls_at_every_dealer_within_3_seconds() {
         }
     };
     tokio::time::timeout(Duration::from_secs(3), ended).await.expect("all have ended");
+
     assert!(!is_accepted(&there, &lost).await);
     check_stream_continues(here.client(&[Role::Platform], "lobby").await, bystander).await;
     operator.staff.revoke_tokens(revoke("desk")).await.expect("an answer, also for one's own name");
@@ -131,6 +137,7 @@ async fn revocation_ends_open_calls_at_every_dealer_within_3_seconds() {
 async fn polling_misses_no_revocations() {
     let db = TestDb::postgres().await;
     let server = AuthServer::with_store(db.store().await).await;
+
     for (prefix, count) in [("many", 4001), ("restored", 1)] {
         let last = issue_token(&signing_key(1), &[Role::Player], &format!("{prefix}{count}"), 3600);
         let sql = format!(
@@ -138,6 +145,7 @@ async fn polling_misses_no_revocations() {
              SELECT n, now(), 'revoke', '{prefix}' || n, '', '', '', sha256('') FROM generate_series(1, {count}) AS n"
         );
         db.tamper(&sql).await;
+
         eventually(prefix, async || !is_accepted(&server, &last).await).await;
     }
     server.stop().await;
@@ -149,13 +157,16 @@ async fn idle_stream_ends_when_its_token_key_is_removed() {
     server.deal().await;
     let publish =
         |keys: &[Value]| std::fs::write(server.key_set_path(), json!({ "keys": keys }).to_string()).expect("written");
+
     let lost = issue_token(&signing_key(2), &[Role::Player], "ann", 3600);
     let other_client = server.client(&[Role::Player], "bob").await;
     let bystander = start_watching(other_client).await;
     publish(&[signing_key(1).public(), signing_key(2).public()]);
     eventually("the second key", async || is_accepted(&server, &lost).await).await;
     let stream = start_watching(server.client_with_token(&lost).await).await;
+
     publish(&[signing_key(1).public()]);
+
     assert_eq!(wait_for_end_reason(stream).await, "NOT_AUTHENTICATED");
     check_stream_continues(server.client(&[Role::Platform], "lobby").await, bystander).await;
     server.stop().await;

@@ -77,6 +77,7 @@ impl ScriptRunner<'_> {
             (wanted.stakes, wanted.tournament) =
                 (None, Some(pb::Tournament { start_time, levels, ..Default::default() }));
         }
+
         self.server.client.tables.create_table(create(&self.table_id, wanted)).await.expect("a table");
         for (other, call) in [(1, "deposit"), (1, "sit"), (2, "deposit"), (2, "sit")] {
             assert_eq!(self.call(other, call, fresh_id()).await, "");
@@ -94,6 +95,7 @@ impl ScriptRunner<'_> {
                 error_reason(self.server.client.$service.$rpc(request).await)
             }};
         }
+
         let (call, case_id) = call.split_once(':').unwrap_or((call, ""));
         match call {
             "suspend" | "freeze" => send!(
@@ -135,9 +137,11 @@ impl ScriptRunner<'_> {
 
 async fn suspension_restricts_player_at_cash_and_tournament_tables(db: &TestDb) {
     let mut server = TestServer::with_store(db.store().await).await;
+
     for (number, script) in (10..).zip(SCRIPTS) {
         let mut runner = ScriptRunner { server: &mut server, number, table_id: String::new() };
         assert_eq!(runner.call(number, "deposit", fresh_id()).await, "");
+
         for (index, step) in script.split(' ').enumerate() {
             match step {
                 "cash" | "cup" => runner.new_table(step == "cup", index).await,
@@ -157,6 +161,7 @@ async fn suspension_restricts_player_at_cash_and_tournament_tables(db: &TestDb) 
             }
         }
     }
+
     assert_eq!(server.total_chips().await, 0, "it reconciles, and no chip is in the default currency");
     server.stop().await;
 }

@@ -33,6 +33,7 @@ pub(super) async fn audit_queries_return_all_table_and_hand_records(store: Share
             async |after, limit| store.table_records(model.id, after.unwrap_or_default(), limit).await,
         );
         let records = records.await;
+
         let (mut table, _) = PlayedTable::begin(model.id, &records[0].record).expect("the first record");
         records[1..].iter().for_each(|stored| drop(table.take(&stored.record).expect("the next record")));
         assert_eq!((table.tip, table.table.state()), (model.tip, model.table.state()));
@@ -46,6 +47,7 @@ pub(super) async fn audit_queries_return_all_table_and_hand_records(store: Share
             async |after, limit| store.hands_of(model.id, after.unwrap_or_default(), limit).await,
         );
         let hands = hands.await;
+
         assert_eq!(hands.iter().map(|hand| hand.results.clone()).collect::<Vec<_>>(), expected);
         for (number, hand) in (1..).zip(&hands) {
             let records: Vec<_> = hand.records.iter().map(|stored| stored.record.clone()).collect();
@@ -56,6 +58,7 @@ pub(super) async fn audit_queries_return_all_table_and_hand_records(store: Share
         }
         assert_eq!(table.table.chips(), model.table.chips());
     }
+
     assert_eq!(store.strays(9).await, Ok(vec![]));
 }
 
@@ -66,6 +69,7 @@ pub(super) async fn wallets_are_listed_in_player_order(store: SharedStore) {
         expected.extend(model.wallets.into_values());
     }
     expected.sort_by(|one, other| one.player.cmp(&other.player));
+
     for limit in 1..=7 {
         let wallets = read_all_pages(
             limit,
@@ -73,6 +77,7 @@ pub(super) async fn wallets_are_listed_in_player_order(store: SharedStore) {
             async |after, limit| store.wallets(after.as_deref(), limit).await,
         );
         let wallets: Vec<_> = wallets.await.into_iter().map(|wallet| wallet.row.expect("a wallet")).collect();
+
         assert_eq!(wallets.len(), expected.len(), "in pages of {limit}");
         for (stored, expected) in wallets.iter().zip(&expected) {
             assert_eq!((&stored.player, stored.tip, stored.balance), (&expected.player, expected.tip, 0));
@@ -85,6 +90,7 @@ pub(super) async fn wallets_are_listed_in_player_order(store: SharedStore) {
 pub(super) async fn large_sums_are_exact(store: SharedStore) {
     const WALLETS: u16 = 10_000;
     let model = Model::new(&*store, 0).await;
+
     let mut callers = JoinSet::new();
     for first in 1..=100 {
         let store = Arc::clone(&store);
@@ -98,6 +104,7 @@ pub(super) async fn large_sums_are_exact(store: SharedStore) {
         });
     }
     callers.join_all().await;
+
     let all = i128::from(WALLETS) * i128::from(Chips::MAX.units());
     assert_eq!(store.total().await, Ok(Total { deposited: all, in_wallets: all, at_tables: 0 }));
 }

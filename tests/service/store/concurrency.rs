@@ -26,6 +26,7 @@ async fn race_commits(
         racers.spawn(async move { (store.commit(epoch, commit.clone()).await, commit) });
     }
     let (won, others): (Vec<_>, Vec<_>) = racers.join_all().await.into_iter().partition(|(outcome, _)| outcome.is_ok());
+
     for (outcome, _) in others {
         assert!(outcome.as_ref().is_err_and(|error| allowed_errors.contains(error)), "{outcome:?}");
     }
@@ -50,11 +51,14 @@ pub(super) async fn exactly_one_conflicting_commit_succeeds(store: SharedStore) 
         if number > 4 {
             model.commit(&*store, model.deal("deal first")).await.expect("dealt");
         }
+
         let commits = (0..16).map(|racer| make(&model, &format!("{what} {racer}"))).collect();
         let won = race_commits(&store, &model, commits, &[StoreError::Conflict]).await;
         model.apply(&won);
+
         assert_matches_model(&*store, &model).await;
     }
+
     // Race different kinds of command for the same sequence number.
     let mut model = Model::with_open_hand(&*store, 99).await;
     let commits = (0..16).map(|racer| if racer % 2 == 0 { model.act("a") } else { model.void("v") }).collect();
@@ -72,9 +76,11 @@ pub(super) async fn concurrent_duplicate_request_commits_once(store: SharedStore
         } else {
             vec![model.deposit(1, &id, 1), model.deposit(1, &id, 2)]
         };
+
         let allowed_errors = [StoreError::Conflict, StoreError::DuplicateRequest];
         let won = race_commits(&store, &model, commits, &allowed_errors).await;
         model.apply(&won);
+
         assert_matches_model(&*store, &model).await;
     }
 }
@@ -85,6 +91,7 @@ pub(super) async fn rejected_commit_does_not_affect_concurrent_commits(store: Sh
     for number in 0..35 {
         models.push(Model::with_open_hand(&*store, number).await);
     }
+
     for round in 0..7 {
         let mut sent = JoinSet::new();
         for (number, model) in models.iter().enumerate() {
@@ -102,6 +109,7 @@ pub(super) async fn rejected_commit_does_not_affect_concurrent_commits(store: Sh
             let epoch = model.epoch;
             sent.spawn(async move { (number, store.commit(epoch, commit.clone()).await, commit, expected) });
         }
+
         for (number, outcome, commit, expected) in sent.join_all().await {
             let same = matches!((&outcome, &expected), (Err(StoreError::Corrupt(_)), Err(StoreError::Corrupt(_))));
             assert!(same || outcome == expected, "table {number} in round {round}: {outcome:?}, not {expected:?}");
@@ -110,6 +118,7 @@ pub(super) async fn rejected_commit_does_not_affect_concurrent_commits(store: Sh
             }
         }
     }
+
     for model in &models {
         assert_matches_model(&*store, model).await;
     }
@@ -132,6 +141,7 @@ fn with_stale_seq(mut commit: Commit) -> Commit {
 /// A buy-in that exceeds the wallet's balance fails after the table has been written. Readers must not see that write.
 pub(super) async fn uncommitted_writes_are_invisible(store: SharedStore) {
     let model = Model::with_players(&*store, 1, &[100]).await;
+
     let writer = {
         let store = Arc::clone(&store);
         let model = model.clone();
@@ -142,6 +152,7 @@ pub(super) async fn uncommitted_writes_are_invisible(store: SharedStore) {
             }
         })
     };
+
     let mut reads = 0;
     while !writer.is_finished() || reads < 100 {
         let table = store.table(model.id).await.expect("a table").expect("the model's table");
@@ -201,6 +212,7 @@ pub(super) async fn hands_at_many_tables_commit_concurrently(store: SharedStore)
     for number in 0..32 {
         models.push(Model::with_players(&*store, number, &[500, 500]).await);
     }
+
     let begun = Stopwatch::start();
     let mut callers = JoinSet::new();
     for mut model in models {
@@ -216,6 +228,7 @@ pub(super) async fn hands_at_many_tables_commit_concurrently(store: SharedStore)
     }
     let models = callers.join_all().await;
     println!("32 tables with 4 hands each in {:?}", begun.elapsed());
+
     for model in &models {
         assert_matches_model(&*store, model).await;
     }

@@ -35,6 +35,7 @@ pub(super) async fn each_currency_balances_separately(store: SharedStore) {
     for (number, name) in (1..).zip(["", "cup", &longest]) {
         let stack = 100 * i64::from(number);
         let mut model = Model::with_players_in(&*store, number, currency(name), &[stack, stack]).await;
+
         model.commit(&*store, model.deal("deal")).await.expect("dealt");
         model.play_out(&*store).await;
         model.commit(&*store, model.settle("settle")).await.expect("settled");
@@ -43,14 +44,17 @@ pub(super) async fn each_currency_balances_separately(store: SharedStore) {
         model.commit(&*store, model.leave(1, "leave")).await.expect("left");
         models.push((model, 2 * stack, rake));
     }
+
     for (model, deposited, rake) in models {
         assert_matches_model(&*store, &model).await;
         let currency = model.currency();
         let listed = list_wallets(&*store, &WalletFilter::Currency(currency.clone()), 9).await;
         let in_wallets: i64 = listed.iter().map(|wallet| wallet.balance).sum();
         assert_eq!(in_wallets + model.table.chips().total().units(), deposited, "{currency:?}");
+
         let (_, house) = store.wallet(&player(HOUSE).wallet_key(&currency)).await.expect("a wallet");
         assert!(rake > 0 && house.balance == rake, "{house:?} after a rake of {rake}");
+
         let at_table = TransferQuery::all(TransferScope::Table(model.id));
         let listed = store.transfers(&at_table, None, 9).await.expect("transfers");
         let sides: Vec<_> = listed.into_iter().map(|one| (one.transfer.player, one.transfer.currency)).collect();
@@ -66,6 +70,7 @@ pub(super) async fn transfer_across_currencies_is_rejected(store: SharedStore) {
         model.play_out(&*store).await;
         model.commit(&*store, model.settle("settle")).await.expect("settled");
         deposit(&*store, &model.player(1).wallet_key(&currency(other)), "other", 50).await;
+
         for commit in [model.add_chips(1, "a", 5), model.leave(1, "b"), model.change("c", &TableCommand::CollectRake)] {
             let Commit::Table(mut change) = commit else { panic!("not a change") };
             let moved = change.transfer.take().expect("chips");
@@ -74,6 +79,7 @@ pub(super) async fn transfer_across_currencies_is_rejected(store: SharedStore) {
             change.transfer = Some(transfer(&found, &moved.request, moved.transfer.chips, moved.transfer.kind));
             // The commit must fail even if it claims that the table uses the other currency.
             change.currency = currency(other);
+
             let error = assert_rejected(&*store, &model, Commit::Table(change)).await;
             assert!(matches!(&error, StoreError::Corrupt(why) if why.contains("currency")), "{error:?}");
         }
@@ -87,6 +93,7 @@ pub(super) async fn wallets_are_listed_by_owner_and_by_currency(store: SharedSto
     for key in all {
         deposit(&*store, &parse_wallet_key(key), "first", 5).await;
     }
+
     let cases: [(WalletFilter, &[&str]); 8] = [
         (WalletFilter::All, &all),
         (WalletFilter::Owner(player("ann")), &["ann", "ann cup", "ann cup-2"]),
@@ -97,11 +104,13 @@ pub(super) async fn wallets_are_listed_by_owner_and_by_currency(store: SharedSto
         (WalletFilter::Key(parse_wallet_key("ann cup")), &["ann cup"]),
         (WalletFilter::Key(parse_wallet_key("anna")), &[]),
     ];
+
     for (filter, expected) in cases {
         for limit in [1, 3] {
             let mut found: Vec<_> =
                 list_wallets(&*store, &filter, limit).await.into_iter().map(|one| one.player).collect();
             found.sort();
+
             assert_eq!(found.iter().map(PlayerId::as_str).collect::<Vec<_>>(), expected, "{filter:?}");
         }
     }
@@ -113,6 +122,7 @@ pub(super) async fn owner_transfers_are_listed_by_time_across_currencies(store: 
         // Give each transfer a distinct timestamp. SQLite's clock has millisecond resolution.
         tokio::time::sleep(std::time::Duration::from_millis(2)).await;
     }
+
     let lists = store.wallet_lists().expect("lists");
     let all = PlayerTransferQuery { owner: player("ann"), from: None, until: None, oldest_first: true };
     let listed = lists.player_transfers(&all, None, 9).await.expect("transfers");
@@ -122,6 +132,7 @@ pub(super) async fn owner_transfers_are_listed_by_time_across_currencies(store: 
         (PlayerTransferQuery { oldest_first: false, ..all.clone() }, &[7, 5, 4, 2, 1]),
         (PlayerTransferQuery { from: time(1), until: time(4), ..all }, &[2, 4, 5]),
     ];
+
     for (query, expected) in cases {
         for limit in 1..=3 {
             let page = async |after: Option<TransferCursor>, limit| {

@@ -80,8 +80,10 @@ async fn postgres_schema_rejects_mixing_currencies() {
     create_tables(&*database.store().await).await;
     let mut conn =
         PgConnection::connect(&url(&Database::server_url(), None, database.name())).await.expect("a connection");
+
     let by_owner = sqlx::raw_sql("UPDATE tables SET currency = ''").execute(&mut conn).await;
     check_outcome("by the owner", &by_owner, "a table keeps its currency");
+
     // Act as that role without needing its password.
     sqlx::raw_sql("SET SESSION AUTHORIZATION razz_dealer").execute(&mut conn).await.expect("set");
     let two_words = "INSERT INTO tables (id, seq, hash, small_bet, seat_count, closed, currency) \
@@ -89,6 +91,7 @@ async fn postgres_schema_rejects_mixing_currencies() {
     let from_outside = "INSERT INTO wallet_records (player, seq, amount, actor, request_id, hash, bytes) \
                         VALUES ('p2-of-2 play', 1, 10, 'a test', 'a test', sha256(''), '')";
     let postgres_only = [(two_words, "currency_name", ""), (from_outside, "razz_cashier", "")];
+
     for (attempt, expected, _) in ATTEMPTS.iter().chain(&postgres_only) {
         let mut transaction = conn.begin().await.expect("begun");
         check_outcome(attempt, &sqlx::raw_sql(expand_sql(attempt, "p3")).execute(&mut *transaction).await, expected);
@@ -103,6 +106,7 @@ async fn sqlite_schema_rejects_mixing_currencies() {
     create_tables(&*db.store().await).await;
     let options = SqliteConnectOptions::new().filename(db.url()).foreign_keys(false);
     let mut conn = options.connect().await.expect("a connection");
+
     for (attempt, _, expected) in ATTEMPTS {
         let mut transaction = conn.begin().await.expect("begun");
         check_outcome(

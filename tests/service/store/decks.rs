@@ -13,10 +13,12 @@ pub(super) async fn deck_is_stored_with_its_hand(store: SharedStore) {
     }
     let second = &mut models[1];
     second.commit(&*store, second.void("void")).await.expect("voided");
+
     for limit in 1..=4 {
         let decks =
             read_all_pages(limit, |deck: &StoredDeck| deck.hand, async |after, limit| store.decks(after, limit).await)
                 .await;
+
         assert!(decks.is_sorted_by_key(|deck| deck.hand));
         assert_eq!(decks.len(), models.len());
         for (stored, model) in decks.iter().zip(&models) {
@@ -28,6 +30,7 @@ pub(super) async fn deck_is_stored_with_its_hand(store: SharedStore) {
             assert!(keys.open(hand.0, 1, &stored.deck.sealed).is_ok(), "it is the deck of this hand");
         }
     }
+
     assert_eq!(store.keys_in_use().await, Ok(vec![(models[0].key.id().to_vec(), 2)]));
 }
 
@@ -35,9 +38,11 @@ pub(super) async fn deck_can_be_resealed_with_another_key(store: SharedStore) {
     let hand = Model::with_open_hand(&*store, 1).await.hand.expect("a hand").id;
     let old = store.deck(hand).await.expect("an answer").expect("a deck");
     let new = SealedDeck { key_id: vec![2; 16], sealed: vec![3; 100] };
+
     store.reseal_deck(hand, &old, &new).await.expect("sealed with the new key");
     assert_eq!(store.deck(hand).await, Ok(Some(new.clone())));
     assert_eq!(store.keys_in_use().await, Ok(vec![(new.key_id.clone(), 1)]));
+
     let newer = SealedDeck { key_id: vec![3; 16], ..new.clone() };
     assert_eq!(store.reseal_deck(hand, &old, &newer).await, Err(StoreError::Conflict), "it was read before");
     assert_eq!(store.deck(hand).await, Ok(Some(new)));

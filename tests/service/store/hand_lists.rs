@@ -81,6 +81,7 @@ pub(super) async fn hands_are_filtered_and_listed_by_time(store: SharedStore) {
     let mut one = create_table(&*store, 2, here, None).await;
     let mut other = create_table(&*store, 1, there, Some(&mut one)).await;
     one.wallets.clone_from(&other.wallets);
+
     let mut known = vec![deal(&*store, &mut one, here).await, deal(&*store, &mut other, there).await];
     other.commit(&*store, other.void("void")).await.expect("voided");
     one.play_out(&*store).await;
@@ -88,6 +89,7 @@ pub(super) async fn hands_are_filtered_and_listed_by_time(store: SharedStore) {
     // These two hands stay open for the rest of the test.
     known.push(deal(&*store, &mut other, there).await);
     known.push(deal(&*store, &mut one, here).await);
+
     for query in query_combinations(&known) {
         let found = |of: &[&ExpectedHand]| of.iter().filter(|hand| hand.matches(&query)).map(|hand| hand.id).collect();
         let newest_first: Vec<HandId> = found(&known.iter().rev().collect::<Vec<_>>());
@@ -98,6 +100,7 @@ pub(super) async fn hands_are_filtered_and_listed_by_time(store: SharedStore) {
             assert_eq!(list_ended_hands(&*store, &query, limit).await, as_ended, "{query:?} in pages of {limit}");
         }
     }
+
     let ids: Vec<HandId> = known.iter().rev().map(|hand| hand.id).chain([HandId([9; 16])]).collect();
     let records = store.records_of(&ids).await.expect("records");
     assert_eq!(records.len(), known.len());
@@ -113,6 +116,7 @@ pub(super) async fn hand_pages_are_stable_when_hands_are_added(store: SharedStor
         deal(&*store, &mut model, names).await;
         model.commit(&*store, model.void(&format!("void {round}"))).await.expect("voided");
     }
+
     for query in [HandQuery::default(), HandQuery { player: Some(player("bob")), ..HandQuery::default() }] {
         for limit in [1, 2, 4] {
             let before = list_hands(&*store, &query, 50).await;
@@ -123,11 +127,13 @@ pub(super) async fn hand_pages_are_stable_when_hands_are_added(store: SharedStor
                     break;
                 }
                 seen.extend(page);
+
                 let new = deal(&*store, &mut model, names).await;
                 let request = format!("void {:?}", new.id);
                 assert_eq!(store.hands(&query, None, 1).await, Ok(vec![new.id]), "the next time, it is the first one");
                 model.commit(&*store, model.void(&request)).await.expect("voided");
             }
+
             assert_eq!(seen, before, "in pages of {limit}");
         }
     }

@@ -16,6 +16,7 @@ pub(super) async fn tables_are_listed_by_id(store: SharedStore) {
         ids.push(Model::with_players(&*store, number, &[100]).await.id);
     }
     ids.sort();
+
     for limit in 1..=6 {
         let tables = read_all_pages(
             limit,
@@ -23,12 +24,14 @@ pub(super) async fn tables_are_listed_by_id(store: SharedStore) {
             async |after, limit| store.tables(after, limit).await,
         )
         .await;
+
         assert_eq!(tables.iter().map(|table| table.key).collect::<Vec<_>>(), ids, "in pages of {limit}");
         for table in tables {
             let alone = store.table(table.key).await.expect("a table").expect("the table");
             assert_eq!(table.row, Ok(alone));
         }
     }
+
     let between = TableId([1; 16]);
     let next = store.tables(Some(between), 1).await.expect("a page").first().map(|table| table.key);
     assert_eq!(next, ids.last().copied(), "the one before need not exist");
@@ -44,6 +47,7 @@ pub(super) async fn open_hands_are_listed_and_counted(store: SharedStore) {
     let first = &mut models[0];
     first.commit(&*store, first.act("act")).await.expect("acted");
     models.sort_by_key(|model| model.id);
+
     assert_eq!(store.in_play().await, Ok(OpenHandTotals { hands: 3, chips: 6_000 }));
     for limit in 1..=4 {
         let open = read_all_pages(
@@ -52,6 +56,7 @@ pub(super) async fn open_hands_are_listed_and_counted(store: SharedStore) {
             async |after, limit| store.open_hands(after, limit).await,
         )
         .await;
+
         assert_eq!(open.len(), models.len(), "in pages of {limit}");
         for (open, model) in open.iter().zip(&models) {
             let hand = model.hand.expect("a hand");
@@ -59,6 +64,7 @@ pub(super) async fn open_hands_are_listed_and_counted(store: SharedStore) {
             assert!(open.idle < Duration::from_mins(1), "{:?}", open.idle);
         }
     }
+
     tokio::time::sleep(Duration::from_millis(50)).await;
     let idle = store.open_hands(None, 1).await.expect("a page")[0].idle;
     assert!(idle >= Duration::from_millis(45), "{idle:?}");
@@ -76,6 +82,7 @@ pub(super) async fn hands_overdue_for_settlement_are_listed(store: SharedStore) 
             overdue.push(model.id);
         }
     }
+
     tokio::time::sleep(Duration::from_millis(20)).await;
     for limit in 1..=3 {
         let key = |hand: &OpenHand| hand.table;
@@ -96,6 +103,7 @@ async fn check_idle_tables(store: SharedStore) {
         let deal_after_ms = deals.then_some(0);
         let alone = TableCommand::ChangeSettings(TableSettings { deal_after_ms, ..settings().into() });
         model.commit(&*store, model.change("alone", &alone)).await.expect("changed");
+
         model.commit(&*store, model.deal("deal")).await.expect("dealt");
         if leaves {
             let leave = TableCommand::LeaveSeat { player: model.player(1), after_hand: true };
@@ -105,10 +113,12 @@ async fn check_idle_tables(store: SharedStore) {
         if closed {
             model.commit(&*store, model.change("close", &TableCommand::Close)).await.expect("closed");
         }
+
         let early = store.idle_tables(None, 10).await.expect("a list");
         assert!(!early.contains(&model.id), "its dealer may still be there");
         idle.extend((leaves || deals && !closed).then_some(model.id));
     }
+
     // Each case says whether the table frees seats, and whether the hand in which a player loses all their chips has
     // ended.
     for (number, (frees_seats, has_ended)) in (6..).zip([(true, true), (true, false), (false, true)]) {
@@ -117,6 +127,7 @@ async fn check_idle_tables(store: SharedStore) {
         let sit_out_limit_ms = if frees_seats { HOUR_MS } else { 0 };
         let slow = TableCommand::ChangeSettings(TableSettings { deal_after_ms, sit_out_limit_ms, ..settings().into() });
         model.commit(&*store, model.change("slow", &slow)).await.expect("changed");
+
         model.commit(&*store, model.deal("deal")).await.expect("dealt");
         model.play_out(&*store).await;
         if has_ended {
@@ -126,8 +137,10 @@ async fn check_idle_tables(store: SharedStore) {
             }
             store.commit(model.epoch, Commit::End(end)).await.expect("settled");
         }
+
         idle.extend((frees_seats && has_ended).then_some(model.id));
     }
+
     tokio::time::sleep(Duration::from_millis(2_100)).await;
     for limit in 1..=4 {
         let found =

@@ -42,14 +42,17 @@ impl ExpectedTable {
         let mut model = Model::new(store, self.number).await;
         model.wallets = std::mem::take(wallets);
         model.commit(store, model.create("create")).await.expect("created");
+
         let stakes = Stakes::new(chips(2), chips(3), chips(self.small_bet)).expect("stakes");
         let settings = TableSettings { seat_count: self.seat_count, ..Settings { stakes, ..settings() }.into() };
         let change = model.change("settings", &TableCommand::ChangeSettings(settings));
         model.commit(store, change).await.expect("changed");
+
         // Seat and remove a player, who must then not match the player filter.
         seat_player(store, &mut model, 1, "guest").await;
         let leave = TableCommand::LeaveSeat { player: player("guest"), after_hand: false };
         model.commit(store, model.change("leave", &leave)).await.expect("left");
+
         for (number, name) in (1..).zip(self.players) {
             seat_player(store, &mut model, number, name).await;
         }
@@ -107,6 +110,7 @@ pub(super) async fn lobby_lists_matching_tables_newest_first(store: SharedStore)
         // Give each table a distinct timestamp. SQLite's clock has millisecond resolution.
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
+
     let all = LobbyFilter { closed: true, ..LobbyFilter::default() };
     for (listed, known) in list_lobby(&*store, &all, 50).await.into_iter().zip(TABLES.iter().rev()) {
         let (created_at, id) = listed.key;
@@ -117,6 +121,7 @@ pub(super) async fn lobby_lists_matching_tables_newest_first(store: SharedStore)
         assert_eq!((state.settings.hand.stakes.small_bet(), state.closed), (chips(known.small_bet), known.closed));
         assert_eq!(table.created_at, created_at);
     }
+
     for limit in 1..=8 {
         assert_eq!(
             table_numbers(&list_lobby(&*store, &all, limit).await),
@@ -124,6 +129,7 @@ pub(super) async fn lobby_lists_matching_tables_newest_first(store: SharedStore)
             "in pages of {limit}"
         );
     }
+
     for filter in filter_combinations() {
         let expected: Vec<u16> =
             TABLES.iter().rev().filter(|known| known.matches(&filter)).map(|known| known.number).collect();
@@ -149,9 +155,11 @@ pub(super) async fn lobby_pages_are_stable_when_tables_are_added(store: SharedSt
         created.spawn(async move { Model::with_players(&*store, number, &[]).await });
     }
     created.join_all().await;
+
     let open = LobbyFilter::default();
     let before = list_lobby(&*store, &open, 50).await;
     assert!(before.len() == 12 && before.is_sorted_by(|newer, older| newer.key > older.key), "{before:?}");
+
     for limit in [1, 2, 5] {
         let before = list_lobby(&*store, &open, 50).await;
         let mut seen = Vec::<LobbyRow>::new();
@@ -162,10 +170,12 @@ pub(super) async fn lobby_pages_are_stable_when_tables_are_added(store: SharedSt
                 break;
             }
             seen.extend(page);
+
             tokio::time::sleep(Duration::from_millis(2)).await;
             Model::with_players(&*store, number, &[]).await;
             number += 1;
         }
+
         assert_eq!(seen, before, "in pages of {limit}");
         assert_eq!(
             table_numbers(&list_lobby(&*store, &open, 1).await)[0],

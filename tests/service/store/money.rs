@@ -15,9 +15,11 @@ async fn assert_totals(store: &dyn Store, model: &Model, deposited: i128, in_wal
 pub(super) async fn transfers_and_hands_conserve_chips(store: SharedStore) {
     let mut model = Model::with_players(&*store, 1, &[500, 300]).await;
     assert_totals(&*store, &model, 800, 0).await;
+
     model.commit(&*store, model.deposit(1, "in", 70)).await.expect("deposited");
     model.commit(&*store, model.withdraw(1, "out", 20)).await.expect("withdrawn");
     assert_totals(&*store, &model, 850, 50).await;
+
     model.commit(&*store, model.add_chips(1, "add", 30)).await.expect("added");
     assert_totals(&*store, &model, 850, 20).await;
 
@@ -27,14 +29,17 @@ pub(super) async fn transfers_and_hands_conserve_chips(store: SharedStore) {
         model.play_out(&*store).await;
         assert_totals(&*store, &model, 850, 20).await;
         assert_eq!(*model.table.chips(), before, "an open hand moves nothing");
+
         model.commit(&*store, make(&model, id)).await.expect("ended");
         assert_totals(&*store, &model, 850, 20).await;
         assert_eq!(*model.table.chips() == before, id == "void", "{id}");
     }
+
     let rake = i128::from(model.table.chips().rake.units());
     assert!(rake > 0);
     model.commit(&*store, model.change("rake", &TableCommand::CollectRake)).await.expect("collected");
     assert_totals(&*store, &model, 850, 20 + rake).await;
+
     for seat in [1, 2] {
         model.commit(&*store, model.leave(seat, &format!("leave {seat}"))).await.expect("left");
     }
@@ -50,9 +55,11 @@ pub(super) async fn wallet_overdraft_is_rejected(store: SharedStore) {
         ("a withdrawal from a wallet that was never used", model.withdraw(2, "c", 1)),
         ("a buy-in from a wallet that was never used", model.take_seat(2, "d", 1)),
     ];
+
     for (what, commit) in too_much {
         assert_eq!(assert_rejected(&*store, &model, commit).await, StoreError::BalanceTooLow, "{what}");
     }
+
     // The request IDs of the rejected commands can be reused.
     model.commit(&*store, model.add_chips(1, "b", 20)).await.expect("added");
     model.commit(&*store, model.withdraw(1, "a", 30)).await.expect("withdrawn to the last chip");
@@ -64,6 +71,7 @@ pub(super) async fn wallets_and_tables_cannot_exceed_chip_limit(store: SharedSto
     let mut model = Model::with_players(&*store, 1, &[max]).await;
     model.commit(&*store, model.deposit(1, "full", max)).await.expect("a full wallet beside a full table");
     model.commit(&*store, model.deposit(2, "another", 1)).await.expect("another wallet");
+
     assert_eq!(assert_rejected(&*store, &model, model.take_seat(2, "sit", 1)).await, StoreError::ChipLimit);
     assert_eq!(assert_rejected(&*store, &model, model.deposit(1, "one", 1)).await, StoreError::ChipLimit);
     assert_eq!(assert_rejected(&*store, &model, model.leave(1, "leave")).await, StoreError::ChipLimit);
@@ -83,11 +91,13 @@ pub(super) async fn unbalanced_hand_results_are_rejected(store: SharedStore) {
         ("a result left out", with(|end| end.results.truncate(1))),
         ("no results", with(|end| end.results.clear())),
     ];
+
     for (what, commit) in unbalanced {
         let error = assert_rejected(&*store, &model, commit).await;
         assert!(matches!(error, StoreError::Corrupt(_)), "{what}: {error:?}");
         assert!(!error.to_string().contains("damaged"), "{what}: {error}");
     }
+
     model.commit(&*store, model.settle("settle")).await.expect("the true results");
     assert_matches_model(&*store, &model).await;
 }
@@ -95,6 +105,7 @@ pub(super) async fn unbalanced_hand_results_are_rejected(store: SharedStore) {
 pub(super) async fn cash_out_to_another_players_wallet_is_rejected(store: SharedStore) {
     let mut model = Model::with_players(&*store, 1, &[100, 100]).await;
     model.commit(&*store, model.deposit(3, "deposit", 100)).await.expect("deposited");
+
     // Player 1 leaves, but the cash-out is redirected to player 3's wallet.
     let Commit::Table(mut theft) = model.leave(1, "leave") else { panic!("not a change") };
     let mut moved = theft.transfer.take().expect("chips");
@@ -102,7 +113,9 @@ pub(super) async fn cash_out_to_another_players_wallet_is_rejected(store: Shared
     let wallet = model.wallet(&model.player(3));
     moved = support::model::transfer(&wallet, &moved.request, moved.transfer.chips, moved.transfer.kind);
     theft.transfer = Some(moved);
+
     let error = assert_rejected(&*store, &model, Commit::Table(theft)).await;
+
     assert!(matches!(error, StoreError::Corrupt(_)), "{error:?}");
     let (_, thief) = store.wallet(&player("p3-of-1")).await.expect("a wallet");
     assert_eq!(thief.balance, 100);

@@ -28,12 +28,14 @@ async fn export_position_waits_for_uncommitted_hands() {
     sqlx::raw_sql(begun).execute(&mut slow).await.expect("a number");
     let later = "INSERT INTO hand_players VALUES (razz_first_id(now()), 0, 0, 0, nextval('hand_ends'), 1, 'ann')";
     support::database::run(&database.owner_url(), later).await;
+
     let last_end = tokio::spawn({
         let store = std::sync::Arc::clone(&store);
         async move { store.last_end().await }
     });
     tokio::time::sleep(Duration::from_millis(200)).await;
     assert!(!last_end.is_finished(), "the end with this number may still come");
+
     sqlx::raw_sql("COMMIT").execute(&mut slow).await.expect("committed");
     assert_eq!(last_end.await.expect("joined"), Ok(2));
 }
@@ -49,15 +51,18 @@ async fn cancelled_read_keeps_its_connection() {
     let store = PostgresStore::open(settings).await.expect("a store");
     let ann = PlayerId::new("ann").expect("a name");
     store.wallet(&ann).await.expect("a wallet");
+
     let mut slow = PgConnection::connect(&database.owner_url()).await.expect("a connection");
     let sessions = "SELECT array_agg(pid ORDER BY pid) FROM pg_stat_activity WHERE datname = $1 AND usename = 'dealer'";
     let sessions = || sqlx::query_scalar::<_, Vec<i32>>(sessions).bind(database.name());
     let before = sessions().fetch_one(&mut slow).await.expect("sessions");
+
     sqlx::raw_sql("BEGIN; LOCK TABLE wallets").execute(&mut slow).await.expect("a lock");
     let cancelled = tokio::time::timeout(Duration::from_millis(100), store.wallet(&ann)).await;
     assert!(cancelled.is_err(), "it waits for the lock");
     sqlx::raw_sql("COMMIT").execute(&mut slow).await.expect("committed");
     store.wallet(&ann).await.expect("a wallet");
+
     assert_eq!(sessions().fetch_one(&mut slow).await.expect("sessions"), before);
 }
 
@@ -66,7 +71,9 @@ async fn cancelled_read_keeps_its_connection() {
 async fn closed_store_has_no_connections() {
     let database = Database::create().await;
     let store = database.connect().await;
+
     store.close().await;
+
     let mut open = PgConnection::connect(&Database::server_url()).await.expect("a connection");
     // Postgres ends a session shortly after its connection closes, so poll the count.
     eventually("the end of all sessions", async || {

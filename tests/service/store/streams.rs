@@ -14,6 +14,7 @@ pub(super) async fn empty_store_returns_empty_results(store: SharedStore) {
     let table = TableId([1; 16]);
     let hand = HandId([1; 16]);
     let ann = player("ann");
+
     assert_eq!(store.table(table).await, Ok(None));
     assert_eq!(store.position(table, Some(hand)).await, Ok(None));
     assert_eq!(store.hand(hand).await, Ok(StoredHand::default()));
@@ -48,6 +49,7 @@ pub(super) async fn committed_records_can_be_read_back(store: SharedStore) {
                 == player.as_ref())
     );
     assert_eq!((table.id, table.hands, table.epoch), (model.id, 1, model.epoch));
+
     let position = store.position(model.id, Some(hand.id)).await.expect("a position").expect("the table's");
     assert_eq!((position.epoch, position.table, position.latest), (model.epoch, model.tip, model.latest_hand()));
     assert_eq!(position.hand, hand.tip);
@@ -66,10 +68,12 @@ pub(super) async fn committed_records_can_be_read_back(store: SharedStore) {
         assert!(ahead.added.records.is_empty() && ahead.position.hand.seq <= hand.tip.seq, "{ahead:?}");
         assert_eq!(reads.read_progress(TableId([9; 16]), hand.id, hand.tip.seq).await, Ok(None));
     }
+
     let played = PlayedHand::replay(hand.id, &stored.records).expect("one chain from the first record on");
     assert_eq!(played.hand.outcome(), model.table.hand().outcome());
     let proof = HandCards::of(hand.id, &stored.records).expect("cards").proof().expect("a proof");
     assert!(!proof.cards.is_empty());
+
     assert_eq!(store.hand_id(model.id, 1).await, Ok(Some(hand.id)));
     for other in [0, 2, u64::MAX] {
         assert_eq!(store.hand_id(model.id, other).await, Ok(None), "hand {other}");
@@ -116,7 +120,9 @@ pub(super) async fn stale_commit_fails_with_conflict(store: SharedStore) {
             model.commit(&*store, model.deal("deal")).await.expect("dealt");
         }
         let late = late(&model, "late");
+
         model.commit(&*store, first(&model, "first")).await.expect("committed");
+
         assert_eq!(assert_rejected(&*store, &model, late).await, StoreError::Conflict, "{what} after {other}");
         model.commit(&*store, model.sit_out(2, "next")).await.expect("the table goes on");
     }
@@ -125,9 +131,11 @@ pub(super) async fn stale_commit_fails_with_conflict(store: SharedStore) {
 pub(super) async fn table_change_does_not_conflict_with_settlement(store: SharedStore) {
     let mut model = Model::with_played_hand(&*store, 1).await;
     let end = model.settle("settle");
+
     model.commit(&*store, model.deposit(1, "more", 5)).await.expect("deposited");
     model.commit(&*store, model.add_chips(1, "add", 5)).await.expect("added");
     model.commit(&*store, end).await.expect("settled, although it was decided before");
+
     assert_matches_model(&*store, &model).await;
     model.commit(&*store, model.deal("deal again")).await.expect("dealt");
 }
@@ -137,7 +145,9 @@ pub(super) async fn hand_without_actions_settles_in_one_commit(store: SharedStor
     let mut model = Model::with_players(&*store, 1, &[1, 1]).await;
     let Commit::Deal(deal) = model.deal("deal") else { panic!("not a deal") };
     assert!(deal.end.is_some(), "nobody can act");
+
     model.commit(&*store, Commit::Deal(deal)).await.expect("dealt and settled");
+
     assert_matches_model(&*store, &model).await;
     assert_eq!(store.hand(model.hand.expect("a hand").id).await.expect("a hand").records.len(), 2);
     assert_eq!(store.in_play().await, Ok(OpenHandTotals::default()));

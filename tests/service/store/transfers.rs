@@ -47,6 +47,7 @@ async fn create_transfers(store: &dyn Store) -> Vec<(TransferScope, Vec<Transfer
     let deposit = of_player(100, TransferKind::Deposit);
     let more = of_player(29, TransferKind::Deposit);
     let withdrawn = of_player(4, TransferKind::Withdrawal);
+
     let at = |table| TransferScope::Wallet { player: player.clone(), table: Some(table) };
     let clones = |all: &[&Transfer]| all.iter().map(|&one| one.clone()).collect::<Vec<_>>();
     vec![
@@ -86,12 +87,14 @@ pub(super) async fn transfers_are_filtered_by_time_range(store: SharedStore) {
         let times = all.iter().map(|one| one.stored.stored_at);
         let mut times: Vec<Option<Micros>> = times.map(Some).collect();
         times.extend([None, Some(Micros(i64::MIN)), Some(Micros(i64::MAX))]);
+
         for (from, until) in times.iter().flat_map(|from| times.iter().map(|until| (*from, *until))) {
             let is_between = |one: &&StoredTransfer| {
                 let at = one.stored.stored_at;
                 from.is_none_or(|from| at >= from) && until.is_none_or(|until| at < until)
             };
             let mut expected: Vec<StoredTransfer> = all.iter().filter(is_between).cloned().collect();
+
             for oldest_first in [true, false] {
                 let query = TransferQuery { of: of.clone(), from, until, oldest_first };
                 assert_eq!(list_transfers(&*store, &query, 2).await, expected, "{query:?}");
@@ -106,6 +109,7 @@ pub(super) async fn transfer_pages_are_stable_when_transfers_are_added(store: Sh
     model.commit(&*store, model.deposit(1, "more", 100)).await.expect("deposited");
     let player = model.player(1);
     let at_table = TransferScope::Wallet { player: player.clone(), table: Some(model.id) };
+
     for (round, of) in [TransferScope::wallet(player), TransferScope::Table(model.id), at_table].into_iter().enumerate()
     {
         for number in 0..5 {
@@ -114,6 +118,7 @@ pub(super) async fn transfer_pages_are_stable_when_transfers_are_added(store: Sh
         }
         let query = TransferQuery { oldest_first: false, ..TransferQuery::all(of) };
         let before = list_transfers(&*store, &query, 50).await;
+
         let mut seen: Vec<StoredTransfer> = Vec::new();
         while seen.len() < before.len() {
             let after = seen.last().map(|last| query.of.position(last));
@@ -121,6 +126,7 @@ pub(super) async fn transfer_pages_are_stable_when_transfers_are_added(store: Sh
             let add = model.add_chips(1, &format!("{round} after {}", seen.len()), 1);
             model.commit(&*store, add).await.expect("added");
         }
+
         assert_eq!(seen, before, "{query:?}");
     }
 }

@@ -76,9 +76,11 @@ async fn play_until_second_hand(clients: &mut [Client; 2], mut settings: pb::Tab
         tournament_mut(&mut settings).stops_in_outage = index == 1;
         open_table(&mut clients[index % 2], TABLES[index], &settings, players).await;
     }
+
     pause_during_hand(1, clients).await;
     clients[0].tables.leave_seat(leave_seat(3)).await.expect("no hand was dealt");
     seat_player(&mut clients[1], UNKNOWN_ID, 3).await;
+
     let resumed = clients[1].staff.resume_tournament(resume(TABLE)).await.expect("resumed").into_inner();
     for id in TABLES {
         wait_for_hand(&mut clients[0], id, 2).await;
@@ -90,9 +92,11 @@ async fn tournament_tables_stay_at_the_same_level(db: &TestDb) {
     let (dealers, mut clients) = start_dealers(db, None).await;
     let began = now_ms();
     let before = play_until_second_hand(&mut clients, cup_settings(3 * HOUR + 60, true)).await;
+
     drop(dealers);
     db.tamper(BACKDATE_HEARTBEAT).await;
     let (dealers, mut clients) = start_dealers(db, None).await;
+
     assert_eq!(list_tables_at_bet(&mut clients[1], 10).await.len(), 3);
     let (level, paused_for) = pause_during_hand(2, &mut clients).await;
     assert!((before..=now_ms() - began).contains(&(paused_for - 3000 * HOUR)), "it counts once: {paused_for}");
@@ -107,6 +111,7 @@ async fn tournament_tables_stay_at_the_same_level(db: &TestDb) {
     for id in TABLES {
         assert_eq!(wait_for_hand(client, id, 3).await.tournament_level, 1);
     }
+
     dealer.kill();
     db.reconcile().await;
 }
@@ -117,10 +122,12 @@ async fn restart_restores_the_tournament_clock(db: &TestDb) {
     let client = &mut dealer.client().await;
     assert!(open_table(client, TABLE, &settings, &[1, 2]).await.level.expect("a level").is_break);
     open_table(client, UNKNOWN_ID, &pb::TableSettings { deal_after: None, ..settings }, &[3, 4]).await;
+
     dealer.kill();
     db.tamper(BACKDATE_HEARTBEAT).await;
     let dealer = db.serve();
     let client = &mut dealer.client().await;
+
     assert_eq!(fetch_table(client, TABLE).await.level.expect("a level").number, 2);
     assert_eq!(wait_for_hand(client, TABLE, 1).await.tournament_level, 2);
     dealer.kill();
@@ -140,6 +147,7 @@ async fn tournament_clock_has_heartbeats_only_while_an_open_table_needs_them(db:
     let dealer = db.serve();
     let client = &mut dealer.client().await;
     open_table(client, TABLE, &cup_settings(1, false), &[]).await;
+
     for is_on in [true, false, true] {
         client
             .tables
@@ -148,8 +156,10 @@ async fn tournament_clock_has_heartbeats_only_while_an_open_table_needs_them(db:
             .expect("updated");
         assert_eq!(count_clocks(db, "alive_at IS NOT NULL").await, i64::from(is_on));
     }
+
     let later = format!("alive_at > {}000", now_ms() + 1);
     eventually("a heartbeat", async || count_clocks(db, &later).await == 1).await;
+
     client.tables.close_table(close_table()).await.expect("closed");
     // Restart the dealer, because it checks the first clock at startup and then only every 30 seconds.
     dealer.kill();
@@ -174,8 +184,10 @@ async fn check_real_outage(db: TestDb, fault: Fault) {
         level.duration = Some(prost_types::Duration { seconds: 5, nanos: 0 });
     }
     let before = play_until_second_hand(&mut clients, settings).await;
+
     sleep(Duration::from_secs(12)).await;
     assert_eq!(pause_state(&fetch_table(&mut clients[0], TABLE).await).1, before, "a quiet time is no outage");
+
     let began = now_ms();
     match fault {
         Fault::Kill => dealers.clear(),
@@ -188,10 +200,12 @@ async fn check_real_outage(db: TestDb, fault: Fault) {
         Fault::Freeze => dealers.iter().for_each(|dealer| dealer.signal("CONT")),
         Fault::LoseDatabase => relay.iter().for_each(Relay::restore),
     }
+
     for client in &mut clients {
         let first = eventually("an answer", async || client.tables.get_table(get_table(TABLE)).await.ok()).await;
         assert!(pause_state(&first.into_inner().table.expect("a table")).1 >= before + 15_000, "{fault:?}");
     }
+
     let counted = pause_during_hand(2, &mut clients).await.1 - before;
     let took = now_ms() - began;
     println!("{fault:?} with {} dealers: the clock stood for {counted} ms of {took} ms", dealers.len());

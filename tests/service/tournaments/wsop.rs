@@ -22,6 +22,7 @@ async fn new_wsop_tournament_table_caps_heads_up_raises() {
         let rules = Some(pb::HouseRules { heads_up_cap: cap.into(), ..preset(Wsop) });
         pb::TableSettings { rules, ..cup.clone() }
     };
+
     assert_eq!(wsop_heads_up_cap(open_table(&mut s.client, UNKNOWN_ID, &with(Unspecified), &[]).await), Always);
     assert_eq!(wsop_heads_up_cap(open_table(&mut s.client, THIRD, &settings(Wsop), &[]).await), NotHeadsUp);
 
@@ -32,6 +33,7 @@ async fn new_wsop_tournament_table_caps_heads_up_raises() {
         let created = s.client.tables.create_table(request).await.expect("created").into_inner();
         assert_eq!(wsop_heads_up_cap(created.table.expect("a table")), NotHeadsUp);
     }
+
     for (given, mask, expected) in [
         (Unspecified, "rules.max_raises", NotHeadsUp),
         (Unspecified, "rules", NotHeadsUp),

@@ -25,6 +25,7 @@ async fn hanging_command_does_not_block_watchers() {
     let deposit = tokio::spawn(async move { dealer.deposit(player(9), chips(1), &context()).await });
     store.wait_for_fault().await;
     let dealt = test_dealer.deal().await;
+
     let update = watch.next().with_timeout("the deal, while the deposit is held back").await.expect("an update");
     assert_eq!(update.place.hand_tip, dealt.tip);
 

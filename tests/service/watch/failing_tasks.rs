@@ -14,17 +14,20 @@ async fn table_keeps_dealing_when_seat_cannot_be_freed() {
     let dealer = TestDealer::with_table(&TestDb::sqlite(), auto_deal, 3).await;
     let headroom = Chips::MAX.units() - (10_000 - 500);
     dealer.dealer.deposit(player(3), chips(headroom), &context()).await.expect("a full wallet");
+
     let leave = TableCommand::LeaveSeat { player: player(3), after_hand: true };
     // Deal first: between hands, `LeaveSeat` would be rejected immediately, but during a hand it is deferred.
     dealer.deal().await;
     dealer.change(leave).await.expect("it leaves when the hand is over");
     let void = razz_dealer::dealer::TableRequest::Void { hand: 1, reason: "a test".into() };
     dealer.play(void).await.expect("voided");
+
     eventually_within(Duration::from_secs(9), "the second hand", async || {
         dealer.dealer.do_due().await;
         dealer.next_hand().await == 3
     })
     .await;
+
     let table = dealer.table().await;
     assert_eq!(table.hand.expect("the second hand").view.seats.len(), 2);
     dealer.close().await;

@@ -34,6 +34,7 @@ async fn spectator_who_takes_seat_skips_delay_even_with_many_updates_queued() {
         tokio::spawn(
             async move { while watch.next().await.expect("an update").table.state.seats[seat(3)].is_none() {} },
         );
+
     for number in 0..300 {
         let toggle = TableCommand::SetSittingOut { player: player(1), sitting_out: number % 2 == 0 };
         dealer.change(toggle).await.expect("sits out or in");
@@ -41,6 +42,7 @@ async fn spectator_who_takes_seat_skips_delay_even_with_many_updates_queued() {
     dealer.dealer.deposit(player(3), chips(500), &context()).await.expect("a deposit");
     let take = TableCommand::TakeSeat { seat: Some(seat(3)), player: player(3), chips: chips(500) };
     dealer.change(take).await.expect("a seat");
+
     seated.with_timeout("the seat, which has no delay").await.expect("joined");
     dealer.close().await;
 }
@@ -51,10 +53,12 @@ async fn seat_change_does_not_reveal_the_winner_to_spectators() {
     let db = TestDb::postgres().await;
     let (mut dealer, _) = dealer_with_hour_delay(&db).await;
     dealer.play_hand().await;
+
     dealer.change(TableCommand::LeaveSeat { player: player(1), after_hand: false }).await.expect("leaves");
     let take = TableCommand::TakeSeat { seat: Some(seat(5)), player: player(1), chips: chips(1_000) };
     dealer.change(take).await.expect("another seat");
     let table = dealer.dealer.table(TABLE, &viewer(9)).await.expect("the table");
+
     assert_eq!(table.chips[seat(5)], chips(500));
     dealer.close().await;
 }
@@ -75,6 +79,7 @@ async fn spectator_resuming_mid_hand_sees_delayed_state() {
     let mut own = dealer.watch(&viewer(9), Some(seen.place)).await;
     let mut borrowed = dealer.watch(&viewer(9), Some(player_place)).await;
     let (own, borrowed) = tokio::try_join!(own.next(), borrowed.next()).expect("heartbeats");
+
     assert_eq!(own.table.hand.as_ref().map(|hand| hand.tip), Some(dealt.tip));
     assert_eq!((&own.table.chips, own.table.next_hand), (&seen.table.chips, seen.table.next_hand));
     let shown = (borrowed.table.hand.as_ref().map(|hand| hand.tip), &borrowed.table.chips);
@@ -96,6 +101,7 @@ async fn hidden_hands_are_not_reread_for_each_update() {
         }
         played.push(dealer.play_hand().await.tip);
     }
+
     store.hand_reads.store(0, Ordering::Relaxed);
     let mut watch = dealer.watch(&Viewer::Public, None).await;
     watch.next().with_timeout("an update").await.expect("the table before the first hand");
@@ -103,6 +109,7 @@ async fn hidden_hands_are_not_reread_for_each_update() {
         store.clock_offset.store((61 + number) * MINUTE, Ordering::Relaxed);
         assert_eq!(watch.next().with_timeout("an update").await.expect("the next hand").place.hand_tip, tip);
     }
+
     let reads = store.hand_reads.load(Ordering::Relaxed);
     assert!(reads <= 8 * HANDS.unsigned_abs(), "{reads} reads for {HANDS} hands");
     dealer.close().await;
@@ -129,6 +136,7 @@ async fn resume_token_with_another_tables_hand_is_rejected() {
         .next()
         .with_timeout("an update")
         .await;
+
     assert!(matches!(shown, Err(DealerError::PlaceUnknown)), "{shown:?}");
     test_dealer.close().await;
 }
@@ -140,11 +148,13 @@ async fn spectator_who_takes_seat_sees_the_delayed_hand_in_next_update() {
     let (dealer, _) = dealer_with_hour_delay(&db).await;
     let mut watch = dealer.watch(&viewer(3), None).await;
     watch.next().with_timeout("an update").await.expect("the table");
+
     let dealt = dealer.deal().await;
     dealer.dealer.deposit(player(3), chips(500), &context()).await.expect("a deposit");
     let take = TableCommand::TakeSeat { seat: None, player: player(3), chips: chips(500) };
     dealer.change(take).await.expect("a seat");
     let update = watch.next().with_timeout("an update").await.expect("the deal");
+
     assert_eq!(update.table.hand.as_ref().map(|hand| hand.tip), Some(dealt.tip));
     drop(watch);
     dealer.close().await;

@@ -50,6 +50,7 @@ async fn unannounced_change_reaches_watchers_by_polling() {
     let db = TestDb::postgres().await;
     let TestDb::Postgres(Fleet { database, .. }) = &db else { panic!("a server") };
     let dealer = seated_dealer(&db, 2).await;
+
     // A dealer behind a connection pooler sends no announcements.
     let settings = PostgresSettings { pooler: true, ..PostgresSettings::new(&database.dealer_url()) };
     let silent = TestDealer::with_store(
@@ -57,6 +58,7 @@ async fn unannounced_change_reaches_watchers_by_polling() {
         sealing_key(1),
         Decks::OsEntropy,
     );
+
     let mut watch = dealer.watch(&Viewer::Public, None).await;
     watch.next().with_timeout("an update").await.expect("the table");
     eventually("announcements to work", async || dealer.store.gets_announcements()).await;

@@ -30,9 +30,11 @@ async fn resuming_from_any_update_delivers_exactly_the_remaining_events(db: &Tes
     }
     let updates = drain_updates(&dealer, &mut watch).await;
     assert!(updates.len() > 40, "{} updates", updates.len());
+
     for (index, update) in updates.iter().enumerate() {
         let mut resumed = dealer.watch(&viewer(2), Some(update.place)).await;
         let table_tip = dealer.dealer.table(support::test_dealer::TABLE, &Viewer::Public).await.expect("the table").tip;
+
         let mut missed = Vec::new();
         let wait = async {
             loop {
@@ -45,6 +47,7 @@ async fn resuming_from_any_update_delivers_exactly_the_remaining_events(db: &Tes
             }
         };
         wait.with_timeout("the last update").await;
+
         assert_eq!(missed.last().expect("an update").table.tip, table_tip);
         let mut missed = update_texts(&missed);
         let mut expected = update_texts(&updates[index + 1..]);
@@ -63,6 +66,7 @@ async fn slow_watcher_gets_error_and_resumes_without_gaps() {
     let dealer = seated_dealer(&TestDb::sqlite(), 3).await;
     let mut watch = dealer.watch(&Viewer::Public, None).await;
     let mut place = watch.next().with_timeout("an update").await.expect("the table").place;
+
     for step in 0..STEPS {
         let toggle = TableCommand::SetSittingOut { player: player(1), sitting_out: step.is_multiple_of(2) };
         dealer.change(toggle).await.expect("sits out or in");
@@ -77,6 +81,7 @@ async fn slow_watcher_gets_error_and_resumes_without_gaps() {
     };
     let refused = refused.with_timeout("a refusal").await;
     assert!(matches!(refused, DealerError::TooSlow), "{refused}");
+
     let mut resumed = dealer.watch(&Viewer::Public, Some(place)).await;
     let missed = drain_updates(&dealer, &mut resumed).await;
     assert_eq!(update_texts(&missed).len(), STEPS);
@@ -92,10 +97,12 @@ async fn watcher_receives_events_from_another_dealer() {
     let watching = TestDealer::open(&db, sealing_key(1)).await.with_live_updates();
     let mut watch = watching.watch(&viewer(1), None).await;
     watch.next().with_timeout("an update").await.expect("the table");
+
     let mut ids = Vec::new();
     for _ in 0..5 {
         ids.push(playing.play_hand().await.id);
     }
+
     let mut updates = Vec::new();
     let end = playing.table().await;
     let wait = async {
@@ -111,6 +118,7 @@ async fn watcher_receives_events_from_another_dealer() {
         }
     };
     wait.with_timeout("the last update").await;
+
     let mut expected = Vec::new();
     for id in ids {
         let history = playing.dealer.hand_history(id, &viewer(1)).await.expect("a history");

@@ -102,6 +102,7 @@ impl CardCheck {
         };
         let viewer = self.viewer;
         assert_eq!(support::low_cards::find_mismatch(hand), None, "for {viewer:?}");
+
         // The table state can be ahead of the events, even by whole hands, and cards that it shows are not secret. For
         // the events of a finished hand, `assert_same_events` checks which cards may be seen.
         let check = |hand_number: i32, owner: &str, first: usize, cards: &[String]| {
@@ -118,6 +119,7 @@ impl CardCheck {
                 }
             }
         };
+
         for player in &hand.players {
             check(hand.hand_number, &player.player_id, 0, &player.cards);
         }
@@ -149,6 +151,7 @@ async fn collect_events(
     let mut dice = Dice::new(seed, 0);
     let mut received = Vec::new();
     let mut check = CardCheck { viewer: as_player, ..CardCheck::default() };
+
     loop {
         let mut client = clients[usize::try_from(dice.below(2)).expect("0 or 1")].clone();
         let table_id = table_id.clone();
@@ -158,6 +161,7 @@ async fn collect_events(
             tokio::time::sleep(Duration::from_millis(50)).await;
             continue;
         };
+
         let mut stream = stream.into_inner();
         for _ in 0..=dice.below(40) {
             match tokio::time::timeout(QUIET_PERIOD, stream.message()).await {
@@ -193,6 +197,7 @@ async fn recorded_events(client: &mut Client, table_id: &str, as_player: &str) -
             break;
         }
     }
+
     let mut events = Vec::new();
     for hand_id in hands.into_iter().rev() {
         let get = pb::GetHandHistoryRequest { hand_id, as_player: as_player.to_owned() };
@@ -255,6 +260,7 @@ async fn watchers_receive_each_event_once_despite_dealer_crashes() {
             tokio::spawn(collect_events(addrs, table.clone(), viewer, token, index as u64, total.subscribe()));
         listening.push((table, viewer, total, received));
     }
+
     let (stop, stopped) = watch::channel(false);
     let (mut playing, mut flapping) = (Vec::new(), JoinSet::new());
     for (index, table_id) in ids.iter().enumerate() {
@@ -265,11 +271,13 @@ async fn watchers_receive_each_event_once_despite_dealer_crashes() {
         let stop = async move { drop(stopped.wait_for(|stop| *stop).await) };
         playing.push(tokio::spawn(bots.play(stop, |_| {})));
     }
+
     for _ in 0..seconds / 4 {
         tokio::time::sleep(Duration::from_secs(4)).await;
         crashing.kill();
         crashing = start_dealer(&fleet, addrs[0]);
     }
+
     stop.send(true).expect("bots play");
     for bots in playing {
         bots.with_timeout("the bots to stop").await.expect("joined").expect("played to the end");
@@ -288,6 +296,7 @@ async fn watchers_receive_each_event_once_despite_dealer_crashes() {
         }
         total.send_replace(histories[&key].0.len() + histories[&key].1.len());
     }
+
     for (table, viewer, _, received) in listening {
         let (recorded, times) = &histories[&(table.clone(), viewer)];
         let received = received.with_timeout("the last event").await.expect("joined");
@@ -298,6 +307,7 @@ async fn watchers_receive_each_event_once_despite_dealer_crashes() {
         assert_same_events(&format!("{viewer:?} at {table}"), &received, recorded);
         count += received.len();
     }
+
     assert!(count > 50 * watchers, "only {count} events");
     assert!(flaps > 2 * watchers, "only {flaps} changes of a connection");
     println!("{watchers} watchers heard {count} events of hands, and {flaps} changes of a connection");

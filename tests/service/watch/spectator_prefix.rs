@@ -74,6 +74,7 @@ async fn every_read_shows_spectators_the_delayed_state() {
     let spectator = viewer(9);
     let dealer = Arc::clone(&fixture.dealer.dealer);
     let mut past = vec![visible_state(&fixture.dealer.table().await)];
+
     for number in 1..=2 {
         let mut hand = fixture.dealer.deal().await;
         // Each state lasts for two thirds of the delay, so the spectator sees the previous state.
@@ -81,6 +82,7 @@ async fn every_read_shows_spectators_the_delayed_state() {
             let before = past.last().cloned().expect("a state");
             past.push(visible_state(&fixture.dealer.table().await));
             fixture.advance_clock(DELAY * 2 / 3);
+
             let seen = fixture.spectator_view().await;
             assert_eq!(visible_state(&seen), before);
             if let Some(shown) = seen.hand {
@@ -89,11 +91,13 @@ async fn every_read_shows_spectators_the_delayed_state() {
                 let open = shown.view.seats.iter().map(|seat| seat.board.len() + seat.down.len()).sum::<usize>();
                 assert_eq!(dealer.card_proofs(shown.id, &spectator).await.expect("proofs").cards.len(), open);
             }
+
             if hand.view.legal.seat.is_none() || past.len().is_multiple_of(4) {
                 break;
             }
             hand = fixture.play_action(&hand).await;
         }
+
         fixture.dealer.play(TableRequest::Void { hand: number, reason: "enough".into() }).await.expect("voided");
         past.push(visible_state(&fixture.dealer.table().await));
         fixture.advance_clock(DELAY * 2 / 3);
@@ -109,7 +113,9 @@ async fn action_after_long_pause_does_not_rewind_spectator_view() {
     fixture.advance_clock(DELAY);
     let before = visible_state(&fixture.spectator_view().await);
     assert_eq!(before.0, Some(hand.tip));
+
     fixture.play_action(&hand).await;
+
     assert_eq!(visible_state(&fixture.spectator_view().await), before);
 }
 
@@ -119,11 +125,13 @@ async fn shortening_the_spectator_delay_reveals_no_hand_early() {
     let mut fixture = DelayedTable::new().await;
     let before = visible_state(&fixture.dealer.table().await);
     fixture.dealer.play_hand().await;
+
     fixture.dealer.change(TableCommand::ChangeSettings(settings_with_delay(0).into())).await.expect("no delay");
     for _ in 0..3 {
         fixture.dealer.play_hand().await;
         assert_eq!(visible_state(&fixture.spectator_view().await), before);
     }
+
     fixture.advance_clock(DELAY);
     fixture.dealer.deal().await;
     assert_eq!(visible_state(&fixture.spectator_view().await), visible_state(&fixture.dealer.table().await));
@@ -138,8 +146,10 @@ async fn spectator_read_does_not_load_every_hidden_hand() {
         fixture.dealer.play(TableRequest::Void { hand, reason: "quick".into() }).await.expect("voided");
     }
     fixture.spectator_view().await;
+
     fixture.store.hand_reads.store(0, Ordering::Relaxed);
     fixture.dealer.dealer.table(TABLE, &viewer(8)).await.expect("the table");
+
     assert!(fixture.store.hand_reads.load(Ordering::Relaxed) <= 2);
 }
 
@@ -150,9 +160,11 @@ async fn delayed_hand_stream_skips_no_events() {
     let dealt = fixture.dealer.deal().await;
     fixture.advance_clock(DELAY);
     let later = fixture.play_action(&dealt).await;
+
     let mut watch = fixture.dealer.dealer.watch_hand(dealt.id, &Viewer::Public, None).await.expect("a stream");
     let first = watch.next().with_timeout("an update").await.expect("an update").expect("the hand");
     assert_eq!((first.hand.tip, first.events.len()), (dealt.tip, 0));
+
     fixture.advance_clock(DELAY);
     let second = watch.next().with_timeout("an update").await.expect("an update").expect("the hand");
     assert_eq!((second.hand.tip, second.events.len()), (later.tip, 1));
@@ -168,8 +180,10 @@ async fn new_stream_releases_delayed_hand_step_by_step() {
         fixture.dealer.change(TableCommand::SetSittingOut { player: player(1), sitting_out }).await.expect("changed");
         hands.push(fixture.play_action(&hands[hands.len() - 1].clone()).await);
     }
+
     let mut watch = fixture.dealer.watch(&Viewer::Public, None).await;
     assert!(watch.next().with_timeout("an update").await.expect("the table").table.hand.is_none());
+
     fixture.advance_clock(DELAY - 250);
     for (step, hand) in hands.iter().enumerate() {
         fixture.advance_clock(100);
@@ -186,11 +200,13 @@ async fn new_stream_releases_delayed_hand_step_by_step() {
 #[ignore = "needs Postgres: tests/run"]
 async fn hand_played_while_system_clock_was_ahead_is_visible_after_restart() {
     let mut fixture = DelayedTable::new().await;
+
     for ahead in [3600, -3600] {
         fixture.advance_clock(ahead);
         fixture.dealer.play_hand().await;
     }
     fixture.advance_clock(DELAY);
+
     assert_eq!(visible_state(&fixture.spectator_view().await), visible_state(&fixture.dealer.table().await));
 }
 
@@ -199,9 +215,11 @@ async fn hand_played_while_system_clock_was_ahead_is_visible_after_restart() {
 async fn watch_hand_sends_heartbeats_while_hand_is_hidden() {
     let fixture = DelayedTable::new().await;
     let dealt = fixture.dealer.deal().await;
+
     let mut watch = fixture.dealer.dealer.watch_hand(dealt.id, &Viewer::Public, None).await.expect("a stream");
     let heartbeat = watch.next().with_timeout("a heartbeat").await.expect("ok").expect("a hand");
     assert_eq!((heartbeat.hand.id, heartbeat.hand.tip, heartbeat.hand.view.seats.len()), (dealt.id, Tip::default(), 0));
+
     fixture.advance_clock(DELAY);
     let resumed = fixture.dealer.dealer.watch_hand(dealt.id, &Viewer::Public, Some(heartbeat.hand.tip)).await;
     let first =
@@ -229,11 +247,13 @@ async fn future_timestamps_do_not_prolong_delays() {
         watch.next().with_timeout("an update").await.expect("the table").table.hand.is_none(),
         "nobody knows how old the hand is"
     );
+
     sleep(Duration::from_secs(2)).await;
     let seen = dealer.dealer.table(TABLE, &spectator).await.expect("the table");
     assert_eq!(seen.hand.expect("the delay has passed").tip, hand.tip);
     let update = timeout(Duration::from_secs(10), watch.next()).await.expect("in time").expect("an update");
     assert!(!update.events.is_empty());
+
     let short = TableCommand::TakeSeat { seat: Some(seat(3)), player: player(3), chips: chips(1) };
     dealer.dealer.change_table(TABLE, short, &context()).await.expect("the window has passed");
     dealer.close().await;

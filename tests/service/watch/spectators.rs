@@ -56,7 +56,9 @@ async fn hand_is_hidden_from_spectators_until_delay_passes(db: &TestDb) {
     let (mut test_dealer, store) = dealer_with_movable_clock(db, 2, LONG_DELAY_MS).await;
     let spectator = viewer(9);
     let dealer = test_dealer.dealer.clone();
+
     let hand = test_dealer.play_hand().await;
+
     let table = dealer.table(TABLE, &spectator).await.expect("the table");
     assert!(table.hand.is_none(), "GetTable");
     assert_eq!((table.chips[seat(1)], table.chips[seat(2)]), (chips(500), chips(500)), "who has won");
@@ -67,6 +69,7 @@ async fn hand_is_hidden_from_spectators_until_delay_passes(db: &TestDb) {
     ];
     assert!(early.iter().all(|error| matches!(error, Some(DealerError::HandUnknown(_)))), "{early:?}");
     dealer.hand(hand.id, &viewer(1)).await.expect("players see it at once");
+
     advance_past_delay(&store);
     assert_eq!(dealer.hand(hand.id, &spectator).await.expect("its time has come").tip, hand.tip);
     test_dealer.close().await;
@@ -79,10 +82,12 @@ async fn player_who_has_left_cannot_bypass_spectator_delay_by_retrying(db: &Test
     let own = RequestContext { actor: "player:p3".to_owned(), ..context() };
     let dealer = test_dealer.dealer.clone();
     dealer.change_table(TABLE, leave.clone(), &own).await.expect("no hand is played");
+
     let hand = test_dealer.play_hand().await;
     let again = dealer.change_table(TABLE, leave.clone(), &own).await.expect("a repeat").table;
     assert!(again.hand.is_none(), "the hand of the others");
     assert_eq!((again.chips[seat(1)], again.chips[seat(2)]), (chips(500), chips(500)), "who has won");
+
     advance_past_delay(&store);
     let later = dealer.change_table(TABLE, leave, &own).await.expect("a repeat").table;
     assert_eq!(later.hand.expect("its time has come").tip, hand.tip);
@@ -96,9 +101,11 @@ async fn action_is_rejected_if_response_is_requested_for_a_spectator(db: &TestDb
     let (seat, action) = test_dealer.bots.choose(&hand.view).expect("a turn");
     let act = act(&hand, seat, action);
     let dealer = &test_dealer.dealer;
+
     let refused = dealer.play(TABLE, &context(), &act, &viewer(9)).await.expect_err("a spectator");
     assert!(matches!(refused, DealerError::HandUnknown(_)), "{refused}");
     assert_eq!(test_dealer.table().await.hand.expect("the hand").tip, hand.tip, "nothing has changed");
+
     dealer.play(TABLE, &context(), &act, &viewer(1)).await.expect("a player of the hand");
     test_dealer.close().await;
 }
@@ -111,19 +118,23 @@ async fn hand_keeps_its_initial_spectator_delay(db: &TestDb) {
     let hand = test_dealer.deal().await;
     let mut watch = test_dealer.watch(&spectator, None).await;
     assert!(watch.next().with_timeout("an update").await.expect("the table").table.hand.is_none(), "WatchTable");
+
     test_dealer.change(TableCommand::ChangeSettings(settings().into())).await.expect("no delay any more");
     assert!(dealer.hand(hand.id, &spectator).await.is_err(), "GetHand");
     let table = dealer.table(TABLE, &spectator).await.expect("the table");
     assert!(table.hand.is_none(), "GetTable");
     assert_eq!((table.chips[seat(1)], table.chips[seat(2)]), (chips(500), chips(500)), "who has won the hand before");
     assert!(tokio::time::timeout(DELAY / 3, watch.next()).await.is_err(), "WatchTable");
+
     test_dealer.play_out(hand).await;
     test_dealer.play(TableRequest::Settle { hand: 2 }).await.expect("settled");
     let next = test_dealer.deal().await;
+
     // The next hand has no delay, but it must stay hidden because its stacks reveal the results of the earlier hands.
     assert!(dealer.hand(next.id, &spectator).await.is_err(), "GetHand");
     let table = dealer.table(TABLE, &spectator).await.expect("the table");
     assert!(table.hand.is_none() && [1, 2].iter().all(|&at| table.chips[seat(at)] == chips(500)), "{table:?}");
+
     let mut of_hand = dealer.watch_hand(next.id, &Viewer::Public, None).await.expect("a stream");
     let live = test_dealer
         .watch(&viewer(1), None)
@@ -143,10 +154,12 @@ async fn hand_keeps_its_initial_spectator_delay(db: &TestDb) {
 async fn watcher_who_takes_seat_gets_updates_without_delay(db: &TestDb) {
     let (dealer, _) = dealer_with_movable_clock(db, 1, LONG_DELAY_MS).await;
     let mut watch = dealer.watch(&viewer(2), None).await;
+
     let take = TableCommand::TakeSeat { seat: None, player: player(2), chips: chips(500) };
     dealer.dealer.deposit(player(2), chips(500), &context()).await.expect("a deposit");
     dealer.change(take).await.expect("a seat");
     let dealt = dealer.deal().await;
+
     let wait_for_deal = async {
         while watch.next().await.expect("an update").table.hand.as_ref().is_none_or(|hand| hand.id != dealt.id) {}
     };
@@ -161,6 +174,7 @@ async fn spectator_stream_starts_at_last_released_hand(db: &TestDb) {
     dealer.change(TableCommand::ChangeSettings(delayed.into())).await.expect("a delay");
     let before = dealer.table().await;
     let second = dealer.play_hand().await;
+
     let mut watches = [dealer.watch(&Viewer::Public, None).await, dealer.watch(&viewer(9), None).await];
     for watch in &mut watches {
         let update = watch.next().with_timeout("an update").await.expect("the table");
@@ -170,6 +184,7 @@ async fn spectator_stream_starts_at_last_released_hand(db: &TestDb) {
         let place = update.place;
         assert_eq!((place.hand, place.hand_tip), (Some(first.id), first.tip), "how far the second one is");
     }
+
     advance_past_delay(&store);
     for watch in &mut watches {
         let update = watch.next().with_timeout("an update").await.expect("the second hand");
@@ -184,6 +199,7 @@ async fn frequently_reconnecting_spectator_still_receives_events(db: &TestDb) {
     let mut dealer = dealer_with_short_delay(db, 2).await;
     let mut place = None;
     let mut received = 0;
+
     let seen = tokio::time::timeout(60 * DELAY, async {
         while received == 0 {
             dealer.play_hand().await;
@@ -205,6 +221,7 @@ async fn spectator_of_busy_table_misses_no_events(db: &TestDb) {
     let dealer = dealer_with_short_delay(db, 2).await;
     let mut watch = dealer.watch(&Viewer::Public, None).await;
     watch.next().with_timeout("an update").await.expect("the table");
+
     let listener = tokio::spawn(async move {
         let mut received = 0;
         while received < CHANGES {
@@ -212,10 +229,12 @@ async fn spectator_of_busy_table_misses_no_events(db: &TestDb) {
         }
         received
     });
+
     for number in 0..CHANGES {
         let toggle = TableCommand::SetSittingOut { player: player(1), sitting_out: number % 2 == 0 };
         dealer.change(toggle).await.expect("sits out or in");
     }
+
     let received = listener.with_timeout("all changes").await.expect("joined");
     assert_eq!(received, CHANGES, "nothing comes twice");
     dealer.close().await;
@@ -226,10 +245,12 @@ async fn resumed_spectator_gets_no_extra_delay(db: &TestDb) {
     let mut watch = dealer.watch(&Viewer::Public, None).await;
     let place = watch.next().with_timeout("an update").await.expect("the table").place;
     drop(watch);
+
     for number in 0..4 {
         let toggle = TableCommand::SetSittingOut { player: player(1), sitting_out: number % 2 == 0 };
         dealer.change(toggle).await.expect("sits out or in");
     }
+
     let mut watch = dealer.watch(&Viewer::Public, Some(place)).await;
     let mut received = 0;
     for number in 0..12 {
@@ -237,6 +258,7 @@ async fn resumed_spectator_gets_no_extra_delay(db: &TestDb) {
         dealer.change(toggle).await.expect("sits out or in");
         tokio::time::sleep(DELAY / 10).await;
     }
+
     let catch_up = tokio::time::timeout(2 * DELAY, async {
         while received < 16 {
             received += watch.next().await.expect("an update").events.len();

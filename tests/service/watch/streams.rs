@@ -16,6 +16,7 @@ async fn client_with_hundreds_of_streams_can_still_make_calls() {
     let create = pb::CreateTableRequest { table_id: table_id.clone(), settings, request_id: "create".to_owned() };
     client.tables.create_table(create).await.expect("a table");
     let request = pb::WatchTableRequest { table_id: table_id.clone(), ..pb::WatchTableRequest::default() };
+
     for wrong in ["x", "AAAA", &"A".repeat(144)] {
         let wrong = pb::WatchTableRequest { resume_token: wrong.to_owned(), ..request.clone() };
         let refused = client.watch.watch_table(wrong).await.expect_err("no token of this table");

@@ -103,6 +103,7 @@ impl Caller {
             _ if self.settings.tournament.is_some() => ("cut in a tournament", None),
             _ => ("cut", None),
         };
+
         let result = self.execute(step).await;
         if !self.cuts.check_result(case, result, expected) {
             self.refresh().await;

@@ -15,6 +15,7 @@ impl Caller {
             self.hand = None;
             self.refresh().await;
             let next = self.hand.as_ref().map_or(1, |hand| hand.view.number + 1);
+
             let mut steps = vec![Step::Hand(match self.hand.clone() {
                 Some(hand) if hand.view.legal.seat.is_some() => self.random_action(&hand),
                 Some(hand) if hand.view.status == Status::PlayedOut => TableRequest::Settle { hand: hand.view.number },
@@ -30,6 +31,7 @@ impl Caller {
                     Step::Table(TableCommand::AddChips { player, chips }),
                 ]);
             }
+
             for step in steps {
                 let id = self.next_id();
                 match self.send(&id, &step).await {

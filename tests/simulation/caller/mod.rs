@@ -79,6 +79,7 @@ impl Caller {
             let sit = self.take_seat(Some(seat), player, chips);
             self.execute(Step::Table(sit)).await.expect("a free seat");
         }
+
         while self.fleet.store.data().records < records {
             match self.dice.below(100) {
                 0 => self.retry_old_request().await,
@@ -88,6 +89,7 @@ impl Caller {
                 _ => self.advance().await,
             }
         }
+
         if self.dice.chance(50) {
             self.close().await;
         }
@@ -157,6 +159,7 @@ impl Caller {
             }
             _ => TableRequest::Deal { hand: latest + 1 },
         };
+
         match self.execute(Step::Hand(step)).await {
             Ok(_) => {}
             Err(DealerError::Rejected { why: Rejection::TooFewStacks { .. }, .. }) => self.refill().await,
@@ -203,6 +206,7 @@ impl Caller {
             1 => offers.last().copied(),
             _ => offers.get(1).or(offers.first()).copied(),
         };
+
         let player = hand.view.seats.iter().find(|seat| Some(seat.seat) == legal.seat).expect("somebody's turn");
         TableRequest::Act {
             hand: hand.view.number,
@@ -226,6 +230,7 @@ impl Caller {
                 let sit = self.take_seat(None, player.clone(), chips(200));
                 self.execute(Step::Table(sit)).await.expect("a free seat");
             }
+
             let play = TableCommand::SetSittingOut { player, sitting_out: false };
             let plays = self.execute(Step::Table(play)).await;
             // A player who was leaving, idle or eliminated may have lost their seat in the meantime.
@@ -239,6 +244,7 @@ impl Caller {
         let (seat, player) =
             self.players[usize::try_from(self.dice.below(self.players.len() as u64)).expect("few")].clone();
         let amount = chips(1 + self.dice.below(300));
+
         let step = match self.dice.below(12) {
             0 => Step::Deposit(self.wallet(&player), amount),
             1 => Step::Withdraw(self.wallet(&player), amount),
@@ -256,6 +262,7 @@ impl Caller {
             10 if self.settings.tournament.is_some() => self.reschedule(),
             _ => Step::Hand(TableRequest::Void { hand: latest.max(1), reason: "a test".into() }),
         };
+
         match self.execute(step).await {
             Ok(_) | Err(DealerError::Rejected { .. } | DealerError::BalanceTooLow { .. }) => {}
             Err(error) => panic!("table {}: {error:?}", self.table),
@@ -269,9 +276,11 @@ impl Caller {
         else {
             return;
         };
+
         let records = self.record_count();
         let result = self.send(&id, &step).await;
         result.unwrap_or_else(|error| panic!("{step:?} was carried out before, and a repeat gets {error:?}"));
+
         self.cuts.covered.extend(matches!(step, Step::Hand(TableRequest::Cut { .. })).then_some("repeated cut"));
         // The dealers may have settled the hand or timed players out meanwhile, but nothing else may add a record.
         assert!(self.record_count() <= records + 1 || self.is_timed(), "the repeat of {step:?} has changed something");
@@ -303,6 +312,7 @@ impl Caller {
             Box::pin(send(&fleet, self.table, &mut mine, context(&ids[0]), &steps[0])),
             Box::pin(send(&fleet, self.table, &mut other, context(&ids[1]), &steps[1])),
         ));
+
         for ((id, step), result) in ids.iter().zip(&steps).zip(&results) {
             self.check_recorded(id, step, result);
             self.update_hand(Ok(result.as_ref().ok().cloned().flatten()));
@@ -315,6 +325,7 @@ impl Caller {
         let id = self.next_id();
         let result = self.send(&id, &step).await;
         self.check_recorded(&id, &step, &result);
+
         if result.is_ok() {
             match &step {
                 Step::Deposit(_, chips) => self.deposited += chips.units(),
@@ -374,6 +385,7 @@ impl Caller {
                 .get(player)
                 .is_some_and(|wallet| wallet.records.iter().any(|stored| stored.stored.request.as_ref() == Some(&key))),
         };
+
         // A settlement or void that has already taken effect succeeds without a new record.
         let may_be_no_op = matches!(step, Step::Hand(TableRequest::Settle { .. } | TableRequest::Void { .. }));
         assert!(is_recorded == result.is_ok() || may_be_no_op && result.is_ok(), "{id}: {step:?} got {result:?}");

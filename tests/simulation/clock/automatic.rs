@@ -34,18 +34,23 @@ async fn fold_via_dealer(room: &mut Room, dealer: usize) {
 #[tokio::test]
 async fn next_hand_is_dealt_automatically_after_delay() {
     let mut room = Room::new(with_auto_deal(), 3, 1).await;
+
     room.wait(10_000).await;
     assert_eq!(hand_count(&room), 0, "one player is not enough");
+
     room.sit(2).await;
     room.wait(0).await;
     assert_eq!(hand_count(&room), 1, "the first hand begins as soon as there are two");
+
     fold_all_but_one(&mut room).await;
     room.wait(2_999).await;
     assert_eq!(hand_count(&room), 1);
     room.wait(1).await;
     assert_eq!(hand_count(&room), 2);
+
     room.wait(60_000).await;
     assert_eq!(hand_count(&room), 2, "without a clock, players may think for ever");
+
     // The dealer dies between two hands.
     fold_all_but_one(&mut room).await;
     room.dealers[0] = None;
@@ -59,6 +64,7 @@ async fn next_hand_is_dealt_automatically_after_delay() {
 async fn zero_deal_delay_deals_next_hand_immediately() {
     let mut room = Room::new(TableSettings { deal_after_ms: Some(0), ..with_auto_deal() }, 2, 1).await;
     room.sit(2).await;
+
     for dealt in 1..=3 {
         room.wait(0).await;
         assert_eq!(hand_count(&room), dealt);
@@ -78,7 +84,9 @@ async fn player_leaving_closed_table_is_paid_even_if_dealer_dies() {
     room.change(TableCommand::Close).await;
     room.dealers[0] = None;
     assert_eq!(room.balance(1), 0);
+
     room.wait(3_000).await;
+
     assert!(room.balance(1) > 900, "another dealer lets the player go");
 }
 
@@ -90,9 +98,11 @@ async fn leaving_player_is_folded_and_unseated_at_hand_end() {
         let mut room = Room::new(settings, 2, 3).await;
         room.deal().await;
         let [first, second, third] = super::turn_order(&room).await;
+
         room.change(TableCommand::LeaveSeat { player: player(second), after_hand: true }).await;
         room.wait(0).await;
         assert!(room.hand_events(1).is_empty(), "it is another player's turn");
+
         room.check_or_call().await;
         if dealer_dies {
             room.dealers[0] = None;
@@ -105,8 +115,10 @@ async fn leaving_player_is_folded_and_unseated_at_hand_end() {
         room.wait(0).await;
         assert_eq!(room.hand_events(1)[1..], [format!("{second} timed out"), format!("{second} folds")]);
         assert_eq!(room.balance(second), 0, "the hand is not over");
+
         fold_all_but_one(&mut room).await;
         room.wait(0).await;
+
         let seat = Seat::new(second).expect("a seat");
         let left = razz_dealer::engine::Chips::new(999).expect("chips");
         assert_eq!(
@@ -131,9 +143,11 @@ async fn stale_timer_does_not_stop_dealer_from_taking_over_table() {
     let mut room = Room::new(settings, 2, 2).await;
     room.wait(0).await;
     assert_eq!(hand_count(&room), 1);
+
     fold_via_dealer(&mut room, 1).await;
     room.dealers[1] = None;
     room.wait(8_000).await;
+
     assert_eq!(hand_count(&room), 2);
 }
 
@@ -147,8 +161,10 @@ async fn surviving_dealer_settles_the_hand_promptly() {
     room.deal().await;
     fold_all_but_one(&mut room).await;
     assert!(room.hand().await.ended_at.is_none());
+
     room.dealers[0] = None;
     room.wait(70_000).await;
+
     assert!(room.hand().await.ended_at.is_some());
 }
 
@@ -161,7 +177,9 @@ async fn hand_is_not_settled_before_it_is_due() {
     room.deal().await;
     fold_all_but_one(&mut room).await;
     let hands = [(super::room::TABLE, 1)];
+
     assert_eq!(room.dealer(1).settle_due(&hands).await.expect("looked at").settled, 0, "too early");
+
     room.pause(6_000);
     assert_eq!(room.dealer(1).settle_due(&hands).await.expect("looked at").settled, 1);
 }

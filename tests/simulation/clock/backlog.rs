@@ -26,6 +26,7 @@ async fn room_halfway_through_backlog() -> Room {
     }
     room.store.data().skips_totals = false;
     room.store.data().check_totals(&"the set-up");
+
     room.wait(15_500).await;
     room.pause(500);
     room.store.data().position_millis = table_ids().map(|table| (table, 1)).collect();
@@ -57,8 +58,10 @@ async fn drain_backlog(mut room: Room) -> [usize; 2] {
 #[ignore = "needs an optimised build: tests/run"]
 async fn r38_timer_backlog_does_not_restart_clocks() {
     let mut room = room_halfway_through_backlog().await;
+
     // Seating a player sets the timer of a table that is still in the queue.
     room.sit(3).await;
+
     assert_eq!(drain_backlog(room).await, [TABLE_COUNT, 0]);
 }
 
@@ -68,7 +71,9 @@ async fn r38_late_action_during_timer_backlog_uses_time_bank() {
     let mut room = room_halfway_through_backlog().await;
     let seen = room.hand().await;
     let [first, ..] = turn_order(&room).await;
+
     room.act(0, &seen, Action::BringIn).await.expect("it comes before the time-out");
+
     assert_eq!(room.hand_events(1), [format!("{first} used 1000"), format!("{first} brings in")]);
 }
 
@@ -76,8 +81,10 @@ async fn r38_late_action_during_timer_backlog_uses_time_bank() {
 #[ignore = "needs an optimised build: tests/run"]
 async fn r40_stall_during_timer_backlog_restarts_remaining_action_clocks() {
     let room = room_halfway_through_backlog().await;
+
     room.pause(1_000);
     let [timed_out, restarted] = drain_backlog(room).await;
+
     assert_eq!(timed_out + restarted, TABLE_COUNT);
     // The dealer processes tables in batches, so the stall begins slightly after the middle of the queue.
     assert!((TABLE_COUNT / 2..TABLE_COUNT / 2 + 200).contains(&timed_out), "{timed_out} players were timed out");
@@ -89,11 +96,13 @@ async fn r40_stall_during_timer_backlog_restarts_remaining_action_clocks() {
 async fn r40_database_stall_after_timer_backlog_restarts_clock() {
     let mut room = room_halfway_through_backlog().await;
     let [first, ..] = turn_order(&room).await;
+
     room.start_dealer();
     let context = room.context();
     let lost = TableCommand::SetConnected { player: player(first), connected: false };
     room.dealer(1).change_table(room.table, lost, &context).await.expect("changed");
     room.store.data().position_millis.insert(room.table, 1_500);
+
     assert_eq!(drain_backlog(room).await, [TABLE_COUNT - 1, 1]);
 }
 
@@ -102,8 +111,10 @@ async fn r38_dealer_does_not_poll_table_during_long_turn() {
     let mut room = Room::new(with_clock(60_000, 0), 1, 3).await;
     room.deal().await;
     let before = room.store.data().position_reads;
+
     room.wait(74_000).await;
     assert_eq!(room.store.data().position_reads, before);
+
     room.wait(1_000).await;
     assert!(room.hand_events(1)[1].ends_with("timed out"));
 }

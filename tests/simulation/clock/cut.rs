@@ -28,10 +28,12 @@ async fn room_awaiting_cuts(dealers: usize) -> Room {
 async fn cut_and_first_action_have_separate_timers() {
     for both_cut in [false, true] {
         let mut room = room_awaiting_cuts(2).await;
+
         room.wait(3_000).await;
         room.cut(1, 1, 1).await.expect("in time");
         room.wait(1_999).await;
         assert_eq!(room.hand_events(1), ["1 cuts"]);
+
         if both_cut {
             room.cut(0, 2, 1).await.expect("in time");
         } else {
@@ -39,6 +41,7 @@ async fn cut_and_first_action_have_separate_timers() {
         }
         let events = room.hand_events(1);
         assert_eq!(events[1 + usize::from(both_cut)..], ["deck cut"]);
+
         room.wait(59_999).await;
         assert_eq!(room.hand_events(1), events);
         room.wait(1).await;
@@ -49,10 +52,12 @@ async fn cut_and_first_action_have_separate_timers() {
 #[tokio::test]
 async fn cut_after_deadline_is_accepted_until_dealer_cuts_the_deck() {
     let mut room = room_awaiting_cuts(2).await;
+
     room.pause(5_500);
     room.cut(1, 1, 1).await.expect("no dealer was faster");
     room.wait(0).await;
     let late = room.cut(1, 2, 1).await;
+
     assert!(matches!(late, Err(DealerError::Rejected { why: Rejection::CutTooLate { hand: 1 }, .. })), "{late:?}");
     assert_eq!(room.hand_events(1), ["1 cuts", "deck cut"]);
 }
@@ -62,12 +67,14 @@ async fn player_who_stops_sending_cuts_delays_only_one_hand() {
     let mut room = room_awaiting_cuts(1).await;
     assert!(room.cut(0, 1, 1).await.expect("in time").cut.is_some());
     room.wait(5_000).await;
+
     for hand in 2..=3 {
         room.fold_out().await;
         room.deal().await;
         let seen = room.cut(0, 1, hand).await.expect("pledged with the cut before");
         assert!(seen.cut.is_none() && seen.view.legal.seat.is_some() && seen.view.seats.len() == 3);
     }
+
     assert_eq!(room.automatic_events(), []);
 }
 
@@ -76,12 +83,15 @@ async fn wait_for_cuts_ends_promptly_after_dealer_is_killed() {
     for is_restart in [false, true] {
         let mut room = room_awaiting_cuts(if is_restart { 1 } else { 2 }).await;
         room.cut(0, 1, 1).await.expect("in time");
+
         room.dealers[0] = None;
         if is_restart {
             room.start_dealer();
         }
+
         room.wait(4_999).await;
         assert_eq!(room.hand_events(1), ["1 cuts"]);
+
         room.wait(4_000).await;
         assert_eq!(room.hand_events(1), ["1 cuts", "deck cut"]);
     }
@@ -96,12 +106,14 @@ async fn second_dealer_takes_over_after_a_cut_without_polling() {
         let data = room.store.data();
         (data.records_read, data.position_reads)
     };
+
     for _ in 0..3 {
         room.check_or_call().await;
         let before = reads(&room);
         room.wait(50_000).await;
         assert_eq!(reads(&room), before);
     }
+
     let events = room.hand_events(1).len();
     room.dealers[0] = None;
     room.wait(14_000).await;
@@ -113,12 +125,14 @@ async fn second_dealer_takes_over_after_a_cut_without_polling() {
 async fn setting_clock_back_does_not_prolong_wait_for_cuts() {
     for (step_ms, cuts) in [(500, false), (500, true), (3_600_000, false), (3_600_000, true)] {
         let mut room = room_awaiting_cuts(1).await;
+
         room.pause(-step_ms);
         if cuts {
             room.cut(0, 1, 1).await.expect("in time");
         }
         room.wait(8_000).await;
         assert!(room.hand_events(1).contains(&"deck cut".to_owned()), "{step_ms} ms, with a cut: {cuts}");
+
         room.fold_out().await;
         let audited = reconcile(&*room.store, None, &mut |_| {}).await.expect("it can be read");
         assert_eq!(audited.findings, [], "{step_ms} ms, with a cut: {cuts}");

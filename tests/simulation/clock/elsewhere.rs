@@ -50,8 +50,10 @@ async fn r42_absent_player_is_folded_immediately_across_dealers() {
     for (turn, leaves) in [(1, false), (2, false), (1, true), (2, true)] {
         let (mut room, seen, order) = deal_tournament_hand().await;
         let leave = TableCommand::LeaveSeat { player: player(order[turn]), after_hand: true };
+
         change_via_second_dealer(&mut room, if leaves { leave } else { sit_out(order[turn], true) }).await;
         play_actions(&mut room, seen, &[Action::BringIn, Action::Call][..turn]).await;
+
         assert_eq!(room.hand_events(1)[turn..], timed_out_fold_events(order[turn]), "turn {turn}, leaves: {leaves}");
     }
 }
@@ -60,8 +62,10 @@ async fn r42_absent_player_is_folded_immediately_across_dealers() {
 async fn r42_sitting_in_via_other_dealer_restores_full_time_to_act() {
     let (mut room, seen, [_, second, _]) = deal_tournament_hand().await;
     room.change(sit_out(second, true)).await;
+
     change_via_second_dealer(&mut room, sit_out(second, false)).await;
     play_actions(&mut room, seen, &[Action::BringIn]).await;
+
     room.wait(44_999).await;
     assert_eq!(room.hand_events(1).len(), 1);
     room.wait(1).await;
@@ -71,10 +75,12 @@ async fn r42_sitting_in_via_other_dealer_restores_full_time_to_act() {
 #[tokio::test]
 async fn r42_sit_out_takes_effect_even_if_dealer_that_received_it_dies() {
     let (mut room, seen, [_, second, _]) = deal_tournament_hand().await;
+
     change_via_second_dealer(&mut room, sit_out(second, true)).await;
     room.dealers[1] = None;
     play_actions(&mut room, seen, &[Action::BringIn]).await;
     room.wait(1_000).await;
+
     assert_eq!(room.hand_events(1)[1..], timed_out_fold_events(second));
 }
 
@@ -83,9 +89,11 @@ async fn r42_time_bank_stops_when_player_sits_out() {
     for (think_ms, used) in [(14_000, None), (17_000, Some(2_000))] {
         let (mut room, _, [first, ..]) = deal_tournament_hand().await;
         room.wait(think_ms).await;
+
         change_via_second_dealer(&mut room, sit_out(first, true)).await;
         room.pause(2_000);
         room.wait(0).await;
+
         let mut expected = Vec::from_iter(used.map(|millis| format!("{first} used {millis}")));
         expected.extend([format!("{first} timed out"), format!("{first} brings in")]);
         assert_eq!(room.hand_events(1), expected);
@@ -97,13 +105,17 @@ async fn r38_reconnect_via_other_dealer_keeps_announced_deadline() {
     let (mut room, seen, [.., third]) = deal_tournament_hand().await;
     room.change(TableCommand::SetConnected { player: player(third), connected: false }).await;
     let seen = room.act(0, &seen, Action::BringIn).await.expect("it is legal");
+
     change_via_second_dealer(&mut room, TableCommand::SetConnected { player: player(third), connected: true }).await;
     room.pause(500);
     let seen = room.act(0, &seen, Action::Call).await.expect("it is legal");
+
     room.wait(45_500).await;
     assert_eq!(room.hand_events(1).len(), 2, "announced: {:?}", seen.clock);
+
     room.wait(19_000).await;
     assert!(!room.hand_events(1).contains(&timed_out_fold_events(third)[0]), "{:?}", room.hand_events(1));
+
     room.wait(50_000).await;
     assert!(
         room.hand_events(1).windows(2).any(|pair| pair == timed_out_fold_events(third)),
@@ -121,8 +133,10 @@ async fn r45_seats_are_freed_whichever_dealer_got_the_request() {
         [(TableCommand::LeaveAfterPlay { player: player(1) }, 1), (TableCommand::CloseAfterHand, 4)]
     {
         let (mut room, seen, _) = deal_tournament_hand().await;
+
         change_via_second_dealer(&mut room, command).await;
         play_actions(&mut room, seen, &FOLD_TO_BRING_IN).await;
+
         assert_eq!(room.automatic_events().len(), expected_events);
     }
 }
@@ -133,7 +147,9 @@ async fn next_deal_uses_settings_changed_via_other_dealer() {
     let apply = Arc::new(|old: &TableSettings| Ok(TableSettings { deal_after_ms: Some(0), ..old.clone() }));
     let update = SettingsUpdate { bytes: Vec::new(), apply };
     let context = room.context();
+
     room.dealer(1).update_settings(room.table, update, &context).await.expect("changed");
     play_actions(&mut room, seen, &FOLD_TO_BRING_IN).await;
+
     assert_eq!(room.hand().await.view.number, 2);
 }

@@ -18,12 +18,14 @@ async fn retried_requests_do_not_delay_time_out() {
     let mut room = Room::new(settings(), 1, 3).await;
     room.deal().await;
     let [first, ..] = turn_order(&room).await;
+
     let context = room.context();
     for _ in 0..150 {
         let sit_in = TableCommand::SetSittingOut { player: player(first), sitting_out: false };
         room.dealer(0).change_table(TABLE, sit_in, &context).await.expect("a repeat changes nothing");
         room.wait(100).await;
     }
+
     assert_eq!(room.hand_events(1), [format!("{first} timed out"), format!("{first} brings in")]);
 }
 
@@ -33,12 +35,14 @@ async fn overloaded_dealer_still_times_players_out() {
     let mut room = Room::new(settings(), 1, 3).await;
     room.deal().await;
     let [first, ..] = turn_order(&room).await;
+
     let store = Arc::clone(&room.store);
     let limits = Limits { commands: 0, ..Limits::default() };
     let overloaded =
         Dealer::with_limits(store, World::scripted(0, 1, 50), SealingKey::new([1; 32]), Decks::OsEntropy, limits);
     room.dealers[0] = Some(Arc::new(overloaded));
     room.wait(40_000).await;
+
     assert_eq!(room.hand_events(1)[1], format!("{first} timed out"));
 }
 
@@ -48,6 +52,7 @@ async fn failure_to_store_action_restarts_clock() {
     let seen = room.deal().await;
     let [first, ..] = turn_order(&room).await;
     room.wait(14_500).await;
+
     let store = Arc::clone(&room.store);
     let dealer = room.dealer(0);
     let released = Arc::new(Notify::new());
@@ -62,9 +67,11 @@ async fn failure_to_store_action_restarts_clock() {
         released.notify_one();
     };
     let (acted, ..) = tokio::join!(room.act(0, &seen, Action::BringIn), time_out, release);
+
     assert!(matches!(acted, Err(DealerError::Store(StoreError::Busy))), "{acted:?}");
     room.wait(1_000).await;
     assert_eq!(room.hand_events(1), [format!("{first} restarted")]);
+
     room.act(0, &seen, Action::BringIn).await.expect("nobody has acted");
 }
 
@@ -74,10 +81,13 @@ async fn small_backward_clock_jump_does_not_shorten_turn() {
     room.deal().await;
     let [first, ..] = turn_order(&room).await;
     room.wait(5_000).await;
+
     room.pause(-400);
     room.wait(0).await;
+
     room.wait(10_399).await;
     assert!(room.hand_events(1).is_empty());
+
     room.wait(1).await;
     assert_eq!(room.hand_events(1), [format!("{first} timed out"), format!("{first} brings in")]);
 }
@@ -94,7 +104,9 @@ async fn table_that_cannot_deal_is_rarely_polled() {
     }
     room.wait(5_000).await;
     let before = room.store.data().position_reads;
+
     room.wait(50_000).await;
+
     let read = room.store.data().position_reads - before;
     assert!(read <= 12, "two dealers have looked {read} times");
 }
@@ -106,6 +118,7 @@ async fn delayed_time_out_still_uses_time_bank() {
     room.deal().await;
     let [first, second, _] = turn_order(&room).await;
     room.wait(24_500).await;
+
     let store = Arc::clone(&room.store);
     let dealer = room.dealer(0);
     let released = Arc::new(Notify::new());
@@ -123,6 +136,7 @@ async fn delayed_time_out_still_uses_time_bank() {
         released.notify_one();
     };
     let (changed, ..) = tokio::join!(dealer.change_table(TABLE, sit_out, &context), time_out, release);
+
     assert!(changed.is_err(), "it was not stored");
     assert_eq!(room.hand_events(1)[..2], [format!("{first} used 10000"), format!("{first} timed out")]);
 }
@@ -133,9 +147,11 @@ async fn future_database_start_time_is_not_treated_as_outage() {
     let mut room = Room::new(settings(), 1, 3).await;
     let now = room.store.data().clock;
     room.store.data().epoch = Epoch(now + 3_600_000_000);
+
     room.deal().await;
     let [first, ..] = turn_order(&room).await;
     room.wait(15_000).await;
+
     assert_eq!(room.hand_events(1), [format!("{first} timed out"), format!("{first} brings in")]);
 }
 
@@ -149,9 +165,11 @@ async fn disconnect_via_other_dealer_preserves_timer_and_time_bank() {
         let context = room.context();
         let lost = TableCommand::SetConnected { player: player(first), connected: false };
         room.dealer(1).change_table(TABLE, lost, &context).await.expect("changed");
+
         room.wait(think_ms).await;
         room.act(0, &seen, Action::BringIn).await.expect("in time");
         assert_eq!(room.hand_events(1), [format!("{first} brings in")]);
+
         room.wait(25_000).await;
         assert_eq!(
             room.hand_events(1)[1..],

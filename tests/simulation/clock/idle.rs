@@ -44,15 +44,19 @@ async fn seat_is_freed_when_the_sit_out_limit_expires() {
         (vec![unlimited(), TableCommand::ChangeSettings(with_sit_out_limit())], 60),
         (vec![TableCommand::ChangeSettings(TableSettings { sit_out_limit_ms: 40_000, ..with_sit_out_limit() })], 10),
     ];
+
     for (commands, seconds) in cases {
         let mut room = Room::new(with_sit_out_limit(), 1, 2).await;
         room.change(sit_out(1, true)).await;
         room.wait(30_000).await;
+
         for command in &commands {
             room.change(command.clone()).await;
         }
+
         room.wait(seconds * 1_000 - 1).await;
         assert_eq!(freed_seats(&room), [], "{commands:?}");
+
         room.wait(1).await;
         assert_eq!((freed_seats(&room), room.balance(1)), (vec![(1, LeaveCause::Idle)], 1_000), "{commands:?}");
     }
@@ -63,8 +67,10 @@ async fn sit_out_limit_frees_seat_only_after_hand_ends() {
     let mut room = Room::new(with_sit_out_limit(), 1, 2).await;
     room.deal().await;
     room.change(sit_out(2, true)).await;
+
     room.wait(90_000).await;
     assert_eq!(freed_seats(&room), []);
+
     play_out(&mut room).await;
     room.wait(0).await;
     assert_eq!(freed_seats(&room), [(2, LeaveCause::Idle)]);
@@ -85,14 +91,17 @@ async fn player_without_chips_loses_seat_unless_they_add_chips() {
                 break;
             }
         }
+
         // The dealer that settled the hand dies before it notices the empty stack.
         room.dealers.swap_remove(0);
         room.wait(50_000).await;
         if adds_chips {
             room.change(TableCommand::AddChips { player: player(2), chips: chips(1) }).await;
         }
+
         room.wait(9_000).await;
         assert_eq!(freed_seats(&room), []);
+
         room.wait(6_000).await;
         assert_eq!(freed_seats(&room), if adds_chips { vec![] } else { vec![(2, LeaveCause::Idle)] });
     }
@@ -105,15 +114,18 @@ async fn closing_a_table_pays_everyone_even_if_the_dealer_dies() {
         settings.hand.rules.rake = Some(Rake::new(chips(1), chips(5), [None; 7], false).expect("a rake"));
         let mut room = Room::new(settings, 2, 3).await;
         room.wait(0).await;
+
         room.change(TableCommand::CloseAfterHand).await;
         room.wait(5_000).await;
         assert_eq!((room.hand_events(1), freed_seats(&room)), (vec![], vec![]), "the hand goes on as usual");
+
         play_out(&mut room).await;
         if dies {
             room.dealers.swap_remove(0);
         }
         // The surviving dealer has already checked the table, and checks it again only after ten seconds.
         room.wait(if dies { 12_000 } else { 0 }).await;
+
         assert_eq!(freed_seats(&room), [1, 2, 3].map(|seat| (seat, LeaveCause::Closed)));
         let rake = TableEvent::RakeCollected { chips: chips(1) };
         assert_eq!(room.automatic_events()[3..], [rake, TableEvent::TableClosed]);

@@ -38,14 +38,18 @@ async fn player_times_out_exactly_at_deadline() {
     let clock = room.deal().await.clock.expect("a clock");
     assert_eq!((clock.left.as_secs(), clock.bank.as_secs()), (15, 0));
     let [first, second, _] = turn_order(&room).await;
+
     room.wait(14_999).await;
     assert!(room.hand_events(1).is_empty());
+
     room.wait(1).await;
     let mut expected = vec![format!("{first} timed out"), format!("{first} brings in")];
     assert_eq!(room.hand_events(1), expected);
+
     // The next player gets their full time.
     room.wait(14_999).await;
     assert_eq!(room.hand_events(1), expected);
+
     room.wait(1).await;
     expected.extend([format!("{second} timed out"), format!("{second} folds")]);
     assert_eq!(room.hand_events(1), expected);
@@ -57,10 +61,13 @@ async fn last_millisecond_action_leaves_next_player_full_time() {
     let seen = room.deal().await;
     let [first, second, _] = turn_order(&room).await;
     room.wait(14_999).await;
+
     // The second dealer handles the action, so the first dealer's timer is stale.
     room.act(1, &seen, Action::BringIn).await.expect("in time");
+
     room.wait(14_998).await;
     assert_eq!(room.hand_events(1), [format!("{first} brings in")]);
+
     room.wait(2).await;
     assert_eq!(room.hand_events(1)[1..], [format!("{second} timed out"), format!("{second} folds")]);
 }
@@ -69,9 +76,11 @@ async fn last_millisecond_action_leaves_next_player_full_time() {
 async fn late_action_is_rejected_only_after_time_out_is_recorded() {
     let mut room = Room::new(settings(), 2, 3).await;
     let seen = room.deal().await;
+
     room.wait(15_000).await;
     let late = room.act(1, &seen, Action::Complete).await;
     assert!(matches!(late, Err(DealerError::HandChanged { latest: 2, .. })), "{late:?}");
+
     // An action is accepted after the deadline, as long as no dealer has timed the player out.
     let seen = room.hand().await;
     room.pause(15_500);
@@ -85,6 +94,7 @@ async fn concurrent_dealers_time_player_out_once() {
     let mut room = Room::new(settings(), 3, 3).await;
     room.deal().await;
     let [first, second, _] = turn_order(&room).await;
+
     // Change the table through the other two dealers, so that all three have a timer.
     for dealer in 1..=2 {
         let context = room.context();
@@ -92,11 +102,13 @@ async fn concurrent_dealers_time_player_out_once() {
         let change = TableCommand::SetConnected { player: player(second), connected };
         room.dealer(dealer).change_table(room::TABLE, change, &context).await.expect("changed");
     }
+
     room.wait(14_900).await;
     room.pause(100);
     let dealers = [room.dealer(0), room.dealer(1), room.dealer(2)];
     tokio::join!(dealers[0].do_due(), dealers[1].do_due(), dealers[2].do_due());
     room.wait(14_900).await;
+
     assert_eq!(room.hand_events(1), [format!("{first} timed out"), format!("{first} brings in")]);
 }
 
@@ -106,9 +118,11 @@ async fn action_clock_restarts_after_long_process_pause() {
     let seen = room.deal().await;
     let [first, ..] = turn_order(&room).await;
     room.wait(5_000).await;
+
     room.pause(3_600_000);
     room.wait(0).await;
     assert_eq!(room.hand_events(1), [format!("{first} restarted")]);
+
     room.wait(14_000).await;
     // An action based on the view from before the clock restart is still accepted.
     room.act(0, &seen, Action::BringIn).await.expect("nobody has acted");
@@ -120,8 +134,10 @@ async fn action_clock_restarts_after_short_process_pause() {
     let mut room = Room::new(settings(), 1, 3).await;
     room.deal().await;
     let [first, ..] = turn_order(&room).await;
+
     room.pause(13_000);
     room.wait(2_000).await;
+
     assert_eq!(room.hand_events(1), [format!("{first} restarted")], "there were two seconds to act");
 }
 
@@ -131,11 +147,14 @@ async fn surviving_dealer_takes_over_action_clock() {
     room.deal().await;
     let [first, ..] = turn_order(&room).await;
     room.wait(3_000).await;
+
     room.dealers[0] = None;
     room.wait(13_000).await;
     assert!(room.hand_events(1).is_empty(), "nobody knows yet that it is gone");
+
     room.wait(3_000).await;
     assert_eq!(room.hand_events(1), [format!("{first} restarted")]);
+
     room.wait(13_000).await;
     assert_eq!(room.hand_events(1).len(), 1);
     room.wait(1_000).await;
@@ -147,11 +166,13 @@ async fn action_clock_restarts_after_dealer_restart() {
     let mut room = Room::new(settings(), 1, 3).await;
     room.deal().await;
     let [first, ..] = turn_order(&room).await;
+
     room.dealers[0] = None;
     room.pause(60_000);
     room.start_dealer();
     room.wait(1_000).await;
     assert_eq!(room.hand_events(1), [format!("{first} restarted")]);
+
     room.wait(15_000).await;
     assert_eq!(room.hand_events(1)[1..], [format!("{first} timed out"), format!("{first} brings in")]);
 }
@@ -162,14 +183,17 @@ async fn database_outage_restarts_clock_without_using_time_bank() {
     let seen = room.deal().await;
     let [first, second, _] = turn_order(&room).await;
     room.wait(10_000).await;
+
     room.store.data().is_down = true;
     let refused = room.act(0, &seen, Action::BringIn).await;
     assert!(matches!(refused, Err(DealerError::Store(_))), "{refused:?}");
     room.wait(70_000).await;
     room.store.data().is_down = false;
     room.wait(2_000).await;
+
     assert_eq!(room.hand_events(1), [format!("{first} restarted")]);
     room.act(0, &seen, Action::BringIn).await.expect("nobody has acted");
+
     // An outage does not use up the player's time bank.
     let seen = room.hand().await;
     room.store.data().is_down = true;
@@ -184,11 +208,13 @@ async fn time_bank_carries_over_hands_until_player_leaves() {
     let mut room = Room::new(with_clock(10_000, 0), 1, 3).await;
     room.deal().await;
     let [first, ..] = turn_order(&room).await;
+
     room.wait(19_000).await;
     let clock = room.hand().await.clock.expect("a clock");
     assert_eq!((clock.left.as_secs(), clock.bank.as_secs()), (6, 6));
     room.check_or_call().await;
     assert_eq!(room.hand_events(1), [format!("{first} used 4000"), format!("{first} brings in")]);
+
     // The other players fold immediately, and the next hand begins.
     while room.hand().await.view.legal.seat.is_some() {
         let seen = room.hand().await;
@@ -198,11 +224,13 @@ async fn time_bank_carries_over_hands_until_player_leaves() {
     while room.hand().await.view.legal.seat.expect("a turn").number() != first {
         room.check_or_call().await;
     }
+
     let clock = room.hand().await.clock.expect("a clock");
     assert_eq!((clock.left.as_secs(), clock.bank.as_secs()), (21, 6));
     let before = room.hand_events(2).len();
     room.wait(21_000).await;
     assert_eq!(room.hand_events(2)[before..before + 2], [format!("{first} used 6000"), format!("{first} timed out")]);
+
     // A player who leaves and sits down again gets a full time bank.
     while room.hand().await.view.legal.seat.is_some() {
         room.check_or_call().await;
@@ -213,6 +241,7 @@ async fn time_bank_carries_over_hands_until_player_leaves() {
     while room.hand().await.view.legal.seat.expect("a turn").number() != first {
         room.check_or_call().await;
     }
+
     assert_eq!(room.hand().await.clock.expect("a clock").left.as_secs(), 25);
 }
 
@@ -223,15 +252,18 @@ async fn disconnect_adds_reconnect_time_to_current_turn() {
     let [first, ..] = turn_order(&room).await;
     let connect = |connected| TableCommand::SetConnected { player: player(first), connected };
     room.wait(10_000).await;
+
     let context = room.context();
     // Report the disconnect to the second dealer. Both dealers must take it into account.
     room.dealer(1).change_table(room::TABLE, connect(false), &context).await.expect("changed");
     room.wait(10_000).await;
     assert!(room.hand_events(1).is_empty());
     assert_eq!(room.hand().await.clock.expect("a clock").left.as_secs(), 15);
+
     room.change(connect(true)).await;
     room.change(connect(true)).await;
     assert_eq!(room.hand().await.clock.expect("a clock").left.as_secs(), 15, "it came back in this turn");
+
     room.wait(1_000).await;
     room.check_or_call().await;
     while room.hand().await.view.legal.seat.expect("a turn").number() != first {
@@ -245,14 +277,17 @@ async fn player_sits_out_after_two_consecutive_missed_turns() {
     let mut room = Room::new(settings(), 2, 3).await;
     room.deal().await;
     let [first, ..] = turn_order(&room).await;
+
     room.wait(15_000).await;
     while room.hand().await.view.legal.seat.expect("a turn").number() != first {
         room.check_or_call().await;
     }
     assert!(room.automatic_events().is_empty());
+
     room.wait(15_000).await;
     let seat = razz_dealer::engine::Seat::new(first).expect("a seat");
     assert_eq!(room.automatic_events(), [TableEvent::FoundAbsent { seat, hand: 1 }]);
+
     // The dealer acts immediately for the absent player for the rest of the hand.
     while room.hand().await.view.legal.seat.is_some() {
         assert_ne!(room.hand().await.view.legal.seat, Some(seat));
@@ -260,11 +295,13 @@ async fn player_sits_out_after_two_consecutive_missed_turns() {
         room.wait(0).await;
     }
     assert_eq!(room.deal().await.view.seats.len(), 2);
+
     while room.hand().await.view.legal.seat.is_some() {
         room.check_or_call().await;
     }
     room.change(TableCommand::SetSittingOut { player: player(first), sitting_out: false }).await;
     assert_eq!(room.deal().await.view.seats.len(), 3);
+
     // Sitting in resets the count, so a single missed turn does not sit the player out again.
     while room.hand().await.view.legal.seat.expect("a turn") != seat {
         room.check_or_call().await;
@@ -278,9 +315,11 @@ async fn player_who_sits_out_mid_hand_can_still_act() {
     let mut room = Room::new(settings(), 1, 3).await;
     room.deal().await;
     let [first, ..] = turn_order(&room).await;
+
     room.change(TableCommand::SetSittingOut { player: player(first), sitting_out: true }).await;
     room.wait(14_000).await;
     assert!(room.hand_events(1).is_empty());
+
     room.check_or_call().await;
     assert_eq!(room.hand_events(1), [format!("{first} brings in")]);
 }

@@ -16,6 +16,7 @@ async fn r44_seat_without_chips_is_freed_after_dealer_dies() {
     all_in.hand.rules.open_all_in_hands = true;
     let currency = Currency::new("cup").expect("a currency");
     let tournament = TableSettings { currency, tournament: Some(Arc::new(schedule)), ..all_in.clone() };
+
     for (settings, causes) in [
         (tournament, vec![LeaveCause::Eliminated { hand: 1, stack: chips(1_000) }]),
         (TableSettings { sit_out_limit_ms: 5_000, ..all_in.clone() }, vec![LeaveCause::Idle]),
@@ -23,8 +24,10 @@ async fn r44_seat_without_chips_is_freed_after_dealer_dies() {
     ] {
         let mut room = Room::new(settings, 2, 2).await;
         assert!(room.deal().await.ended_at.is_some());
+
         room.dealers[0] = None;
         room.wait(10_000).await;
+
         let cause = |event| if let TableEvent::SeatLeft { cause, .. } = event { Some(cause) } else { None };
         assert_eq!(room.automatic_events().into_iter().filter_map(cause).collect::<Vec<_>>(), causes);
     }

@@ -70,6 +70,7 @@ impl Room {
         for _ in 0..dealers {
             room.start_dealer();
         }
+
         room.wait(1_000).await;
         room.open_table(TABLE, settings, players).await;
         room

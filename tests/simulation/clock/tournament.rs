@@ -31,6 +31,7 @@ async fn open_tournament_table(room: &mut Room, id: u8, levels: &[Level], deal_a
         0,
     )
     .await;
+
     for (seat, &stack) in (1..).zip(stacks) {
         let context = room.context();
         room.dealer(0)
@@ -75,15 +76,19 @@ async fn sit_out(room: &mut Room, seat: u8, sitting_out: bool) {
 #[tokio::test]
 async fn r43_level_change_applies_from_next_hand() {
     let mut room = tournament_room(&[level(1, 5), level(2, 0)], Some(1_000), &[1_000, 1_000]).await;
+
     room.wait(9_999).await;
     assert_eq!(latest_hand_and_ante(&room).await, None, "no hand before the start");
+
     room.wait(1).await;
     assert_eq!(latest_hand_and_ante(&room).await, Some((1, 1)));
+
     room.wait(6_000).await;
     let now = fetch_table(&room).await.level.expect("a level");
     assert_eq!((now.number, now.ends_at), (2, None));
     play_out(&mut room).await;
     assert_eq!(latest_hand_and_ante(&room).await, Some((1, 1)));
+
     room.wait(1_000).await;
     assert_eq!(latest_hand_and_ante(&room).await, Some((2, 2)));
 }
@@ -97,14 +102,17 @@ async fn r43_no_hand_is_dealt_during_break() {
         let mut room = tournament_room(&levels, Some(pause_ms), &[1_000, 1_000]).await;
         room.wait(10_000).await;
         play_out(&mut room).await;
+
         room.pause(6_000);
         room.wait(58_999).await;
         assert_eq!(latest_hand_and_ante(&room).await, Some((1, 1)));
+
         let context = room.context();
         let resumes = Micros(room.store.data().clock + 1_000);
         let refused = room.dealer(0).play(room.table, &context, &TableRequest::Deal { hand: 2 }, &Viewer::Public).await;
         let paused = Rejection::TournamentPaused { until: resumes };
         assert!(matches!(refused, Err(DealerError::Rejected { why, .. }) if why == paused), "{refused:?}");
+
         room.wait(1).await;
         assert_eq!(latest_hand_and_ante(&room).await, Some((2, 3)));
     }
@@ -116,9 +124,11 @@ async fn r43_restarted_dealer_deals_at_current_level() {
     let mut room = tournament_room(&levels, Some(3_000), &[1_000, 1_000]).await;
     room.wait(10_000).await;
     play_out(&mut room).await;
+
     room.pause(45_000);
     restart_dealer(&mut room);
     room.wait(1_000).await;
+
     assert_eq!(latest_hand_and_ante(&room).await, Some((2, 3)));
 }
 
@@ -141,6 +151,7 @@ async fn play_until_short_stacks_lose(large_stacks: usize) -> Room {
         room.wait(10_000).await;
         room.deal().await;
         play_out(&mut room).await;
+
         let stacks = fetch_table(&room).await.chips;
         if [2, 3].into_iter().all(|seat| stacks[Seat::new(seat).expect("a seat")].is_zero()) {
             return room;
@@ -153,10 +164,12 @@ async fn play_until_short_stacks_lose(large_stacks: usize) -> Room {
 async fn r44_double_elimination_is_recorded_even_if_dealer_dies() {
     for dies in [false, true] {
         let mut room = play_until_short_stacks_lose(1).await;
+
         if dies {
             restart_dealer(&mut room);
         }
         room.wait(if dies { 4_000 } else { 0 }).await;
+
         assert_eq!(room.automatic_events(), expected_eliminations(), "dies: {dies}");
     }
 }
@@ -164,10 +177,12 @@ async fn r44_double_elimination_is_recorded_even_if_dealer_dies() {
 #[tokio::test]
 async fn r44_immediate_rebuy_or_deal_cannot_prevent_elimination() {
     let mut room = play_until_short_stacks_lose(2).await;
+
     let context = room.context();
     let rebuy = TableCommand::AddChips { player: player(2), chips: chips(1) };
     let refused = room.dealer(0).change_table(room.table, rebuy, &context).await;
     assert!(matches!(refused, Err(DealerError::Rejected { why: Rejection::NotSeated, .. })), "{refused:?}");
+
     assert_eq!(room.deal().await.view.number, 2);
     assert_eq!(room.automatic_events(), expected_eliminations());
 }
@@ -175,15 +190,18 @@ async fn r44_immediate_rebuy_or_deal_cannot_prevent_elimination() {
 #[tokio::test]
 async fn r42_tournament_continues_when_everyone_sits_out() {
     let mut room = tournament_room(&[level(1, 40), level(100, 0)], Some(0), &[300, 300, 300]).await;
+
     for seat in 1..=3 {
         sit_out(&mut room, seat, true).await;
     }
     room.wait(10_000).await;
     assert!(room.hand().await.ended_at.is_some(), "the dealer acts at once for all");
+
     room.wait(14_999).await;
     assert_eq!(latest_hand_and_ante(&room).await, Some((1, 1)), "the time to act passes between hands");
     room.wait(1).await;
     assert_eq!(latest_hand_and_ante(&room).await, Some((2, 1)));
+
     for _ in 0..200 {
         room.wait(15_000).await;
         let now = fetch_table(&room).await;
@@ -202,9 +220,11 @@ async fn r42_returning_player_gets_normal_time_to_act() {
     sit_out(&mut room, 2, true).await;
     room.wait(10_000 + 5 * 15_000).await;
     assert_eq!(latest_hand_and_ante(&room).await, Some((6, 1)));
+
     sit_out(&mut room, 1, false).await;
     sit_out(&mut room, 2, false).await;
     room.wait(14_000).await;
+
     assert_eq!(
         (latest_hand_and_ante(&room).await, room.hand_events(7), room.automatic_events()),
         (Some((7, 1)), vec![], vec![])
@@ -216,6 +236,7 @@ async fn r45_moved_player_finishes_current_hand() {
     let mut room = tournament_room(&[level(1, 0)], Some(0), &[1_000, 1_000, 1_000]).await;
     room.wait(10_000).await;
     let seat = room.hand().await.view.legal.seat.expect("somebody's turn");
+
     room.change(TableCommand::LeaveAfterPlay { player: player(seat.number()) }).await;
     // Sitting out and back in does not cancel the move.
     sit_out(&mut room, seat.number(), true).await;
@@ -224,9 +245,11 @@ async fn r45_moved_player_finishes_current_hand() {
     room.dealer(0).change_table(room.table, sit_in, &context).await.expect("back");
     room.wait(14_000).await;
     assert_eq!(room.hand_events(1), [""; 0], "nobody acts for them");
+
     play_out(&mut room).await;
     let left = fetch_table(&room).await.chips[seat];
     room.wait(0).await;
+
     let event = TableEvent::SeatLeft { seat, player: player(seat.number()), chips: left, cause: LeaveCause::Asked };
     assert_eq!(room.automatic_events(), [event]);
     assert_eq!(room.hand().await.view.seats.len(), 2, "the next hand is dealt without them");

@@ -232,10 +232,12 @@ impl Forgery {
 #[ignore = "needs an optimised build: tests/run"]
 async fn forged_record_metadata_is_detected() {
     let forgery = Forgery::new().await;
+
     let mut mismatches = Vec::new();
     for (tampering, finding, verdict) in CASES {
         mismatches.extend(forgery.describe_mismatch(&tampering.forge(&forgery), finding, verdict).await);
     }
+
     assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
 }
 
@@ -252,6 +254,7 @@ async fn early_time_out_of_absent_player_is_only_a_warning() {
         [Event::TimedOut { away, .. }, Event::Folded { .. }, ..] => std::mem::take(away).then_some(()),
         _ => None,
     });
+
     for tampering in [after_missed_turns, while_leaving] {
         let (verdict, warnings) = forgery.verify(&tampering.forge(&forgery)).expect("a hand");
         assert_eq!((verdict, warnings.last()), ("PROVED", Some(&"early time-out")));
@@ -266,11 +269,13 @@ async fn early_time_out_of_absent_player_is_only_a_warning() {
 async fn audit_warns_about_cumulative_backward_clock_drift() {
     let forgery = Forgery::new().await;
     let first = &forgery.originals.iter().find(|it| matches!(it.stream, Stream::Hand(_))).expect("a hand").stream;
+
     forgery.rewrite(|Original { stream, record }| {
         let mut it = HandRecord::decode(&record.bytes).ok().filter(|_| stream == first)?;
         it.origin.at.0 -= [0, 0, 600_000, 1_200_000, 1_800_000].get(usize::try_from(record.seq.0).ok()?)?;
         Some(it.encode())
     });
+
     assert_eq!(forgery.verify(first), Some(("PROVED", vec!["time runs backwards"])));
     assert!(matches!(&forgery.reconcile().await.warnings[..], [one] if one.contains("record 3: its time is 1.200 s")));
 }

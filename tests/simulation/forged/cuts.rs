@@ -106,6 +106,7 @@ const CASES: &[(TableId, u64, Tampering, &str, &str)] = &[
 async fn forge(table: TableId, number: u64, tamper: Tampering) -> (Forgery, Stream) {
     let mut forgery = Forgery::from_store(Box::pin(super::history::history_with_only_cuts()).await).await;
     let id = forgery.store.data().numbers[&(table, number)];
+
     {
         let mut data = forgery.store.data();
         let rows = &mut data.hands.get_mut(&id).expect("a hand").records;
@@ -118,6 +119,7 @@ async fn forge(table: TableId, number: u64, tamper: Tampering) -> (Forgery, Stre
             (row.record.seq.0, row.record.bytes) = (seq, record.encode());
         }
     }
+
     forgery.read_originals();
     forgery.rewrite(|_| None);
     (forgery, Stream::Hand(id))
@@ -133,5 +135,6 @@ async fn forged_cuts_and_pledges_are_detected() {
             forgery.describe_mismatch(&stream, finding, verdict).await.map(|what| format!("case {index}: {what}")),
         );
     }
+
     assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
 }

@@ -56,6 +56,7 @@ fn single_field_changes(message: &DynamicMessage) -> Vec<FieldChange> {
         if !is_set && matches!(field.kind(), Kind::Message(_)) {
             continue;
         }
+
         let mut add = |changed: String, path: String, value: Option<Value>| {
             let mut message = message.clone();
             match value {
@@ -64,12 +65,14 @@ fn single_field_changes(message: &DynamicMessage) -> Vec<FieldChange> {
             }
             all.push(FieldChange { field: changed, path: format!("{}.{path}", field.name()), message });
         };
+
         for (index, value) in nearby_values(&value).into_iter().map(Some).chain(is_set.then_some(None)).enumerate() {
             add(qualified_name(&field), format!("{is_set}{index}"), value);
         }
         for inner in value.as_message().into_iter().flat_map(single_field_changes) {
             add(inner.field, inner.path, Some(Value::Message(inner.message)));
         }
+
         let items = value.as_list().unwrap_or_default();
         for (index, item) in items.iter().enumerate() {
             let with = |item| Some(Value::List([&items[..index], &[item], &items[index + 1..]].concat()));
@@ -131,10 +134,12 @@ async fn forging_any_record_field_is_detected_unless_documented_as_undetectable(
     let messages = pool.all_messages();
     let mut untried: BTreeSet<String> =
         messages.flat_map(|message| message.fields().map(|field| qualified_name(&field)).collect::<Vec<_>>()).collect();
+
     let mut tried = BTreeSet::new();
     let mut pass_reconcile = BTreeSet::new();
     let mut pass_verify = BTreeSet::new();
     let is_long = std::env::var_os("RAZZ_FORGE_ALL").is_some();
+
     for Original { stream, record } in &forgery.originals {
         let (message, kind) = record_kind(stream, &record.bytes).expect("a record");
         let message = pool.get_message_by_name(&format!("{PACKAGE}.{message}")).expect("a message");
@@ -160,6 +165,7 @@ async fn forging_any_record_field_is_detected_unless_documented_as_undetectable(
             }
         }
     }
+
     assert_eq!(untried, BTreeSet::new(), "history.rs must make a record with each of these fields");
     let mut problems = Vec::new();
     for (heading, passed) in

@@ -34,9 +34,11 @@ pub async fn full_history() -> Arc<MemoryStore> {
     (cash.max_buy_in, cash.sit_out_limit_ms) = (Some(chips(2_000)), 600_000);
     let mut room = Room::new(cash.clone(), 1, 8).await;
     room.change(ChangeSettings(TableSettings { return_window_ms: 3_600_000, ..cash })).await;
+
     room.deal().await;
     while room.check_or_call().await.view.legal.seat.is_some() {}
     room.wait(5_000).await;
+
     change_seats(&mut room).await;
     miss_turns(&mut room).await;
     room.change(OpenDeck { hand: 1, auditor: "an auditor".into(), reason: "a complaint".into() }).await;
@@ -60,6 +62,7 @@ async fn cut_decks(room: &mut Room) {
         room.open_table(table, with_cuts(), if table == VOIDED { 3 } else { 2 }).await;
         room.pledge(1, 1).await;
         room.pledge(2, 1).await;
+
         room.deal().await;
         room.wait(1_000).await;
         room.cut(0, 1, 1).await.expect("in time");
@@ -85,6 +88,7 @@ async fn change_seats(room: &mut Room) {
     let context = room.context();
     room.dealer(0).withdraw(player(8), chips(100), &context).await.expect("a withdrawal");
     room.dealer(0).deposit(player(4), chips(1_000), &context).await.expect("a deposit");
+
     for command in [
         CollectRake,
         TakeSeatSittingOut { seat: None, player: player(4), chips: chips(1_200), name: PlayerName::new("Di") },
@@ -129,10 +133,12 @@ async fn leave_in_a_hand(room: &mut Room) {
     let script = Decks::Scripted(Arc::new(|_, hand| Some(support::random_tables::deck(1, hand))));
     let store = Arc::clone(&room.store);
     room.dealers[0] = Some(Arc::new(Dealer::new(store, World::scripted(0, 1, 9), SealingKey::new([1; 32]), script)));
+
     let mut seen = room.deal().await;
     for action in [Action::BringIn, Complete, Raise, Call, Call, Bet] {
         seen = room.act(0, &seen, action).await.expect("it is legal");
     }
+
     let next = seen.view.legal.seat.expect("a turn").number();
     let as_player = RequestContext { actor: format!("player:{}", player(next)), ..room.context() };
     room.dealer(0)
@@ -154,9 +160,11 @@ async fn lose_all_chips(room: &mut Room) {
     (both.hand.stakes, both.currency) = (stakes, Currency::new("cup").expect("a currency"));
     let guests = Some([player(1)].into());
     let cash = TableSettings { sit_out_limit_ms: 600_000, self_service: true, guests, ..both.clone() };
+
     for (id, settings) in [(2, cash), (3, TableSettings { tournament, ..both })] {
         room.open_table(TableId([id; 16]), settings.clone(), 2).await;
         room.change(ChangeSettings(settings)).await;
+
         room.wait(0).await;
         let seen = room.check_or_call().await;
         room.act(0, &seen, Action::Fold).await.expect("it is legal");

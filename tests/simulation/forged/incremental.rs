@@ -49,9 +49,11 @@ impl Forgery {
         let honest = self.store.data().log.queue.clone();
         let all = leaves.len();
         let same = leaves.iter().zip(&honest).take_while(|(one, other)| one == other).count();
+
         let (full, baselines) = self.audit(all, &self.baselines[all], Extent::Full).await;
         let is_rewritten = full.log.iter().any(|found| found.witness == Witness::Checkpoint);
         assert_eq!([is_rewritten, baselines.is_none()], [same < all; 2], "{:#?}", full.log);
+
         let (incremental, _) = self.audit(all, &self.baselines[same], Extent::New).await;
         let verdict = |report: &Report| report.records.findings.is_empty().then(|| report.warnings.clone());
         assert_eq!(verdict(&incremental), verdict(&full), "after leaf {same}: {incremental:#?}\n{full:#?}");
@@ -65,6 +67,7 @@ async fn incremental_audit_matches_a_full_audit() {
     let forgery = Forgery::new().await;
     let all = forgery.baselines.len() - 1;
     assert_eq!(forgery.baselines[all].hand_count(), forgery.store.data().hands.len() as u64);
+
     for (hashed, baselines) in forgery.baselines.iter().enumerate() {
         assert_eq!(forgery.audit(hashed, &Baselines::default(), Extent::Full).await.1.as_ref(), Some(baselines));
         let (report, next) = forgery.audit(all, baselines, Extent::New).await;

@@ -76,9 +76,11 @@ impl Forgery {
                 tip = Tip::default();
                 bytes = if matches!(stream, Stream::Hand(_)) { relink_hand_start(&bytes, &new_hashes) } else { bytes };
             }
+
             let sealed = ChainedRecord::next(stream, tip, bytes);
             tip = sealed.tip();
             new_hashes.insert(record.hash.0.to_vec(), tip.hash);
+
             let stored = match stream {
                 Stream::Table(id) => &mut data.tables.get_mut(id).expect("a table").records[index],
                 Stream::Hand(id) => {
@@ -97,6 +99,7 @@ impl Forgery {
                     &mut wallet.records[index].stored
                 }
             };
+
             let origin = AnyRecord::decode(&sealed.bytes[..]).expect("a record").origin.unwrap_or_default();
             let request = stored.request.as_ref().map(|_| RequestKey { actor: origin.actor, id: origin.request_id });
             *stored = StoredRecord { record: sealed, stored_at: Micros(origin.at_us), request };

@@ -136,6 +136,7 @@ impl Data {
         if epoch != self.epoch && !is_new_table {
             return Err(StoreError::Conflict);
         }
+
         let moved_player = verdict?;
         match commit {
             Commit::Act(act) => self.apply_act(act)?,
@@ -150,6 +151,7 @@ impl Data {
         if let Some(player) = moved_player {
             self.staff.add_pending(player);
         }
+
         self.records += commit.records().len() as u64;
         if let Some(journal) = &mut self.journal {
             journal.push((self.clock, commit.clone()));
@@ -213,6 +215,7 @@ impl Data {
         });
         let Some(seat) = timed_out else { return };
         let row = &self.hands[&hand];
+
         let mut is_absent = false;
         for stored in self.tables[&row.table].records.iter().rev().take(2) {
             let TableRecord { event, state, .. } = TableRecord::decode(&stored.record.bytes).expect("a record");
@@ -227,6 +230,7 @@ impl Data {
                 _ => break,
             }
         }
+
         let first = decode(&row.records[0].record);
         let Some(Event::HandOpened(opening)) = first.events.first() else { panic!("a hand opens") };
         let took = now.origin.at.0 - decode(&row.records.last().expect("a record").record).origin.at.0;
@@ -247,6 +251,7 @@ impl Data {
         if self.old_keys.get(&deal.deck.key_id) == Some(&true) {
             return Err(StoreError::KeyRetired);
         }
+
         let first = self.stored_record(&deal.record, None);
         let table = self.tables.get_mut(&deal.table).ok_or(StoreError::Conflict)?;
         let tip = table.records.last().map(|last| last.record.hash);
@@ -256,6 +261,7 @@ impl Data {
         }
         table.hands = deal.number;
         table.latest = Some(LatestHand { id: deal.hand, is_open: true });
+
         let deck = deal.deck.clone();
         let wake_after_ms = deal.wake_after_ms;
         let records = vec![first];
@@ -275,6 +281,7 @@ impl Data {
         if !self.tables.get(&end.table).and_then(|table| table.latest).is_some_and(is_open) {
             return Err(StoreError::Conflict);
         }
+
         let last = self.stored_record(&end.record, None);
         self.hand_for_append(end.hand, &end.record)?;
         self.check_time_out(end.hand, &end.record);
@@ -282,11 +289,13 @@ impl Data {
         hand.records.push(last);
         hand.results.clone_from(&end.results);
         self.remember_request(end.hand, &end.record);
+
         let table = self.tables.get_mut(&end.table).ok_or(StoreError::Conflict)?;
         table.latest = Some(LatestHand { id: end.hand, is_open: false });
         table.last_hand = end.record.hash;
         self.ended.push(end.hand);
         self.log.enqueue(Subject::Hand { table: end.table, number: table.hands, hand: end.hand }, end.record.hash);
+
         for result in &end.results {
             let chips = &mut table.chips.seats[result.seat];
             *chips = Chips::new(chips.units() + result.gain()).expect("nobody loses more than they have");
@@ -304,6 +313,7 @@ impl Data {
         if table.is_some_and(|table| table.records.iter().any(|at| at.request.as_ref() == Some(&change.request))) {
             return Err(StoreError::DuplicateRequest);
         }
+
         let table = match table {
             None if is_new => &default,
             Some(table) if !is_new => table,
@@ -313,6 +323,7 @@ impl Data {
         if tip.hash != change.previous || table.latest != change.latest {
             return Err(StoreError::Conflict);
         }
+
         let stream = Stream::Table(change.table);
         assert!(change.record.follows(&stream, tip), "record {} of {stream} breaks its chain", change.record.seq.0);
         assert!(is_new || table.currency == change.currency, "the currency of {stream} changes");
@@ -325,6 +336,7 @@ impl Data {
             }
             self.check_transfer(moved)?;
         }
+
         let stored = self.stored_record(&change.record, Some(&change.request));
         let table = self.tables.entry(change.table).or_default();
         table.records.push(stored);
@@ -348,6 +360,7 @@ impl Data {
         if tip.hash != moved.previous || moved.record.seq != tip.seq.next() {
             return Err(StoreError::Conflict);
         }
+
         let stream = Stream::Wallet(moved.transfer.wallet());
         assert!(moved.record.follows(&stream, tip), "record {} of the {stream} breaks its chain", moved.record.seq.0);
         match balance + moved.transfer.gain() {
@@ -362,6 +375,7 @@ impl Data {
         let gain = moved.transfer.gain();
         let subject = Subject::Wallet { player: moved.transfer.wallet(), seq: moved.record.seq };
         self.log.enqueue(subject, moved.record.hash);
+
         let wallet = self.wallets.entry(moved.transfer.wallet()).or_default();
         wallet.currency = moved.transfer.currency.clone();
         wallet.balance += gain;
@@ -372,6 +386,7 @@ impl Data {
             *self.deposited.entry(moved.transfer.currency.clone()).or_default() += gain;
             return;
         };
+
         let table = self.tables.get_mut(&id).expect("chips move at a table that exists");
         table.bank -= gain;
         let chips = match moved.transfer.kind {

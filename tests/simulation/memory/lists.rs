@@ -23,6 +23,7 @@ pub fn lobby(
     let mut found: Vec<_> = data.tables.iter().map(|(id, table)| ((created_at(table), *id), table)).collect();
     found.retain(|(key, table)| before.is_none_or(|before| *key < before) && matches_lobby_filter(filter, table));
     found.sort_by_key(|(key, _)| Reverse(*key));
+
     let row = |(key, table): ((Micros, TableId), &TableRow)| {
         let record = table.records.last().expect("a table has a record").record.clone();
         let previous = table.records.iter().rev().nth(1).map_or(Tip::default(), |before| before.record.tip());
@@ -64,6 +65,7 @@ pub fn transfers(data: &Data, query: &TransferQuery, after: Option<Seq>, limit: 
             && query.from.is_none_or(|from| stored_at >= from)
             && query.until.is_none_or(|until| stored_at < until)
     };
+
     let all = data.wallets.values().flat_map(|wallet| &wallet.records);
     let mut found: Vec<&StoredTransfer> = all.filter(belongs).collect();
     found.sort_by_key(|stored| query.of.position(stored));

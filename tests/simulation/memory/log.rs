@@ -45,6 +45,7 @@ impl LogRows {
         assert!(to.head.size <= self.confirmed_leaves as u64, "a head covers leaves that a failover can lose");
         let TreeRows { head, checkpoint, subtrees } = &mut self.hashed;
         assert!(to.head.size > head.size || to.head == *head, "the log only grows");
+
         *head = to.head;
         if let Some(note) = &to.checkpoint {
             *checkpoint = Some(note.clone());

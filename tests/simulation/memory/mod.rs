@@ -128,6 +128,7 @@ impl Store for MemoryStore {
         data.position_reads += 1;
         data.clock += data.position_millis.get(&table).map_or(0, |millis| millis * 1_000);
         let Some(row) = data.tables.get(&table) else { return Ok(None) };
+
         let records = latest.and_then(|hand| data.hands.get(&hand)).map(|hand| &hand.records);
         Ok(Some(Position {
             epoch: data.epoch,
@@ -212,6 +213,7 @@ impl Store for MemoryStore {
     async fn idle_tables(&self, after: Option<TableId>, limit: u32) -> Result<Vec<TableId>, StoreError> {
         let data = self.data();
         data.check_reachable()?;
+
         let is_idle = |table: &TableRow| {
             let is_between = !table.latest.is_some_and(|latest| latest.is_open);
             let has_run_out =
@@ -225,6 +227,7 @@ impl Store for MemoryStore {
             (is_seat_due || !table.is_closed && is_between && table.deal_after_ms.is_some() && stacks >= 2)
                 && !(0..=pause).contains(&(data.clock - last))
         };
+
         let rows = data.tables.iter().filter(|(id, table)| Some(**id) > after && is_idle(table));
         Ok(page(rows.map(|(id, _)| *id), limit))
     }

@@ -75,6 +75,7 @@ impl Data {
         let at_table = last.and_then(|entry| entry.kind.table());
         let record =
             at_table.and_then(|(id, seq)| self.tables[&id].records.iter().find(|entry| entry.record.seq == seq));
+
         match check
             .verdict(Some((newest.effective_kind.name().to_owned(), record.map(|entry| entry.record.bytes.clone()))))
         {
@@ -89,6 +90,7 @@ impl Data {
         if staff.find_request(request).is_some() {
             return Err(StoreError::DuplicateRequest);
         }
+
         let others = staff.cases(&request.subject).filter(|case| case.request.case_id != request.case_id);
         let kinds: Vec<_> = others.map(|case| case.request.kind).chain([request.kind]).collect();
         let strictest = [StaffKind::Freeze, StaffKind::Suspend].into_iter().find(|kind| kinds.contains(kind));
@@ -98,6 +100,7 @@ impl Data {
             request: request.clone(),
             effective_kind: strictest.filter(|_| request.kind != StaffKind::Seize).unwrap_or(request.kind),
         };
+
         if request.kind.is_suspension() {
             staff.add_pending(PlayerId::new(&request.subject).expect("a player"));
         }

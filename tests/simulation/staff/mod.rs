@@ -146,6 +146,7 @@ impl StaffSimulation {
                 .await
                 .expect("a table");
         }
+
         for player in PLAYERS {
             let wallet = player_id(player).wallet_key(&self.currency);
             let amount = chips(1_000_000);
@@ -165,6 +166,7 @@ impl StaffSimulation {
                 1 => TableCommand::SetSittingOut { player: player_id(name), sitting_out: false },
                 _ => TableCommand::LeaveSeat { player: player_id(name), after_hand: false },
             };
+
             if let Some(TableEvent::SeatLeft { player, chips, .. }) = self.change_table(table, command).await
                 && !chips.is_zero()
             {
@@ -201,10 +203,12 @@ impl StaffSimulation {
             if let Some(kind) = kinds.get(player) {
                 self.check_case(player, *kind).await;
             }
+
             let choices = [Suspend, Freeze, Reinstate, Reinstate, Reinstate];
             let kind = self.pick(if kinds.contains_key(player) { &choices[..] } else { &choices[..2] });
             let (record, open) = self.change_case(&self.context().staff_request(kind, player, "why", case_id)).await;
             assert_eq!(open.contains(&record), kind.is_suspension(), "{record:?} in {open:?}");
+
             self.mark_covered("another case stays open", kind == Reinstate && !open.is_empty());
             self.check_case(player, kind).await;
             kinds.insert(player, kind);
@@ -239,16 +243,19 @@ impl StaffSimulation {
             if self.random_below(3) == 0 {
                 self.simulate_outage().await;
             }
+
             self.change_pause(Pause).await;
             let dealt = hands();
             let stops = self.clock().stops;
             let context = self.context();
             self.wait(100).await;
+
             let deal = TableRequest::Deal { hand: dealt[0] + 1 };
             let refused =
                 self.call(async |dealer| dealer.play(TOURNAMENT[0], &context, &deal, &Viewer::Public).await).await;
             assert!(matches!(refused, Err(DealerError::Rejected { .. })), "{refused:?}");
             assert_eq!((hands(), self.clock().stops), (dealt, stops), "a pause stops the deals and the clock");
+
             self.change_pause(Resume).await;
         }
     }
@@ -284,6 +291,7 @@ impl StaffSimulation {
         let player = player_id(PLAYERS[4]);
         let suspend = self.context().staff_request(Suspend, player.as_str(), "why", "last");
         let pause = self.context().staff_request(Pause, &TOURNAMENT[0].to_string(), "why", "");
+
         tokio::join!(
             Box::pin(self.fleet.call(0, async |dealer| dealer.change_suspension(&player, &suspend, false).await)),
             Box::pin(self.fleet.call(0, async |dealer| dealer.pause_or_resume(TOURNAMENT[0], &pause).await)),
@@ -294,10 +302,12 @@ impl StaffSimulation {
         );
         let is_pending = || !self.fleet.store.data().staff.pending.is_empty();
         self.mark_covered("unfinished suspension", is_pending());
+
         // Run several rounds, because the job for pending suspensions retries a failed call only in its next round.
         for _ in 0..10 {
             self.run_jobs().await;
         }
+
         assert!(!is_pending());
         assert_eq!(TOURNAMENT.map(|table| self.table_state(table).settings.stops()), [self.clock().stops; 2]);
         for player in PLAYERS.into_iter().filter(|player| self.is_suspended(player)) {
@@ -313,6 +323,7 @@ impl StaffSimulation {
 async fn run_staff_simulation(fleet: Rc<Fleet>, seed: u64) -> (Currency, i64, BTreeSet<&'static str>) {
     let simulation = StaffSimulation::new(fleet, seed);
     simulation.set_up().await;
+
     tokio::join!(
         simulation.run_players(),
         simulation.manage_cases(""),
@@ -329,6 +340,7 @@ fn suspensions_and_pauses_hold_under_random_faults() {
     let runs = support::sample::size("RAZZ_SIMULATION_STAFF_RUNS", 1, RUNS);
     let first = crate::number_from_env("RAZZ_SIMULATION_SEED").unwrap_or(1);
     let mut covered = BTreeSet::new();
+
     for seed in first..first + runs {
         println!("RAZZ_SIMULATION_SEED={seed}");
         covered.extend(
@@ -338,6 +350,7 @@ fn suspensions_and_pauses_hold_under_random_faults() {
             .2,
         );
     }
+
     assert!(
         runs < RUNS || REQUIRED_CASES.iter().all(|case| covered.contains(case)),
         "only these were met: {covered:?}"

@@ -95,6 +95,7 @@ async fn removed_guest_learns_nothing_from_a_dealer_that_still_lists_them() {
     room.fold_out().await;
     let open = room.deal().await;
     let turn = open.view.legal.seat.expect("a turn");
+
     let fold = |hand, player| TableRequest::Act { hand, player, action: Action::Fold, expected_seq: None };
     let leave = TableCommand::LeaveSeat { player: player(GUEST), after_hand: false };
     let buy_in = TableRequest::Table(TableCommand::TakeSeat { seat: None, player: player(GUEST), chips: chips(1_001) });

@@ -54,12 +54,14 @@ fn page_queries(hands: &[SyntheticHand]) -> Vec<PageQuery> {
     queries.extend([None, Some("eve"), Some("dan")].map(|name| of(Currencies::All, name)));
     queries
         .extend([of(one_currency("play"), Some("eve")), HandQuery { from, until, ..of(one_currency("play"), None) }]);
+
     let lobbies = [("", true), ("", false), ("old", true), ("cup-1", true), ("cup-1", false)];
     let lobby = |(name, closed)| {
         PageQuery::Tables(LobbyFilter { currencies: one_currency(name), closed, ..Default::default() })
     };
     let hand_pages = queries.into_iter().flat_map(|query| [PageQuery::Hands(query.clone()), PageQuery::Export(query)]);
     let ann_tables = LobbyFilter { player: Some(player("ann")), currencies: Currencies::All, ..Default::default() };
+
     hand_pages
         .chain([PageQuery::Tables(ann_tables)])
         .chain(lobbies.map(lobby))
@@ -89,6 +91,7 @@ async fn read_page(store: &dyn Store, page: &PageQuery, hands: &[SyntheticHand])
 async fn check_page_costs(db: &TestDb, hands: &[SyntheticHand], max_cost: i64) {
     let mut before = db.read_count().await;
     let mut costs = Vec::new();
+
     for page in page_queries(hands) {
         let store = db.store().await;
         read_page(&*store, &page, hands).await;
@@ -96,6 +99,7 @@ async fn check_page_costs(db: &TestDb, hands: &[SyntheticHand], max_cost: i64) {
         let after = db.read_count().await;
         costs.push((after - std::mem::replace(&mut before, after), page));
     }
+
     println!("{} hands: {:?}", hands.len(), costs.iter().map(|(cost, _)| cost).collect::<Vec<_>>());
     costs.retain(|(cost, _)| !(1..=max_cost).contains(cost));
     assert!(costs.is_empty(), "with {} hands: {costs:#?}", hands.len());
@@ -108,6 +112,7 @@ async fn paged_queries_read_few_rows_on_postgres() {
         let db = TestDb::postgres().await;
         let hands = generate_hands(size);
         insert_hands(&db, &hands, size / 10).await;
+
         check_page_costs(&db, &hands, 1_500).await;
         run(&db.url(), "ANALYZE").await;
         check_page_costs(&db, &hands, 1_500).await;
@@ -122,6 +127,7 @@ async fn paged_queries_read_little_of_the_sqlite_file() {
         let db = TestDb::sqlite();
         let hands = generate_hands(size);
         insert_hands(&db, &hands, size / 10).await;
+
         check_page_costs(&db, &hands, 250).await;
     }
 }

@@ -56,6 +56,7 @@ async fn insert_hands(db: &TestDb, hands: &[SyntheticHand], tournaments: u32) {
             write!(sql, "INSERT INTO {into} VALUES ({});", rows.join("), (")).expect("text");
         }
     };
+
     let cups = (1_000..1_000 + tournaments).map(|number| (number, format!("cup-{}", number % 2), true));
     let tables: BTreeSet<_> =
         hands.iter().map(|entry| (entry.table, entry.currency.to_owned(), false)).chain(cups).collect();
@@ -66,6 +67,7 @@ async fn insert_hands(db: &TestDb, hands: &[SyntheticHand], tournaments: u32) {
         "tables (id, seq, hash, small_bet, seat_count, closed, leaving, currency)",
         tables.iter().map(row).collect(),
     );
+
     let seats = hands.iter().flat_map(|hand| hand.players.map(|name| (name, hand.currency, hand.table)));
     let seats: BTreeSet<_> = seats.chain((1_000..1_000 + tournaments).map(|at| ("ann", "cup-0", at))).collect();
     let row = |(seq, &(name, currency, at)): (u32, _)| {
@@ -73,12 +75,14 @@ async fn insert_hands(db: &TestDb, hands: &[SyntheticHand], tournaments: u32) {
     };
     let columns = "player, seq, actor, request_id, amount, table_id, table_seq, seat, hash, bytes";
     insert(&format!("wallet_records ({columns})"), (1..).zip(&seats).map(row).collect());
+
     let cup_wallets = (0..tournaments).map(|number| format!("{number} cup-{}", number * 2 / tournaments));
     let wallets: BTreeSet<_> = seats.iter().map(|(name, currency, _)| key(name, currency)).chain(cup_wallets).collect();
     insert(
         "wallets (player, seq, hash, balance)",
         wallets.iter().map(|key| format!("'{key}', 1, {hash}, 0")).collect(),
     );
+
     let row = |(number, hand): (u32, &SyntheticHand)| {
         format!("{}, {}, {number}, {blob}'', {blob}''{value}", id(hand.id.0), id(table_id(hand.table).0))
     };
@@ -88,6 +92,7 @@ async fn insert_hands(db: &TestDb, hands: &[SyntheticHand], tournaments: u32) {
     };
     let rows = hands.iter().flat_map(|hand| [row(hand, 1), row(hand, 2)]).collect();
     insert("hand_players (hand, seat, player, put_in, won, rake, ended)", rows);
+
     db.store().await.close().await;
     db.tamper(&(sql + "COMMIT")).await;
 }
@@ -109,9 +114,11 @@ async fn filtered_hand_queries_return_same_results_as_in_memory_search(db: &Test
             players: [if one < 200 { "ann" } else { "bob" }, if other < 30 { "cid" } else { "dan" }],
         }
     };
+
     let hands: Vec<SyntheticHand> = (0..120).map(build_hand).collect();
     insert_hands(db, &hands, 0).await;
     let store = db.store().await;
+
     for case in 0..72 {
         let query = HandQuery {
             currencies: [one_currency(""), one_currency("play"), one_currency("cup"), Currencies::All][case % 4]
@@ -121,18 +128,21 @@ async fn filtered_hand_queries_return_same_results_as_in_memory_search(db: &Test
             from: (case >= 24).then(|| hands[50].id.began_at()),
             until: (case >= 48).then(|| hands[90].id.began_at()),
         };
+
         let newest: Vec<_> = matching_hands(&hands, &query).map(|hand| hand.id).collect();
         let mut ends: Vec<_> =
             matching_hands(&hands, &query).map(|entry| HandEnd { number: entry.ended, hand: entry.id }).collect();
         ends.retain(|end| end.number <= 230);
         ends.sort_by_key(|end| end.number);
         let limit = [1, 2, 3, 7, 20][case % 5];
+
         let mut before = None;
         for page in newest.rchunks(limit as usize).chain([&[][..]]) {
             let found = store.hands(&query, before, limit).await.expect("a page");
             assert!(found.iter().rev().eq(page), "{query:?} in pages of {limit}");
             before = found.last().copied();
         }
+
         let numbers = ends.chunk_by(|one, next| one.number == next.number).collect::<Vec<_>>();
         let mut after = 0;
         for page in numbers.chunks(limit as usize).chain([&[][..]]) {

@@ -41,6 +41,7 @@ async fn backup_under_load_contains_every_acknowledged_command() {
     let load = ["load", "--tables", "4", "--rate", "150", "--seconds", "600", "--journal", path_str(&written)];
     let mut load = Process::start(&[&load[..], &["--connect", &serve.addr().to_string()]].concat());
     let hand = wait_for_ended_hand(&path).await;
+
     let commands: [(&[&str], i32, &str); 10] = [
         (&["evidence", &hand, "--out", "-"], 0, &hand),
         (&["export", "--format", "json", "--out", "-"], 0, &hand),
@@ -65,6 +66,7 @@ async fn backup_under_load_contains_every_acknowledged_command() {
     assert!(output.contains("razz.db.tlog-key: the key of the log"), "{output}");
     assert!(load.is_running(), "no command was refused");
     drop(load);
+
     assert_eq!(fs::metadata(&copy).expect("the copy").permissions().mode() & 0o777, 0o600);
     Records::from_sqlite(&copy).await.assert_contains(&journal::read(&before));
     assert_exits(&copy, &["reconcile", "--key-file", path_str(&path.with_extension("db.key"))], 0, "");
@@ -76,13 +78,16 @@ async fn play_can_resume_from_a_backup() {
     let model = populate(&path).await;
     let old = folder.path().join("old.db");
     create_old_database(&old, 1, &path).await;
+
     for (source, expected) in [(&old, "not checked: the records"), (&path, "hands: 2")] {
         let copy = source.with_extension("it's a copy?");
         let before = fs::read(source).expect("the file");
+
         let output = assert_exits(source, &["backup", "--out", path_str(&copy)], 0, expected);
         assert!(output.contains("NO FILE FOUND (see --key-file)"), "{output}");
         assert!(before == fs::read(source).expect("the file"), "the source was changed");
         assert_eq!(schema_version(&copy).await, schema_version(source).await);
+
         let store = open_store(&copy).await;
         let mut model = model.clone();
         model.commit(&store, model.act("act")).await.expect("the hand goes on");
@@ -98,7 +103,9 @@ async fn inconsistent_backup_is_kept_and_reported() {
     run_sql(&mut conn, "DROP TRIGGER wallets_are_kept; DELETE FROM wallets").await.expect("damaged");
     conn.close().await.expect("closed");
     let copy = folder.path().join("copy.db");
+
     assert_exits(&path, &["backup", "--out", path_str(&copy)], 1, "does not reconcile");
+
     assert_exits(&copy, &["reconcile"], 1, "p1-of-1");
 }
 
@@ -114,6 +121,7 @@ async fn failed_backup_leaves_no_files() {
         fs::write(file(name), bytes).expect("written");
     }
     let before = list_files(folder.path());
+
     for (source, out, expected) in [
         (&path, "letter", "already exists"),
         (&path, "razz.db", "already exists"),

@@ -93,6 +93,7 @@ async fn sqlite_schema_rejects_damaging_statements() {
     let (_folder, path) = temp_db_path();
     let model = populate(&path).await;
     let mut conn = raw_connection(&path).await;
+
     for &(sql, rule) in DAMAGING_STATEMENTS {
         match run_sql(&mut conn, sql).await {
             Ok(()) => panic!("accepted: {sql}"),
@@ -100,6 +101,7 @@ async fn sqlite_schema_rejects_damaging_statements() {
         }
     }
     conn.close().await.expect("closed");
+
     let store = open_store(&path).await;
     assert_matches_model(&store, &model).await;
     assert_eq!(store.strays(9).await, Ok(vec![]));

@@ -89,7 +89,9 @@ async fn populate(path: &Path) -> Model {
 async fn reopened_database_keeps_its_data() {
     let (_folder, path) = temp_db_path();
     let mut model = populate(&path).await;
+
     let store = SqliteStore::open_existing(&path).await.expect("a store");
+
     assert_matches_model(&store, &model).await;
     model.commit(&store, model.act("act")).await.expect("the hand goes on");
 }
@@ -106,6 +108,7 @@ async fn database_files_are_readable_only_by_owner() {
     let (folder, path) = temp_db_path();
     let store = open_store(&path).await;
     Model::with_open_hand(&store, 1).await;
+
     for file in std::fs::read_dir(folder.path()).expect("the folder") {
         let file = file.expect("a file");
         let mode = file.metadata().expect("its rights").permissions().mode();
@@ -118,7 +121,9 @@ async fn closed_store_returns_unreachable_error() {
     let (_folder, path) = temp_db_path();
     let store = open_store(&path).await;
     let model = Model::with_open_hand(&store, 1).await;
+
     store.close().await;
+
     let unreachable =
         |error: Option<StoreError>| assert!(matches!(error, Some(StoreError::Unreachable(_))), "{error:?}");
     unreachable(store.commit(model.epoch, model.act("act")).await.err());
@@ -137,6 +142,7 @@ async fn newer_schema_is_rejected_and_left_unchanged() {
     run_sql(&mut conn, newer).await.expect("written by a later version");
     conn.close().await.expect("closed");
     let before = std::fs::read(&path).expect("the file");
+
     assert_eq!(open_error(&path).await, StoreError::NewerFormat { found: 9000, known: 22 });
     assert_eq!(SqliteStore::open_reader(&path).await.err(), Some(open_error(&path).await));
     assert!(before == std::fs::read(&path).expect("the file"), "the file was changed");
@@ -149,6 +155,7 @@ async fn corrupt_or_foreign_database_cannot_be_opened() {
         assert!(matches!(error, StoreError::Corrupt(_)), "{error:?}");
         assert!(!error.to_string().contains("damaged"), "{error}");
     };
+
     std::fs::write(&path, "Dear diary, today I was dealt the wheel.".repeat(100)).expect("written");
     is_corrupt(open_error(&path).await);
 
@@ -184,6 +191,7 @@ async fn deleted_rows_affect_only_their_own_table() {
     let other = Model::with_open_hand(&store, 2).await;
     let hand = store.hand_id(model.id, 1).await.expect("an answer").expect("the settled hand");
     store.close().await;
+
     let mut conn = raw_connection(&path).await;
     let damage = "DROP TRIGGER hands_are_kept; DROP TRIGGER table_records_are_kept; DROP TRIGGER wallets_are_kept; \
                   DELETE FROM hands WHERE number = 1 AND table_id = (SELECT min(id) FROM tables); \
@@ -197,9 +205,11 @@ async fn deleted_rows_affect_only_their_own_table() {
     let orphans: Vec<String> = orphans.iter().map(|orphan| format!("{}: no {}", orphan.what, orphan.missing)).collect();
     let records = format!("records of hand {hand}: no hand");
     assert_eq!(orphans, [&*records, &records.replace("records", "results"), "transfers of p1-of-1: no wallet"]);
+
     assert!(matches!(store.table(model.id).await, Err(StoreError::Corrupt(_))));
     let tables = store.tables(None, 9).await.expect("both tables");
     assert!(tables[0].row.is_err() && tables[1].row.is_ok(), "{tables:?}");
+
     // The damaged table is the older one, so it is listed last. Its key still works as a page cursor.
     let lobby = store.lobby(&LobbyFilter::default(), None, 9).await.expect("both tables");
     assert!(lobby[0].row.is_ok() && matches!(lobby[1].row, Err(StoreError::Corrupt(_))), "{lobby:?}");

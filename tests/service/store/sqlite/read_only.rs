@@ -60,6 +60,7 @@ impl UnprivilegedUser {
             chown(path, self.user, self.user).expect("given away");
             fs::set_permissions(path, Permissions::from_mode(mode)).expect("set");
         };
+
         for &(folder_mode, file_mode) in modes {
             fs::create_dir(&folder).expect("a folder");
             for suffix in suffixes {
@@ -69,6 +70,7 @@ impl UnprivilegedUser {
             }
             set_access(&folder, folder_mode);
             let before = snapshot_folder(&folder);
+
             for (args, code, expected) in commands {
                 let mut command = command_for(path_str(&home.join("program")), args);
                 command.arg("--database").arg(folder.join("razz.db")).current_dir(home).env("TMPDIR", home);
@@ -81,6 +83,7 @@ impl UnprivilegedUser {
                 assert!(ended.code == Some(*code) && output.contains(expected), "{case}: {:?} {output}", ended.code);
                 assert!(snapshot_folder(&folder) == before, "{case}: the folder was changed");
             }
+
             set_access(&folder, 0o700);
             fs::remove_dir_all(&folder).expect("deleted");
             let _ = fs::remove_file(home.join("backup.db"));
@@ -96,6 +99,7 @@ async fn write_protected_database_allows_readers_and_rejects_writers() {
     let auditor = UnprivilegedUser::new();
     // Create and close the database first, so that the main file is valid even without its write-ahead log.
     open_store(&path).await.close().await;
+
     let serve = ServeProcess::start(&path);
     let mut client = serve.client().await;
     let mut table = SixMaxTable::new(1, 1000, NO_DELAY);
@@ -104,6 +108,7 @@ async fn write_protected_database_allows_readers_and_rejects_writers() {
     let hand = void_latest_hand(&mut client, &table).await.hand_id;
     assert_exits(&path, &["evidence", &hand, "--out", "-"], 0, &hand);
     serve.kill();
+
     let readers: [(&[&str], i32, &str); 8] = [
         (&["reconcile", "--check-decks"], 0, "1 table, 1 hand,"),
         (&["backup", "--out", "backup.db"], 0, "hands: 1"),
@@ -117,6 +122,7 @@ async fn write_protected_database_allows_readers_and_rejects_writers() {
     let writers: [&[&str]; 3] =
         [&["recover"], &["serve", "--listen", "127.0.0.1:0"], &["show", &hand, "--open", "--reason", "a complaint"]];
     let writers = writers.map(|args| (args, 3, "is read-only, but this command writes"));
+
     for left in [&["-wal", "-shm", "-lock"][..], &["-wal"], &[]] {
         if left.is_empty() {
             open_store(&path).await.close().await;
@@ -134,6 +140,7 @@ async fn older_schema_is_read_without_changing_the_file() {
     populate(&path).await;
     let old = folder.path().join("old.db");
     create_old_database(&old, 1, &path).await;
+
     let readers: [(&[&str], i32, &str); 2] =
         [(&["reconcile"], 0, "1 table, 2 hands,"), (&["backup", "--out", "backup.db"], 0, "older version")];
     auditor.run_on_copy(&old, &[""], &MODES, &readers);
@@ -148,8 +155,10 @@ async fn evidence_command_does_not_sign_log_in_write_protected_database() {
     let hand = sqlx::query_scalar::<_, sqlx::types::Uuid>("SELECT hand FROM hand_players").fetch_one(&mut conn).await;
     conn.close().await.expect("closed");
     fs::set_permissions(&path, Permissions::from_mode(0o400)).expect("set");
+
     let output =
         assert_exits(&path, &["evidence", &hand.expect("a hand").to_string(), "--out", "-"], 3, "use a writable copy");
+
     assert!(output.contains("not in the signed log yet"), "{output}");
 }
 
@@ -159,9 +168,11 @@ async fn reader_sees_commits_of_writer_that_already_closed() {
     let model = populate(&path).await;
     let reader = SqliteStore::open_reader(&path).await.expect("a reader");
     assert_matches_model(&reader, &model).await;
+
     let store = open_store(&path).await;
     let model = Model::with_open_hand(&store, 2).await;
     store.close().await;
+
     assert_matches_model(&reader, &model).await;
 }
 
@@ -173,6 +184,8 @@ async fn reader_sees_new_commits_after_a_dealer_crash() {
     let serve = ServeProcess::start(&path);
     let mut table = SixMaxTable::new(1, 1000, NO_DELAY);
     assert!(reader.table(table.table_id()).await.expect("read").is_none());
+
     set_up_table(&mut serve.client().await, &mut table).await;
+
     assert!(reader.table(table.table_id()).await.expect("read").is_some());
 }

@@ -34,16 +34,19 @@ async fn second_writer_is_rejected_even_if_file_is_linked_or_renamed() {
     let [soft, hard, moved] = ["soft.db", "hard.db", "moved.db"].map(|name| folder.path().join(name));
     std::os::unix::fs::symlink(&path, &soft).expect("a link");
     fs::hard_link(&path, &hard).expect("a link");
+
     for name in [&path, &soft, &hard] {
         assert_eq!(open_error(name).await, StoreError::Held, "{name:?}");
     }
     assert_exits(&soft, &["reconcile"], 0, "");
     // A reader that used the hard link would not find the write-ahead log, so it must be rejected.
     assert_exits(&hard, &["reconcile"], 3, "another process is using the database");
+
     fs::remove_file(&hard).expect("deleted");
     fs::rename(&path, &moved).expect("moved");
     assert_eq!(open_error(&moved).await, StoreError::Held);
     fs::rename(&moved, &path).expect("moved back");
+
     serve.kill();
     Model::with_open_hand(&open_store(&soft).await, 2).await;
 }
@@ -53,8 +56,10 @@ async fn second_store_in_same_process_preserves_file_locks() {
     let (folder, path) = temp_db_path();
     populate(&path).await;
     let _store = open_store(&path).await;
+
     assert_eq!(SqliteStore::open_existing(&path).await.err(), Some(StoreError::Held));
     SqliteStore::open_reader(&path).await.expect("a reader").close().await;
+
     // If the locks were lost, this command would assume that it is the last user and delete the write-ahead log.
     assert_exits(&path, &["keys", "list"], 0, "");
     assert!(folder.path().join("razz.db-wal").exists());
@@ -67,6 +72,7 @@ async fn release_0_1_and_current_version_lock_each_other_out() {
     let old = folder.path().join("old.db");
     let copy = folder.path().join("copy.db");
     create_old_database(&old, 1, &path).await;
+
     let _serve = ServeProcess::start(&path);
     assert!(open_like_release_0_1(&path).await.is_err_and(|error| error.to_string().contains("locked")));
 
@@ -84,10 +90,12 @@ async fn reader_rejects_older_schema_while_writer_holds_lock() {
     let model = populate(&path).await;
     let old = folder.path().join("old.db");
     create_old_database(&old, 6, &path).await;
+
     let writer = fs::File::create(folder.path().join("old.db-lock")).expect("a file");
     writer.lock().expect("locked, as by a dealer of that schema");
     assert_eq!(SqliteStore::open_reader(&old).await.err(), Some(StoreError::Held));
     assert_eq!(schema_version(&old).await, 6);
+
     writer.unlock().expect("unlocked");
     assert_matches_model(&SqliteStore::open_reader(&old).await.expect("a reader"), &model).await;
 }
@@ -98,6 +106,7 @@ async fn reader_sees_successive_writers_and_cannot_write() {
     let mut model = populate(&path).await;
     let reader = SqliteStore::open_reader(&path).await.expect("a reader");
     assert!(reader.is_shared(), "its caches must be checked");
+
     for request in ["one", "two"] {
         assert!(reader.commit(model.epoch, model.deposit(1, request, 5)).await.is_err());
         let store = open_store(&path).await;
@@ -105,6 +114,7 @@ async fn reader_sees_successive_writers_and_cannot_write() {
         assert_matches_model(&reader, &model).await;
         store.close().await;
     }
+
     reader.close().await;
     assert_eq!(fs::read_dir(folder.path()).expect("the folder").count(), 1, "only the database stays");
 }
@@ -114,12 +124,14 @@ async fn external_database_lock_causes_an_outage() {
     let (_folder, path) = temp_db_path();
     let store = open_store(&path).await;
     let mut model = Model::with_open_hand(&store, 1).await;
+
     let mut outside = raw_connection(&path).await;
     raw_sql("BEGIN IMMEDIATE").execute(&mut outside).await.expect("locked");
     let refused = store.commit(model.epoch, model.act("act")).await.expect_err("no write");
     assert!(refused.is_outage() && refused.to_string().contains("another program has locked"), "{refused}");
     assert_matches_model(&store, &model).await;
     assert_eq!(store.commit(model.epoch, model.act("act")).await, Err(refused));
+
     outside.close().await.expect("closed");
     // Other writers must be rejected even though the store has not reconnected yet.
     assert_eq!(open_error(&path).await, StoreError::Held);
@@ -135,6 +147,7 @@ async fn long_read_blocks_no_commit_and_wal_shrinks_afterwards() {
     let store = open_store(&path).await;
     let mut model = Model::with_open_hand(&store, 1).await;
     let wal_bytes = || fs::metadata(path.with_extension("db-wal")).expect("the log").len();
+
     let mut reader = raw_connection(&path).await;
     raw_sql("BEGIN; SELECT * FROM tables").execute(&mut reader).await.expect("a read that goes on");
     run_sql(&mut raw_connection(&path).await, &format!("CREATE TABLE ballast AS SELECT zeroblob({LIMIT})"))
@@ -144,6 +157,7 @@ async fn long_read_blocks_no_commit_and_wal_shrinks_afterwards() {
         model.commit(&store, model.deposit(1, request, 5)).await.expect("deposited");
     }
     assert!(wal_bytes() > LIMIT);
+
     reader.close().await.expect("closed");
     for request in ["three", "four"] {
         model.commit(&store, model.deposit(1, request, 5)).await.expect("deposited");

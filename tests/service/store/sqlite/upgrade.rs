@@ -24,6 +24,7 @@ pub(super) async fn create_old_database(path: &Path, schema: i64, source: &Path)
     let mut conn = raw_connection(path).await;
     let migrator = Migrator::new(support::root().join("migrations/sqlite")).await.expect("the migrations");
     migrator.run_to(schema, &mut conn).await.expect("an older schema");
+
     sqlx::query("ATTACH ? AS source").bind(source.to_str()).execute(&mut conn).await.expect("attached");
     // Drop the triggers during the copy, so that the rows are inserted unchanged.
     let triggers = "FROM main.sqlite_schema WHERE type = 'trigger'";
@@ -52,13 +53,17 @@ async fn dump_database(path: &Path) -> Vec<String> {
 async fn migrated_database_keeps_data_and_supports_currencies() {
     let (folder, source) = temp_db_path();
     let model = populate(&source).await;
+
     for schema in [1, 6, 11] {
         let path = folder.path().join(format!("{schema}.db"));
         create_old_database(&path, schema, &source).await;
+
         open_store(&path).await.close().await;
         assert_eq!(dump_database(&path).await, dump_database(&source).await, "from schema {schema}");
+
         let store = open_store(&path).await;
         assert_matches_model(&store, &model).await;
+
         let mut model = model.clone();
         model.commit(&store, model.withdraw(1, "out", 100)).await.expect("an old wallet goes on");
         assert_matches_model(&store, &Model::with_players_in(&store, 2, currency("cup"), &[100]).await).await;
@@ -72,6 +77,7 @@ async fn database_at_schema_11_is_read_without_a_temporary_copy() {
     populate(&source).await;
     let path = folder.path().join("11.db");
     create_old_database(&path, 11, &source).await;
+
     for args in [&["reconcile"][..], &["export", "--format", "csv", "--out", "-"]] {
         let ended = command(args).arg("--database").arg(&path).env("TMPDIR", "/nowhere").output_with_timeout();
         assert!(ended.as_ref().is_ok_and(|ended| ended.status.success()), "{ended:?}");
@@ -85,11 +91,13 @@ async fn migration_preserves_staff_record_digest() {
     let insert = "INSERT INTO staff_records (number, kind, subject, reason, caller, request_id, request_hash) \
                   VALUES (1, 'freeze', 'ann', 'why', 'desk', 'id', zeroblob(32))";
     run_sql(&mut raw_connection(&source).await, insert).await.expect("a record");
+
     let digests = async |store: SqliteStore| {
         let records = store.parts().staff.expect("the part").staff_records(StaffQuery::From(1), 10).await;
         store.close().await;
         records.expect("readable").iter().map(StaffRecord::digest).collect::<Vec<_>>()
     };
+
     for (version, count) in [(11, 0), (19, 1)] {
         let path = folder.path().join(format!("{version}.db"));
         create_old_database(&path, version, &source).await;

@@ -48,6 +48,7 @@ async fn assert_cases(set_up: &[Step], cases: &[Case]) {
             mismatches.push(format!("case {index}: expected {expected:?}, got {findings:#?} and {warnings:#?}"));
         }
     }
+
     assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
 }
 
