@@ -19,7 +19,7 @@ replicas: 2
 finishUpgrade: true
 
 # After a restore, set this to the current time, such as "2027-01-31T19:30:00Z". Before the dealers start, a job then
-# voids the unfinished hands that were dealt earlier. See docs/operate/restore.md#on-kubernetes.
+# voids the unfinished hands that were dealt earlier. See docs/operate/restore-kubernetes.md.
 voidDealtBefore: ""
 # After a restore, set this to a new name, such as restore-20270131. The same job then stops play until you resume it.
 # Each name stops play only once. With replicas: 0 and finishUpgrade, `migrate --finish` runs first, which a backup of

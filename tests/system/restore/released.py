@@ -6,7 +6,7 @@ import shutil
 
 from node import Node
 from support import MINIMAL, run
-from terminal import ROOT, Client, Terminal, block, wait_for
+from terminal import CONTAINER_PAGES, ROOT, Client, Terminal, block, wait_for
 
 RELEASE = ROOT / "tests/compat/380791b/postgres"
 FILES = json.loads((RELEASE / "init/folder.json").read_text())["files"]
@@ -79,7 +79,7 @@ def with_compose(server: Node) -> None:
         install(terminal, server)
         shutil.copy(ROOT / "deploy/make-passwords", terminal.folder)
         terminal.run("mkdir keys tokens && cp deck.key razz.key && ./make-passwords")
-        terminal.run(block("<razz.key"))
+        terminal.run(block("<razz.key", CONTAINER_PAGES["With Compose"]))
         terminal.run("docker compose run --rm keys")
         hands, stolen = terminal.count("hands"), terminal.issue("till-3", "cashier", key="tokens/tokens.pem")
         output = terminal.follow(1, 8)

@@ -27,6 +27,13 @@ from support import BINARY, PATIENCE, Object
 T = TypeVar("T")
 ROOT = Path(__file__).resolve().parents[3]
 PAGE = (ROOT / "docs/operate/restore.md").read_text()
+CONTAINER_PAGES = {
+    "With Compose": (ROOT / "docs/operate/restore-compose.md").read_text(),
+    "On Kubernetes": (ROOT / "docs/operate/restore-kubernetes.md").read_text(),
+}
+STEPS = range(1, 16)
+# For each step of those two pages, the corresponding step of restore.md.
+CONTAINER_STEPS = (1, 2, 3, 7, 9, 10, 11, 12, 14, 15)
 BLOCK = r"^ *```(?:sh|json)\n(.*?)^ *```"
 
 
@@ -36,17 +43,29 @@ def block(text: str, page: str = PAGE) -> str:
     return textwrap.dedent(found)
 
 
-def section(title: str) -> str:
-    return PAGE.split(f"\n## {title}\n")[1].split("\n## ")[0]
+def section(title: str, page: str = PAGE) -> str:
+    return page.split(f"\n## {title}\n")[1].split("\n## ")[0]
+
+
+def numbered_blocks(page: str) -> list[str]:
+    """The commands of a page's steps, each of which must have one block."""
+    text = section("The steps", page)
+    steps = re.findall(rf"(?ms)^(\d+)\. .*?{BLOCK}", text)
+    assert [int(number) for number, _ in steps] == list(range(1, text.count("```sh") + 1))
+    return [code for _, code in steps]
 
 
 def read_steps(variant: str) -> dict[int, str]:
-    """The commands of each step. Those that replace several steps get the first one's number."""
-    steps = {int(number): code for number, code in re.findall(rf"(?ms)^(\d+)\. .*?{BLOCK}", section("The steps"))}
-    assert list(steps) == list(range(1, 16)) and section("The steps").count("```sh") == len(steps)
-    replacement = rf"(?ms)Replace \*\*steps? (\d+)(?: to (\d+))?\*\*.*?{BLOCK}"
-    for first, last, code in re.findall(replacement, section(variant) if variant else ""):
-        steps |= dict.fromkeys(range(int(first), int(last or first) + 1), "") | {int(first): code}
+    """The commands of each step, numbered as in restore.md. A variant leaves the steps empty that it has merged."""
+    if variant in CONTAINER_PAGES:
+        blocks = numbered_blocks(CONTAINER_PAGES[variant])
+        steps = dict.fromkeys(STEPS, "") | dict(zip(CONTAINER_STEPS, blocks, strict=True))
+    else:
+        steps = dict(zip(STEPS, numbered_blocks(PAGE), strict=True))
+        replacement = rf"(?ms)Replace \*\*steps (\d+) to (\d+)\*\*.*?{BLOCK}"
+        for first, last, code in re.findall(replacement, section(variant) if variant else ""):
+            steps |= dict.fromkeys(range(int(first), int(last) + 1), "") | {int(first): code}
+
     assert [number for number, code in steps.items() if "resume-play" in code] == [len(steps)]
     return {number: textwrap.dedent(code) for number, code in steps.items()}
 
@@ -122,7 +141,8 @@ class Terminal(ExitStack):
             commands = re.sub(r"@db1/(\w+)[^']*", rf"@{self.server.address}/\1", commands)
         if "dealer.example.com" in commands:
             commands = commands.replace("https://dealer.example.com:50051", address_in(self.folder / "usual.log"))
-        return commands.replace("/usr/local/share/doc/razz-dealer", str(ROOT)).replace(":50059", ":0")
+        commands = re.sub(r"TOOL=\S*after-restore", f"TOOL={ROOT}/deploy/after-restore", commands)
+        return commands.replace(":50059", ":0")
 
     def run(self, commands: str, exit_code: int = 0) -> str:
         """Returns standard output. Each line, or chain of lines, counts towards the exit code."""
