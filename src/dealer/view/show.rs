@@ -57,6 +57,7 @@ pub(crate) async fn delayed_hand_view(
     viewer: &Viewer,
 ) -> Result<HandResponse, DealerError> {
     let mut view = hand_view(state, hand, viewer).await?;
+    view.view.compare_terms(&hand, table.table.settings());
 
     let delay = i64::from(hand.opening().settings.spectator_delay_ms) * 1000;
     if delay > 0 {
@@ -178,7 +179,11 @@ pub(crate) async fn table_view_with_hand(
     viewer: &Viewer,
 ) -> Result<TableResponse, DealerError> {
     let shown = match shown {
-        Some(shown) => Some(hand_view(state, shown, viewer).await?),
+        Some(shown) => {
+            let mut response = hand_view(state, shown, viewer).await?;
+            response.view.compare_terms(&shown, table.table.settings());
+            Some(response)
+        }
         None => None,
     };
     Ok(TableResponse::from_cached(state, table, shown))

@@ -233,6 +233,7 @@ impl Hand {
         self.legal().offer(action).filter(|offer| offer.to == to && offer.all_in == all_in)?;
         self.first_to_bet = None;
         self.last_to_bet = Some(seat);
+        self.player_mut(seat)?.last_action = Some(action);
         match action {
             Action::Fold => self.player_mut(seat)?.folded = true,
             Action::Check => self.mark_acted(seat),

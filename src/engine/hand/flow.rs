@@ -127,6 +127,7 @@ impl Hand {
             if let Some(player) = player {
                 player.wager = Chips::ZERO;
                 player.acted = false;
+                player.last_action = None;
                 player.betting_closed = false;
             }
         }

@@ -1,6 +1,6 @@
 //! The state of one player in a hand.
 
-use super::event::Street;
+use super::event::{Action, Street};
 use super::opening::DealtIn;
 use crate::engine::values::card::Card;
 use crate::engine::values::chips::Chips;
@@ -25,6 +25,8 @@ pub struct Player {
     pub folded: bool,
     /// Whether the player has acted in the current round.
     pub(super) acted: bool,
+    /// The player's last action in the current round.
+    pub(in crate::engine) last_action: Option<Action>,
     /// Whether the betting is closed to the player: they have acted, and there has been no full raise since (R19).
     pub(in crate::engine) betting_closed: bool,
     /// The deck positions of the down cards, in the order dealt.

@@ -1,6 +1,7 @@
 //! Builds the view of a hand for one viewer (promise 3 in `docs/guarantees.md`). Cards that the viewer may not see are
 //! left out, so code that handles the view cannot leak them.
 
+pub(super) mod details;
 pub(super) mod viewer;
 
 use super::hand::betting::Legal;
@@ -17,6 +18,7 @@ use super::values::low::{Low, low_in_words};
 use super::values::player_id::PlayerId;
 use super::values::player_name::PlayerName;
 use super::values::seat::Seat;
+use details::ViewDetails;
 use viewer::{CardVisibility, Viewer};
 
 /// How far a hand has progressed: playing, played out, settled or voided.
@@ -145,6 +147,9 @@ impl View {
         let mut seats = Vec::with_capacity(dealt_in.len());
         seats.extend(dealt_in.filter_map(|dealt| Some(seat_view(dealt, hand.player(dealt.seat)?))));
 
+        let mut legal = hand.legal();
+        legal.view_details = ViewDetails::of(hand);
+
         let is_secret = |seat: &SeatView| {
             !seat.down.is_empty() && hand.sight(&Viewer::Public, seat.seat) == CardVisibility::Nothing
         };
@@ -160,7 +165,7 @@ impl View {
             common: hand.common(),
             pots: hand.pots(),
             total_pot: hand.total_pot(),
-            legal: hand.legal(),
+            legal,
             shown_order: hand.shown().collect(),
             deck_root: hand.opening().bond.root,
             // A voided hand pays nothing, even if pots were awarded before it was voided (R39).

@@ -2,7 +2,7 @@
 
 use super::hand::hand_to_proto;
 use crate::dealer::{DealerError, TableResponse, WalletResponse};
-use crate::engine::{Chips, CurrentLevel, LeaveCause, Micros, PlayerName, Seat, TableState, Tournament};
+use crate::engine::{Chips, CurrentLevel, LeaveCause, Micros, PlayerName, Seat, TableState, Tournament, View};
 use crate::ledger::{Seq, TableId, TransferKind};
 use crate::pb;
 pub(super) use crate::pb::timestamp;
@@ -40,6 +40,9 @@ pub(super) fn display_name(name: Option<&PlayerName>) -> String {
 pub fn table_to_proto(answer: &TableResponse, play_stopped: bool) -> pb::Table {
     let state = &answer.state;
     let occupants = state.seats.iter().filter_map(|(seat, occupant)| Some((seat, occupant.as_ref()?)));
+    let view = answer.hand.as_ref().map(|hand| &hand.view);
+    let has_missed_turns = |seat| view.is_some_and(|view| view.has_missed_turns(seat));
+
     let players = occupants.map(|(seat, occupant)| pb::TablePlayer {
         seat: seat_number(seat),
         player_id: occupant.player.to_string(),
@@ -50,6 +53,8 @@ pub fn table_to_proto(answer: &TableResponse, play_stopped: bool) -> pb::Table {
         card_key: occupant.card_key.as_ref().map(|key| key.bytes().to_vec()).unwrap_or_default(),
         display_name: display_name(occupant.name.as_ref()),
         plays_on: occupant.plays_on,
+        away: (occupant.sitting_out || occupant.leaving)
+            .then(|| state.is_away(seat) || occupant.sitting_out && has_missed_turns(seat)),
         cut_pledge: answer.pledges[seat].as_ref().map(|pledge| pledge.bytes().to_vec()).unwrap_or_default(),
     });
     let level = state.settings.tournament.as_ref().zip(answer.level);
@@ -64,6 +69,7 @@ pub fn table_to_proto(answer: &TableResponse, play_stopped: bool) -> pb::Table {
         seq: saturating_i32(answer.tip.seq.0),
         record_hash: answer.tip.hash.0.to_vec(),
         play_stopped,
+        terms_changed: view.is_some_and(View::have_terms_changed),
         create_time: Some(timestamp(state.created_at)),
         level: level.map(|(tournament, now)| current_level(tournament, now)),
         closing: state.closing,
