@@ -22,6 +22,7 @@ pub(super) fn response_for(path: &str) -> Option<Response> {
         "/assets/form.js" => (SCRIPT, include_str!("assets/form.js")),
         "/assets/guests.js" => (SCRIPT, include_str!("assets/guests.js")),
         "/assets/home.js" => (SCRIPT, include_str!("assets/home.js")),
+        "/assets/loaded.js" => (SCRIPT, include_str!("assets/loaded.js")),
         "/assets/live.js" => (SCRIPT, include_str!("assets/live.js")),
         "/assets/advance.js" => (SCRIPT, include_str!("assets/advance.js")),
         "/assets/motion.js" => (SCRIPT, include_str!("assets/motion.js")),

@@ -79,9 +79,20 @@ pub(super) fn render_document(page: Option<&PageContext>, title: &str, content: 
                         a href="/verify" { "Check a hand yourself" }
                     }
                 }
+                (render_script_warning())
             }
         }
     })
+}
+
+/// Renders the warning that appears if one of the page's scripts fails or does not arrive.
+pub(super) fn render_script_warning() -> Markup {
+    html! {
+        p.bad id="not-loaded" aria-live="assertive" {
+            "Part of this page did not load, so it may not update. Reload the page."
+        }
+        script type="module" src="/assets/loaded.js" {}
+    }
 }
 
 fn render_navigation(page: &PageContext) -> Markup {

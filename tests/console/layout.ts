@@ -57,3 +57,16 @@ test("2 to 8 players with long names fit on a phone, on seventh street and at th
   bars.add(await measure(tab, "tournament", OTHERS.slice(0, 2)));
   assert.equal(bars.size, 1, `the bar moves: ${[...bars]}`);
 });
+
+test("the longest menu and the visitor's name fit on a laptop and on a tablet", async () => {
+  const room = await Room.sandbox();
+  const tab = await newTab(await room.visitor("owner"));
+  await tab.goto("/hands");
+
+  for (const width of [1280, 768]) {
+    await tab.setViewportSize({ width, height: 800 });
+
+    const isCut = await tab.$$eval("nav, .who bdi", (all) => all.some((it) => it.scrollWidth > it.clientWidth));
+    assert(!isCut, `the header is cut off at ${width} pixels`);
+  }
+});

@@ -44,8 +44,8 @@ test("a hand explains its opening, each action, and its split pot, whatever happ
   await ann.reload();
   await shows(ann, "#events", "cat raises to 2,000");
   await shows(ann, "#felt", /Bring in 300.*Complete to 1,000.*Raise to 2,000/s);
-  // Another player may not read the history, and is told no action that is only a guess.
-  assert.match(words(await eve.page(`/tables/${tableId}`)), /In for 300.*In for 1,000.*In for 2,000/s);
+  // Another player may not read the history, but the hand itself has the last actions.
+  assert.match(words(await eve.page(`/tables/${tableId}`)), /Bring in 300.*Complete to 1,000.*Raise to 2,000/s);
   assert.equal(await cards(ann, `${seat(4)} .card`), "");
   assert.doesNotMatch(await ann.innerText("#events"), /8♦/);
   await measure(ann, "raised", OTHERS);

@@ -190,9 +190,11 @@ test("caps are typed as ranges, and a gap gets a warning", async () => {
     assert.equal(await create(caps), "10,20,20,30,30,30,30", caps);
   }
   assert.equal(await create("2=10 3=20", { seat_count: "3" }), "10,20");
+  assert.match(await create("2-3=1,500 4+=20,000"), /^1500,1500,20000,/);
+  assert.match(await create("30", { "stakes.small_bet": "100,200" }), /stakes with a slash/);
   assert.match(await create("3-4=20 6=30"), /Hands with 2 or 5 or 7\+ players have no rake cap/);
   assert.match(await create("2-4=20 4+=30"), /at most once/);
-  for (const caps of ["4-2=20", "2-=20", "2+=", "2-999=1"]) {
+  for (const caps of ["4-2=20", "2-=20", "2+=", "2-999=1", "100,200,300", "50,100", "2-4=100,200,300"]) {
     assert.match(await create(caps), /xpected one amount/, caps);
   }
 

@@ -10,6 +10,7 @@ pub const MAX_PLAYERS: i32 = 8;
 /// Parses one amount for all hands, or a list of ranges. The dealer rejects ranges that overlap or are impossible.
 pub fn parse_caps(text: &str) -> Option<Vec<pb::RakeCap>> {
     let text = match parse::whole_number(text) {
+        Some(_) if could_be_list(text) => return None,
         Some(cap) => format!("2+={cap}"),
         None => normalise(text),
     };
@@ -17,10 +18,24 @@ pub fn parse_caps(text: &str) -> Option<Vec<pb::RakeCap>> {
     let mut caps = Vec::new();
     for entry in text.split_whitespace() {
         let (players, chips) = entry.trim_end_matches(',').split_once('=')?;
+        let players = parse_players(players)?;
+        let has_room_for_list = players.start() < players.end() || chips.matches(',').count() > 1;
+        if has_room_for_list && could_be_list(chips) {
+            return None;
+        }
+
         let max_rake = parse::whole_number(chips)?;
-        caps.extend(parse_players(players)?.map(|player_count| pb::RakeCap { player_count, max_rake }));
+        caps.extend(players.map(|player_count| pb::RakeCap { player_count, max_rake }));
     }
     Some(caps)
+}
+
+/// Whether the commas in an amount could separate several caps, as in `100,200,300` or `50,100`, but not in `20,000` or
+/// `1,500`.
+fn could_be_list(amount: &str) -> bool {
+    let Some((first, rest)) = amount.split_once(',') else { return false };
+    let is_below_ten_thousand = first.len() == 1 && !rest.contains(',');
+    !is_below_ten_thousand && !rest.split(',').any(|group| group.starts_with('0'))
 }
 
 /// Leaves spaces only between entries, and replaces the dash of a pasted text.

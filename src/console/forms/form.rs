@@ -103,7 +103,12 @@ impl Field {
         match self.kind {
             _ if !values.has(self.name) => self.is_required.then_some("this field is required"),
             FieldKind::Number if parse_number(values, self.name).is_none() => {
-                Some("expected a whole number without a point, such as 5, 1500 or 1,500")
+                let is_ambiguous = parse::whole_number(values.get(self.name)).is_some();
+                Some(if is_ambiguous {
+                    "expected one amount without a comma, or stakes with a slash, such as 100/200"
+                } else {
+                    "expected a whole number without a point, such as 5, 1500 or 1,500"
+                })
             }
             FieldKind::Number if self.is_required && parse_number(values, self.name) == Some(0) => {
                 Some("expected more than 0")

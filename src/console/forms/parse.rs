@@ -21,9 +21,16 @@ pub fn whole_number(text: &str) -> Option<i64> {
     text.replace(',', "").parse().ok().filter(|number| is_grouped && *number >= 0)
 }
 
-/// Parses a small bet, written as `20` or as the stakes `20/40`.
+/// Parses a small bet, written as `20` or as the stakes `20/40`. Rejects `100,200`, which could be either.
 pub fn small_bet(text: &str) -> Option<i64> {
-    let Some((small, big)) = text.split_once('/') else { return whole_number(text) };
+    match (text.split_once('/'), text.split_once(',')) {
+        (Some((small, big)), _) => small_bet_of_stakes(small, big),
+        (None, Some((small, big))) if small_bet_of_stakes(small, big).is_some() => None,
+        (None, _) => whole_number(text),
+    }
+}
+
+fn small_bet_of_stakes(small: &str, big: &str) -> Option<i64> {
     let (small, big) = (whole_number(small.trim())?, whole_number(big.trim())?);
     (small.checked_mul(2)? == big).then_some(small)
 }

@@ -183,7 +183,7 @@ pub fn parse_settings(values: &Params) -> PageResult<pb::TableSettings> {
 /// Parses the rake fields. An amount that is empty or 0 means that the table takes no rake.
 fn parse_rake(values: &Params) -> PageResult<pb::Rake> {
     let Some(caps) = caps::parse_caps(values.get("settings.rake.caps")) else {
-        let why = "expected one amount, or players and amounts as in 2=10 3-4=20 5+=30";
+        let why = "expected one amount without commas, or players and amounts as in 2=10 3-4=20 5+=30";
         return Err(validation_error(&[("settings.rake.caps", why)]));
     };
     let rake = pb::Rake {

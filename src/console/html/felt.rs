@@ -37,7 +37,8 @@ pub fn render_table(
         };
 
         let button = if number <= seat_count { button(number) } else { None };
-        let seat = SeatView { number, seated, dealt, shows_id, is_live: true, button };
+        let is_away = seated.is_some_and(|seated| is_away(table, seated));
+        let seat = SeatView { number, seated, dealt, is_away, shows_id, is_live: true, button };
         if seat.occupant_id_name_chips().is_some() || seat.button.is_some() {
             seats.push(seat);
         }
@@ -46,6 +47,14 @@ pub fn render_table(
     let no_hand = if table.next_hand_number > 1 { "The last hand is not available" } else { "No hand yet" };
     let middle = hand.map_or_else(|| html! { p { (no_hand) } }, |hand| render_table_centre(hand, own));
     render_felt(&seats, hand, actions, own, &middle)
+}
+
+/// Returns whether the dealer takes this player's turns. An older dealer does not report that. If the hand has a clock,
+/// a player who sits out may then have missed turns, and counts as away so that they are offered "Sit in".
+pub fn is_away(table: &pb::Table, player: &pb::TablePlayer) -> bool {
+    let has_clock = table.hand.as_ref().and_then(|hand| hand.turn.as_ref()).is_some_and(|turn| turn.deadline.is_some());
+    let may_be_absent = player.sitting_out && (has_clock || table.level.is_some());
+    player.away.unwrap_or(may_be_absent || player.leaving && !player.plays_on)
 }
 
 /// Returns whether a player of the latest hand is still shown in their seat. A showdown stays on screen until the next
@@ -91,6 +100,7 @@ struct SeatView<'a> {
     number: i32,
     seated: Option<&'a pb::TablePlayer>,
     dealt: Option<&'a pb::HandPlayer>,
+    is_away: bool,
     /// Whether to show the player's ID next to their name. Players who choose their own names could otherwise
     /// impersonate each other.
     shows_id: bool,
@@ -114,6 +124,7 @@ impl SeatView<'_> {
             _ if !low.is_empty() => low,
             (_, Some(dealt)) if dealt.stack == 0 && is_playing => "All-in",
             (Some(seated), _) if seated.leaving => "Leaving",
+            (Some(seated), Some(_)) if seated.sitting_out && is_playing && !self.is_away => "Out next hand",
             (Some(seated), _) if seated.sitting_out => "Sitting out",
             (Some(seated), _) if seated.disconnected => "Disconnected",
             (Some(seated), None) if seated.chips == 0 => "No chips",
@@ -179,6 +190,8 @@ fn render_seat(seat: &SeatView<'_>, hand: Option<&pb::Hand>, actions: &LastActio
     let must_cut = hand.is_some_and(|hand| hand.awaits_cut_of(seat.number));
     let hand_status = hand.map(pb::Hand::status).unwrap_or_default();
     let is_playing = hand_status == HandStatus::Playing;
+    // The table's count includes chips that were added for the next hand.
+    let chips = seat.dealt.filter(|_| is_playing).map_or(chips, |dealt| dealt.stack);
 
     let low_ranks = seat.dealt.and_then(cards::low_ranks).unwrap_or_default();
     let status_label = seat.status_label(is_playing, &low_ranks);

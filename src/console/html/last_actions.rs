@@ -1,4 +1,5 @@
-//! Tracks each seat's last action. A `Hand` contains only the amounts, so the actions are derived from its events.
+//! Tracks each seat's last action. `HandPlayer.last_action` lacks the action that ended a round and the price of a
+//! call, and older dealers do not send it. The events that the page has received fill these gaps.
 
 use std::collections::BTreeMap;
 
@@ -39,26 +40,44 @@ impl LastActions {
         }
     }
 
-    /// Renders the player's last action. If the page did not receive that action, shows only the amount of the bet.
+    /// Renders the player's last action. If it is unknown, shows only the amount of the bet.
     pub fn label(&self, player: &pb::HandPlayer, is_playing: bool) -> Markup {
         // A finished hand still contains the bets of its last round, so ignore them.
         let bet = if is_playing { player.bet } else { 0 };
-        let last = self.by_seat.get(&player.seat).filter(|last| last.action() != ActionType::Fold);
+        let last = self.by_seat.get(&player.seat);
 
-        match last {
+        let is_tracked = !self.is_round_over
+            && last.is_some_and(|last| last.action() == player.last_action() && last.total_bet == bet);
+        if player.last_action.is_some() && !is_tracked {
+            return render_without_event(player.last_action(), bet);
+        }
+
+        match last.filter(|last| last.action() != ActionType::Fold) {
             Some(last) if self.is_round_over && bet == 0 => {
                 html! { span.wager.earlier { (describe_in_past_tense(last)) } }
             }
-            Some(last) if last.total_bet == bet => html! {
-                span.wager.bet[bet > 0].raises[format::increases_wager(last.action())] data-bet=(bet) {
-                    (format::action_label(last))
-                }
-            },
+            Some(last) if last.total_bet == bet => render_wager(last.action(), bet, &format::action_label(last)),
             _ => {
                 html! { @if bet > 0 { span.wager.bet data-bet=(bet) { "In for " (number(bet)) } } }
             }
         }
     }
+}
+
+fn render_without_event(action: ActionType, bet: i64) -> Markup {
+    let label = match action {
+        ActionType::Fold if bet == 0 => return html! {},
+        ActionType::Fold => format!("In for {}", number(bet)),
+        ActionType::Call => format!("Call to {}", number(bet)),
+        _ => {
+            format::action_label(&pb::LegalAction { action: action.into(), chips: bet, total_bet: bet, all_in: false })
+        }
+    };
+    render_wager(action, bet, &label)
+}
+
+fn render_wager(action: ActionType, bet: i64, label: &str) -> Markup {
+    html! { span.wager.bet[bet > 0].raises[format::increases_wager(action)] data-bet=(bet) { (label) } }
 }
 
 fn describe_in_past_tense(action: &pb::LegalAction) -> String {

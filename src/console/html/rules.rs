@@ -21,7 +21,8 @@ pub fn how_to_play() -> Markup {
                       and one hidden." }
                 li { "The highest up card must open the betting: “bring in” a little, or “complete” to a full bet." }
                 li { "After each new card, the lowest up cards act first: check, bet, call, raise or fold. Bets are \
-                      fixed, and double from the fifth card. At the end, a loser may hide (“muck”) their cards." }
+                      fixed, and double from the fifth card. At the end, a loser may give up (“muck”) instead of \
+                      showing. At some tables, the hand's players can still see mucked cards." }
             }
         }
     }

@@ -3,8 +3,8 @@
 use maud::{Markup, html};
 
 use super::buy_in::{Offer, OfferKind};
-use super::play;
 use super::table::{hand_in_progress, has_free_seat, is_open, own_seat, paused_level};
+use super::{play, table_heading};
 use crate::console::context::PageContext;
 use crate::console::html::format::{self, number};
 use crate::console::html::widgets::hidden_input;
@@ -19,14 +19,14 @@ pub fn render(page: &PageContext, table: &pb::Table, settings: &pb::TableSetting
         && let Some(turn) = &hand.turn
         && turn.player_id == page.player()
     {
-        return play::render_action_form(page, table, &turn_buttons(hand, turn));
+        return play::render_action_form(page, table, &turn_buttons(table, hand, turn));
     }
 
     if let Some(hand) = hand
         && let Some(dealt) = hand.players.iter().find(|player| player.player_id == page.player())
         && hand.turn.is_some()
         && dealt.status() == pb::HandPlayerStatus::In
-        && own.is_some_and(|own| !own.sitting_out)
+        && own.is_some_and(|own| !felt::is_away(table, own))
     {
         return pre_action_buttons(hand, dealt);
     }
@@ -44,7 +44,12 @@ fn status_and_table_buttons(
     let own = own_seat(page, table);
     // A player without chips is offered a buy-in instead of "Sit in", even one that they cannot afford.
     let must_buy_in_first = offer.is_some() && own.is_some_and(|own| own.chips <= 0);
-    let may_sit_in = is_open(table) && own.is_some_and(|own| own.sitting_out) && !must_buy_in_first;
+    let may_sit_in = match own {
+        // A player who still plays their cards needs no button. One who is away needs it even in a table's last hand.
+        Some(own) if has_live_cards(table, own) => own.sitting_out && felt::is_away(table, own),
+        Some(own) => own.sitting_out && is_open(table) && !must_buy_in_first,
+        None => false,
+    };
 
     // An offer has advice only if the balance is too low for it. Hide such an offer from a player who can sit in.
     let is_unaffordable = offer.is_some_and(|offer| offer.advice.is_some());
@@ -59,7 +64,7 @@ fn status_and_table_buttons(
             @if let Some(advice) = advice { (advice) } @else { (status_text(page, table, settings)) }
         }
         div.moves {
-            @if may_sit_in { button.primary name="move" value="sit-in" { "Sit in" } }
+            @if may_sit_in { button.primary name="move" value="sit-in" { (sit_in_label(table)) } }
             @if let Some(offer) = shown_offer {
                 (offer.button())
                 @if offer.kind == OfferKind::Seat {
@@ -86,9 +91,29 @@ fn status_and_table_buttons(
     }
 }
 
+pub fn has_live_cards(table: &pb::Table, player: &pb::TablePlayer) -> bool {
+    let dealt =
+        hand_in_progress(table).and_then(|hand| hand.players.iter().find(|it| it.player_id == player.player_id));
+    dealt.is_some_and(|dealt| matches!(dealt.status(), pb::HandPlayerStatus::In | pb::HandPlayerStatus::Shown))
+}
+
+/// Returns the label of the "Sit in" button, which names the stakes if they are about to change.
+fn sit_in_label(table: &pb::Table) -> String {
+    match table_heading::changed_stakes(table) {
+        None => "Sit in".to_owned(),
+        next => format!("Sit in (next hand {})", format::stakes(next)),
+    }
+}
+
+/// Returns whether the other players of the open hand are known to see mucked cards.
+fn are_mucked_cards_seen(table: &pb::Table) -> bool {
+    let rules = table.settings.as_ref().and_then(|settings| settings.rules.as_ref());
+    !table.terms_changed && rules.is_some_and(|rules| rules.mucked_hands() == pb::MuckedHands::PlayersOfTheHand)
+}
+
 /// Renders the buttons for the visitor's turn. Each kind of action has a fixed position, regardless of which other
 /// actions are legal.
-fn turn_buttons(hand: &pb::Hand, turn: &pb::Turn) -> Markup {
+fn turn_buttons(table: &pb::Table, hand: &pb::Hand, turn: &pb::Turn) -> Markup {
     let class = |action| match action {
         ActionType::Fold | ActionType::Muck => "quit",
         _ if format::increases_wager(action) => "primary raise",
@@ -99,8 +124,10 @@ fn turn_buttons(hand: &pb::Hand, turn: &pb::Turn) -> Markup {
         ": open the betting, or fold"
     } else if is_bring_in {
         ": you must open the betting"
+    } else if felt::has_showdown(hand) && are_mucked_cards_seen(table) {
+        ": the replay shows mucked cards"
     } else if felt::has_showdown(hand) {
-        ": show, or muck to hide your cards"
+        ": show or muck your losing hand"
     } else {
         ""
     };
@@ -175,7 +202,13 @@ fn status_text(page: &PageContext, table: &pb::Table, settings: &pb::TableSettin
     match (own_seat(page, table), hand_in_progress(table)) {
         (_, None) if !is_open(table) => "The table is closed.",
         (Some(own), _) if own.sitting_out && table.level.is_some() => "You are sitting out, and still pay antes.",
-        (Some(own), _) if own.sitting_out && own.chips > 0 => "You are sitting out. Sit in to get cards.",
+        (Some(own), _) if has_live_cards(table, own) && felt::is_away(table, own) => match own.away {
+            Some(_) => "The dealer acts for you in this hand.",
+            None => "The dealer may act for you in this hand.",
+        },
+        (Some(own), _) if own.sitting_out && own.chips > 0 && !has_live_cards(table, own) => {
+            "You are sitting out. Sit in to get cards."
+        }
         (Some(_), Some(hand)) if page.plays_in(hand) && hand.cut.is_some() => "Waiting for the cuts.",
         (Some(_), Some(hand)) if page.plays_in(hand) => "Waiting for the others.",
         (Some(own), _) if own.chips == 0 => "You have no chips left.",

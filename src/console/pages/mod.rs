@@ -27,5 +27,6 @@ pub(super) mod search;
 pub(super) mod sign_in;
 pub(super) mod staff;
 pub(super) mod table;
+mod table_heading;
 pub(super) mod table_history;
 pub(super) mod wallets;

@@ -3,10 +3,10 @@
 use maud::{Markup, html};
 
 use super::buy_in::{self, Funds, OfferKind};
-use super::{action_bar, backfill, play, staff};
+use super::{action_bar, backfill, play, staff, table_heading};
 use crate::client::{Problem, ProblemKind};
 use crate::console::context::{PageContext, with_timeout};
-use crate::console::html::format::{self, number};
+use crate::console::html::format;
 use crate::console::html::last_actions::LastActions;
 use crate::console::html::widgets;
 use crate::console::html::{felt, links, outcome, rules, terms};
@@ -94,8 +94,17 @@ pub fn render_regions(
         ("actions", action_bar::render(page, table, settings, offer.as_ref())),
         ("last", action_bar::last_hand_link(page, table)),
         ("seats", render_seats(page, table, settings)),
-        ("terms", terms::render_list(settings)),
+        ("terms", render_terms(table, settings)),
     ]
+}
+
+fn render_terms(table: &pb::Table, settings: &pb::TableSettings) -> Markup {
+    html! {
+        @if table.terms_changed || table_heading::changed_stakes(table).is_some() {
+            p.muted { "These terms apply from the next hand. The open hand keeps those with which it was dealt." }
+        }
+        (terms::render_list(settings))
+    }
 }
 
 pub fn render_outcome(table: &pb::Table, hand: Option<&pb::Hand>) -> Markup {
@@ -147,27 +156,11 @@ fn render_title(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
     let id = table.table_id.as_str();
     let level = table.level.as_ref();
     let is_stopped = table.play_stopped && is_open(table);
-    let seconds = |time: prost_types::Duration| time.to_string().replace('s', " s");
     let form = |method, form, label| links::form_button(page, method, form, label, &[("table_id", id)]);
 
     html! {
         div.heading {
-            div.about {
-                h1 { (format::text(&format::table_name(id, Some(settings)))) }
-                p.muted {
-                    @if is_stopped { span.tag.warn { "Play is stopped" } " " }
-                    @if table.closing && hand_in_progress(table).is_some() { span.tag.warn { "last hand" } " " }
-                    @if settings.guests.is_some() { span.tag { "private" } " " }
-                    "Razz " (format::stakes_and_level(settings, level))
-                    @if let Some(stakes) = level.map_or(settings.stakes, |level| level.stakes) {
-                        " · ante " (number(stakes.ante())) " · bring-in " (number(stakes.bring_in))
-                    }
-                    @if !settings.currency.is_empty() { " · " (settings.currency) }
-                    @if let Some(time) = settings.cut_time { " · " (seconds(time)) " to cut" }
-                    @if let Some(delay) = settings.spectator_delay { " · spectators see it " (seconds(delay)) " late" }
-                }
-                @if let Some(rake) = terms::rake_summary(settings) { p.muted.rake { (rake) } }
-            }
+            (table_heading::render(table, settings))
             div.buttons {
                 a.button href=(url("/hands", &[("table", id)])) { "Past hands" }
                 @if page.may_call("ListTableChanges") { a.button href={ "/tables/" (id) "/history" } { "History" } }
@@ -213,6 +206,9 @@ fn render_seats(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
             div.buttons {
                 @if is_own && !player.sitting_out {
                     (play::render_action_form(page, table, &html! { button name="move" value="sit-out" { "Sit out" } }))
+                } @else if is_own && action_bar::has_live_cards(table, player) && !felt::is_away(table, player) {
+                    @let sit_in = html! { button name="move" value="sit-in" { "Play the next hand" } };
+                    (play::render_action_form(page, table, &sit_in))
                 }
                 @if is_open(table) && (is_staff || is_own && buy_in::can_buy_in_without_staff(page, settings)) {
                     (links::form_button(page, "AddChips", "add-chips", "Add chips", &values))

@@ -57,7 +57,8 @@ const MODULES: &[(&str, &str)] = &[
 static SERVED_PAGE: LazyLock<String> = LazyLock::new(|| {
     let head =
         r#"<link rel="stylesheet" href="/verify/page.css"><script type="module" src="/verify/page.js"></script>"#;
-    build_page(head, r#"<a href="/check-a-hand.html" download>Download this page</a> to keep it and use it offline."#)
+    let about_copy = r#"<a href="/check-a-hand.html" download>Download this page</a> to keep it and use it offline."#;
+    build_page(head, about_copy).replace("</body>", &format!("{}</body>", super::layout::render_script_warning().0))
 });
 
 static OFFLINE_PAGE: LazyLock<String> = LazyLock::new(|| {

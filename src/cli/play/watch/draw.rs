@@ -63,7 +63,9 @@ pub fn draw(scene: &Scene<'_>, width: usize, height: usize) -> Vec<Line> {
 fn draw_title(table: &pb::Table) -> Line {
     let settings = table.settings.clone().unwrap_or_default();
     // A tournament table has no stakes during a break, or before the tournament starts.
-    let stakes = table.level.as_ref().map_or(Some(settings.stakes.unwrap_or_default()), |level| level.stakes);
+    let next_stakes = table.level.as_ref().map_or(Some(settings.stakes.unwrap_or_default()), |level| level.stakes);
+    let open_hand = table.hand.as_ref().filter(|hand| hand.end_time.is_none());
+    let stakes = open_hand.and_then(|hand| hand.stakes).or(next_stakes);
     let limit = stakes.map(|stakes| format!("{}/{} limit, ", stakes.small_bet, stakes.small_bet * 2));
     let currency =
         if settings.currency.is_empty() { String::new() } else { format!("currency {}, ", settings.currency) };
