@@ -9,6 +9,7 @@ from typing import Any
 from google.protobuf.descriptor_pb2 import FileDescriptorSet
 from google.protobuf.descriptor_pool import DescriptorPool
 
+# The templates for the module of one client, and for each of its methods.
 HEAD = '''"""Generated from the protos."""
 
 from __future__ import annotations
@@ -65,7 +66,7 @@ ASYNCIO = {
     "users": "The tasks of one event loop",
 }
 
-# `build` converts these.
+# The Python types that a parameter also accepts, because `build` converts them.
 NATIVE = {"google.protobuf.Timestamp": " | datetime", "google.protobuf.Duration": " | timedelta"}
 
 
@@ -74,6 +75,7 @@ def module(file: str) -> str:
 
 
 def alias(file: str) -> str:
+    """Returns the name under which the generated code imports the module of a proto file."""
     return module(file).removeprefix("razz.dealer.v1.").replace(".", "_")
 
 
@@ -97,30 +99,55 @@ def parameter_type(field: Any) -> str:
         return f"Mapping[{', '.join(map(item_type, message.fields))}]"
     if field.is_repeated:
         return f"Iterable[{item_type(field)}]"
-    return item_type(field) + (NATIVE.get(message.full_name, "") if message else "")
+    if message and message.full_name in NATIVE:
+        return item_type(field) + NATIVE[message.full_name]
+    return item_type(field)
+
+
+def snake_case(name: str) -> str:
+    return re.sub(r"(?<!^)(?=[A-Z])", "_", name).lower()
 
 
 def method_code(method: Any, comment: str, result: str, body: str, define: str = "def") -> str:
+    """Fills in METHOD. `result` is the return type, and `body` is the returned expression, with ARGUMENTS in it."""
     fields = method.input_type.fields
     path = f"/{method.containing_service.full_name}/{method.name}"
     return METHOD.format(
         define=define,
-        name=re.sub(r"(?<!^)(?=[A-Z])", "_", method.name).lower(),
+        name=snake_case(method.name),
         request=class_name(method.input_type),
         parameters="".join(f"\n        {field.name}: {parameter_type(field)} | None = None," for field in fields),
         result=result,
         comment=comment,
         fields="".join(f", {field.name}={field.name}" for field in fields),
-        body=body.format(f"{path!r}, request, {class_name(method.output_type)}, timeout"),
+        body=body.replace("ARGUMENTS", f"{path!r}, request, {class_name(method.output_type)}, timeout"),
     )
 
 
+def call_code(method: Any, comment: str, words: dict[str, str]) -> str:
+    """Returns the client's method for a call or a stream."""
+    response = class_name(method.output_type)
+    if method.server_streaming:
+        return method_code(method, comment, f"{words['Async']}Stream[{response}]", "self._stream(ARGUMENTS)")
+    return method_code(method, comment, response, words["await"] + "self._call(ARGUMENTS)", words["def"])
+
+
+def list_code(method: Any, comment: str, words: dict[str, str]) -> str:
+    """Returns the method of `Each` for a call with pages. A page's items are its first repeated field."""
+    items = next(field for field in method.output_type.fields if field.is_repeated)
+    generator = f"item {words['for']} page in self._caller._pages(ARGUMENTS) for item in page.{items.name}"
+    body = f"self._caller._items({generator})" if words is ASYNCIO else f"({generator})"
+    return method_code(method, comment, f"{words['Async']}Iterator[{item_type(items)}]", body)
+
+
 def methods(file: Any, pool: Any) -> Iterator[tuple[Any, str]]:
-    """Each method of a file, with its comment."""
+    """Yields each method of a file, with its comment."""
     comments = {tuple(location.path): location.leading_comments for location in file.source_code_info.location}
     for index, service in enumerate(file.service):
         for method in pool.FindServiceByName(f"{file.package}.{service.name}").methods:
-            yield method, comments[file.SERVICE_FIELD_NUMBER, index, service.METHOD_FIELD_NUMBER, method.index].strip()
+            # Protobuf locates a comment by the field numbers and indexes that lead to its subject.
+            path = file.SERVICE_FIELD_NUMBER, index, service.METHOD_FIELD_NUMBER, method.index
+            yield method, comments[path].strip()
 
 
 def client_code(files: Any, pool: Any, words: dict[str, str]) -> str:
@@ -132,17 +159,9 @@ def client_code(files: Any, pool: Any, words: dict[str, str]) -> str:
                 raise ValueError(f"{method.full_name}: a call needs a single request, and a name that no other has")
             names.add(method.name)
 
-            response = class_name(method.output_type)
-            if method.server_streaming:
-                calls += method_code(method, comment, f"{words['Async']}Stream[{response}]", "self._stream({})")
-            else:
-                calls += method_code(method, comment, response, words["await"] + "self._call({})", words["def"])
-
+            calls += call_code(method, comment, words)
             if "next_page_token" in method.output_type.fields_by_name:
-                items = next(field for field in method.output_type.fields if field.is_repeated)
-                body = f"(item {words['for']} page in self._caller._pages({{}}) for item in page.{items.name})"
-                body = f"self._caller._items{body}" if words is ASYNCIO else body
-                lists += method_code(method, comment, f"{words['Async']}Iterator[{item_type(items)}]", body)
+                lists += list_code(method, comment, words)
 
     used = [file.name for file in files if alias(file.name) in calls + lists]
     imports = "\n".join(f"import {module(file)} as {alias(file)}" for file in used)

@@ -12,6 +12,7 @@ from warnings import warn
 F = TypeVar("F", bound=Callable[..., Any])
 
 NEEDS_ASYNC_CLIENT = "expected a plain function. An async function needs AsyncClient"
+MAX_SECONDS = 86_400
 
 
 def wrong_type(name: str, expected: str, value: object) -> TypeError:
@@ -19,12 +20,13 @@ def wrong_type(name: str, expected: str, value: object) -> TypeError:
 
 
 def seconds(name: str, value: object) -> float:
+    """Checks the time limit in the argument `name`, and returns it as a plain number."""
     if not isinstance(value, Real | Decimal):
         raise wrong_type(name, "a number of seconds", value)
 
     number = value if isinstance(value, int) else float(value)
-    if not 0 < number <= 86_400:
-        raise ValueError(f"{name} must be above 0 and at most 86400 seconds, not {value}")
+    if not 0 < number <= MAX_SECONDS:
+        raise ValueError(f"{name} must be above 0 and at most {MAX_SECONDS} seconds, not {value}")
     return number
 
 
@@ -34,7 +36,9 @@ def wrong_token(name: str, expected: str, value: object) -> TypeError:
 
 
 def check_token(token: object, *, can_await: bool) -> None:
-    if not (token is None or isinstance(token, str) or callable(token) or (can_await and hasattr(token, "__await__"))):
+    is_awaitable = can_await and hasattr(token, "__await__")
+    is_accepted = token is None or isinstance(token, str) or callable(token) or is_awaitable
+    if not is_accepted:
         raise wrong_token("token", "a str, or a function that returns one", token)
     if iscoroutinefunction(token) and not can_await:
         raise TypeError(f"token: {NEEDS_ASYNC_CLIENT}")
@@ -60,11 +64,12 @@ def lists_parameters(function: F) -> F:
         try:
             return function(*arguments, **keywords)
         except TypeError as error:
+            # Binding fails only if the arguments caused the error, and not the method's body.
             expected = signature(function)
             try:
                 expected.bind(*arguments, **keywords)
             except TypeError:
-                parameters = list(expected.parameters.values())[1:]
+                _self, *parameters = expected.parameters.values()
                 names = (f"{each.name}=" if each.kind == each.KEYWORD_ONLY else each.name for each in parameters)
                 raise TypeError(f"{error}. It takes: {', '.join(names)}") from None
             raise
@@ -72,4 +77,5 @@ def lists_parameters(function: F) -> F:
     async def call_async(*arguments: object, **keywords: object) -> Any:
         return await call(*arguments, **keywords)
 
-    return cast(F, wraps(function)(call_async if iscoroutinefunction(function) else call))
+    wrapper = call_async if iscoroutinefunction(function) else call
+    return cast(F, wraps(function)(wrapper))

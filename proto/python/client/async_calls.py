@@ -69,6 +69,8 @@ class AsyncStream(AsyncIterator[M]):
 
 
 class AsyncCaller:
+    """The base class of `AsyncClient`. It holds the connections, and sends and retries each call."""
+
     @lists_parameters
     def __init__(
         self,
@@ -116,18 +118,24 @@ class AsyncCaller:
         await self.close()
 
     def _scope(self) -> Scope:
+        """Creates the cancellation scope for a call or stream, and registers it for `close`."""
         scope = Scope(self._link.closed.is_set())
         self._scopes.add(scope)
         return scope
 
     async def _authorize(self) -> Headers:
+        """Returns the token's header, and fetches the token first if none is cached."""
         async with self._token_lock:
             if self._link.headers or self._token is None:
                 return self._link.headers
+
             token = self._token() if callable(self._token) else self._token
-            return self._link.use_token(await token if isawaitable(token) else token)
+            if isawaitable(token):
+                token = await token
+            return self._link.use_token(token)
 
     async def _acquire(self, scope: Scope, limit: float) -> Lease[grpc.aio.Channel]:
+        """Acquires a connection and a token for one attempt. Fetching the token may take `limit` seconds."""
         self._loop = self._loop or asyncio.get_running_loop()
         if self._loop is not asyncio.get_running_loop():
             raise RuntimeError("this client belongs to another event loop: make an AsyncClient for each loop")
@@ -157,7 +165,10 @@ class AsyncCaller:
         await scope.wait(report_and_sleep)
 
     async def _call(self, path: str, request: Message, response: type[M], timeout: float | None) -> M:
-        state, scope = self._options.start_call(request, timeout, monotonic()), self._scope()
+        """Sends a unary call with retries."""
+        state = self._options.start_call(request, timeout, monotonic())
+        scope = self._scope()
+
         with state.reporting_outcome():
             while True:
                 try:
@@ -192,12 +203,14 @@ class AsyncCaller:
         return AsyncStream(items, self._scope())
 
     def _stream(self, path: str, request: Message, response: type[M], timeout: float | None) -> AsyncStream[M]:
-        state, scope = self._options.start_stream(path, request, timeout), self._scope()
+        state = self._options.start_stream(path, request, timeout)
+        scope = self._scope()
         return AsyncStream(self._resume(state, response, self._options.limit(timeout), scope), scope)
 
     async def _resume(
         self, state: StreamState, response: type[M], token_limit: float, scope: Scope
     ) -> AsyncGenerator[M, None]:
+        """Yields a stream's messages, and reopens the stream after each error that allows a retry."""
         while not state.is_complete:
             try:
                 async with aclosing(self._read(state, response, token_limit, scope)) as messages:
@@ -217,11 +230,13 @@ class AsyncCaller:
         self, state: StreamState, response: type[M], token_limit: float, scope: Scope
     ) -> AsyncGenerator[M, None]:
         """Opens the stream once and yields its messages. Time spent in the reader does not count as silence."""
-        lease, request = await self._acquire(scope, token_limit), state.request
+        lease = await self._acquire(scope, token_limit)
+        request = state.request
         try:
             send: Any = lease.channel.unary_stream(state.path, type(request).SerializeToString, response.FromString)
             headers = lease.headers + self._routes.headers(request)
             call = scope.call = send(request, metadata=headers)
+
             while True:
                 message = await scope.wait(call.read, state.silence, lambda: silent(state.silence))
                 if message is grpc.aio.EOF:

@@ -13,7 +13,7 @@ from secrets import token_bytes
 from ..watch_service_pb2 import WatchTableResponse
 from .arguments import lists_parameters
 from .async_calls import AsyncCaller
-from .cutter import CALL_SECONDS, WATCH, Call, Cutter
+from .cutter import CALL_SECONDS, CUT_BYTES, WATCH, Call, Cutter
 from .cutting import OnMiss, OnReceipt, Report, Reporter, check_arguments
 from .errors import RazzError
 from .receipts import append, read
@@ -40,10 +40,12 @@ class AsyncCuttingCaller(AsyncCaller):
         Raise an exception in a callback to abort the call.
         """
         check_arguments(receipts, on_receipt, on_miss, can_await=True)
+        cutter = Cutter(table_id, player_id)
+        path = Path(receipts).absolute()
 
         reports: asyncio.Queue[Report] = asyncio.Queue()
         reporter = Reporter(reports.put_nowait, on_receipt, on_miss)
-        watcher = asyncio.create_task(self._cut_all(Cutter(table_id, player_id), Path(receipts).absolute(), reporter))
+        watcher = asyncio.create_task(self._cut_all(cutter, path, reporter))
         watcher.add_done_callback(lambda _: reporter.put(None))
 
         try:
@@ -52,22 +54,13 @@ class AsyncCuttingCaller(AsyncCaller):
                     raise report
                 if isawaitable(result := report()):
                     await result
-            watcher.result()
+            watcher.result()  # Raises the watcher's error, if it failed.
         finally:
             watcher.cancel()
             await asyncio.gather(watcher, return_exceptions=True)
 
     async def _cut_all(self, cutter: Cutter, path: Path, reporter: Reporter) -> None:
-        async def send(call: Call) -> None:
-            try:
-                try:
-                    await self._call(call.path, call.request, call.response, CALL_SECONDS)
-                except RazzError as error:
-                    reporter.missed(call.receipt, error)
-                    cutter.on_failure(call, error)
-            except Exception as error:
-                reporter.put(error)
-
+        """Watches the table until it closes. For each message, saves the receipts and then starts the call."""
         # Each call runs in a separate task, so that a hanging call does not block the stream.
         senders: set[asyncio.Task[None]] = set()
         # Use a dedicated thread, because in the loop's default executor a receipt could queue behind unrelated work.
@@ -76,11 +69,12 @@ class AsyncCuttingCaller(AsyncCaller):
 
         try:
             await in_thread(lambda: cutter.remember(read(path)))
+            # Appending nothing makes an unwritable file fail before the first pledge.
             await in_thread(partial(append, path, []))
 
             async with aclosing(self._watch_for(cutter)) as messages:
                 async for message in messages:
-                    step = cutter.on_message(message, token_bytes(32))
+                    step = cutter.on_message(message, token_bytes(CUT_BYTES))
                     if step.lines:
                         await in_thread(partial(append, path, step.lines))
                     reporter.saved(step.receipts)
@@ -88,7 +82,8 @@ class AsyncCuttingCaller(AsyncCaller):
                     if step.error:
                         raise step.error
                     if step.call:
-                        senders.add(sender := asyncio.create_task(send(step.call)))
+                        sender = asyncio.create_task(self._send_for(cutter, step.call, reporter))
+                        senders.add(sender)
                         sender.add_done_callback(senders.discard)
                     if step.is_last:
                         break
@@ -100,7 +95,19 @@ class AsyncCuttingCaller(AsyncCaller):
                 sender.cancel()
             await asyncio.gather(*senders, return_exceptions=True)
 
+    async def _send_for(self, cutter: Cutter, call: Call, reporter: Reporter) -> None:
+        """Sends a cut or a pledge. Queues a permanent error, which `on_failure` raises, for `cut_decks`."""
+        try:
+            try:
+                await self._call(call.path, call.request, call.response, CALL_SECONDS)
+            except RazzError as error:
+                reporter.missed(call.receipt, error)
+                cutter.on_failure(call, error)
+        except Exception as error:
+            reporter.put(error)
+
     async def _watch_for(self, cutter: Cutter) -> AsyncGenerator[WatchTableResponse, None]:
+        """Yields the table's messages, and opens a new stream after each error that the cutter allows."""
         while True:
             try:
                 async with self._stream(WATCH, cutter.watch_request(), WatchTableResponse, None) as stream:

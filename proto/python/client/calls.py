@@ -59,6 +59,8 @@ class Stream(Iterator[M]):
 
 
 class Caller:
+    """The base class of `Client`. It holds the connections, and sends and retries each call."""
+
     @lists_parameters
     def __init__(
         self,
@@ -88,6 +90,14 @@ class Caller:
         self._on_retry = on_retry or log_retry
         self._routes = Routes()
 
+    def _init_from(self, other: "Caller") -> None:
+        """Takes the place of `__init__` in a wrapper that shares the connections, token and options of `other`."""
+        self._link = other._link
+        self._options = other._options
+        self._token, self._token_lock = other._token, other._token_lock
+        self._on_retry = other._on_retry
+        self._routes = other._routes
+
     def close(self) -> None:
         """Cancels all calls and streams, and closes the connections."""
         for channel in self._link.close():
@@ -100,13 +110,18 @@ class Caller:
         self.close()
 
     def _authorize(self) -> Headers:
+        """Returns the token's header, and fetches the token first if none is cached."""
         with self._token_lock:
-            if (headers := self._link.headers) or self._token is None:
-                return headers
-            return self._link.use_token(self._token() if callable(self._token) else self._token)
+            cached = self._link.headers
+            if cached or self._token is None:
+                return cached
+
+            token = self._token() if callable(self._token) else self._token
+            return self._link.use_token(token)
 
     @contextmanager
     def _attempt(self, request: Message) -> Iterator[tuple[grpc.Channel, Headers]]:
+        """Provides the channel and headers for one attempt, and converts its gRPC errors to `RazzError`."""
         lease = self._link.acquire(self._authorize())
         try:
             yield lease.channel, lease.headers + self._routes.headers(request)
@@ -156,10 +171,12 @@ class Caller:
             yield page
 
     def _stream(self, path: str, request: Message, response: type[M], timeout: float | None) -> Stream[M]:
-        state, stop = self._options.start_stream(path, request, timeout), Cancellation()
+        state = self._options.start_stream(path, request, timeout)
+        stop = Cancellation()
         return Stream(self._resume(state, response, stop), stop)
 
     def _resume(self, state: StreamState, response: type[M], stop: Cancellation) -> Generator[M, None, None]:
+        """Yields a stream's messages, and reopens the stream after each error that allows a retry."""
         while not state.is_complete:
             try:
                 with closing(self._read(state, response, stop)) as messages:
@@ -206,7 +223,8 @@ def receive(call: Any, silence: float | None) -> Any:
     if silence is None:
         return next(call, None)
 
-    timer, began = Timer(silence, call.cancel), monotonic()
+    began = monotonic()
+    timer = Timer(silence, call.cancel)
     timer.daemon = True
     timer.start()
 

@@ -13,7 +13,7 @@ from threading import Event, Thread
 from ..watch_service_pb2 import WatchTableResponse
 from .arguments import check_callback, check_path, lists_parameters, wrong_type
 from .calls import Caller, Cancellation
-from .cutter import CALL_SECONDS, WATCH, Call, Cutter
+from .cutter import CALL_SECONDS, CUT_BYTES, WATCH, Call, Cutter
 from .errors import RazzError
 from .receipts import Receipt, append, read
 
@@ -78,12 +78,15 @@ class CuttingCaller(Caller):
         if stop and not hasattr(stop, "is_set"):
             raise wrong_type("stop", "a threading.Event", stop)
 
-        cutter, path, ending = Cutter(table_id, player_id), Path(receipts).absolute(), Cancellation()
+        cutter = Cutter(table_id, player_id)
+        path = Path(receipts).absolute()
         cutter.remember(read(path))
+        # Appending nothing makes an unwritable file fail before the first pledge.
         append(path, [])
 
         reports: SimpleQueue[Report] = SimpleQueue()
         reporter = Reporter(reports.put, on_receipt, on_miss)
+        ending = Cancellation()
         watcher = Thread(target=self._cut_all, args=(cutter, path, reporter, ending), daemon=True)
         watcher.start()
 
@@ -95,6 +98,7 @@ class CuttingCaller(Caller):
                     report = reports.get(timeout=POLL_SECONDS)
                 except Empty:
                     continue
+
                 if report is None:
                     return
                 if isinstance(report, BaseException):
@@ -105,22 +109,13 @@ class CuttingCaller(Caller):
             watcher.join()
 
     def _cut_all(self, cutter: Cutter, path: Path, reporter: Reporter, ending: Cancellation) -> None:
-        def send(call: Call) -> None:
-            try:
-                try:
-                    self._call(call.path, call.request, call.response, CALL_SECONDS, ending)
-                except RazzError as error:
-                    reporter.missed(call.receipt, error)
-                    cutter.on_failure(call, error)
-            except BaseException as error:
-                reporter.put(error)
-
+        """Watches the table until it closes. For each message, saves the receipts and then starts the call."""
         # Calls run in a thread pool, so that a hanging call does not block the stream.
         senders = ThreadPoolExecutor(MAX_CALLS)
         try:
             with closing(self._watch_for(cutter, ending)) as messages:
                 for message in messages:
-                    step = cutter.on_message(message, token_bytes(32))
+                    step = cutter.on_message(message, token_bytes(CUT_BYTES))
                     if step.lines:
                         append(path, step.lines)
                     reporter.saved(step.receipts)
@@ -128,7 +123,7 @@ class CuttingCaller(Caller):
                     if step.error:
                         raise step.error
                     if step.call:
-                        senders.submit(send, step.call)
+                        senders.submit(self._send_for, cutter, step.call, reporter, ending)
                     if step.is_last:
                         break
 
@@ -138,7 +133,19 @@ class CuttingCaller(Caller):
             senders.shutdown(wait=False, cancel_futures=True)
             reporter.put(error)
 
+    def _send_for(self, cutter: Cutter, call: Call, reporter: Reporter, ending: Cancellation) -> None:
+        """Sends a cut or a pledge. Queues a permanent error, which `on_failure` raises, for `cut_decks`."""
+        try:
+            try:
+                self._call(call.path, call.request, call.response, CALL_SECONDS, ending)
+            except RazzError as error:
+                reporter.missed(call.receipt, error)
+                cutter.on_failure(call, error)
+        except BaseException as error:
+            reporter.put(error)
+
     def _watch_for(self, cutter: Cutter, ending: Cancellation) -> Generator[WatchTableResponse, None, None]:
+        """Yields the table's messages, and opens a new stream after each error that the cutter allows."""
         while True:
             try:
                 state = self._options.start_stream(WATCH, cutter.watch_request(), None)

@@ -43,15 +43,18 @@ class RazzError(Exception):
 
 
 def unpack(cause: grpc.RpcError) -> RazzError:
+    """Converts a gRPC error, with the details that the dealer sends in its trailers."""
     error = RazzError(cause.code(), cause.details() or "")
 
-    status = status_pb2.Status()
+    pairs = cast("list[tuple[str, bytes]] | None", cause.trailing_metadata()) or ()
     # Use `iter`, because `dict` would treat the metadata of `grpc.aio` as a mapping, although it yields pairs.
-    trailers = dict(iter(cast("list[tuple[str, bytes]] | None", cause.trailing_metadata()) or ()))
+    trailers = dict(iter(pairs))
+    status = status_pb2.Status()
     # Ignore malformed details, which a proxy might send.
     with suppress(DecodeError):
         status.ParseFromString(trailers.get("grpc-status-details-bin", b""))
 
+    # `Unpack` fills its argument, and returns whether the detail has that type.
     for detail in status.details:
         if detail.Unpack(info := error_details_pb2.ErrorInfo()) and info.domain == "razz.dealer.v1":
             error.reason, error.metadata = cast(Reason, info.reason), dict(info.metadata)

@@ -27,6 +27,9 @@ OPTIONS = (
     ("grpc.http2.max_pings_without_data", 0),
 )
 
+ADDRESS = re.compile(r"(?:(?P<scheme>https?)://)?(?P<host>[\w.-]+|\[[\w:.]+\])(?::(?P<port>\d+))?/?")
+DEFAULT_PORTS = {"http": "80", "https": "443"}
+MAX_PORT = 65_535
 TLS_USAGE = f"For your own CA, pass {CA_OPTION}. For a public CA, https:// in the address is enough"
 
 Headers = tuple[tuple[str, str], ...]
@@ -38,10 +41,23 @@ def check_address_type(address: object) -> None:
         raise wrong_type("address", "a str with HOST:PORT or https://HOST:PORT", address)
 
 
+def parse_address(address: str) -> tuple[str, bool]:
+    """Returns HOST:PORT, and whether the address asks for TLS. An address without a scheme needs a port."""
+    check_address_type(address)
+
+    if parts := ADDRESS.fullmatch(address.strip()):
+        scheme, host, port = parts.group("scheme", "host", "port")
+        port = port or DEFAULT_PORTS.get(scheme)
+        if port and int(port) <= MAX_PORT:
+            return f"{host}:{port}", scheme == "https"
+    raise ValueError("the address must be HOST:PORT or https://HOST:PORT, such as 127.0.0.1:50051")
+
+
 @dataclass(eq=False)
 class Connection(Generic[Channel]):
     channel: Channel
     calls: int = 0
+    # A retired connection gets no new calls, and is closed when its last call ends.
     is_retired: bool = False
 
 
@@ -70,18 +86,15 @@ class Link(Generic[Channel]):
         insecure_channel: Callable[..., Channel],
         secure_channel: Callable[..., Channel],
     ) -> None:
-        check_address_type(address)
-        parts = re.fullmatch(r"(?:(https?)://)?([\w.-]+|\[[\w:.]+\])(:\d+)?/?", address.strip())
-        if not parts or not (parts[1] or parts[3]) or int((parts[3] or ":0")[1:]) > 65_535:
-            raise ValueError("the address must be HOST:PORT or https://HOST:PORT, such as 127.0.0.1:50051")
-
+        self.target, is_https = parse_address(address)
         if tls and not isinstance(tls, grpc.ChannelCredentials):
             raise TypeError(f"{wrong_type('tls', 'channel credentials', tls)}. {TLS_USAGE}")
-        if tls and parts[1] != "https":
+        if tls and not is_https:
             raise ValueError("with tls, the address must begin with https://")
 
-        self._tls = (tls or grpc.ssl_channel_credentials()) if parts[1] == "https" else None
-        self.target = parts[2] + (parts[3] or (":443" if self._tls else ":80"))
+        self._tls: grpc.ChannelCredentials | None = None
+        if is_https:
+            self._tls = tls or grpc.ssl_channel_credentials()
         self._insecure_channel, self._secure_channel = insecure_channel, secure_channel
         self.headers: Headers = ()
         self.remedies = Remedies(self._tls is not None)
@@ -92,6 +105,7 @@ class Link(Generic[Channel]):
         self.closed = Event()
 
     def use_token(self, token: object) -> Headers:
+        """Checks a token, and caches and returns its header."""
         if not isinstance(token, str):
             raise wrong_token("the result of the token function", "a str", token)
 
@@ -136,9 +150,14 @@ class Link(Generic[Channel]):
         if self.remedies.explain(error) and error is not cause:
             error.__cause__ = cause
 
-        if error.code == grpc.StatusCode.UNAUTHENTICATED and self.headers is lease.headers:
+        # Another call may have renewed the token already.
+        has_current_token = self.headers is lease.headers
+        if error.code == grpc.StatusCode.UNAUTHENTICATED and has_current_token:
             self.headers = ()
-        if error.reason is None or (error.reason == "OVERLOADED" and error.retry_after is None):
+
+        is_network_error = error.reason is None
+        is_connection_full = error.reason == "OVERLOADED" and error.retry_after is None
+        if is_network_error or is_connection_full:
             lease.connection.is_retired = True
         return error
 

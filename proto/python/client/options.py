@@ -15,10 +15,12 @@ def log_retry(error: RazzError) -> None:
 
 class Options:
     def __init__(self, timeout: float, silence: float, can_renew_token: bool) -> None:
-        self._timeout, self._silence = seconds("timeout", timeout), seconds("silence", silence)
+        self._timeout = seconds("timeout", timeout)
+        self._silence = seconds("silence", silence)
         self._can_renew_token = can_renew_token
 
     def limit(self, timeout: float | None) -> float:
+        """Returns a call's time limit in seconds: its own `timeout`, or else the client's."""
         return self._timeout if timeout is None else seconds("timeout", timeout)
 
     def start_call(self, request: Message, timeout: float | None, now: float) -> CallState:

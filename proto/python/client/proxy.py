@@ -7,6 +7,7 @@ from ipaddress import IPv4Address, IPv6Address
 from .arguments import wrong_type
 
 LOCAL_NAME = re.compile(r"(.+\.)?localhost|localhost[46]?(\.localdomain[46]?)?|ip6-(localhost|loopback)")
+# The prefix of a gRPC target, such as `ipv4:` or `dns://SERVER/`. In `dns:50051`, `dns` is a host name instead.
 SCHEME = re.compile(r"^(dns|ipv4|ipv6):(//[^/]*/|/)?(?!\d+$)")
 
 
@@ -15,18 +16,28 @@ def channel_options(target: str) -> list[tuple[str, int]]:
     if not isinstance(target, str):
         raise wrong_type("target", "a str with HOST:PORT", target)
 
-    is_direct = target.startswith("unix-abstract:") or all(map(is_local, SCHEME.sub("", target).split(",")))
+    addresses = SCHEME.sub("", target).split(",")
+    is_direct = target.startswith("unix-abstract:") or all(is_local(address) for address in addresses)
     return [("grpc.enable_http_proxy", 0)] if is_direct else []
 
 
 def is_local(address: str) -> bool:
     """Returns whether `address` is this machine. Does no DNS lookup, since often only the proxy can resolve names."""
-    parts = re.fullmatch(r"(\[.*\]|[^:]*):\w+", address)
-    host = (parts[1] if parts else address).strip("[]").removesuffix(".").lower()
+    with_port = re.fullmatch(r"(?P<host>\[.*\]|[^:]*):\w+", address)
+    host = with_port["host"] if with_port else address
+    host = host.strip("[]").removesuffix(".").lower()
 
     try:
-        # Unlike `ipaddress`, `inet_aton` accepts short forms such as 127.1.
-        ip = IPv6Address(host).ipv4_mapped or IPv6Address(host) if ":" in host else IPv4Address(socket.inet_aton(host))
+        ip = parse_ip(host)
     except (OSError, ValueError):
         return LOCAL_NAME.fullmatch(host) is not None
     return ip.is_loopback or ip.is_unspecified
+
+
+def parse_ip(host: str) -> IPv4Address | IPv6Address:
+    if ":" in host:
+        ip = IPv6Address(host)
+        return ip.ipv4_mapped or ip
+
+    # Unlike `ipaddress`, `inet_aton` accepts short forms such as 127.1.
+    return IPv4Address(socket.inet_aton(host))

@@ -12,8 +12,12 @@ from typing import BinaryIO
 
 UUID = "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}"
 PLAYER_ID = "[!-~]{1,64}"
+HASH = "[0-9a-f]{64}"
+MAX_HAND_NUMBER = 2**31 - 1
+MAX_SEAT = 8
 # The largest receipts file that verifiers read.
 MAX_BYTES = 256 * 1024 * 1024
+# The encoding for each byte order mark.
 UTF_16 = {b"\xff\xfe": "utf-16-le", b"\xfe\xff": "utf-16-be"}
 
 
@@ -56,20 +60,26 @@ class NotCounted:
 
 
 def is_valid(receipt: Receipt) -> bool:
-    hashes = receipt.opening, receipt.pledge, receipt.other_opening
-    present = tuple(value is not None for value in hashes)
-    return (
+    has_required_fields = (
         matches(UUID, receipt.table_id)
-        and is_count(receipt.hand_number, 2**31 - 1)
+        and is_count(receipt.hand_number, MAX_HAND_NUMBER)
         and matches(PLAYER_ID, receipt.player_id)
-        and is_count(receipt.seat, 8)
-        and (not any(present) if receipt.hand_id is None else matches(UUID, receipt.hand_id))
-        and present in ((False, False, False), (True, True, False), (False, False, True))
-        and all(value is None or matches("[0-9a-f]{64}", value) for value in hashes)
+        and is_count(receipt.seat, MAX_SEAT)
     )
+    if not has_required_fields:
+        return False
+
+    has_hand_id = matches(UUID, receipt.hand_id)
+    is_cut = receipt.opening is not None or receipt.pledge is not None
+    if receipt.other_opening is not None:
+        return has_hand_id and not is_cut and matches(HASH, receipt.other_opening)
+    if is_cut:
+        return has_hand_id and matches(HASH, receipt.opening) and matches(HASH, receipt.pledge)
+    return has_hand_id or receipt.hand_id is None
 
 
 def from_json(value: object) -> Receipt | NotCounted | None:
+    """Converts a parsed line, and ignores its unknown fields. Returns None if the line is invalid."""
     if not isinstance(value, dict):
         return None
 
@@ -81,16 +91,25 @@ def from_json(value: object) -> Receipt | NotCounted | None:
     if None in known.values() or not is_valid(receipt):
         return None
 
-    if not value.keys() & {"not_counted_from", "not_counted_to"}:
+    if "not_counted_from" not in value and "not_counted_to" not in value:
         return receipt
+
     first, last = value.get("not_counted_from", 0), value.get("not_counted_to", 0)
-    is_range = is_count(last, 2**31 - 1) and is_count(first, last) and not receipt.hand_id
-    return NotCounted(**known, not_counted_from=first, not_counted_to=last) if is_range else None
+    is_range = is_count(last, MAX_HAND_NUMBER) and is_count(first, most=last)
+    if not is_range or receipt.hand_id:
+        return None
+    return NotCounted(**known, not_counted_from=first, not_counted_to=last)
 
 
 def to_line(receipt: Receipt | NotCounted) -> str:
     present = {name: value for name, value in vars(receipt).items() if value is not None}
     return json.dumps(present, separators=(",", ":")) + "\n"
+
+
+def is_torn(line: str) -> bool:
+    """Returns whether a line that is not JSON can be left by an interrupted write: part of one receipt, or zeros."""
+    has_several_receipts = line.count('"table_id"') > 1
+    return line.startswith(("{", "\0")) and not has_several_receipts
 
 
 def read(path: Path) -> Iterator[Receipt]:
@@ -108,14 +127,16 @@ def read(path: Path) -> Iterator[Receipt]:
         raise ValueError(f"{path}: expected text in UTF-8, or in UTF-16 with a byte order mark")
 
     with path.open(encoding=encoding, errors="replace", newline="\n") as file:
-        for number, line in enumerate((line.strip(" \t\r\n\ufeff") for line in file), 1):
+        for number, padded in enumerate(file, 1):
+            line = padded.strip(" \t\r\n\ufeff")
             try:
                 # `parse_constant=int` rejects NaN and Infinity, which are not valid JSON.
                 receipt = from_json(json.loads(line, parse_constant=int))
             except (ValueError, RecursionError):
-                if line[:1] in ("", "{", "\0") and line.count('"table_id"') < 2:
+                if not line or is_torn(line):
                     continue
                 receipt = None
+
             if receipt is None:
                 raise ValueError(f"{path}: line {number} is not a receipt. Name a file of receipts, or a new file")
             if isinstance(receipt, Receipt):
@@ -146,14 +167,16 @@ def append(path: Path, receipts: Iterable[Receipt | NotCounted]) -> None:
     with open_to_append(path) as file:
         file.seek(0)
         encoding = UTF_16.get(file.read(2), "utf-8")
-        data, newline = "".join(map(to_line, receipts)).encode(encoding), "\n".encode(encoding)
+        newline = "\n".encode(encoding)
+        data = "".join(map(to_line, receipts)).encode(encoding)
 
-        size = file.seek(0, os.SEEK_END)
-        file.seek(max(size - len(newline), 0))
         # Terminate a torn last line. Another program that shares this file may have crashed since the last append, even
         # in the middle of a UTF-16 code unit.
-        padding = bytes(size % len(newline))
-        if size and (padding or file.read(len(newline)) != newline):
+        size = file.seek(0, os.SEEK_END)
+        padding = b"\0" * (size % len(newline))
+        file.seek(max(size - len(newline), 0))
+        ends_with_newline = not padding and file.read(len(newline)) == newline
+        if size > 0 and not ends_with_newline:
             data = padding + newline + data
 
         if file.write(data) != len(data):

@@ -46,7 +46,7 @@ REMEDIES = (
         "the host name could not be resolved. Check the address",
     ),
 )
-# These have other likely causes, such as a restart, once a dealer has responded at the address.
+# The next three patterns apply only until a dealer has responded. After that, a restart is the more likely cause.
 OTHER_SERVER = r"Failed parsing HTTP/2|http1\.x server|ALPN|with status: (200|30\d|40[0345]|415)"
 CLOSED = "Socket closed|Connection reset|Broken pipe|Stream removed|Endpoint read failed|Unwrap failed|andshake"
 UNREACHABLE = "was silent|timed out|No route to host|is unreachable"
@@ -55,7 +55,7 @@ UNREACHABLE = "was silent|timed out|No route to host|is unreachable"
 class Remedies:
     """Explains one client's connection errors."""
 
-    # How the user sets TLS. A program with a command line replaces these.
+    # How the remedies name the TLS options. A program with a command line puts its own options here.
     tls_option, ca_option, certificate_option = "tls", CA_OPTION, CERTIFICATE_OPTION
 
     def __init__(self, has_tls: bool) -> None:
@@ -69,7 +69,8 @@ class Remedies:
 
     def explain(self, error: RazzError) -> bool:
         """Puts a remedy before the message of `error` if there is one, and returns whether there is."""
-        if error.reason:
+        is_from_dealer = bool(error.reason)
+        if is_from_dealer:
             self.on_response()
             return False
 
@@ -89,6 +90,7 @@ class Remedies:
         return True
 
     def _find(self, error: RazzError) -> str | None:
+        """Returns the remedy for an error, with placeholders that `explain` fills in."""
         # Envoy reports its own connection to the dealer in the same words, but no option of the client can fix that.
         if error.message.startswith("upstream "):
             return None
@@ -106,11 +108,10 @@ class Remedies:
         if not re.search(CLOSED, error.message):
             return None
 
-        guess = (
-            "requires a client certificate, pass one that its --client-ca signed, as in {certificate}"
-            if self._has_tls
-            else "uses TLS, begin the address with https://"
-        )
+        if self._has_tls:
+            guess = "requires a client certificate, pass one that its --client-ca signed, as in {certificate}"
+        else:
+            guess = "uses TLS, begin the address with https://"
         return (
             f"the connection closed before any response. If the dealer {guess}. Otherwise it may be restarting, or "
             "the port may be wrong: {port}"

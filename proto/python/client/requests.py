@@ -26,25 +26,30 @@ def build(kind: type[M], request: M | None, /, **fields: Any) -> M:
             raise wrong_type("request", f"{kind.__name__}, or its fields as keyword arguments", request) from None
 
     for name, value in fields.items():
-        if value is None:
-            continue
-        message.ClearField(name)
-
-        # Protobuf would make a list of the string's characters.
-        if value and isinstance(value, str) and isinstance(getattr(message, name), MutableSequence):
-            raise wrong_type(name, "a list", value)
-
-        # Add the field's name to protobuf's errors, which omit it.
-        try:
-            message.MergeFrom(kind(**{name: convert_time(value)}))
-        except (TypeError, AttributeError) as error:
-            expected = type_name(getattr(message, name))
-            raise TypeError(f"{name}: expected {expected}, got {type_name(value)}: {error}") from None
-        except ValueError as error:
-            enum = message.DESCRIPTOR.fields_by_name[name].enum_type
-            choices = f". Expected one of {', '.join(enum.values_by_name)}" if enum else ""
-            raise ValueError(f"{name}: {error}{choices}") from None
+        if value is not None:
+            replace_field(message, name, value)
     return message
+
+
+def replace_field(message: Message, name: str, value: object) -> None:
+    message.ClearField(name)
+
+    # Protobuf would make a list of the string's characters.
+    is_nonempty_string = isinstance(value, str) and value != ""
+    if is_nonempty_string and isinstance(getattr(message, name), MutableSequence):
+        raise wrong_type(name, "a list", value)
+
+    # Only a constructor accepts every kind of field. Its errors omit the field's name, so that is added here.
+    kind = type(message)
+    try:
+        message.MergeFrom(kind(**{name: convert_time(value)}))
+    except (TypeError, AttributeError) as error:
+        expected = type_name(getattr(message, name))
+        raise TypeError(f"{name}: expected {expected}, got {type_name(value)}: {error}") from None
+    except ValueError as error:
+        enum = message.DESCRIPTOR.fields_by_name[name].enum_type
+        choices = f". Expected one of {', '.join(enum.values_by_name)}" if enum else ""
+        raise ValueError(f"{name}: {error}{choices}") from None
 
 
 def convert_time(value: object) -> object:
@@ -78,5 +83,7 @@ def identify(request: Any) -> str | None:
         request.request_id = request.request_id or str(uuid4())
         return str(request.request_id)
 
-    nested = (identify(value) for _, value in request.ListFields() if isinstance(value, Message))
-    return next(filter(None, nested), None)
+    for _, value in request.ListFields():
+        if isinstance(value, Message) and (nested_id := identify(value)):
+            return nested_id
+    return None

@@ -21,13 +21,18 @@ class Backoff:
 
     def after(self, error: RazzError) -> float | None:
         """Returns the seconds to wait before retrying, or None to give up."""
-        had_renewed, self._has_renewed = self._has_renewed, error.code == StatusCode.UNAUTHENTICATED
-        if self._has_renewed:
+        if error.code == StatusCode.UNAUTHENTICATED:
             # Renew the token only once: if the new one is rejected too, a third will not help.
-            return 0 if self._can_renew_token and not had_renewed else None
+            should_renew = self._can_renew_token and not self._has_renewed
+            self._has_renewed = True
+            return 0 if should_renew else None
+        self._has_renewed = False
+
+        # An error without a reason comes from the network or a proxy, and is always retried.
         if error.reason and error.code not in TRANSIENT:
             return None
 
-        delay, self._delay = self._delay, min(self._delay * 2, MAX_DELAY)
+        delay = self._delay
+        self._delay = min(delay * 2, MAX_DELAY)
         # Add jitter, so that clients do not all retry together after a dealer restarts.
         return max(delay, error.retry_after or 0) * random.uniform(1, 1.25)

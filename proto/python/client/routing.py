@@ -20,11 +20,13 @@ class Routes:
     """Maps recently used hands to their tables, to route requests that specify only a hand."""
 
     def __init__(self) -> None:
+        # Table IDs by hand ID, least recently used first.
         self._tables: OrderedDict[str, str] = OrderedDict()
         self._lock = Lock()
 
     def headers(self, request: Message) -> Headers:
-        table_id = getattr(request, "table_id", "") or getattr(getattr(request, "filter", None), "table_id", "")
+        request_filter = getattr(request, "filter", None)
+        table_id = getattr(request, "table_id", "") or getattr(request_filter, "table_id", "")
         hand_id = getattr(request, "hand_id", "").lower()
         with self._lock:
             if not table_id and hand_id in self._tables:
@@ -32,9 +34,12 @@ class Routes:
                 table_id = self._tables[hand_id]
 
         # Omit the header for a malformed ID, which may be illegal in a header. The dealer then reports the invalid ID.
-        return (("razz-table", table_id.lower()),) if UUID.fullmatch(table_id.lower()) else ()
+        if not UUID.fullmatch(table_id.lower()):
+            return ()
+        return (("razz-table", table_id.lower()),)
 
     def learn(self, response: Message) -> None:
+        """Remembers the table of each hand in a response."""
         for hand_id, table_id in hands_in(response):
             if UUID.fullmatch(hand_id) and UUID.fullmatch(table_id):
                 with self._lock:
@@ -53,7 +58,8 @@ def hands_in(message: Any) -> Iterator[tuple[str, str]]:
 
     for name in fields_with_hands(message.DESCRIPTOR):
         value = getattr(message, name)
-        if not isinstance(value, Message):
+        is_repeated = not isinstance(value, Message)
+        if is_repeated:
             for item in value:
                 yield from hands_in(item)
         elif message.HasField(name):
@@ -67,5 +73,6 @@ def has_both_ids(descriptor: Any) -> bool:
 
 @cache
 def fields_with_hands(descriptor: Any) -> list[str]:
+    """Returns the names of the fields that can contain a hand ID with its table ID, at any depth."""
     nested = ((field.name, field.message_type) for field in descriptor.fields if field.message_type)
     return [name for name, kind in nested if has_both_ids(kind) or fields_with_hands(kind)]

@@ -59,7 +59,8 @@ class Process:
 
     def __init__(self, options: tuple[str, ...], timeout: float) -> None:
         self._command = os.environ.get("RAZZ_DEALER") or "razz-dealer"
-        self._timeout, self._deadline = timeout, time.monotonic() + seconds("timeout", timeout)
+        self._timeout = timeout
+        self._deadline = time.monotonic() + seconds("timeout", timeout)
         self._is_ready = False
 
         with ExitStack() as files:
@@ -95,23 +96,32 @@ class Process:
             match json.loads(line):
                 case {"address": str(address), "verifier_key": str(key), **rest}:
                     self._is_ready = True
-                    return address, key, str(rest["console"]) if "console" in rest else None
+                    console_url = str(rest["console"]) if "console" in rest else None
+                    return address, key, console_url
         raise self._failure(f"printed {line!r} instead of its address")
 
     def _failure(self, problem: str) -> SandboxError:
         return SandboxError(f"{self._command} sandbox {problem}.\n{self._stderr.tail()}".strip())
 
     def stop(self) -> None:
+        """Ends the process by closing its stdin, then with SIGTERM, and finally with SIGKILL."""
         self._files.close()
         if self._child.stdin:
             self._child.stdin.close()
 
-        for limit, force in ((STOP_SECONDS if self._is_ready else 0, False), (STOP_SECONDS, True)):
-            try:
-                self._child.wait(limit)
-            except subprocess.TimeoutExpired:
-                self._terminate(force=force)
+        grace_seconds = STOP_SECONDS if self._is_ready else 0
+        if not self._exits_within(grace_seconds):
+            self._terminate(force=False)
+        if not self._exits_within(STOP_SECONDS):
+            self._terminate(force=True)
         self._child.wait()
+
+    def _exits_within(self, timeout: float) -> bool:
+        try:
+            self._child.wait(timeout)
+        except subprocess.TimeoutExpired:
+            return False
+        return True
 
     def _terminate(self, *, force: bool) -> None:
         if sys.platform == "win32":

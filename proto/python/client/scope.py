@@ -9,6 +9,12 @@ from .errors import RazzError, cancelled
 T = TypeVar("T")
 
 
+def retrieve_exception(task: asyncio.Future[Any]) -> None:
+    """Marks a task's exception as seen, so that asyncio does not log it if the task was abandoned."""
+    if not task.cancelled():
+        task.exception()
+
+
 class Scope:
     """The cancellation scope of one call or stream. It supports only one `wait` at a time."""
 
@@ -42,14 +48,14 @@ class Scope:
         # Use a separate task, so that the CancelledError of a cancelled gRPC call does not reach the caller's task.
         work = asyncio.ensure_future(start())
         self._work = work
-        # Retrieve the exception of an abandoned task, so that asyncio does not log it.
-        work.add_done_callback(lambda ended: ended.cancelled() or ended.exception())
+        work.add_done_callback(retrieve_exception)
 
         try:
             done, _ = await asyncio.wait([work], timeout=limit)
         finally:
             self._work = None
-            if work.cancel():
+            was_running = work.cancel()
+            if was_running:
                 await asyncio.wait([work])
 
         self.check()

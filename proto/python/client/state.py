@@ -18,7 +18,10 @@ from .retry import Backoff
 
 
 def within(delay: float | None, seconds_left: float) -> float | None:
-    return delay if delay is not None and delay < seconds_left else None
+    """Returns `delay`, or None if there is no time left for it."""
+    if delay is not None and delay < seconds_left:
+        return delay
+    return None
 
 
 class CallState:
@@ -27,12 +30,14 @@ class CallState:
     def __init__(self, request: Message, deadline: float, can_renew_token: bool) -> None:
         self.deadline = deadline
         self._backoff = Backoff(can_renew_token)
-        self._request_id, self._is_unknown = identify(request), False
+        self._request_id = identify(request)
+        self._may_have_run = False
 
     def delay_after(self, error: RazzError, now: float) -> float | None:
         """Returns the seconds to wait before retrying, or None to give up."""
         error.request_id = self._request_id
-        self._is_unknown |= error.reason in (None, "OUTCOME_UNKNOWN", "INTERNAL")
+        if error.reason in (None, "OUTCOME_UNKNOWN", "INTERNAL"):
+            self._may_have_run = True
         return within(self._backoff.after(error), self.deadline - now)
 
     @contextmanager
@@ -42,7 +47,7 @@ class CallState:
             yield
         except RazzError as error:
             error.request_id = self._request_id
-            error.outcome_unknown = self._is_unknown and self._request_id is not None
+            error.outcome_unknown = self._may_have_run and self._request_id is not None
             raise
 
 
@@ -59,6 +64,7 @@ class StreamState:
     """The retry state of one stream. Each `on_` method returns the messages that are ready for the reader."""
 
     def __init__(self, path: str, request: Any, patience: float, silence: float, can_renew_token: bool) -> None:
+        """`patience` is how many seconds to keep retrying, and `silence` how many to wait for a message."""
         self.path, self.request = path, request
         self.is_complete = False
         self._can_resume = hasattr(request, "resume_token")
@@ -69,6 +75,7 @@ class StreamState:
         self._patience, self._can_renew_token = patience, can_renew_token
         self._backoff, self._deadline = Backoff(can_renew_token), math.inf
         self._can_repeat = True
+        # The latest chunk of an export, if the reader does not have it yet.
         self._held: list[Any] = []
 
     def on_message(self, message: Any) -> list[Any]:
@@ -88,6 +95,7 @@ class StreamState:
         return self._release()
 
     def on_error(self, error: RazzError) -> list[Any]:
+        # After a network error, the resumed stream sends the held chunk again.
         if not error.reason:
             self._held = []
         return self._release()
@@ -100,26 +108,33 @@ class StreamState:
         # an export would deliver everything twice.
         can_start_over = self._name in ("WatchTable", "WatchHand") and self.request.resume_token
         if error.reason == "RESUME_TOKEN_INVALID" and can_start_over:
-            self.request.resume_token, delay = "", 0
+            self.request.resume_token = ""
+            delay = 0
 
+        # The time for retries begins at the first error since the last message.
         self._deadline = min(self._deadline, now + self._patience)
         return within(delay, self._deadline - now)
 
     def _release(self) -> list[Any]:
+        """Delivers the held chunk, if there is one."""
         held, self._held = self._held, []
         return [self._deliver(message) for message in held]
 
     def _deliver(self, message: Any) -> Any:
+        """Records that the reader gets `message`, so that a retry continues after it. Returns the message."""
         self._backoff, self._deadline = Backoff(self._can_renew_token), math.inf
         if self._name.startswith("Watch"):
             # A message proves that the address is correct, so keep retrying through an outage of any length.
             self._patience = math.inf
 
+        is_reconcile = self._name == "Reconcile"
+        is_progress_update = is_reconcile and not message.findings and not message.currency_totals
         if self._can_resume:
             self.request.resume_token = message.resume_token or self.request.resume_token
-        elif self._name != "Reconcile" or message.findings or message.currency_totals:
+        elif not is_progress_update:
             # Restarting would deliver this message twice, which is acceptable only for progress updates.
             self._can_repeat = False
 
-        self.is_complete |= self._name == "Reconcile" and message.HasField("summary")
+        if is_reconcile and message.HasField("summary"):
+            self.is_complete = True
         return message

@@ -5,6 +5,11 @@ from pathlib import Path
 
 from .arguments import check_path
 
+_PEM_OR_JWT = re.compile(r"-----BEGIN |^\s*eyJ[\w-]+\.eyJ[\w-]+\.[\w-]+\s*$")
+# A file in UTF-16 starts with a byte order mark, or with an ASCII character that has a zero byte beside it.
+_UTF_16_LE_START = re.compile(rb"\xff\xfe|[\x01-\x7f]\0")
+_UTF_16_BE_START = re.compile(rb"\xfe\xff|\0[\x01-\x7f]")
+
 
 def read_text(path: str | Path) -> str:
     """Reads a text file, such as a token file. Raises ValueError if it is neither UTF-8 nor UTF-16."""
@@ -16,7 +21,8 @@ def read_text(path: str | Path) -> str:
 
 def read_pem(path: str | Path) -> bytes:
     """Reads certificates or a key for `grpc.ssl_channel_credentials`. Raises ValueError if the file is not PEM."""
-    if b"-----BEGIN " not in (pem := _read_as_utf8(path)):
+    pem = _read_as_utf8(path)
+    if b"-----BEGIN " not in pem:
         raise ValueError(f"{path} must be a PEM file")
     return pem
 
@@ -25,15 +31,17 @@ def _read_as_utf8(path: str | Path) -> bytes:
     """Reads a file, converting UTF-16 to UTF-8. Leaves other encodings as they are, since PEM comments may use them."""
     check_path("path", path)
     # The error for a missing file would repeat the key or token.
-    if re.search(r"-----BEGIN |^\s*eyJ[\w-]+\.eyJ[\w-]+\.[\w-]+\s*$", str(path)):
+    if _PEM_OR_JWT.search(str(path)):
         raise ValueError("path: expected the path of a file, not its content")
 
     content = Path(path).read_bytes()
-    if start := re.match(rb"(\xff\xfe|[\x01-\x7f]\0)|\xfe\xff|\0[\x01-\x7f]", content):
-        try:
-            content = content.decode("utf-16-le" if start[1] else "utf-16-be").encode()
-        except UnicodeError:
-            raise ValueError(f"{path} is not valid UTF-16: save it as UTF-8") from None
+    try:
+        if _UTF_16_LE_START.match(content):
+            content = content.decode("utf-16-le").encode()
+        elif _UTF_16_BE_START.match(content):
+            content = content.decode("utf-16-be").encode()
+    except UnicodeError:
+        raise ValueError(f"{path} is not valid UTF-16: save it as UTF-8") from None
 
     # Strip byte order marks from every line, because concatenated files have one at the start of each part.
     return re.sub(rb"(?m)^(\xef\xbb\xbf)+", b"", content)

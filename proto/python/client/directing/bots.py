@@ -6,12 +6,14 @@ from contextlib import suppress
 
 import razz.dealer.v1 as razz
 
+POLL_SECONDS = 0.05
 NAMES = ["Jürgen", "Big C", "さくら", "Ann", "Ann", *(f"Bot {number}" for number in range(6, 21))]
 # The display name for each player ID.
 PLAYERS = {f"bot-{number}": name for number, name in enumerate(NAMES, 1)}
 
 
 def play_hand(dealer: razz.Client, table: razz.Table) -> None:
+    """Sits every player in, and plays the table's current hand to its end."""
     for player in table.players:
         if player.sitting_out and not player.leaving:
             # `sit_in` fails for a suspended player, which must not stop the others from playing.
@@ -26,7 +28,7 @@ def play_hand(dealer: razz.Client, table: razz.Table) -> None:
 
 
 def play(dealer: razz.Client, currency: str, stop: threading.Event) -> None:
-    while not stop.wait(0.05):
+    while not stop.wait(POLL_SECONDS):
         # Ignore errors from an unreachable dealer or a changed hand. The next iteration reads the tables again.
         with suppress(razz.RazzError):
             for summary in dealer.each.list_tables(currency=currency):

@@ -28,6 +28,8 @@ from ..text_files import read_pem, read_text
 
 T = TypeVar("T")
 ATTEMPT_SECONDS = 10
+# The pause before a loop reads the dealer's state again, or reopens the feed.
+POLL_SECONDS = 0.2
 
 
 def is_transient(error: RazzError) -> bool:
@@ -53,10 +55,11 @@ def one_attempt(*expected: Reason) -> Iterator[None]:
     except RazzError as error:
         if not is_transient(error) and error.reason not in expected:
             raise
-        time.sleep(0.2)
+        time.sleep(POLL_SECONDS)
 
 
 def renew_token_only(error: RazzError) -> None:
+    """An `on_retry` callback that stops the client's own retries, except with a new token. `Dealer` does the rest."""
     if error.reason != "NOT_AUTHENTICATED":
         raise error
 
@@ -73,7 +76,10 @@ class Dealer(Client):
         """Creates a client. `address` may also be a gRPC target, such as `ipv4:10.0.0.1:50051,10.0.0.2:50051`."""
         check_address_type(address)
         is_url = re.match("https?://", address)
-        url = address if is_url else "https://localhost" if tls else "http://localhost"
+
+        # `Client` does not accept every gRPC target, so it gets a placeholder, which is then replaced.
+        placeholder = "https://localhost" if tls else "http://localhost"
+        url = address if is_url else placeholder
         super().__init__(url, token=token, tls=tls, timeout=ATTEMPT_SECONDS, on_retry=renew_token_only)
         if not is_url:
             self._link.target = address
@@ -94,7 +100,8 @@ class Dealer(Client):
                 if not self._can_retry(error):
                     raise
                 print(f"Retrying {request_type.__name__}: {error.code.name}", file=sys.stderr)
-                if delay == FIRST_DELAY:
+                is_first_failure = delay == FIRST_DELAY
+                if is_first_failure:
                     print(f"  {error.message}", file=sys.stderr)
 
             time.sleep(delay)
@@ -115,7 +122,7 @@ class Dealer(Client):
             except RazzError as error:
                 if not self._can_retry(error):
                     raise
-            time.sleep(0.2)
+            time.sleep(POLL_SECONDS)
 
 
 class TournamentDealer(Dealer):
@@ -128,7 +135,8 @@ class TournamentDealer(Dealer):
     reference_prefix: str
 
     def _call(self, path: str, request: Any, response: type[M], timeout: float | None, stop: Event | None = None) -> M:
-        key, numbers = getattr(request, "request_id", ""), count(2)
+        key = getattr(request, "request_id", "")
+        suffixes = count(2)
         while True:
             try:
                 return super()._call(path, request, response, timeout, stop)
@@ -141,17 +149,18 @@ class TournamentDealer(Dealer):
 
             print(f"Another caller has used the request id {request.request_id}", file=sys.stderr)
             request = copy(request)
-            request.request_id = f"{key}~{next(numbers)}"
+            request.request_id = f"{key}~{next(suffixes)}"
 
     def _is_paid(self, request: DepositRequest | WithdrawRequest, error: RazzError) -> bool:
         """Returns whether the payment that already uses this key has the same amount.
 
         Raises `error` if that payment is the tournament's own.
         """
+        signed_amount = request.amount if isinstance(request, DepositRequest) else -request.amount
         for transfer in self.each.list_transfers(player_id=request.player_id, currency=request.currency):
             is_foreign = not transfer.table_id and not transfer.reference.startswith(self.reference_prefix)
             if is_foreign and transfer.request_id == request.request_id:
-                return transfer.amount == (request.amount if isinstance(request, DepositRequest) else -request.amount)
+                return transfer.amount == signed_amount
         raise error
 
 
@@ -177,14 +186,20 @@ def connect(args: argparse.Namespace, *, tournament: str = "") -> Dealer:
     if bool(args.certificate) != bool(args.certificate_key):
         raise ValueError("Give --certificate and --certificate-key together")
 
-    ca, key, own = (read_pem(path) if path else None for path in (args.ca, args.certificate_key, args.certificate))
-    tls = grpc.ssl_channel_credentials(ca, key, own) if ca or own else None
+    ca = read_pem(args.ca) if args.ca else None
+    key = read_pem(args.certificate_key) if args.certificate_key else None
+    certificate = read_pem(args.certificate) if args.certificate else None
+    tls = grpc.ssl_channel_credentials(ca, key, certificate) if ca or certificate else None
     token = (lambda: read_text(args.token_file)) if args.token_file else None
 
-    dealer = (TournamentDealer if tournament else Dealer)(args.address, token=token, tls=tls)
-    if isinstance(dealer, TournamentDealer):
+    dealer: Dealer
+    if tournament:
+        dealer = TournamentDealer(args.address, token=token, tls=tls)
         dealer.reference_prefix = f"{tournament}: "
+    else:
+        dealer = Dealer(args.address, token=token, tls=tls)
 
+    # Make connection errors name the command's options instead of the library's.
     remedies = dealer._link.remedies
     remedies.tls_option = "--ca"
     remedies.ca_option = "--ca FILE"

@@ -17,7 +17,7 @@ def save(path: Path, content: object) -> None:
         os.fsync(file.fileno())
     draft.replace(path)
 
-    # Windows cannot open directories.
+    # Sync the directory too, so that the rename survives a crash. Windows cannot open directories.
     if os.name != "nt":
         folder = os.open(path.parent, os.O_RDONLY)
         os.fsync(folder)
@@ -32,7 +32,8 @@ def read_players(path: Path) -> dict[str, str]:
             continue
 
         player, *words = line.split()
-        if not re.fullmatch("[!-~]{1,64}", player) or player == "house" or player in players:
+        is_valid_id = re.fullmatch("[!-~]{1,64}", player) and player != "house"
+        if not is_valid_id or player in players:
             raise ValueError(f"{path}:{number}: an id has 1 to 64 ASCII characters, occurs once, and is not `house`")
         players[player] = " ".join(words)
     return players

@@ -10,7 +10,7 @@ from google.protobuf.message import Message
 
 from ..calls import M
 from ..methods import Each
-from .connection import ATTEMPT_SECONDS, Dealer
+from .connection import ATTEMPT_SECONDS, POLL_SECONDS, Dealer
 
 
 class HandLostError(Exception):
@@ -20,20 +20,23 @@ class HandLostError(Exception):
 class GuardedDealer(Dealer):
     """A `Dealer` whose calls raise RESUME_TOKEN_INVALID if the feed has lost anything that it has read or written.
 
+    It remembers a resume token for the end of the feed. A dealer rejects that token if a restore has removed its entry,
+    so the token is tried before each call.
+
     Read the feed with `entries`. Other streams and the lists of `each` are not checked. Use it from one thread only.
     """
 
     def __init__(self, dealer: Dealer, on_wait: Callable[[], None]) -> None:
         """Wraps `dealer`. `on_wait` is called before each `GetTable`, and after each message of the feed."""
-        # Share the connection and the options of `dealer`, instead of connecting again.
-        vars(self).update(vars(dealer))
+        self._init_from(dealer)
         self._dealer, self._on_wait = dealer, on_wait
 
         # Hand numbers by table ID. `entries` raises `HandLostError` if a restore removes one of these hands.
         self.awaited_hands: dict[str, int] = {}
         # The resume tokens for the end of the feed at the last check, and for the last message that was read.
-        self._end_token = self._read_token = ""
-        self.end_of_feed()
+        self._end_token = ""
+        self._read_token = ""
+        self.end_of_feed()  # Sets the first `_end_token`.
 
     @property
     def each(self) -> Each:
@@ -72,20 +75,27 @@ class GuardedDealer(Dealer):
             self._check_feed()
             # With a timeout, the wrapped dealer makes one attempt. Its own retries would skip the check.
             answer = self._dealer._call(path, request, response, timeout or ATTEMPT_SECONDS, stop)
-            if "/Get" not in path:
+
+            # A second check moves `_end_token` past the entries that this call has added.
+            may_have_written = "/Get" not in path
+            if may_have_written:
                 self._check_feed()
             return answer
 
         return attempt() if timeout else self._retry(type(request), attempt)
 
     def _unused_pause_key(self, table_id: str, key: str) -> str:
-        """The keys of `HandForHand` contain the number of a staff record, which a restore can assign a second time."""
+        """Returns `key`, extended until no staff record of the table has it.
+
+        The keys of `HandForHand` contain the number of a staff record, which a restore can assign a second time.
+        """
         used = {record.request_id for record in self.each.list_staff_records(subject=table_id) if record.request_id}
         while key in used:
             key += "+"
         return key
 
     def _messages(self, token: str) -> Iterator[razz.WatchLogResponse]:
+        """Yields the feed after `token`, and checks for a restore each time that the stream opens."""
         while True:
             try:
                 with self._dealer.watch_log(resume_token=token) as stream:
@@ -100,22 +110,24 @@ class GuardedDealer(Dealer):
                 if not self._can_retry(error):
                     raise
 
-            time.sleep(0.2)
+            time.sleep(POLL_SECONDS)
             self._retry(razz.WatchLogRequest, self._check_feed)
 
     def _check_feed(self) -> None:
+        """Raises RESUME_TOKEN_INVALID if a remembered position is lost, and otherwise remembers the feed's new end."""
         with self._dealer.watch_log(from_now=True) as stream:
             end = next(stream).resume_token
 
-        for token in {self._end_token, self._read_token} - {"", end}:
-            with self._dealer.watch_log(resume_token=token) as stream:
-                next(stream)
+        for token in {self._end_token, self._read_token}:
+            if token and token != end:
+                with self._dealer.watch_log(resume_token=token) as stream:
+                    next(stream)
 
         # The new end includes all that was read.
         self._end_token, self._read_token = end, ""
 
     def _check_hands(self) -> None:
-        """An open hand has no entry in the feed, so its loss invalidates no token."""
+        """Raises `HandLostError` if an awaited hand is gone. No token shows that, as open hands are not in the feed."""
         for table_id, number in self.awaited_hands.items():
             if self._dealer.get_table(table_id=table_id).table.next_hand_number <= number:
                 raise HandLostError

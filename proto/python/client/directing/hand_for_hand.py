@@ -12,7 +12,7 @@ import razz.dealer.v1 as razz
 from google.protobuf.duration_pb2 import Duration
 from google.protobuf.field_mask_pb2 import FieldMask
 
-from .connection import Dealer, one_attempt
+from .connection import ATTEMPT_SECONDS, POLL_SECONDS, Dealer, one_attempt
 
 # The prefix of this module's request IDs. A pause with any other request ID was requested by staff.
 OURS = "hand-for-hand-"
@@ -25,15 +25,20 @@ class Pauses:
 
     def __init__(self, dealer: Dealer, table_ids: Iterable[str]) -> None:
         self._dealer, self._table_ids = dealer, set(table_ids)
-        self.latest = self.latest_by_staff = razz.StaffRecord()
-        self._read_up_to = next(dealer.each.list_staff_records(page_size=1), self.latest).number
+        # The latest pause or resumption by anybody, and by staff. An empty record means that there was none.
+        self.latest = razz.StaffRecord()
+        self.latest_by_staff = razz.StaffRecord()
+
+        newest = next(dealer.each.list_staff_records(page_size=1), None)
+        self._read_up_to = newest.number if newest else 0
         for table_id in self._table_ids:
             self._note(dealer.each.list_staff_records(subject=table_id))
 
     def refresh(self) -> None:
         """Reads the new staff records. A single list covers all tables, so it is a consistent snapshot."""
         newest_first = self._dealer.each.list_staff_records()
-        if new := list(takewhile(lambda record: record.number > self._read_up_to, newest_first)):
+        new = list(takewhile(lambda record: record.number > self._read_up_to, newest_first))
+        if new:
             self._read_up_to = new[0].number
             self._note(new)
 
@@ -41,9 +46,11 @@ class Pauses:
         for record in records:
             if record.kind not in (PAUSED, RESUMED) or record.subject not in self._table_ids:
                 continue
+
             if record.number > self.latest.number:
                 self.latest = record
-            if record.number > self.latest_by_staff.number and not record.request_id.startswith(OURS):
+            is_by_staff = not record.request_id.startswith(OURS)
+            if is_by_staff and record.number > self.latest_by_staff.number:
                 self.latest_by_staff = record
 
 
@@ -74,8 +81,10 @@ class HandForHand:
         """
         # Clear `deal_after` instead of relying on a pause, because staff can end a pause.
         tables = [self._set_deal_after(table_id, None, "begin") for table_id in table_ids]
-        last = {table.table_id: table.next_hand_number - 1 for table in tables}
-        return last, {table.table_id: last[table.table_id] for table in tables if table.hand.status in OPEN}
+
+        last_hands = {table.table_id: table.next_hand_number - 1 for table in tables}
+        open_hands = {table.table_id: last_hands[table.table_id] for table in tables if table.hand.status in OPEN}
+        return last_hands, open_hands
 
     def deal(self, hand_numbers: Mapping[str, int]) -> dict[str, int]:
         """Deals the given hand at each table, after waiting out any break, staff pause or stop of play.
@@ -83,7 +92,12 @@ class HandForHand:
         Returns the entries of `hand_numbers` whose tables had enough players.
         """
         time.sleep(self.deal_after.ToMilliseconds() / 1000)
-        return {table_id: number for table_id, number in hand_numbers.items() if self._deal(table_id, number)}
+
+        dealt = {}
+        for table_id, number in hand_numbers.items():
+            if self._deal(table_id, number):
+                dealt[table_id] = number
+        return dealt
 
     def end(self, table_ids: Iterable[str]) -> None:
         """Turns automatic deals back on and resumes the clock, unless staff have paused it."""
@@ -96,40 +110,46 @@ class HandForHand:
                                         update_mask=FieldMask(paths=["deal_after"]), request_id=OURS + step).table
 
     def _deal(self, table_id: str, number: int) -> bool:
-        while (table := self.dealer.get_table(table_id=table_id).table).next_hand_number <= number:
+        """Keeps trying until the table has dealt this hand. Returns False if it has too few players."""
+        while True:
+            table = self.dealer.get_table(table_id=table_id).table
+            if table.next_hand_number > number:
+                return True
             if len(table.players) < 2:
                 return False
 
             # Let the clock run during a break, which would otherwise never end.
-            has_stakes = table.level.HasField("stakes")
-            staff_have_paused = self._set_clock(table_id, stopped=has_stakes)
+            is_break = not table.level.HasField("stakes")
+            staff_have_paused = self._set_clock(table_id, stopped=not is_break)
             if table.play_stopped:
                 time.sleep(1)
                 continue
-            if staff_have_paused or not has_stakes:
-                time.sleep(0.2)
+            if staff_have_paused or is_break:
+                time.sleep(POLL_SECONDS)
                 continue
 
             with one_attempt("TOURNAMENT_PAUSED", "NOT_ENOUGH_PLAYERS", "HAND_ALREADY_DEALT"):
                 self.dealer.deal(table_id=table_id, hand_number=number, during_pause=bool(self._pauses),
-                                 request_id=f"{OURS}{number}", timeout=10)
-        return True
+                                 request_id=f"{OURS}{number}", timeout=ATTEMPT_SECONDS)
 
     def _set_clock(self, table_id: str, *, stopped: bool) -> bool:
         """Pauses the clock if `stopped` or staff require it, and otherwise resumes it. Returns whether staff paused it.
 
         Rereads the staff records after each change, so a staff pause that lands just before our resume is restored.
         """
-        while self._pauses:
+        if not self._pauses:
+            return False
+
+        while True:
             self._pauses.refresh()
             latest, by_staff = self._pauses.latest, self._pauses.latest_by_staff
             staff_have_paused = by_staff.kind == PAUSED
             must_stop = stopped or staff_have_paused
-            if must_stop == (latest.kind == PAUSED):
+            is_stopped = latest.kind == PAUSED
+            if is_stopped == must_stop:
                 return staff_have_paused
 
             change = self.dealer.pause_tournament if must_stop else self.dealer.resume_tournament
             reason = by_staff.reason if staff_have_paused else "Hand-for-hand"
             with one_attempt():
-                change(table_id=table_id, reason=reason, request_id=f"{OURS}{latest.number}", timeout=10)
-        return False
+                change(table_id=table_id, reason=reason, request_id=f"{OURS}{latest.number}", timeout=ATTEMPT_SECONDS)

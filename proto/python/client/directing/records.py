@@ -65,10 +65,13 @@ class Records:
         """Lists the calls with which staff can cancel the tournament."""
         name = self._name
         steps = [f"CloseTable {table_id} with after_hand" for table_id in self.tables if table_id not in self.closed]
-        steps += [f"Deposit {self._fee} for {player} with the request id {name}-refund"
-                  for player in self.fees if player not in self.refunds]
-        steps += [f"Withdraw the prize of {one.amount} from {player} with the request id {name}-return, or write it off"
-                  for player, one in self.prizes.items()]
+        for player in self.fees:
+            if player not in self.refunds:
+                steps.append(f"Deposit {self._fee} for {player} with the request id {name}-refund")
+        for player, prize in self.prizes.items():
+            steps.append(
+                f"Withdraw the prize of {prize.amount} from {player} with the request id {name}-return, or write it off"
+            )
 
         if not steps:
             return "There is nothing to refund."
@@ -89,10 +92,8 @@ class Records:
 
     def _read_changes(self, saved_token: str) -> tuple[str, list[razz.TableChange]]:
         """Returns a valid resume token from before the first change, and the changes."""
-        end, token = self._dealer.end_of_feed(), ""
-        with expecting("RESUME_TOKEN_INVALID"):
-            self._dealer.check_token(saved_token)
-            token = saved_token
+        end = self._dealer.end_of_feed()
+        token = saved_token if self._is_in_feed(saved_token) else ""
         if not self.tables:
             return token or end, []
 
@@ -106,20 +107,30 @@ class Records:
                 changes.append(entry.table_change)
             if self._is_prize(entry.transfer) or entry.resume_token == end:
                 break
+            # Replace a lost token with the last one before the first change.
             if is_lost and not changes:
                 token = entry.resume_token
         return token, changes
+
+    def _is_in_feed(self, token: str) -> bool:
+        with expecting("RESUME_TOKEN_INVALID"):
+            self._dealer.check_token(token)
+            return True
+        return False
+
+
+def search_transfers(dealer: Dealer, player: str, request_id: str) -> Iterable[razz.Transfer]:
+    """Returns the player's transfers with this key. Older dealers cannot search, and return the whole wallet."""
+    with expecting("UPGRADE_NOT_FINISHED"):
+        return list(dealer.each.list_transfers(player_id=player, request_id=request_id))
+    return dealer.each.list_transfers(player_id=player)
 
 
 def payments_with_key(dealer: Dealer, player: str, key: str) -> Iterator[razz.Transfer]:
     """Yields the player's payments with the idempotency keys KEY, KEY~2 and so on."""
     for number in count(1):
         request_id = key if number == 1 else f"{key}~{number}"
-        # Older dealers cannot search, so the whole wallet is read there.
-        listed: Iterable[razz.Transfer] = dealer.each.list_transfers(player_id=player)
-        with expecting("UPGRADE_NOT_FINISHED"):
-            listed = list(dealer.each.list_transfers(player_id=player, request_id=request_id))
-
+        listed = search_transfers(dealer, player, request_id)
         found = [transfer for transfer in listed if transfer.request_id == request_id and not transfer.table_id]
         if not found:
             return

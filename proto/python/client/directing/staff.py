@@ -9,6 +9,7 @@ from .connection import Dealer, expecting
 
 
 def is_suspended(dealer: Dealer, player_id: str) -> bool:
+    """Returns whether a player is suspended. Staff records are listed newest first, so the first match decides."""
     with expecting("METHOD_NOT_FOUND", "UPGRADE_NOT_FINISHED"):
         for record in dealer.each.list_staff_records(subject=player_id):
             if record.kind in (razz.STAFF_RECORD_KIND_PLAYER_SUSPENDED, razz.STAFF_RECORD_KIND_PLAYER_REINSTATED):

@@ -4,6 +4,7 @@ import argparse
 from dataclasses import asdict, dataclass, fields
 
 MAX_CHIPS = 10**15
+MAX_LEVELS = 200
 
 
 @dataclass(frozen=True)
@@ -20,7 +21,8 @@ class Terms:
     """The number of seats at each table."""
 
     def __str__(self) -> str:
-        levels, prizes = ",".join(str(bet or "break") for bet in self.levels), ",".join(map(str, self.prizes))
+        levels = ",".join(str(bet or "break") for bet in self.levels)
+        prizes = ",".join(str(share) for share in self.prizes)
         return f"--fee {self.fee} --chips {self.chips} --levels {levels} --prizes {prizes} --seats {self.seats}"
 
     def add_options(self, parser: argparse.ArgumentParser) -> None:
@@ -30,7 +32,7 @@ class Terms:
         group.add_argument("--chips", type=whole, help="the starting stack")
         group.add_argument("--levels", type=small_bets, help="for each level a small bet, or `break`")
         group.add_argument("--prizes", type=percentages, help="percent of the fees, for each place")
-        group.add_argument("--seats", type=lambda text: whole(text, 2, 8), help="at each table")
+        group.add_argument("--seats", type=lambda text: whole(text, least=2, most=8), help="at each table")
         parser.set_defaults(**asdict(self))
 
     @staticmethod
@@ -52,8 +54,9 @@ def whole(text: str, least: int = 1, most: int = 10**12) -> int:
 def small_bets(text: str) -> list[int | None]:
     # The minimum is 5 because every level needs an ante, which is a fifth of the small bet.
     bets = [None if word.strip() == "break" else whole(word, least=5) for word in text.split(",")]
-    if len(bets) > 200 or bets[-1] is None:
-        raise argparse.ArgumentTypeError("give 1 to 200 levels, and end with a small bet, as in 40,break,80")
+    ends_with_break = bets[-1] is None
+    if len(bets) > MAX_LEVELS or ends_with_break:
+        raise argparse.ArgumentTypeError(f"give 1 to {MAX_LEVELS} levels, and end with a small bet, as in 40,break,80")
     return bets
 
 

@@ -16,7 +16,8 @@ class WaitReport:
         seconds: The shortest time between two lookups.
         """
         self._dealer, self._name, self._table_ids, self._seconds = dealer, name, table_ids, seconds
-        self._checked_at, self._awaited = time.monotonic(), ""
+        self._checked_at = time.monotonic()
+        self._awaited = ""
 
     def update(self) -> None:
         """Looks up what the tournament waits for if a lookup is due, and prints it if it has changed."""
@@ -33,4 +34,5 @@ class WaitReport:
 
         if awaited != self._awaited:
             print(f"{self._name} waits for {awaited}", file=sys.stderr)
-        self._checked_at, self._awaited = time.monotonic(), awaited
+        self._checked_at = time.monotonic()
+        self._awaited = awaited
