@@ -5,7 +5,6 @@ import { getOption, isMessage } from "@bufbuild/protobuf";
 import { Code } from "@connectrpc/connect";
 import { createAsyncIterable } from "@connectrpc/connect/protocol";
 import { failure, RazzError } from "./errors.js";
-import { ReconcileResponseSchema } from "./gen/api.js";
 import { FieldBehavior, field_behavior } from "./gen/google/api/field_behavior_pb.js";
 import { milliseconds } from "./input.js";
 import { type Connect, Link, type Token } from "./link.js";
@@ -13,6 +12,7 @@ import type { Remedies } from "./remedies.js";
 import { Backoff } from "./retry.js";
 import { Routes } from "./routing.js";
 import { Scope } from "./scope.js";
+import { StreamState } from "./stream-state.js";
 
 export interface ClientOptions {
   /** A token, or a function that returns one. The function is called again if the dealer rejects its token. */
@@ -43,20 +43,25 @@ function hasIdempotencyKey(schema: DescMessage): boolean {
 
 /** Returns a command's `requestId`, generating one if it is empty. `GetEvidence` has it in a nested message. */
 function identify(schema: DescMessage, request: Fields): string | undefined {
-  if (!hasIdempotencyKey(schema)) {
-    const nested = schema.fields.map(({ message, localName }) => {
-      const value: unknown = Reflect.get(request, localName);
-      return message && isMessage(value) ? identify(message, value) : undefined;
-    });
-    return nested.find(Boolean);
+  if (hasIdempotencyKey(schema)) {
+    if (request.requestId === "") request.requestId = randomId();
+    return request.requestId;
   }
 
-  if (request.requestId === "") {
-    // Avoid `crypto.randomUUID`, which is missing on pages served without HTTPS.
-    const bytes = crypto.getRandomValues(new Uint8Array(16));
-    request.requestId = Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+  let nestedId: string | undefined;
+  for (const field of schema.fields) {
+    const value: unknown = Reflect.get(request, field.localName);
+    if (!field.message || !isMessage(value)) continue;
+    const id = identify(field.message, value);
+    nestedId ??= id;
   }
-  return request.requestId;
+  return nestedId;
+}
+
+function randomId(): string {
+  // Avoid `crypto.randomUUID`, which is missing on pages served without HTTPS.
+  const bytes = crypto.getRandomValues(new Uint8Array(16));
+  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
 /** Holds back an export's last chunk until the status arrives. Resuming after that chunk would hide a `DataLoss`. */
@@ -68,7 +73,9 @@ async function* heldBack(parts: AsyncIterable<Fields>): AsyncGenerator<Fields> {
       held = [part];
     }
   } catch (error) {
-    if (error instanceof RazzError && error.reason) yield* held;
+    // After a network error, the resumed stream sends the held chunk again.
+    const isFromDealer = error instanceof RazzError && error.reason;
+    if (isFromDealer) yield* held;
     throw error;
   }
   yield* held;
@@ -99,10 +106,13 @@ export class Caller {
     this.link.close();
   }
 
+  /** Sends a unary call with retries. */
   async call(method: DescMethodUnary, request: Fields, options: CallOptions = {}): Promise<Fields> {
     const deadline = performance.now() + this.limitMs(options);
-    const [requestId, backoff, scope] = [identify(method.input, request), this.backoff(), this.scope(options)];
-    let isUnknown = false;
+    const requestId = identify(method.input, request);
+    const backoff = this.backoff();
+    const scope = this.scope(options);
+    let mayHaveRun = false;
 
     try {
       for (;;) {
@@ -111,18 +121,23 @@ export class Caller {
         } catch (error) {
           if (!(error instanceof RazzError)) throw error;
           error.requestId = requestId;
-          isUnknown ||= [undefined, "OUTCOME_UNKNOWN", "INTERNAL"].includes(error.reason);
+          if ([undefined, "OUTCOME_UNKNOWN", "INTERNAL"].includes(error.reason)) mayHaveRun = true;
           await this.pause(error, backoff.after(error), deadline, scope);
         }
       }
     } catch (error) {
-      if (error instanceof RazzError && requestId) Object.assign(error, { requestId, outcomeUnknown: isUnknown });
+      // The final error tells the caller how to retry safely.
+      if (error instanceof RazzError && requestId) {
+        error.requestId = requestId;
+        error.outcomeUnknown = mayHaveRun;
+      }
       throw error;
     } finally {
       scope.end();
     }
   }
 
+  /** Yields the items in the field `list` of every page. */
   async *items(method: DescMethodUnary, list: string, request: Fields, options?: CallOptions): AsyncGenerator<unknown> {
     // Continue until there is no page token, because an empty page is not necessarily the last.
     do {
@@ -137,41 +152,28 @@ export class Caller {
     } while (request.pageToken);
   }
 
+  /** Yields a stream's messages, and reopens the stream after each error that allows a retry. */
   async *stream(method: DescMethodStreaming, request: Fields, options: CallOptions = {}): AsyncGenerator<Fields> {
-    const { name } = method;
-    let [patienceMs, backoff, deadline, canRepeat] = [this.limitMs(options), this.backoff(), Infinity, true];
+    const state = new StreamState(method.name, request, this.limitMs(options), () => this.backoff());
     const scope = this.scope(options);
 
     try {
       for (;;) {
         try {
-          const messages = this.read(method, request, scope);
-          for await (const message of name === "ExportHands" ? heldBack(messages) : messages) {
-            [backoff, deadline] = [this.backoff(), Infinity];
-            // A message proves that the address is correct, so keep retrying through an outage of any length.
-            if (name.startsWith("Watch")) patienceMs = Infinity;
+          let messages = this.read(method, request, scope);
+          if (method.name === "ExportHands") messages = heldBack(messages);
 
-            const check = isMessage(message, ReconcileResponseSchema) ? message : undefined;
-            if (request.resumeToken !== undefined) request.resumeToken = message.resumeToken || request.resumeToken;
-            // Restarting would deliver this message twice, which is acceptable only for progress updates.
-            else if (!check || check.findings.length || check.currencyTotals.length) canRepeat = false;
-
+          for await (const message of messages) {
+            state.onMessage(message);
             yield message;
-            if (check?.summary) return;
+            if (state.isComplete) return;
           }
-
-          if (!["WatchTable", "WatchLog", "Reconcile"].includes(name)) return;
-          throw failure(Code.Unavailable, "the stream ended early");
+          state.onEnd();
+          return;
         } catch (error) {
           if (!(error instanceof RazzError)) throw error;
-          let delayMs = canRepeat ? backoff.after(error) : undefined;
-          // Only these two streams can restart without a token, because each message carries the full state. The feed
-          // or an export would deliver everything twice.
-          const canStartOver = ["WatchTable", "WatchHand"].includes(name) && request.resumeToken;
-          if (error.reason === "RESUME_TOKEN_INVALID" && canStartOver) [request.resumeToken, delayMs] = ["", 0];
-
-          deadline = Math.min(deadline, performance.now() + patienceMs);
-          await this.pause(error, delayMs, deadline, scope);
+          const delayMs = state.delayAfter(error, performance.now());
+          await this.pause(error, delayMs, state.deadline, scope);
         }
       }
     } finally {
@@ -215,7 +217,8 @@ export class Caller {
     try {
       const metadata = { ...headers, ...this.routes.headers(request) };
       const open = () => transport.stream(method, signal, undefined, metadata, createAsyncIterable([request]));
-      const messages = (await scope.wait(open, limitMs, late)).message[Symbol.asyncIterator]();
+      const response = await scope.wait(open, limitMs, late);
+      const messages = response.message[Symbol.asyncIterator]();
 
       for (;;) {
         const next = await scope.wait(() => messages.next(), limitMs, late);
@@ -237,7 +240,9 @@ export class Caller {
 
   /** Waits `delayMs` before a retry, or throws `error` if the call cannot be retried. */
   private async pause(error: RazzError, delayMs: number | undefined, deadline: number, scope: Scope): Promise<void> {
-    if (scope.isCancelled || delayMs === undefined || performance.now() + delayMs >= deadline) throw error;
+    const canRetry = delayMs !== undefined && performance.now() + delayMs < deadline;
+    if (scope.isCancelled || !canRetry) throw error;
+
     if (this.options.onRetry) this.options.onRetry(error);
     await scope.sleep(delayMs);
   }

@@ -10,19 +10,39 @@ import { checkCallOptions, checkMessage } from "./input.js";
 import type { Connect } from "./link.js";
 import type { Remedies } from "./remedies.js";
 
-type Name = keyof Methods;
-type Answer<N extends Name> = MessageShape<Methods[N]["output"]>;
-type Method<N extends Name, R> = (request?: MessageInitShape<Methods[N]["input"]>, options?: CallOptions) => R;
-type Result<N extends Name> = Methods[N]["methodKind"] extends "unary" ? Promise<Answer<N>> : Items<Answer<N>>;
-type Items<T> = AsyncGenerator<T, void>;
+// The types of calls. `Methods` has the descriptor of each call by its name, such as "getTable".
+type CallName = keyof Methods;
+type RequestOf<Name extends CallName> = MessageInitShape<Methods[Name]["input"]>;
+type ResponseOf<Name extends CallName> = MessageShape<Methods[Name]["output"]>;
+type Method<Name extends CallName, Result> = (request?: RequestOf<Name>, options?: CallOptions) => Result;
+
+/** A unary call returns a promise, and a stream returns a generator. */
+type ResultOf<Name extends CallName> = Methods[Name]["methodKind"] extends "unary"
+  ? Promise<ResponseOf<Name>>
+  : AsyncGenerator<ResponseOf<Name>, void>;
+
+/** A method for each call. */
+type CallMethods = { readonly [Name in keyof Methods]: Method<Name, ResultOf<Name>> };
+
+/** The name of a call that returns pages. For any other call it is `never`, which removes it from `ListMethods`. */
+type ListName<Name extends CallName> = ResponseOf<Name> extends { nextPageToken: string } ? Name : never;
+
+/** The name of the field with a page's items, such as "hands". `ItemFields` has it for each type of page. */
 type ItemField<Page> = Page extends { $typeName: keyof ItemFields } ? ItemFields[Page["$typeName"]] : never;
-type Item<Page> = Extract<Page[ItemField<Page> & keyof Page], unknown[]>[number];
-type IfList<N extends Name> = Answer<N> extends { nextPageToken: string } ? N : never;
+
+/** The array in that field, and one of its items. */
+type ItemArray<Page> = Extract<Page[ItemField<Page> & keyof Page], unknown[]>;
+type ItemOf<Name extends CallName> = ItemArray<ResponseOf<Name>>[number];
+
+/** A method for each call that returns pages. It yields the items instead. */
+type ListMethods = {
+  readonly [Name in keyof Methods as ListName<Name>]: Method<Name, AsyncGenerator<ItemOf<Name>, void>>;
+};
 
 /** A client for a dealer, with a typed method for each call of the API. */
-export type Client = { readonly [N in keyof Methods]: Method<N, Result<N>> } & {
+export type Client = CallMethods & {
   /** Iterates over the items of all pages of a list, as in `for await (const hand of client.each.listHands())`. */
-  readonly each: { readonly [N in keyof Methods as IfList<N>]: Method<N, Items<Item<Answer<N>>>> };
+  readonly each: ListMethods;
   /**
    * Cuts the deck of every hand for a player, and resolves when the table closes. The player need not be seated yet.
    */
@@ -31,8 +51,48 @@ export type Client = { readonly [N in keyof Methods]: Method<N, Result<N>> } & {
   close(): void;
 };
 
-type Untyped = Record<string, (request?: Record<string, unknown>, options?: CallOptions) => unknown>;
+/** The methods by name while they are being built. The compiler cannot follow a loop over the descriptors. */
+type UntypedMethods = Record<string, (request?: Record<string, unknown>, options?: CallOptions) => unknown>;
 
+/** Checks the arguments of a call, and returns a copy of the request that the library may modify. */
+function checkedCopy({ localName, input }: DescMethod, request = {}, options: CallOptions = {}) {
+  checkMessage(localName, input, request);
+  checkCallOptions(input, options);
+
+  // Copy by encoding, so that a bad value fails immediately. In the transport, the failure would look retryable.
+  const encoded = toBinary(input, create(input, request));
+  return fromBinary(input, encoded);
+}
+
+function callMethods(caller: Caller): UntypedMethods {
+  const calls: UntypedMethods = {};
+  for (const method of Object.values<DescMethod>(methods)) {
+    if (method.methodKind === "unary") {
+      // The method is async, so that a bad argument rejects its promise instead of throwing.
+      calls[method.localName] = async (request, options) =>
+        caller.call(method as DescMethodUnary, checkedCopy(method, request, options), options);
+    } else {
+      calls[method.localName] = (request, options) =>
+        caller.stream(method as DescMethodStreaming, checkedCopy(method, request, options), options);
+    }
+  }
+  return calls;
+}
+
+function listMethods(caller: Caller): UntypedMethods {
+  const lists: UntypedMethods = {};
+  for (const method of Object.values<DescMethod>(methods)) {
+    const returnsPages = method.methodKind === "unary" && "nextPageToken" in method.output.field;
+    const itemField = method.output.fields.find((field) => field.fieldKind === "list");
+    if (!returnsPages || !itemField) continue;
+
+    lists[method.localName] = (request, options) =>
+      caller.items(method as DescMethodUnary, itemField.localName, checkedCopy(method, request, options), options);
+  }
+  return lists;
+}
+
+/** Creates a client for either entry point. Only Node passes `openFile`, which opens a file of receipts. */
 export function makeClient(
   connect: Connect,
   remedies: Remedies,
@@ -40,33 +100,10 @@ export function makeClient(
   openFile?: OpenFile,
 ): Client {
   const caller = new Caller(connect, remedies, clientOptions);
-  const calls: Untyped = {};
-  const each: Untyped = {};
-
-  for (const method of Object.values<DescMethod>(methods)) {
-    const { input, output, localName } = method;
-    // Encode the request here, so that a bad value fails immediately. In the transport, the failure would look
-    // retryable.
-    const copy = (request = {}, options: CallOptions = {}) => {
-      checkMessage(localName, input, request);
-      checkCallOptions(input, options);
-      return fromBinary(input, toBinary(input, create(input, request)));
-    };
-
-    if (method.methodKind !== "unary") {
-      const streaming = method as DescMethodStreaming;
-      calls[localName] = (request, options) => caller.stream(streaming, copy(request, options), options);
-      continue;
-    }
-
-    const unary = method as DescMethodUnary;
-    calls[localName] = async (request, options) => caller.call(unary, copy(request, options), options);
-
-    const list = output.fields.find((field) => field.fieldKind === "list");
-    if (list && "nextPageToken" in output.field) {
-      each[localName] = (request, options) => caller.items(unary, list.localName, copy(request, options), options);
-    }
-  }
-
-  return { ...calls, each, cutDecks: cutDecks.bind(null, caller, openFile), close: () => caller.close() } as Client;
+  return {
+    ...callMethods(caller),
+    each: listMethods(caller),
+    cutDecks: (request, options) => cutDecks(caller, openFile, request, options),
+    close: () => caller.close(),
+  } as Client;
 }

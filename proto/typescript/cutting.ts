@@ -10,6 +10,7 @@ import { parse, type Receipt, type ReceiptStore } from "./receipts.js";
 
 /** The timeout for `Cut` and `PledgeCut`. No hand waits longer than this for a cut. */
 const CALL_MS = 10_000;
+const CUT_BYTES = 32;
 
 export interface CutDecksRequest {
   tableId: string;
@@ -35,17 +36,19 @@ export interface CutDecksOptions {
 
 export type OpenFile = (path: string) => ReceiptStore;
 
-async function draw(): Promise<Fresh> {
-  const cut = crypto.getRandomValues(new Uint8Array(32));
+async function drawCut(): Promise<Fresh> {
+  const cut = crypto.getRandomValues(new Uint8Array(CUT_BYTES));
   const text = Uint8Array.of(...new TextEncoder().encode("razz.pledge.v1"), ...cut);
   return { cut, pledge: new Uint8Array(await crypto.subtle.digest("SHA-256", text)) };
 }
 
 /** One run of `cutDecks`. */
 class Cutting {
+  /** Cancels the stream and the calls, at the user's signal or at the first error. */
   private readonly ending = new AbortController();
   /** The calls in flight. They run in the background, so that a hanging call does not block the stream. */
   private readonly calls = new Set<Promise<unknown>>();
+  /** The user's callbacks, chained so that they run one at a time. */
   private reports: Promise<unknown> = Promise.resolve();
   /** The errors so far. Only the first is thrown, because it caused the others. */
   private readonly errors: unknown[] = [];
@@ -57,7 +60,8 @@ class Cutting {
   ) {}
 
   async run(store: ReceiptStore): Promise<void> {
-    const [{ signal }, abort] = [this.options, () => this.ending.abort()];
+    const { signal } = this.options;
+    const abort = () => this.ending.abort();
     if (signal?.aborted) abort();
     signal?.addEventListener("abort", abort);
 
@@ -74,9 +78,10 @@ class Cutting {
     this.ending.abort();
   };
 
+  /** Watches the table until it closes. For each message, saves the receipts and then starts the call. */
   private async cutAll(store: ReceiptStore): Promise<void> {
     for await (const message of this.watch()) {
-      const { receipts, notCounted, error, call, isLast } = this.cutter.onMessage(message, await draw());
+      const { receipts, notCounted, error, call, isLast } = this.cutter.onMessage(message, await drawCut());
       const lines = notCounted ? [...receipts, notCounted] : receipts;
       if (lines.length > 0) await store.append(lines.map((line) => `${JSON.stringify(line)}\n`).join(""));
 
@@ -96,8 +101,10 @@ class Cutting {
     }
   }
 
+  /** Yields the table's messages, and opens a new stream after each error that the cutter allows. */
   private async *watch(): AsyncGenerator<WatchTableResponse> {
-    const [{ tableId, playerId }, { signal }] = [this.cutter, this.ending];
+    const { tableId, playerId } = this.cutter;
+    const { signal } = this.ending;
     for (;;) {
       try {
         const request = create(WatchTableRequestSchema, { tableId, asPlayer: playerId });
@@ -110,9 +117,10 @@ class Cutting {
   }
 
   private async send(call: Call): Promise<void> {
-    const [{ request, receipt }, { signal }] = [call, this.ending];
+    const { request, receipt } = call;
+    const method = receipt ? methods.cut : methods.pledgeCut;
     try {
-      await this.caller.call(receipt ? methods.cut : methods.pledgeCut, request, { timeoutMs: CALL_MS, signal });
+      await this.caller.call(method, request, { timeoutMs: CALL_MS, signal: this.ending.signal });
     } catch (error) {
       if (!(error instanceof RazzError)) throw error;
       if (receipt) this.report(() => this.options.onMiss?.({ ...receipt }, error));
@@ -120,6 +128,7 @@ class Cutting {
     }
   }
 
+  /** Queues one of the user's callbacks, without waiting for it. */
   private report(callback: () => unknown): void {
     this.reports = this.reports.then(callback);
     this.reports.catch(this.fail);
@@ -149,9 +158,12 @@ export async function cutDecks(
 
   const text = await store.read();
   if (typeof text !== "string") throw new TypeError('cutDecks.receipts: expected read() to give a string, or ""');
-  cutter.remember(parse(typeof receipts === "string" ? receipts : "receipts", text));
+  const storeName = typeof receipts === "string" ? receipts : "receipts";
+  cutter.remember(parse(storeName, text));
+
   // Append even an empty string, so that an unwritable file fails before the first pledge.
-  await store.append(text === "" || text.endsWith("\n") ? "" : "\n");
+  const lacksNewline = text !== "" && !text.endsWith("\n");
+  await store.append(lacksNewline ? "\n" : "");
 
   return new Cutting(caller, cutter, options).run(store);
 }

@@ -43,15 +43,18 @@ export class RazzError extends Error {
    * pass an error to another process, because `structuredClone` drops the fields.
    */
   toJSON(): Record<string, unknown> {
-    const text = JSON.stringify(this.turn, (_, value) => (typeof value === "bigint" ? `${value}` : value));
-    return Object.assign(errorFields(this), { turn: text && JSON.parse(text) });
+    const fields = errorFields(this);
+    const turnText = JSON.stringify(this.turn, (_, value) => (typeof value === "bigint" ? `${value}` : value));
+    fields.turn = this.turn ? JSON.parse(turnText) : undefined;
+    return fields;
   }
 }
 
 /** Returns what `JSON.stringify` shows of an error. The cause is left out, because Node's TLS errors have cycles. */
 export function errorFields(error: Error): Record<string, unknown> {
-  // The stack appears only if the replacer is a list that names it.
-  return Object.defineProperty({ ...error, message: error.message }, "stack", { value: error.stack });
+  const fields = { ...error, message: error.message };
+  // The stack is not enumerable, so it appears only on request, as in `JSON.stringify(error, ["stack"])`.
+  return Object.defineProperty(fields, "stack", { value: error.stack, enumerable: false });
 }
 
 /** Creates an error that originates in this library. */

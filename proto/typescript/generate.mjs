@@ -14,6 +14,8 @@ const protos = readdirSync(API)
   .map((name) => `${API}/${name}`);
 
 for (const folder of ["gen", OUT]) rmSync(folder, { recursive: true, force: true });
+
+// Run buf on a copy of the protos that has no stray files.
 const input = mkdtempSync(`${tmpdir()}/razz-protos-`);
 try {
   for (const path of ["google", ...protos]) cpSync(path, `${input}/${path}`, { recursive: true });
@@ -29,6 +31,7 @@ try {
   rmSync(input, { recursive: true });
 }
 
+// Write api.ts, which exports all messages and methods, and lists.ts, which names the field with each page's items.
 const lines = [];
 const services = [];
 const lists = [];
@@ -44,15 +47,22 @@ for (const proto of protos) {
 
   // The items of a page are its first repeated field. Types have no order of fields, so they need its name.
   for (const [, name, body] of source.matchAll(/^message (\w+) \{$(.*?)^\}/gms)) {
-    const field = /^ {2}repeated \S+ (\w+)/m.exec(body)?.[1].replace(/_(.)/g, (_, letter) => letter.toUpperCase());
-    if (field && body.includes("string next_page_token =")) lists.push(`"razz.dealer.v1.${name}": "${field}"`);
+    const isPage = body.includes("string next_page_token =");
+    const firstRepeated = /^ {2}repeated \S+ (\w+)/m.exec(body)?.[1];
+    if (!isPage || !firstRepeated) continue;
+
+    const camelCase = firstRepeated.replace(/_(.)/g, (_, letter) => letter.toUpperCase());
+    lists.push(`"razz.dealer.v1.${name}": "${camelCase}"`);
   }
 }
 
-lines.push(`export type Methods = ${services.map((service) => `(typeof ${service})["method"]`).join(" & ")};`);
-lines.push(`export const methods: Methods = { ${services.map((service) => `...${service}.method`).join(", ")} };`);
+const methodTypes = services.map((service) => `(typeof ${service})["method"]`);
+const methodValues = services.map((service) => `...${service}.method`);
+lines.push(`export type Methods = ${methodTypes.join(" & ")};`);
+lines.push(`export const methods: Methods = { ${methodValues.join(", ")} };`);
 writeFileSync(`${OUT}/api.ts`, `${lines.join("\n")}\n`);
 writeFileSync(`${OUT}/lists.ts`, `export type ItemFields = { ${lists.join("; ")} };\n`);
 
+// Tell Node that the second build, in gen/cjs, is CommonJS.
 mkdirSync("gen/cjs", { recursive: true });
 writeFileSync("gen/cjs/package.json", '{ "type": "commonjs", "sideEffects": false }\n');

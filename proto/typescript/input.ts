@@ -3,13 +3,22 @@
 
 import { type DescField, type DescMessage, type DescOneof, ScalarType } from "@bufbuild/protobuf";
 
+/** The longest time limit, which is one day. */
+const MAX_MS = 86_400_000;
+
+function isUnset(value: unknown): boolean {
+  return value === undefined || value === null;
+}
+
 /** Returns the type of `value` for an error message. Errors never include the value, which may be a token. */
 export function typeOf(value: unknown): string {
   return Object.prototype.toString.call(value).slice("[object ".length, -1);
 }
 
+/** Creates the error for a value of the wrong type. `path` names the argument or field, as in "deposit.amount". */
 export function wrong(path: string, expected: string, value: unknown, advice?: string): TypeError {
-  return new TypeError(`${path}: expected ${expected}, got ${typeOf(value)}${advice ? `. ${advice}` : ""}`);
+  const message = `${path}: expected ${expected}, got ${typeOf(value)}`;
+  return new TypeError(advice ? `${message}. ${advice}` : message);
 }
 
 function checkObject(path: string, value: unknown, expected = "an object"): asserts value is Record<string, unknown> {
@@ -20,6 +29,7 @@ function checkNames(path: string, given: string[], known: string[]): void {
   const unknown = given.find((name) => !known.includes(name));
   if (unknown === undefined) return;
 
+  // Suggest the name that differs only in its style, such as `requestId` for `request_id`, or else list all names.
   const letters = (name: string) => name.replaceAll("_", "").toLowerCase();
   const expected = known.find((name) => letters(name) === letters(unknown)) ?? known.join(", ");
   throw new TypeError(`${path}: ${JSON.stringify(unknown)} is unknown; expected ${expected || "no fields"}`);
@@ -32,12 +42,12 @@ export function checkFields(path: string, value: unknown, known: string[]): void
 
 /** Returns a time limit as a number. A numeric string, such as an environment variable, is accepted too. */
 export function milliseconds(name: string, value: unknown): number {
-  const isNumeric = ["number", "bigint", "string", "object"].includes(typeof value);
-  const number = isNumeric ? Number(value) : NaN;
-  if (number > 0 && number <= 86_400_000) return number;
+  const isConvertible = ["number", "bigint", "string", "object"].includes(typeof value);
+  const number = isConvertible ? Number(value) : NaN;
+  if (number > 0 && number <= MAX_MS) return number;
 
   if (typeof value !== "number" && Number.isNaN(number)) throw wrong(name, "a number of milliseconds", value);
-  throw new RangeError(`${name} must be above 0 and at most 86400000, not ${number}`);
+  throw new RangeError(`${name} must be above 0 and at most ${MAX_MS}, not ${number}`);
 }
 
 export function wrongToken(path: string, expected: string, token: unknown): TypeError {
@@ -46,24 +56,24 @@ export function wrongToken(path: string, expected: string, token: unknown): Type
 }
 
 export function checkToken(token: unknown): void {
-  if (token === undefined || token === null || typeof token === "function" || typeOf(token) === "String") return;
+  if (isUnset(token) || typeof token === "function" || typeOf(token) === "String") return;
   throw wrongToken("options.token", "a string, or a function that returns one", token);
 }
 
 export function checkCallback(name: string, callback: unknown): void {
-  if (callback === undefined || callback === null || typeof callback === "function") return;
+  if (isUnset(callback) || typeof callback === "function") return;
   throw wrong(`options.${name}`, "a function", callback);
 }
 
 export function checkSignal(signal: unknown): void {
-  if (signal === undefined || signal === null || typeof Object(signal).addEventListener === "function") return;
+  if (isUnset(signal) || typeof Object(signal).addEventListener === "function") return;
   throw wrong("options.signal", "an AbortSignal, such as controller.signal", signal);
 }
 
 export function checkClientOptions(options: { token?: unknown; onRetry?: unknown }, ...more: string[]): void {
   checkFields("options", options, ["token", "timeoutMs", "silenceMs", "onRetry", ...more]);
   checkToken(options.token);
-  // `isVerbose && log` gives false, which counts as unset.
+  // A caller may write `onRetry: isVerbose && log`, so false counts as unset.
   checkCallback("onRetry", options.onRetry || undefined);
 }
 
@@ -82,25 +92,20 @@ export function checkMessage(path: string, { typeName, members }: DescMessage, v
   const isTime = typeName === "google.protobuf.Timestamp";
   checkObject(path, value, isTime ? "timestampFromDate(date)" : `{ ${names.join(", ")} }`);
 
+  // A message from the library has two properties of protobuf's own, which a plain object lacks.
   const { $typeName = typeName, $unknown: _, ...fields } = value;
   if ($typeName !== typeName) throw new TypeError(`${path}: expected ${typeName}, got ${$typeName}`);
   checkNames(path, Object.keys(fields), names);
 
   for (const member of members) {
     const part = value[member.localName];
-    if (part !== undefined && part !== null) checkMember(`${path}.${member.localName}`, member, part);
+    if (!isUnset(part)) checkMember(`${path}.${member.localName}`, member, part);
   }
 }
 
 function checkMember(path: string, member: DescField | DescOneof, value: unknown): void {
   if (member.kind === "oneof") {
-    const expected = `{ case: ${member.fields.map(({ localName }) => `"${localName}"`).join(" | ")}, value }`;
-    checkObject(path, value, expected);
-    checkNames(path, Object.keys(value), ["case", "value"]);
-
-    const field = member.fields.find(({ localName }) => localName === value.case);
-    if (field) checkValue(`${path}.value`, field, value.value);
-    else if (value.case !== undefined || value.value !== undefined) throw wrong(path, expected, value);
+    checkOneof(path, member, value);
   } else if (member.fieldKind === "list") {
     if (!Array.isArray(value)) throw wrong(path, "an array", value);
     for (const [index, item] of value.entries()) checkValue(`${path}[${index}]`, member, item);
@@ -112,16 +117,32 @@ function checkMember(path: string, member: DescField | DescOneof, value: unknown
   }
 }
 
+function checkOneof(path: string, oneof: DescOneof, choice: unknown): void {
+  const cases = oneof.fields.map(({ localName }) => `"${localName}"`);
+  const expected = `{ case: ${cases.join(" | ")}, value }`;
+  checkObject(path, choice, expected);
+  checkNames(path, Object.keys(choice), ["case", "value"]);
+
+  const isEmpty = choice.case === undefined && choice.value === undefined;
+  if (isEmpty) return;
+
+  const field = oneof.fields.find(({ localName }) => localName === choice.case);
+  if (!field) throw wrong(path, expected, choice);
+  checkValue(`${path}.value`, field, choice.value);
+}
+
 function checkValue(path: string, field: DescField, value: unknown): void {
   const expect = (isRight: boolean, expected: string) => {
     if (!isRight) throw wrong(path, expected, value);
   };
   const { BOOL, BYTES, INT64, STRING, UINT64 } = ScalarType;
+  const has64Bits = field.scalar === INT64 || field.scalar === UINT64;
+
   if (field.message) checkMessage(path, field.message, value);
   else if (field.enum) expect(Number.isInteger(value), `a member of ${field.enum.name}`);
   else if (field.scalar === STRING) expect(typeof value === "string", "a string");
   else if (field.scalar === BOOL) expect(typeof value === "boolean", "true or false");
   else if (field.scalar === BYTES) expect(typeOf(value) === "Uint8Array", "a Uint8Array");
-  else if (field.scalar !== INT64 && field.scalar !== UINT64) expect(typeof value === "number", "a number");
-  else expect(typeof value === "bigint" || Number.isSafeInteger(value), "a bigint or a safe integer");
+  else if (has64Bits) expect(typeof value === "bigint" || Number.isSafeInteger(value), "a bigint or a safe integer");
+  else expect(typeof value === "number", "a number");
 }

@@ -11,7 +11,9 @@ let registry: Registry | undefined;
 function allTypes(): Registry {
   const files = new Set<DescFile>(Object.values<DescMethod>(methods).map(({ parent }) => parent.file));
   // The loop also visits the files that it adds.
-  for (const file of files) for (const imported of file.dependencies) files.add(imported);
+  for (const file of files) {
+    for (const imported of file.dependencies) files.add(imported);
+  }
   return createRegistry(...files);
 }
 

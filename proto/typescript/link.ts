@@ -8,18 +8,22 @@ import type { Scope } from "./scope.js";
 
 /** The dealer's limit on concurrent streams per connection. */
 const CALLS_PER_CONNECTION = 100;
+const HOST_AND_PORT = /^([\w.-]+|\[[\w:.]+\]):\d+\/?$/;
 
 export type Token = string | (() => string | Promise<string>);
 export type Connect = () => { transport: Transport; close?: () => void };
 type Metadata = Record<string, string>;
+/** A retired connection gets no new calls, and is closed when its last call ends. */
 type Connection = ReturnType<Connect> & { calls: number; isRetired: boolean };
 
+/** The connection and headers that one attempt of a call uses. */
 interface Attempt {
   transport: Transport;
   headers: Metadata;
   signal: AbortSignal;
   /** Converts `cause` to a `RazzError`, and stops using the connection or token if it is to blame. */
   fail(cause: unknown): RazzError;
+  /** Aborts the attempt if it is still running, and releases its connection. A second call does nothing. */
   end(): void;
 }
 
@@ -29,7 +33,7 @@ export function baseUrl(address: unknown): string {
   // Any object with a suitable `toString` works, such as a URL.
   const text = String(address).trim();
   try {
-    if (/^([\w.-]+|\[[\w:.]+\]):\d+\/?$/.test(text)) return new URL(`http://${text}`).href;
+    if (HOST_AND_PORT.test(text)) return new URL(`http://${text}`).href;
     if (/^https?:\/\//.test(text)) return new URL(text).href;
   } catch {
     // The URL is invalid, which is reported below.
@@ -41,6 +45,7 @@ export function baseUrl(address: unknown): string {
   throw wrong("address", `a string with ${form}`, address, "Options are the second argument");
 }
 
+/** Fetches and checks the token, and returns its header. */
 async function authorize(source?: Token): Promise<Metadata> {
   if (source === undefined || source === null) return {};
 
@@ -54,6 +59,7 @@ async function authorize(source?: Token): Promise<Metadata> {
   return { authorization: `Bearer ${token}` };
 }
 
+/** A connection pool that also caches the token. */
 export class Link {
   private readonly connections = new Set<Connection>();
   /** The token's header, cached as a promise so that concurrent calls share one token fetch. */
@@ -67,35 +73,41 @@ export class Link {
 
   /** Acquires a connection and a token for one attempt of a call. */
   async attempt(scope: Scope, limitMs: number): Promise<Attempt> {
-    let pending: Promise<Metadata> | undefined;
+    // This attempt may forget only the token that it has used, because another call may have renewed it since.
+    let usedHeaders: Promise<Metadata> | undefined;
     const forgetToken = () => {
-      if (this.headers === pending) this.headers = undefined;
+      if (this.headers === usedHeaders) this.headers = undefined;
     };
+
     const getToken = () => {
-      pending = this.headers ??= authorize(this.token);
-      pending.catch(forgetToken);
-      return pending;
+      this.headers ??= authorize(this.token);
+      usedHeaders = this.headers;
+      usedHeaders.catch(forgetToken);
+      return usedHeaders;
     };
-    const headers = await scope.wait(getToken, limitMs, async () => {
+    const onLateToken = async () => {
       forgetToken();
       throw failure(Code.DeadlineExceeded, "the token did not come in time");
-    });
+    };
+    const headers = await scope.wait(getToken, limitMs, onLateToken);
 
     const connection = this.acquire();
     const controller = new AbortController();
+
     const fail = (cause: unknown) => {
       const error = cause instanceof RazzError ? cause : new RazzError(ConnectError.from(cause));
       if (error.code === Code.Unauthenticated) forgetToken();
-      const isFull = error.reason === "OVERLOADED" && error.retryAfterMs === undefined;
-      if (isFull || !(error.reason || scope.isCancelled)) connection.isRetired = true;
+
+      const isConnectionFull = error.reason === "OVERLOADED" && error.retryAfterMs === undefined;
+      const isNetworkError = !error.reason && !scope.isCancelled;
+      if (isConnectionFull || isNetworkError) connection.isRetired = true;
       return scope.isCancelled ? error : this.remedies.explain(error);
     };
 
     const end = () => {
       if (controller.signal.aborted) return;
       controller.abort();
-      connection.calls -= 1;
-      if (connection.isRetired && connection.calls === 0 && this.connections.delete(connection)) connection.close?.();
+      this.release(connection);
     };
 
     scope.onCancel = end;
@@ -113,5 +125,13 @@ export class Link {
     this.connections.add(connection);
     connection.calls += 1;
     return connection;
+  }
+
+  private release(connection: Connection): void {
+    connection.calls -= 1;
+    if (!connection.isRetired || connection.calls > 0) return;
+
+    const wasOpen = this.connections.delete(connection);
+    if (wasOpen) connection.close?.();
   }
 }

@@ -1,6 +1,6 @@
 // A file-backed `ReceiptStore` for Node.
 
-import { open, readFile, realpath, stat } from "node:fs/promises";
+import { type FileHandle, open, readFile, realpath, stat } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import type { ReceiptStore } from "./receipts.js";
 
@@ -8,13 +8,17 @@ import type { ReceiptStore } from "./receipts.js";
 const MAX_BYTES = 256 * 1024 * 1024;
 
 // The byte order marks of UTF-16.
-const [LITTLE_ENDIAN, BIG_ENDIAN] = ["fffe", "feff"];
+const LITTLE_ENDIAN = "fffe";
+const BIG_ENDIAN = "feff";
 
 function decode(path: string, bytes: Buffer): string {
   const mark = bytes.toString("hex", 0, 2);
   if (mark !== LITTLE_ENDIAN && mark !== BIG_ENDIAN) return bytes.toString();
   if (bytes.length % 2) throw new Error(`${path}: expected text in UTF-8, or in UTF-16 with a byte order mark`);
-  return (mark === BIG_ENDIAN ? bytes.swap16() : bytes).toString("utf16le");
+
+  // Node decodes only little-endian UTF-16.
+  if (mark === BIG_ENDIAN) bytes.swap16();
+  return bytes.toString("utf16le");
 }
 
 /** Encodes `text` in the file's encoding, which is detected from its first two bytes, `start`. */
@@ -24,6 +28,7 @@ function encode(start: Buffer, text: string): Buffer {
   return Buffer.from(text, mark === LITTLE_ENDIAN ? "utf16le" : "utf8");
 }
 
+/** Returns the text of a file. A missing file counts as empty. */
 async function read(path: string): Promise<string> {
   const status = await stat(path).catch((error) => {
     if (error.code !== "ENOENT") throw error;
@@ -34,21 +39,29 @@ async function read(path: string): Promise<string> {
   throw new Error(`${path}: expected a regular file of at most 256 MiB. Name a new file for the receipts`);
 }
 
+async function endsWith(file: FileHandle, size: number, suffix: Buffer): Promise<boolean> {
+  const { buffer } = await file.read(Buffer.from(suffix), 0, suffix.length, size - suffix.length);
+  return buffer.equals(suffix);
+}
+
 /** Appends `text` and syncs it to disk. Uses a single write, so that concurrent programs do not interleave. */
 async function append(path: string, text: string): Promise<void> {
   const file = await open(path, "a+");
   try {
-    const [{ size }, { buffer: start }] = [await file.stat(), await file.read(Buffer.alloc(2), 0, 2, 0)];
-    const [newline, last] = [encode(start, "\n"), encode(start, "\n")];
+    const { size } = await file.stat();
+    const { buffer: start } = await file.read(Buffer.alloc(2), 0, 2, 0);
+    const newline = encode(start, "\n");
 
     // Terminate a torn last line. Another program that shares this file may have crashed since the last append, even in
     // the middle of a UTF-16 code unit.
-    if (size > 0 && text !== "\n") await file.read(last, 0, last.length, size - last.length);
     const padding = Buffer.alloc(size % newline.length);
-    const isEnded = padding.length === 0 && last.equals(newline);
-    const data = Buffer.concat([padding, encode(start, isEnded ? text : `\n${text}`)]);
+    const endsInCodeUnit = padding.length > 0;
+    const endsInLine = size > 0 && !(await endsWith(file, size, newline));
+    const needsNewline = endsInCodeUnit || (endsInLine && text !== "\n");
+    const data = Buffer.concat([padding, encode(start, needsNewline ? `\n${text}` : text)]);
 
-    if ((await file.write(data)).bytesWritten !== data.length) {
+    const { bytesWritten } = await file.write(data);
+    if (bytesWritten !== data.length) {
       throw new Error(`${path}: only a part of a receipt was written. The disk may be full`);
     }
     await file.sync();

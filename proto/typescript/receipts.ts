@@ -30,44 +30,60 @@ export interface ReceiptStore {
   append(text: string): void | Promise<void>;
 }
 
-const matches = (pattern: RegExp) => (value: unknown) => typeof value === "string" && pattern.test(value);
-const isHash = matches(/^[0-9a-f]{64}$/);
-export const isUuid = matches(/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/);
-export const isPlayerId = matches(/^[!-~]{1,64}$/);
+const MAX_HAND_NUMBER = 2 ** 31 - 1;
+export const MAX_SEAT = 8;
+/** Matches a line without the spaces, tabs, carriage returns and byte order marks around it. */
+const TRIMMED = /[^ \t\r\ufeff](.*[^ \t\r\ufeff])?/s;
+
+const matches = (pattern: RegExp, value: unknown) => typeof value === "string" && pattern.test(value);
+const isHash = (value: unknown) => matches(/^[0-9a-f]{64}$/, value);
+export const isUuid = (value: unknown) => matches(/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/, value);
+export const isPlayerId = (value: unknown) => matches(/^[!-~]{1,64}$/, value);
 export const isCount = (value: number, most: number) => Number.isInteger(value) && value >= 1 && value <= most;
 
 export function isValid(receipt: Receipt): boolean {
   const { table_id, hand_number, hand_id, player_id, seat, opening, pledge, other_opening } = receipt;
-  if (!(isUuid(table_id) && isCount(hand_number, 2 ** 31 - 1) && isPlayerId(player_id) && isCount(seat, 8))) {
-    return false;
-  }
+  const hasRequiredFields =
+    isUuid(table_id) && isCount(hand_number, MAX_HAND_NUMBER) && isPlayerId(player_id) && isCount(seat, MAX_SEAT);
+  if (!hasRequiredFields) return false;
 
-  const hashes = [opening, pledge, other_opening].filter((value) => value !== undefined).length;
-  if (hashes === 0) return hand_id === undefined || isUuid(hand_id);
-  return isUuid(hand_id) && (hashes === 1 ? isHash(other_opening) : hashes === 2 && isHash(opening) && isHash(pledge));
+  const isCut = opening !== undefined || pledge !== undefined;
+  if (other_opening !== undefined) return isUuid(hand_id) && !isCut && isHash(other_opening);
+  if (isCut) return isUuid(hand_id) && isHash(opening) && isHash(pledge);
+  return isUuid(hand_id) || hand_id === undefined;
 }
 
+/** Returns whether a line has either no range, or a complete one and no hand ID. */
 function hasValidRange({ hand_id, not_counted_from: first, not_counted_to: last }: Line): boolean {
-  if (first === undefined || last === undefined) return first === last;
-  return isCount(last, 2 ** 31 - 1) && isCount(first, last) && !hand_id;
+  if (first === undefined && last === undefined) return true;
+  if (first === undefined || last === undefined) return false;
+  return isCount(last, MAX_HAND_NUMBER) && isCount(first, last) && !hand_id;
+}
+
+/** Returns whether a line that is not JSON can be left by an interrupted write: part of one receipt, or zeros. */
+function isTorn(line: string): boolean {
+  const hasExpectedStart = line.startsWith("{") || line.startsWith("\0");
+  const receiptCount = line.match(/"table_id"/g)?.length ?? 0;
+  return hasExpectedStart && receiptCount <= 1;
 }
 
 /** Yields the receipts in `text`, skipping torn lines and ranges. `name` identifies the file in errors. */
 export function* parse(name: string, text: string): Generator<Receipt> {
   for (const [index, padded] of text.split("\n").entries()) {
-    const line = /[^ \t\r\ufeff](.*[^ \t\r\ufeff])?/s.exec(padded)?.[0];
+    const line = TRIMMED.exec(padded)?.[0];
     if (!line) continue;
 
     let receipt: Line | undefined;
     try {
       receipt = JSON.parse(line);
     } catch {
-      if ("{\0".includes(line[0]) && line.split('"table_id"').length <= 2) continue;
+      if (isTorn(line)) continue;
     }
 
     if (!receipt || !isValid(receipt) || !hasValidRange(receipt)) {
       throw new Error(`${name}: line ${index + 1} is not a receipt. Name a file of receipts, or a new file`);
     }
-    if (!receipt.not_counted_from) yield receipt;
+    const isRange = receipt.not_counted_from !== undefined;
+    if (!isRange) yield receipt;
   }
 }

@@ -9,11 +9,15 @@ const CHECK_PORT = "check that the port is the dealer's --listen port, not its c
 const CERTIFICATE = "pass one that its --client-ca signed, as in tls: { ca, cert, key }";
 const ORIGIN = "allow the page's origin with --grpc-web-origin";
 
+/** Returns the words to add to advice about the option `tls`. The entry point for browsers lacks it, even in Node. */
+function entryPointHint(platform: Platform): string {
+  return platform === "node" ? "" : ' with "razz-dealer/node"';
+}
+
 /** Patterns for Node's error codes, and their remedies. The first match applies. */
 function remediesByCode(platform: Platform): [RegExp, string][] {
   const isNode = platform === "node";
-  // The entry point for browsers has no option `tls`, but it runs in Node too.
-  const entry = isNode ? "" : ' with "razz-dealer/node"';
+  const entry = entryPointHint(platform);
   return [
     [
       /WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG/,
@@ -47,7 +51,7 @@ function remediesByCode(platform: Platform): [RegExp, string][] {
   ];
 }
 
-// These have other likely causes, such as a restart, once a dealer has responded at the address.
+// The patterns below apply only until a dealer has responded. After that, a restart is the more likely cause.
 const OTHER_SERVER = /^HTTP (30\d|40[0345]|415)|unsupported content type|missing (trailer|status)|NO_APPLICATION_PROTO/;
 const UNREACHABLE = /was silent|does not answer|ETIMEDOUT|EHOSTUNREACH|ENETUNREACH/;
 const CLOSED = /stream closed|Premature close|ECONNRESET|EPIPE|ERR_(HTTP2|SSL|STREAM)_|HPE_|UND_ERR_SOCKET/;
@@ -58,7 +62,10 @@ const HIDDEN = /Failed to fetch|NetworkError|Load failed/;
 function codesOf(error: Error): string {
   const causes = new Set<unknown>([error]);
   // The loop also visits the causes that it adds. `errors` has a cause for each IP address of the host.
-  for (const each of causes) for (const cause of [Object(each).cause, Object(each).errors].flat()) causes.add(cause);
+  for (const known of causes) {
+    const { cause, errors } = Object(known);
+    for (const inner of [cause, errors].flat()) causes.add(inner);
+  }
   return Array.from(causes, (cause) => Object(cause).code).join(" ");
 }
 
@@ -80,7 +87,8 @@ export class Remedies {
 
   /** Returns `error`, or a copy with a remedy before its message. */
   explain(error: RazzError): RazzError {
-    if (error.reason) {
+    const isFromDealer = Boolean(error.reason);
+    if (isFromDealer) {
       this.onResponse();
       return error;
     }
@@ -95,14 +103,17 @@ export class Remedies {
 
     const remedy = this.find(error.code, text, codesOf(cause));
     if (!remedy) return error;
+
     const description = `${remedy}. Cause: ${text}`;
     if (!isLate) this.lastFailure = description;
     return new RazzError(cause, description);
   }
 
   private find(code: Code, message: string, causes: string): string | undefined {
-    const remedy = remediesByCode(this.platform).find(([pattern]) => pattern.test(causes))?.[1];
-    if (remedy || this.hasResponse) return remedy;
+    for (const [pattern, remedy] of remediesByCode(this.platform)) {
+      if (pattern.test(causes)) return remedy;
+    }
+    if (this.hasResponse) return undefined;
 
     const text = `${message} ${causes}`;
     if (HIDDEN.test(text)) {
@@ -125,7 +136,7 @@ export class Remedies {
 
     if (!CLOSED.test(text)) return undefined;
     const guess = this.hasTls
-      ? `requires a client certificate, ${CERTIFICATE}${this.platform === "node" ? "" : ' with "razz-dealer/node"'}`
+      ? `requires a client certificate, ${CERTIFICATE}${entryPointHint(this.platform)}`
       : "uses TLS, begin the address with https://";
     return (
       `the connection closed before any response. If the dealer ${guess}. Otherwise it may be restarting, or the ` +

@@ -16,12 +16,18 @@ export class Backoff {
 
   /** Returns the milliseconds to wait before retrying, or `undefined` to give up. */
   after(error: RazzError): number | undefined {
-    const { hasRenewed: hadRenewed, delayMs } = this;
-    this.hasRenewed = error.code === Code.Unauthenticated;
-    // Renew the token only once: if the new one is rejected too, a third will not help.
-    if (this.hasRenewed) return this.canRenewToken && !hadRenewed ? 0 : undefined;
+    if (error.code === Code.Unauthenticated) {
+      // Renew the token only once: if the new one is rejected too, a third will not help.
+      const shouldRenew = this.canRenewToken && !this.hasRenewed;
+      this.hasRenewed = true;
+      return shouldRenew ? 0 : undefined;
+    }
+    this.hasRenewed = false;
+
+    // An error without a reason comes from the network or a proxy, and is always retried.
     if (error.reason && !TRANSIENT.includes(error.code)) return undefined;
 
+    const delayMs = this.delayMs;
     this.delayMs = Math.min(delayMs * 2, MAX_DELAY_MS);
     // Add jitter, so that clients do not all retry together after a dealer restarts.
     return Math.max(delayMs, error.retryAfterMs ?? 0) * (1 + Math.random() / 4);

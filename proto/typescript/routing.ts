@@ -16,6 +16,7 @@ export class Routes {
   headers(request: Ids): Record<string, string> {
     const handId = request.handId?.toLowerCase() ?? "";
     const remembered = this.tables.get(handId);
+    // Remembering the hand again marks it as recently used.
     this.remember(handId, remembered);
 
     const tableId = (request.tableId || request.filter?.tableId || remembered || "").toLowerCase();
@@ -23,6 +24,7 @@ export class Routes {
     return UUID.test(tableId) ? { "razz-table": tableId } : {};
   }
 
+  /** Remembers the table of each hand in a response, at any depth. */
   learn(response: Ids): void {
     this.remember(response.handId, response.tableId);
     if (isMessage(response, WatchTableResponseSchema)) this.remember(response.eventsHandId, response.table?.tableId);
@@ -31,15 +33,21 @@ export class Routes {
 
   private search(field: unknown): void {
     if (typeof field !== "object" || field === null) return;
-    if (Array.isArray(field)) for (const item of field) this.search(item);
-    else if (isMessage(field)) this.learn(field);
-    // A oneof is `{ case, value }`.
-    else if ("value" in field) this.search(field.value);
+
+    if (Array.isArray(field)) {
+      for (const item of field) this.search(item);
+    } else if (isMessage(field)) {
+      this.learn(field);
+    } else if ("value" in field) {
+      // A oneof is `{ case, value }`.
+      this.search(field.value);
+    }
   }
 
   private remember(handId?: string, tableId?: string): void {
     if (!handId || !tableId || !UUID.test(handId) || !UUID.test(tableId)) return;
 
+    // A map keeps the order of insertion, so deleting the entry first moves it to the end.
     this.tables.delete(handId);
     this.tables.set(handId, tableId);
 

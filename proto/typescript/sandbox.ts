@@ -58,8 +58,10 @@ function unnamedFile(): number {
 }
 
 function tail(file: number): string {
-  const [buffer, start] = [Buffer.alloc(TAIL_BYTES), Math.max(0, fstatSync(file).size - TAIL_BYTES)];
-  return buffer.toString("utf8", 0, readSync(file, buffer, 0, TAIL_BYTES, start));
+  const buffer = Buffer.alloc(TAIL_BYTES);
+  const start = Math.max(0, fstatSync(file).size - TAIL_BYTES);
+  const length = readSync(file, buffer, 0, TAIL_BYTES, start);
+  return buffer.toString("utf8", 0, length);
 }
 
 type Ready = Pick<Sandbox, "address" | "verifierKey" | "consoleUrl">;
@@ -89,12 +91,14 @@ async function launch(args: string[], stdout: number, stderr: number): Promise<C
 }
 
 async function waitUntilReady(child: ChildProcess, stdout: number, stderr: number, timeoutMs: number): Promise<Ready> {
-  const [command, deadline] = [child.spawnfile, performance.now() + timeoutMs];
+  const command = child.spawnfile;
+  const deadline = performance.now() + timeoutMs;
   const failure = (problem: string) => new SandboxError(`${command} sandbox ${problem}.\n${tail(stderr)}`.trim());
 
   while (isRunning(child)) {
     const [line, ...rest] = tail(stdout).split("\n");
-    if (rest.length > 0) {
+    const isLineComplete = rest.length > 0;
+    if (isLineComplete) {
       const ready = parseReady(line);
       if (!ready) throw failure(`printed ${JSON.stringify(line)} instead of its address`);
       return ready;
@@ -114,12 +118,14 @@ function isRunning(child: ChildProcess): boolean {
   return child.exitCode === null && child.signalCode === null;
 }
 
+/** Ends the process by closing its stdin, after `graceMs` with SIGTERM, and finally with SIGKILL. */
 async function stop(child: ChildProcess, graceMs: number): Promise<void> {
   child.stdin?.destroy();
   if (!isRunning(child)) return;
 
   const send = (signal: NodeJS.Signals) => {
     try {
+      // A negative ID stands for the process group.
       if (child.pid) process.kill(-child.pid, signal);
     } catch {
       // The process has just exited, or the system has no process groups.
@@ -136,10 +142,12 @@ async function stop(child: ChildProcess, graceMs: number): Promise<void> {
 export async function runSandbox(options: SandboxOptions, connect: (address: string) => Client): Promise<Sandbox> {
   checkFields("options", options, ["args", "token", "timeoutMs"]);
   checkToken(options.token);
-  const [args, timeoutMs] = [options.args ?? [], milliseconds("timeoutMs", options.timeoutMs ?? 60_000)];
+  const args = options.args ?? [];
+  const timeoutMs = milliseconds("timeoutMs", options.timeoutMs ?? 60_000);
   if (!Array.isArray(args)) throw new TypeError("options.args: expected an array of strings");
 
-  const [stdout, stderr] = [unnamedFile(), unnamedFile()];
+  const stdout = unnamedFile();
+  const stderr = unnamedFile();
   try {
     const child = await launch(args, stdout, stderr);
     try {

@@ -8,6 +8,7 @@ export class Scope {
   isCancelled: boolean;
   /** Aborts the current attempt, even while nothing is reading from it. */
   onCancel?: () => void;
+  /** Rejects the current `wait`. */
   private interrupt?: () => void;
 
   /** Adds the new scope to `open`, where it stays until it ends. */
@@ -38,7 +39,11 @@ export class Scope {
     try {
       return await new Promise<T>((resolve, reject) => {
         this.interrupt = () => reject(failure(Code.Canceled, "the call was cancelled, or the client was closed"));
-        if (this.isCancelled) return this.interrupt();
+        if (this.isCancelled) {
+          this.interrupt();
+          return;
+        }
+
         if (limitMs < Infinity) timer = setTimeout(() => resolve(late()), limitMs);
         work().then(resolve, reject);
       });
@@ -47,6 +52,7 @@ export class Scope {
     }
   }
 
+  /** Waits for `ms`, but rejects as soon as the scope is cancelled. */
   sleep(ms: number): Promise<void> {
     const never = () => new Promise<void>(() => {});
     return this.wait(never, ms, () => Promise.resolve());

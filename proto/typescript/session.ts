@@ -50,8 +50,15 @@ export class Session {
 
     let isAnswered = true;
     const pings = setInterval(() => {
-      if (!isAnswered || session.connecting) return session.destroy(new Error("the connection does not answer"));
-      if (session.closed || session.destroyed || this.streams === 0) return;
+      const isDead = !isAnswered || session.connecting;
+      if (isDead) {
+        session.destroy(new Error("the connection does not answer"));
+        return;
+      }
+
+      const isInUse = !session.closed && !session.destroyed && this.streams > 0;
+      if (!isInUse) return;
+
       isAnswered = false;
       session.ping(() => {
         isAnswered = true;
@@ -59,6 +66,8 @@ export class Session {
     }, PING_MS).unref();
 
     // Ignore session errors, because the session's streams receive them too.
-    return session.on("error", () => {}).once("close", () => clearInterval(pings));
+    session.on("error", () => {});
+    session.once("close", () => clearInterval(pings));
+    return session;
   }
 }

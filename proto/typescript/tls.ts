@@ -17,12 +17,14 @@ export function checkTls(tls: ConnectionOptions): void {
     throw wrong("options.tls", "{ ca, cert, key }", tls, `${CA_USAGE}. For a public CA, https:// is enough`);
   }
 
-  // Node ignores the other options then.
+  // With a `secureContext`, Node ignores the options that are checked below.
   if (tls.secureContext) return;
 
   // Node ignores a `ca` that is not PEM, and then trusts nothing.
-  const needsCa = tls.rejectUnauthorized !== false && process.env.NODE_TLS_REJECT_UNAUTHORIZED !== "0" && !tls.pfx;
-  if (needsCa && tls.ca && ![tls.ca].flat().some(isPem)) {
+  const verifiesServer = tls.rejectUnauthorized !== false && process.env.NODE_TLS_REJECT_UNAUTHORIZED !== "0";
+  const reliesOnCa = verifiesServer && tls.ca && !tls.pfx;
+  const authorities = [tls.ca].flat();
+  if (reliesOnCa && !authorities.some(isPem)) {
     throw new TypeError(`options.tls.ca: expected the content of a PEM file in UTF-8, not a path. ${CA_USAGE}`);
   }
 

@@ -15,11 +15,14 @@ export * from "./common.js";
  */
 export function createClient(address: string | URL = "127.0.0.1:50051", options: ClientOptions = {}): Client {
   checkClientOptions(options);
+
   const url = new URL(baseUrl(address));
   // `fetch` would reject the URL, and repeat the password in its error.
   if (url.username || url.password) throw new TypeError("the address must have no user or password: pass token");
 
   const transport = createGrpcWebTransport({ baseUrl: url.href });
   // The browser manages the connections.
-  return makeClient(() => ({ transport }), new Remedies(url.protocol === "https:", "web"), options);
+  const connect = () => ({ transport });
+  const hasTls = url.protocol === "https:";
+  return makeClient(connect, new Remedies(hasTls, "web"), options);
 }
