@@ -93,7 +93,7 @@ upgrades:
 class Plan:
     """All that is saved. A new field needs a default, for the plans that exist."""
 
-    # It is also the currency of the chips.
+    # The tournament's name, which is also the currency of its chips.
     name: str
     # The display name for each player id. After the registration: those who have paid, in the order of the draw.
     entrants: dict[str, str]
@@ -101,7 +101,7 @@ class Plan:
     # The position of the feed before the first table was created.
     resume_token: str
     terms: Terms
-    # 0 until the registration has ended.
+    # When the first level begins, in Unix seconds. It is 0 until the registration has ended.
     start_time: int = 0
     # Whether the dealers can stop the clock. None until they have been asked.
     stops_clock: bool | None = False
@@ -116,8 +116,9 @@ class Plan:
     results: dict[str, list[int]] = field(default_factory=dict)
 
     def table_numbers(self) -> dict[str, int]:
-        numbers = range(1, math.ceil(len(self.entrants) / self.terms.seats) + 1)
-        return {table_id_of(self.name, number): number for number in numbers}
+        """Returns the number of each table, by table id."""
+        table_count = math.ceil(len(self.entrants) / self.terms.seats)
+        return {table_id_of(self.name, number): number for number in range(1, table_count + 1)}
 
     def save(self, path: Path) -> None:
         directing.save(path, asdict(self))
@@ -140,8 +141,9 @@ class Plan:
         )
 
     def deal_after(self) -> Duration:
+        """Returns the pause between hands: 3 seconds, or less with levels of under 10 minutes."""
         pause = Duration()
-        pause.FromMilliseconds(min(5 * self.level_seconds, 3000))  # Short in a quick game.
+        pause.FromMilliseconds(min(5 * self.level_seconds, 3000))
         return pause
 
 
@@ -175,21 +177,31 @@ class Recovery:
         return self.plan.entrants.keys() - self.plan.refunded
 
     def has_prizes_of_lost_hands(self) -> bool:
-        return bool(self.found.prizes) and len(self.players() - self.found.eliminated()) > 1
+        still_playing = self.players() - self.found.eliminated()
+        return bool(self.found.prizes) and len(still_playing) > 1
+
+    def results_from_prizes(self) -> dict[str, list[int]]:
+        """Returns the place and prize of each player who was paid, best first."""
+        results = {}
+        for player, transfer in self.found.prizes.items():
+            place = int(transfer.reference.split()[-1])  # The reference is "NAME: place N".
+            results[player] = [place, transfer.amount]
+        return {player: results[player] for player in sorted(results, key=lambda player: results[player])}
 
     def keep_result(self) -> None:
         """Ends the tournament with the result that was paid. Playing again would pay other winners too."""
         plan = self.plan
-        paid = {player: transfer.amount for player, transfer in self.found.prizes.items()}
         # An earlier version of this program saved no results. They are known only if all prizes were paid.
-        plan.results = plan.results or dict(sorted(
-            ((player, [int(one.reference.split()[-1]), one.amount]) for player, one in self.found.prizes.items()),
-            key=lambda result: result[1]))
+        if not plan.results:
+            plan.results = self.results_from_prizes()
 
         due = {player: prize for player, (_, prize) in plan.results.items()}
-        if not paid.items() <= due.items() or sum(due.values()) != plan.terms.fee * len(self.players()):
+        prizes_match = all(due.get(player) == transfer.amount for player, transfer in self.found.prizes.items())
+        covers_pool = sum(due.values()) == plan.terms.fee * len(self.players())
+        if not prizes_match or not covers_pool:
             self.give_up("prizes were paid for hands that the database has lost, and the full result is unknown")
-        if self.found.fees.keys() - self.found.refunds.keys() != self.players():
+        fee_payers = self.found.fees.keys() - self.found.refunds.keys()
+        if fee_payers != self.players():
             self.give_up("prizes were paid for hands that the database has lost, and the fees do not match them")
 
         print(f"The database has prizes of {plan.name}, but not its last hands. The result stands.", file=sys.stderr)
@@ -222,7 +234,8 @@ class Recovery:
             directing.end_own_pause(self.dealer, self.found.tables)
 
     def take_lost_fees(self) -> None:
-        plan, unpaid = self.plan, sorted(self.players() - self.found.fees.keys())
+        plan = self.plan
+        unpaid = sorted(self.players() - self.found.fees.keys())
         suspended = [player for player in unpaid if directing.is_suspended(self.dealer, player)]
         if suspended and self.found.tables:
             self.give_up(f"the database has lost the fees of {' '.join(suspended)}, who are suspended")
@@ -239,13 +252,14 @@ class Recovery:
             take_fee(self.dealer, plan, player, self.args.demo)
 
     def forget_lost_rounds(self) -> None:
-        def were_dealt(hands: dict[str, int]) -> bool:
-            return all(number <= last_hands.get(table_id, -1) for table_id, number in hands.items())
-
+        """Drops the saved hand-for-hand rounds whose hands the database no longer has."""
         # Hand numbers alone prove nothing: a table that still deals automatically reuses those of lost hands.
         plan = self.plan
         stopped = self.found.stopped_tables() & plan.stopped_at.keys()
         last_hands = {table_id: self.found.last_hand(table_id) for table_id in stopped}
+
+        def were_dealt(hands: dict[str, int]) -> bool:
+            return all(table_id in last_hands and number <= last_hands[table_id] for table_id, number in hands.items())
 
         if not were_dealt(plan.stopped_at):
             plan.stopped_at, plan.rounds = {}, []
@@ -256,14 +270,23 @@ class Recovery:
 
 
 class Director:
+    """Seats and moves the players as the feed reports their hands, and pays the prizes at the end."""
+
     def __init__(self, dealer: GuardedDealer, plan: Plan, state: Path, found: Records) -> None:
         self.dealer, self.plan, self.state, self.found = dealer, plan, state, found
+
         # The seats (by request id) and closed tables of earlier runs that this run has not reached yet.
-        seats = (change.request_id for change in found.changes if change.type == razz.TABLE_CHANGE_TYPE_SEAT_TAKEN)
-        self.to_repeat = found.closed | {key.partition("~")[0] for key in seats if re.match(r"seat-\d+-\d+(~|$)", key)}
+        self.to_repeat = set(found.closed)
+        for change in found.changes:
+            # The library adds a suffix such as ~2 to a request id that staff have used.
+            request_id = change.request_id.partition("~")[0]
+            if change.type == razz.TABLE_CHANGE_TYPE_SEAT_TAKEN and re.fullmatch(r"seat-\d+-\d+", request_id):
+                self.to_repeat.add(request_id)
 
         chips = plan.terms.chips
-        self.players = {player: Player(player, number, chips, chips) for number, player in enumerate(plan.entrants)}
+        self.players = {
+            player: Player(player, number, buy_in=chips, stack=chips) for number, player in enumerate(plan.entrants)
+        }
 
         self.table_numbers = plan.table_numbers()
         # Only open tables get players. A breaking table is closed when its last player has left.
@@ -282,7 +305,8 @@ class Director:
             else:
                 self.follow_entry()
 
-        plan, ranking = self.plan, self.places.ranking(self.players)
+        plan = self.plan
+        ranking = self.places.ranking(self.players)
         prizes = directing.prizes(ranking, plan.terms.fee * len(self.players), plan.terms.prizes)
         plan.results = {player: [place, prize] for place, player, prize in prizes}
         plan.save(self.state)
@@ -294,7 +318,8 @@ class Director:
             if table_id not in self.found.tables:
                 self.create_table(table_id, plan.settings(number))
 
-        if plan.stops_clock is not False:
+        may_stop_clock = plan.stops_clock is None or plan.stops_clock
+        if may_stop_clock:
             plan.stops_clock = directing.stop_in_outages(self.dealer, self.table_numbers.keys() - self.found.closed)
             plan.save(self.state)
         if not plan.stops_clock:
@@ -331,6 +356,7 @@ class Director:
             self.plan.refunded.append(player.id)
             self.plan.save(self.state)
 
+        # The player is suspended, and does not play.
         del self.players[player.id]
         if not has_lost_fee:
             self.dealer.deposit(player_id=player.id, amount=terms.fee, reference=f"{name}: refund",
@@ -344,15 +370,15 @@ class Director:
 
     def read_feed(self) -> Iterator[razz.LogEntry]:
         for entry in self.dealer.entries(self.plan.resume_token, self.table_numbers):
-            is_deposit = (entry.transfer.type, entry.transfer.currency) == (razz.TRANSFER_TYPE_DEPOSIT, self.plan.name)
-            if is_deposit or (entry.hand.table_id or entry.table_change.table_id) in self.table_numbers:
+            transfer = entry.transfer
+            is_chip_deposit = transfer.type == razz.TRANSFER_TYPE_DEPOSIT and transfer.currency == self.plan.name
+            table_id = entry.hand.table_id or entry.table_change.table_id
+            if is_chip_deposit or table_id in self.table_numbers:
                 yield entry
 
     def follow_entry(self) -> None:
-        """Decide after each entry, not after each message: a restart gets the entries in other batches."""
+        """Reacts to the next entry. Deciding once per message would not do: a restart gets other batches."""
         entry = next(self.entries)
-        change = entry.table_change
-        player = self.players.get(change.player_id)
 
         if entry.HasField("hand"):
             self.hands_ended[entry.hand.table_id] = entry.hand.hand_number
@@ -363,14 +389,22 @@ class Director:
             # A cashier may have returned the chips that a player needs for a seat.
             if any(each.id == entry.transfer.player_id and not each.table_id for each in self.remaining()):
                 self.arrange()
-        elif player and change.type == razz.TABLE_CHANGE_TYPE_SEAT_TAKEN:
-            player.stack, player.buy_in = change.chips, max(player.buy_in - change.chips, 0)
+        elif player := self.players.get(entry.table_change.player_id):
+            self.follow_change(player, entry.table_change)
+
+    def follow_change(self, player: Player, change: razz.TableChange) -> None:
+        if change.type == razz.TABLE_CHANGE_TYPE_SEAT_TAKEN:
+            player.stack = change.chips
+            player.buy_in = max(player.buy_in - change.chips, 0)
             if player.table_id != change.table_id and not player.is_out:
                 self.accept_move(player, change.table_id)
-        elif player and change.type == razz.TABLE_CHANGE_TYPE_CHIPS_ADDED:
-            player.stack, player.buy_in = player.stack + change.chips, max(player.buy_in - change.chips, 0)
-        elif player and change.type == razz.TABLE_CHANGE_TYPE_SEAT_LEFT:
-            player.table_id, player.is_leaving, player.buy_in = None, False, player.buy_in + change.chips
+        elif change.type == razz.TABLE_CHANGE_TYPE_CHIPS_ADDED:
+            player.stack += change.chips
+            player.buy_in = max(player.buy_in - change.chips, 0)
+        elif change.type == razz.TABLE_CHANGE_TYPE_SEAT_LEFT:
+            player.table_id = None
+            player.is_leaving = False
+            player.buy_in += change.chips
             if change.leave_reason == razz.LEAVE_REASON_ELIMINATED:
                 player.is_out = True
                 self.places.add_elimination(change)
@@ -378,8 +412,9 @@ class Director:
             self.arrange()
 
     def accept_move(self, player: Player, table_id: str) -> None:
-        """Staff have seated the player before we could."""
-        player.table_id, player.is_leaving = table_id, False
+        """Accepts a seat that staff gave the player before we could."""
+        player.table_id = table_id
+        player.is_leaving = False
         player.seats_taken += 1
         print(f"{player.id} was moved to table {self.table_numbers[table_id]}")
 
@@ -397,7 +432,7 @@ class Director:
         return len(self.players_at(table_id))
 
     def is_bubble(self) -> bool:
-        """The next player to go out is the last without a prize, and a table could gain by playing slowly."""
+        """Whether the next player out is the last without a prize, while a table could gain by playing slowly."""
         remaining, terms = len(self.remaining()), self.plan.terms
         return remaining == len(terms.prizes) + 1 and remaining > terms.seats
 
@@ -407,7 +442,8 @@ class Director:
         tables = directing.HandForHand(self.dealer, self.table_numbers, plan.deal_after(), bool(plan.stops_clock))
 
         if not plan.rounds:
-            plan.stopped_at, open_hands = tables.begin(one for one in self.open + self.breaking if one not in closed)
+            running = [table_id for table_id in self.open + self.breaking if table_id not in closed]
+            plan.stopped_at, open_hands = tables.begin(running)
             plan.stopped_at |= {table_id: self.found.last_hand(table_id) for table_id in closed}
             plan.rounds.append(open_hands)
             plan.save(self.state)
@@ -448,7 +484,8 @@ class Director:
         while len(self.open) > needed:
             self.break_table(min(self.open, key=self.size))
 
-        for table_id in [table_id for table_id in self.breaking if not self.size(table_id)]:
+        emptied = [table_id for table_id in self.breaking if self.size(table_id) == 0]
+        for table_id in emptied:
             self.dealer.close_table(table_id=table_id, request_id="close")
             self.breaking.remove(table_id)
             self.to_repeat.discard(table_id)
@@ -461,7 +498,8 @@ class Director:
 
         # One move at a time: the sizes are not final while somebody is about to leave.
         largest = max(self.open, key=self.size)
-        is_uneven = self.size(largest) - min(map(self.size, self.open)) > 1
+        smallest = min(self.open, key=self.size)
+        is_uneven = self.size(largest) - self.size(smallest) > 1
         if is_uneven and not any(player.is_leaving for player in remaining):
             self.unseat(min(self.players_at(largest), key=lambda player: player.seats_taken))
 
@@ -474,7 +512,7 @@ class Director:
                 self.unseat(player)
 
     def seat(self, player: Player) -> None:
-        """The open tables have seats for all remaining players, so the smallest one has a free seat."""
+        """Seats the player at the smallest open table. It has room, because the open tables can seat everybody."""
         player.table_id = min(self.open, key=self.size)
         player.seats_taken += 1
         request = razz.TakeSeatRequest(table_id=player.table_id, player_id=player.id, buy_in=player.buy_in,
@@ -514,7 +552,7 @@ class Director:
             self.dealer.take_seat(request)
 
     def unseat(self, player: Player) -> None:
-        """The player finishes the hand. The feed then says whether they left with chips, or were eliminated."""
+        """Makes the player leave after the hand. The feed then says whether they have chips, or were eliminated."""
         player.is_leaving = True
         # The player can be out already. Then that entry of the feed is still to come.
         with directing.expecting("NOT_SEATED"):
@@ -525,12 +563,14 @@ class Director:
 def pay(dealer: Dealer, plan: Plan) -> None:
     unpaid = []
     for player, (place, prize) in plan.results.items():
-        if prize:
-            unpaid.append(player)
-            with directing.expecting("CHIP_LIMIT_REACHED"):
+        try:
+            if prize:
                 dealer.deposit(player_id=player, amount=prize, reference=f"{plan.name}: place {place}",
                                request_id=f"{plan.name}-prize")
-                unpaid.remove(player)
+        except razz.RazzError as error:
+            if error.reason != "CHIP_LIMIT_REACHED":
+                raise
+            unpaid.append(player)
         print(f"Place {place}: {player} wins {prize}")
 
     if unpaid:
@@ -538,7 +578,7 @@ def pay(dealer: Dealer, plan: Plan) -> None:
 
 
 def new_plan(dealer: Dealer, args: argparse.Namespace) -> Plan:
-    """Checks what it can before a fee is taken."""
+    """Creates and saves the plan, after all the checks that are possible before a fee is taken."""
     players = directing.bots.PLAYERS if args.demo else directing.read_players(args.players)
     terms = Terms.from_options(args)
     terms.check_totals(len(players))
@@ -547,15 +587,16 @@ def new_plan(dealer: Dealer, args: argparse.Namespace) -> Plan:
     if dealer.get_wallet(player_id="house", currency=args.name).wallet.currency != args.name:
         sys.exit("This dealer has no currencies. Upgrade it first.")
 
-    # This table does not exist. A caller who could take fees, but not run tables, is refused here.
+    # Test our rights on table 0, which never exists. A caller who could take fees, but not run tables, is refused here.
     with directing.expecting("TABLE_NOT_FOUND"):
         dealer.close_table(table_id=table_id_of(args.name, 0), request_id="close")
 
-    if any(table.table_id == table_id_of(args.name, 1)
-           for table in dealer.each.list_tables(currency=args.name, include_closed=True)):
+    tables = dealer.each.list_tables(currency=args.name, include_closed=True)
+    if any(table.table_id == table_id_of(args.name, 1) for table in tables):
         sys.exit(f"The name {args.name} was used before. Choose a new one, or continue with its plan in --state.")
 
-    plan = Plan(args.name, {}, args.level_seconds, next(dealer.feed()).resume_token, terms, stops_clock=None)
+    end_of_feed = next(dealer.feed()).resume_token
+    plan = Plan(args.name, {}, args.level_seconds, end_of_feed, terms, stops_clock=None)
     for player, display_name in players.items():
         if directing.is_suspended(dealer, player):
             print(f"{player} is suspended, and does not play")
@@ -567,7 +608,9 @@ def new_plan(dealer: Dealer, args: argparse.Namespace) -> Plan:
 
 def saved_plan(args: argparse.Namespace) -> Plan:
     saved = json.loads(args.state.read_bytes())
-    plan = Plan(terms=Terms(**saved.pop("terms", asdict(DEFAULTS))), **saved)
+    terms = saved.pop("terms", asdict(DEFAULTS))  # The plans of an earlier version have no terms.
+    plan = Plan(terms=Terms(**terms), **saved)
+
     if plan.name != args.name:
         sys.exit(f"{args.state} belongs to the tournament {plan.name}. Name another file with --state.")
     if plan.terms != Terms.from_options(args):
@@ -604,7 +647,8 @@ def register(dealer: Dealer, plan: Plan, args: argparse.Namespace) -> None:
         print("Fewer than two have paid. Each line needs an id, and a space before any name.", file=sys.stderr)
 
     random.SystemRandom().shuffle(paid)
-    plan.entrants, plan.start_time = dict(paid), int(time.time()) + args.start_in
+    plan.entrants = dict(paid)
+    plan.start_time = int(time.time()) + args.start_in
     plan.save(args.state)
 
 

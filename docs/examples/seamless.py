@@ -48,10 +48,11 @@ import grpc
 import razz.dealer.v1 as razz
 
 MAX_CHIPS = 10**15
-# It marks our deposits and withdrawals, so that a restored file notices those that it has lost.
+# The reference that marks our deposits and withdrawals, so that a restored file notices those that it has lost.
 REFERENCE = "seamless"
-# Other errors, such as an expired token, do not decide a payment.
+# The codes with which the dealer refuses a payment. Other errors, such as an expired token, do not decide it.
 REFUSALS = (grpc.StatusCode.FAILED_PRECONDITION, grpc.StatusCode.INVALID_ARGUMENT, grpc.StatusCode.NOT_FOUND)
+# The reasons which show that the dealer and this file disagree about the past.
 DISAGREEMENTS = ("RESUME_TOKEN_INVALID", "LOG_FORKED")
 KINDS = {
     razz.TRANSFER_TYPE_DEPOSIT: "deposit",
@@ -76,6 +77,8 @@ CREATE TABLE IF NOT EXISTS wallets (player PRIMARY KEY, seq, balance, external);
 
 
 class Stop(Exception):
+    """Ends the program with the exit code `code`, and a message that begins with `words`."""
+
     code, words = 1, "not finished"
 
 
@@ -96,6 +99,8 @@ class Refused(Stop):
 
 
 class Payment(NamedTuple):
+    """A `fund`, `sit` or `add` command, as the user gave it."""
+
     id: str
     command: str
     player: str
@@ -109,11 +114,16 @@ class Payment(NamedTuple):
             raise NotAccepted("Give an id of 1 to 59 ASCII characters without spaces, not back-*, out-* or late-*.")
         if not re.fullmatch("[!-~]{1,64}", self.player) or self.player == "house":
             raise NotAccepted("Give a player of 1 to 64 ASCII characters without spaces, but not 'house'.")
-        if not 0 < (abs(self.amount) if self.command == "fund" else self.amount) <= MAX_CHIPS:
+
+        # Only `fund` takes a negative amount.
+        chips = abs(self.amount) if self.command == "fund" else self.amount
+        if not 0 < chips <= MAX_CHIPS:
             raise NotAccepted("Give 1 to 10^15 chips.")
 
 
 class Call(NamedTuple):
+    """A call to the dealer that moves chips. `kind` is deposit, seat (a buy-in) or withdraw."""
+
     id: str
     player: str
     kind: str
@@ -132,7 +142,7 @@ class Call(NamedTuple):
 
 
 class Books:
-    """Your side. It never calls the dealer. Whoever changes it opens the transaction."""
+    """Your accounts and the queue of calls. This class never calls the dealer, and its callers open the transaction."""
 
     def __init__(self, db: sqlite3.Connection, currency: str) -> None:
         self.db, self.currency = db, currency
@@ -170,13 +180,14 @@ class Books:
 
     def mark(self, call: Call, state: str, reason: str = "") -> None:
         self.db.execute("UPDATE calls SET state = ?, reason = ?, new_key = ? WHERE id = ? AND player = ? AND kind = ?",
-                        (state, reason, call.new_key, *call[:3]))
+                        (state, reason, call.new_key, call.id, call.player, call.kind))
 
     def change_key(self, call: Call) -> None:
-        """Another request has used the key, so no duplicate of this call can ever move chips with it."""
+        """Gives a call a new key. That is safe once another request has the old one: no duplicate can succeed then."""
         self.mark(call._replace(new_key=uuid4().hex), "new")
 
     def accept(self, payment: Payment) -> None:
+        """Saves a new payment, changes the account, and queues the deposit for a buy-in."""
         change = payment.amount if payment.command == "fund" else -payment.amount
         if change < 0 and (balance := self.balance(payment.player)) < -change:
             raise NotAccepted(f"{payment.player} has only {balance} chips.")
@@ -187,6 +198,7 @@ class Books:
             self.queue(Call(payment.id, payment.player, "deposit", payment.amount))
 
     def on_refusal(self, call: Call, reason: str) -> None:
+        """Refunds a refused deposit or buy-in. A withdrawal belongs to no payment, and stays open for a retry."""
         if not self.payment(call.id):
             self.mark(call, "sent", reason)
             return
@@ -198,46 +210,59 @@ class Books:
             self.queue(Call(f"back-{call.id}", call.player, "withdraw", call.amount))
 
     def on_entry(self, entry: razz.LogEntry) -> None:
-        transfer, lost = entry.transfer, entry.unreadable
         if entry.HasField("unreadable"):
-            is_foreign = lost.currency != self.currency if lost.player_id else lost.table_id or lost.hand_id
-            if not is_foreign:
+            if self.may_be_our_transfer(entry):
                 raise Review(f"Entry {entry.index} of the feed is unreadable, and may be a transfer of ours.")
-        elif entry.HasField("transfer") and transfer.currency == self.currency:
-            self.track_wallet(transfer)
-            call = self.call_for(transfer)
-            if transfer.type == razz.TRANSFER_TYPE_CASH_OUT:
-                self.queue(Call(f"out-{transfer.seq}", transfer.player_id, "withdraw", transfer.amount))
-            elif call and call.kind == "seat":
-                # Players have their own keys, so a matching buy-in may be theirs. It never changes an account.
-                self.mark(call, "booked")
-            elif transfer.reference == REFERENCE:
-                if not call or call.state in ("new", "booked"):
-                    raise Review(f"The dealer has a transfer that this file has not sent: {as_call(transfer)}")
-                self.book(call)
+        elif entry.HasField("transfer") and entry.transfer.currency == self.currency:
+            self.on_transfer(entry.transfer)
+
+    def may_be_our_transfer(self, entry: razz.LogEntry) -> bool:
+        lost = entry.unreadable
+        if lost.player_id:
+            return lost.currency == self.currency
+        return not lost.table_id and not lost.hand_id
+
+    def on_transfer(self, transfer: razz.Transfer) -> None:
+        self.track_wallet(transfer)
+
+        call = self.call_for(transfer)
+        if transfer.type == razz.TRANSFER_TYPE_CASH_OUT:
+            self.queue(Call(f"out-{transfer.seq}", transfer.player_id, "withdraw", transfer.amount))
+        elif call and call.kind == "seat":
+            # Players have their own keys, so a matching buy-in may be theirs. It never changes an account.
+            self.mark(call, "booked")
+        elif transfer.reference == REFERENCE:
+            if not call or call.state in ("new", "booked"):
+                raise Review(f"The dealer has a transfer that this file has not sent: {as_call(transfer)}")
+            self.book(call)
 
     def call_for(self, transfer: razz.Transfer) -> Call | None:
-        """Our call that asks for exactly this transfer."""
+        """Returns our call that asks for exactly this transfer, if there is one."""
         seen = as_call(transfer)
         for call in self.calls("id = ? AND player = ? OR new_key = ?", seen.id, seen.player, seen.id):
             payment = self.payment(call.id) if call.kind == "seat" else None
-            if (call.key, *call[1:4]) == seen[:4] and transfer.table_id == (payment.table_id if payment else ""):
+            table_id = payment.table_id if payment else ""
+            is_same = (call.key, call.player, call.kind, call.amount) == (seen.id, seen.player, seen.kind, seen.amount)
+            if is_same and transfer.table_id == table_id:
                 return call
         return None
 
     def track_wallet(self, transfer: razz.Transfer) -> None:
+        """Updates our copy of the wallet's balance, and of the part that belongs to other cashiers."""
         player = transfer.player_id
         row = self.db.execute("SELECT seq, external FROM wallets WHERE player = ?", (player,)).fetchone()
         seq, external = row or (0, 0)
         if transfer.seq <= seq or player == "house":
             return
 
-        # Older versions of the library lack this field.
+        is_by_other_cashier = not transfer.table_id and transfer.reference != REFERENCE
+        # Older versions of the library lack the field `seized`.
         if getattr(transfer, "seized", False):
             # A seizure takes the deposits of other cashiers first, and leaves nothing to be repaid.
-            external -= min(max(external, 0), -transfer.amount)
+            if external > 0:
+                external = max(external + transfer.amount, 0)
             print(f"warning: staff have seized {-transfer.amount} chips from the wallet of {player}", file=sys.stderr)
-        elif not transfer.table_id and transfer.reference != REFERENCE:
+        elif is_by_other_cashier:
             external += transfer.amount
         elif transfer.type == razz.TRANSFER_TYPE_BUY_IN and external > 0 and not self.call_for(transfer):
             # Another caller's buy-in spends the deposits of other cashiers first.
@@ -247,6 +272,7 @@ class Books:
                         (player, transfer.seq, transfer.balance, min(external, transfer.balance)))
 
     def book(self, call: Call) -> None:
+        """Records a deposit or withdrawal that the feed has shown, and takes the step that follows it."""
         self.mark(call, "booked", call.reason if call.state == "refused" else "")
         if call.kind == "withdraw":
             self.credit(call.player, call.amount)
@@ -265,14 +291,16 @@ class Books:
             open_calls.setdefault(call.player, []).append(call)
 
         for player, calls in open_calls.items():
-            due = max(ours.get(player, 0) - sum(call.amount for call in calls if call.kind == "seat"), 0)
+            reserved = sum(call.amount for call in calls if call.kind == "seat")
+            due = max(ours.get(player, 0) - reserved, 0)
             withdrawals = [call for call in calls if call.kind == "withdraw"]
             if due == sum(call.amount for call in withdrawals):
                 continue
 
             for call in withdrawals:
                 if call.state == "new":
-                    self.db.execute("DELETE FROM calls WHERE id = ? AND player = ? AND kind = ?", call[:3])
+                    self.db.execute("DELETE FROM calls WHERE id = ? AND player = ? AND kind = ?",
+                                    (call.id, call.player, call.kind))
                 else:
                     self.mark(call, "replaced", call.reason)
             if due:
@@ -298,6 +326,7 @@ class Cashier:
 
     def __init__(self, books: Books, args: argparse.Namespace) -> None:
         self.books, self.db = books, books.db
+        # The key, player and kind of each call that this run has sent.
         self.tried: set[tuple[str, str, str]] = set()
         self.timeout, self.heard_at = args.timeout, time.monotonic()
         self.dealer = razz.Client(
@@ -309,12 +338,12 @@ class Cashier:
         )
 
     def limit_retries(self, error: razz.RazzError) -> None:
-        """The library would resume the feed for ever, while we hold the lock."""
+        """Gives up after the timeout. The library would resume the feed for ever, while we hold the lock."""
         if time.monotonic() - self.heard_at > self.timeout:
             raise error
 
     def end_of_feed(self) -> str:
-        """The token after all that is committed now."""
+        """Returns the resume token after all that is committed now."""
         with self.dealer.watch_log(from_now=True) as stream:
             return next(stream).resume_token
 
@@ -337,7 +366,7 @@ class Cashier:
                                                       balance=wallet.balance))
 
     def transfers(self, player: str) -> Iterator[razz.Transfer]:
-        """The history of a wallet, up to the first damaged record."""
+        """Yields the history of a wallet, up to the first damaged record."""
         try:
             for transfer in self.dealer.each.list_transfers(player_id=player, currency=self.books.currency,
                                                             oldest_first=True):
@@ -349,8 +378,10 @@ class Cashier:
             print(f"warning: the wallet of {player} has a damaged record", file=sys.stderr)
 
     def read_feed(self) -> None:
+        """Gives the books all entries up to the feed's current end, and saves the token in the same transaction."""
         (token,) = self.db.execute("SELECT token FROM feed").fetchone()
-        if token == (end := self.end_of_feed()):
+        end = self.end_of_feed()
+        if token == end:
             return
 
         with self.dealer.watch_log(resume_token=token) as stream:
@@ -366,7 +397,8 @@ class Cashier:
                         self.books.on_entry(entry)
                     self.db.execute("UPDATE feed SET token = ?", (token,))
 
-                if end in (token, *(entry.resume_token for entry in message.entries)):
+                has_reached_end = token == end or any(entry.resume_token == end for entry in message.entries)
+                if has_reached_end:
                     return
 
     def request(self, call: Call) -> None:
@@ -383,6 +415,7 @@ class Cashier:
                                   table_id=payment.table_id)
 
     def send(self, call: Call) -> None:
+        """Sends a call and saves its outcome. The state `sent` is committed first, in case of a crash."""
         self.tried.add((call.key, call.player, call.kind))
         with self.db:
             self.books.mark(call, "sent", call.reason)
@@ -404,9 +437,11 @@ class Cashier:
         self.heard_at = time.monotonic()
 
     def check_answered_calls(self) -> None:
-        """The feed lacks an answered call if the dealer has lost it, or took it for a retry of an earlier buy-in."""
+        """Handles answered calls that the feed lacks. The dealer has lost them, or took a buy-in for a retry."""
         for call in self.books.calls("state = 'answered'"):
-            if call.kind != "seat" or call not in map(self.books.call_for, self.transfers(call.player)):
+            past_calls = (self.books.call_for(transfer) for transfer in self.transfers(call.player))
+            repeats_earlier_buy_in = call.kind == "seat" and call in past_calls
+            if not repeats_earlier_buy_in:
                 raise Review(f"The dealer has lost a transfer: {call}")
             self.books.change_key(call)
 
@@ -421,7 +456,8 @@ class Cashier:
                 self.books.adjust_withdrawals()
 
             untried = [call for call in self.books.open_calls() if (call.key, call.player, call.kind) not in self.tried]
-            if not (calls := [call for call in untried if call.kind != "withdraw"]):
+            calls = [call for call in untried if call.kind != "withdraw"]
+            if not calls:
                 calls = [call for call in untried if rounds[call.player] < WITHDRAWAL_ROUNDS]
                 rounds.update({call.player for call in calls})
             if not calls:
@@ -431,7 +467,7 @@ class Cashier:
                 self.send(call)
 
     def check_table(self, table_id: str) -> None:
-        """A table of another currency would take its chips from another wallet."""
+        """Rejects a table of another currency, which would take its chips from another wallet."""
         try:
             table = self.dealer.get_table(table_id=table_id).table
         except razz.RazzError as error:
@@ -444,7 +480,9 @@ class Cashier:
 
     def pay(self, payment: Payment) -> None:
         payment.check()
-        if not (saved := self.books.payment(payment.id)):
+
+        saved = self.books.payment(payment.id)
+        if not saved:
             if payment.command != "fund":
                 self.check_table(payment.table_id)
             with self.db:
@@ -488,8 +526,8 @@ def run(books: Books, args: argparse.Namespace) -> None:
         with books.db:
             books.db.execute("UPDATE feed SET review = '' WHERE review != ''")
         cashier.sync()
-        if "id" in args:
-            cashier.pay(Payment(*(getattr(args, field) for field in Payment._fields)))
+        if args.command in ("fund", "sit", "add"):
+            cashier.pay(Payment(args.id, args.command, args.player, args.amount, args.table_id, args.seat, args.name))
     except (Review, razz.RazzError) as error:
         if isinstance(error, razz.RazzError) and error.reason not in DISAGREEMENTS:
             raise

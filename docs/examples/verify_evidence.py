@@ -25,7 +25,9 @@ NEEDS_FOLDER = (
 
 
 def verify(paths: list[Path], trusted: Trusted) -> int:
-    found, report = Found(paths, trusted.receipts.has_file), Report()
+    """Checks the files and folders, prints the answers, and returns the exit code."""
+    found = Found(paths, trusted.receipts.has_file)
+    report = Report()
     for path, why in found.errors:
         report.unreadable(path, why)
     for path in found.skipped:
@@ -37,16 +39,30 @@ def verify(paths: list[Path], trusted: Trusted) -> int:
         with batch.answering(path):
             batch.tally.listed |= read_hand_list(path)
 
-    are_several = found.files != paths or len(paths) > 1
-    if are_several:
-        print(report.summary())
-    if are_several and (trusted.receipts.paths or batch.tally.has_pledge):
-        print(*batch.tally.summary(), sep="\n")
-        if batch.tally.lacks_evidence() and not any(map(os.path.isdir, paths)):
-            print("Only the files that you named count as evidence.", NEEDS_FOLDER)
+    is_single_file = len(paths) <= 1 and found.files == paths
+    if not is_single_file:
+        print_summary(paths, batch)
     elif trusted.receipts.paths:
         print(NEEDS_FOLDER)
     return report.exit_code()
+
+
+def print_summary(paths: list[Path], batch: Batch) -> None:
+    print(batch.report.summary())
+
+    involves_cuts = batch.trusted.receipts.paths or batch.tally.has_pledge
+    if involves_cuts:
+        print(*batch.tally.summary(), sep="\n")
+        has_folder = any(map(os.path.isdir, paths))
+        if batch.tally.lacks_evidence() and not has_folder:
+            print("Only the files that you named count as evidence.", NEEDS_FOLDER)
+
+
+def read_card_key(path: Path) -> bytes:
+    """Reads a file that has a secret key of 32 bytes in hexadecimal."""
+    text = text_of(read(path, limit=1024))
+    key: bytes = exactly(32, text.strip())
+    return key
 
 
 def run(
@@ -57,15 +73,19 @@ def run(
     lone_proof: bool = False,
     receipts: Sequence[Path] = (),
 ) -> int:
-    """`lone_proof` is for `verify_proof.py --proof`, where a key does not change the answer for a proof file."""
+    """Reads the user's keys and receipts, verifies the files, and returns the exit code.
+
+    `lone_proof` is for `verify_proof.py --proof`, where a key does not change the answer for a proof file.
+    """
     default_key = os.environ.get("RAZZ_VERIFIER_KEY", "").strip()
-    keys = keys or ([default_key] if default_key else [])
+    if not keys:
+        keys = [default_key] if default_key else []
 
     try:
         trusted = Trusted(
             keys=[key for argument in keys for key in keys_in(argument)],
             root=None if root is None else exactly(32, copied(root).hex()),
-            secret_key=None if card_key is None else exactly(32, text_of(read(card_key, 1024)).strip()),
+            secret_key=None if card_key is None else read_card_key(card_key),
             receipts=Receipts(receipts),
             needs_root=bool(keys) and not lone_proof,
         )

@@ -15,7 +15,7 @@ MAX_QUEUED_MESSAGES = 256
 
 
 def chips(value: object) -> int:
-    """Also accepts a string, which is how the views carry 64-bit numbers."""
+    """Parses an amount. It may be a string, which is how the views carry 64-bit numbers."""
     if not str(value).isdecimal() or int(str(value)) > 10**15:
         raise ValueError("an amount must be a whole number from 0 to 10^15")
     return int(str(value))
@@ -23,12 +23,15 @@ def chips(value: object) -> int:
 
 class Connection:
     def __init__(self, lobby: Lobby, socket: ServerConnection, player: str) -> None:
-        self.lobby, self.dealer, self.socket, self.player = lobby, lobby.dealer, socket, player
+        self.lobby = lobby
+        self.dealer = lobby.dealer
+        self.socket = socket
+        self.player = player
         self.outbox: asyncio.Queue[str] = asyncio.Queue(MAX_QUEUED_MESSAGES)
         self.relay: Relay | None = None
 
     def send(self, **message: object) -> None:
-        """Never waits. A player who falls too far behind is disconnected."""
+        """Queues a message without waiting. A player who falls too far behind is disconnected."""
         try:
             self.outbox.put_nowait(json.dumps(message))
         except asyncio.QueueFull:
@@ -65,7 +68,7 @@ class Connection:
             self.send(type="error", reason="BAD_COMMAND", message=str(error), outcomeUnknown=False)
 
     async def execute(self, command: object) -> None:
-        """No command names a player: the identity comes only from the login."""
+        """Runs a command. No command names a player: the identity comes only from the login."""
         match command:
             case {"do": "watch", "tableId": str(table_id)} if table_id.isascii():
                 if self.relay:

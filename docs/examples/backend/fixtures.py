@@ -43,7 +43,8 @@ class Player:
     async def read(self) -> None:
         with suppress(ConnectionClosed):
             async for text in self.socket:
-                self.messages.append(message := json.loads(text))
+                message = json.loads(text)
+                self.messages.append(message)
                 match message["type"]:
                     case "lobby":
                         self.lobby.update(message["tables"])
@@ -56,10 +57,12 @@ class Player:
         return [message for message in self.messages if message["type"] == kind]
 
     async def expect(self, kind: str) -> Any:
+        """Waits until there is a message of this type, and returns the latest."""
         await until(lambda: self.received(kind))
         return self.received(kind)[-1]
 
     async def ask(self, text: str) -> str:
+        """Sends a raw command, and returns "ok" or the reason of its error."""
         await self.socket.send(text)
         return await asyncio.wait_for(self.replies.get(), TIMEOUT)
 
@@ -68,17 +71,21 @@ class Player:
         assert reply == "ok", f"{self.name}'s {command} got {reply}"
 
     async def act(self, action: str) -> None:
+        """Waits for the player's turn, acts, and waits until their view shows the action."""
         await until(lambda: self.hand.turn.player_id == self.name)
         hand = self.hand
         await self.do("act", handId=hand.hand_id, seq=hand.seq, action=f"ACTION_TYPE_{action}")
         await until(lambda: (self.hand.hand_number, self.hand.seq) > (hand.hand_number, hand.seq))
 
     async def advance(self, seen: razz.Hand, action: str, chips: int) -> None:
-        street, bet = razz.Street.Name(seen.street), max(player.bet for player in seen.players)
+        """Chooses an action in advance, as if the screen showed the hand `seen`."""
+        street = razz.Street.Name(seen.street)
+        bet = max(player.bet for player in seen.players)
         action = f"ACTION_TYPE_{action}"
         await self.do("advance", handId=seen.hand_id, street=street, bet=bet, action=action, chips=chips)
 
     async def starting_stacks(self, hand_number: int) -> list[int]:
+        """Waits until this hand is dealt, and returns the stacks with which it began."""
         await until(lambda: self.hand.hand_number == hand_number)
         return [player.starting_stack for player in self.hand.players]
 
@@ -86,6 +93,7 @@ class Player:
 class BackendTest(IsolatedAsyncioTestCase):
     async def asyncSetUp(self) -> None:
         asyncio.get_running_loop().set_debug(False)
+        # The back end has its own exit stack, so that a test can restart it while the dealer keeps running.
         self.stack, self.backend = AsyncExitStack(), AsyncExitStack()
         self.addAsyncCleanup(self.stack.aclose)
         self.addAsyncCleanup(self.backend.aclose)
@@ -107,7 +115,8 @@ class BackendTest(IsolatedAsyncioTestCase):
         async with razz.AsyncClient(self.address) as client:
             self.lobby = Lobby(client, pause=0)
             async with listen(self.lobby, self.logins, port=0) as server:
-                self.url = f"ws://127.0.0.1:{next(iter(server.sockets)).getsockname()[1]}"
+                _, port = next(iter(server.sockets)).getsockname()
+                self.url = f"ws://127.0.0.1:{port}"
                 task = asyncio.create_task(self.lobby.run())
                 yield
                 task.cancel()
@@ -136,6 +145,7 @@ class BackendTest(IsolatedAsyncioTestCase):
         return player
 
     async def script(self, table_id: str, seat_count: int) -> None:
+        """Makes the table deal CARDS, in more hands than any test plays."""
         seats = [razz.ScriptedSeat(seat=i + 1, cards=CARDS[i].split()) for i in range(seat_count)]
         for number in range(1, 20):
             await self.dealer.script_hand(table_id=table_id, hand_number=number, seats=seats)

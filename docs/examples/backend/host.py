@@ -15,31 +15,36 @@ REFUSALS = (StatusCode.FAILED_PRECONDITION, StatusCode.INVALID_ARGUMENT, StatusC
 
 
 def is_final(error: razz.RazzError) -> bool:
-    """After any other error, the command may have succeeded or can succeed later, and is retried with the same key."""
+    """Whether the command was refused for good. After any other error, it is retried with the same key."""
     return error.code in REFUSALS and error.reason != "PLAY_STOPPED"
 
 
 def can_host(table: razz.Table) -> bool:
     """Whether this is an open, public cash table with a clock, where only the back end seats players and deals."""
     settings = table.settings
-    return (
-        table.status == razz.TABLE_STATUS_OPEN
-        and settings.currency == CURRENCY
-        and settings.HasField("time_to_act")
-        and not (table.closing or settings.self_service)
-        and not (settings.HasField("deal_after") or settings.HasField("guests") or settings.HasField("tournament"))
-    )
+    is_open = table.status == razz.TABLE_STATUS_OPEN and not table.closing
+    is_public = not settings.HasField("guests")
+    is_cash_game = settings.currency == CURRENCY and not settings.HasField("tournament")
+    has_clock = settings.HasField("time_to_act")
+    runs_itself = settings.self_service or settings.HasField("deal_after")
+    return is_open and is_public and is_cash_game and has_clock and not runs_itself
 
 
 class Host:
     def __init__(self, dealer: razz.AsyncClient, table_id: str, pause: float, notify: Callable[..., None]) -> None:
-        self.dealer, self.table_id, self.pause, self.notify = dealer, table_id, pause, notify
+        self.dealer = dealer
+        self.table_id = table_id
+        self.pause = pause  # The seconds between hands.
+        self.notify = notify
+
         self.table = razz.Table()
         self.waiting: dict[str, razz.TakeSeatRequest] = {}  # In order of arrival.
         self.top_up_levels: dict[str, int] = {}
         self.changed = asyncio.Event()
         self.lock = asyncio.Lock()  # Keeps a player's request from taking effect in the middle of a step.
-        self.scheduled_hand, self.deal_time = 0, 0.0
+        # The number of the next hand, and when its pause ends.
+        self.scheduled_hand = 0
+        self.deal_time = 0.0
 
     async def join(self, player: str, buy_in: int) -> None:
         async with self.lock:
@@ -83,7 +88,8 @@ class Host:
                 must_repeat = self.table.play_stopped and can_host(self.table)
             except Exception as error:
                 must_repeat = True
-                if not (isinstance(error, razz.RazzError) and error.reason == "PLAY_STOPPED"):
+                is_play_stopped = isinstance(error, razz.RazzError) and error.reason == "PLAY_STOPPED"
+                if not is_play_stopped:
                     logging.exception("a step at table %s failed, and will be retried", self.table_id)
 
             if must_repeat:
@@ -94,18 +100,20 @@ class Host:
         self.table = (await self.dealer.get_table(table_id=self.table_id)).table
 
     async def step(self) -> None:
-        """Works from the current table and not from an event, so it is safe to repeat at any time."""
+        """Seats, tops up and deals. A step works from the current table, so it is safe to repeat at any time."""
         await self.refresh()
         if self.table.play_stopped or not can_host(self.table):
             return
 
         await self.seat_waiting_players()
         is_playing = self.table.hand.status in (razz.HAND_STATUS_PLAYING, razz.HAND_STATUS_PLAYED_OUT)
-        if is_playing or sum(not seat.sitting_out for seat in self.table.players) < 2:
+        ready_seats = [seat for seat in self.table.players if not seat.sitting_out]
+        if is_playing or len(ready_seats) < 2:
             return
 
         if self.scheduled_hand != self.table.next_hand_number:
-            self.scheduled_hand, self.deal_time = self.table.next_hand_number, monotonic() + self.pause
+            self.scheduled_hand = self.table.next_hand_number
+            self.deal_time = monotonic() + self.pause
         if (delay := self.deal_time - monotonic()) > 0:
             asyncio.get_running_loop().call_later(delay, self.changed.set)
             return

@@ -13,11 +13,11 @@ class Lobby:
         self.dealer, self.pause = dealer, pause
         self.hosts: dict[str, Host] = {}
         self.tasks: dict[str, asyncio.Task[None]] = {}
-        self.rows: dict[str, object] = {}
+        self.rows: dict[str, object] = {}  # What the lobby shows of each table, by table id.
         self.listeners: dict[Callable[..., None], str] = {}  # Each connection's `send`, and its player.
 
     async def run(self) -> None:
-        """One stream covers all tables. The client resumes it after a dealer's restart."""
+        """Wakes a table's host at each change. One stream covers all tables, and resumes after a dealer's restart."""
         try:
             async with self.dealer.watch_log(from_now=True) as feed:
                 await anext(feed)  # Subscribe before listing, so that no table is missed in between.
@@ -48,6 +48,7 @@ class Lobby:
         del self.hosts[table_id], self.tasks[table_id]
 
     def publish(self, host: Host) -> None:
+        """Updates the table's row, and sends it to everybody if it has changed. A removed row is sent as None."""
         previous = self.rows.pop(host.table_id, None)
         if can_host(host.table):
             self.rows[host.table_id] = {

@@ -19,8 +19,10 @@ class Advance:
     chips: int
 
     def is_current(self, hand: razz.Hand) -> bool:
-        state = hand.hand_id, hand.street, max((player.bet for player in hand.players), default=0)
-        return hand.HasField("turn") and state == (self.hand_id, self.street, self.highest_bet)
+        """Whether the hand is still as the player saw it: the same street, and no new bet."""
+        highest_bet = max((player.bet for player in hand.players), default=0)
+        is_same_street = hand.hand_id == self.hand_id and hand.street == self.street
+        return hand.HasField("turn") and is_same_street and highest_bet == self.highest_bet
 
 
 class Relay:
@@ -31,7 +33,7 @@ class Relay:
         self.task = asyncio.create_task(self.run())
 
     async def run(self) -> None:
-        """The dealer hides what `as_player` may not see. Never share this stream, or filter cards yourself."""
+        """Relays the view. The dealer hides what `as_player` may not see: never share this stream, or filter cards."""
         try:
             async with self.dealer.watch_table(table_id=self.table_id, as_player=self.player) as stream:
                 async for message in stream:
@@ -42,13 +44,18 @@ class Relay:
             self.send(type="viewEnded", reason=error.reason, message=error.message)
 
     async def play_advance(self) -> None:
+        """Plays the action in advance if it is the player's turn, and drops it if the hand has changed."""
         advance, hand = self.advance, self.hand
-        if advance is None or (advance.is_current(hand) and hand.turn.player_id != self.player):
+        if advance is None:
+            return
+
+        is_current = advance.is_current(hand)
+        if is_current and hand.turn.player_id != self.player:
             return
 
         self.advance = None
         for legal in hand.turn.legal_actions:
-            if advance.is_current(hand) and (legal.action, legal.chips) == (advance.action, advance.chips):
+            if is_current and legal.action == advance.action and legal.chips == advance.chips:
                 try:
                     await self.act(hand.hand_id, hand.seq, legal.action)
                 except razz.RazzError as error:
@@ -57,7 +64,7 @@ class Relay:
         self.send(type="advanceDropped", reason="HAND_CHANGED", outcomeUnknown=False)
 
     async def act(self, hand_id: str, seq: int, action: razz.ActionType.ValueType) -> None:
-        """The dealer refuses the action if anybody has acted since `seq`."""
+        """Acts for the player. The dealer refuses the action if anybody has acted since `seq`."""
         self.advance = None
         await self.dealer.act(
             hand_id=hand_id, expected_seq=seq, action=action, player_id=self.player, as_player=self.player

@@ -43,7 +43,9 @@ def listen(lobby: Lobby, logins: dict[str, str], port: int) -> AbstractAsyncCont
 
 async def main(address: str, players: list[str], port: int) -> None:
     token_file = os.environ.get("RAZZ_TOKEN_FILE")
-    async with razz.AsyncClient(address, token=(lambda: razz.read_text(token_file)) if token_file else None) as dealer:
+    read_token = (lambda: razz.read_text(token_file)) if token_file else None
+
+    async with razz.AsyncClient(address, token=read_token) as dealer:
         # These idempotency keys are fixed, so a restart creates and deposits nothing more.
         await dealer.create_table(table_id=TABLE_ID, settings=SETTINGS, request_id="example-table")
         for player in players:
@@ -63,9 +65,10 @@ if __name__ == "__main__":
     parser.add_argument("address", help="the dealer's HOST:PORT; set RAZZ_TOKEN_FILE if it needs a token")
     parser.add_argument("players", nargs="+", help="the ids of the players who may log in")
     parser.add_argument("--port", type=int, default=0, help="the WebSocket port (default: any free one)")
+    args = parser.parse_args()
 
     try:
         with suppress(KeyboardInterrupt):
-            asyncio.run(main(**vars(parser.parse_args())))
+            asyncio.run(main(args.address, args.players, args.port))
     except (razz.RazzError, OSError, OverflowError, ValueError) as error:
         sys.exit(f"error: {error}")

@@ -21,11 +21,15 @@ from fixtures import CARDS, TIMEOUT, BackendTest, Player, until
 from google.protobuf.duration_pb2 import Duration
 from grpc import StatusCode
 from server import TABLE_ID
+from websockets.frames import CloseCode
 
 NO_RESPONSE = razz.RazzError(StatusCode.DEADLINE_EXCEEDED, "no response", outcome_unknown=True)
+# A card such as Ks, as a JSON string or as a word in a text.
+CARD = re.compile(r'(?<=[" \[])[2-9TJQKA][shdc](?=[" \].,])')
 
 
 async def lose_nine_chips(loser: Player, winner: Player) -> None:
+    """Plays a hand that costs the loser the ante of 4 and the bring-in of 5. Stacks of 100 become 91 and 109."""
     await loser.act("BRING_IN")
     await winner.act("COMPLETE")
     await loser.act("FOLD")
@@ -37,7 +41,8 @@ class LobbyAndViews(BackendTest):
         private = await self.create_table(guests=razz.Guests(player_ids=["bob"]))
         public = await self.create_table()
 
-        await (await self.log_in("bob", public)).do("join", buyIn=100)
+        bob = await self.log_in("bob", public)
+        await bob.do("join", buyIn=100)
         await until(lambda: ann.lobby.get(public, {}).get("players") == ["bob"])
 
         await self.dealer.close_table(table_id=public, after_hand=True)
@@ -57,15 +62,16 @@ class LobbyAndViews(BackendTest):
 
         await lose_nine_chips(ann, bob)
 
+        up_cards = {"Js", "3h"}  # The third card of each seat in CARDS.
         for player, own in ((ann, CARDS[0]), (bob, CARDS[1]), (eve, "")):
             await player.starting_stacks(2)
-            cards = re.findall(r'(?<=[" \[])[2-9TJQKA][shdc](?=[" \].,])', json.dumps(player.messages))
-            self.assertEqual(set(cards), {"Js", "3h", *own.split()[:2]})
+            hole_cards = set(own.split()[:2])
+            self.assertEqual(set(CARD.findall(json.dumps(player.messages))), up_cards | hole_cards)
 
     async def test_an_unknown_login_gets_nothing(self) -> None:
         stranger = await self.open("ann", f"{self.url}/")
         await until(stranger.reader.done)
-        self.assertEqual((stranger.socket.close_code, stranger.messages), (1008, []))
+        self.assertEqual((stranger.socket.close_code, stranger.messages), (CloseCode.POLICY_VIOLATION, []))
 
     async def test_a_player_who_stops_reading_delays_nobody_and_is_disconnected(self) -> None:
         ann, bob = await self.start_game("ann", "bob")
@@ -194,6 +200,7 @@ class TopUp(BackendTest):
         await ann.do("topUp", to=100)
         self.lobby.hosts[self.table_id].pause = 0.5
 
+        # The last legal action is the most expensive one, so ann goes all-in and loses the showdown.
         hand = ann.hand
         while hand.HasField("turn"):
             last_action_time = monotonic()
@@ -248,6 +255,7 @@ class StoppedPlay(BackendTest):
         with patch.object(self.lobby.dealer, "get_table", wraps=self.dealer.get_table) as reads:
             table_id = await self.create_table()
             await until(lambda: reads.call_count >= 2)
+        # The first read is immediate, and half a read is the margin for the timer.
         self.assertLessEqual(reads.call_count, 1.5 + monotonic() - start_time)
 
         await self.dealer.close_table(table_id=table_id)
@@ -268,6 +276,7 @@ class ActionsInAdvance(BackendTest):
         await bob.advance(bob.hand, "CALL", 5)
 
         await until(lambda: ann.hand.street == razz.STREET_FOURTH)
+        # Each has paid the ante of 4 and the bring-in of 5.
         self.assertEqual([player.paid_in for player in ann.hand.players], [9, 9, 9])
 
     async def test_a_raise_drops_it(self) -> None:
@@ -283,7 +292,7 @@ class ActionsInAdvance(BackendTest):
 
     async def test_it_never_pays_another_amount(self) -> None:
         ann, _ = await self.start_game("ann", "bob")
-        await ann.advance(ann.hand, "COMPLETE", 15)
+        await ann.advance(ann.hand, "COMPLETE", 15)  # Completing costs the small bet of 20.
         await self.assert_dropped(ann)
 
     async def test_a_late_one_does_not_apply_to_the_next_street(self) -> None:
@@ -353,11 +362,12 @@ class Processes(BackendTest):
         await asyncio.wait_for(process.wait(), TIMEOUT)
 
     async def script(self, table_id: str, seat_count: int) -> None:
-        """The cards of `serve` are always random."""
+        """Does nothing, because the cards of `serve` are always random."""
 
     async def test_everything_resumes_after_the_dealer_is_killed(self) -> None:
-        players = await self.start_game("ann", "bob")
-        loser, winner = sorted(players, key=lambda player: player.hand.turn.player_id != player.name)
+        ann, bob = await self.start_game("ann", "bob")
+        ann_brings_in = ann.hand.turn.player_id == "ann"
+        loser, winner = (ann, bob) if ann_brings_in else (bob, ann)
         cy = await self.log_in("cy", self.table_id)
         await cy.do("join", buyIn=100)
         await loser.do("topUp", to=100)

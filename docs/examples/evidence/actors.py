@@ -19,6 +19,7 @@ COMMANDS = {
 
 
 def command_of(record: Message) -> Event:
+    """Returns the event that caused a record: its first one, apart from a charge to the time bank."""
     return next(event for event in events_of(record) if event.kind != "time_bank_used")
 
 
@@ -32,8 +33,14 @@ def actor_of(record: Message) -> str:
 def check_actors(hand: Hand) -> None:
     players = {one.seat: f"the player {one.player_id.decode()}" for one in hand.opened.dealt_in}
     for seq, record in enumerate(hand.records, 1):
-        (kind, body), actor = command_of(record), actor_of(record)
-        deed = "a cut" if kind == "cut_made" else "an action"
-        what, allowed = COMMANDS.get(kind) or (f"{deed} of seat {body.seat}", [PLATFORM, players[body.seat]])
+        kind, body = command_of(record)
+        if kind in COMMANDS:
+            what, allowed = COMMANDS[kind]
+        else:
+            deed = "a cut" if kind == "cut_made" else "an action"
+            what = f"{deed} of seat {body.seat}"
+            allowed = [PLATFORM, players[body.seat]]
+
+        actor = actor_of(record)
         check(actor in allowed, "WRONG_ACTOR", f"record {seq}: {what} cannot come from {actor}")
         check(actor == PLATFORM or not record.origin.caller, "WRONG_ACTOR", f"record {seq}: {actor} has a caller")

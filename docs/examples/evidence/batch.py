@@ -48,7 +48,11 @@ class Deal(NamedTuple):
 
 
 def check_dealt(proof: dict[str, Any], deal: Deal) -> Iterator[str]:
-    for position, _ in [] if proof["kind"] == "deck" else cards_in(proof):
+    """Checks that each card of a proof was dealt, and yields a line that says who got it."""
+    if proof["kind"] == "deck":
+        return
+
+    for position, _ in cards_in(proof):
         check(position in deal.seats, "NOT_DEALT", f"position {position} was never dealt")
         seat = deal.seats[position]
         fate = "the common card" if seat is None else f"due to seat {seat}"
@@ -66,7 +70,7 @@ class Batch:
         self.signed_with: list[str] = []
 
     def verify(self, paths: list[Path]) -> None:
-        """Proof files come last, because they are compared with the evidence of their hand."""
+        """Reports on each file. Proof files come last, because they are compared with the evidence of their hand."""
         proofs = []
         for path in paths:
             with self.answering(path):
@@ -83,6 +87,7 @@ class Batch:
 
     @contextmanager
     def answering(self, path: Path) -> Iterator[None]:
+        """Reports an exception in its block as the answer for this file: false, or unreadable."""
         self.signed_with = []
         try:
             yield
@@ -95,6 +100,7 @@ class Batch:
             self.report.unreadable(path, str(error))
 
     def evidence(self, path: Path, file: Evidence) -> None:
+        """Verifies an evidence file, and counts its hand as false if that fails."""
         try:
             self.prove(path, file)
         except (Refused, Contradiction):
@@ -102,6 +108,7 @@ class Batch:
             raise
 
     def prove(self, path: Path, file: Evidence) -> None:
+        """Checks evidence alone and then against the earlier files, and reports what it proves."""
         keys, root, secret_key, receipts, _ = self.trusted
         signers = check_signed(file.ended.checkpoint, keys) if keys else []
         self.signed_with = [f"The checkpoint is signed with the key {key.name}+{key.id.hex()}." for key in signers]
@@ -122,6 +129,7 @@ class Batch:
         self.report.proved(path, head, [*self.signed_with, *story_of(checked)])
 
     def proof(self, path: Path, proof: dict[str, Any]) -> None:
+        """Verifies a proof file against the root from the evidence of its hand, or else the user's root."""
         deal = self.deals.get(str(proof.get("hand_id")))
         root = deal.root if deal else self.trusted.root
         lines = verify_proof.verify(proof, root)
@@ -134,4 +142,6 @@ class Batch:
             return
 
         self.joined.add_cards(path, UUID(proof["hand_id"]), root or bytes.fromhex(proof["root"]), cards_in(proof))
-        self.report.proved(path, [], lines if root else [verify_proof.ONLY_ITSELF, *lines])
+        if not root:
+            lines = [verify_proof.ONLY_ITSELF, *lines]
+        self.report.proved(path, [], lines)

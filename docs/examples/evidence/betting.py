@@ -12,9 +12,13 @@ class Round:
         self.table = table
         self.stakes = table.settings.stakes
         self.bet: int = self.stakes.small_bet * (1 if table.street < FIFTH else 2)
-        self.has_cap = table.rules.heads_up_cap != NOT_HEADS_UP or len(table.with_chips()) != 2
+        is_heads_up = len(table.with_chips()) == 2
+        self.has_cap = not (is_heads_up and table.rules.heads_up_cap == NOT_HEADS_UP)
+
+        # What each seat has put in during this round, and the total that it must match to stay in.
         self.wagers = dict.fromkeys(table.brought, 0)
         self.price = 0
+        # The total of the last bet or raise that counted as a full one, and how many of those there were (R19).
         self.full_level = 0
         self.full_bets = 0
         # The total of the last bet or raise, short or not.
@@ -27,51 +31,67 @@ class Round:
         """The seats to act, until the round ends (R20). Call `take` after each."""
         first = self.table.first_to_act()
         while len(self.table.live) > 1:
-            seat = next(filter(self.must_act, clockwise(self.table.with_chips(), first)), None)
-            if seat is None:
+            due = [seat for seat in clockwise(self.table.with_chips(), first) if self.must_act(seat)]
+            if not due:
                 return
+            seat = due[0]
             yield seat
             first = seat + 1
 
     def has_opponent(self) -> bool:
-        """R22."""
+        """Whether at least two players have chips left to bet against each other (R22)."""
         return len(self.table.with_chips()) > 1
 
     def must_act(self, seat: int) -> bool:
-        return self.wagers[seat] < self.price_for(seat) or (seat not in self.acted and self.has_opponent())
+        owes_chips = self.wagers[seat] < self.price_for(seat)
+        awaits_first_turn = seat not in self.acted and self.has_opponent()
+        return owes_chips or awaits_first_turn
 
     def price_for(self, seat: int) -> int:
-        """R14: the last player with chips calls only a short bring-in, if no all-in player has put in more."""
+        """Returns the total that the seat must match to stay in."""
         opener = self.table.opener
-        if self.table.street != THIRD or opener is None or self.last_raise or self.has_opponent():
+        has_only_bring_in = self.table.street == THIRD and not self.last_raise
+        if opener is None or not has_only_bring_in or self.has_opponent():
             return self.price
 
+        # R14: the last player with chips calls only a short bring-in, if no all-in player has put in more.
         posted = self.wagers[opener]
-        return self.price if any(self.wagers[other] > posted for other in self.table.live if other != seat) else posted
+        another_has_more = any(self.wagers[other] > posted for other in self.table.live if other != seat)
+        return self.price if another_has_more else posted
 
     def is_half_a_bet(self, chips: int) -> bool:
         return 2 * chips >= self.bet
 
     def most(self, seat: int) -> int:
+        """Returns the seat's total for this round if it goes all-in."""
         return self.wagers[seat] + self.table.stacks[seat]
 
     def wager(self, kind: str, seat: int, to: int) -> Event:
-        """R18: only a player who has less may put in less."""
+        """Returns the event for a wager up to the total `to`. Only a player who has less may put in less (R18)."""
         return event_of(kind, seat=seat, to=min(to, self.most(seat)), all_in=int(to >= self.most(seat)))
 
     def choices(self, seat: int) -> list[Event]:
         """The legal actions. The first one is what the dealer does after a time-out (R38)."""
-        rules, fold = self.table.rules, event_of("folded", seat=seat)
-        if self.table.street == THIRD and not self.price:
+        rules = self.table.rules
+        fold = event_of("folded", seat=seat)
+
+        must_bring_in = self.table.street == THIRD and not self.price
+        if must_bring_in:
             choices = [self.wager("brought_in", seat, self.stakes.bring_in)]
             if self.most(seat) > self.stakes.bring_in:
                 choices.append(self.wager("completed", seat, self.bet))
-            return [*choices, fold] if rules.bring_in_may_fold else choices
+            if rules.bring_in_may_fold:
+                choices.append(fold)
+            return choices
 
         raises = [self.increase(seat)] if self.may_raise(seat) else []
         if self.wagers[seat] < self.price_for(seat):
             return [fold, self.wager("called", seat, self.price_for(seat)), *raises]
-        return [event_of("checked", seat=seat), *raises, *([fold] if rules.fold_without_bet else [])]
+
+        choices = [event_of("checked", seat=seat), *raises]
+        if rules.fold_without_bet:
+            choices.append(fold)
+        return choices
 
     def may_raise(self, seat: int) -> bool:
         is_capped = self.has_cap and self.full_bets > self.table.rules.max_raises
@@ -79,6 +99,7 @@ class Round:
         return is_open and not is_capped and self.has_opponent() and self.most(seat) > self.price
 
     def increase(self, seat: int) -> Event:
+        """Returns the seat's bet, completion or raise."""
         to = min(self.full_level + self.bet, self.most(seat))
         if not self.price:
             return self.wager("bet_made", seat, to)
@@ -96,7 +117,8 @@ class Round:
             self.wagers[seat] = action.body.to
 
         if kind == "brought_in":
-            self.table.opener, self.price = seat, self.stakes.bring_in
+            self.table.opener = seat
+            self.price = self.stakes.bring_in
         elif kind in ("completed", "bet_made", "raised"):
             self.table.aggressors.append((self.table.street, seat))
             self.raise_price(action.body.to)
@@ -105,7 +127,7 @@ class Round:
         self.acted_since_raise.add(seat)
 
     def raise_price(self, to: int) -> None:
-        """R19."""
+        """Applies a bet or raise. Half a bet or more reopens the betting, and counts as a full bet (R19)."""
         if self.is_half_a_bet(to - self.last_raise):
             self.acted_since_raise.clear()
         if self.is_half_a_bet(to - self.full_level):

@@ -9,8 +9,10 @@ from .cut import check_cut, check_receipts
 from .file import Evidence
 from .protobuf import Message
 from .receipts import Receipts
-from .records import Hand, revealed_by
+from .records import SALT_BYTES, Hand, revealed_by
 from .schema import SCRIPTED
+
+NODE_BYTES = 32
 
 # Each entry is a position and its card.
 Known = list[tuple[int, int]]
@@ -25,7 +27,10 @@ def cards_in(proof: dict[str, Any]) -> Known:
     """The cards of a valid proof of any kind."""
     if proof["kind"] == "deck":
         return list(enumerate(map(card_of, proof["order"])))
-    return [(one["position"], card_of(one["card"])) for one in proof.get("cards", [proof])]
+
+    # A proof of a single card has that card's fields at its top level.
+    cards = proof.get("cards", [proof])
+    return [(card["position"], card_of(card["card"])) for card in cards]
 
 
 def chunks(data: bytes, length: int) -> list[bytes]:
@@ -33,19 +38,23 @@ def chunks(data: bytes, length: int) -> list[bytes]:
 
 
 def check_revealed(hand: Hand) -> Known:
-    revealed = [
-        (one.position, one.card, salt)
-        for record in hand.records
-        for one, salt in zip(revealed_by(record), chunks(record.salts, 16), strict=True)
-    ]
-    nodes = [node.hex() for record in hand.records for node in chunks(record.proof_nodes, 32)]
-    if nodes or hand.all_of("pot_awarded") or hand.all_of("hand_settled"):
+    """Checks the cards that the records reveal against the root, and returns them."""
+    revealed = []
+    nodes: list[str] = []
+    for record in hand.records:
+        for shown, salt in zip(revealed_by(record), chunks(record.salts, SALT_BYTES), strict=True):
+            revealed.append((shown.position, shown.card, salt))
+        nodes += [node.hex() for node in chunks(record.proof_nodes, NODE_BYTES)]
+
+    # Only a hand that was voided during play may lack the proof.
+    needs_proof = hand.all_of("pot_awarded") or hand.all_of("hand_settled")
+    if nodes or needs_proof:
         verify_hand(hand.id, hand.opened.root, {"cards": [spelled(*one) for one in sorted(revealed)], "nodes": nodes})
     return [(position, card) for position, card, _ in revealed]
 
 
 def check_deck(hand: Hand, order: list[str], secret: dict[str, str]) -> Known:
-    """`secret` has the field `seed` or `salts_key` of a proof file."""
+    """Checks an opened deck, and returns its cards. `secret` has the field `seed` or `salts_key` of a proof file."""
     is_scripted = hand.opened.deck_origin == SCRIPTED
     check(("salts_key" in secret) == is_scripted, "WRONG_DECK_ORIGIN", "the deck has another origin than the hand says")
     verify_deck(hand.id, hand.opened.root, {"order": order, **secret})
@@ -64,10 +73,13 @@ def check_same_hand(hand: Hand, file: Evidence, proof: dict[str, Any]) -> None:
 
 
 def check_hidden(hand: Hand, file: Evidence, revealed: Known) -> Known:
+    """Checks the file's proofs of single cards, and that its player may see them. Returns those cards."""
     seats = {one.position: one.seat for one in hand.all_of("card_dealt")}
     seats |= {one.position: None for one in hand.all_of("common_card_dealt")}
-    viewer = hand.dealt_in(file.player_id)
-    visible = [one.seat for one in hand.all_of("hand_mucked")] + ([viewer.seat] if viewer else [])
+
+    visible = [mucked.seat for mucked in hand.all_of("hand_mucked")]
+    if viewer := hand.dealt_in(file.player_id):
+        visible.append(viewer.seat)
     sees_all = file.player_id is None or file.deck is not None or hand.opened.settings.open_decks
 
     for proof in file.cards:
@@ -81,13 +93,17 @@ def check_hidden(hand: Hand, file: Evidence, revealed: Known) -> Known:
 
 
 def check_sealed(hand: Hand, file: Evidence, secret_key: bytes | None) -> Known:
+    """Decrypts and checks the player's sealed cards. Returns none without the right key or the cards' paths."""
     viewer = hand.dealt_in(file.player_id)
-    if file.sealed_cards is None or secret_key is None or viewer is None or viewer.card_key != public_key(secret_key):
+    if file.sealed_cards is None or secret_key is None or viewer is None:
+        return []
+    if viewer.card_key != public_key(secret_key):
         return []
 
     cards = open_cards(secret_key, hand.id, viewer.seat, file.sealed_cards)
     down = [one.position for one in hand.all_of("card_dealt") if one.seat == viewer.seat and one.card is None]
-    check([card[0] for card in cards] == down, "WRONG_SEAT", f"the sealed cards are not those of seat {viewer.seat}")
+    positions = [position for position, _, _ in cards]
+    check(positions == down, "WRONG_SEAT", f"the sealed cards are not those of seat {viewer.seat}")
 
     if len(file.sealed_paths) != len(cards):
         return []
@@ -99,7 +115,7 @@ def check_sealed(hand: Hand, file: Evidence, secret_key: bytes | None) -> Known:
 def check_cards(
     hand: Hand, file: Evidence, root: bytes | None, secret_key: bytes | None, receipts: Receipts
 ) -> dict[int, int]:
-    """The known cards, by position."""
+    """Runs checks 6 to 10, and returns the known cards by position."""
     revealed = check_revealed(hand)
     known = list(revealed)
     # Only a settlement has a deck, and check 11 refuses a second one.
@@ -120,7 +136,7 @@ def check_cards(
 
 
 def check_one_deck(known: Known) -> dict[int, int]:
-    """Check 10."""
+    """Check 10: no position has two cards, and no card has two positions. Returns the cards by position."""
     by_position = dict(known)
     check(len(by_position) == len(set(known)), "CARD_MISMATCH", "a position has two different cards")
     check(len(set(by_position.values())) == len(by_position), "REPEATED_CARD", "a card is at two positions")

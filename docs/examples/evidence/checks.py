@@ -27,9 +27,11 @@ class Checked(NamedTuple):
 def check_evidence(file: Evidence, root: bytes | None, secret_key: bytes | None, receipts: Receipts) -> Checked:
     hand_id = file.hand_id.bytes
     last_hash = last_hash_of(hand_id, file.records)
-    log_roots = check_included(leaf_of(hand_id, file.records[0], last_hash), file.ended)
+    leaf = leaf_of(hand_id, file.records[0], last_hash)
+    log_roots = check_included(leaf, file.ended)
 
     hand = read_hand(hand_id, file.records)
-    table = check_play(hand, check_cards(hand, file, root, secret_key, receipts))
+    known_cards = check_cards(hand, file, root, secret_key, receipts)
+    table = check_play(hand, known_cards)
     check_actors(hand)
     return Checked(file, hand, table, last_hash, log_roots, grade_of(hand, receipts))

@@ -21,15 +21,19 @@ class Grade(NamedTuple):
 
 
 def seed_of(opening: bytes, cuts: dict[int, bytes]) -> bytes:
-    seed: bytes = sha256(b"razz.cut.v1", opening, *(bytes([seat]) + cut for seat, cut in sorted(cuts.items())))
+    seats_and_cuts = [bytes([seat]) + cut for seat, cut in sorted(cuts.items())]
+    seed: bytes = sha256(b"razz.cut.v1", opening, *seats_and_cuts)
     return seed
 
 
 def check_cut(hand: Hand) -> None:
+    """Check 7a: each cut matches its pledge, and the cuts give the order of dealing before any card is dealt."""
+
     def require(holds: object, fault: str) -> None:
         check(holds, "WRONG_CUT", fault)
 
-    pledges, is_cut = hand.pledges, False
+    pledges = hand.pledges
+    is_cut = False
     cuts: dict[int, bytes] = {}
     require(not pledges or len(hand.opened.dealt_in) <= MAX_SEATS, f"more than {MAX_SEATS} seats cannot cut")
 
@@ -50,16 +54,19 @@ def check_cut(hand: Hand) -> None:
 
 
 def check_receipts(hand: Hand, receipts: Receipts) -> None:
+    """Check 7b: the hand's first record agrees with each of the user's receipts for it."""
+
     def require(holds: object, fault: str) -> None:
         check(holds, "NOT_YOUR_CUT", fault)
 
     players = {one.seat: one.player_id.decode() for one in hand.opened.dealt_in}
-    for one in receipts.of(hand.id):
-        shown_as = f"hand {one.hand_number} of table {UUID(bytes=one.table_id)}"
-        require(one.slot == hand.slot, f"you were shown this id as {shown_as}, but record 1 opens another hand")
-        require(players.get(one.seat) == one.player_id, f"record 1 does not have {one.player_id} in seat {one.seat}")
-        require(one.pledge in (None, hand.pledges.get(one.seat)), f"record 1 lacks your pledge at seat {one.seat}")
-        require(one.shown in (None, hand.opening), "record 1 is not the one that you were shown")
+    for receipt in receipts.of(hand.id):
+        seat, player = receipt.seat, receipt.player_id
+        shown_as = f"hand {receipt.hand_number} of table {UUID(bytes=receipt.table_id)}"
+        require(receipt.slot == hand.slot, f"you were shown this id as {shown_as}, but record 1 opens another hand")
+        require(players.get(seat) == player, f"record 1 does not have {player} in seat {seat}")
+        require(receipt.pledge in (None, hand.pledges.get(seat)), f"record 1 lacks your pledge at seat {seat}")
+        require(receipt.shown in (None, hand.opening), "record 1 is not the one that you were shown")
 
 
 def why_not_cut(hand: Hand, receipts: Receipts, seat: int) -> str | None:
@@ -75,7 +82,7 @@ def why_not_cut(hand: Hand, receipts: Receipts, seat: int) -> str | None:
 
 
 def grade_of(hand: Hand, receipts: Receipts) -> Grade:
-    """The hand has passed checks 7a and 7b."""
+    """Grades how far the user's cuts kept the house from picking the deal. The hand must have passed 7a and 7b."""
     seats = sorted({one.seat for one in receipts.of(hand.id)})
     if hand.pledges and not hand.all_of("deck_cut"):
         return Grade("none", "The hand was voided before the deck was cut.", seats)
@@ -87,6 +94,8 @@ def grade_of(hand: Hand, receipts: Receipts) -> Grade:
 
     own = "You cut in " + " and ".join(f"seat {seat}" for seat in seats)
     if missing := " and ".join(f"seat {seat}" for seat in hand.missing_cuts):
-        choice = f"The house had up to {2 ** (len(hand.pledges) - len(seats))} deals to pick from."
+        # The house could keep or drop the cut of each other seat.
+        other_pledges = len(hand.pledges) - len(seats)
+        choice = f"The house had up to {2**other_pledges} deals to pick from."
         return Grade("partial", f"{own}, but there is no cut of {missing}. {choice}", seats)
     return Grade("full", f"{own}, and all pledged cuts are there. Nobody could pick the cards of this deal.", seats)

@@ -10,9 +10,11 @@ from .records import Hand
 from .schema import SCRIPTED
 from .table import Table, bank_used_before
 
+# How early something may happen, and how far the clock may step back, without a warning. Both are in microseconds.
 MARGIN_US = 10_000
 MAX_STEP_BACK_US = 1_000_000
 
+# The innocent causes.
 SET_BACK = "That can happen if the dealer's clock was set back."
 CAME_BACK = "An honest dealer of version 0.1.0 did that if a player was away and came back at that moment."
 ONLY_TESTS = "Only a test or a demo should do that."
@@ -29,7 +31,7 @@ class Doubt(NamedTuple):
 
 
 def time_of(record: Message) -> int:
-    """In microseconds, with its sign."""
+    """Returns the record's time in microseconds. It is decoded without a sign, but can be negative."""
     return int.from_bytes(record.origin.at_us.to_bytes(8, "big"), "big", signed=True)
 
 
@@ -41,44 +43,64 @@ def bank_event(record: Message) -> Message | None:
     return getattr(record.events[0], "time_bank_used", None)
 
 
-def about_record(record: Message, settings: Message, took: int, bank_used: dict[int, int]) -> Iterator[Doubt]:
-    def is_before(millis: int) -> bool:
-        return took + MARGIN_US < 1000 * millis
+def is_early(took_us: int, due_ms: int) -> bool:
+    return took_us + MARGIN_US < 1000 * due_ms
 
-    (kind, body), bank, free = command_of(record), bank_event(record), settings.time_to_act_ms
+
+def about_record(record: Message, settings: Message, took: int, bank_used: dict[int, int]) -> Iterator[Doubt]:
+    """Yields the warnings for a record that came `took` microseconds after the one before it."""
+    kind, body = command_of(record)
+    free_ms = settings.time_to_act_ms
+
     if kind == "timed_out" and not body.away:
-        allowed = free + max(0, settings.time_bank_ms - bank_used[body.seat])
-        if not free or is_before(allowed):
-            limit = f"had {allowed} ms" if free else "the table has no clock"
+        allowed_ms = free_ms + max(0, settings.time_bank_ms - bank_used[body.seat])
+        if not free_ms or is_early(took, allowed_ms):
+            limit = f"had {allowed_ms} ms" if free_ms else "the table has no clock"
             yield Doubt("early time-out", f"seat {body.seat} was timed out after {in_ms(took)}, but {limit}", CAME_BACK)
 
-    if bank and is_before(free + bank.millis):
+    bank = bank_event(record)
+    if bank and is_early(took, free_ms + bank.millis):
         lost = f"seat {bank.seat} lost {bank.millis} ms of its time bank"
-        yield Doubt("time bank overcharged", f"{lost}, but took {in_ms(took)} and {free} ms were free", SET_BACK)
+        yield Doubt("time bank overcharged", f"{lost}, but took {in_ms(took)} and {free_ms} ms were free", SET_BACK)
 
-    if kind == "hand_settled" and actor_of(record) == DEALER and took >= 0 and is_before(settings.settle_after_ms):
+    is_settled_by_dealer = kind == "hand_settled" and actor_of(record) == DEALER
+    if is_settled_by_dealer and took >= 0 and is_early(took, settings.settle_after_ms):
         facts = f"the dealer settled after {in_ms(took)}, but settle_after is {settings.settle_after_ms} ms"
         yield Doubt("early settlement", facts, SET_BACK)
 
 
-def about_time(hand: Hand) -> Iterator[Doubt]:
-    """Each record gets only the first warning that applies."""
-    bank_used, latest = bank_used_before(hand.opened), time_of(hand.records[0])
-    for seq, (before, record) in enumerate(pairwise(hand.records), 2):
-        took, back = time_of(record) - time_of(before), latest - time_of(record)
-        doubts = list(about_record(record, hand.opened.settings, took, bank_used))
+def about_cuts(hand: Hand, record: Message, took: int) -> Iterator[Doubt]:
+    """Yields a warning if the record ends the wait for cuts too early."""
+    if command_of(record).kind != "deck_cut" or took < 0:
+        return
 
-        waited, due = max(time_of(record) - time_of(hand.records[0]), took), hand.opened.cut_time_ms
-        if command_of(record).kind == "deck_cut" and took >= 0 and waited + MARGIN_US < 1000 * due:
-            facts = f"the dealer waited {in_ms(waited)} for the cuts, but cut_time is {due} ms"
-            doubts.append(Doubt("cuts not awaited", facts, SET_BACK))
+    since_opening = time_of(record) - time_of(hand.records[0])
+    waited = max(since_opening, took)
+    if is_early(waited, hand.opened.cut_time_ms):
+        facts = f"the dealer waited {in_ms(waited)} for the cuts, but cut_time is {hand.opened.cut_time_ms} ms"
+        yield Doubt("cuts not awaited", facts, SET_BACK)
+
+
+def about_time(hand: Hand) -> Iterator[Doubt]:
+    """Yields the warnings about the times of the records. Each record gets only the first one that applies."""
+    bank_used = bank_used_before(hand.opened)
+    latest = time_of(hand.records[0])
+
+    for seq, (before, record) in enumerate(pairwise(hand.records), 2):
+        now = time_of(record)
+        took = now - time_of(before)
+        doubts = [*about_record(record, hand.opened.settings, took, bank_used), *about_cuts(hand, record, took)]
+
+        back = latest - now
         if back > MAX_STEP_BACK_US:
             doubts.append(Doubt("time runs backwards", f"it is {in_ms(back)} older than a record before it", SET_BACK))
+            latest = now  # Later records get no warning for the same step.
+        else:
+            latest = max(latest, now)
 
-        if not 0 <= back <= MAX_STEP_BACK_US:
-            latest = time_of(record)
-        for doubt in doubts[:1]:
-            yield doubt._replace(facts=f"record {seq}: {doubt.facts}")
+        if doubts:
+            first = doubts[0]
+            yield first._replace(facts=f"record {seq}: {first.facts}")
 
         if bank := bank_event(record):
             bank_used[bank.seat] += bank.millis

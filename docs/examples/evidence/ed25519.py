@@ -2,6 +2,7 @@
 
 import hashlib
 
+# The field's prime, the order of the base point, and the curve's constant. Single letters are the RFC's own names.
 PRIME = 2**255 - 19
 ORDER = 2**252 + 27742317777372353535851937790883648493
 D = -121665 * pow(121666, -1, PRIME) % PRIME
@@ -12,7 +13,7 @@ NEUTRAL: Point = (0, 1, 1, 0)
 
 
 def add(one: Point, other: Point) -> Point:
-    """Section 5.1.4. The formulas are complete, so they also double a point."""
+    """Adds two points (section 5.1.4). The formulas are complete, so they also double a point."""
     (x1, y1, z1, t1), (x2, y2, z2, t2) = one, other
     a, b = (y1 - x1) * (y2 - x2) % PRIME, (y1 + x1) * (y2 + x2) % PRIME
     c, d = 2 * D * t1 * t2 % PRIME, 2 * z1 * z2 % PRIME
@@ -21,6 +22,7 @@ def add(one: Point, other: Point) -> Point:
 
 
 def multiply(scalar: int, point: Point) -> Point:
+    """Multiplies by doubling and adding, from the scalar's highest bit down."""
     total = NEUTRAL
     for bit in f"{scalar:b}":
         total = add(total, total)
@@ -30,23 +32,31 @@ def multiply(scalar: int, point: Point) -> Point:
 
 
 def encode(point: Point) -> bytes:
-    """Section 5.1.2: y, and the lowest bit of x."""
-    inverse = pow(point[2], -1, PRIME)
-    x, y = point[0] * inverse % PRIME, point[1] * inverse % PRIME
-    return (y | (x & 1) << 255).to_bytes(32, "little")
+    """Encodes a point as y, with the lowest bit of x as the top bit (section 5.1.2)."""
+    x, y, z, _ = point
+    inverse = pow(z, -1, PRIME)
+    x, y = x * inverse % PRIME, y * inverse % PRIME
+
+    sign_bit = (x & 1) << 255
+    return (y | sign_bit).to_bytes(32, "little")
 
 
 def decode(encoded: bytes) -> Point | None:
-    """Section 5.1.3. None if the bytes are not a point of the curve."""
+    """Decodes a point (section 5.1.3). Returns None if the bytes are not a point of the curve."""
     is_odd, y = divmod(int.from_bytes(encoded, "little"), 2**255)
+
+    # The curve's equation gives the square of x. Its root is the first candidate, or that times the root of -1.
     square = (y * y - 1) * pow(D * y * y + 1, -1, PRIME) % PRIME
     x = pow(square, (PRIME + 3) // 8, PRIME)
     if x * x % PRIME != square:
         x = x * pow(2, (PRIME - 1) // 4, PRIME) % PRIME
 
-    if y >= PRIME or x * x % PRIME != square or (x == 0 and is_odd):
+    has_root = x * x % PRIME == square
+    is_canonical = y < PRIME and not (x == 0 and is_odd)
+    if not has_root or not is_canonical:
         return None
-    if x & 1 != is_odd:
+
+    if x % 2 != is_odd:
         x = PRIME - x
     return x, y, 1, x * y % PRIME
 
@@ -57,7 +67,7 @@ BASE: Point = (BASE_X, BASE_Y, 1, BASE_X * BASE_Y % PRIME)
 
 
 def verify(public_key: bytes, message: bytes, signature: bytes) -> bool:
-    """Section 5.1.7, without the cofactor: [S]B - [k]A must be encoded as R."""
+    """Verifies a signature (section 5.1.7), without the cofactor: [S]B - [k]A must be encoded as R."""
     key = decode(public_key) if len(public_key) == 32 else None
     r, s = signature[:32], int.from_bytes(signature[32:], "little")
     if key is None or len(signature) != 64 or s >= ORDER:
@@ -65,4 +75,5 @@ def verify(public_key: bytes, message: bytes, signature: bytes) -> bool:
 
     k = int.from_bytes(hashlib.sha512(r + public_key + message).digest(), "little") % ORDER
     x, y, z, t = multiply(k, key)
-    return encode(add(multiply(s, BASE), (-x, y, z, -t))) == r
+    minus_k_a = (-x, y, z, -t)
+    return encode(add(multiply(s, BASE), minus_k_a)) == r

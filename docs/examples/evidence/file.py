@@ -14,6 +14,8 @@ FORMAT = "razz.evidence.v1"
 MAX_BYTES = 16 * 1024 * 1024
 MAX_VALUES = 500_000
 MAX_RECORD_BYTES = 256 * 1024
+MAX_DOWN_CARDS = 3
+UTF_16_MARKS = (b"\xff\xfe", b"\xfe\xff")
 OPTIONAL = ("player_id", "sealed_cards", "sealed_paths", "deck")
 RESPONSE_FIELDS = {"evidence": str, "confidential": bool, "$typeName": str}
 
@@ -37,22 +39,29 @@ def parse_json(raw: bytes) -> Any:
         raise Unreadable(f"the file is too large; at most {MAX_BYTES // 1024 // 1024} MiB are expected")
 
     try:
-        text = raw.decode("utf-16" if raw[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig")
+        text = raw.decode("utf-16" if raw.startswith(UTF_16_MARKS) else "utf-8-sig")
         if text.startswith('{"table_id"'):
             raise Unreadable("it has receipts, so put --receipts before it")
-        if sum(map(text.count, ",[{")) > MAX_VALUES:
+
+        # Limit the number of values before the parser allocates them.
+        separators = sum(text.count(character) for character in ",[{")
+        if separators > MAX_VALUES:
             raise Unreadable(f"at most {MAX_VALUES} commas and opening brackets are expected")
         return json.loads(text, parse_int=whole, object_pairs_hook=each_once)
     except (ValueError, RecursionError) as error:
         raise Unreadable(f"not a valid evidence or proof file: {error}") from None
 
 
+def is_response(value: Any) -> bool:
+    """Whether a value has only the fields of a response of GetEvidence, each with its type or null."""
+    if not isinstance(value, dict) or not value.keys() <= RESPONSE_FIELDS.keys():
+        return False
+    return all(field is None or isinstance(field, RESPONSE_FIELDS[name]) for name, field in value.items())
+
+
 def unwrap_response(value: Any) -> Any:
-    """Of a response of GetEvidence, or a JSON string, returns the JSON inside. Any other value stays as it is."""
-    is_response = isinstance(value, dict) and all(
-        name in RESPONSE_FIELDS and isinstance(field, RESPONSE_FIELDS[name] | None) for name, field in value.items()
-    )
-    text = value.get("evidence") if is_response else value
+    """Returns the JSON inside a response of GetEvidence, or inside a string. Any other value stays as it is."""
+    text = value.get("evidence") if is_response(value) else value
     return parse_json(text.encode()) if isinstance(text, str) else value
 
 
@@ -88,13 +97,18 @@ def proof_of(kind: str, value: object) -> dict[str, Any]:
     return value
 
 
+def path_of(value: object) -> list[str]:
+    """Reads a card's Merkle path, which has a hash of 32 bytes for each level."""
+    return [exactly(32, node).hex() for node in sized(value, LEVELS, LEVELS)]
+
+
 def read_evidence(value: object) -> Evidence:
     if not isinstance(value, dict) or value.get("format") != FORMAT:
         raise Unreadable(f"an object with the format {FORMAT!r} or 'razz.proof.v1' is expected")
 
     required = {name: field for name, field in value.items() if name not in OPTIONAL}
     _, hand_id, records, ended, cards = fields(required, "format", "hand_id", "records", "ended", "cards")
-    paths = sized(value.get("sealed_paths", []), 0, 3)
+    paths = sized(value.get("sealed_paths", []), 0, MAX_DOWN_CARDS)
 
     return Evidence(
         hand_id=uuid.UUID(bytes=id_of(hand_id)),
@@ -103,6 +117,6 @@ def read_evidence(value: object) -> Evidence:
         cards=[proof_of("card", card) for card in sized(cards, 0, CARDS)],
         player_id=player_of(value["player_id"]) if "player_id" in value else None,
         sealed_cards=from_base64(string(value["sealed_cards"])) if "sealed_cards" in value else None,
-        sealed_paths=[[exactly(32, node).hex() for node in sized(path, LEVELS, LEVELS)] for path in paths],
+        sealed_paths=[path_of(path) for path in paths],
         deck=proof_of("deck", value["deck"]) if "deck" in value else None,
     )

@@ -16,7 +16,7 @@ def read(path: Path, limit: int) -> bytes:
 
 
 def may_be_json(path: Path) -> bool:
-    """By its name or its first KiB, so that false evidence is found under any name."""
+    """Guesses from a file's name or first KiB whether it is JSON, so that false evidence is found under any name."""
     try:
         start = read(path, 1023)
     except OSError:
@@ -25,7 +25,8 @@ def may_be_json(path: Path) -> bool:
     if start.startswith(APPLE_DOUBLE_MAGIC):
         return False
 
-    return path.suffix.lower() == ".json" or start.translate(None, BEFORE_JSON).startswith((b"{", b'"{'))
+    content = start.translate(None, delete=BEFORE_JSON)
+    return path.suffix.lower() == ".json" or content.startswith((b"{", b'"{'))
 
 
 def is_hand_list(path: Path) -> bool:
@@ -33,7 +34,7 @@ def is_hand_list(path: Path) -> bool:
 
 
 class Found:
-    """A path that is no folder is taken as it is. In a folder, pipes, devices and links to folders are skipped."""
+    """Sorts what is under the user's paths into files to verify, lists of hands, skipped files and errors."""
 
     def __init__(self, paths: list[Path], is_receipts: Callable[[Path], bool]) -> None:
         self.is_receipts = is_receipts
@@ -43,23 +44,39 @@ class Found:
         self.errors: list[tuple[Path, str]] = []
 
         for path in paths:
-            before = len(self.files), len(self.errors)
+            count_before = len(self.files) + len(self.errors)
             self.walk(path, is_alone=len(paths) == 1)
-            if before == (len(self.files), len(self.errors)) and path not in self.lists:
+            found_nothing = len(self.files) + len(self.errors) == count_before
+            if found_nothing and path not in self.lists:
                 self.errors.append((path, "the folder has no evidence file and no proof file"))
 
     def walk(self, named: Path, is_alone: bool) -> None:
-        waiting = [named]
+        """Adds a path that the user has named. A file is verified whatever it is, except a list beside other paths."""
+        try:
+            if named.is_dir():
+                self.walk_folder(named)
+            elif is_hand_list(named) and not is_alone:
+                self.lists.append(named)
+            else:
+                self.files.append(named)
+        except OSError as error:
+            self.errors.append((named, str(error)))
+
+    def walk_folder(self, folder: Path) -> None:
+        """Adds a folder's files at any depth, in order of name. Skips pipes, devices and links to folders."""
+        waiting = sorted(folder.iterdir(), reverse=True)
         while waiting:
             path = waiting.pop()
             try:
-                if path is not named and self.is_receipts(path):
+                if self.is_receipts(path):
                     continue
-                if path.is_dir() and (path is named or not path.is_symlink()):
+
+                is_broken_link = not path.exists()
+                if path.is_dir() and not path.is_symlink():
                     waiting += sorted(path.iterdir(), reverse=True)
-                elif is_hand_list(path) and not (path is named and is_alone):
+                elif is_hand_list(path):
                     self.lists.append(path)
-                elif path is named or not path.exists() or (path.is_file() and may_be_json(path)):
+                elif is_broken_link or (path.is_file() and may_be_json(path)):
                     self.files.append(path)
                 else:
                     self.skipped.append(path)

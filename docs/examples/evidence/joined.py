@@ -62,19 +62,28 @@ def hand_facts(checked: Checked) -> Iterator[Fact]:
 
 
 def table_facts(checked: Checked) -> Iterator[Fact]:
+    """Yields what a hand says about its table. Hands that were dealt from the same table record must agree."""
     hand, opened, end = checked.hand, checked.hand.opened, checked.table
     state = f"record {hand.start.table_seq} of {table_of(hand)}"
     yield f"the currency of {table_of(hand)}", opened.currency
     yield state, hand.start.table_hash
-    yield f"the settings in {state}", vars(opened.settings) | ({"stakes": None} if opened.level else {})
+
+    # A tournament's stakes change without a new table record, so they are compared only within a level.
+    settings = dict(vars(opened.settings))
+    if opened.level:
+        settings["stakes"] = None
+    yield f"the settings in {state}", settings
     yield f"the stakes of level {opened.level} in {state}", opened.settings.stakes
 
     bank_used = bank_used_before(opened)
-    for one in opened.dealt_in:
-        yield f"the player in seat {one.seat} in {state}", (one.player_id, one.card_key, one.display_name)
-        pause = f"the stack or the time bank of seat {one.seat} at {state}, after hand"
-        yield f"{pause} {opened.number - 1}", (one.stack, bank_used[one.seat])
-        yield f"{pause} {opened.number}", (end.stacks[one.seat], end.bank_used[one.seat])
+    for player in opened.dealt_in:
+        seat = player.seat
+        yield f"the player in seat {seat} in {state}", (player.player_id, player.card_key, player.display_name)
+
+        # A seat must begin each hand with what it had at the end of the hand before.
+        after_hand = f"the stack or the time bank of seat {seat} at {state}, after hand"
+        yield f"{after_hand} {opened.number - 1}", (player.stack, bank_used[seat])
+        yield f"{after_hand} {opened.number}", (end.stacks[seat], end.bank_used[seat])
 
 
 def log_facts(checked: Checked) -> Iterator[Fact]:
@@ -97,14 +106,21 @@ class Joined:
     """All that the proved files say. A file that raises a Contradiction adds nothing."""
 
     def __init__(self) -> None:
+        # The value of each topic, and the first file that gave it.
         self.facts: dict[str, tuple[object, Path]] = {}
         self.orders: defaultdict[str, list[Place]] = defaultdict(list)
+        # The decks by hand id and root.
         self.decks: defaultdict[tuple[UUID, bytes], Deck] = defaultdict(Deck)
 
     def add_hand(self, path: Path, checked: Checked) -> None:
-        facts, places = [*hand_facts(checked), *table_facts(checked), *log_facts(checked)], places_of(path, checked)
+        """Compares a hand with the earlier files, and then remembers what it says."""
+        facts = [*hand_facts(checked), *table_facts(checked), *log_facts(checked)]
+        places = places_of(path, checked)
+
         for topic, value in facts:
-            earlier, other = self.facts.get(topic, (value, path))
+            if topic not in self.facts:
+                continue
+            earlier, other = self.facts[topic]
             if earlier != value:
                 raise two_versions(other, topic)
         for topic, place in places.items():
@@ -121,7 +137,7 @@ class Joined:
             insort(self.orders[topic], place)
 
     def check_order(self, topic: str, place: Place) -> None:
-        """The earlier files are in order, so the two neighbours decide."""
+        """Checks that `at` rises with the hand number. The earlier files are in order, so two neighbours decide."""
         places = self.orders[topic]
         index = bisect(places, place)
         if index > 0 and places[index - 1].at > place.at:
@@ -130,8 +146,10 @@ class Joined:
             raise two_versions(places[index].path, topic)
 
     def add_cards(self, path: Path, hand_id: UUID, root: bytes, cards: Known) -> None:
+        """Adds cards to those known of a deck, and checks the deck and the hand's mucks again."""
         deck = self.decks[hand_id, root]
-        if set(cards) <= deck.known.items():
+        are_all_known = set(cards) <= deck.known.items()
+        if are_all_known:
             return
 
         try:

@@ -8,7 +8,10 @@ from verify_proof import Unreadable, check, sha256
 
 from . import ed25519
 
+# The byte before a public key that names its algorithm.
 ED25519 = b"\x01"
+PUBLIC_KEY_BYTES = 32
+KEY_ID_BYTES = 4
 MAX_NAME_BYTES = 255
 MAX_NOTE_BYTES = 128 * 1024
 MAX_SIGNATURES = 100
@@ -49,7 +52,7 @@ def expect(holds: object, what: str) -> None:
 
 
 def from_base64(text: str) -> bytes:
-    """Takes only the one spelling that an encoder writes."""
+    """Decodes base64, but only in the one spelling that an encoder writes."""
     try:
         data = base64.b64decode(text, validate=True)
     except ValueError:
@@ -80,19 +83,22 @@ def read_key(text: str) -> Key:
     # The message must not quote the text: it may be the secret key.
     expect(len(parts) == 3 and not text.startswith("PRIVATE+KEY+"), "a verifier key of the form NAME+ID+KEY")
 
-    name, typed = read_name(parts[0]), from_base64(parts[2])
-    key_id = sha256(name.encode(), b"\n", typed)[:4]
-    expect(len(typed) == 33 and typed[:1] == ED25519, "an Ed25519 verifier key")
+    name = read_name(parts[0])
+    typed_key = from_base64(parts[2])
+    algorithm, public = typed_key[:1], typed_key[1:]
+    expect(algorithm == ED25519 and len(public) == PUBLIC_KEY_BYTES, "an Ed25519 verifier key")
+
+    key_id = sha256(name.encode(), b"\n", typed_key)[:KEY_ID_BYTES]
     expect(parts[1].lower() == key_id.hex(), "a verifier key whose id matches its name and key")
-    return Key(name, key_id, typed[1:])
+    return Key(name, key_id, public)
 
 
 def read_signature(line: str) -> Signature:
     parts = line.split(" ")
     expect(len(parts) == 3 and parts[0] == "\N{EM DASH}", "a signature line")
     signed = from_base64(parts[2])
-    expect(len(signed) > 4, "a signature after the key id")
-    return Signature(read_name(parts[1]), signed[:4], signed[4:])
+    expect(len(signed) > KEY_ID_BYTES, "a signature after the key id")
+    return Signature(read_name(parts[1]), signed[:KEY_ID_BYTES], signed[KEY_ID_BYTES:])
 
 
 def read_checkpoint(note: str) -> Checkpoint:
@@ -114,8 +120,10 @@ def read_inclusion(text: str) -> Inclusion:
     header, *lines = proof.split("\n")
     expect(header == "c2sp.org/tlog-proof@v1", "a tlog-proof")
 
+    # The optional line `extra` must be valid, but is not used.
     if lines and lines[0].startswith("extra "):
         from_base64(lines.pop(0).removeprefix("extra "))
+
     expect(lines and lines[0].startswith("index "), "a tlog-proof with an index")
     index, *path = lines
     expect(len(path) <= MAX_HASHES, f"a tlog-proof with at most {MAX_HASHES} hashes")
@@ -123,7 +131,7 @@ def read_inclusion(text: str) -> Inclusion:
 
 
 def check_signed(checkpoint: Checkpoint, keys: list[Key]) -> list[Key]:
-    """The keys that have signed."""
+    """Checks the checkpoint's signatures by any of `keys`, and returns each key that has signed, once."""
     signed = [
         (key, signature.value)
         for key in keys
@@ -134,25 +142,40 @@ def check_signed(checkpoint: Checkpoint, keys: list[Key]) -> list[Key]:
 
     is_valid = all(ed25519.verify(key.public, checkpoint.text, signature) for key, signature in set(signed))
     check(is_valid, "NOT_SIGNED", "the signature of the checkpoint is not valid")
-    return list(dict(signed))
+    return list(dict.fromkeys(key for key, _ in signed))
+
+
+def node_hash(left: bytes, right: bytes) -> bytes:
+    node: bytes = sha256(b"\x01", left, right)
+    return node
 
 
 def roots_from(leaf: bytes, index: int, size: int, path: list[bytes]) -> dict[int, bytes]:
-    """The roots of a tree with this leaf at this index (RFC 6962, 2.1.1), at each size at which the path fixes it."""
-    check(index < size and (size == 1) == (not path), "NOT_IN_LOG", "the inclusion proof does not fit the log's size")
+    """Computes the root of a Merkle tree from a leaf and its inclusion path (RFC 6962, 2.1.1).
+
+    The path also gives the roots that the tree had at some smaller sizes. Returns all these roots, by size.
+    """
+    path_fits = not path if size == 1 else bool(path)
+    check(index < size and path_fits, "NOT_IN_LOG", "the inclusion proof does not fit the log's size")
     if size == 1:
         return {1: sha256(b"\x00", leaf)}
 
-    split = 1 << (size - 1).bit_length() - 1
-    if index < split:
-        left = roots_from(leaf, index, split, path[:-1])
-        return left | {size: sha256(b"\x01", left[split], path[-1])}
-    right = roots_from(leaf, index - split, size - split, path[:-1])
-    return {split: path[-1]} | {split + count: sha256(b"\x01", path[-1], root) for count, root in right.items()}
+    # The left subtree's size is the largest power of two below `size`. The path ends with the other subtree's root.
+    left_size = 2 ** ((size - 1).bit_length() - 1)
+    *inner_path, sibling = path
+    if index < left_size:
+        roots = roots_from(leaf, index, left_size, inner_path)
+        roots[size] = node_hash(roots[left_size], sibling)
+        return roots
+
+    roots = {left_size: sibling}
+    for right_size, right_root in roots_from(leaf, index - left_size, size - left_size, inner_path).items():
+        roots[left_size + right_size] = node_hash(sibling, right_root)
+    return roots
 
 
 def check_included(leaf: bytes, inclusion: Inclusion) -> dict[int, bytes]:
-    """The roots of the log that the proof gives, by size."""
+    """Checks that the leaf is in the log. Returns the roots of the log that the proof gives, by size."""
     index, path, checkpoint = inclusion
     roots = roots_from(leaf, index, checkpoint.size, path)
     is_included = roots[checkpoint.size] == checkpoint.root

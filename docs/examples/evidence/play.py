@@ -21,6 +21,7 @@ class Voided(Exception):
 class Referee:
     def __init__(self, hand: Hand, known: dict[int, int]) -> None:
         self.opened = hand.opened
+        # The seats whose cuts are still to come.
         self.awaited = set(hand.pledges)
         self.table = Table(hand.opened, known)
         self.cursor = Cursor(hand.records, self.table)
@@ -32,18 +33,19 @@ class Referee:
                 self.await_cuts()
             self.post_antes()
             self.play_streets()
-            self.settle(self.award_pots())
+            rake = self.award_pots()
+            self.settle(rake)
         except Voided:
             self.table.stacks = dict(self.table.brought)
         self.cursor.finish()
 
     def check_players(self) -> None:
         players = {one.player_id for one in self.opened.dealt_in if one.stack}
-        if not 2 <= len(players) == len(self.opened.dealt_in):
+        if len(players) < 2 or len(players) != len(self.opened.dealt_in):
             self.cursor.refuse("a hand needs two to eight different players with chips (R1)")
 
     def await_cuts(self) -> None:
-        """R46. Check 7a has passed, so only the places of these events are left to check."""
+        """Takes the cuts and the deck_cut event (R46). Check 7a has verified their content, but not their places."""
         cursor = self.cursor
         while self.awaited:
             self.next_command()
@@ -65,7 +67,7 @@ class Referee:
         self.return_excess(antes)
 
     def return_excess(self, wagers: dict[int, int]) -> None:
-        """R21."""
+        """Returns to its owner the part of the highest wager that nobody has matched (R21)."""
         *_, second, highest = sorted(wagers, key=lambda seat: wagers[seat])
         if excess := wagers[highest] - wagers[second]:
             self.cursor.expect(event_of("excess_returned", seat=highest, amount=excess))
@@ -79,23 +81,27 @@ class Referee:
             self.play_round()
             if len(table.live) == 1:
                 return
-            if street == SEVENTH or (len(table.with_chips()) <= 1 and opens_all_hands(table)):
+
+            is_betting_over = len(table.with_chips()) <= 1
+            if street == SEVENTH or (is_betting_over and opens_all_hands(table)):
                 for seat in yet_to_show(table):
                     self.show_or_muck(seat)
 
     def deal_street(self) -> None:
         table = self.table
+        is_deck_short = CARDS - len(table.dealt) < len(table.live)
         if table.street == THIRD:
             for is_up in (False, False, True):
                 for seat in table.live:
                     self.deal(seat, is_up)
-        elif table.street == SEVENTH and CARDS - len(table.dealt) < len(table.live):
+        elif table.street == SEVENTH and is_deck_short:
             self.deal(None, is_up=True)
         else:
             for seat in table.live:
                 self.deal(seat, is_up=table.street < SEVENTH or seat in table.shown)
 
     def deal(self, seat: int | None, is_up: bool) -> None:
+        """Deals a card to a seat, or the common card if `seat` is None."""
         position = self.table.deal(seat)
         card = self.table.known.get(position, FACE_UP) if is_up else None
         if seat is None:
@@ -116,20 +122,22 @@ class Referee:
 
         if may_muck(table, seat):
             self.cursor.expect(event_of("show_offered", seat=seat))
-            if self.turn(seat, [event_of("hand_mucked", seat=seat), show]) != show:
+            muck = event_of("hand_mucked", seat=seat)
+            if self.turn(seat, [muck, show]) == muck:
                 return
         else:
             self.cursor.expect(show)
         table.shown.add(seat)
 
     def next_command(self) -> None:
+        """Moves to the next record, and raises Voided if it voids the hand."""
         self.cursor.next_record()
         if self.cursor.peek().kind == "hand_voided":
             self.cursor.take()
             raise Voided
 
     def turn(self, seat: int, choices: list[Event]) -> Event:
-        """What the seat does. After a time-out, that must be the first of the choices."""
+        """Returns the choice that the seat makes. After a time-out, that must be the first one."""
         cursor = self.cursor
         self.next_command()
         while cursor.peek().kind == "clock_restarted" and self.table.settings.time_to_act_ms:
@@ -154,8 +162,9 @@ class Referee:
         self.table.bank_used[seat] += millis
 
     def award_pots(self) -> int:
-        """Returns the rake."""
-        table, pots = self.table, self.table.pots()
+        """Checks the award of each pot, from the last side pot to the main pot, and returns the rake."""
+        table = self.table
+        pots = table.pots()
         total = sum(pot.amount for pot in pots)
         rake = rake_of(table.rules.rake, total, len(table.brought), is_over_on_third=table.street == THIRD)
 
@@ -170,7 +179,8 @@ class Referee:
         table.stacks = {seat: stack + table.won[seat] for seat, stack in table.stacks.items()}
         settled = event_of("hand_settled", stacks=by_seat(table.stacks), rake=rake)
 
-        if table.settings.settle_after_ms or self.cursor.peek() == END:
+        has_own_record = table.settings.settle_after_ms or self.cursor.peek() == END
+        if has_own_record:
             self.next_command()
             self.cursor.expect_one_of([settled])
         else:
@@ -178,7 +188,7 @@ class Referee:
 
 
 def check_play(hand: Hand, known: dict[int, int]) -> Table:
-    """The table at the end of the hand."""
+    """Replays the hand, and returns the table at its end."""
     referee = Referee(hand, known)
     referee.play()
     return referee.table

@@ -5,7 +5,10 @@ from enum import Enum
 from types import SimpleNamespace
 from typing import Any, NamedTuple
 
+# The wire types. A field's tag is 8 * its number + its wire type.
 VARINT, FIXED_64, LENGTH, GROUP, END_OF_GROUP, FIXED_32 = range(6)
+MAX_FIELD_NUMBER = 2**29 - 1
+MAX_VARINT_BYTES = 10
 MAX_DEPTH = 100
 
 Message = SimpleNamespace
@@ -47,38 +50,48 @@ Schema = dict[int, Field]
 
 
 def read_varint(data: bytes, at: int) -> tuple[int, int]:
-    """The value, and the offset after it."""
+    """Returns the value, and the offset after it. Each byte has seven bits, and its top bit says that more follow."""
     value = 0
-    for count, byte in enumerate(data[at : at + 10]):
-        value |= (byte & 0x7F) << 7 * count
-        if byte < 0x80 and value < 2**64:
+    for count, byte in enumerate(data[at : at + MAX_VARINT_BYTES]):
+        value |= (byte & 0x7F) << (7 * count)
+        is_last = byte < 0x80
+        if is_last and value < 2**64:
             return value, at + count + 1
     raise Malformed("a number is cut off or too long")
 
 
 def varint(value: int) -> bytes:
-    return bytes([value]) if value < 0x80 else bytes([value & 0x7F | 0x80]) + varint(value >> 7)
+    if value < 0x80:
+        return bytes([value])
+    return bytes([(value & 0x7F) | 0x80]) + varint(value >> 7)
 
 
 def read_entry(data: bytes, at: int, depth: int) -> tuple[int, int, Any, int]:
     """The field number, the wire type, the value, and the offset after it."""
     tag, at = read_varint(data, at)
     number, wire_type = divmod(tag, 8)
-    if not 0 < number < 2**29 or wire_type > FIXED_32:
+    if not 1 <= number <= MAX_FIELD_NUMBER or wire_type > FIXED_32:
         raise Malformed(f"{tag} is not a tag")
 
     if wire_type == VARINT:
-        return number, wire_type, *read_varint(data, at)
-    if wire_type in (GROUP, END_OF_GROUP):
-        return number, wire_type, None, skip_group(data, at, number, depth + 1) if wire_type == GROUP else at
-    length, at = read_varint(data, at) if wire_type == LENGTH else (8 if wire_type == FIXED_64 else 4, at)
+        value, at = read_varint(data, at)
+        return number, wire_type, value, at
+    if wire_type == GROUP:
+        return number, wire_type, None, skip_group(data, at, number, depth + 1)
+    if wire_type == END_OF_GROUP:
+        return number, wire_type, None, at
+
+    if wire_type == LENGTH:
+        length, at = read_varint(data, at)
+    else:
+        length = 8 if wire_type == FIXED_64 else 4
     if at + length > len(data):
         raise Malformed("a field is cut off")
     return number, wire_type, data[at : at + length], at + length
 
 
 def skip_group(data: bytes, at: int, number: int, depth: int) -> int:
-    """No valid record has a group, but one that has is still protobuf, and can be in the log."""
+    """Returns the offset after a group. A record with a group is invalid, but is protobuf, and can be in the log."""
     if depth > MAX_DEPTH:
         raise Malformed("groups are nested too deeply")
 
@@ -100,6 +113,7 @@ def entries(data: bytes) -> Iterator[tuple[int, int, Any]]:
 
 
 def is_choice(schema: Schema) -> bool:
+    """Whether the message is a single `oneof`. All its fields then have that label, so field 1 decides."""
     return schema[1].label is Label.ONE_OF
 
 
@@ -111,20 +125,31 @@ def default(field: Field) -> Any:
     return 0 if isinstance(field.kind, Number) else b""
 
 
+def is_utf8(data: bytes) -> bool:
+    return data.decode(errors="ignore").encode() == data
+
+
 def decode(schema: Schema, data: bytes, earlier: Message | None = None) -> Message:
-    """Skips unknown fields, and checks no range. Strings stay bytes. A message that occurs twice is merged."""
-    values = {} if is_choice(schema) else {field.name: default(field) for field in schema.values()}
+    """Decodes a message. Skips unknown fields, checks no range, and leaves strings as bytes.
+
+    If a nested message occurs twice, the second is merged into the first, which is passed as `earlier`.
+    """
     if earlier:
         values = vars(earlier)
+    elif is_choice(schema):
+        values = {}
+    else:
+        values = {field.name: default(field) for field in schema.values()}
 
     for number, wire_type, value in entries(data):
         if number not in schema:
             continue
 
         name, kind, label = schema[number]
-        if wire_type != (VARINT if isinstance(kind, Number) else LENGTH):
+        expected_wire_type = VARINT if isinstance(kind, Number) else LENGTH
+        if wire_type != expected_wire_type:
             raise Malformed(f"{name} has the wrong wire type")
-        if isinstance(kind, Bytes) and kind.is_text and value.decode(errors="ignore").encode() != value:
+        if isinstance(kind, Bytes) and kind.is_text and not is_utf8(value):
             raise Malformed(f"{name} is not UTF-8")
 
         if isinstance(kind, dict):

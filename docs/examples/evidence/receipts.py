@@ -9,7 +9,7 @@ from typing import Any, NamedTuple, NoReturn
 
 from verify_proof import Unreadable, exactly, id_of, number
 
-from .file import player_of
+from .file import UTF_16_MARKS, player_of
 from .folders import read
 from .log import expect
 
@@ -17,18 +17,23 @@ MAX_BYTES = 256 * 1024 * 1024
 MAX_LIST_BYTES = 16 * 1024 * 1024
 AROUND_A_LINE = " \t\r\ufeff"
 
-FIELDS: dict[str, tuple[Callable[[Any], Any], str]] = {
-    "table_id": (id_of, "a UUID in lower case"),
-    **dict.fromkeys(
-        ("hand_number", "not_counted_from", "not_counted_to"),
-        (lambda value: number(value, 1, 2**31 - 1), "an integer from 1 to 2147483647"),
-    ),
-    "hand_id": (id_of, "a UUID in lower case"),
+# A function that reads a field, and the words for what it expects.
+Form = tuple[Callable[[Any], Any], str]
+ID: Form = (id_of, "a UUID in lower case")
+HAND_NUMBER: Form = (lambda value: number(value, 1, 2**31 - 1), "an integer from 1 to 2147483647")
+HASH: Form = (lambda value: exactly(32, value), "64 hex digits in lower case")
+
+FIELDS: dict[str, Form] = {
+    "table_id": ID,
+    "hand_number": HAND_NUMBER,
+    "not_counted_from": HAND_NUMBER,
+    "not_counted_to": HAND_NUMBER,
+    "hand_id": ID,
     "player_id": (player_of, "1 to 64 printable ASCII characters without spaces"),
     "seat": (lambda value: number(value, 1, 8), "an integer from 1 to 8"),
-    **dict.fromkeys(
-        ("opening", "pledge", "other_opening"), (lambda value: exactly(32, value), "64 hex digits in lower case")
-    ),
+    "opening": HASH,
+    "pledge": HASH,
+    "other_opening": HASH,
 }
 
 # The id of a table, and the number of a hand.
@@ -61,8 +66,9 @@ def receipt_of(value: Any) -> Receipt:
     expect(isinstance(value, dict), "one JSON object in each line")
     found = {}
     for name, (reader, form) in FIELDS.items():
+        is_required = name not in Receipt._field_defaults
         try:
-            if name in value or name not in Receipt._field_defaults:
+            if is_required or name in value:
                 found[name] = reader(value.get(name))
         except Unreadable:
             raise Unreadable(f"{name} must be {form}") from None
@@ -78,17 +84,24 @@ def receipt_of(value: Any) -> Receipt:
 
 
 def not_json(word: str) -> NoReturn:
+    """Rejects NaN and Infinity, which Python's parser would accept."""
     raise ValueError(word)
+
+
+def is_torn(line: str) -> bool:
+    """Whether a line that is not JSON can be left by an interrupted write: part of one receipt, or zeros."""
+    has_several_receipts = line.count('"table_id"') > 1
+    return line.startswith(("{", "\0")) and not has_several_receipts
 
 
 def lines_of(path: Path, limit: int) -> Iterator[tuple[int, str]]:
     """The lines that are not empty, with their numbers."""
     raw = read(path, limit)
     if len(raw) > limit:
-        raise Unreadable(f"{path}: a file of at most {limit >> 20} MiB is expected")
+        raise Unreadable(f"{path}: a file of at most {limit // 1024 // 1024} MiB is expected")
 
     try:
-        text = raw.decode("utf-16" if raw[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8")
+        text = raw.decode("utf-16" if raw.startswith(UTF_16_MARKS) else "utf-8")
     except UnicodeDecodeError:
         raise Unreadable(f"{path}: text in UTF-8, or in UTF-16 with a byte order mark, is expected") from None
 
@@ -109,11 +122,13 @@ def read_hand_list(path: Path) -> set[Slot]:
 
 
 class Receipts:
-    """The lines of all files. Those of hands that were not shown are under the id None."""
+    """An index of the lines in all of the user's files of receipts."""
 
     def __init__(self, paths: Sequence[Path]) -> None:
         self.paths = paths
+        # The receipts by hand id. Those of hands that were not shown are under None.
         self.by_hand: dict[bytes | None, list[Receipt]] = {}
+        # The hand ids that the house has shown for each table and number.
         self.ids: defaultdict[Slot, set[bytes]] = defaultdict(set)
         self.openings_of_pledge: defaultdict[bytes, set[bytes]] = defaultdict(set)
         # The first and last hand of each range that is not counted.
@@ -136,13 +151,14 @@ class Receipts:
         try:
             value = json.loads(line, parse_constant=not_json)
         except (ValueError, RecursionError):
-            expect(line[0] in "{\0" and line.count('"table_id"') < 2, "one JSON object in each line")
+            expect(is_torn(line), "one JSON object in each line")
             self.torn += 1
             return
 
         receipt = receipt_of(value)
         if receipt.not_counted_to:
-            self.range_ends |= {(receipt.table_id, end) for end in (receipt.not_counted_from, receipt.not_counted_to)}
+            self.range_ends.add((receipt.table_id, receipt.not_counted_from))
+            self.range_ends.add((receipt.table_id, receipt.not_counted_to))
             return
 
         self.by_hand.setdefault(receipt.hand_id, []).append(receipt)

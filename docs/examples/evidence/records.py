@@ -10,6 +10,11 @@ from .protobuf import Malformed, Message, decode, encode, validate
 from .schema import HAND_RECORD
 
 NEWEST_FORMAT = 5
+SALT_BYTES = 16
+ID_BYTES = 16
+# Each prefix is a letter for what follows, and the length of an id.
+HAND_PREFIX = b"H\x10"
+ENDED_PREFIX = b"E\x10"
 
 # Characters that a display name must not have, and those of which it must not consist alone.
 CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069]")
@@ -47,6 +52,7 @@ class Hand:
 
     @property
     def slot(self) -> tuple[bytes, int]:
+        """The id of the hand's table, and the hand's number."""
         return self.start.table_id, self.opened.number
 
     @property
@@ -85,9 +91,10 @@ def revealed_by(record: Message) -> list[Message]:
 
 
 def last_hash_of(hand_id: bytes, stored: list[bytes]) -> bytes:
+    """Returns the end of the hash chain over the records."""
     chained = bytes(32)
     for seq, record in enumerate(stored, 1):
-        chained = sha256(b"razz.record.v1", chained, b"H\x10", hand_id, seq.to_bytes(8, "big"), record)
+        chained = sha256(b"razz.record.v1", chained, HAND_PREFIX, hand_id, seq.to_bytes(8, "big"), record)
     return chained
 
 
@@ -99,12 +106,13 @@ def leaf_of(hand_id: bytes, first_record: bytes, last_hash: bytes) -> bytes:
         raise Refused("NOT_IN_LOG", f"the first record cannot be read: {error}") from None
 
     opened = getattr(first.events[0], "hand_opened", None) if first.events else None
-    if opened is None or first.start is None or len(first.start.table_id) != 16:
+    if opened is None or first.start is None or len(first.start.table_id) != ID_BYTES:
         raise Refused("NOT_IN_LOG", "the first record does not open a hand at a table")
-    return b"".join([b"E\x10", first.start.table_id, opened.number.to_bytes(8, "big"), last_hash, hand_id])
+    return b"".join([ENDED_PREFIX, first.start.table_id, opened.number.to_bytes(8, "big"), last_hash, hand_id])
 
 
 def raise_first(faults: dict[str, object]) -> None:
+    """Takes a condition for each error message, and raises the first message whose condition is true."""
     for fault, is_found in faults.items():
         if is_found:
             raise Malformed(fault)
@@ -119,6 +127,7 @@ def is_name_or_empty(text: str) -> bool:
 
 
 def oldest_format_of(record: Message, opened: Message | None) -> int:
+    """Returns the oldest format that has all the features that the record uses."""
     if has(record, "cut_made", "deck_cut") or (opened and opened.cut_time_ms):
         return 5
     if opened is None:
@@ -146,6 +155,7 @@ def validate_opening(opened: Message) -> None:
 
 def read_record(seq: int, stored: bytes) -> Message:
     record = decode(HAND_RECORD, stored)
+    # The format is a uint32, of which protobuf keeps only the low 32 bits.
     if record.format % 2**32 > NEWEST_FORMAT:
         raise Unreadable(f"record {seq} has a format above {NEWEST_FORMAT}; use a newer verifier")
     validate(HAND_RECORD, record)
@@ -155,13 +165,13 @@ def read_record(seq: int, stored: bytes) -> Message:
         validate_opening(opened)
 
     script = getattr(record.deck, "script", None)
-    opens = any(hasattr(event, "hand_opened") for event in record.events[:1])
+    opens = bool(record.events) and hasattr(record.events[0], "hand_opened")
     oldest_format = oldest_format_of(record, openings[0] if opens else None)
     faults = {
         "it is not in the canonical encoding": encode(HAND_RECORD, record) != stored,
         "it must have a start if it opens a hand, and only then": opens != (record.start is not None),
         "the hash of the previous hand is all zeros": record.start and record.start.previous_hand_hash == bytes(32),
-        "it does not have one salt for each revealed card": len(record.salts) != 16 * len(revealed_by(record)),
+        "it does not have one salt for each revealed card": len(record.salts) != SALT_BYTES * len(revealed_by(record)),
         "its format is not the oldest one that can hold it": record.format != oldest_format,
         "its deck has a byte that is no card": script and max(script.order) >= CARDS,
     }
@@ -180,7 +190,7 @@ def last_of_play(hand: Hand) -> Message | None:
 
 
 def read_hand(hand_id: bytes, stored: list[bytes]) -> Hand:
-    """Call it after `leaf_of`, which checks that the first event opens the hand."""
+    """Decodes the records, and runs checks 3 to 5. Call it after `leaf_of`, which checks the first event."""
     records = []
     for seq, data in enumerate(stored, 1):
         try:
@@ -190,6 +200,7 @@ def read_hand(hand_id: bytes, stored: list[bytes]) -> Hand:
 
     opening = last_hash_of(hand_id, stored[:1])
     hand = Hand(hand_id, opening, records, [event for record in records for event in events_of(record)])
+
     check(hand.opened.number, "BAD_RECORD", "record 1: hands are numbered from 1")
     for seats in (hand.opened.dealt_in, hand.opened.time_used):
         check(is_ascending([one.seat for one in seats]), "BAD_RECORD", "record 1: seats are not in order")

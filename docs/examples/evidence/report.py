@@ -4,12 +4,13 @@ import sys
 from collections import Counter
 from pathlib import Path
 
-# A reason may quote a file.
+# The most characters of a reason to print, because a reason may quote a file.
 MAX_REASON = 500
 
 
 def printable(text: str) -> str:
-    return "".join(letter if letter.isprintable() else ascii(letter)[1:-1] for letter in text)
+    """Escapes control characters, as in `\\x1b`, so that a file cannot send commands to the terminal."""
+    return "".join(letter if letter.isprintable() else ascii(letter).strip("'") for letter in text)
 
 
 def complain(text: str) -> None:
@@ -17,9 +18,10 @@ def complain(text: str) -> None:
 
 
 def say(*lines: str) -> None:
-    """Escapes what the terminal's encoding lacks."""
+    """Prints lines, and escapes the characters that the terminal's encoding lacks."""
     encoding = sys.stdout.encoding or "utf-8"
-    print("\n".join(map(printable, lines)).encode(encoding, "backslashreplace").decode(encoding))
+    text = "\n".join(printable(line) for line in lines)
+    print(text.encode(encoding, "backslashreplace").decode(encoding))
 
 
 class Report:

@@ -5,16 +5,28 @@ from .protobuf import Bytes, Field, Label, Number, Schema
 OPTIONAL, REQUIRED, REPEATED, ONE_OF = Label.OPTIONAL, Label.REQUIRED, Label.REPEATED, Label.ONE_OF
 ANY_LENGTH = range(2**32)
 
-BOOL, UINT32, UINT64 = Number(range(2)), Number(range(2**32)), Number(range(2**64))
-SEAT, CHIPS = Number(range(1, 9)), Number(range(10**15 + 1))
+BOOL = Number(range(2))
+UINT32 = Number(range(2**32))
+UINT64 = Number(range(2**64))
+SEAT = Number(range(1, 9))
+CHIPS = Number(range(10**15 + 1))
 CARD = POSITION = Number(range(52))
-# No enum is stored as 0.
-ENUM_OF_2, ENUM_OF_4, ENUM_OF_5 = Number(range(1, 3)), Number(range(1, 5)), Number(range(1, 6))
-TEXT, HASH, HASH_OR_EMPTY = Bytes(ANY_LENGTH, is_text=True), Bytes([32]), Bytes([0, 32])
+TEXT = Bytes(ANY_LENGTH, is_text=True)
+HASH = Bytes([32])
+HASH_OR_EMPTY = Bytes([0, 32])
 
-# The values of enums that a check depends on.
-SCRIPTED = CLUBS_HIGH = HIGH_CARD = NOT_HEADS_UP = ALL_SHOWN = 2
-LAST_AGGRESSOR, SEVENTH_STREET_THEN_SEAT, SEAT_ORDER, SEVENTH_STREET_THEN_BOARD = 1, 2, 3, 4
+# Enums by their number of values. No enum is stored as 0.
+ENUM_OF_2 = Number(range(1, 3))
+ENUM_OF_4 = Number(range(1, 5))
+ENUM_OF_5 = Number(range(1, 6))
+
+# The values of enums that a check depends on, each with its field.
+SCRIPTED = 2  # deck_origin
+CLUBS_HIGH = 2  # suit_order
+HIGH_CARD = 2  # odd_chip
+NOT_HEADS_UP = 2  # heads_up_cap
+ALL_SHOWN = 2  # losing_hands
+LAST_AGGRESSOR, SEVENTH_STREET_THEN_SEAT, SEAT_ORDER, SEVENTH_STREET_THEN_BOARD = 1, 2, 3, 4  # first_to_show
 
 RAKE: Schema = {
     1: Field("amount", CHIPS),

@@ -10,16 +10,24 @@ from .payments import low
 from .schema import ALL_SHOWN, LAST_AGGRESSOR, SEAT_ORDER, SEVENTH_STREET_THEN_BOARD
 from .table import SEVENTH, Table, clockwise
 
+CARDS_PER_HAND = 7
+
 
 def first_to_show(table: Table) -> int:
     rule = table.rules.first_to_show
+    if rule == SEAT_ORDER:
+        return table.live[0]
+
     for street, seat in reversed(table.aggressors):
-        if seat in table.live and rule != SEAT_ORDER and (rule == LAST_AGGRESSOR or street == SEVENTH):
+        street_counts = rule == LAST_AGGRESSOR or street == SEVENTH
+        if street_counts and seat in table.live:
             return seat
 
     if rule == LAST_AGGRESSOR and table.opener in table.live:
         return table.opener
-    return table.lowest_board() if rule == SEVENTH_STREET_THEN_BOARD else table.live[0]
+    if rule == SEVENTH_STREET_THEN_BOARD:
+        return table.lowest_board()
+    return table.live[0]
 
 
 def yet_to_show(table: Table) -> list[int]:
@@ -27,16 +35,24 @@ def yet_to_show(table: Table) -> list[int]:
 
 
 def opens_all_hands(table: Table) -> bool:
-    """Whether R41 applies, once the betting is over."""
-    return bool(table.rules.open_all_in_hands) and table.with_chips() != table.live
+    """Whether all hands are turned face up once the betting is over (R41)."""
+    is_anybody_all_in = table.with_chips() != table.live
+    return bool(table.rules.open_all_in_hands) and is_anybody_all_in
+
+
+def club_of_same_rank(card: int) -> int:
+    return card - card % 4
 
 
 def possible_hands(table: Table, seat: int) -> Iterator[list[int]]:
     """Each hand that the seat can have, by the known cards. Suits do not count, so a guessed card is a club."""
     held = table.cards_of(seat)
-    unseen = Counter(card - card % 4 for card in set(range(CARDS)) - set(table.known.values()))
-    for guess in combinations_with_replacement(sorted(unseen, reverse=True), SEVENTH - len(held)):
-        if Counter(guess) <= unseen:
+    unseen_cards = set(range(CARDS)) - set(table.known.values())
+    unseen = Counter(club_of_same_rank(card) for card in unseen_cards)
+
+    for guess in combinations_with_replacement(sorted(unseen, reverse=True), CARDS_PER_HAND - len(held)):
+        has_enough_of_each_rank = Counter(guess) <= unseen
+        if has_enough_of_each_rank:
             yield [*held, *guess]
 
 
@@ -45,6 +61,15 @@ def may_muck(table: Table, seat: int) -> bool:
     if table.rules.losing_hands == ALL_SHOWN or opens_all_hands(table):
         return False
 
-    contests = [pot.contenders for pot in table.pots() if seat in pot.contenders and len(pot.contenders) > 1]
-    shown = [[low(table.cards_of(other)) for other in seats if other in table.shown] for seats in contests]
-    return all(shown) and any(all(low(cards) > min(lows) for lows in shown) for cards in possible_hands(table, seat))
+    best_of_each_pot = []
+    for pot in table.pots():
+        if seat in pot.contenders and len(pot.contenders) > 1:
+            shown = [low(table.cards_of(other)) for other in pot.contenders if other in table.shown]
+            if not shown:
+                return False
+            best_of_each_pot.append(min(shown))
+
+    def loses_every_pot(cards: list[int]) -> bool:
+        return all(low(cards) > best for best in best_of_each_pot)
+
+    return any(loses_every_pot(cards) for cards in possible_hands(table, seat))

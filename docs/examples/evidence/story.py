@@ -13,9 +13,10 @@ VERBS = {"folded": "folded", "checked": "checked", "brought_in": "posted the bri
 
 def cards(checked: Checked) -> Iterator[str]:
     known = checked.table.known
-    for one in checked.hand.opened.dealt_in:
-        held = " ".join(in_words(known[at]) if at in known else "??" for at in checked.table.positions_of(one.seat))
-        yield f"Seat {one.seat} ({one.player_id.decode()}) was dealt {held or 'no cards'}."
+    for player in checked.hand.opened.dealt_in:
+        positions = checked.table.positions_of(player.seat)
+        held = " ".join(in_words(known[position]) if position in known else "??" for position in positions)
+        yield f"Seat {player.seat} ({player.player_id.decode()}) was dealt {held or 'no cards'}."
 
 
 def folds_and_time_outs(hand: Hand) -> Iterator[str]:
@@ -39,13 +40,16 @@ def outcome(checked: Checked) -> Iterator[str]:
 
 
 def limits(checked: Checked) -> Iterator[str]:
+    """Yields a line for each thing that the file does not prove."""
     file, hand, table = checked.file, checked.hand, checked.table
+    # The seats that have a card which the file does not reveal.
     hidden = [seat for seat in table.brought if len(table.cards_of(seat)) < len(table.positions_of(seat))]
     viewer = hand.dealt_in(file.player_id)
 
     if file.sealed_cards and viewer and viewer.seat in hidden:
         yield "Not checked: the sealed cards. They need their secret key (--card-key) and their paths."
-    if table.dealt and file.deck is None and not any(record.proof_nodes for record in hand.records):
+    has_card_proof = file.deck is not None or any(record.proof_nodes for record in hand.records)
+    if table.dealt and not has_card_proof:
         yield "Not proved: that the open cards came from the deck. The hand was voided without its key."
     for mucked in hand.all_of("hand_mucked"):
         if mucked.seat in hidden:
@@ -54,7 +58,8 @@ def limits(checked: Checked) -> Iterator[str]:
         yield f"Not proved: that the player in seat {seat} was away. Only the records of the table show that."
 
     yield "Not proved: that the players chose these actions, or that the stacks, stakes and times are those you saw."
-    if table.positions and hand.missing_cuts:
+    was_cut = bool(table.positions)
+    if was_cut and hand.missing_cuts:
         yield "Not proved: that a missing cut was really late."
     if checked.grade.name == "none":
         yield "Not proved: that the house shuffled fairly, kept the cards secret, or shows the same log to everybody."
