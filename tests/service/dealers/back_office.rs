@@ -23,6 +23,7 @@ const CASES: [(&str, &[&str]); 4] = [
 async fn call_back_office(mut client: Client, call: &str) -> Result<(), Status> {
     let sessions = pb::ListSessionsRequest { player_id: player(1), ..Default::default() };
     let export = pb::ExportHandsRequest { format: pb::ExportFormat::Csv.into(), ..Default::default() };
+
     match call {
         "rake" => client.reports.get_rake_report(pb::GetRakeReportRequest::default()).await.map(drop),
         "sessions" => client.reports.list_sessions(sessions).await.map(drop),
@@ -64,12 +65,14 @@ async fn play_during_blocked_reads(fleet: &Fleet, url: &str, options: &[&str], c
     }
     client.tables.take_seat(take_seat(1, 500)).await.expect("a seat");
     play_hand(&mut client, 1).await.expect("a hand");
+
     for (number, (tables, calls)) in (2..).zip(cases) {
         let mut holder = PgConnection::connect(&fleet.database.owner_url()).await.expect("the server");
         let month = "SELECT to_char(now() AT TIME ZONE 'UTC' - interval '1 month', 'YYYY_MM')";
         let month: String = sqlx::query_scalar(month).fetch_one(&mut holder).await.expect("a month");
         let lock = format!("BEGIN; LOCK {}", tables.replace('@', &month));
         sqlx::raw_sql(AssertSqlSafe(lock)).execute(&mut holder).await.expect("locked");
+
         let mut callers = JoinSet::new();
         for caller in [client.clone(), serve.client().await, serve.client().await] {
             for call in calls.repeat(4) {
@@ -77,13 +80,16 @@ async fn play_during_blocked_reads(fleet: &Fleet, url: &str, options: &[&str], c
             }
         }
         eventually("the calls to reach the lock", async || count_blocked_reads(&mut holder).await > 0).await;
+
         play_hand(&mut client, number).with_timeout(tables).await.expect(tables);
         if *calls == ["rake"] {
             call_back_office(client.clone(), "hands").with_timeout("a list beside the reports").await.expect("a list");
         }
+
         callers.shutdown().await;
         eventually(&format!("the reads of {tables} to end"), async || count_blocked_reads(&mut holder).await == 0)
             .await;
+
         holder.close().await.expect("released");
         call_back_office(client.clone(), calls[0]).await.expect("an answer without the lock");
     }
@@ -116,9 +122,11 @@ async fn reading_old_hand_in_locked_partition_returns_busy() {
     sqlx::raw_sql("BEGIN; LOCK hand_records, hands").execute(&mut holder).await.expect("locked");
     let table = support::test_dealer::TABLE;
     let old = HandId::default();
+
     let errors =
         [store.hand(old).await.err(), store.deck(old).await.err(), store.position(table, Some(old)).await.err()];
     assert_eq!(errors, [const { Some(StoreError::Busy) }; 3]);
+
     let catch_up = store.parts().catch_up.expect("Postgres is shared");
     assert_eq!(catch_up.read_progress(table, old, razz_dealer::ledger::Seq(1)).await, Err(StoreError::Busy));
 }

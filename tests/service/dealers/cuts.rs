@@ -29,8 +29,10 @@ async fn cut_sent_to_two_dealers_counts_only_once() {
     let fleet = Fleet::create().await;
     let mut members = fleet.start_members(2, 44).await;
     seat_cutters(&mut members[0].client, 10_000, 7).await;
+
     for round in 0..4 {
         let hand = members[round % 2].deal().await;
+
         let mut calls = JoinSet::new();
         for request in (1..=7).map(|number| cut(number, &hand)) {
             for member in &members {
@@ -40,10 +42,12 @@ async fn cut_sent_to_two_dealers_counts_only_once() {
             }
         }
         calls.join_all().await;
+
         let dealt = members[1].latest_hand().await;
         assert_eq!((dealt.seq, dealt.turn.is_some(), dealt.deck_root), (8, true, hand.deck_root));
         members[0].client.dealer.void_hand(void(&hand.hand_id, "enough")).await.expect("voided");
     }
+
     shut_down(members).await;
     fleet.reconcile().await;
 }
@@ -54,17 +58,21 @@ async fn dealer_killed_while_awaiting_cuts_resumes_with_same_deck(db: &TestDb) {
     let mut client = killed.client().await;
     seat_cutters(&mut client, 1000, 2).await;
     let hand = client.dealer.deal(deal(1)).await.expect("dealt").into_inner().hand.expect("a hand");
+
     killed.kill();
     let next = db.serve();
     let mut client = next.client().await;
+
     let dealt = eventually("the first turn", async || {
         let response = client.dealer.get_hand(get_hand(&hand.hand_id, "")).await.expect("the hand");
         response.into_inner().hand.filter(|hand| hand.turn.is_some())
     })
     .await;
     assert_eq!((dealt.seq, dealt.street(), &dealt.deck_root), (2, pb::Street::Third, &hand.deck_root));
+
     let late = client.fairness.cut(cut(1, &hand)).await.expect_err("it is too late");
     assert_eq!(razz_dealer::client::reason(&late), "CUT_NOT_AWAITED");
+
     drop(client);
     assert_eq!(tokio::task::block_in_place(|| next.terminate()), Some(0));
     db.reconcile().await;

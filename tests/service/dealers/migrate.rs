@@ -13,11 +13,13 @@ async fn suggested_grants_let_the_schema_owner_migrate() {
     let [admin, owner] = [None, Some("plain")].map(|role| url(cluster.url(), role, "razz"));
     // A schema named after the role comes first in the default search path.
     run(&admin, "CREATE SCHEMA plain AUTHORIZATION plain").await;
+
     for _ in 0..2 {
         let refused = command::run(&["migrate", "--database", &owner]);
         assert_eq!(refused.code, Some(2), "{}", refused.err);
         run(&admin, refused.err.split('`').nth(1).unwrap_or_else(|| panic!("no advice: {}", refused.err))).await;
     }
+
     for verb in ["migrate", "migrate", "reconcile"] {
         let done = command::run(&[verb, "--database", &owner]);
         assert!(done.code == Some(0) && !done.out.contains("--finish"), "{verb}: {}{}", done.out, done.err);

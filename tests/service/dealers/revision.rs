@@ -29,6 +29,7 @@ async fn run_steps(dealer: &mut TestDealer, script: &str) -> (usize, bool) {
             done => drop(done.expect("accepted")),
         }
     }
+
     dealer.play(TableRequest::Void { hand: hand.view.number, reason: "over".into() }).await.expect("voided");
     let table = dealer.change(TableCommand::FreeSeat { seat: seat(1) }).await.expect("freed if it is due").table;
     let has_left = table.state.seats[seat(1)].is_none();
@@ -51,9 +52,11 @@ async fn player_removed_by_platform_cannot_cancel_the_removal(db: &TestDb) {
         ("platform:leave platform:in player:leave player:in",  (0, false)),
         ("player:leave player:in",                             (0, false)),
     ];
+
     for (script, expected) in cases {
         assert_eq!(run_steps(&mut dealer, script).await, expected, "{script}");
     }
+
     dealer.close().await;
     db.reconcile().await;
 }
@@ -81,6 +84,7 @@ async fn new_rules_apply_to_hands_dealt_after_upgrade_is_finished() {
         ended.out
     };
     assert!(migrate(&[]).contains("run `razz-dealer migrate --finish`"));
+
     let mut dealer = TestDealer::with_table(&db, settings(), 2).await;
     assert_eq!(run_steps(&mut dealer, "platform:leave player:in").await, (0, false), "as an old dealer does");
     let open = dealer.deal().await;
@@ -89,10 +93,13 @@ async fn new_rules_apply_to_hands_dealt_after_upgrade_is_finished() {
     dealer.play_out(open).await;
     dealer.play(TableRequest::Settle { hand: 2 }).await.expect("settled");
     assert_eq!([revision_and_format(&dealer, 1).await, revision_and_format(&dealer, 2).await], [(1, 1); 2]);
+
     dealer.play_hand().await;
     assert_eq!(revision_and_format(&dealer, 3).await, (2, 2));
     assert_eq!(run_steps(&mut dealer, "platform:leave player:in").await, (1, true));
+
     assert!(migrate(&["--finish"]).contains("finished") && !migrate(&[]).contains("--finish"), "it stays finished");
+
     dealer.close().await;
     db.reconcile().await;
 }
@@ -105,10 +112,13 @@ async fn actions_never_query_the_upgrade_status() {
     let hand = first.deal().await;
     let mut second = TestDealer::open(&db, sealing_key(1)).await;
     run(&db.url(), "DROP FUNCTION razz_oldest_dealer()").await;
+
     second.play_out(hand).await;
     second.play(TableRequest::Settle { hand: 1 }).await.expect("settled");
+
     let error = second.play(TableRequest::Deal { hand: 2 }).await.map(drop).expect_err("a deal does ask");
     assert!(error.to_string().contains("razz_oldest_dealer"), "{error}");
+
     first.close().await;
     second.close().await;
 }

@@ -14,6 +14,7 @@ async fn numbers_are_not_reused_after_database_sequences_are_reset() {
     // No background job is running, so all leaves stay in the queue.
     let mut dealer = TestDealer::with_table(&db, settings(), 2).await;
     dealer.play_hand().await;
+
     run(&db.url(), RESTART).await;
     dealer.play_hand().await;
     dealer.close().await;

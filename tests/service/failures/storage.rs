@@ -37,9 +37,11 @@ async fn expect_not_ready(serve: &ServeProcess, cause: &str) {
 async fn expect_failure_until_repaired(serve: ServeProcess, cause: &str, repair: impl AsyncFnOnce()) {
     let mut client = serve.client().await;
     let request = deposit(1, 100);
+
     let refused = client.wallets.deposit(request.clone()).await.expect_err("no write");
     assert!(reason(&refused) == "DATABASE_UNAVAILABLE" && refused.message().contains(cause), "{refused:?}");
     expect_not_ready(&serve, cause).await;
+
     repair().await;
     wait_until("ready again", &serve, || is_healthy(&serve, &[])).await;
     let wallet = client.wallets.deposit(request).await.expect("a write").into_inner().wallet;
@@ -56,8 +58,10 @@ async fn full_sqlite_disk_makes_dealer_unready() {
     let path = folder.path().join("x.db");
     let serve = ServeProcess::start(&path);
     let pid = Pid::from_raw(i32::try_from(serve.pid()).expect("a pid"));
+
     // The limit leaves room for one page, like a disk with a few free blocks.
     let before = prlimit(pid, Resource::Fsize, Rlimit { current: Some(6_000), maximum: None }).expect("limited");
+
     expect_failure_until_repaired(serve, "the disk", async || {
         _ = prlimit(pid, Resource::Fsize, before).expect("lifted");
     })
@@ -153,6 +157,7 @@ fn lost_or_truncated_sqlite_file_is_rejected() {
         // The first release writes no marker file, so only the key file shows that a database existed.
         (false, |path| (truncate(path, 0), fs::remove_file(path.with_extension("db.created"))).1.expect("one"), "key"),
     ];
+
     for (row, (has_crashed, damage, message)) in table.into_iter().enumerate() {
         let folder = tempfile::tempdir().expect("a folder");
         let path = folder.path().join("x.db");
@@ -162,10 +167,12 @@ fn lost_or_truncated_sqlite_file_is_rejected() {
         } else {
             assert_eq!(serve.terminate(), Some(0));
         }
+
         damage(&path);
         let files = || [fs::read(&path).ok(), fs::read(path.with_extension("db-wal")).ok().filter(|it| !it.is_empty())];
         let before = files();
         let url = path.display().to_string();
+
         let refused = run(&["serve", "--listen", "127.0.0.1:0", "--database", &url]);
         assert!(refused.code == Some(2) && refused.err.contains(message), "row {row}: {}", refused.err);
         for other in [&["reconcile"][..], &["recover"], &["keys", "list"]] {
@@ -180,6 +187,7 @@ fn new_database_is_created_if_old_one_was_deliberately_deleted() {
     let folder = tempfile::tempdir().expect("a folder");
     let file = |name: &str| folder.path().join(name);
     assert_eq!(run(&["keys", "new", &file("x.db.key").display().to_string()]).code, Some(0));
+
     for deleted in [&[][..], &["x.db", "x.db.created"], &["x.db", "x.db.key"]] {
         for name in deleted {
             fs::remove_file(file(name)).expect("deleted");
@@ -196,21 +204,25 @@ async fn serve_logs_error_if_keys_of_finished_hands_are_missing() {
     for key in [&old, &new] {
         assert_eq!(run(&["keys", "new", key]).code, Some(0));
     }
+
     for url in [fleet.path("x.db").display().to_string(), fleet.database.dealer_url()] {
         let mut table = SixMaxTable::new(1, 500, HOUR_MS);
         for (hand, keys, expected) in [(1, &old, None), (2, &new, Some("decrypt none")), (3, &new, Some("only some"))] {
             let args = ["serve", "--listen", "127.0.0.1:0", "--log-json", "--database", &url, "--key-file", keys];
             let serve = ServeProcess::spawn(command(&args));
+
             if let Some(expected) = expected {
                 let is_logged = || serve.log().lines().any(|line| line.contains("ERROR") && line.contains(expected));
                 wait_until(expected, &serve, is_logged).await;
             }
+
             let mut client = serve.client().await;
             for request in if hand == 1 { table.setup_requests() } else { Vec::new() } {
                 request.send(&mut client).await.expect("seated");
             }
             table.deal(hand).send(&mut client).await.expect("dealt");
             assert_eq!(void_latest_hand(&mut client, &table).await.status(), pb::HandStatus::Voided);
+
             assert_eq!(serve.log().contains("finished hands"), expected.is_some(), "{}", serve.log());
             assert_eq!(serve.terminate(), Some(0));
         }

@@ -125,6 +125,7 @@ impl AuthServer {
         let request_id = "create".to_owned();
         let create = pb::CreateTableRequest { table_id, settings: Some(settings), request_id };
         platform.tables.create_table(create).await.expect("a table");
+
         for player in ["ann", "bob"] {
             let player_id = player.to_owned();
             let request_id = player.to_owned();
@@ -143,6 +144,7 @@ impl AuthServer {
             };
             platform.tables.take_seat(seat).await.expect("a seat");
         }
+
         let deal = pb::DealRequest {
             table_id: TABLE.to_owned(),
             hand_number: 1,

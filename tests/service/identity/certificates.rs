@@ -22,14 +22,17 @@ fn create_certificate(names: &str) -> Vec<u8> {
 #[ignore = "needs openssl: tests/run"]
 fn client_certificate_identifies_caller_by_exactly_one_uri() {
     let parse = |names: &str| Caller::of_certificate(&create_certificate(names));
+
     let caller =
         parse("DNS:lobby.example,URI:spiffe://example/lobby,URI:razz://platform+cashier/lobby").expect("a caller");
     assert_eq!((&caller.name[..], &caller.roles[..]), ("lobby", &[Role::Platform, Role::Cashier][..]));
     let remaining = caller.expires.expect("an end").0 - now_micros();
     assert!((86_000..=86_400).contains(&(remaining / 1_000_000)), "it is known for a day, not {remaining} µs");
+
     assert_eq!(parse("URI:razz://table-manager/eve").expect("a caller").roles, [Role::TableManager]);
     let player = parse("URI:razz://player/ann").expect("a player").player.expect("a player");
     assert_eq!(player.as_str(), "ann");
+
     for (names, expected) in [
         ("DNS:lobby.example", "exactly one URI"),
         ("URI:razz://platform/a,URI:razz://operator/b", "exactly one URI"),

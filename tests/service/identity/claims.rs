@@ -22,15 +22,18 @@ async fn check_claims(options: &[&str], variables: &[(&str, &str)], default_clai
     (signing["x5c"], signing["x5t"], signing["x5t#S256"]) = (json!(["MIIC"]), json!("AA"), json!("AA"));
     (encryption["use"], encryption["alg"]) = (json!("enc"), json!("RSA-OAEP"));
     provider.publish(&[encryption, signing]);
+
     let mut serve = provider.serve_command();
     serve.args(options).envs(variables.iter().copied());
     let serve = ServeProcess::spawn(serve);
+
     for (changes, expected) in cases {
         let mut claims = default_claims.as_object().expect("claims").clone();
         claims.insert("exp".to_owned(), json!(now_micros() / 1_000_000 + 600));
         claims.extend(changes.as_object().expect("claims").clone());
         claims.retain(|_, value| !value.is_null());
         let claims = Value::Object(claims);
+
         match (get_server_info(&serve, &key.sign_token("a+b/c=", &claims)).await, expected) {
             (Ok(caller), Ok(roles)) => {
                 assert_eq!(caller.caller_roles().collect::<Vec<_>>(), *roles, "{changes}");
@@ -61,6 +64,7 @@ async fn auth0_token_claims_map_to_roles() {
         "azp": "app", "scope": "openid profile operator",
     });
     let machine = json!({ "sub": "app@clients", "aud": api, "permissions": ["platform", "cashier"] });
+
     let cases: &[Case] = &[
         (json!({ "permissions": ["read:news", "player"] }), Ok(&[Player])),
         (json!({ "permissions": ["table-manager"] }), Ok(&[TableManager])),
@@ -77,6 +81,7 @@ async fn auth0_token_claims_map_to_roles() {
         (json!({ "permissions": ["player"], "iss": issuer.trim_end_matches('/') }), Err("another issuer")),
         (json!({ "permissions": ["player"], "aud": null, "client_id": api }), Err("no claim `aud`")),
     ];
+
     check_claims(&options, &[], &default_claims, cases).await;
 }
 
@@ -92,6 +97,7 @@ async fn keycloak_token_claims_map_to_roles() {
         "realm_access": { "roles": ["default-roles-poker", "offline_access", "uma_authorization"] },
         "resource_access": { "account": { "roles": ["manage-account", "operator"] } },
     });
+
     let cases: &[Case] = &[
         (json!({ "realm_access": { "roles": ["offline_access", "player"] } }), Ok(&[Player])),
         (json!({ "resource_access": { "poker.example": { "roles": ["platform"] } } }), Ok(&[Platform])),
@@ -100,6 +106,7 @@ async fn keycloak_token_claims_map_to_roles() {
         (json!({ "realm_access": ["platform"] }), Err("`realm_access.roles`")),
         (json!({ "realm_access": { "roles": ["player"] }, "aud": "account" }), Err("another audience")),
     ];
+
     check_claims(&["--config", &file.display().to_string()], &[("RAZZ_TOKEN_CLIENT_ID", "")], &default_claims, cases)
         .await;
 }
@@ -114,6 +121,7 @@ async fn cognito_token_claims_map_to_roles() {
     });
     let scope = "razz-dealer/platform other/operator razz-dealer/cashier";
     let machine = json!({ "sub": "lobby", "client_id": "lobby", "cognito:groups": null, "scope": scope });
+
     let cases: &[Case] = &[
         (json!({}), Ok(&[Player])),
         (machine, Ok(&[Platform, Cashier])),
@@ -124,5 +132,6 @@ async fn cognito_token_claims_map_to_roles() {
         (json!({ "aud": [] }), Err("another audience")),
         (json!({ "token_use": "id", "aud": "app", "client_id": null }), Err("another audience")),
     ];
+
     check_claims(&[], &variables, &default_claims, cases).await;
 }

@@ -16,6 +16,7 @@ fn serve_accepts_tokens_issued_by_the_cli() {
     let keys = path("tokens.json");
     let token = path("lobby.token");
     let new_key = |private: &str| run(&["tokens", "new-key", private, "--jwks", &keys]);
+
     assert_eq!(new_key(&private).code, Some(0));
     assert_eq!(fs::metadata(&private).expect("a file").permissions().mode() & 0o777, 0o600, "only its owner reads it");
     assert_eq!(new_key(&private).code, Some(2), "a key is never overwritten");
@@ -32,19 +33,23 @@ fn serve_accepts_tokens_issued_by_the_cli() {
     let serve = ["serve", "--listen", "0.0.0.0:0", "--log-json", "--token-keys", &keys, "--database", &path("x.db")];
     let contradiction = run(&[&serve[..], &["--trust-callers"]].concat());
     assert!(contradiction.code == Some(2) && contradiction.err.contains("--trust-callers"), "{}", contradiction.err);
+
     let serve = ServeProcess::spawn(command(&serve));
     assert!(!serve.log().contains("no access control"), "{}", serve.log());
+
     let address = format!("127.0.0.1:{}", serve.addr().port());
     let connected = |command: &'static str| vec![command, "--connect", &address];
     assert_eq!(run(&connected("health")).code, Some(0), "health needs no token");
     let load = [connected("load"), vec!["--tables", "2", "--hands", "1"]].concat();
     let played = run(&[&load[..], &["--token-file", &token]].concat());
     assert_eq!(played.code, Some(0), "{}{}", played.out, played.err);
+
     let mut by_environment = command(&connected("watch"));
     by_environment.env("RAZZ_TOKEN_FILE", path("nothing"));
     let refused = Process::spawn(by_environment).finish(TIMEOUT);
     assert!(refused.code == Some(2) && refused.err.contains("nothing: No such file"), "{}", refused.err);
     let refused = run(&connected("watch"));
     assert!(refused.code == Some(2) && refused.err.contains("add --token-file FILE"), "{}", refused.err);
+
     assert_eq!(serve.terminate(), Some(0));
 }

@@ -22,6 +22,7 @@ async fn database_password_may_contain_special_characters() {
     cluster.restart();
     let host = cluster.url().split(['@', '/']).nth(3).expect("a host");
     let down = TcpListener::bind("127.0.0.1:0").and_then(|free| free.local_addr()).expect("a free port");
+
     for (name, role, hosts, password) in [
         ("migrate", "owner", host.to_owned(), PASSWORD),
         ("reconcile", "dealer", host.to_owned(), PASSWORD),

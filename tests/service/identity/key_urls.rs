@@ -53,6 +53,7 @@ async fn key_set_without_content_length_is_accepted() {
 #[ignore = "needs openssl: tests/run"]
 async fn failed_download_keeps_previous_key_set() {
     let provider = Provider::start().await;
+
     for (responses, expected) in [
         (vec![http_response("503 Service Unavailable", "")], "503"),
         (vec![http_response("200 OK", "<html>")], "not a JSON Web Key Set"),
@@ -62,8 +63,10 @@ async fn failed_download_keeps_previous_key_set() {
     ] {
         provider.publish(&[signing_key(1).public()]);
         let serve = ServeProcess::spawn(provider.serve_command());
+
         provider.respond_with(&responses);
         get_server_info(&serve, &token_signed_by(2)).await.expect_err("an unknown key");
+
         eventually("a line in the log", async || serve.log().contains(expected)).await;
         get_server_info(&serve, &token_signed_by(1)).await.expect("the old key stays");
         assert_eq!(serve.terminate(), Some(0));
@@ -88,11 +91,14 @@ async fn weak_and_unknown_keys_are_skipped_with_a_warning() {
     ];
     let set = json!({ "keys": ([&skipped[..], &[json!(null), padded]].concat()) }).to_string();
     provider.respond_with(&[http_response("302 Found\r\nlocation: /moved", ""), http_response("200 OK", &set)]);
+
     let serve = ServeProcess::spawn(provider.serve_command());
     let claims = json!({ "sub": "lobby", "aud": "razz-dealer", "exp": 4_102_444_800_u64, "roles": "platform" });
+
     get_server_info(&serve, &rsa.sign_token("padded", &claims)).await.expect("the good key");
     get_server_info(&serve, &rsa.sign_token("weak", &claims)).await.expect_err("a skipped key");
     assert_eq!(provider.request_count(), 2, "a skipped key is not an unknown one");
+
     for key in skipped {
         let warning = format!(r#"skipped key \"{}\""#, key["kid"].as_str().expect("an id"));
         eventually(&warning, async || serve.log().contains(&warning)).await;
@@ -109,6 +115,7 @@ async fn serve_exits_if_key_set_cannot_be_loaded() {
     let plain = provider.url.replace("https", "http");
     let good = http_response("200 OK", &json!({ "keys": [signing_key(1).public()] }).to_string());
     let weak = json!({ "keys": [{ "kid": "weak", "kty": "RSA", "n": "_".repeat(172), "e": "AQAB" }] });
+
     for (url, response, code, expected) in [
         (url, http_response("503 Service Unavailable", ""), 3, "HTTP status 503"),
         (url, String::new(), 3, "cannot be reached"),
@@ -127,6 +134,7 @@ async fn serve_exits_if_key_set_cannot_be_loaded() {
         let mut serve = provider.serve_command();
         serve.args(["--token-keys", url]);
         let ended = Process::spawn(serve).finish(TIMEOUT);
+
         assert_eq!(ended.code, Some(code), "{expected}: {}", ended.err);
         assert!(ended.err.contains(expected) && !ended.err.contains("SECRET"), "{expected}: {}", ended.err);
     }

@@ -50,9 +50,11 @@ async fn check_settings(one: &AuthServer, other: &AuthServer) {
     let open = pb::TableSettings { open_decks: true, ..usual.clone() };
     let rules = |rules| pb::TableSettings { rules: Some(rules), ..usual.clone() };
     let shown = pb::HouseRules { losing_hands: pb::LosingHands::Shown.into(), ..Default::default() };
+
     assert_eq!(error_reason(manager.tables.create_table(create(TABLE, open.clone())).await), DENIED);
     manager.tables.create_table(create(TABLE, usual.clone())).await.expect("a table");
     manager.wallets.deposit(deposit(1, 500)).await.expect("chips");
+
     // Each case has the old settings, the new settings, the update mask, and the expected error reasons with no player
     // and with one player seated.
     let cases = [
@@ -71,6 +73,7 @@ async fn check_settings(one: &AuthServer, other: &AuthServer) {
         (&usual, rules(preset(RulesPreset::Pokerstars)), "rules", ["", DENIED]),
         (&usual, rules(preset(RulesPreset::Wsop)), "rules", ["", ""]),
     ];
+
     for seated in [0, 1] {
         for (number, (before, after, mask, expected)) in cases.iter().enumerate() {
             assert_eq!(update_settings(&mut platform, before, &format!("{CLOCK_FIELDS} rules open_decks")).await, "");
@@ -82,6 +85,7 @@ async fn check_settings(one: &AuthServer, other: &AuthServer) {
             );
             assert_eq!(fetch_table(&mut platform).await.seq == seq, expected[seated] == DENIED, "case {number}");
         }
+
         if seated == 0 {
             let shorter = update(clock_settings([20, 0, 0]), &["time_to_act"]);
             manager.tables.update_table(shorter.clone()).await.expect("nobody is seated");
@@ -132,6 +136,7 @@ async fn player_removed_by_manager_stays_in_current_hand() {
     };
     let removal = leave(waiting, true, false);
     platform.tables.leave_seat(removal.clone()).await.expect("a platform may");
+
     for (request, expected) in [
         (removal, DENIED),
         (leave(waiting, false, true), DENIED),
@@ -142,8 +147,10 @@ async fn player_removed_by_manager_stays_in_current_hand() {
     ] {
         assert_eq!(error_reason(manager.tables.leave_seat(request.clone()).await), expected, "{request:?}");
     }
+
     let close = pb::CloseTableRequest { after_hand: true, ..requests::close_table() };
     manager.tables.close_table(close).await.expect("it closes later");
+
     let table = fetch_table(&mut manager).await;
     assert!(table.players.iter().all(|player| player.leaving && player.plays_on == (player.player_id == to_act)));
     assert_eq!(table.hand.expect("a hand").seq, hand.seq);

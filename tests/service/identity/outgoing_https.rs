@@ -64,6 +64,7 @@ async fn server_certificate_verification_matches_curl() {
         (format!("/CN=127.0.0.1 {}", signed("ca")), &[(ca, ""), ("SSL_CERT_FILE=narrow.crt", "UnknownIssuer")]),
         (format!("/CN=127.0.0.1 {}", signed("narrow")), &[("SSL_CERT_FILE=narrow.crt", "TLS failed")]),
     ];
+
     for (options, results) in cases {
         let folder = tempfile::tempdir().expect("a folder");
         let narrow = "/CN=narrow -addext nameConstraints=permitted;DNS:corp.test";
@@ -75,6 +76,7 @@ async fn server_certificate_verification_matches_curl() {
         }
         let pem = std::fs::read_to_string(folder.path().join("ca.crt")).expect("the authority");
         std::fs::write(folder.path().join("marked.crt"), format!("\u{FEFF}{pem}")).expect("written");
+
         let provider = Provider::start_in(folder).await;
         for (variables, expected) in results {
             check_key_download(&provider, variables, expected);
@@ -93,12 +95,14 @@ async fn private_ca_is_trusted_alongside_public_cas() {
     let public = files.map(|file| file.path()).filter(is_pem).min().expect("an authority");
     std::fs::copy(public, folder.path().join("public.crt")).expect("a copy");
     std::fs::create_dir(folder.path().join("own")).expect("a folder");
+
     run_openssl(folder.path(), &format!("{NEW_CERTIFICATE} -subj /CN=ca -out own/ca.crt -keyout ca.key"));
     run_openssl(folder.path(), "x509 -in public.crt -signkey ca.key -out namesake.crt");
     let sign = "-CA namesake.crt -CAkey ca.key -addext basicConstraints=CA:FALSE";
     run_openssl(folder.path(), &format!("{NEW_CERTIFICATE} -subj /CN=127.0.0.1 {sign} -out tls.crt -keyout tls.key"));
     let provider = Provider::start_in(folder).await;
     let address = provider.url.split("/.well").next().expect("an address");
+
     for (variables, expected) in [
         ("", "Signature"),
         ("SSL_CERT_FILE=", "Signature"),
@@ -107,6 +111,7 @@ async fn private_ca_is_trusted_alongside_public_cas() {
         ("SSL_CERT_FILE=own/ca.crt SSL_CERT_DIR=own", "UnknownIssuer"),
     ] {
         check_key_download(&provider, variables, expected);
+
         let expected = if expected == "Signature" { "signature" } else { "unknown CA" };
         for (more, expected) in [("", expected), ("RAZZ_CA=own/ca.crt", "unknown CA")] {
             let tables =
@@ -132,6 +137,7 @@ async fn start_proxy() -> (String, Arc<Mutex<Vec<String>>>) {
         socket.write_all(b"HTTP/1.0 200 OK\r\n\r\n").await?;
         tokio::io::copy_bidirectional(&mut socket, &mut TcpStream::connect(target).await?).await.map(drop)
     }
+
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
     let targets = Arc::default();
     let address = listener.local_addr().expect("an address");
@@ -151,6 +157,7 @@ async fn proxy_is_used_only_when_explicitly_configured() {
     let (address, targets) = start_proxy().await;
     let tunnels = || std::mem::take(&mut *targets.lock().expect("nobody panics here")).len();
     let url = format!("http://geheim:p%40ss@{address}");
+
     for (variables, count, expected) in [
         (format!("HTTPS_PROXY={url} RAZZ_HTTPS_PROXY="), 0, ""),
         (format!("https_proxy={url} SSL_CERT_FILE="), 0, "https_proxy is set, but is not used"),
@@ -178,8 +185,10 @@ async fn proxy_is_used_only_when_explicitly_configured() {
         std::fs::write(secrets, format!("whsec_{}", "AQEB".repeat(11))).expect("written");
         serve.args(["--webhook-url", &provider.url, "--webhook-secret-file", "secrets"]);
         let before = provider.request_count();
+
         let serve = ServeProcess::spawn(serve);
         serve.client().await.wallets.deposit(deposit(1, 5)).await.expect("a deposit");
+
         eventually(expected, async || provider.request_count() > before && serve.log().contains(expected)).await;
         assert_eq!(tunnels() > 0, variable == "RAZZ_HTTPS_PROXY");
         assert!(!serve.log().contains("geheim") && !serve.log().contains("Z2VoZWlt"), "{}", serve.log());

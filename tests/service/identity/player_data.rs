@@ -49,6 +49,7 @@ async fn player_sees_only_own_hands() {
     let get = pb::GetHandHistoryRequest { hand_id: play_hand(&server).await, as_player: String::new() };
     let mut ann = server.client(&[Role::Player], "ann").await;
     let mut cat = server.client(&[Role::Player], "cat").await;
+
     let history = ann.histories.get_hand_history(get.clone()).await.expect("her own hand").into_inner();
     assert_eq!(history.hand.expect("a hand").hand_id, get.hand_id);
     let refused = cat.histories.get_hand_history(get).await.expect_err("cat was not dealt in");
@@ -65,6 +66,7 @@ async fn player_sees_only_own_hands() {
 async fn player_sees_only_own_transfers() {
     let server = AuthServer::start().await;
     server.deal().await;
+
     // Ann and bob each have a deposit and a buy-in.
     for (player, table, count) in [("ann", "", 2), ("ann", TABLE, 1), ("cat", "", 0), ("cat", TABLE, 0)] {
         let mut client = server.client(&[Role::Player], player).await;
@@ -80,6 +82,7 @@ async fn player_sees_only_own_transfers() {
 async fn player_sees_only_own_wallets() {
     let server = AuthServer::start().await;
     server.deal().await;
+
     for (player, all_currencies, count) in [("ann", false, 1), ("ann", true, 1), ("cat", true, 0)] {
         let mut client = server.client(&[Role::Player], player).await;
         let list = pb::ListWalletsRequest { all_currencies, ..pb::ListWalletsRequest::default() };
@@ -95,6 +98,7 @@ async fn player_sees_only_own_sessions() {
     let server = AuthServer::start().await;
     server.deal().await;
     wait_for_reports(&mut server.client(&[Role::Operator], "office").await).await;
+
     for (player, count) in [("ann", 1), ("cat", 0)] {
         let mut client = server.client(&[Role::Player], player).await;
         let list = client.reports.list_sessions(pb::ListSessionsRequest::default()).await.expect("a list");
@@ -147,17 +151,20 @@ async fn opening_deck_requires_auditor_and_records_their_name() {
     let server = AuthServer::start().await;
     let hand = play_hand(&server).await;
     let with_deck = pb::GetEvidenceRequest { open_deck: Some(open_deck_options()), ..evidence(&hand, "") };
+
     for (role, _) in Role::every() {
         let response = get_evidence_when_logged(&mut server.client(&[role], "ann").await, &with_deck).await;
         let expected = (role != Role::Auditor).then_some("NOT_ALLOWED");
         assert_eq!(response.err().map(|status| reason(&status)).as_deref(), expected, "{role:?}");
     }
+
     let file = server.key_set_path().with_file_name("ida.token").display().to_string();
     std::fs::write(&file, issue_token(&signing_key(1), &[Role::Auditor], "ida", 3600)).expect("written");
     let access = ["--connect", &server.address().to_string(), "--token-file", &file];
     let command = |args: &[&str]| tokio::task::block_in_place(|| run(&[args, &access].concat()));
     let shown = command(&["show", &hand, "--open", "--reason", "complaint 17"]);
     assert_eq!(shown.code, Some(0), "{}", shown.err);
+
     let listed = command(&["openings", "--hand", &hand]).out;
     let names: Vec<&str> = listed.lines().filter_map(|line| Some(line.split_once(" opened by ")?.1)).collect();
     assert_eq!(names, [r#""ida" (caller "ida"): "complaint 17""#, r#""board" (caller "ann"): "a complaint""#]);

@@ -93,6 +93,7 @@ async fn r38_player_is_connected_while_their_stream_is_open() {
     platform.tables.set_connected(late).await.expect("reported");
     expect_events(&mut table, &["Seat 2 has disconnected"]).await;
     assert!(timeout(Duration::from_secs(3), table.message()).await.is_err(), "bob stays disconnected");
+
     let relay = Relay::start(server.address().to_string()).await;
     let mut bob = server.client_at(relay.addr, &issue_token(&signing_key(1), &[Role::Player], "bob", 3600)).await;
     drop(bob_stream);
@@ -104,6 +105,7 @@ async fn r38_player_is_connected_while_their_stream_is_open() {
     relay.stall();
     let _folder = server.stop().await;
     tokio::time::sleep(Duration::from_secs(3)).await;
+
     let disconnected = async || {
         let seats = dealer.table(id, &Viewer::Public).await.expect("the table").state.seats;
         [1, 2].map(|number| seats[seat(number)].as_ref().expect("a player").disconnected)

@@ -93,6 +93,7 @@ impl Provider {
         let tls = ServerConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()));
         let tls = tls.with_safe_default_protocol_versions().expect("TLS").with_no_client_auth();
         let tls = TlsAcceptor::from(Arc::new(tls.with_single_cert(vec![certificate], key).expect("TLS")));
+
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let url = format!("https://{}/.well-known/jwks.json", listener.local_addr().expect("an address"));
         let state = Arc::<ProviderState>::default();

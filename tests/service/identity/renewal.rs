@@ -22,6 +22,7 @@ async fn only_long_lived_service_tokens_raise_the_metrics_and_the_warning() {
         start_server(&["--http-json", "--token-keys", keys, "--metrics-listen", &metrics.to_string()]);
     let http = HttpClient::new(serve.addr(), false);
     let now = now_micros() / 1_000_000;
+
     // Each row has a token's name, role, age and time left, and then the expected metrics for that role.
     for (name, role, age, left, expected) in [
         ("ann", "player", 29 * DAY, HOUR, None),
@@ -33,10 +34,12 @@ async fn only_long_lived_service_tokens_raise_the_metrics_and_the_warning() {
         let token = token_with_claims(&json!({ "sub": name, "roles": [role], "iat": now - age, "exp": now + left }));
         let response = http.post(INFO, &[JSON, ("authorization", &format!("Bearer {token}"))], "{}").await;
         assert_eq!(response.status, if left > 0 { 200 } else { 401 });
+
         let (_, text) = http_request(metrics, "GET /metrics").await;
         let read = |metric| metric_value(&text, metric, &[("role", role)]);
         assert_eq!(read("razz_credential_expiry_seconds").zip(read("razz_credentials_expiring")), expected, "{text}");
     }
+
     serve.wait_for_log("token has expired");
     let log = serve.log();
     let warnings: Vec<_> = log.lines().filter(|line| line.contains("issue a new one")).collect();

@@ -28,9 +28,11 @@ async fn request_ids_are_shared_only_among_platforms() {
         request_id: "deal".to_owned(),
         as_player: String::new(),
     };
+
     let mut lobby = server.client(&[Role::Platform], "another-lobby").await;
     let reused = lobby.dealer.act(act.clone()).await.expect_err("the platform has dealt with this id");
     assert_eq!(reason(&reused), "REQUEST_ID_REUSED");
+
     let mut player = server.client(&[Role::Player], &turn.player_id).await;
     let acted = player.dealer.act(act.clone()).await.expect("the id is new for the player").into_inner().hand;
     let again = player.dealer.act(act).await.expect("a repeat").into_inner().hand;
@@ -53,6 +55,7 @@ async fn request_ids_are_shared_only_among_platforms() {
     let names: Vec<(String, String)> = origins.map(|origin| (origin.actor, origin.caller)).collect();
     let player_actor = format!("player:{}", turn.player_id);
     assert_eq!(names, [("platform".to_owned(), "lobby".to_owned()), (player_actor, String::new())]);
+
     let first = server.store.table_records(TableId(uuid_bytes(TABLE)), Seq(0), 1).await.expect("records");
     let origin = TableRecord::decode(&first[0].record.bytes).expect("a record").origin;
     assert_eq!((&origin.actor[..], &origin.caller[..]), ("platform", "lobby"));

@@ -57,6 +57,7 @@ fn allowed_roles_of_each_method_match_its_proto_comment() {
     let table: BTreeMap<&str, &[Role]> = ROLES.iter().copied().collect();
     assert_eq!(table.len(), ROLES.len(), "a method is there twice");
     let methods = api_methods();
+
     for name in methods.keys() {
         let roles = table.get(&name[..]).unwrap_or_else(|| panic!("{name} is missing in the table of roles"));
         let found = |role| roles.contains(&role);
@@ -69,6 +70,7 @@ fn allowed_roles_of_each_method_match_its_proto_comment() {
             );
         }
     }
+
     assert_eq!(table.keys().find(|name| !methods.contains_key(**name)), None, "there is no such method");
 }
 
@@ -115,6 +117,7 @@ async fn denial_reason(
     if !token.is_empty() {
         request.metadata_mut().insert("authorization", format!("Bearer {token}").parse().expect("a header"));
     }
+
     let response = raw.server_streaming(request, path, RawCodec).await;
     let error = response.err();
     compare_json(http, name, message, token, error.as_ref()).await;
@@ -127,10 +130,12 @@ async fn compare_json(http: &HttpClient, name: &str, message: &DynamicMessage, t
     let headers = [("content-type", "application/json"), ("authorization", &bearer)];
     let headers = &headers[..if token.is_empty() { 1 } else { 2 }];
     let method = method_descriptor(name);
+
     if !method.is_server_streaming() {
         let reply = http.post(name, headers, serde_json::to_string(message).expect("JSON")).await;
         return error.map_or_else(|| _ = reply.message(method.output()), |error| reply.assert_matches_grpc(error));
     }
+
     let denial = |reason: String| DENIALS.contains(&&*reason).then_some(reason);
     for format in FORMATS {
         let first = http.open_stream(format, name, &headers[1..], message).await.next::<()>().await;
@@ -166,6 +171,7 @@ async fn every_method_enforces_roles_and_player_identity() {
         (role, role_name, issue_token(&signing_key(1), &[role], name, 3600))
     });
     let tokens: Vec<_> = tokens.collect();
+
     for (name, kind) in api_methods() {
         for (hand, player) in
             [(&hand[..], "ann"), (&hand, "bob"), (UNKNOWN_ID, "ann"), (UNKNOWN_ID, "bob"), (&hand, "")]
@@ -173,6 +179,7 @@ async fn every_method_enforces_roles_and_player_identity() {
             let (message, names_player) = build_request(&kind, hand, player);
             let denial = denial_reason(&channel, &name, &message, "").await;
             assert_eq!(denial.as_deref(), Some("NOT_AUTHENTICATED"), "{name} without a token");
+
             let sets_viewer = !player.is_empty() && kind.get_field_by_name("as_player").is_some();
             for (role, role_name, token) in &tokens {
                 let is_own = player != "bob";
@@ -185,6 +192,7 @@ async fn every_method_enforces_roles_and_player_identity() {
             }
         }
     }
+
     drop(channel);
     server.stop().await;
 }
@@ -194,6 +202,7 @@ async fn every_method_enforces_roles_and_player_identity() {
 async fn only_operator_can_withdraw_from_house_wallet() {
     let server = AuthServer::start().await;
     server.deal().await;
+
     for (role, player, expected) in [
         (Role::Cashier, "ann", ""),
         (Role::Cashier, "house", "NOT_ALLOWED"),
@@ -204,6 +213,7 @@ async fn only_operator_can_withdraw_from_house_wallet() {
         let player_id = player.to_owned();
         let request_id = format!("{role:?}");
         let withdraw = pb::WithdrawRequest { player_id, amount: 10, request_id, ..Default::default() };
+
         let refused = client.wallets.withdraw(withdraw).await.err().map(|status| reason(&status)).unwrap_or_default();
         assert_eq!(refused, expected, "{role:?} takes chips from {player}");
     }

@@ -24,6 +24,7 @@ async fn stream_ends_when_its_token_expires() {
     let mut request = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..pb::WatchTableRequest::default() };
     let mut client = server.client_with_token(&issue_token(&signing_key(1), &[Role::Player], "ann", 3)).await;
     let mut updates = client.watch.watch_table(request.clone()).await.expect("a stream").into_inner();
+
     let ended = async {
         loop {
             match updates.message().await {
@@ -33,6 +34,7 @@ async fn stream_ends_when_its_token_expires() {
         }
     };
     let status = tokio::time::timeout(Duration::from_secs(6), ended).await.expect("it ends in time");
+
     assert_eq!(reason(&status), "NOT_AUTHENTICATED", "{status}");
     let refused = client.watch.watch_table(request.clone()).await.expect_err("the token has expired");
     assert_eq!(reason(&refused), "NOT_AUTHENTICATED", "{refused}");
@@ -60,6 +62,7 @@ async fn stream_ends_when_its_token_expires() {
 async fn unread_stream_ends_when_its_token_expires() {
     let server = AuthServer::start().await;
     server.deal().await;
+
     for window in [0, 20] {
         let mut raw = RawClient::connect(server.address(), window).await;
         let bearer = format!("Bearer {}", issue_token(&signing_key(1), &[Role::Player], "ann", 3));
@@ -67,6 +70,7 @@ async fn unread_stream_ends_when_its_token_expires() {
         let request = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..pb::WatchTableRequest::default() };
         call.request.send_data(grpc_frame(&request), true).expect("sent");
         let mut body = call.response.with_timeout("an answer").await.expect("an answer").into_body();
+
         tokio::time::sleep(Duration::from_millis(3_500)).await;
         let mut platform = server.client(&[Role::Platform], "lobby").await;
         let table_id = TABLE.to_owned();
@@ -84,6 +88,7 @@ async fn unread_stream_ends_when_its_token_expires() {
             }
         };
         wait.with_timeout("the end of the stream").await;
+
         let mut messages = 0;
         while bytes.remaining() > 0 {
             assert_eq!(bytes.get_u8(), 0, "it is not compressed");
@@ -92,6 +97,7 @@ async fn unread_stream_ends_when_its_token_expires() {
             assert_eq!(message.events, [], "this has happened later");
             messages += 1;
         }
+
         assert_eq!(messages, 1, "the first one had begun in time");
         let end = body.trailers().await.expect("an end").expect("trailers");
         assert_eq!(end["grpc-status"], "16", "{end:?}");
@@ -106,12 +112,14 @@ async fn slow_request_does_not_extend_token_lifetime() {
     let server = AuthServer::start().await;
     server.deal().await;
     let mut raw = RawClient::connect(server.address(), 100_000).await;
+
     // The token's expiry is rounded down to a whole second, so 3 to 4 seconds remain when the request is complete.
     let bearer = format!("Bearer {}", issue_token(&signing_key(1), &[Role::Player], "ann", 9));
     let mut call = raw.start_call(WATCH, &[("authorization", &bearer)]).await.expect("a call");
     tokio::time::sleep(Duration::from_secs(5)).await;
     let request = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..pb::WatchTableRequest::default() };
     call.request.send_data(grpc_frame(&request), true).expect("sent");
+
     let ended = async {
         let mut body = call.response.await.expect("an answer").into_body();
         let mut received = 0;
@@ -122,6 +130,7 @@ async fn slow_request_does_not_extend_token_lifetime() {
         body.trailers().await.expect("an end").expect("trailers")
     };
     let trailers = tokio::time::timeout(Duration::from_secs(7), ended).await.expect("it ends with the token");
+
     let status = Status::from_header_map(&trailers).expect("a status");
     assert_eq!((status.code(), reason(&status).as_str()), (Code::Unauthenticated, "NOT_AUTHENTICATED"), "{status}");
     server.stop().await;

@@ -71,6 +71,7 @@ async fn invalid_tokens_are_rejected() {
         build_jwt(&json!({ "alg": "HS256" }), &valid_claims(), |message| hmac::sign(&secret, message).as_ref().to_vec())
     };
     let (_, end) = no_change.rsplit_once('.').expect("a signature");
+
     let rows = [
         ("expired", token_with("exp", seconds - 1), "has expired"),
         ("without an end", token_with("exp", Value::Null), "needs the claims"),
@@ -97,6 +98,7 @@ async fn invalid_tokens_are_rejected() {
         ("cut off", no_change[..no_change.len() - 5].to_owned(), ""),
         ("no token", "lobby".to_owned(), "not a JWT"),
     ];
+
     for (what, token, expected) in rows {
         let response = server_info(&mut server.client_with_token(&token).await).await;
         let status = response.expect_err(what);
@@ -110,11 +112,14 @@ async fn invalid_tokens_are_rejected() {
 async fn server_info_reports_caller_identity() {
     let server = AuthServer::start().await;
     let expiry = now_micros() / 1_000_000 + 1234;
+
     let response =
         server_info(&mut server.client_with_token(&token_with("exp", expiry)).await).await.expect("an answer");
+
     assert_eq!((&response.caller_name[..], &response.player_id[..]), ("lobby", ""));
     assert_eq!(response.caller_roles, [i32::from(pb::CallerRole::Platform)]);
     assert_eq!(response.expire_time.expect("an end").seconds, expiry);
+
     let response = server_info(&mut server.client(&[Role::Player], "ann").await).await.expect("an answer");
     assert_eq!((&response.caller_name[..], &response.player_id[..]), ("ann", "ann"));
     server.stop().await;
@@ -130,9 +135,11 @@ async fn changed_key_set_is_reloaded() {
     let mut new = server.client_with_token(&token).await;
     server_info(&mut old).await.expect("the old key is known");
     server_info(&mut new).await.expect_err("the new key is not known");
+
     fs::write(server.key_set_path(), "{").expect("written");
     tokio::time::sleep(Duration::from_secs(3)).await;
     server_info(&mut old).await.expect("the old key stays");
+
     fs::write(server.key_set_path(), json!({ "keys": [signing_key(2).public()] }).to_string()).expect("written");
     eventually_within(Duration::from_secs(10), "the new key", async || server_info(&mut new).await.is_ok()).await;
     server_info(&mut old).await.expect_err("the old key was taken away, and its tokens are forgotten");
@@ -169,12 +176,14 @@ fn es256_rs256_and_eddsa_tokens_are_accepted() {
         signing_key(1).public(),
     ] });
     let keys = TokenKeys::read(set.to_string().as_bytes()).expect("keys");
+
     let es256 = |kid: &str| {
         let header = json!({ "alg": "ES256", "kid": kid });
         build_jwt(&header, &valid_claims(), |message| pair.sign(&random, message).expect("signed").as_ref().to_vec())
     };
     let any_issuer = TokenRules { issuer: None, ..token_rules() };
     let verify = |token: &str| any_issuer.verify(&keys, token, Micros(now_micros())).map(|caller| caller.name);
+
     assert_eq!(verify(&es256("ec")), Ok("lobby".to_owned()));
     assert_eq!(verify(&es256("rsa")), Err(TokenRejection::WrongSignature), "a key has one algorithm");
     assert_eq!(verify(RS256_TOKEN), Ok("lobby".to_owned()));
@@ -187,6 +196,7 @@ fn es256_rs256_and_eddsa_tokens_are_accepted() {
 fn unusable_key_sets_are_rejected() {
     let short = json!({ "kty": "OKP", "crv": "Ed25519", "kid": "short", "x": "AAAA" });
     let secret = json!({ "kty": "oct", "k": "c2VjcmV0" });
+
     for (text, expected) in [
         (String::new(), "not a JSON Web Key Set"),
         (json!({ "keys": [] }).to_string(), "no key"),
@@ -204,6 +214,7 @@ fn signing_key_round_trips_through_pem() {
     let key = signing_key(7);
     let read = SigningKey::read(key.pem().as_bytes()).expect("a key");
     assert_eq!(read.public(), key.public());
+
     let parts = format!(r#"{{"crv":"Ed25519","kty":"OKP","x":{}}}"#, key.public()["x"]);
     assert_eq!(key.id(), base64(digest::digest(&digest::SHA256, parts.as_bytes())));
 }

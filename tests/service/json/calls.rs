@@ -18,16 +18,19 @@ async fn deposit_retried_in_different_encodings_is_booked_once() {
     let metrics = free_address();
     let (_folder, serve) = start_server(&["--http-json", "--metrics-listen", &metrics.to_string()]);
     let headers = [("content-type", "Application/JSON; charset=utf-8"), ("connect-timeout-ms", "9999999999")];
+
     for http in HttpClient::both_versions(serve.addr()) {
         for amount in ["1000", "\"1000\"", "1000.0", "1e3", "0.1E+4", "10000e-1"] {
             let fields = format!(r#""player_id": "ann", "amount": {amount}, "requestId": "pay-17", "currency": null"#);
             let reply = http.post(DEPOSIT, &headers, format!("\u{feff}{{{fields}}}\r\n")).await;
             assert_eq!(reply.json()["wallet"]["balance"], "1000", "{reply:?}");
         }
+
         let reply =
             http.post(DEPOSIT, &[("content-type", "application/proto")], deposit_request().encode_to_vec()).await;
         let retried = serve.client().await.wallets.deposit(deposit_request()).await.expect("a retry").into_inner();
         assert_eq!(pb::DepositResponse::decode(reply.body), Ok(retried));
+
         for (player, balance) in [("ann", "1000"), ("bob", "0")] {
             let reply = http.post("WalletService/GetWallet", &[JSON], json!({"playerId": player}).to_string()).await;
             assert_eq!(reply.json()["wallet"]["balance"], balance, "{reply:?}");
@@ -35,6 +38,7 @@ async fn deposit_retried_in_different_encodings_is_booked_once() {
         assert_eq!(http.post("grpc.health.v1.Health/Check", &[JSON], "{}").await.json()["status"], "SERVING");
         http.post(DEPOSIT, &[JSON], "{").await.assert_error(400, "JSON");
     }
+
     let (_, metrics) = http_request(metrics, "GET /metrics").await;
     for (status, count) in [("OK", 16), ("INVALID_ARGUMENT", 2)] {
         let labels = [("rpc_method", "razz.dealer.v1.WalletService/Deposit"), ("rpc_response_status_code", status)];
@@ -47,6 +51,7 @@ async fn json_views_and_errors_match_grpc() {
     let server = AuthServer::start().await;
     let hand = server.deal().await;
     let http = HttpClient::new(server.address(), true);
+
     for (role, name) in [(Role::Player, "ann"), (Role::Player, "bob"), (Role::Platform, "lobby")] {
         let bearer = format!("Bearer {}", issue_token(&signing_key(1), &[role], name, 3600));
         let headers = [JSON, ("authorization", &bearer)];
@@ -55,10 +60,12 @@ async fn json_views_and_errors_match_grpc() {
             let request = DynamicMessage::decode(method_descriptor(method).input(), &request[..]).expect("a request");
             http.post(method, &headers, serde_json::to_string(&request).expect("JSON")).await
         };
+
         let get = pb::GetHandRequest { hand_id: hand.hand_id.clone(), ..Default::default() };
         let view = post("DealerService/GetHand", get.encode_to_vec()).await;
         let view = view.message(method_descriptor("DealerService/GetHand").output()).transcode_to();
         assert_eq!(view, Ok(client.dealer.get_hand(get).await.expect("a view").into_inner()));
+
         let act = pb::ActRequest {
             hand_id: hand.hand_id.clone(),
             player_id: "ann".into(),
@@ -78,9 +85,11 @@ async fn rejected_request_never_silently_closes_the_connection() {
     let server = AuthServer::start().await;
     let mut socket = tokio::net::TcpStream::connect(server.address()).await.expect("connected");
     let head = format!("POST /razz.dealer.v1.{DEPOSIT} HTTP/1.1\r\ncontent-type: {}\r\ncontent-length: 2\r\n", JSON.1);
+
     socket.write_all(format!("{head}\r\n{{}}{head}\r\n").as_bytes()).await.expect("sent");
     let mut text = String::new();
     socket.read_to_string(&mut text).with_timeout("the end").await.expect("text");
+
     let counts =
         ["HTTP/1.1 401", "www-authenticate: Bearer", "connection: close"].map(|pattern| text.matches(pattern).count());
     assert_eq!(counts, [2, 2, 1], "{text}");

@@ -45,7 +45,9 @@ async fn deposit_in_each_protocol(http: &HttpClient, encoding: &str, message: &[
 async fn gzip_request_gets_an_uncompressed_response_in_every_protocol() {
     let (_folder, serve) = start_server(OPTIONS);
     let http = HttpClient::new(serve.addr(), true);
+
     let responses = deposit_in_each_protocol(&http, "gzip", &gzip(&deposit_request().encode_to_vec())).await;
+
     let mut client = serve.client().await;
     let expected = client.wallets.deposit(deposit_request()).await.expect("a retry").into_inner().encode_to_vec();
     let [grpc, web, connect] = &responses;
@@ -53,6 +55,7 @@ async fn gzip_request_gets_an_uncompressed_response_in_every_protocol() {
         grpc.body == frame(0, &expected) && web.body.starts_with(&grpc.body) && connect.body == expected,
         "{responses:?}"
     );
+
     let json =
         http.post("WalletService/GetWallet", &[JSON, ("content-encoding", "GZIP")], gzip(br#"{"playerId": "ann"}"#));
     assert_eq!(json.await.json()["wallet"]["balance"], "1000");
@@ -76,6 +79,7 @@ async fn oversized_damaged_or_unknown_compression_is_rejected_in_every_protocol(
     let (_folder, serve) = start_server(OPTIONS);
     let http = HttpClient::new(serve.addr(), true);
     let valid = gzip(&deposit_request().encode_to_vec());
+
     for (encoding, body, code, status, advice) in [
         ("gzip", gzip(&vec![0; 65_537]), "3", 400, "longer than 65536 bytes"),
         // Many members, each of which is within the limit.
@@ -88,6 +92,7 @@ async fn oversized_damaged_or_unknown_compression_is_rejected_in_every_protocol(
     ] {
         let [grpc, web, connect] = deposit_in_each_protocol(&http, encoding, &body).await;
         connect.assert_error(status, advice);
+
         for response in [grpc, web] {
             let is_rejected =
                 response.headers["grpc-status"] == code && response.headers["razz-reason"] == "REQUEST_UNREADABLE";
@@ -97,6 +102,7 @@ async fn oversized_damaged_or_unknown_compression_is_rejected_in_every_protocol(
             );
         }
     }
+
     assert_no_wallets(&serve).await;
 }
 

@@ -20,10 +20,12 @@ async fn call(socket: &mut BufReader<impl AsyncRead + AsyncWrite + Unpin>) -> Op
     let request = "POST /razz.dealer.v1.TableService/ListTables HTTP/1.1\r\ncontent-type: application/json\r\n\
                    content-length: 2\r\n\r\n{}";
     socket.write_all(request.as_bytes()).await.ok()?;
+
     let mut head = String::new();
     while !head.ends_with("\r\n\r\n") {
         socket.read_line(&mut head).with_timeout("a response").await.ok().filter(|length| *length > 0)?;
     }
+
     let length = head.lines().find_map(|line| line.strip_prefix("content-length: ")).expect("a length");
     socket.read_exact(&mut vec![0; length.parse().expect("a number")]).await.expect("the body");
     assert!(head.starts_with("HTTP/1.1 200"), "{head}");
@@ -47,9 +49,11 @@ async fn connection_announces_its_end_at_the_maximum_age_and_at_shutdown() {
     create_table(&serve).await;
     let mut old = connect(&serve).await;
     let http = HttpClient::new(serve.addr(), false);
+
     let mut stream = http.open_stream(Format::Events, WATCH_TABLE, &[], &watch_request()).await;
     let error = stream.read_to_end::<pb::WatchTableResponse>().await.1.expect("an error");
     assert_eq!(error_reason(&error), "STREAM_CLOSED");
+
     sleep(Duration::from_secs(1)).await;
     let head = call(&mut old).await.expect("an old connection stays open while it is idle");
     assert!(head.contains("connection: close") && call(&mut old).await.is_none(), "{head}");
@@ -81,14 +85,17 @@ async fn streams_leave_connections_for_other_calls() {
     let route = if cfg!(target_os = "linux") { route } else { serve.addr().into() };
     let http = HttpClient::with_route(&route, false);
     let open = async || http.open_stream(Format::Events, WATCH_TABLE, &[], &watch_request()).await;
+
     let mut streams = Vec::new();
     for _ in 0..9 {
         streams.push(open().await);
     }
+
     assert_eq!(streams.iter().map(|stream| stream.status).collect::<Vec<_>>(), [200; 9]);
     let error = open().await.next::<()>().await.expect_err("one too many");
     assert!(error["message"].as_str().is_some_and(|text| text.contains("the limit is 9")), "{error}");
     call(&mut BufReader::new(route.open().await)).await.expect("there is room for a call");
+
     drop(streams.pop());
     eventually("a reader that has gone frees its stream", async || open().await.status == 200).await;
 }

@@ -143,12 +143,14 @@ impl HttpResponse {
             Code::Unimplemented => ("unimplemented", 501),
             _ => panic!("{error:?}"),
         };
+
         self.assert_error(status, error.message());
         let json = self.json();
         assert_eq!(json["code"], code);
         assert_eq!(self.headers["razz-reason"], reason(error));
         assert_eq!(error.metadata().get("razz-reason").expect("the reason as metadata"), &reason(error));
         assert_eq!(json["details"][0]["debug"]["reason"], reason(error));
+
         let details = tonic_types::pb::Status::decode(error.details()).expect("details").details;
         // Skip the first detail, which holds the reason, because its metadata is encoded in no fixed order.
         for (index, any) in details.iter().enumerate().skip(1) {

@@ -30,17 +30,20 @@ fn stalled_body(chunk: &'static [u8], times: usize) -> Body {
 async fn error_for_invalid_json_includes_field_and_expected_value() {
     let (_folder, serve) = start_server(&["--http-json"]);
     let http = HttpClient::new(serve.addr(), false);
+
     let nested = "[".repeat(10_000) + &"]".repeat(10_000);
     for body in ["", "{", "null", "[]", "\"x\"", "a=1", &nested, &nested[..10_000], &VALID_BODY.repeat(2)] {
         http.post(DEPOSIT, &[JSON], body.to_owned()).await.assert_error(400, "expected a JSON object");
     }
     http.post(DEPOSIT, &[JSON], &b"{\"playerId\": \"\xe9\"}"[..]).await.assert_error(400, "UTF-8");
+
     let amounts = r#"1.5 "1.5" 15e-1 1e-400 1.00000000000000000001 9007199254740993.0 1e19 1e999 "" true {} [5]"#;
     for amount in amounts.split(' ').chain(["9223372036854775808", &nested]) {
         http.post(DEPOSIT, &[JSON], VALID_BODY.replace('5', amount))
             .await
             .assert_error(400, "amount: expected a whole number");
     }
+
     let update = "TableService/UpdateTable";
     let hex_cut = format!(r#""cut": "{}""#, "0f".repeat(32));
     let long_name = format!("\"{}\": 1", "x".repeat(60_000));
@@ -70,6 +73,7 @@ async fn error_for_invalid_json_includes_field_and_expected_value() {
     ] {
         http.post(method, &[JSON], format!("{{{fields}}}")).await.assert_error(400, message);
     }
+
     assert_no_wallets(&serve).await;
 }
 
@@ -82,12 +86,14 @@ async fn advice_in_an_error_works_as_json() {
         let fields = format!(r#""tableId": "{TABLE}", "requestId": "{}", "updateMask": {mask}"#, fresh_id());
         http.post("TableService/UpdateTable", &[JSON], format!(r#"{{{fields}, "settings": {settings}}}"#)).await
     };
+
     let rules = r#"{"rules": {"maxRaises": 5}}"#;
     update(r#""settings.rules.maxRaises""#, rules).await.assert_error(400, r#"expected "rules.max_raises"; "#);
     for mask in [r#""rules.max_raises""#, r#""rules.maxRaises""#, r#""displayName, rules.max_raises""#] {
         let response = update(mask, rules).await;
         assert_eq!(response.json()["table"]["settings"]["rules"]["maxRaises"], 5, "{response:?}");
     }
+
     update(r#""rake""#, "{}").await.assert_error(400, r#"{"none": true}"#);
     assert_eq!(update(r#""rake""#, r#"{"rake": {"none": true}}"#).await.status, 200);
 }
@@ -97,6 +103,7 @@ async fn request_rejected_for_its_headers_is_counted() {
     let metrics = free_address();
     let (_folder, serve) = start_server(&["--http-json", "--metrics-listen", &metrics.to_string()]);
     let http = HttpClient::new(serve.addr(), false);
+
     for (headers, status, count) in [
         (&[("content-type", "text/plain")][..], "UNIMPLEMENTED", 1),
         (&[("content-type", "application/grpc")], "UNIMPLEMENTED", 2),
@@ -105,10 +112,12 @@ async fn request_rejected_for_its_headers_is_counted() {
         (&[JSON, ("origin", PAGE_ORIGIN)], "PERMISSION_DENIED", 1),
     ] {
         http.post(DEPOSIT, headers, VALID_BODY).await;
+
         let (_, text) = http_request(metrics, "GET /metrics").await;
         let labels = [("rpc_method", "razz.dealer.v1.WalletService/Deposit"), ("rpc_response_status_code", status)];
         assert_eq!(metric_value(&text, "rpc_server_call_duration_seconds_count", &labels), Some(count), "{headers:?}");
     }
+
     let (_, text) = http_request(metrics, "GET /metrics").await;
     assert_eq!(metric_value(&text, "razz_refusals_total", &[("reason", "NOT_ALLOWED")]), Some(1), "{text}");
 }
@@ -116,6 +125,7 @@ async fn request_rejected_for_its_headers_is_counted() {
 #[tokio::test]
 async fn invalid_http_headers_and_paths_are_rejected() {
     let (_folder, serve) = start_server(&["--http-json"]);
+
     for http in HttpClient::both_versions(serve.addr()) {
         for (method, headers, status, message) in [
             (DEPOSIT, &[("content-type", "application/x-www-form-urlencoded")][..], 415, "curl --json"),
@@ -131,10 +141,12 @@ async fn invalid_http_headers_and_paths_are_rejected() {
         ] {
             http.post(method, headers, VALID_BODY).await.assert_error(status, message);
         }
+
         for verb in ["GET", "PUT", "OPTIONS"] {
             http.send(verb, DEPOSIT, &[JSON], Body::empty()).await.assert_error(405, "POST");
         }
     }
+
     assert_no_wallets(&serve).await;
 }
 
@@ -144,6 +156,7 @@ async fn oversized_or_stalled_body_is_rejected() {
     let cases = [false, true]
         .into_iter()
         .flat_map(|is_http2| [DEPOSIT, "TableService/ListTables"].map(|path| (is_http2, path)));
+
     join_all(cases.map(async |(is_http2, method)| {
         let http = HttpClient::new(serve.addr(), is_http2);
         for (headers, body, status, message) in [
@@ -156,6 +169,7 @@ async fn oversized_or_stalled_body_is_rejected() {
         }
     }))
     .await;
+
     assert_no_wallets(&serve).await;
 }
 
@@ -173,6 +187,7 @@ async fn partial_body_of_cancelled_deposit_is_not_booked() {
     };
     let round_trip =
         async || assert_eq!(begin(true).await.0.with_timeout("a response").await.expect("one").status(), 400);
+
     for reason in [h2::Reason::NO_ERROR, h2::Reason::CANCEL] {
         let (_response, mut body) = begin(false).await;
         body.send_data(deposit_request().encode_to_vec().into(), false).expect("sent");
@@ -180,6 +195,7 @@ async fn partial_body_of_cancelled_deposit_is_not_booked() {
         body.send_reset(reason);
         round_trip().await;
     }
+
     assert_no_wallets(&serve).await;
 }
 
@@ -194,6 +210,7 @@ async fn cross_origin_deposit_is_rejected_in_every_mode() {
         let (_folder, serve) = start_server(options);
         let status = if options.is_empty() { 415 } else { 403 };
         let advice = "--grpc-web-origin";
+
         for http in HttpClient::both_versions(serve.addr()) {
             for kind in ["", "text/plain", "multipart/form-data", "application/grpc;, text/plain"] {
                 let headers = [("origin", "https://thief.example"), ("content-type", kind)];
@@ -204,11 +221,13 @@ async fn cross_origin_deposit_is_rejected_in_every_mode() {
                     http.post(DEPOSIT, &headers[1..], body).await.assert_error(415, "json");
                 }
             }
+
             // After DNS rebinding, the origin is the dealer's own host.
             for origin in ["null", &format!("http://{}", serve.addr())] {
                 http.post(DEPOSIT, &[JSON, ("origin", origin)], VALID_BODY).await.assert_error(status, advice);
                 http.send("OPTIONS", DEPOSIT, &[("origin", origin)], Body::empty()).await.assert_error(status, advice);
             }
+
             if !options.contains(&"--http-json") {
                 http.post(DEPOSIT, &[JSON], VALID_BODY).await.assert_error(415, "--http-json");
             } else if options.contains(&PAGE_ORIGIN) {
@@ -218,6 +237,7 @@ async fn cross_origin_deposit_is_rejected_in_every_mode() {
                 assert!(reply.headers["access-control-expose-headers"].as_bytes().ends_with(b"razz-reason"));
             }
         }
+
         let headers = [("origin", "null"), ("content-type", "application/grpc")];
         HttpClient::new(serve.addr(), false)
             .post(DEPOSIT, &headers, grpc_frame(&deposit_request()))

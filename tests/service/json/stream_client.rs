@@ -82,10 +82,12 @@ impl HttpClient {
     ) -> MessageStream {
         let headers = [&[("content-type", format.request_type())], headers].concat();
         let (head, body) = self.start("POST", name, &headers, Body::new(Full::new(body))).await.into_parts();
+
         let status = head.status.as_u16();
         let expected =
             if (format, status) == (Format::Events, 200) { "text/event-stream" } else { format.request_type() };
         assert!(head.headers["content-type"] == expected && (status == 200 || format == Format::Events), "{head:?}");
+
         let message_type = method_descriptor(name).output();
         MessageStream {
             format,
@@ -108,12 +110,14 @@ impl MessageStream {
             Format::Events => self.read_event().await,
             Format::ConnectJson | Format::ConnectProto => self.read_frame().await,
         };
+
         if is_last {
             while self.read_more().await {}
             assert_eq!(self.buffer, "", "nothing follows the end");
             let end: Value = serde_json::from_slice(&data).expect("JSON");
             return end.get("error").cloned().map_or(Ok(None), Err);
         }
+
         if self.format == Format::ConnectProto {
             return Ok(Some(T::decode(&data[..]).expect("protobuf")));
         }

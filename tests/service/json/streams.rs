@@ -33,6 +33,7 @@ async fn every_format_carries_the_messages_of_grpc() {
     let mut ann = server.client(&[Role::Player], "ann").await;
     let watch = pb::WatchHandRequest { hand_id: hand.hand_id.clone(), ..Default::default() };
     let grpc = ann.watch.watch_hand(watch.clone()).await.expect("a stream").into_inner();
+
     let clients = HttpClient::both_versions(server.address());
     let mut streams = Vec::new();
     for http in &clients {
@@ -40,7 +41,9 @@ async fn every_format_carries_the_messages_of_grpc() {
             streams.push((http, format, http.open_stream(format, WATCH_HAND, &headers, &watch).await));
         }
     }
+
     void_hand(&server, &hand).await;
+
     // A heartbeat repeats the previous message's token, and its timing differs between streams.
     let without_heartbeats = |mut updates: Vec<pb::WatchHandResponse>| {
         updates.dedup_by(|later, earlier| later.resume_token == earlier.resume_token);
@@ -48,14 +51,17 @@ async fn every_format_carries_the_messages_of_grpc() {
     };
     let expected = without_heartbeats(grpc.try_collect().await.expect("updates"));
     assert!(expected[0].hand.as_ref().expect("a hand").confidential && expected.len() == 2, "{expected:?}");
+
     let export = pb::ExportHandsRequest { format: pb::ExportFormat::JsonLines.into(), ..Default::default() };
     let parts = ann.histories.export_hands(export.clone()).await.expect("an export").into_inner();
     let parts: Vec<_> = parts.try_collect().await.expect("parts");
+
     for (http, format, mut stream) in streams {
         let (updates, error) = stream.read_to_end().await;
         assert_eq!((&without_heartbeats(updates), error), (&expected, None), "{format:?}");
         assert_eq!(stream.last_id.as_ref(), (format == Format::Events).then_some(&expected[1].resume_token));
         assert_eq!(stream.headers["x-accel-buffering"], "no");
+
         // An export has no IDs, and ignores one that the client sends.
         let headers = [headers[0], ("last-event-id", &parts[0].resume_token)];
         let mut stream = http.open_stream(format, EXPORT, &headers, &export).await;
@@ -70,23 +76,28 @@ async fn last_event_id_overrides_the_resume_token() {
     let http = HttpClient::new(server.address(), false);
     let token = bearer(Role::Platform, "lobby", 3600);
     let headers = |id| [("authorization", &*token), ("last-event-id", id)];
+
     let before: pb::WatchTableResponse =
         http.open_stream(Format::Events, WATCH_TABLE, &headers(""), &watch_request()).await.expect().await;
     let from_now = pb::WatchLogRequest { from_now: true, ..Default::default() };
     let mut feed = http.open_stream(Format::Events, WATCH_LOG, &headers(""), &from_now).await;
     let start: pb::WatchLogResponse = feed.expect().await;
     assert_eq!(feed.last_id.as_ref(), Some(&start.resume_token));
+
     void_hand(&server, &hand).await;
+
     for (id, in_body) in [(&*before.resume_token, "wrong"), ("", &before.resume_token)] {
         let request = pb::WatchTableRequest { resume_token: in_body.to_owned(), ..watch_request() };
         let missed: pb::WatchTableResponse =
             http.open_stream(Format::Events, WATCH_TABLE, &headers(id), &request).await.expect().await;
         assert_eq!(missed.events[0].r#type(), pb::GameEventType::HandVoided, "{missed:?}");
     }
+
     server.dealer.log().catch_up().await.expect("the log");
     let missed: pb::WatchLogResponse =
         http.open_stream(Format::Events, WATCH_LOG, &headers(&start.resume_token), &from_now).await.expect().await;
     assert!(!missed.entries.is_empty(), "{missed:?}");
+
     let mut wrong = http.open_stream(Format::Events, WATCH_TABLE, &headers("7"), &watch_request()).await;
     assert_eq!((wrong.status, wrong.headers["razz-reason"].to_str().ok()), (400, Some("RESUME_TOKEN_INVALID")));
     let error = wrong.next::<()>().await.expect_err("an error");
@@ -99,6 +110,7 @@ async fn malformed_stream_request_gets_advice() {
     let token = bearer(Role::Platform, "lobby", 3600);
     let headers = [("authorization", &*token)];
     let json = format!(r#"{{"tableId": "{TABLE}"}}"#);
+
     for http in HttpClient::both_versions(server.address()) {
         for (body, advice) in [
             (json.clone().into(), "use Content-Type: application/json"),
@@ -112,6 +124,7 @@ async fn malformed_stream_request_gets_advice() {
             let error = stream.next::<()>().await.expect_err(advice);
             assert!(error["message"].as_str().is_some_and(|message| message.contains(advice)), "{error}");
         }
+
         let headers = [JSON, headers[0], ("origin", "https://thief.example")];
         for format in FORMATS {
             let headers = [("content-type", format.request_type()), headers[1], headers[2]];
@@ -136,8 +149,10 @@ async fn revoked_token_ends_streams_in_every_format() {
             streams.push(stream);
         }
     }
+
     let revoke = crate::staff::revoke("ann");
     server.client(&[Role::Operator], "olga").await.staff.revoke_tokens(revoke).await.expect("revoked");
+
     for mut stream in streams {
         let error = stream.read_to_end::<pb::WatchTableResponse>().await.1.expect("an error");
         assert_eq!(error["details"][0]["debug"]["metadata"]["cause"], "TOKEN_REVOKED", "{error}");
@@ -151,6 +166,7 @@ async fn expired_token_ends_streams_in_every_format() {
     server.deal().await;
     let token = bearer(Role::Player, "ann", 3);
     let http = HttpClient::new(server.address(), false);
+
     join_all(FORMATS.map(async |format| {
         let mut stream = http.open_stream(format, WATCH_TABLE, &[("authorization", &token)], &watch_request()).await;
         let (updates, error) = stream.read_to_end::<pb::WatchTableResponse>().await;

@@ -42,6 +42,7 @@ async fn read_logged(db: &TestDb) -> LogSnapshot {
 async fn each_log_entry_has_one_leaf_and_valid_proof(db: &TestDb) {
     let mut dealer = TestDealer::with_table(db, settings(), 3).await;
     let log = log_with_keys(&dealer.store, &[&KEY]);
+
     dealer.play_hand().await;
     log.catch_up().await.expect("hashed");
     assert_eq!(log.checkpoint(0).await, Err(LogError::NotSigned), "only `start` signs the first checkpoint");
@@ -52,6 +53,7 @@ async fn each_log_entry_has_one_leaf_and_valid_proof(db: &TestDb) {
     let hash = dealer.store.hand(hand.id).await.expect("read").records.pop().expect("a record").hash;
     let voided = Leaf { subject: Subject::Hand { table: support::test_dealer::TABLE, number: 2, hand: hand.id }, hash };
     assert_eq!(log.prove_inclusion(&voided).await, Err(LogError::NotLoggedYet));
+
     // An open hand has no leaf.
     dealer.deal().await;
     log.catch_up().await.expect("hashed");
@@ -59,8 +61,10 @@ async fn each_log_entry_has_one_leaf_and_valid_proof(db: &TestDb) {
         let proof = log.prove_inclusion(&Leaf::decode(&bytes).expect("a leaf")).await.expect("a proof");
         assert_eq!((proof.index(), proof.proves(&bytes)), (index, true));
     }
+
     let changed = Leaf { hash: Hash([1; 32]), ..voided.clone() };
     assert_eq!(log.prove_inclusion(&changed).await, Err(LogError::Differs(voided.subject)));
+
     dealer.close().await;
     read_logged(db).await.assert_complete();
 }
@@ -83,14 +87,17 @@ async fn proofs_verify_across_three_tile_levels(db: &TestDb) {
             run(&db.url(), &insert("razz_leaf('W', 'p1', n, decode(repeat('0', 64), 'hex'))")).await;
         }
     }
+
     let store = db.store().await;
     // The second `Log` acts as a new process, which continues from the stored hashes.
     log_with_keys(&store, &[&KEY]).sign_first_checkpoint().await.expect("started");
     let log = log_with_keys(&store, &[&KEY]);
     log.catch_up().await.expect("hashed");
+
     let head = latest_checkpoint(&log).await.head();
     let all = (0..LEAF_COUNT).map(|seq| leaf(seq).encode()).collect::<Vec<_>>();
     assert_eq!(head, Head { size: LEAF_COUNT, root: super::tree::reference_root(&all) });
+
     for size in [1, 255, 256, 257, 10_000, 65_535, 65_536, 65_537, LEAF_COUNT - 1] {
         let old = log.tree_at(size).await.expect("read").expect("so many leaves").head();
         assert!(head.extends(old, &log.checkpoint(size).await.expect("a proof").consistency), "from {size}");
@@ -106,6 +113,7 @@ async fn log_key_can_be_rotated_without_interrupting_signing(db: &TestDb) {
     let [old, both, new] = [&[&*KEY][..], &[&KEY, &next], &[&next]].map(|keys| log_with_keys(&dealer.store, keys));
     old.sign_first_checkpoint().await.expect("started");
     assert!(matches!(new.sign_first_checkpoint().await, Err(LogError::OtherKey(_))));
+
     // Each step lists the dealer's log, whether a deposit is made before it advances, and whether each key has then
     // signed all leaves.
     let steps = [
@@ -115,11 +123,13 @@ async fn log_key_can_be_rotated_without_interrupting_signing(db: &TestDb) {
         (&old, false, [true, true]),
         (&new, true, [false, true]),
     ];
+
     for (step, (log, deposits_first, expected)) in steps.into_iter().enumerate() {
         if deposits_first {
             make_deposit(&dealer).await;
         }
         log.catch_up().await.expect("hashed");
+
         let latest = latest_checkpoint(log).await;
         let has_signed = |key: &Signer| latest.verify([key.verifier()]).is_ok();
         let is_current = latest.head().size == log.status().size;
@@ -136,6 +146,7 @@ async fn slow_transaction_enters_signed_log_only_if_it_commits() {
     let log = log_with_keys(&dealer.store, &[&KEY]);
     log.sign_first_checkpoint().await.expect("started");
     let mut slow = PgConnection::connect(&db.dealer_url()).await.expect("the server");
+
     for end in ["ROLLBACK", "COMMIT"] {
         let begin = "BEGIN; INSERT INTO wallet_records (player, seq, actor, request_id, amount, hash, bytes) \
                      VALUES ('slow', 1, '', '', 5, sha256(''), '')";
@@ -144,6 +155,7 @@ async fn slow_transaction_enters_signed_log_only_if_it_commits() {
         log.catch_up().await.expect("hashed");
         slow.execute(end).await.expect("ended");
     }
+
     log.catch_up().await.expect("hashed");
     read_logged(&db).await.assert_complete();
     dealer.close().await;
@@ -177,10 +189,12 @@ async fn dealer_stops_signing_when_it_detects_rewritten_log() {
         let one = |table| format!("DELETE FROM {to}_{table}; INSERT INTO {to}_{table} SELECT * FROM {from}_{table};");
         ["leaves", "head"].map(one).concat()
     };
+
     for table in ["leaves", "head"] {
         let like = |name| format!("CREATE TABLE {name}_{table} (LIKE tlog_{table});");
         as_owner(&format!("ALTER TABLE tlog_{table} DISABLE TRIGGER USER; {}{}", like("old"), like("new"))).await;
     }
+
     let running = log_with_keys(&dealer.store, &[&KEY]);
     running.sign_first_checkpoint().await.expect("started");
     as_owner(&copy("tlog", "old")).await;
@@ -204,10 +218,12 @@ async fn dealer_stops_signing_when_it_detects_rewritten_log() {
             Signs,
         ),
     ];
+
     for (sql, expected_running, expected_new) in cases {
         for (is_running, expected) in [(false, expected_new), (true, expected_running)] {
             make_deposit(&dealer).await;
             assert_eq!(advance_and_classify(&running).await, Signs, "the true log is back");
+
             as_owner(&format!("{}{sql}", copy("tlog", "new"))).await;
             let new = log_with_keys(&dealer.store, &[&KEY]);
             assert_eq!(
@@ -215,6 +231,7 @@ async fn dealer_stops_signing_when_it_detects_rewritten_log() {
                 expected,
                 "{sql}, {is_running}"
             );
+
             as_owner(&copy("new", "tlog")).await;
         }
     }

@@ -82,9 +82,11 @@ pub async fn get_evidence_when_logged(
 pub fn parse_and_check_evidence(text: &str, hand: &HandResponse) -> Value {
     let file: Value = serde_json::from_str(text).expect("JSON");
     assert_eq!((&file["format"], &file["hand_id"]), (&json!("razz.evidence.v1"), &json!(hand.id.to_string())));
+
     let chain = |tip, record| ChainedRecord::next(&Stream::Hand(hand.id), tip, decode_base64(record)).tip();
     let tip = as_list(&file["records"]).iter().fold(Tip::default(), chain);
     assert_eq!(tip, hand.tip);
+
     let leaf =
         Leaf { subject: Subject::Hand { table: TABLE, number: hand.view.number, hand: hand.id }, hash: tip.hash };
     let ended: Inclusion = file["ended"].as_str().expect("a text").parse().expect("a proof");
@@ -125,6 +127,7 @@ async fn evidence_contains_exactly_the_viewers_hidden_cards(db: &TestDb) {
     let mut dealer = signing_dealer(db, sealing_key(1)).await;
     let rules = with_mucked(settings().rules, MuckedHands::PlayersOfTheHand);
     dealer.set_up_table(Settings { rules, ..settings() }, 4).await;
+
     let mut hands = vec![play_folded_hand(&dealer).await];
     for _ in 0..4 {
         hands.push(dealer.play_hand().await);
@@ -143,6 +146,7 @@ async fn evidence_contains_exactly_the_viewers_hidden_cards(db: &TestDb) {
             let response =
                 get_evidence_when_logged(&mut server.client, &evidence_request(hand, name)).await.expect("evidence");
             let file = parse_and_check_evidence(&response.evidence, hand);
+
             let proofs = dealer.dealer.card_proofs(hand.id, &viewer).await.expect("proofs");
             let hidden = proofs.cards.iter().map(|it| it.revealed).filter(|it| !proofs.public.is_open(it.position));
             let expected: Vec<_> = hidden.map(|it| (u64::from(it.position), it.card.to_string())).collect();
@@ -155,6 +159,7 @@ async fn evidence_contains_exactly_the_viewers_hidden_cards(db: &TestDb) {
             texts.push(response.evidence);
         }
     }
+
     assert_verify_accepts(&texts);
     assert_eq!(counts[..3], [0, 2, 2], "folded cards stay hidden");
     assert_eq!(counts[15..], [0, 2, 2, 8, 8, 8], "a voided hand, and a deck that is open to all");
@@ -173,13 +178,16 @@ async fn evidence_is_sealed_if_the_player_has_a_card_key() {
         .expect("set");
     let hand = play_folded_hand(&dealer).await;
     let mut server = start_server(&dealer).await;
+
     let response =
         get_evidence_when_logged(&mut server.client, &evidence_request(&hand, "p2")).await.expect("evidence");
     let file = parse_and_check_evidence(&response.evidence, &hand);
+
     assert!(response.confidential && proved_cards(&file).is_empty());
     let own_cards =
         take_over(&secret, HandRef(hand.id.0), seat(2), &decode_base64(&file["sealed_cards"])).expect("her cards");
     assert_eq!((own_cards.len(), as_list(&file["sealed_paths"]).len()), (2, 2));
+
     for (revealed, path) in own_cards.into_iter().zip(as_list(&file["sealed_paths"])) {
         let node = |level: usize| {
             let digits = path[level].as_str().expect("a hash");
@@ -188,6 +196,7 @@ async fn evidence_is_sealed_if_the_player_has_a_card_key() {
         let proof = CardProof { revealed, path: std::array::from_fn(node) };
         proof.verify(HandRef(hand.id.0), Root(hand.view.deck_root)).expect("the card of the deck");
     }
+
     assert_verify_accepts(&[response.evidence]);
     server.stop().await;
 }
@@ -198,16 +207,19 @@ async fn retried_deck_opening_is_recorded_once(db: &TestDb) {
     let hand = play_folded_hand(&dealer).await;
     let mut server = start_server(&dealer).await;
     let request = pb::GetEvidenceRequest { open_deck: Some(open_deck_options()), ..evidence_request(&hand, "") };
+
     let mut decks = Vec::new();
     for _ in 0..2 {
         let response = get_evidence_when_logged(&mut server.client, &request).await.expect("evidence");
         assert!(response.confidential);
         decks.push(parse_and_check_evidence(&response.evidence, &hand)["deck"].clone());
     }
+
     // Sending the same request to `OpenDeck` also counts as a retry.
     let pb::OpenDeckOptions { opened_by, reason, request_id, quiet } = request.open_deck.expect("options");
     let again = pb::OpenDeckRequest { hand_id: request.hand_id, opened_by, reason, request_id, quiet };
     let opened = server.client.audits.open_deck(again).await.expect("a repeat").into_inner();
+
     assert!(decks[0] == decks[1] && decks[0]["order"] == json!(opened.deck) && decks[0]["seed"].is_string());
     let listed = server.client.audits.list_deck_openings(pb::ListDeckOpeningsRequest::default()).await;
     assert_eq!(listed.expect("a list").into_inner().openings.len(), 1);
@@ -230,6 +242,7 @@ async fn evidence_needs_deck_key_only_for_hidden_cards() {
     let voided = dealer.play(TableRequest::Void { hand: 3, reason: "the key is lost".into() }).await.expect("voided");
     let mut server = start_server(&dealer).await;
     let before = dealer.table_records().await;
+
     let mut texts = Vec::new();
     for hand in [&closed, &open, &voided] {
         let response =
@@ -238,6 +251,7 @@ async fn evidence_needs_deck_key_only_for_hidden_cards() {
         texts.push(response.evidence);
     }
     assert_verify_accepts(&texts);
+
     for request in [
         evidence_request(&closed, "p1"),
         pb::GetEvidenceRequest { open_deck: Some(open_deck_options()), ..evidence_request(&closed, "") },
@@ -262,6 +276,7 @@ async fn spectator_delay_hides_evidence_only_from_non_participants() {
     dealer.change(TableCommand::ChangeSettings(delayed.into())).await.expect("changed");
     let hidden = play_folded_hand(&dealer).await;
     let mut server = start_server(&dealer).await;
+
     for (hand, name, expected) in
         [(&shown, "cat", "NOT_IN_HAND"), (&hidden, "cat", "HAND_NOT_FOUND"), (&hidden, "p1", "")]
     {

@@ -67,12 +67,14 @@ async fn evidence_command_signs_hand_left_unsigned_by_dealer() {
     fs::write(stopped.path("any"), "").expect("written");
     let mode = |name: &str| fs::metadata(stopped.path(name)).expect("a file").permissions().mode() & 0o777;
     let quiet = &["--deck", "--auditor", "board", "--reason", "collusion", "--quiet"];
+
     let cases: [(&str, &[&str], usize, bool, u32); 4] = [
         ("public.json", &[], 0, false, mode("any")),
         ("player.json", &["--as-player", "p2"], 2, false, 0o600),
         ("open.json", OPEN_DECK_ARGS, 0, true, 0o600),
         ("quiet.json", quiet, 0, true, 0o600),
     ];
+
     for (name, options, cards, has_deck, expected) in cases {
         let ended = stopped.run_evidence(name, options);
         assert_eq!((ended.code, ended.out.as_str()), (Some(0), ""), "{name}: {}", ended.err);
@@ -82,6 +84,7 @@ async fn evidence_command_signs_hand_left_unsigned_by_dealer() {
         assert_eq!((as_list(&file["cards"]).len(), file["deck"].is_object(), mode(name)), (cards, has_deck, expected));
     }
     parse_and_check_evidence(&stopped.run_evidence("-", &[]).out, &stopped.hand);
+
     let openings = stopped.list_openings();
     let lines: Vec<&str> = openings.lines().collect();
     let newest = format!(r#"hand 1 ({}) opened quietly by "board" (caller not checked): "collusion""#, stopped.hand.id);
@@ -94,6 +97,7 @@ async fn failed_evidence_command_leaves_no_file_or_record() {
     let stopped = StoppedDealer::new().await;
     fs::write(stopped.path("old.json"), "kept").expect("written");
     let long = "x".repeat(201);
+
     let cases: [(&str, &[&str], &str); 8] = [
         ("old.json", OPEN_DECK_ARGS, "File exists"),
         ("no/folder.json", OPEN_DECK_ARGS, "No such file"),
@@ -104,16 +108,19 @@ async fn failed_evidence_command_leaves_no_file_or_record() {
         ("new.json", &["--open", "--reason", "why", "--auditor", ""], "1 to 64 characters"),
         ("new.json", &["--open", "--reason", "why", "--as-player", "cat"], "not dealt into this hand"),
     ];
+
     for (name, options, message) in cases {
         let ended = stopped.run_evidence(name, options);
         assert!(ended.code == Some(2) && ended.err.contains(message), "{options:?}: {}", ended.err);
     }
+
     let without_key = StoppedDealer::new().await;
     let elsewhere = stopped.path("x.db.other-key").display().to_string();
     fs::rename(without_key.path("x.db.tlog-key"), &elsewhere).expect("moved");
     let ended = without_key.run_evidence("new.json", OPEN_DECK_ARGS);
     assert!(ended.code == Some(3) && ended.err.contains("--tlog-key-file"), "{}", ended.err);
     parse_and_check_evidence(&without_key.run_evidence("-", &["--tlog-key-file", &elsewhere]).out, &without_key.hand);
+
     for stopped in [&stopped, &without_key] {
         let names = fs::read_dir(stopped.path("")).expect("a folder").map(|entry| entry.expect("a name").file_name());
         let others: Vec<_> =
@@ -138,6 +145,7 @@ async fn evidence_command_fails_on_tampered_records() {
     let database = PathBuf::from(stopped.db.url());
     let original = stopped.path("original");
     fs::copy(&database, &original).expect("a copy");
+
     let [.., before, last] = &stopped.records[..] else { panic!("two records") };
     let mut record = HandRecord::decode(&last.bytes).expect("a record");
     record.origin.caller = "somebody else".to_owned();
@@ -151,6 +159,7 @@ async fn evidence_command_fails_on_tampered_records() {
         "{rehashed}; UPDATE tlog_leaves SET leaf = unhex(hex(substr(leaf, 1, 26)) || hex({hash}) || \
          hex(substr(leaf, 59))) {of_hand}"
     );
+
     let cases = [
         ("UPDATE hand_records SET bytes = x'00' WHERE seq = 2".to_owned(), "record 2"),
         ("DELETE FROM hand_records WHERE seq = 2".to_owned(), "damaged"),
@@ -159,9 +168,11 @@ async fn evidence_command_fails_on_tampered_records() {
         (format!("DELETE FROM tlog_leaves {of_hand}"), "does not match the log"),
         (leaf_too, "the log has forked"),
     ];
+
     for (change, message) in cases {
         fs::copy(&original, &database).expect("a copy");
         tamper(&database, &change).await;
+
         let ended = stopped.run_evidence("hand.json", OPEN_DECK_ARGS);
         assert!(ended.code == Some(1) && ended.err.contains(message), "{change}: {}", ended.err);
         assert!(!stopped.path("hand.json").exists() && stopped.list_openings().is_empty(), "{change}");
@@ -182,6 +193,7 @@ async fn evidence_command_fails_on_tampered_records() {
                 break;
             }
         }
+
         let stored: Vec<_> = stored.into_iter().map(|it| (it.seq.0, it.hash.0.to_vec(), it.bytes)).collect();
         assert_eq!(returned, stored, "{change}");
         server.stop().await;
@@ -198,19 +210,23 @@ async fn evidence_command_waits_until_hand_is_signed() {
     dealer.set_up_table(settings(), 2).await;
     let hand = play_folded_hand(&dealer).await;
     let server = start_server(&TestDealer::open(&db, sealing_key(1)).await).await;
+
     let id = hand.id.to_string();
     let address = server.address().to_string();
     let url = db.dealer_url();
     let start = |source: [&str; 2]| Process::start(&["evidence", &id, "--out", "-", source[0], source[1]]);
     let mut commands = [["--connect", &address], ["--database", &url]].map(start);
+
     tokio::time::sleep(Duration::from_secs(1)).await;
     assert!(commands.iter_mut().all(Process::is_running));
+
     dealer.dealer.log().catch_up().await.expect("signed");
     for command in commands {
         let ended = block_in_place(|| command.finish(TIMEOUT));
         assert_eq!(ended.code, Some(0), "{}", ended.err);
         parse_and_check_evidence(&ended.out, &hand);
     }
+
     server.stop().await;
     dealer.close().await;
 }
@@ -225,6 +241,7 @@ async fn documented_investigation_commands_produce_verified_evidence() {
     let (steps, _) = page.split_once("## The verdict").expect("a verdict");
     let lines = steps.split("```sh\n").skip(1).flat_map(|block| block.lines().take_while(|line| *line != "```"));
     fs::copy(stopped.path("x.db.tlog-key.pub"), stopped.path("house.pub")).expect("the published key");
+
     let mut outputs = Vec::new();
     for line in lines {
         let line = line.replace("HAND_ID", &hand).replace("player ann", "player p1");
@@ -232,12 +249,14 @@ async fn documented_investigation_commands_produce_verified_evidence() {
         let is_offline = line.starts_with("razz-dealer verify ");
         let connect = if is_offline { String::new() } else { format!(" --connect {}", serve.addr()) };
         let line = line.replace("razz-dealer ", "\"$RAZZ_DEALER\" ") + &connect;
+
         let mut shell = command_for("sh", &["-c", &line]);
         shell.current_dir(stopped.path("")).env("RAZZ_DEALER", support::command::program());
         let ended = Process::spawn(shell).finish(TIMEOUT);
         assert_eq!(ended.code, Some(0), "{line}: {}{}", ended.out, ended.err);
         outputs.push(ended.out);
     }
+
     let [shown, _, actions, transfers, hands, _, verdict] = &outputs[..] else { panic!("seven commands: {outputs:?}") };
     assert!(actions.contains("The signed actions:"), "{actions}");
     assert!(shown.contains("[by ") && transfers.contains("buy_in"), "{shown}{transfers}");

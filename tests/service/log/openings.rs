@@ -56,6 +56,7 @@ async fn each_deck_opening_that_matches_the_filter_is_listed_once(db: &TestDb) {
     let second = play_folded_hand(&dealer).await.id.to_string();
     create_other_table(&dealer).await;
     let mut server = start_server(&dealer).await;
+
     open_deck(&dealer, TABLE, 2, "b").await;
     open_deck(&dealer, OTHER_TABLE, 1, "c").await;
     let quiet = TableCommand::OpenDeckQuietly { hand: 1, auditor: "Eve".into(), reason: "d".into() };
@@ -93,6 +94,7 @@ async fn each_deck_opening_that_matches_the_filter_is_listed_once(db: &TestDb) {
         (&table, &first, "da"),
         (&other, &first, ""),
     ];
+
     for (table, hand, expected) in cases {
         for size in [1, 2, 3, 1000] {
             let pages = list_reasons_by_page(&mut server.client, table, hand, size).await;
@@ -113,10 +115,12 @@ async fn deck_opening_list_scans_a_bounded_range_per_page() {
         open_deck(&dealer, TABLE, 1, reason).await;
     }
     dealer.close().await;
+
     let changes = "UPDATE table_records SET bytes = x'00' WHERE instr(bytes, CAST('damaged' AS BLOB)); \
                    UPDATE tlog_leaves SET n = n + 120000 WHERE n = (SELECT max(n) FROM tlog_leaves)";
     tamper(db.url().as_ref(), changes).await;
     let mut server = start_server(&TestDealer::open(&db, sealing_key(1)).await).await;
+
     assert_eq!(list_reasons_by_page(&mut server.client, "", "", 0).await, [vec!["new"], vec![], vec!["old"]]);
     assert_eq!(list_reasons_by_page(&mut server.client, &TABLE.to_string(), "", 0).await, [["new", "old"]]);
     server.stop().await;

@@ -47,6 +47,7 @@ async fn quiet_deck_opening_is_hidden_from_table_watchers(db: &TestDb) {
         None
     };
     let dealers: Vec<&TestDealer> = std::iter::once(&test_dealer).chain(&other).collect();
+
     let (_, before) = start_watching(&test_dealer).await;
     let mut watches = Vec::new();
     for dealer in &dealers {
@@ -82,6 +83,7 @@ async fn quiet_deck_opening_is_hidden_from_table_watchers(db: &TestDb) {
     for watch in &mut watches {
         assert_eq!(next_update(watch).await, (vec![GameEventKind::SatOut], now));
     }
+
     drop(watches);
     if let Some(other) = other {
         other.close().await;
@@ -102,9 +104,11 @@ async fn stream_resumed_after_restart_skips_many_quiet_deck_openings() {
         open_quietly(&dealer).await;
     }
     dealer.close().await;
+
     let dealer = TestDealer::open(&db, sealing_key(1)).await.with_live_updates();
     assert_eq!(dealer.table().await.tip, before.table);
     dealer.change(TableCommand::SetSittingOut { player: player(1), sitting_out: true }).await.expect("sits out");
+
     let (events, tip) = next_update(&mut dealer.watch(&Viewer::Public, Some(before)).await).await;
     assert_eq!((events, tip.seq), (vec![GameEventKind::SatOut], Seq(before.table.seq.0 + 511)));
     dealer.close().await;
@@ -118,8 +122,10 @@ async fn quiet_deck_opening_does_not_advance_delayed_spectator_stream() {
     dealer.play_hand().await;
     let delayed = Settings { spectator_delay_ms: 60_000, ..settings() };
     let before = dealer.change(TableCommand::ChangeSettings(delayed.into())).await.expect("changed").table.tip;
+
     open_quietly(&dealer).await;
     dealer.deal().await;
+
     assert_eq!(start_watching(&dealer).await.1.table, before);
     dealer.change(TableCommand::SetSittingOut { player: player(1), sitting_out: true }).await.expect("sits out");
     assert_eq!(start_watching(&dealer).await.1.table, before);
@@ -133,10 +139,12 @@ async fn public_deck_opening_cannot_reuse_a_quiet_openings_request_id() {
     dealer.play_hand().await;
     let before = dealer.table_records().await.len();
     let context = context_with_id("once");
+
     for _ in 0..2 {
         dealer.dealer.change_table(TABLE, quiet_opening(), &context).await.expect("opened, or a repeat");
     }
     let public = dealer.dealer.open_deck(TABLE, 1, "board".into(), "collusion".into(), &context).await;
+
     assert!(matches!(public, Err(DealerError::RequestIdReused)));
     assert_eq!(dealer.table_records().await.len(), before + 1);
 
@@ -161,6 +169,7 @@ async fn quiet_deck_opening_is_rejected_until_upgrade_is_finished() {
     let hand = dealer.deal().await.id.to_string();
     dealer.play(TableRequest::Void { hand: 1, reason: "over".into() }).await.expect("voided");
     let before = dealer.table_records().await;
+
     let refused = tonic::Status::from(dealer.change(quiet_opening()).await.expect_err("older dealers may still serve"));
     assert_eq!(razz_dealer::client::reason(&refused), "UPGRADE_NOT_FINISHED");
     assert!(refused.message().contains("migrate --finish"), "{refused}");

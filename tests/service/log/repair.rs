@@ -48,10 +48,12 @@ async fn running_dealer_reports_fork_until_log_is_restored() {
     let flip = "UPDATE tlog_leaves SET leaf = set_byte(leaf, 20, 255 - get_byte(leaf, 20)) WHERE n = 7";
     run_as_owner(&db, flip).await;
     log.catch_up().await.expect("nothing to do");
+
     assert!(
         is_forked(&log.prove_inclusion(&first).await) && is_forked(&log.run_once().await) && log.status().is_forked
     );
     assert!(is_forked(&log.checkpoint(LEAVES).await) && log.checkpoint(0).await.is_ok(), "a watcher hears of it");
+
     run_as_owner(&db, flip).await;
     log.catch_up().await.expect("the true log is back");
 
@@ -86,6 +88,7 @@ async fn log_repair_requires_key_with_new_name(db: &TestDb) {
             ended.err
         );
     }
+
     let dealer = TestDealer::open(db, sealing_key(1)).await;
     let key: Signer = std::fs::read_to_string(&new).expect("a key").trim().parse().expect("a key");
     let log = Log::new(dealer.store.clone(), vec![key]);
@@ -93,6 +96,7 @@ async fn log_repair_requires_key_with_new_name(db: &TestDb) {
     log.catch_up().await.expect("signed");
     assert_eq!(log.status().signed_size, LEAVES - 1);
     dealer.close().await;
+
     let found = command::run(&["reconcile", "--database", &url]).out;
     assert!(found.contains("wallet of p1, record 8") && found.contains("wallet of p1, record 258"), "{found}");
 }

@@ -58,6 +58,7 @@ impl Cases {
         let card_key = folder.path().join("card.key");
         fs::write(&card_key, SECRET_CARD_KEY).expect("written");
         fs::set_permissions(&card_key, Permissions::from_mode(0o600)).expect("private");
+
         let mut numbers = 1..;
         let write = |(name, bytes, expected): Case| {
             let name = format!("{:03}-{}.json", numbers.next().expect("a number"), name.replace(' ', "-"));
@@ -76,6 +77,7 @@ impl Cases {
         let key = signer(1).verifier().to_string();
         let options = ["--verifier-key", &key, "--card-key", "card.key"];
         let with_key = |files: &[ExpectedVerdict], code| self.collect_mismatches(verifier().args(options), files, code);
+
         let mut wrong = Vec::new();
         for code in 0..=2 {
             let files: Vec<_> = self.files.iter().filter(|(_, word)| exit_code_for(word) == code).cloned().collect();
@@ -83,6 +85,7 @@ impl Cases {
             // contradict each other.
             wrong.extend(files.chunks(if code == 0 { 1 } else { files.len() }).flat_map(|files| with_key(files, code)));
         }
+
         let unchecked: Vec<_> = self.files[..2].iter().map(|(name, _)| (name.clone(), "UNCHECKED")).collect();
         wrong.extend(self.collect_mismatches(&mut verifier(), &unchecked, 2));
         assert!(wrong.is_empty(), "{:?}:\n{}", verifier(), wrong.join("\n"));
@@ -94,6 +97,7 @@ impl Cases {
         let ended = verifier.args(files.iter().map(|(name, _)| name)).output_with_timeout().expect("it runs");
         let out = String::from_utf8_lossy(&ended.stdout);
         let err = String::from_utf8_lossy(&ended.stderr);
+
         let mut wrong = Vec::new();
         for (name, expected) in files {
             let [line, error] = [&out, &err].map(|text| text.lines().find(|line| line.contains(name)));
@@ -126,8 +130,10 @@ pub fn python_example(script: &str) -> Command {
 #[ignore = "needs Python: tests/run"]
 async fn rust_and_python_verifiers_give_expected_verdict_for_each_evidence_file() {
     let cases = Box::pin(Cases::write()).await;
+
     cases.assert_verdicts(|| python_example("verify_evidence.py"));
     cases.assert_verdicts(|| command(&["verify"]));
+
     for (name, expected) in &cases.files {
         let file = fs::read(cases.folder.path().join(name)).expect("a file");
         // Like the players' page, this verifier has no card key, so it cannot detect damage to sealed cards.

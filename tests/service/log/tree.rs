@@ -56,6 +56,7 @@ fn merkle_proofs_match_rfc_6962_and_damaged_proofs_fail() {
         let index = |number| usize::try_from(number).expect("small");
         ranges.into_iter().map(|range| reference_root(&leaves[index(range.start)..index(range.end)])).collect()
     };
+
     let mut tree = Frontier::default();
     for size in 1..=leaves.len() {
         let new = head(size);
@@ -63,6 +64,7 @@ fn merkle_proofs_match_rfc_6962_and_damaged_proofs_fail() {
         tree.push(&leaves[size - 1]);
         assert_eq!(tree.head(), new);
         assert!(new.extends(head(0), &[]) && !head(size - 1).extends(new, &[]));
+
         for (at, leaf) in all.iter().enumerate() {
             let index = at as u64;
             let proof = reference_path(at, all);
@@ -88,6 +90,7 @@ fn checkpoint_needs_valid_signature_from_its_own_log() {
     let keys = [key("log", 1), key("log", 2), key("log", 3), key("other", 1)];
     let note = Checkpoint::sign(Head { size: 12, root: TreeHash([5; 32]) }, &keys[..2]).expect("a note");
     let cosigned = Checkpoint::sign(Head::default(), &[keys[0].clone(), keys[3].clone()]).expect("a note");
+
     let cases = [
         (note.clone(), 0, Ok(())),
         (note.clone(), 1, Ok(())),
@@ -97,6 +100,7 @@ fn checkpoint_needs_valid_signature_from_its_own_log() {
         (cosigned.clone(), 0, Ok(())),
         (cosigned, 3, Err(SignatureError::UnknownKey)),
     ];
+
     for (note, key, expected) in cases {
         let checkpoint: Checkpoint = note.parse().expect("a checkpoint");
         assert_eq!(checkpoint.verify([keys[key].verifier()]).map(|_| ()), expected, "key {key}: {note}");
@@ -108,6 +112,7 @@ fn keys_and_proofs_reject_non_canonical_text() {
     let key = Signer::new("poker.example/razz/1", &[7; 32]).expect("a key");
     let secret = key.to_secret_text();
     let public = key.verifier().to_string();
+
     assert_eq!(secret.parse::<Signer>().expect("a key").verifier(), &public.parse().expect("a key"));
     assert!(public.parse::<Signer>().is_err() && public.replace("/1+", "/2+").parse::<Verifier>().is_err());
     let mixed_up = secret.parse::<Verifier>().expect_err("a secret").to_string();
@@ -118,6 +123,7 @@ fn keys_and_proofs_reject_non_canonical_text() {
     let proof = Inclusion::new(3, vec![TreeHash([6; 32])], &note).expect("a proof");
     let text = proof.to_string();
     assert_eq!([text.parse(), text.replace("index", "extra AAAA\nindex").parse()], [Ok(proof.clone()), Ok(proof)]);
+
     let hash = format!("{}\n", TreeHash([6; 32]));
     let signature = note.split("\n\n").nth(1).expect("a signature");
     let changes = [
@@ -135,6 +141,7 @@ fn keys_and_proofs_reject_non_canonical_text() {
         (signature, signature.trim_end()),
         (signature, &signature.repeat(101)),
     ];
+
     for (old, new) in changes {
         assert!(text.contains(old) && text.replace(old, new).parse::<Inclusion>().is_err(), "{old:?} as {new:?}");
     }

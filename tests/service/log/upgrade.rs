@@ -50,6 +50,7 @@ async fn migration_adds_each_record_to_the_log_once() {
         old.play_hand().await;
         old.deal().await;
     };
+
     let unlocks = async {
         eventually("the fourth migration", async || latest_migration(&mut other).await >= 4).await;
         // Hold the lock for longer than the migration's lock timeout.
@@ -57,6 +58,7 @@ async fn migration_adds_each_record_to_the_log_once() {
         assert_eq!(latest_migration(&mut other).await, 4);
         other.execute("COMMIT").await.expect("unlocked");
     };
+
     let migrates = async {
         let Migrated { from, to } = migrate(&PostgresSettings::new(&db.url())).await.expect("migrated");
         assert!(from == 2 && to >= 6, "from {from} to {to}");
@@ -65,8 +67,10 @@ async fn migration_adds_each_record_to_the_log_once() {
         is_done.store(true, Ordering::Relaxed);
         new
     };
+
     let ((), (), new) = tokio::join!(Box::pin(plays), unlocks, Box::pin(migrates));
     new.catch_up().await.expect("hashed");
+
     LogSnapshot::from_postgres(&db.url()).await.assert_complete();
     old.close().await;
     db.reconcile().await;

@@ -54,6 +54,7 @@ async fn max_connection_age_loses_no_calls_or_events() {
     for request in table.setup_requests() {
         send_with_one_retry(&mut client, &request).await;
     }
+
     let mut updates = follow(&Client::lazy(serve.addr()), &table.id, "");
     updates.recv().with_timeout("an update").await.expect("a stream").expect("the table as it is");
     let mut callers = JoinSet::new();
@@ -63,6 +64,7 @@ async fn max_connection_age_loses_no_calls_or_events() {
             callers.spawn(call_continuously(client.clone()));
         }
     }
+
     // Each change must reach the watcher exactly once, however often it reconnects.
     let changes = tokio::spawn(async move {
         let time = Stopwatch::start();
@@ -74,6 +76,7 @@ async fn max_connection_age_loses_no_calls_or_events() {
         }
         changes
     });
+
     let received = Cell::new(0);
     let reconnects = Cell::new(0);
     let mut read = || {
@@ -87,6 +90,7 @@ async fn max_connection_age_loses_no_calls_or_events() {
             }
         }
     };
+
     eventually("the last change", async || {
         read();
         changes.is_finished()
@@ -98,12 +102,15 @@ async fn max_connection_age_loses_no_calls_or_events() {
         received.get() >= changes && reconnects.get() >= 3
     })
     .await;
+
     // Leave time for a duplicate event to arrive.
     sleep(Duration::from_secs(2)).await;
     read();
     assert_eq!(received.get(), changes, "no event is missing, and none comes twice");
+
     let counts = callers.join_all().await.into_iter().fold([0, 0], |sum, one| [sum[0] + one[0], sum[1] + one[1]]);
     println!("calls that were answered, and that were not sent at first: {counts:?}");
+
     let idle = RawClient::connect(serve.addr(), 65_535).await;
     timeout(Duration::from_secs(9), idle.closed).await.expect("an idle connection ends too").expect("ended");
     assert_eq!(serve.terminate(), Some(0));

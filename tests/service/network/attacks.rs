@@ -80,24 +80,28 @@ impl Attack {
             Attack::Pinging => return ping_without_reading(transport).await,
             _ => {}
         }
+
         let window = if matches!(self, Attack::NeverReading) { 0 } else { 65_535 };
         let mut raw = RawClient::connect(transport, window).await;
         for count in 1_u64.. {
             if raw.closed.is_finished() {
                 return;
             }
+
             let begun = match self {
                 Attack::Slow => raw.start_padded_call(GET_TABLE, Bytes::from_static(&[0, 0, 0])).await,
                 Attack::Compressed => raw.start_call(GET_TABLE, &[("grpc-encoding", "gzip")]).await,
                 _ => raw.start_call(LIST_TABLES, &[]).await,
             };
             let Some(mut call) = begun else { continue };
+
             // The server may have ended the call or the connection already.
             let _ = match self {
                 Attack::Slow => Ok(()),
                 Attack::Compressed => call.request.send_data(bomb.clone(), true),
                 _ => call.request.send_data(grpc_frame(&full_page_request()), true),
             };
+
             match self {
                 // Occasionally wait for a response, or unsent frames would fill the attacker's own memory.
                 Attack::Resetting if count.is_multiple_of(50) => drop(call.response.await),
@@ -147,6 +151,7 @@ async fn attack() {
     let only = std::env::var("RAZZ_ATTACK").ok();
     let transport = Route { from: ATTACKER, ..target.into() };
     let bomb = gzip_bomb();
+
     let mut attackers = JoinSet::new();
     for attack in
         ATTACKS.into_iter().filter(|attack| only.as_ref().is_none_or(|only| only.contains(&format!("{attack:?}"))))
@@ -185,6 +190,7 @@ async fn measure_latency(clients: &[Client], length: Duration) -> [u128; 2] {
             times
         });
     }
+
     let mut times: Vec<u128> = callers.join_all().await.concat();
     times.sort_unstable();
     [times[times.len() / 2], times[times.len() * 99 / 100]]
@@ -202,16 +208,19 @@ async fn clients_are_served_with_bounded_memory_under_attack() {
         clients.push(serve.client().await);
     }
     create_thousand_tables(&clients[0]).await;
+
     let calm = measure_latency(&clients, length).await;
     let before = resident_bytes(&serve);
     let mut attackers = Attackers::start(serve.addr());
     let attacked = measure_latency(&clients, length).await;
     let held = resident_bytes(&serve).saturating_sub(before);
+
     println!("half of the calls and 99 of 100 take {calm:?} us, and {attacked:?} us during the attack");
     println!("the attackers hold {held} bytes");
     assert!(attackers.0.try_wait().expect("a process").is_none(), "the attackers have given up");
     // Only the `Slow` and `NeverReading` attacks can fill the memory budgets of their connections.
     assert!(held < 2 * CONNECTIONS * MAX_CONNECTION_BYTES, "{held} bytes are held");
+
     drop(attackers);
     assert_eq!(serve.terminate(), Some(0));
 }

@@ -49,9 +49,11 @@ async fn rate_limited_caller_succeeds_after_retry_delay() {
         }
         panic!("100 calls at once are within the limit");
     };
+
     let status = refused(&mut client).await;
     let address = serve.addr().to_string();
     assert_eq!(run(&["health", "--connect", &address]).code, Some(0), "health checks have no limit");
+
     tokio::time::sleep(expect_rate_limited(&status)).await;
     list_tables(&mut client).await.expect("after the pause it may call");
     assert_eq!(serve.terminate(), Some(0));
@@ -63,6 +65,7 @@ async fn concurrent_calls_and_streams_are_limited() {
     let serve = start_dealer(&folder, &["--platform-calls", "2", "--platform-streams", "1"]);
     let mut client = serve.client().await;
     let mut raw = RawClient::connect(serve.addr(), 65_535).await;
+
     // Add unfinished calls until the limit is reached. Some of them may themselves be rejected while other calls are in
     // progress.
     let mut unfinished = Vec::new();
@@ -72,6 +75,7 @@ async fn concurrent_calls_and_streams_are_limited() {
     })
     .await;
     assert!(!expect_rate_limited(&status).is_zero());
+
     drop((unfinished, raw));
     eventually("room for new calls", async || list_tables(&mut client.clone()).await.is_ok()).await;
 
@@ -80,9 +84,11 @@ async fn concurrent_calls_and_streams_are_limited() {
     let create = pb::CreateTableRequest { table_id: table_id.clone(), settings, request_id: "create".to_owned() };
     client.tables.create_table(create).await.expect("a table");
     let watch_table = pb::WatchTableRequest { table_id, ..pb::WatchTableRequest::default() };
+
     let first = client.watch.watch_table(watch_table.clone()).await.expect("a stream").into_inner();
     let status = client.watch.watch_table(watch_table.clone()).await.expect_err("a second stream");
     expect_rate_limited(&status);
+
     drop(first);
     eventually("room for a stream", async || client.clone().watch.watch_table(watch_table.clone()).await.is_ok()).await;
     assert_eq!(serve.terminate(), Some(0));
@@ -100,10 +106,12 @@ async fn connect_from(address: &str, to: SocketAddr) -> TcpStream {
 async fn one_address_cannot_take_all_connections() {
     let folder = tempfile::tempdir().expect("a folder");
     let serve = start_dealer(&folder, &["--max-connections", "10"]);
+
     let mut greedy = Vec::new();
     for _ in 0..20 {
         greedy.push(connect_from("127.0.0.2", serve.addr()).await);
     }
+
     for refused in &mut greedy[..15] {
         let mut bytes = Vec::new();
         let ended = timeout(Duration::from_secs(9), refused.read_to_end(&mut bytes)).await;

@@ -68,6 +68,7 @@ async fn oversized_and_unfinished_requests_are_rejected() {
         let header = |name: &str| response.headers()[name].to_str().expect("text").to_owned();
         (header("grpc-status"), header("grpc-message"))
     };
+
     let slow = raw.start_padded_call(LIST_TABLES, Bytes::from_static(&[0, 0, 0])).await.expect("a call");
     // Keep sending empty messages until the request exceeds the server's size limit.
     let mut endless = raw.start_padded_call(LIST_TABLES, Bytes::from_static(&[0; 5])).await.expect("a call");
@@ -75,6 +76,7 @@ async fn oversized_and_unfinished_requests_are_rejected() {
         let _ = endless.request.send_data(Bytes::from_static(&[0; 1000]), false);
         sleep(Duration::from_millis(1)).await;
     }
+
     assert_eq!(
         status_of(endless).await,
         ("3".to_owned(), "the%20request%20is%20longer%20than%2065536%20bytes".to_owned())
@@ -93,6 +95,7 @@ async fn connections_beyond_max_connections_are_closed() {
     let args = [&args[..], &["--max-connections-per-address", "100"]].concat();
     let serve = ServeProcess::spawn(command(&args));
     let addr = serve.addr();
+
     // Silent connections must not lock out real clients.
     let silent = [TcpStream::connect(addr).await, TcpStream::connect(addr).await, TcpStream::connect(addr).await];
     let mut clients = [serve.client().await, serve.client().await, serve.client().await];
@@ -100,9 +103,11 @@ async fn connections_beyond_max_connections_are_closed() {
         client.tables.list_tables(full_page_request()).await.expect("served in the place of a silent one");
     }
     drop(silent);
+
     let elsewhere = Route { from: Ipv4Addr::new(127, 0, 0, 2).into(), ..addr.into() };
     let newcomers: JoinSet<_> = (0..40).map(|_| send_then_idle(elsewhere.clone(), b"")).collect();
     timeout(Duration::from_secs(9), newcomers.join_all()).await.expect("closed before the preface is overdue");
+
     let health = run(&["health", "--live", "--connect", &addr.to_string()]);
     assert_eq!(health.code, Some(0), "a dealer must not be restarted because it is full: {}", health.err);
     for client in &mut clients {
@@ -110,6 +115,7 @@ async fn connections_beyond_max_connections_are_closed() {
     }
     eventually("a line in the log", async || serve.log().contains("--max-connections")).await;
     assert!(serve.log().matches("--max-connections").count() <= 2, "{}", serve.log());
+
     drop(clients);
     let stays = async || timeout(Duration::from_secs(4), send_then_idle(elsewhere.clone(), b"")).await.is_err();
     eventually("a free place", stays).await;

@@ -32,6 +32,7 @@ fn serve_with_file_limits(soft: u32, hard: u32, database: &str) -> Command {
 fn open_file_limit_is_raised_and_checked_at_startup() {
     let folder = tempfile::tempdir().expect("a folder");
     let url = format!("sqlite:{}", folder.path().join("x.db").display());
+
     // The dealer raises its soft limit to the hard limit, and warns if that is still too low.
     for (soft, hard, warns) in [(100, 5000, false), (200, 500, true)] {
         let serve = ServeProcess::spawn(serve_with_file_limits(soft, hard, &url));
@@ -41,6 +42,7 @@ fn open_file_limit_is_raised_and_checked_at_startup() {
         assert_eq!(serve.log().contains("fewer connections"), warns, "{}", serve.log());
         assert_eq!(serve.terminate(), Some(0));
     }
+
     let refused = serve_with_file_limits(50, 50, &url).output_with_timeout().expect("an end");
     assert_eq!(refused.status.code(), Some(2));
     assert!(String::from_utf8_lossy(&refused.stderr).contains("the limit of 50 open files"), "{refused:?}");
@@ -59,15 +61,18 @@ async fn accept_backs_off_and_logs_when_out_of_descriptors() {
     let serve = ServeProcess::start(&folder.path().join("x.db"));
     let mut client = serve.client().await;
     client.tables.list_tables(full_page_request()).await.expect("served");
+
     let pid = Pid::from_raw(i32::try_from(serve.pid()).expect("a pid"));
     // The three standard streams use up this limit. Files that are already open keep working.
     let before =
         prlimit(pid, Resource::Nofile, Rlimit { current: Some(3), ..getrlimit(Resource::Nofile) }).expect("limited");
     let newcomer = TcpStream::connect(serve.addr()).await.expect("the system takes it");
+
     let cpu_before = cpu_seconds(&serve);
     eventually("a line in the log", async || serve.log().contains("connections could not be accepted")).await;
     assert!(cpu_seconds(&serve) - cpu_before < 2.0, "it does nothing but try");
     client.tables.list_tables(full_page_request()).await.expect("who is there is served");
+
     drop(newcomer);
     prlimit(pid, Resource::Nofile, before).expect("as before");
     eventually("the next newcomer", async || is_served(serve.addr()).await).await;

@@ -65,6 +65,7 @@ async fn run_greedy_client(transport: Route, path: &str, bytes: Bytes, has_end: 
         }
         calls.push(call);
     }
+
     if has_end {
         return raw.closed.await.expect("the connection ended");
     }
@@ -88,6 +89,7 @@ async fn check_memory_is_bounded(dealer: RunningDealer) {
     create_thousand_tables(&client).await;
     let response = client.tables.list_tables(full_page_request()).await.expect("a page").into_inner();
     let before = resident_bytes(&serve);
+
     // Test two cases: responses that are never read, and requests that announce 64 KiB but send only 60 KiB.
     let unfinished: Bytes = [vec![0, 0, 0, 0xff, 0xff], vec![0; 60 * 1024]].concat().into();
     for (path, bytes, has_end) in
@@ -104,6 +106,7 @@ async fn check_memory_is_bounded(dealer: RunningDealer) {
                 Arc::clone(&all_ready),
             ));
         }
+
         let mut peak = 0;
         let finished = timeout(Duration::from_mins(1), async {
             while !connections.is_empty() {
@@ -118,17 +121,20 @@ async fn check_memory_is_bounded(dealer: RunningDealer) {
             }
         });
         let finished = finished.await;
+
         let held = peak.saturating_sub(before);
         println!("10 connections hold {held} bytes; a page has {}", response.encoded_len());
         assert!(held < 10 * MAX_CONNECTION_BYTES, "{held} bytes are held");
         finished.expect("the server does something about it");
     }
+
     serve.wait_for_log("did not read their responses");
     assert_eq!(serve.terminate(), Some(0));
 }
 
 async fn check_silent_clients_are_disconnected(dealer: RunningDealer) {
     let RunningDealer { serve, mut client, transport, .. } = dealer;
+
     let (nothing, half, no_pong, deaf) = tokio::join!(
         // The server waits 10 seconds for the HTTP/2 preface.
         timeout(Duration::from_secs(15), send_then_idle(transport.clone(), b"")),
@@ -137,9 +143,11 @@ async fn check_silent_clients_are_disconnected(dealer: RunningDealer) {
         timeout(Duration::from_secs(45), send_then_idle(transport.clone(), PREFACE)),
         timeout(Duration::from_mins(1), ping_without_reading(transport)),
     );
+
     for (name, finished) in [("silent", nothing), ("half a preface", half), ("no pong", no_pong), ("deaf", deaf)] {
         assert!(finished.is_ok(), "{name}: it is still connected");
     }
+
     // A client that replies to pings may stay idle indefinitely.
     client.tables.list_tables(full_page_request()).await.expect("still connected");
     serve.wait_for_log("did not speak HTTP/2");

@@ -92,6 +92,7 @@ async fn platform_and_health_checks_can_connect_even_if_dealer_is_saturated() {
         ("silence", true),
         ("anybody", false),
     ];
+
     for (crowd, checks_callers) in crowds {
         let dealer = SmallDealer::start(checks_callers);
         let mut held = Vec::new();
@@ -108,6 +109,7 @@ async fn platform_and_health_checks_can_connect_even_if_dealer_is_saturated() {
                 }
                 _ => Ok(()),
             };
+
             let is_refused = number >= 12 && ["many players", "an auditor", "anybody"].contains(&crowd);
             assert_eq!(response.is_err(), is_refused, "{crowd}, connection {number}: {response:?}");
             if let Err(status) = response {
@@ -116,6 +118,7 @@ async fn platform_and_health_checks_can_connect_even_if_dealer_is_saturated() {
             }
             held.push(raw);
         }
+
         // Behind a proxy, the platform shares an address with the other clients. That case is tested only with access
         // control, because without it the dealer cannot tell them apart.
         for address in [4, if checks_callers { 2 } else { 5 }] {
@@ -137,6 +140,7 @@ async fn player_connection_limit_closes_the_oldest_unshared_connection() {
         dealer.list(&mut gateway, (Role::Player, &format!("player-{number}"))).await.expect("served");
     }
     dealer.list(&mut gateway, ann).await.expect("served");
+
     let table = create(TABLE, settings(pb::RulesPreset::Pokerstars));
     let mut platform = dealer.connect(2).await;
     let created = dealer.call(&mut platform, PLATFORM, "razz.dealer.v1.TableService/CreateTable", &table).await;
@@ -145,18 +149,21 @@ async fn player_connection_limit_closes_the_oldest_unshared_connection() {
     let watch = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..pb::WatchTableRequest::default() };
     let stream = dealer.call(&mut oldest, ann, "razz.dealer.v1.WatchService/WatchTable", &watch).await;
     let mut stream = stream.expect("a stream");
+
     let mut newer = Vec::new();
     for address in 4..8 {
         let mut raw = dealer.connect(address).await;
         dealer.list(&mut raw, ann).await.expect("served");
         newer.push(raw);
     }
+
     eventually("the end of the oldest connection", async || oldest.closed.is_finished()).await;
     while stream.data().with_timeout("data").await.is_some() {}
     let status = Status::from_header_map(&stream.trailers().await.expect("an end").expect("trailers"));
     let status = status.expect("a status");
     assert_eq!(razz_dealer::client::reason(&status), "STREAM_CLOSED");
     assert!(status.message().contains("connections from one player (the limit is 4)"), "{status:?}");
+
     for raw in newer.iter_mut().chain([&mut gateway]) {
         dealer.list(raw, ann).await.expect("still served");
     }

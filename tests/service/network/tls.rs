@@ -35,6 +35,7 @@ async fn renewed_certificate_is_loaded_without_restart() {
     let (old, new) = (Authority::new(folder.path(), "old"), Authority::new(folder.path(), "new"));
     let pair = old.sign("server", 2);
     let serve = serve_with_tls(folder.path(), &pair, &[]);
+
     let early = old.client(serve.addr(), None).await;
     assert!(is_served(old.client(serve.addr(), None).await).await);
     assert!(!is_served(new.client(serve.addr(), None).await).await, "clients check the authority");
@@ -66,11 +67,13 @@ async fn only_valid_client_certificates_are_accepted() {
     let known = own.sign("known", 2);
     let unknown = other.sign("unknown", 2);
     let expired = own.sign("expired", -1);
+
     for (client, may) in [(Some(&known), true), (Some(&unknown), false), (Some(&expired), false), (None, false)] {
         let path = client.map(|client| client.certificate.display().to_string());
         assert_eq!(is_served(own.client(serve.addr(), client).await).await, may, "{path:?}");
     }
     eventually("a line in the log", async || serve.log().contains("the TLS handshake failed")).await;
+
     let address = serve.addr().to_string();
     let certificate = known.certificate.display().to_string();
     let key = known.key.display().to_string();
@@ -80,6 +83,7 @@ async fn only_valid_client_certificates_are_accepted() {
     assert_eq!(run(&[&health[..], &shown].concat()).code, Some(0));
     let watched = ["show", "01981234-0000-7000-8000-000000000000", "--ca", &own.certificate(), "--connect", &address];
     assert!(run(&[&watched[..], &shown].concat()).err.contains("there is no hand"), "commands can use TLS");
+
     let mut desk = own.client(serve.addr(), Some(&own.sign("desk", 2))).await.expect("a client");
     let open = own.client(serve.addr(), Some(&known)).await.expect("a client");
     desk.staff.revoke_tokens(crate::staff::revoke("known")).await.expect("revoked");
@@ -97,12 +101,14 @@ async fn stalled_or_plaintext_handshakes_do_not_delay_others() {
     let authority = Authority::new(folder.path(), "authority");
     let serve = serve_with_tls(folder.path(), &authority.sign("server", 2), &[]);
     let addr = serve.addr();
+
     let mut silent = JoinSet::new();
     for _ in 0..200 {
         silent.spawn(send_then_idle(addr, b""));
     }
     // Send the start of a `ClientHello`, and never finish it.
     silent.spawn(send_then_idle(addr, &[0x16, 0x03, 0x01, 0x02, 0x00, 0x01]));
+
     let plain = timeout(Duration::from_secs(8), Client::connect(addr)).await.expect("before a handshake is overdue");
     assert!(!is_served(plain.map_err(Into::into)).await, "a client without TLS");
     for number in 0..20 {
@@ -112,6 +118,7 @@ async fn stalled_or_plaintext_handshakes_do_not_delay_others() {
             assert_eq!(silent.try_join_next().map(drop), None, "a handshake may take some seconds");
         }
     }
+
     timeout(Duration::from_secs(15), silent.join_all()).await.expect("it may not take longer");
     assert_eq!(serve.terminate(), Some(0));
 }

@@ -87,6 +87,7 @@ async fn unread_responses_about_a_long_hand_stay_within_the_budget() {
     let size =
         serve.client().await.histories.get_hand_history(history.clone()).await.expect("one").into_inner().encoded_len();
     assert!(100 * size > MAX_CONNECTION_BYTES, "{size}");
+
     for (path, content_type, body) in [
         (HISTORY, "application/grpc", grpc_frame(&history)),
         (HISTORY, JSON.1, json!({"handId": hand_id}).to_string().into()),
@@ -98,6 +99,7 @@ async fn unread_responses_about_a_long_hand_stay_within_the_budget() {
         let mut raw = RawClient::connect(serve.addr(), 0).await;
         let calls = start_calls(&mut raw, path, content_type, &body, 100).await;
         wait_until_idle(&serve).await;
+
         let held = resident_bytes(&serve).saturating_sub(before);
         println!("{path} as {content_type}: 100 responses of {size} bytes hold {held} bytes");
         assert!(held < MAX_CONNECTION_BYTES, "{path} as {content_type}: {held} bytes are held");
@@ -118,17 +120,21 @@ async fn large_page_as_json_takes_no_more_memory_than_as_protobuf() {
     let mut client = serve.client().await;
     create_large_tables(&client).await;
     let request = pb::ListTablesRequest { page_size: 1000, all_currencies: true, ..Default::default() };
+
     let mut page = pb::ListTablesResponse::default();
     let read = async { page = client.tables.list_tables(request).await.expect("a page").into_inner() };
     let as_protobuf = serve.measure_peak_growth(read).await;
     assert!(page.encoded_len() > 1_000_000, "{}", page.encoded_len());
+
     let mut response = None;
     let http = HttpClient::new(serve.addr(), false);
     let body = r#"{"pageSize": 1000, "allCurrencies": true}"#;
     let read = async { response = Some(http.post("TableService/ListTables", &[JSON], body).await) };
     let as_json = serve.measure_peak_growth(read).await;
+
     println!("a page of {} bytes takes {as_protobuf} bytes as protobuf, and {as_json} as JSON", page.encoded_len());
     assert!(as_json < as_protobuf + MAX_CONNECTION_BYTES, "{as_json} bytes, and {as_protobuf} as protobuf");
+
     let message =
         response.expect("a response").message(crate::json::method_descriptor("TableService/ListTables").output());
     let tables = message.transcode_to::<pb::ListTablesResponse>().expect("a page").tables;
@@ -142,6 +148,7 @@ async fn gzip_bombs_and_abandoned_streams_stay_within_the_budget() {
     let metrics = free_address();
     let serve = serve_json(&db, &["--metrics-listen", &metrics.to_string()]);
     serve.client().await.tables.create_table(create(TABLE, settings(pb::RulesPreset::Club))).await.expect("a table");
+
     let bomb = Bytes::from(compression::gzip(&vec![0; 1 << 20]).repeat(60));
     let [http1, http2] = HttpClient::both_versions(serve.addr());
     let send_bomb = async |_| {
@@ -175,6 +182,7 @@ async fn gzip_bombs_and_abandoned_streams_stay_within_the_budget() {
     };
     let peak = serve.measure_peak_growth(stream::iter(0..1_000).for_each_concurrent(16, abandon)).await;
     assert!(peak < MAX_CONNECTION_BYTES, "abandoned streams took {peak} bytes");
+
     let labels = [("rpc_method", "razz.dealer.v1.WatchService/WatchTable"), ("rpc_response_status_code", "CANCELLED")];
     eventually("the end of every stream", async || {
         let (_, text) = http_request(metrics, "GET /metrics").await;

@@ -29,6 +29,7 @@ fn browser_request(serve: &ServeProcess, method: &str, origin: &str, content_typ
     );
     stream.set_read_timeout(Some(TIMEOUT)).expect("a socket");
     stream.write_all(request.as_bytes()).expect("sent");
+
     let mut response = Vec::new();
     let error = stream.read_to_end(&mut response).err().map(|error| error.kind());
     assert_ne!(error, Some(std::io::ErrorKind::WouldBlock), "the answer has no end");
@@ -85,6 +86,7 @@ async fn call_over_http2(
     // Use a flow-control window that is smaller than a large response.
     let (calls, connection) = h2::client::Builder::new().initial_window_size(5000).handshake(socket).await.expect("h2");
     tokio::spawn(connection);
+
     let request = Request::post(format!("http://dealer/razz.dealer.v1.{method}")).header("origin", ORIGIN);
     let request = headers.iter().fold(request, |request, (name, value)| request.header(*name, *value));
     let mut calls = calls.ready().await.expect("a connection");
@@ -93,6 +95,7 @@ async fn call_over_http2(
         // Ignore a send error, because the service may already have rejected the call.
         let _ = body.send_data(Bytes::copy_from_slice(chunk), number == chunks.len());
     }
+
     let (head, mut body) = response.await.expect("an answer").into_parts();
     assert_eq!(head.headers["access-control-allow-origin"], ORIGIN);
     let mut bytes = Vec::new();
@@ -115,6 +118,7 @@ async fn grpc_web_text_returns_same_responses_in_base64() {
         let settings = Some(SixMaxTable::new(1, 1, NO_DELAY).settings());
         client.tables.create_table(pb::CreateTableRequest { table_id, settings, request_id }).await.expect("a table");
     }
+
     let request = grpc_frame(&super::full_page_request());
     let (_, binary) = call_over_http2(&serve, LIST, &[("content-type", WEB)], &[&request]).await;
     let message = binary.strip_suffix(b"\x80\0\0\0\x0fgrpc-status:0\r\n").expect("trailers");
@@ -125,6 +129,7 @@ async fn grpc_web_text_returns_same_responses_in_base64() {
     let unpadded = STANDARD_NO_PAD.encode(&request);
     let each_padded: String = request.iter().map(|byte| STANDARD.encode([*byte])).collect();
     let whole = vec![text.as_bytes()];
+
     for (kind, accept, chunks, is_text) in [
         (TEXT, TEXT, whole.clone(), true),
         ("application/grpc-web-text+proto", "*/*", whole.clone(), true),
@@ -137,6 +142,7 @@ async fn grpc_web_text_returns_same_responses_in_base64() {
     ] {
         let (headers, mut body) =
             call_over_http2(&serve, LIST, &[("content-type", kind), ("accept", accept)], &chunks).await;
+
         assert_eq!(headers["content-type"], if is_text { "application/grpc-web-text+proto" } else { WEB });
         if is_text {
             body = body.chunks(4).flat_map(|group| STANDARD.decode(group).expect("base64")).collect();
@@ -156,6 +162,7 @@ async fn grpc_web_text_has_same_errors_and_limits() {
     let wallet_of = |length| {
         STANDARD.encode(grpc_frame(&pb::GetWalletRequest { player_id: "a".repeat(length), ..Default::default() }))
     };
+
     for (authorization, text, code, words) in [
         ("Bearer none", wallet_of(1), Code::Unauthenticated, "not a JWT"),
         (&bearer, "AAAA*AAA".to_owned(), Code::InvalidArgument, "not valid base64"),
@@ -167,6 +174,7 @@ async fn grpc_web_text_has_same_errors_and_limits() {
     ] {
         let headers = [("content-type", TEXT), ("authorization", authorization)];
         let (headers, _) = call_over_http2(&serve, "WalletService/GetWallet", &headers, &[text.as_bytes()]).await;
+
         let status = Status::from_header_map(&headers).expect(words);
         assert!(status.code() == code && status.message().contains(words), "{words}: {status}");
     }

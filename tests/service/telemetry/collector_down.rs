@@ -22,12 +22,14 @@ async fn unavailable_collector_blocks_neither_calls_nor_shutdown() {
         command.env("OTEL_TRACES_SAMPLER", "always_on").env("OTEL_BSP_MAX_QUEUE_SIZE", "8");
         let serve = ServeProcess::spawn(command);
         let mut client = serve.client().await;
+
         let mut table = seat_and_deal(&mut client, 500).await;
         play_out(&mut client, &mut table).await;
         let clock = World::system();
         let begun = clock.now();
         table.get_hand(&mut client, "").await.expect("a hand");
         assert!(clock.now() - begun < i64::try_from(CALL_TIMEOUT.as_micros()).expect("small"));
+
         drop(client);
         let shutdown = Stopwatch::start();
         assert_eq!(serve.terminate(), Some(0));

@@ -39,6 +39,7 @@ async fn play_raked_hand(client: &mut Client, table_id: &str, currency: &str) ->
         let sit = pb::TakeSeatRequest { table_id: table_id.into(), ..take_seat(number, 200) };
         client.tables.take_seat(sit).await.expect("a seat");
     }
+
     let deal = |number| pb::DealRequest { table_id: table_id.into(), ..deal(number) };
     let mut hand = client.dealer.deal(deal(1)).await.expect("dealt").into_inner().hand.expect("a hand");
     let mut bots = Bots::new(3);
@@ -46,6 +47,7 @@ async fn play_raked_hand(client: &mut Client, table_id: &str, currency: &str) ->
         let acted = client.dealer.act(act(&hand, seat.number().into(), action)).await;
         hand = acted.expect("a legal action").into_inner().hand.expect("a hand");
     }
+
     client.dealer.deal(deal(2)).await.expect("dealt");
     assert!(hand.rake > 0);
     hand.rake
@@ -54,11 +56,14 @@ async fn play_raked_hand(client: &mut Client, table_id: &str, currency: &str) ->
 async fn chip_metrics_count_only_default_currency(db: &TestDb) {
     let (first, address) = serve_with_metrics(db);
     let mut client = first.client().await;
+
     let rake = play_raked_hand(&mut client, TABLE, "").await;
     play_raked_hand(&mut client, UNKNOWN_ID, "play").await;
+
     let (_, metrics) = http_request(address, "GET /metrics").await;
     assert_eq!(metric_value(&metrics, "razz_hands_finished_total", &[("outcome", "settled")]), Some(2), "{metrics}");
     assert_eq!(metric_value(&metrics, "razz_rake_total", &[]), Some(rake), "{metrics}");
+
     drop(client);
     assert_eq!(first.terminate(), Some(0));
 
@@ -68,6 +73,7 @@ async fn chip_metrics_count_only_default_currency(db: &TestDb) {
         let (_, metrics) = http_request(address, "GET /metrics").await;
         metric_value(&metrics, "razz_hands_open", &[]).zip(metric_value(&metrics, "razz_chips_in_play", &[]))
     });
+
     assert_eq!(gauges.await, (2, 600 - rake));
     assert_eq!(second.terminate(), Some(0));
 }

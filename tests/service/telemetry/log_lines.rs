@@ -18,6 +18,7 @@ async fn log_lines_after_hand(filter: &str) -> Vec<Value> {
     let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--database", &url, "--log-json", "--log", filter]);
     serve.stderr(File::create(&log).expect("a file"));
     let serve = Process::spawn(serve);
+
     let lines = || {
         let text = read_to_string(&log).expect("the log");
         text.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok()).collect::<Vec<_>>()
@@ -25,10 +26,12 @@ async fn log_lines_after_hand(filter: &str) -> Vec<Value> {
     let address = async || lines().iter().find_map(|line| line["fields"]["address"].as_str().map(str::to_owned));
     let address: std::net::SocketAddr = eventually("the address", address).await.parse().expect("an address");
     let mut client = Client::connect(address).await.expect("it listens");
+
     let mut table = seat_and_deal(&mut client, 500).await;
     play_out(&mut client, &mut table).await;
     table.deal(2).send(&mut client).await.expect("dealt");
     table.deal(3).send(&mut client).await.expect_err("one hand at a time");
+
     drop(client);
     drop(serve);
     lines()

@@ -70,6 +70,7 @@ fn serve_with_metrics(database: &std::path::Path) -> (ServeProcess, SocketAddr) 
 async fn prometheus_endpoint_exposes_all_metrics() {
     let folder = tempfile::tempdir().expect("a folder");
     let (serve, address) = serve_with_metrics(&folder.path().join("x.db"));
+
     let (head, metrics) = http_request(address, "GET /metrics").await;
     assert_eq!(head, "HTTP/1.1 200 OK");
     // These counters start at 0, so that a rate includes their first event.
@@ -79,10 +80,12 @@ async fn prometheus_endpoint_exposes_all_metrics() {
     for outcome in ["settled", "voided"] {
         assert_eq!(metric_value(&metrics, "razz_hands_finished_total", &[("outcome", outcome)]), Some(0), "{metrics}");
     }
+
     let mut client = serve.client().await;
     let mut table = seat_and_deal(&mut client, 500).await;
     play_out(&mut client, &mut table).await;
     let (_, metrics) = http_request(address, "GET /metrics").await;
+
     for name in METRIC_NAMES {
         assert!(metrics.lines().any(|line| line.starts_with(name)), "{name} is not in: {metrics}");
     }
@@ -90,6 +93,7 @@ async fn prometheus_endpoint_exposes_all_metrics() {
     let hand = table.get_hand(&mut client, "").await.expect("a hand");
     let stacks: i64 = hand.players.iter().map(|player| player.stack).sum();
     assert_eq!(metric_value(&metrics, "razz_rake_total", &[]), Some(3000 - stacks), "{metrics}");
+
     for (request, expected) in [("GET /", "404 Not Found"), ("POST /metrics", "405 Method Not Allowed")] {
         assert!(http_request(address, request).await.0.ends_with(expected), "{request}");
     }
@@ -108,7 +112,9 @@ async fn gauges_include_open_hands_right_after_restart() {
     let stacks: i64 = hand.players.iter().map(|player| player.stack).sum();
     table.deal(2).send(&mut client).await.expect("dealt");
     assert_eq!(serve.terminate(), Some(0));
+
     let (serve, address) = self::serve_with_metrics(&folder.path().join("x.db"));
+
     // The gauges are refreshed every 15 seconds, so a value within 10 seconds must come from the refresh at start-up.
     let levels = eventually_within(Duration::from_secs(10), "the gauges", async || {
         let (_, metrics) = http_request(address, "GET /metrics").await;
@@ -140,6 +146,7 @@ async fn calls_are_counted_by_method_and_status() {
     let mut client: Client = serve.client().await;
     let channel = Channel::from_shared(format!("http://{}", serve.addr())).expect("a URI").connect().await;
     let channel = channel.expect("connected");
+
     let deposit = pb::DepositRequest { player_id: "p".into(), amount: 5, request_id: "d".into(), ..Default::default() };
     client.wallets.deposit(deposit.clone()).await.expect("done");
     client.wallets.deposit(pb::DepositRequest { amount: 0, ..deposit }).await.expect_err("refused");
@@ -175,6 +182,7 @@ async fn calls_are_counted_by_method_and_status() {
         if counted.iter().all(Option::is_some) { Ok((counted, metrics)) } else { Err(metrics) }
     })
     .await;
+
     assert_eq!(counted, rows.map(|row| Some(row.3)), "{metrics}");
     assert!(!metrics.contains("Steal"), "nobody can make series: {metrics}");
     let is_error = |line: &&str| line.contains("error_type");
@@ -182,6 +190,7 @@ async fn calls_are_counted_by_method_and_status() {
     let refusal = [("reason", "FIELD_INVALID"), ("rpc_method", deposit)];
     assert_eq!(metric_value(&metrics, "razz_refusals_total", &refusal), Some(1), "{metrics}");
     assert!(!metrics.contains("METHOD_NOT_FOUND"), "an error is no refusal: {metrics}");
+
     drop((client, channel));
     assert_eq!(serve.terminate(), Some(0));
 }

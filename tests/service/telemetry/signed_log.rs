@@ -30,6 +30,7 @@ async fn gauges_reflect_the_state_of_the_signed_log() {
     let relay = Relay::start(host_and_port(&url)).await;
     let options = ["--tlog-key-file", &key, "--metrics-listen", &address.to_string()];
     let serve = fleet.serve_with(&relay.proxied_url(&url), &options);
+
     serve.client().await.wallets.deposit(deposit(1, 5)).await.expect("a deposit");
     let metrics = wait_for_gauges(address, &[("razz_log_signed_size", 1)]).await;
     let gauges =
@@ -38,6 +39,7 @@ async fn gauges_reflect_the_state_of_the_signed_log() {
 
     relay.stall();
     wait_for_gauges(address, &[("razz_log_lag_seconds", 2), ("razz_log_size", 1)]).await;
+
     relay.cut();
     relay.restore();
     let forge = "UPDATE tlog_head SET checkpoint = replace(checkpoint, E'\\n1\\n', E'\\n0\\n')";
@@ -52,12 +54,14 @@ async fn report_lag_grows_while_reports_are_stuck() {
     let fleet = Fleet::create().await;
     let address = free_address();
     let serve = fleet.serve_with(&fleet.database.dealer_url(), &["--metrics-listen", &address.to_string()]);
+
     // Revoking the first privilege blocks the reports. Revoking the second blocks the signed log, so the reports have
     // every hashed entry but must still show a lag.
     for right in ["INSERT ON report_rake", "EXECUTE ON FUNCTION razz_tlog_append"] {
         run(&fleet.database.owner_url(), &format!("REVOKE {right} FROM razz_dealer")).await;
         serve.client().await.wallets.deposit(deposit(1, 5)).await.expect("a deposit");
         wait_for_gauges(address, &[(LAG, 5)]).await;
+
         run(&fleet.database.owner_url(), &format!("GRANT {right} TO razz_dealer")).await;
         eventually("fresh reports", async || {
             metric_value(&http_request(address, "GET /metrics").await.1, LAG, &[]) < Some(3)

@@ -31,12 +31,14 @@ async fn telemetry_is_sent_only_to_trusted_collector() {
     self_signed_certificate(folder.path(), "other");
     let tls = ServerTlsConfig::new().identity(identity);
     let (received, collector) = Collector::start_with(Server::builder().tls_config(tls).expect("TLS")).await;
+
     let system = "SSL_CERT_FILE";
     let own = "OTEL_EXPORTER_OTLP_CERTIFICATE";
     for (variable, trusted) in [(system, "other"), (own, "other"), (system, "good"), (own, "good")] {
         received.logs.lock().expect("kept").clear();
         let mut serve = serve_with_collector(&folder.path().join("x.db"), collector);
         serve.args(["--otlp-endpoint", &format!("https://{collector}")]).env(variable, folder.path().join(trusted));
+
         assert_eq!(ServeProcess::spawn(serve).terminate(), Some(0));
         assert_eq!(!received.log_records().is_empty(), trusted == "good", "{variable}: {trusted}");
     }

@@ -72,6 +72,7 @@ async fn traces_metrics_and_logs_of_an_action_are_flushed_on_shutdown() {
     let serve = ServeProcess::spawn(command);
     let mut client = serve.client().await;
     let mut table = seat_and_deal(&mut client, 500).await;
+
     act_with_trace(&mut client, &mut table, &format!("00-{TRACE}-{SPAN}-01")).await;
     act_with_trace(&mut client, &mut table, &format!("00-{}-{SPAN}-00", "1".repeat(32))).await;
     play_out(&mut client, &mut table).await;
@@ -88,6 +89,7 @@ async fn traces_metrics_and_logs_of_an_action_are_flushed_on_shutdown() {
     assert_eq!((named("rpc.system.name"), named("rpc.response.status_code")), ("grpc".to_owned(), "OK".to_owned()));
     assert_eq!((named("rpc.status_code"), named("server.address")), ("OK".to_owned(), "127.0.0.1".to_owned()));
     assert!(spans.iter().all(|span| span.trace_state == "ours=1,theirs=2"), "{spans:#?}");
+
     let decide = single_span(&spans, "decide");
     let commit = single_span(&spans, "commit");
     let batch = single_span(&spans, "commit batch");
@@ -126,10 +128,12 @@ async fn only_valid_trace_context_is_recorded() {
     let mut table = seat_and_deal(&mut client, 500).await;
     let good = format!("00-{TRACE}-{SPAN}-01");
     let bad = ["x".repeat(55), format!("00-{}-{SPAN}-01", "0".repeat(32)), good.to_uppercase(), format!("{good}-")];
+
     for given in bad.iter().chain([&good]) {
         act_with_trace(&mut client, &mut table, given).await;
     }
     assert_eq!(serve.terminate(), Some(0));
+
     let store = SqliteStore::open(&path).await.expect("a store");
     let hand = store.hand_id(table.table_id(), 1).await.expect("an answer").expect("the hand");
     let records = store.hand(hand).await.expect("the hand").records;

@@ -71,7 +71,9 @@ async fn otel_variables_select_where_traces_metrics_and_logs_are_sent() {
         let (b, address_b) = Collector::start().await;
         let given = variables.replace("@A", &format!("http://{address_a}"));
         let (_folder, serve) = serve_with(&given.replace("@B", &format!("http://{address_b}")));
+
         let log = run_once(serve).await;
+
         assert_eq!((&received_signals(&a)[..], &received_signals(&b)[..]), (at_a, at_b), "{variables}");
         assert!(log.contains(warning) && log.contains("not supported") != warning.is_empty(), "{variables}: {log}");
     }
@@ -84,6 +86,7 @@ async fn resource_is_percent_decoded_and_json_call_is_reported_as_connect() {
     let (_folder, mut serve) = serve_with(&format!("*_ENDPOINT=http://{collector} PROPAGATORS=none {attributes}"));
     serve.arg("--http-json");
     let serve = ServeProcess::spawn(serve);
+
     let request = format!(
         "POST /razz.dealer.v1.TableService/GetTable HTTP/1.1\r\nHost: {}\r\nContent-Type: application/json\r\n\
          traceparent: 00-{}-{}-01\r\nConnection: close\r\nContent-Length: 2\r\n\r\n{{}}",
@@ -91,6 +94,7 @@ async fn resource_is_percent_decoded_and_json_call_is_reported_as_connect() {
         "1".repeat(32),
         "1".repeat(16)
     );
+
     let mut socket = TcpStream::connect(serve.addr()).await.expect("serve listens");
     socket.write_all(request.as_bytes()).await.expect("sent");
     socket.read_to_end(&mut Vec::new()).with_timeout("the response").await.expect("read");
@@ -100,6 +104,7 @@ async fn resource_is_percent_decoded_and_json_call_is_reported_as_connect() {
     let resource = received.traces.lock().expect("no panic")[0].resource_spans[0].resource.clone().expect("a resource");
     let values = ["team", "k=", "service.name"].map(|name| attribute_text(&resource.attributes, name));
     assert_eq!(values, ["a,b c+d", "1", "razz-dealer"]);
+
     let span = received.spans().pop().expect("a span");
     let names = ["rpc.system.name", "rpc.status_code", "rpc.response.status_code"];
     let values = names.map(|name| attribute_text(&span.attributes, name));
@@ -155,7 +160,9 @@ async fn per_signal_headers_override_common_headers() {
     let (seen, address) = start_header_collector();
     let headers = "*_HEADERS=other=1,key=a+b%20c&= *_METRICS_HEADERS= *_TRACES_HEADERS=key=traces LOGS_EXPORTER=none";
     let (_folder, serve) = serve_with(&format!("*_ENDPOINT=http://{address} {headers}"));
+
     run_once(serve).await;
+
     let mut seen = seen.lock().expect("nobody panics here").clone();
     seen.sort();
     seen.dedup();

@@ -25,13 +25,16 @@ async fn r42_player_who_sits_out_via_another_dealer_is_folded_promptly() {
         let (one, other) = (open().await, open().await);
         one.set_up_tournament("", 3).await;
         let clocks = [&one, &other].map(|dealer| tokio::spawn(Arc::clone(&dealer.dealer).run_clock()));
+
         let hand = one.deal().await;
         let first = hand.view.legal.seat.expect("a turn");
         let sit_out = TableCommand::SetSittingOut { player: player(first.number() % 3 + 1), sitting_out: true };
         other.change(sit_out).await.expect("sat out");
         one.play(act(&hand, first, Action::BringIn)).await.expect("brought in");
+
         let events = eventually("the fold", async || one.hand_records(1).await.into_iter().nth(2)).await.events;
         assert!(matches!(events[..], [Event::TimedOut { away: true, .. }, Event::Folded { .. }]), "{events:?}");
+
         for clock in clocks {
             clock.abort();
         }

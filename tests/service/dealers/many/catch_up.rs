@@ -58,6 +58,7 @@ async fn table_command_returns_the_hand_as_another_dealer_left_it() {
     let second = TestDealer::open(&db, sealing_key(1)).await;
     second.dealer.deposit(player(4), chips(600), &context()).await.expect("a deposit");
     let mut hand = second.deal().await;
+
     for command in [
         TableCommand::TakeSeat { seat: None, player: player(4), chips: chips(500) },
         TableCommand::AddChips { player: player(4), chips: chips(100) },
@@ -83,6 +84,7 @@ async fn batched_reads_give_each_caller_its_own_result() {
     let unknown = TableId([9; 16]);
     let requests: Vec<_> = (1..=7).flat_map(|seen| [(TABLE, Seq(seen)), (unknown, Seq(seen))]).collect();
     let read = |&(table, seen): &(TableId, Seq)| reads.read_progress(table, hand.id, seen);
+
     // A caller that stops waiting must not take the others' results with it.
     _ = read(&requests[0]).now_or_never();
     for (&(table, seen), progress) in requests.iter().zip(join_all(requests.iter().map(read)).await) {

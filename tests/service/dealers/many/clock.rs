@@ -67,6 +67,7 @@ async fn r38_both_dealers_show_the_same_clock() {
     let (mut one, mut other) = (dealers[0].client().await, dealers[1].client().await);
     let mut table = SixMaxTable::new(1, 1000, NO_DELAY);
     set_up_table(&mut one, &mut table).await;
+
     // An update changes only the field in its mask.
     let clock = [4 * HOUR, 2 * HOUR, HOUR];
     let mut expected = [None; 3];
@@ -74,8 +75,10 @@ async fn r38_both_dealers_show_the_same_clock() {
         expected[index] = duration_ms(clock[index]);
         assert_eq!(update_clock(&mut other, &table, &[field], clock).await, expected, "{field}");
     }
+
     let hand = send_ok(&mut one, &table.deal(1)).await.hand.expect("a hand");
     assert_eq!(turn_hours(&hand), [6, 6, 2]);
+
     // Changing the settings does not affect the clock of the open hand.
     assert_eq!(update_clock(&mut one, &table, &FIELDS, [0; 3]).await, [None; 3]);
     assert_eq!(turn_hours(&table.get_hand(&mut other, "").await.expect("a hand")), [6, 6, 2]);
@@ -86,6 +89,7 @@ async fn r38_both_dealers_show_the_same_clock() {
         assert_eq!(disconnected_players(client, &table).await, [player.as_str()]);
         assert_eq!(turn_hours(&table.get_hand(client, "").await.expect("a hand")), [7, 7, 2]);
     }
+
     set_connected(&mut one, &table, &player, true).await;
     assert!(disconnected_players(&mut other, &table).await.is_empty());
 
@@ -121,6 +125,7 @@ async fn r38_r40_each_turn_times_out_once_after_dealer_is_killed() {
     let mut table = SixMaxTable::new(1, 1000, NO_DELAY);
     set_up_table(&mut one, &mut table).await;
     update_clock(&mut one, &table, &FIELDS, [1000, 100, 0]).await;
+
     let hand = send_ok(&mut one, &table.deal(1)).await.hand.expect("a hand");
     dying.kill();
     let turn = hand.turn.expect("a turn");

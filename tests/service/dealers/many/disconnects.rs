@@ -70,6 +70,7 @@ async fn play_with_disconnecting_callers(store: Arc<dyn Store>) {
         let sit = TableCommand::TakeSeat { seat: Some(seat), player, chips: chips(100_000) };
         dealer.change_table(TABLE, sit, &context(u32::from(number))).await.expect("a seat");
     }
+
     let mut bots = Bots::new(5);
     let mut dice = Dice::new(5, 5);
     let mut request = TableRequest::Deal { hand: 1 };
@@ -81,6 +82,7 @@ async fn play_with_disconnecting_callers(store: Arc<dyn Store>) {
         let sent = request.clone();
         let id = context(number);
         let call = tokio::spawn(async move { caller.play(TABLE, &id, &sent, &Viewer::Public).await.map(drop) });
+
         let spins = dice.below(200);
         if dice.chance(50) {
             tokio::time::sleep(Duration::from_micros(dice.below(2_000))).await;
@@ -90,6 +92,7 @@ async fn play_with_disconnecting_callers(store: Arc<dyn Store>) {
         }
         call.abort();
         let was_aborted = call.await.is_err();
+
         // Read the hand while the command may still be running, and again later. The cache must not stay behind the
         // store.
         let mut shown = dealer.table(TABLE, &Viewer::Public).await.ok().and_then(|table| table.hand);
@@ -98,10 +101,12 @@ async fn play_with_disconnecting_callers(store: Arc<dyn Store>) {
         if let Some(hand) = wait_for_catch_up(&dealer, after).await {
             shown = Some(hand);
         }
+
         hung_up += u32::from(was_aborted);
         committed_anyway += u32::from(was_aborted && after > before);
         let Some(hand) = shown else { continue };
         request = next_request(&mut bots, &hand);
+
         // A request that the view shows as legal must be accepted.
         if dice.chance(50) {
             let done = dealer.play(TABLE, &context(number + 10_000), &request, &Viewer::Public).await;
@@ -117,6 +122,7 @@ async fn play_with_disconnecting_callers(store: Arc<dyn Store>) {
             request = next_request(&mut bots, &done);
         }
     }
+
     println!("{hung_up} callers hung up, {committed_anyway} commands were done all the same");
     assert!(hung_up > 20 && committed_anyway > 0, "{hung_up} hung up, {committed_anyway} done all the same");
 }

@@ -75,6 +75,7 @@ async fn play_hands(fleet: &Fleet, dealers: usize, seed: u64) -> Observations {
     for request in table.setup_requests() {
         callers.send(&mut observed, &table, request).await;
     }
+
     for hand in 1..=HANDS {
         let deal = table.deal(hand);
         let mut done = callers.send(&mut observed, &table, deal).await;
@@ -85,6 +86,7 @@ async fn play_hands(fleet: &Fleet, dealers: usize, seed: u64) -> Observations {
                 assert_eq!((open.hand_number, open.status()), (hand, pb::HandStatus::PlayedOut));
                 break;
             };
+
             // The bot decides from the player's private view, which is read from another dealer.
             let player = turn.player_id.clone();
             let own = table.get_hand(callers.other(), &player).await.expect("a hand");
@@ -93,6 +95,7 @@ async fn play_hands(fleet: &Fleet, dealers: usize, seed: u64) -> Observations {
             done = callers.send(&mut observed, &table, act).await;
             done.hand = Some(table.get_hand(callers.other(), "").await.expect("a hand"));
         }
+
         let settle = table.settle(done.hand.as_ref().expect("a hand"));
         let done = callers.send(&mut observed, &table, settle).await;
         callers.read_views(&mut observed, &table, done.seq).await;
@@ -101,6 +104,7 @@ async fn play_hands(fleet: &Fleet, dealers: usize, seed: u64) -> Observations {
             callers.send(&mut observed, &table, add).await;
         }
     }
+
     let store = &*members[0].store;
     observed.records = read_table_and_hands(store, table.table_id()).await;
     collect_rake_and_transfers(&mut callers, &table, &mut observed).await;
@@ -110,6 +114,7 @@ async fn play_hands(fleet: &Fleet, dealers: usize, seed: u64) -> Observations {
         let wallet = callers.any().wallets.get_wallet(get).await.expect("an answer").into_inner().wallet;
         observed.balances.insert(player, wallet.expect("a wallet").balance);
     }
+
     shut_down(members).await;
     fleet.reconcile().await;
     observed
@@ -132,8 +137,10 @@ async fn three_dealers_give_the_same_results_as_one() {
     for seed in [21, 22] {
         let alone = Fleet::create().await;
         let together = Fleet::create().await;
+
         let one = play_hands(&alone, 1, seed).await;
         let three = play_hands(&together, 3, seed).await;
+
         assert_eq!(one.responses.len(), three.responses.len());
         for (one, three) in one.responses.iter().zip(&three.responses) {
             assert_eq!(one, three);

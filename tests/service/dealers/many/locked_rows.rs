@@ -48,8 +48,10 @@ async fn dealer_waits_only_once_for_a_locked_table() {
     leave_after_a_hand(&mut dealer, &[1, 2, 3]).await;
     let held = hold_lock(&db, "BEGIN; SELECT FROM tables FOR UPDATE").await;
     store.table_commits.store(0, Ordering::Relaxed);
+
     dealer.dealer.do_due().await;
     assert_eq!(store.table_commits.load(Ordering::Relaxed), 1);
+
     held.close().await.expect("released");
     dealer.close().await;
 }
@@ -62,8 +64,10 @@ async fn locked_wallet_does_not_block_next_deal() {
         dealer_with_players(&db, TableSettings { deal_after_ms: Some(0), ..settings().into() }, 4).await;
     leave_after_a_hand(&mut dealer, &[1]).await;
     let held = hold_lock(&db, "BEGIN; SELECT FROM wallets FOR UPDATE").await;
+
     dealer.dealer.do_due().await;
     assert_eq!(dealer.next_hand().await, 3);
+
     held.close().await.expect("released");
     dealer.close().await;
 }
@@ -75,6 +79,7 @@ async fn locked_table_does_not_delay_disconnects_at_other_tables() {
     let clock = Clock { time_to_act_ms: HOUR_MS, time_bank_ms: 0, reconnect_ms: HOUR_MS };
     let (test_dealer, store) = dealer_with_players(&db, Settings { clock, ..settings() }, 8).await;
     let held = hold_lock(&db, "BEGIN; SELECT FROM tables FOR UPDATE").await;
+
     let dealer = &test_dealer.dealer;
     let other = TableId([4; 16]);
     dealer.create_table(other, Settings { clock, ..settings() }.into(), &context()).await.expect("a table");
@@ -88,6 +93,7 @@ async fn locked_table_does_not_delay_disconnects_at_other_tables() {
         Presence::new(Arc::clone(dealer), table, player(number), || false).update(&shown(table).await);
         sleep(Duration::from_millis(10)).await;
     }
+
     eventually("the report of the lost connection", async || shown(other).await.tip != before).await;
     assert!(store.table_commits.load(Ordering::Relaxed) < 8, "it has waited for all players of the locked table");
     held.close().await.expect("released");

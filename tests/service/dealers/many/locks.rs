@@ -79,6 +79,7 @@ impl Worker {
         let amount = chips(1 + self.dice.below(60));
         let context = self.context();
         let dealer = Arc::clone(&self.dealer);
+
         let command = match self.dice.below(20) {
             0 => return dealer.deposit(player, amount, &context).await.map(drop),
             1 => return dealer.withdraw(player, amount, &context).await.map(drop),
@@ -137,6 +138,7 @@ async fn overlapping_tables_and_wallets_never_deadlock() {
         let context = first.context();
         first.dealer.create_table(table_id(number), settings().into(), &context).await.expect("a table");
     }
+
     let world = World::system();
     let until = world.now() + MIN_DURATION_MICROS;
     let done = Arc::new(AtomicU64::new(0));
@@ -162,11 +164,13 @@ async fn overlapping_tables_and_wallets_never_deadlock() {
         });
     }
     workers.join_all().await;
+
     let done = done.load(Ordering::Relaxed);
     let busy = busy.load(Ordering::Relaxed);
     println!("{done} commands done, {busy} told to come again");
     // Allow two such errors per worker, because a stall of the machine can affect all workers at once.
     assert!(busy.saturating_sub(2 * WORKERS) * 20 < done, "{done} commands done, {busy} told to come again");
+
     drop(first);
     shut_down(members).await;
     assert_eq!(count_deadlocks(&fleet).await, 0);
@@ -192,12 +196,14 @@ async fn is_blocked_by_lock(
     seconds: u64,
 ) -> bool {
     let held = lock_table_row(fleet, &tables[0]).await;
+
     let mut first = tokio::spawn(send_until_unlocked(client.clone(), requests.remove(0)));
     let others: Vec<_> =
         requests.into_iter().map(|request| tokio::spawn(send_until_unlocked(client.clone(), request))).collect();
     for other in others {
         other.await.expect("done");
     }
+
     let early = tokio::time::timeout(Duration::from_secs(seconds), &mut first).await;
     let waited = early.map(|done| done.expect("done")).is_err();
     held.close().await.expect("released");
@@ -228,8 +234,10 @@ async fn locked_table_still_accepts_mid_hand_actions() {
     for table in &mut tables {
         set_up_table(&mut client, table).await;
     }
+
     let deals = tables.iter_mut().map(|table| table.deal(1)).collect();
     assert!(is_blocked_by_lock(&fleet, &client, &tables, deals, 1).await, "a deal");
+
     let mut acts = Vec::new();
     for table in &mut tables {
         let hand = table.get_hand(&mut client, "").await.expect("a hand");
@@ -238,8 +246,10 @@ async fn locked_table_still_accepts_mid_hand_actions() {
     }
     // An action only inserts a row, so it does not need the table's row.
     assert!(!is_blocked_by_lock(&fleet, &client, &tables, acts, TIMEOUT.as_secs()).await, "an action");
+
     let changes = tables.iter_mut().map(|table| table.add_chips(1, 1)).collect();
     assert!(is_blocked_by_lock(&fleet, &client, &tables, changes, 1).await, "a change");
+
     let mut ends = Vec::new();
     for table in &mut tables {
         let mut hand = table.get_hand(&mut client, "").await.expect("a hand");
@@ -249,6 +259,7 @@ async fn locked_table_still_accepts_mid_hand_actions() {
         ends.push(table.settle(&hand));
     }
     assert!(is_blocked_by_lock(&fleet, &client, &tables, ends, 1).await, "an end");
+
     shut_down(members).await;
     fleet.reconcile().await;
 }
@@ -271,8 +282,10 @@ async fn deal_fails_as_unavailable_while_table_stays_locked() {
     for table in &mut tables {
         set_up_table(&mut client, table).await;
     }
+
     let mut stuck = tables.remove(0);
     let held = lock_table_row(&fleet, &stuck).await;
+
     let ended = Arc::new(AtomicBool::new(false));
     let neighbours = tables.into_iter().map(|mut busy| {
         let mut client = client.clone();
@@ -289,16 +302,20 @@ async fn deal_fails_as_unavailable_while_table_stays_locked() {
         })
     });
     let neighbours: Vec<_> = neighbours.collect();
+
     let deal = stuck.deal(1);
     let result = deal.send(&mut client).with_timeout("the refusal of the deal").await;
     ended.store(true, Ordering::SeqCst);
+
     let status = result.expect_err("nothing can be done");
     assert_eq!(reason(&status), "DATABASE_UNAVAILABLE", "{status:?}");
     for neighbour in neighbours {
         assert!(neighbour.await.expect("joined") > 1, "the neighbours go on");
     }
+
     held.close().await.expect("released");
     send_ok(&mut client, &deal).await;
+
     shut_down(members).await;
     fleet.reconcile().await;
 }
@@ -317,8 +334,10 @@ async fn locked_table_does_not_count_as_an_outage() {
     let mut worker =
         Worker { dealer: Arc::clone(&members[0].dealer), dice: Dice::new(1, 0), number: 1, request_count: 0 };
     let context = worker.context();
+
     let closed = worker.dealer.change_table(TableId(id), TableCommand::Close, &context).await;
     assert!(matches!(closed, Err(DealerError::Store(StoreError::Busy))), "{closed:?}");
+
     held.close().await.expect("released");
     drop(worker);
     shut_down(members).await;

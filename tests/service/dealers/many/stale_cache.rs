@@ -52,6 +52,7 @@ async fn dealer_with_stale_cache_accepts_legal_actions() {
     let mut table = SixMaxTable::new(4, 20_000, HOUR_MS);
     let mut bots = Bots::new(6);
     set_up_table(&mut ahead, &mut table).await;
+
     let mut late = 0;
     let mut hands = 0;
     // The stale dealer gets every fourth request, and is not notified of the others.
@@ -67,7 +68,9 @@ async fn dealer_with_stale_cache_accepts_legal_actions() {
             done = send_ok(&mut ahead, &request).await;
         }
     }
+
     assert!(late > 10 && hands >= 2, "{late} late acts, {hands} hands");
+
     shut_down(members).await;
     fleet.reconcile().await;
 }
@@ -97,6 +100,7 @@ async fn rejections_are_based_on_the_stored_state() {
     let mut again = pb::ActRequest { expected_seq: opened.seq, request_id: "again".to_owned(), ..act.clone() };
     let status = expect_rejection(behind.dealer.act(again.clone()).await, "NOT_YOUR_TURN");
     assert_eq!(turn_detail(&status), opened.hand.as_ref().expect("a hand").turn, "{status:?}");
+
     // A request with a stale `seq` is rejected, even though it matches the dealer's stale cache.
     let third = send_ok(&mut ahead, &next_request(&mut table, &mut bots, &opened)).await;
     let status = expect_rejection(behind.dealer.act(again.clone()).await, "HAND_CHANGED");
@@ -121,12 +125,14 @@ async fn rejections_are_based_on_the_stored_state() {
     };
     behind.tables.take_seat(sit(6, 5, "sit-5")).await.expect("the seat is free");
     expect_rejection(ahead.tables.take_seat(sit(6, 6, "sit-6")).await, "SEAT_TAKEN");
+
     // Whether a request changes anything depends on the stored state, not on the dealer's cache.
     assert!(set_sitting_out(&mut behind, &table, 1, true, "out").await);
     assert!(!set_sitting_out(&mut ahead, &table, 1, false, "back").await);
     assert!(set_sitting_out(&mut behind, &table, 1, true, "out again").await);
     let shown = table.get_table(&mut ahead, "").await.expect("a table");
     assert!(shown.players.iter().any(|player| player.sitting_out), "it is written");
+
     shut_down(members).await;
     fleet.reconcile().await;
 }

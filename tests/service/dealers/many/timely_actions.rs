@@ -42,6 +42,7 @@ async fn call_while_the_table_is_locked(time_to_act_ms: u32, at_another_dealer: 
         let take = TableCommand::TakeSeat { seat: Some(seat(number)), player: player(number), chips: chips(11) };
         test_dealer.change(take).await.expect("a seat");
     }
+
     let mut held = PgConnection::connect(&db.url()).await.expect("the server");
     let clock = tokio::spawn(Arc::clone(&test_dealer.dealer).run_clock());
     let dealt = test_dealer.deal().await;
@@ -55,6 +56,7 @@ async fn call_while_the_table_is_locked(time_to_act_ms: u32, at_another_dealer: 
     let send = async || dealer.play(TABLE, &context_with_id("call"), &call, &Viewer::Public).await;
     let (first, ()) = tokio::join!(send(), sleep(Duration::from_millis(u64::from(SHORT_TURN_MS) + 400)));
     assert!(matches!(first, Err(DealerError::AnswerUnread(_))), "the hand cannot be settled yet: {first:?}");
+
     held.close().await.expect("released");
     assert_eq!(send().await.expect("a repeat").view.status, Status::Settled);
     let events = first_hand_events(&test_dealer).await;
@@ -79,6 +81,7 @@ async fn r40_action_does_not_wait_for_blocked_table_command() {
     let db = TestDb::postgres().await;
     let (dealer, store) = dealer_with_slow_store(&db, with_clock(SHORT_TURN_MS, 0), Limits::default()).await;
     let bring_in = action_request(&dealer.deal().await, Action::BringIn);
+
     store.fail_next_commit();
     let slow = dealer.change(TableCommand::AddChips { player: player(1), chips: chips(7) });
     let action = async {
@@ -88,12 +91,15 @@ async fn r40_action_does_not_wait_for_blocked_table_command() {
         acted.expect("it does not wait for the other command").tip
     };
     let (slow, tip) = tokio::join!(slow, action);
+
     let slow = slow.expect("the chips are added").table;
     let now = dealer.table().await;
     assert_eq!((now.tip, now.hand.expect("the hand").tip), (slow.tip, tip), "the table has both");
+
     dealer.dealer.do_due().await;
     set_clock(&store, i64::from(SHORT_TURN_MS));
     assert_eq!(dealer.dealer.do_due().await, 1, "the next turn has a timer");
+
     dealer.close().await;
     db.reconcile().await;
 }
@@ -107,6 +113,7 @@ async fn r40_slow_commit_restarts_the_next_turns_clock() {
     // The first tick counts as an outage, which would restart the clock too.
     dealer.dealer.do_due().await;
     let bring_in = action_request(&dealer.deal().await, Action::BringIn);
+
     store.fail_next_commit();
     let slow = async {
         store.wait_for_fault().await;
@@ -114,6 +121,7 @@ async fn r40_slow_commit_restarts_the_next_turns_clock() {
         store.release();
     };
     tokio::join!(dealer.play(bring_in), slow).0.expect("an action");
+
     eventually("the end of the turn", async || dealer.hand_records(1).await.len() >= 3).await;
     clock.abort();
     assert!(matches!(dealer.hand_records(1).await[2].events[..], [Event::ClockRestarted { .. }]));
@@ -139,6 +147,7 @@ async fn r40_time_bank_is_not_charged_for_queueing() {
     let db = TestDb::postgres().await;
     let (dealer, store) = dealer_with_slow_store(&db, with_clock(600_000, HOUR_MS), Limits::default()).await;
     let bring_in = action_request(&dealer.deal().await, Action::BringIn);
+
     store.fail_next_commit();
     let slow = dealer.change(TableCommand::SetConnected { player: player(1), connected: true });
     let queued = async {
@@ -151,6 +160,7 @@ async fn r40_time_bank_is_not_charged_for_queueing() {
         tokio::join!(biased; dealer.play(bring_in), later).0
     };
     let (slow, queued) = tokio::join!(slow, queued);
+
     assert!(slow.is_ok() && queued.is_ok(), "{slow:?} {queued:?}");
     assert!(!first_hand_events(&dealer).await.iter().any(|event| matches!(event, Event::TimeBankUsed { .. })));
 }
@@ -165,6 +175,7 @@ async fn r40_action_rejected_for_overload_restarts_the_clock() {
     // The first tick counts as an outage, which would restart the clock too.
     dealer.dealer.do_due().await;
     let bring_in = action_request(&dealer.deal().await, Action::BringIn);
+
     store.fail_next_commit();
     let refused = async {
         store.wait_for_fault().await;
@@ -174,6 +185,7 @@ async fn r40_action_rejected_for_overload_restarts_the_clock() {
     };
     let context = context();
     let (_, refused) = tokio::join!(dealer.dealer.deposit(player(1), chips(1), &context), refused);
+
     assert!(matches!(refused, Err(DealerError::Crowded { .. })), "{refused:?}");
     eventually("the end of the turn", async || dealer.hand_records(1).await.len() >= 2).await;
     clock.abort();

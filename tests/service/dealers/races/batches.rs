@@ -23,6 +23,7 @@ async fn overlapping_batches_neither_deadlock_nor_lose_actions() {
         create_seated_table(&members[0].dealer, number, settled_at_once()).await;
         deal(&members[0].dealer, number, 1).await;
     }
+
     let mut results: Vec<ActionResults> = (1..=TABLES).map(|_| ActionResults::default()).collect();
     let mut bots = Bots::new(53);
     let mut rounds = 0;
@@ -54,6 +55,7 @@ async fn overlapping_batches_neither_deadlock_nor_lose_actions() {
         if acts.is_empty() {
             break;
         }
+
         let mut calls = JoinSet::new();
         for (dealer, number, next) in acts {
             calls.spawn(async move { (number, try_action(&dealer, table_id(number), &next).await) });
@@ -63,6 +65,7 @@ async fn overlapping_batches_neither_deadlock_nor_lose_actions() {
         }
         rounds += 1;
     }
+
     let mut done = 0;
     let mut late = 0;
     for (number, results) in (1..).zip(&results) {
@@ -71,6 +74,7 @@ async fn overlapping_batches_neither_deadlock_nor_lose_actions() {
     }
     println!("{done} actions done in {rounds} rounds, {late} too late");
     assert_eq!(late, (DEALERS - 1) * done, "of the dealers that act on the same state, one wins");
+
     shut_down(members).await;
     assert_eq!(count_deadlocks(&fleet).await, 0);
     fleet.reconcile().await;

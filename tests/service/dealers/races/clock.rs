@@ -38,11 +38,13 @@ async fn wrong_system_clock_does_not_shift_settlement_times() {
     let faulty = Arc::new(FaultyStore::new(Arc::clone(&store), Fault::Block, 0));
     let wrong = TestDealer::with_store(Arc::clone(&faulty) as Arc<dyn Store>, sealing_key(1), Decks::OsEntropy);
     let right = TestDealer::with_store(store, sealing_key(1), Decks::OsEntropy);
+
     for (first, ahead) in [(1, HOUR), (3, -HOUR)] {
         faulty.clock_offset.store(ahead, Ordering::Relaxed);
         play_out(&wrong.dealer, first, 1_800_000).await;
         play_out(&wrong.dealer, first + 1, 1).await;
         tokio::time::sleep(Duration::from_millis(10)).await;
+
         assert_eq!(settle_overdue_hands(&right).await, 1, "one hand was due");
         assert_eq!(settle_overdue_hands(&wrong).await, 0, "the other has half an hour left");
         let pending =

@@ -26,6 +26,7 @@ const HANDS: u64 = 8;
 async fn no_action_is_lost_when_a_hand_is_voided_concurrently() {
     let fleet = Fleet::create().await;
     let members = fleet.start_members(3, 51).await;
+
     let mut tables = JoinSet::new();
     for number in 1..=TABLES {
         let dealers = [0, 1, 2].map(|member: usize| Arc::clone(&members[member].dealer));
@@ -34,6 +35,7 @@ async fn no_action_is_lost_when_a_hand_is_voided_concurrently() {
             let mut results = [ActionResults::default(), ActionResults::default()];
             let mut dice = Dice::new(51, number.into());
             let mut voided = 0;
+
             for hand in 1..=HANDS {
                 deal(&dealers[usize::try_from(hand % 3).expect("small")], number, hand).await;
                 let [one, two] = &mut results;
@@ -48,6 +50,7 @@ async fn no_action_is_lost_when_a_hand_is_voided_concurrently() {
             (number, results, voided)
         });
     }
+
     let mut done = 0;
     let mut late = 0;
     let mut voided = 0;
@@ -60,6 +63,7 @@ async fn no_action_is_lost_when_a_hand_is_voided_concurrently() {
     }
     println!("{done} actions done, {late} too late, {voided} hands voided");
     assert!(done > 100 && late > 0 && voided > 0, "{done} actions done, {late} too late, {voided} hands voided");
+
     shut_down(members).await;
     assert_eq!(count_deadlocks(&fleet).await, 0);
     fleet.reconcile().await;
@@ -99,6 +103,7 @@ async fn concurrent_rebuys_never_force_a_settlement_retry() {
         }
         hands.push(hand.view.number);
     }
+
     let ended = Arc::new(AtomicBool::new(false));
     let mut flood = JoinSet::new();
     let rebuys: Vec<Arc<AtomicU64>> = (1..=TABLES).map(|_| Arc::default()).collect();
@@ -108,6 +113,7 @@ async fn concurrent_rebuys_never_force_a_settlement_retry() {
             flood.spawn(rebuy(dealer, number, place, Arc::clone(&ended), Arc::clone(rebuys)));
         }
     }
+
     for (number, rebuys) in (1..).zip(&rebuys) {
         // Wait until the settling dealer's cached table is stale. The rebuys continue during the settlement.
         let before = rebuys.load(Ordering::Relaxed);
@@ -117,6 +123,7 @@ async fn concurrent_rebuys_never_force_a_settlement_retry() {
     }
     ended.store(true, Ordering::Relaxed);
     flood.join_all().await;
+
     assert_eq!(store.end_commits.load(Ordering::Relaxed), u64::from(TABLES), "each settlement was decided once");
     test_dealer.close().await;
     shut_down(members).await;

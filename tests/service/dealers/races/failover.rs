@@ -90,11 +90,13 @@ async fn commits_never_build_on_records_lost_in_failover() {
         let dealt = deal(&ahead.dealer, number, 1).await;
         opened.push(act(&ahead.dealer, number, &dealt, Action::BringIn).await);
     }
+
     cluster.crash();
     copy_data_dir(&data, &saved);
     cluster.restart();
     // Give the writers time to notice the restart, so that it does not make the commits below fail.
     tokio::time::sleep(Duration::from_millis(2_500)).await;
+
     let lost = write_diverging_records(&ahead.dealer, &opened, Action::Call, "lost", 5).await;
     assert_eq!(lost[0].tip.seq.0, 3);
     let retry_context = context();
@@ -110,6 +112,7 @@ async fn commits_never_build_on_records_lost_in_failover() {
     std::fs::remove_dir_all(&data).expect("removed");
     copy_data_dir(&saved, &data);
     cluster.restart();
+
     let other = dealer_with_store(database.store().await);
     let instead = write_diverging_records(&other.dealer, &opened, Action::Fold, "instead", 7).await;
     assert_eq!(instead[0].tip.seq.0, 3, "as many records as were lost");

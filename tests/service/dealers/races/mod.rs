@@ -91,6 +91,7 @@ impl ActionResults {
             }
             *recorded.entry(origin.request_id).or_insert(0) += 1;
         }
+
         for (id, is_done) in &self.0 {
             assert_eq!(recorded.get(id).copied().unwrap_or(0), i32::from(*is_done), "records of action {id}");
         }

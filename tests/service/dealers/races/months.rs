@@ -49,12 +49,14 @@ async fn missing_partition_blocks_only_hands_of_that_month() {
     for number in 1..=3 * TABLES {
         create_seated_table(&now.dealer, number, settings()).await;
     }
+
     let mut requests = Vec::new();
     for number in 1..=TABLES {
         let hand = deal(&behind.dealer, number, 1).await;
         let act = next_action(&mut Bots::new(1), &hand).expect("somebody must open");
         requests.push((&behind, number, act));
     }
+
     for name in &names {
         run(&database.owner_url(), &format!("DROP TABLE {name}")).await;
     }
@@ -62,6 +64,7 @@ async fn missing_partition_blocks_only_hands_of_that_month() {
         let dealer = if number <= 2 * TABLES { &behind } else { &now };
         requests.push((dealer, number, TableRequest::Deal { hand: 1 }));
     }
+
     let mut calls = JoinSet::new();
     for (dealer, number, request) in requests {
         let dealer = Arc::clone(dealer);
@@ -71,11 +74,13 @@ async fn missing_partition_blocks_only_hands_of_that_month() {
             (number, context, request, result.map(drop))
         });
     }
+
     let (others, refused): (Vec<_>, Vec<_>) =
         calls.join_all().await.into_iter().partition(|(number, ..)| *number <= 2 * TABLES);
     for (number, _, request, result) in others {
         result.unwrap_or_else(|error| panic!("{request:?} at table {number}: {error}"));
     }
+
     store.maintain().await.expect("the partitions are made");
     for (number, context, request, result) in refused {
         let is_clear = |why: &str| why.contains("no partition") && why.contains("created soon");
@@ -88,6 +93,7 @@ async fn missing_partition_blocks_only_hands_of_that_month() {
             .await
             .expect("dealt after the maintenance");
     }
+
     for number in 1..=3 * TABLES {
         let whole = audit::verify_table(&*store, table_id(number)).await.expect("whole");
         assert_eq!(whole.hands, 1, "table {number}");

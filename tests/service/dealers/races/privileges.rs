@@ -95,11 +95,13 @@ async fn all_write_statements(conn: &mut PgConnection) -> Vec<String> {
                    WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'p') AND attnum > 0 \
                    AND NOT attisdropped ORDER BY 1, 2";
     let columns: Vec<(String, String)> = sqlx::query_as(columns).fetch_all(&mut *conn).await.expect("the columns");
+
     let mut statements = Vec::new();
     for (table, column) in &columns {
         statements.push(format!("UPDATE {table} SET {column} = {column}"));
         statements.push(format!("UPDATE {table} SET {column} = DEFAULT"));
     }
+
     let mut tables: Vec<&String> = columns.iter().map(|(table, _)| table).collect();
     tables.dedup();
     assert!(tables.len() >= 17, "eight tables, and a partition of three of them for each of three months: {tables:?}");
@@ -123,11 +125,13 @@ async fn dealer_role_cannot_create_chips_or_alter_records() {
     while done.hand.as_ref().is_some_and(|hand| hand.hand_number < 3) {
         done = send_ok(&mut client, &next_request(&mut table, &mut bots, &done)).await;
     }
+
     let server = url(&support::database::Database::server_url(), None, fleet.database.name());
     let mut conn = PgConnection::connect(&server).await.expect("a connection");
     // Act as if logged in with that role, without needing its password.
     sqlx::raw_sql("SET SESSION AUTHORIZATION razz_dealer").execute(&mut conn).await.expect("set");
     let before: String = sqlx::query_scalar(STATE_QUERY).fetch_one(&mut conn).await.expect("the state");
+
     let mut refused = 0;
     for sql in all_write_statements(&mut conn).await {
         match run_and_roll_back(&mut conn, &sql).await {
@@ -136,16 +140,19 @@ async fn dealer_role_cannot_create_chips_or_alter_records() {
         }
     }
     assert!(refused > 200, "{refused} statements were refused");
+
     for (violation, why) in VIOLATIONS {
         let result = run_and_roll_back(&mut conn, &expand_sql(violation)).await;
         assert!(result.as_ref().is_err_and(|error| error.contains(why)), "{violation}: {result:?}");
     }
     let after: String = sqlx::query_scalar(STATE_QUERY).fetch_one(&mut conn).await.expect("the state");
     assert_eq!(after, before);
+
     // A cashier may make the same transfer, which shows that only the missing role caused the rejection.
     let mut cashier = PgConnection::connect(&fleet.database.dealer_url()).await.expect("a connection");
     let deposit = expand_sql("transfer: '01-1', 3, 100, NULL, NULL, NULL");
     run_and_roll_back(&mut cashier, &deposit).await.expect("a cashier can bring chips in");
+
     cashier.close().await.expect("closed");
     conn.close().await.expect("closed");
     shut_down(members).await;

@@ -24,6 +24,7 @@ async fn retiring_a_key_does_not_delay_deals() {
     // Register a key that was once in use, but that no deck is sealed with any more.
     let known = format!("INSERT INTO deck_keys VALUES (decode('{}', 'hex'), false)", sealing_key(2).id());
     run(&db.url(), &known).await;
+
     let mut holder = PgConnection::connect(&db.url()).await.expect("the server");
     sqlx::raw_sql("BEGIN; SET LOCAL timezone = 'UTC'").execute(&mut holder).await.expect("begun");
     let month = "SELECT to_char(now() - interval '1 month', '\"hands_\"YYYY_MM')";
@@ -40,6 +41,7 @@ async fn retiring_a_key_does_not_delay_deals() {
         sqlx::query(waiting).fetch_optional(&mut holder).await.expect("the locks")
     })
     .await;
+
     for hand in 1..=10 {
         let play = async {
             dealer.deal().await;
@@ -48,9 +50,11 @@ async fn retiring_a_key_does_not_delay_deals() {
         play.with_timeout("a deal beside the search").await;
     }
     assert!(!retiring.is_finished(), "the search is still waiting");
+
     holder.close().await.expect("released");
     assert_eq!(retiring.await.expect("joined"), Ok(()));
     assert_eq!(owner.retire_key(&current).await, Err(StoreError::KeyNeeded), "it finds the new decks");
+
     dealer.deal().await;
     dealer.close().await;
     owner.close().await;
@@ -75,7 +79,9 @@ async fn key_retirement_waits_only_for_deck_writers() {
     let mut retire = command(&["keys", "retire", &old, "--database", &db.url()]);
     let mut retire = retire.stderr(Stdio::piped()).spawn().expect("the command");
     let mut warnings = lines_with_timeout(retire.stderr.take().expect("a pipe"));
+
     assert!(warnings.any(|line| line.starts_with("razz-dealer: warning: ") && line.contains(&format!("pid {pid} "))));
+
     writer.close().await.expect("released");
     assert!(wait(&mut retire, TIMEOUT).success());
 }

@@ -52,13 +52,16 @@ async fn second_of_two_racing_spends_fails_with_balance_too_low() {
     for number in 1..=2 {
         one.create_table(table_id(number), settings().into(), &context()).await.expect("a table");
     }
+
     for round in 0..30 {
         let attempts = [
             [Spending::Seat(1), Spending::Seat(2)],
             [Spending::Withdrawal, Spending::Withdrawal],
             [Spending::Seat(1), Spending::Withdrawal],
         ][round % 3];
+
         let results = tokio::join!(spend(one, attempts[0]), spend(other, attempts[1]));
+
         let (winner, refused) = match results {
             (Ok(()), Err(refused)) => (attempts[0], refused),
             (Err(refused), Ok(())) => (attempts[1], refused),
@@ -67,8 +70,10 @@ async fn second_of_two_racing_spends_fails_with_balance_too_low() {
         let is_balance_error = matches!(refused, DealerError::BalanceTooLow { balance: 0, .. });
         assert!(is_balance_error, "round {round}, {attempts:?}: {refused:?}");
         assert_eq!(razz_dealer::client::reason(&refused.into()), "BALANCE_TOO_LOW");
+
         undo(one, winner).await;
     }
+
     shut_down(members).await;
     fleet.reconcile().await;
 }
@@ -83,8 +88,10 @@ async fn table_id_cannot_collide_with_a_wallet() {
     let hash = Sha256::new().chain_update(b"razz.wallet.v1").chain_update("ann").finalize();
     let id = TableId(hash[..16].try_into().expect("16 bytes"));
     let ann = PlayerId::new("ann").expect("an id");
+
     dealer.dealer.create_table(id, settings().into(), &context()).await.expect("a table");
     let wallet = dealer.dealer.deposit(ann.clone(), chips(7), &context()).await.expect("a deposit");
+
     assert_eq!(wallet.balance, 7);
     assert_eq!(dealer.dealer.withdraw(ann, chips(7), &context()).await.expect("a withdrawal").balance, 0);
     dealer.close().await;

@@ -37,6 +37,7 @@ async fn failover_loses_no_commits() {
     let dealers: Vec<ServeProcess> =
         (0..2).map(|_| pair.fleet.serve_with(&pair.url_with_both(), &["--tlog-key-file", &key])).collect();
     let witness = Witness::start(&dealers.iter().map(ServeProcess::addr).collect::<Vec<_>>());
+
     let addrs = dealers.iter().map(|dealer| dealer.addr().to_string()).collect::<Vec<_>>().join(",");
     let journal_path = pair.fleet.path("journal");
     let path = journal_path.display().to_string();
@@ -66,6 +67,7 @@ async fn failover_loses_no_commits() {
     run(pair.first.url(), "SELECT pg_reload_conf()").await;
     let former = pair.url_on(&pair.first, "owner");
     let left_behind = count_records(&former).await;
+
     let RunOutput { code, out, err } = load.finish(Duration::from_mins(5));
     assert_eq!(code, Some(0), "{out}{err}");
     println!("{out}");
@@ -82,6 +84,7 @@ async fn failover_loses_no_commits() {
         assert!(!dealer.log().contains("forked"), "{}", dealer.log());
         assert_eq!(dealer.terminate(), Some(0));
     }
+
     let journal = journal::read(&journal_path);
     Records::from_postgres(&pair.fleet.database.owner_url()).await.assert_matches(&journal);
     println!("{} acknowledged commands are in the record of the new primary", journal.len());
@@ -105,6 +108,7 @@ async fn unreplicated_commit_is_never_signed() {
                    INSERT INTO wallet_records (player, seq, actor, request_id, amount, hash, bytes) \
                    VALUES ('lost', 1, '', '', 5, sha256(''), ''); SELECT razz_tlog_append(10)";
     run(&pair.fleet.database.dealer_url(), deposit).await;
+
     let result = log.run_once().await;
     assert!(matches!(result, Err(LogError::Store(_))), "{result:?}");
     assert_eq!(log.status().size, 0, "the feed does not get the leaf");
@@ -117,6 +121,7 @@ async fn unreplicated_commit_is_never_signed() {
     let sql = "SELECT (SELECT count(*) FROM tlog_leaves), split_part(checkpoint, E'\\n', 2) FROM tlog_head";
     let (leaves, signed): (i64, String) = sqlx::query_as(sql).fetch_one(&mut conn).await.expect("the head");
     assert_eq!((leaves, signed.as_str()), (1, "0"));
+
     // Turn off synchronous replication, or the test database could not be dropped.
     run(pair.first.url(), "ALTER SYSTEM SET synchronous_standby_names = ''").await;
     run(pair.first.url(), "SELECT pg_reload_conf()").await;

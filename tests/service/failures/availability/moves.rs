@@ -18,6 +18,7 @@ fn run_manual_block(section: &str, block: usize, fleet: &Fleet, [old, new]: [&Cl
     let manual = std::fs::read_to_string(support::root().join("docs/operate/postgres.md")).expect("the manual");
     let (_, rest) = manual.split_once(&format!("\n### {section}\n")).expect("the section");
     let (commands, _) = rest.split("```sh\n").nth(block).and_then(|it| it.split_once("```")).expect("the block");
+
     let commands = format!("razz-dealer() {{ \"$PROGRAM\" \"$@\"; }}; PATH=$BIN:$PATH\n{commands}");
     let mut shell = command_for("bash", &["-euo", "pipefail", "-c", &commands]);
     shell.current_dir(fleet.path("")).env("PROGRAM", command::program()).env("BIN", new.bin_dir());
@@ -25,6 +26,7 @@ fn run_manual_block(section: &str, block: usize, fleet: &Fleet, [old, new]: [&Cl
         shell.env(name, url(cluster.url(), Some("owner"), fleet.database.name()));
         shell.env(format!("{name}_SUPERUSER"), url(cluster.url(), None, fleet.database.name()));
     }
+
     let ended = shell.output_with_timeout().expect("bash");
     let [out, err] = [ended.stdout, ended.stderr].map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
     assert!(ended.status.success(), "{section}: {out}{err}");
@@ -38,6 +40,7 @@ async fn begin_play(client: &mut Client) -> String {
         client.wallets.deposit(deposit(number, 500)).await.expect("a deposit");
         client.tables.take_seat(take_seat(number, 500)).await.expect("a seat");
     }
+
     let mut hand = String::new();
     for number in 1..=4 {
         if number > 1 {
@@ -90,6 +93,7 @@ async fn migrate_restores_privileges_that_a_dump_omitted() {
     let new = start_empty_target(&fleet).await;
     let on_new = |role| url(new.url(), Some(role), fleet.database.name());
     run_manual_block("With a dump", 1, &fleet, [&old, &new]);
+
     let admin = url(new.url(), None, fleet.database.name());
     for (loss, repair) in [
         ("TABLE wallet_records DISABLE TRIGGER move_chips", "TABLE wallet_records ENABLE TRIGGER move_chips"),
@@ -101,6 +105,7 @@ async fn migrate_restores_privileges_that_a_dump_omitted() {
         assert!(refused.code == Some(2) && refused.err.contains("(1 in all)"), "{loss}: {}", refused.err);
         run(&admin, &format!("ALTER {repair}")).await;
     }
+
     let restores = || run_manual_block("Finish", 1, &fleet, [&old, &new]).contains("They are restored");
     assert_eq!([restores(), restores()], [true, false]);
     assert_eq!(list_privileges(&on_new("owner")).await, list_privileges(&fleet.database.owner_url()).await);
@@ -110,6 +115,7 @@ async fn migrate_restores_privileges_that_a_dump_omitted() {
     run(&on_new("owner"), "GRANT CREATE ON SCHEMA public TO dealer").await;
     let refused = command::run(&["migrate", "--database", &on_new("dealer")]);
     assert!(refused.code == Some(2) && refused.err.contains("as the owner"), "{}", refused.err);
+
     let serve = fleet.serve_with(&on_new("dealer"), &[]);
     serve.wait_for_log("REVOKE EXECUTE ON FUNCTION razz_move_chips() FROM PUBLIC");
     void_with_retries(&mut serve.client().await, &open).await;
@@ -129,6 +135,7 @@ async fn moving_database_by_logical_replication_loses_no_hands() {
     let serve = fleet.serve_with(&fleet.database.dealer_url(), &["--tlog-key-file", &fleet.start_log().0]);
     let mut client = serve.client().await;
     client.wallets.deposit(deposit(3, 1)).await.expect("a row for the first copy");
+
     run_manual_block("With logical replication", 1, &fleet, [&old, &new]);
     let open = begin_play(&mut client).await;
     run_manual_block("With logical replication", 2, &fleet, [&old, &new]);

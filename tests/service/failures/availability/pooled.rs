@@ -18,6 +18,7 @@ async fn dealer_behind_poolers_follows_failover() {
     let one = poolers[0].proxied_url(&pair.url_on(&pair.first, "dealer"));
     poolers[0].open_sessions(&one).await;
     let dealer = pair.fleet.serve_with(&one.replace(&first, &format!("{first},{second}")), &["--database-pooler"]);
+
     let mut client = dealer.client().await;
     let mut table = SixMaxTable::new(1, 20_000, NO_DELAY);
     let mut bots = Bots::new(3);
@@ -34,6 +35,7 @@ async fn dealer_behind_poolers_follows_failover() {
     for _ in 0..10 {
         (last, _) = send_with_retries(&mut client, &next_request(&mut table, &mut bots, &last)).await;
     }
+
     assert_eq!(dealer.terminate(), Some(0));
     pair.fleet.reconcile().await;
 }

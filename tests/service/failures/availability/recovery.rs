@@ -53,6 +53,7 @@ async fn play_resumes_after_point_in_time_recovery() {
     assert!(count_records(&fleet.database.owner_url()).await > expected, "there is something to go back from");
     drop(client);
     member.stop().await;
+
     let last = query_text(cluster.url(), "pg_walfile_name(pg_switch_wal())").await;
     let archived = format!("SELECT coalesce(last_archived_wal >= '{last}', false) FROM pg_stat_archiver");
     eventually("the archive", async || query_text(cluster.url(), &archived).await == "true").await;
@@ -71,6 +72,7 @@ async fn play_resumes_after_point_in_time_recovery() {
     let now = table.get_table(&mut client, "").await.expect("a table");
     assert_eq!(now.hand.as_ref().map(|hand| hand.seq), then.hand.as_ref().map(|hand| hand.seq));
     play_requests(&mut client, &mut table, &mut bots, Reply::with_hand(now.hand), 40).await;
+
     drop(client);
     member.stop().await;
     fleet.reconcile().await;

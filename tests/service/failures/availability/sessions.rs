@@ -60,6 +60,7 @@ async fn number_of_database_sessions_stays_bounded_while_standby_is_down() {
         pair.fleet.serve_with(url, &format!("{OPTIONS}{more}").split(' ').collect::<Vec<_>>())
     };
     let dealers: Vec<ServeProcess> = setups.iter().map(serve).collect();
+
     pair.second.crash();
     let mut callers = JoinSet::new();
     for ((name, ..), dealer) in setups.iter().zip(&dealers) {
@@ -71,6 +72,7 @@ async fn number_of_database_sessions_stays_bounded_while_standby_is_down() {
             ));
         }
     }
+
     let mut admin = PgConnection::connect(pair.first.url()).await.expect("the server");
     eventually("each dealer to say why its commits fail", async || {
         for (name, ..) in &setups {
@@ -80,6 +82,7 @@ async fn number_of_database_sessions_stays_bounded_while_standby_is_down() {
         dealers.iter().all(|dealer| dealer.log().contains("does not confirm commits"))
     })
     .await;
+
     // Sleep for longer than a dealer waits for a commit before it drops the connection.
     tokio::time::sleep(Duration::from_secs(4)).await;
     for (name, ..) in &setups {

@@ -45,10 +45,12 @@ async fn unreplicated_commit_is_not_acknowledged() {
         let status = request.send(&mut client).await.expect_err("no standby has it");
         assert_eq!((status.code(), reason(&status).as_str()), (Code::Unavailable, "OUTCOME_UNKNOWN"), "{status:?}");
     }
+
     cancelling.abort();
     pair.second.restart();
     assert_eq!(send_with_retries(&mut client, &act).await.0.seq, dealt.seq + 1, "done once");
     send_with_retries(&mut client, &rebuy).await;
+
     drop(client);
     member.stop().await;
     pair.fleet.reconcile().await;
@@ -77,6 +79,7 @@ async fn dealer_stuck_on_former_primary_stops_serving() {
     let (acted, waited) = send_with_retries(&mut client, &act).await;
     println!("the dealer that reaches both servers has changed over within {waited} ms");
     assert_eq!(acted.seq, dealt.seq + 1);
+
     let status = act.send(&mut other).await.expect_err("its server confirms nothing");
     assert_eq!(status.code(), Code::Unavailable, "{status:?}");
     // The dealer probes its server every second, and gives it two seconds to confirm a commit.
@@ -89,6 +92,7 @@ async fn dealer_stuck_on_former_primary_stops_serving() {
         assert_eq!(status.code(), Code::Unavailable, "{status:?}");
     }
     cut_off.wait_for_log("the server does not confirm commits");
+
     // Sessions that wait for a standby must not use up all connections of the server.
     let waiting =
         "DO $$ BEGIN ASSERT (SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep') < 12; END $$";
@@ -98,6 +102,7 @@ async fn dealer_stuck_on_former_primary_stops_serving() {
     for _ in 0..30 {
         last = send_ok(&mut client, &next_request(&mut table, &mut bots, &last)).await;
     }
+
     assert_eq!(cut_off.terminate(), Some(0));
     assert_eq!(free.terminate(), Some(0));
     pair.fleet.reconcile().await;

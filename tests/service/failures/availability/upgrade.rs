@@ -42,15 +42,19 @@ async fn old_dealers_keep_serving_during_compatible_migration() {
     let load = ["load", "--connect", &addrs, "--tables", "4", "--hands", "30", "--journal", &path, "--json"];
     let load = Process::start(&load);
     eventually("some load", async || std::fs::metadata(&journal_path).map_or(0, |file| file.len()) >= 20_000).await;
+
     run(&fleet.database.owner_url(), NEXT_MIGRATION).await;
+
     // An old dealer can still start on the new schema, and its `migrate` changes nothing.
     let third = fleet.serve();
     let migrated = command::run(&["migrate", "--database", &fleet.database.owner_url()]);
     assert!(migrated.code == Some(0) && migrated.out.contains("already has version"), "{}", migrated.err);
+
     let ended = load.finish(TIMEOUT);
     assert_eq!(ended.code, Some(0), "{}{}", ended.out, ended.err);
     let report: serde_json::Value = serde_json::from_str(&ended.out).expect("a report");
     assert_eq!((&report["retries"], &report["errors"]), (&0.into(), &serde_json::json!({})), "{report}");
+
     for dealer in [first, second, third] {
         assert_eq!(dealer.terminate(), Some(0));
     }
@@ -69,10 +73,12 @@ async fn add_newer_record(fleet: &Fleet, table: &SixMaxTable) {
     let store = fleet.database.store().await;
     let last = store.table(table.table_id()).await.expect("read").expect("a table").record;
     store.close().await;
+
     let record = pb::TableRecord::decode(&last.bytes[..]).expect("a record");
     let mut bytes = pb::TableRecord { format: FORMAT + 1, ..record }.encode_to_vec();
     bytes.extend(NEW_FIELD);
     let next = ChainedRecord::next(&Stream::Table(table.table_id()), last.tip(), bytes);
+
     let mut conn = PgConnection::connect(&fleet.database.dealer_url()).await.expect("the server");
     let sql = "WITH moved AS (UPDATE tables SET seq = seq + 1, hash = $2 WHERE id::text = $1 RETURNING id, seq) \
                INSERT INTO table_records (table_id, seq, actor, request_id, hash, bytes) \
@@ -94,6 +100,7 @@ async fn old_dealer_rejects_calls_that_need_a_newer_record_format() {
     }
     add_newer_record(&fleet, &tables[0]).await;
     let before = count_records(&fleet.database.owner_url()).await;
+
     for request in [tables[0].deal(1), tables[0].add_chips(1, 5), tables[0].leave(2)] {
         let status = request.send(&mut client).await.expect_err("it cannot know what the new field means");
         // `UNAVAILABLE` makes the caller retry, so that it eventually reaches a newer dealer.
@@ -102,6 +109,7 @@ async fn old_dealer_rejects_calls_that_need_a_newer_record_format() {
     let status = tables[0].get_table(&mut client, "").await.expect_err("nor can it show the table");
     assert_eq!((status.code(), reason(&status).as_str()), (Code::Unavailable, "RECORD_TOO_NEW"), "{status:?}");
     assert_eq!(count_records(&fleet.database.owner_url()).await, before, "nothing was done");
+
     send_ok(&mut client, &tables[1].deal(1)).await;
     drop(client);
     member.stop().await;

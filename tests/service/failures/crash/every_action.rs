@@ -64,9 +64,11 @@ async fn run_without_restarts(seed: u64) -> FinalState {
     for request in table.setup_requests() {
         request.send(&mut client).await.expect("seated");
     }
+
     while let Some(request) = next_request(&mut client, &mut table, &mut bots).await {
         request.send(&mut client).await.unwrap_or_else(|status| panic!("{request:?}: {status:?}"));
     }
+
     let view = decode_view(&table.get_hand(&mut client, "").await.expect("a hand"));
     let record = read_table_and_hands(service.store(), table.table_id()).await;
     service.shut_down().await.expect("a clean end");
@@ -81,6 +83,7 @@ fn run_with_restarts(storage: &Storage, seed: u64) -> (FinalState, u32) {
     for request in table.setup_requests() {
         instance.runtime.block_on(request.send(&mut instance.client)).expect("seated");
     }
+
     let mut starts = 1;
     loop {
         let step = async {
@@ -95,6 +98,7 @@ fn run_with_restarts(storage: &Storage, seed: u64) -> (FinalState, u32) {
         instance = begin();
         starts += 1;
     }
+
     let ended = async {
         let view = decode_view(&table.get_hand(&mut instance.client, "").await.expect("a hand"));
         final_state(view, read_table_and_hands(&*instance.store, table.table_id()).await)

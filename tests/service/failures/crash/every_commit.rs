@@ -99,6 +99,7 @@ fn run_scenario(storage: &Storage, number: u8, fault: Fault, nth: u64) -> FinalS
     let mut scenario = Scenario::new(number);
     let mut requests = 0;
     let mut instance = Instance::start(storage, decks(), fault, nth);
+
     while let Some(request) = instance.runtime.block_on(scenario.next_request(&mut instance.client)) {
         requests += 1;
         let sent = async {
@@ -117,6 +118,7 @@ fn run_scenario(storage: &Storage, number: u8, fault: Fault, nth: u64) -> FinalS
         };
         response.unwrap_or_else(|status| panic!("{fault:?} at {nth}, {request:?}: {status:?}"));
     }
+
     assert!(!instance.store.is_pending(), "there is no commit {nth}");
     let end =
         instance.runtime.block_on(read_final_state(&mut instance.client, &*instance.store, &scenario.table, requests));
@@ -128,6 +130,7 @@ async fn read_final_state(client: &mut Client, store: &dyn Store, table: &SixMax
     let view = decode_view(&table.get_hand(client, "").await.expect("a hand"));
     let id = table.table_id();
     assert_eq!(view.status, Status::Settled);
+
     let mut records = read_table_and_hands(store, id).await;
     let mut balances = Vec::new();
     for seat in seats() {
@@ -135,6 +138,7 @@ async fn read_final_state(client: &mut Client, store: &dyn Store, table: &SixMax
         balances.push(store.wallet(&player).await.expect("a wallet").1.balance);
         records.extend(read_wallet(store, &player).await);
     }
+
     let mut ids = BTreeSet::new();
     for (origin, happened) in records {
         // Skip the wallet's record of a buy-in or cash-out, because the table records the same request.
@@ -143,6 +147,7 @@ async fn read_final_state(client: &mut Client, store: &dyn Store, table: &SixMax
         }
     }
     assert_eq!(ids.len() as u64, requests, "each request was done");
+
     let stacks = view.seats.iter().map(|seat| seat.stack).collect();
     let at_table = store.table(id).await.expect("read").expect("a table").chips;
     FinalState { stacks, awards: view.awards, at_table, balances, requests }
@@ -153,6 +158,7 @@ fn crash_at_every_commit(storage: &Storage) {
     println!("{undisturbed:?}");
     assert!(undisturbed.awards.len() >= 3, "three levels of all-in: {:?}", undisturbed.awards);
     assert!(undisturbed.requests > 20, "{undisturbed:?}");
+
     let mut number = 0;
     for nth in 1..=undisturbed.requests {
         for fault in [Fault::HangBefore, Fault::HangAfter] {
@@ -160,6 +166,7 @@ fn crash_at_every_commit(storage: &Storage) {
             assert_eq!(run_scenario(storage, number, fault, nth), undisturbed, "{fault:?} at {nth}");
         }
     }
+
     let instance = Instance::start(storage, decks(), Fault::HangBefore, 0);
     let reconciled =
         instance.runtime.block_on(audit::reconcile(&*instance.store, None, &mut |_| {})).expect("reconciled");

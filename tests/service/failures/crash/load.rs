@@ -70,6 +70,7 @@ impl Caller {
         if let Some(request) = self.pending.last() {
             return request.clone();
         }
+
         let request = match &self.hand {
             _ if self.dice.chance(4) => self.table.add_chips(1 + u8::try_from(self.dice.below(6)).expect("a seat"), 10),
             Some(hand) if hand.status() == pb::HandStatus::PlayedOut => self.table.settle(hand),
@@ -105,6 +106,7 @@ impl Caller {
 /// position.
 async fn check_against_journal(database: &Path, journal: &Path) -> BTreeMap<TableId, Position> {
     Records::from_sqlite(database).await.assert_contains(&journal::read(journal));
+
     let store = SqliteStore::open(database).await.expect("the process is gone");
     let mut positions = BTreeMap::new();
     for number in 1..=TABLES {
@@ -114,6 +116,7 @@ async fn check_against_journal(database: &Path, journal: &Path) -> BTreeMap<Tabl
             positions.insert(id, position.expect("a table"));
         }
     }
+
     let reconciled = audit::reconcile(&store, None, &mut |_| {}).await.expect("reconciled");
     assert_eq!(reconciled.findings, []);
     store.close().await;
@@ -131,12 +134,14 @@ async fn acknowledged_commands_survive_sigkill_exactly_once() {
     let mut dice = Dice::new(17, 0);
     let mut retried = 0;
     let kills = support::sample::size("RAZZ_CRASH_KILLS", 2, 5_u16);
+
     for round in 0..kills {
         let serve = ServeProcess::start(&database);
         let mut playing = Vec::new();
         for caller in callers.drain(..) {
             playing.push(tokio::spawn(caller.play(serve.client().await, Arc::clone(&journal))));
         }
+
         let enough = retried + 60 + usize::try_from(dice.below(200)).expect("a small number");
         let plays = |playing: &[JoinHandle<Caller>]| playing.iter().any(|caller| !caller.is_finished());
         eventually("enough commands", async || {
@@ -147,6 +152,7 @@ async fn acknowledged_commands_survive_sigkill_exactly_once() {
         for caller in playing {
             callers.push(caller.await.expect("a caller"));
         }
+
         let before = check_against_journal(&database, &journal_path).await;
         retried = retry_acknowledged(&database, &journal_path, &journal, retried).await;
         assert_eq!(
@@ -155,6 +161,7 @@ async fn acknowledged_commands_survive_sigkill_exactly_once() {
             "round {round}: repeats change nothing"
         );
     }
+
     let hands = callers.iter().filter_map(|caller| Some(caller.hand.as_ref()?.hand_number)).sum::<i32>();
     let is_enough = retried > 50 * usize::from(kills) && hands > i32::from(kills);
     assert!(is_enough, "too little happened: {retried} requests, {hands} hands");
@@ -166,6 +173,7 @@ async fn retry_acknowledged(database: &Path, journal_path: &Path, journal: &Mute
     let serve = ServeProcess::start(database);
     let mut client = serve.client().await;
     let lines = journal::read(journal_path);
+
     for (_, id) in &lines[done..] {
         let (request, first) = journal.lock().expect("the journal").sent[id].clone();
         let now = expected_retry_reply(&mut client, &request, &first).await;
@@ -175,6 +183,7 @@ async fn retry_acknowledged(database: &Path, journal_path: &Path, journal: &Mute
             "{request:?} is answered with the present state"
         );
     }
+
     serve.kill();
     lines.len()
 }

@@ -95,6 +95,7 @@ async fn hand_resumes_after_sigkill_with_same_result() {
     for request in table.setup_requests() {
         send_and_record(&mut client, &mut journal, request).await;
     }
+
     let deal = table.deal(1);
     send_and_record(&mut client, &mut journal, deal).await;
     while decode_view(&table.get_hand(&mut client, "").await.expect("a hand")).street < Street::Fifth {
@@ -107,6 +108,7 @@ async fn hand_resumes_after_sigkill_with_same_result() {
     let serve = ServeProcess::start(&path);
     let mut client = serve.client().await;
     assert_eq!(all_views(&mut client, &table).await, before, "the hand stands as it stood");
+
     // Retry in reverse order, because a real caller would retry the last action first.
     for (request, first) in journal.iter().rev() {
         let now = expected_retry_reply(&mut client, request, first).await;
@@ -136,12 +138,14 @@ async fn hand_resumes_after_sigkill_with_same_result() {
 async fn read_deck_and_records(path: &Path, table: TableId) -> (Deck, Vec<ComparableRecord>) {
     let store = SqliteStore::open(path).await.expect("let go of");
     assert_eq!(audit::reconcile(&store, None, &mut |_| {}).await.expect("reconciled").findings, []);
+
     let mut key = path.to_owned().into_os_string();
     key.push(".key");
     let key = keyfile::load_or_create(Path::new(&key), &World::without_entropy()).expect("the key");
     let hand = store.hand_id(table, 1).await.expect("read").expect("the hand");
     let row = store.deck(hand).await.expect("read").expect("the sealed deck");
     let secret = key.open(hand.0, 1, &row.sealed).expect("the deck");
+
     let records = read_table_and_hands(&store, table).await;
     store.close().await;
     (secret.dealt().deck, records)
@@ -156,12 +160,14 @@ async fn replay_without_crash(
     let decks = Decks::Scripted(Arc::new(move |_, _| Some(deck.clone())));
     let service = Embedded::start(World::system(), decks).await.expect("a service");
     let mut client = Client::connect(service.addr()).await.expect("it listens");
+
     let mut hand_id = String::new();
     for (request, done) in journal {
         let response = send_ok(&mut client, &with_hand_id(request, &hand_id)).await;
         assert_eq!(comparable_response(&response), comparable_response(done), "{request:?}");
         hand_id = response.hand.map_or(hand_id, |hand| hand.hand_id);
     }
+
     let views = all_views(&mut client, table).await;
     let records = read_table_and_hands(service.store(), table.table_id()).await;
     service.shut_down().await.expect("a clean end");

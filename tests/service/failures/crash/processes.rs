@@ -149,6 +149,7 @@ impl Deployment {
         let written = || std::fs::metadata(&journal).map_or(0, |file| file.len());
         let before = written();
         let mut load = Process::start(&[&["load"], &args[..]].concat());
+
         let mut killed = 0;
         eventually("the first command of the load", async || written() > before).await;
         self.sleep_randomly(50, 200).await;
@@ -156,12 +157,14 @@ impl Deployment {
             self.kill_and_restart(victim).await;
             killed += 1;
         }
+
         let RunOutput { code, out, err } = load.finish(ROUND_TIMEOUT);
         assert_eq!(code, Some(0), "{victim:?}, after {killed} kills: {out}{err}");
         let report: serde_json::Value = serde_json::from_str(&out).unwrap_or_else(|why| panic!("{why}: {out}"));
         assert_eq!(report["hands"].as_u64(), Some(TABLES * HANDS), "{report}");
         assert!(report["retries"].as_u64() > Some(0), "no kill caused a retry: {report}");
         println!("{killed} kills of a {victim:?} in a round: {report}");
+
         for dealer in self.dealers.drain(..) {
             assert_eq!(dealer.terminate(), Some(0), "a clean shutdown");
         }
@@ -180,10 +183,12 @@ impl Deployment {
             ),
         };
         witness.assert_consistent(&logged);
+
         let store = self.store().await;
         let journal = journal::read(&self.folder.path().join("journal"));
         records.assert_matches(&journal);
         println!("{} lines of the journal are in the record, in {} streams", journal.len(), records.stream_count());
+
         let mut after = None;
         let mut tables = 0;
         loop {
@@ -199,6 +204,7 @@ impl Deployment {
         }
         assert_eq!(tables % TABLES, 0, "{tables} tables");
         store.close().await;
+
         let reconciled = run(&["reconcile", "--database", &url]);
         assert_eq!(reconciled.code, Some(0), "{}{}", reconciled.out, reconciled.err);
         let open = run(&["recover", "--dry-run", "--database", &url]);

@@ -75,6 +75,7 @@ async fn check_staff_calls(release_schema: i64, dealers: [&ServeProcess; 2]) -> 
     if release_schema < STAFF_SCHEMA {
         return requests;
     }
+
     for index in 0..2 {
         let (mut one, mut other) = (dealers[index].client().await, dealers[1 - index].client().await);
         let credit = deposit(1, 1);
@@ -83,6 +84,7 @@ async fn check_staff_calls(release_schema: i64, dealers: [&ServeProcess; 2]) -> 
             [&credit.request_id, &debit.request_id].map(|id| (format!("wallet {}", debit.player_id), id.clone())),
         );
         one.wallets.deposit(credit).await.expect("a wallet");
+
         let freeze = pb::SuspendPlayerRequest { block_withdrawals: true, ..suspend(1) };
         let end = reinstate(1);
         one.staff.suspend_player(freeze.clone()).await.expect("suspended");
@@ -92,8 +94,10 @@ async fn check_staff_calls(release_schema: i64, dealers: [&ServeProcess; 2]) -> 
         other.staff.suspend_player(freeze).await.expect("a late retry");
         one.wallets.withdraw(debit).await.expect("no longer blocked");
     }
+
     let mut client = dealers[0].client().await;
     client.staff.revoke_tokens(revoke("ann")).await.expect("revoked");
+
     let start_time = Some(prost_types::Timestamp { seconds: 1_000_000_000, nanos: 0 });
     let levels = vec![pb::Level { stakes: STAKES, duration: None }];
     let tournament = Some(pb::Tournament { start_time, levels, ..Default::default() });
@@ -107,6 +111,7 @@ async fn check_staff_calls(release_schema: i64, dealers: [&ServeProcess; 2]) -> 
     let table = pb::CreateTableRequest { request_id: "cup".to_owned(), ..create(TABLE, cup) };
     requests.insert((format!("table {TABLE}"), table.request_id.clone()));
     client.tables.create_table(table).await.expect("a table, or a retry");
+
     // A pause also writes a table record of format 5.
     let pause = pb::PauseTournamentRequest { table_id: TABLE.into(), reason: "dinner".into(), request_id: fresh_id() };
     client.staff.pause_tournament(pause).await.expect("paused");
@@ -129,6 +134,7 @@ async fn no_call_fails_during_rolling_upgrade_from_released_version() {
     run(&fleet.database.owner_url(), empty).await;
     expect_success(&fleet, release, &["migrate"]);
     let release_schema = oldest_allowed_schema(&fleet).await;
+
     let serve = |version: Version, number: usize| {
         let addr = addrs[number].to_string();
         let url = fleet.database.dealer_url();
@@ -144,6 +150,7 @@ async fn no_call_fails_during_rolling_upgrade_from_released_version() {
             serve(version, number)
         })
     };
+
     let (first, second) = (serve(release, 0), serve(release, 1));
     let both = format!("{},{}", addrs[0], addrs[1]);
     let journal_path = fleet.path("journal").display().to_string();
@@ -153,14 +160,17 @@ async fn no_call_fails_during_rolling_upgrade_from_released_version() {
     wait_for_more_hands(&fleet, &mut load).await;
     let mut requests = check_staff_calls(release_schema, [&first, &second]).await;
     let has_old_rules = hands_by_format(&fleet).await.1 == 0;
+
     expect_success(&fleet, command, &["migrate"]);
     start_log(fleet.database.store().await, &fleet.path("tlog-key")).await;
     let witness = Witness::start(&addrs);
     wait_for_more_hands(&fleet, &mut load).await;
+
     let first = replace(first, command, 0);
     wait_for_more_hands(&fleet, &mut load).await;
     requests.extend(check_staff_calls(release_schema, [&first, &second]).await);
     assert_eq!(open_a_case(&first).await, if release_schema < CASES_SCHEMA { "UPGRADE_NOT_FINISHED" } else { "" });
+
     // Until the upgrade is finished, a rollback is possible, and the release can audit everything that was written.
     let first = replace(first, release, 0);
     let (first, second) = (replace(first, command, 0), replace(second, command, 1));
@@ -168,6 +178,7 @@ async fn no_call_fails_during_rolling_upgrade_from_released_version() {
     expect_success(&fleet, release, &["reconcile"]);
     let (old, new) = hands_by_format(&fleet).await;
     assert_eq!(if has_old_rules { new } else { old }, 0, "the rules of the release stay in force");
+
     expect_success(&fleet, command, &["migrate", "--finish"]);
     wait_for_more_hands(&fleet, &mut load).await;
     requests.extend(check_staff_calls(release_schema, [&first, &second]).await);
@@ -184,11 +195,13 @@ async fn no_call_fails_during_rolling_upgrade_from_released_version() {
     );
     assert_eq!(report["errors"], serde_json::json!({}), "no call fails");
     assert!(hands_by_format(&fleet).await.1 >= 16, "the new rules are in force without a restart");
+
     assert_eq!([first.terminate(), second.terminate()], [Some(0); 2]);
     let requests = [journal::read(journal_path.as_ref()), Vec::from_iter(requests)].concat();
     Records::from_postgres(&fleet.database.owner_url()).await.assert_matches(&requests);
     witness.assert_consistent(&LogSnapshot::from_postgres(&fleet.database.owner_url()).await);
     expect_success(&fleet, command, &["reconcile"]);
+
     // The release must refuse to start, unless it already has the current schema.
     if release_schema < oldest_allowed_schema(&fleet).await {
         let refused =

@@ -80,12 +80,14 @@ async fn no_call_fails_during_rolling_restart() {
     let backend = Backend::Postgres(cluster.create_database().await, cluster);
     let mut deployment = Deployment::new(backend, tempfile::tempdir().expect("a folder"), 2).await;
     deployment.start();
+
     let mut callers = JoinSet::new();
     let stop = Arc::new(AtomicBool::new(false));
     for number in 1..=TABLES {
         let table = SixMaxTable::new(number, 100_000, HOUR_MS);
         callers.spawn(Caller::new(deployment.addrs(), number).play(table, Arc::clone(&stop)));
     }
+
     for _ in 0..count_from_env("RAZZ_RESTARTS", 3) {
         for _ in deployment.addrs().to_vec() {
             tokio::time::sleep(Duration::from_millis(500)).await;
@@ -94,6 +96,7 @@ async fn no_call_fails_during_rolling_restart() {
     }
     stop.store(true, Ordering::Relaxed);
     Caller::report(callers).await;
+
     let reconciled = run(&["reconcile", "--database", &deployment.url()]);
     assert_eq!(reconciled.code, Some(0), "{}{}", reconciled.out, reconciled.err);
 }

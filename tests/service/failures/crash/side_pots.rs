@@ -32,10 +32,12 @@ async fn each_pot_is_paid_once_despite_crashes(db: &TestDb) {
         client.wallets.deposit(deposit(seat, chips)).await.expect("a deposit");
         client.tables.take_seat(take_seat(seat, chips)).await.expect("a seat");
     }
+
     let mut hand = client.dealer.deal(deal(1)).await.expect("a deal").into_inner().hand.expect("a hand");
     while let Some(turn) = &hand.turn {
         (serve, client) = kill_and_restart(db, serve).await;
         assert_eq!(fetch_table(&mut client).await.hand.as_ref(), Some(&hand), "the hand is as it was");
+
         let boldest = [Action::Raise, Action::Bet, Action::Complete, Action::Call, Action::Show];
         let action = boldest.into_iter().find(|action| view(&hand).legal.offer(*action).is_some()).expect("an offer");
         let response = client.dealer.act(act(&hand, turn.seat, action)).await.expect("a legal action");
@@ -48,6 +50,7 @@ async fn each_pot_is_paid_once_despite_crashes(db: &TestDb) {
     for request in [first.clone(), first, settle(&hand.hand_id)] {
         (serve, client) = kill_and_restart(db, serve).await;
         let hand = client.dealer.settle(request).await.expect("a settlement").into_inner().hand.expect("a hand");
+
         assert_eq!((hand.status(), hand.seq), (pb::HandStatus::Settled, played_out + 1));
         assert_eq!(hand.pots.iter().map(|pot| pot.amount).collect::<Vec<_>>(), [33, 20]);
         assert!(hand.pots[1].winners.iter().all(|winner| winner.seat != 1), "the short stack has won the side pot");
@@ -55,6 +58,7 @@ async fn each_pot_is_paid_once_despite_crashes(db: &TestDb) {
         assert_eq!(stacks, hand.players.iter().map(|player| player.won).collect::<Vec<_>>());
         assert_eq!(stacks.iter().sum::<i64>(), 53);
     }
+
     serve.kill();
     db.reconcile().await;
 }

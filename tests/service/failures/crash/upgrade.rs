@@ -70,6 +70,7 @@ async fn current_and_next_versions_serve_together_during_rolling_upgrade() {
         assert_eq!(old.terminate(), Some(0));
         serve(next_version, number)
     };
+
     let (first, second) = (serve(command, 0), serve(command, 1));
     let mut callers = JoinSet::new();
     let stop = Arc::new(AtomicBool::new(false));
@@ -77,6 +78,7 @@ async fn current_and_next_versions_serve_together_during_rolling_upgrade() {
         callers.spawn(Caller::new(&addrs, number).play(SixMaxTable::new(number, 100_000, HOUR_MS), Arc::clone(&stop)));
     }
     sleep(PLAY_TIME).await;
+
     print!("{}", run_as_owner(&fleet, "migrate"));
     sleep(PLAY_TIME).await;
     let first = block_in_place(|| upgrade(first, 0));
@@ -89,6 +91,7 @@ async fn current_and_next_versions_serve_together_during_rolling_upgrade() {
     let deal = table.deal(1);
     assert_eq!(reason(&deal.send(&mut old).await.expect_err("an unknown field")), "RECORD_TOO_NEW");
     send_ok(&mut new, &deal).await;
+
     // Also add the new field to a table that is in play. That table's caller retries until it reaches the new dealer.
     Caller::new(&addrs[..1], 0).send(&rename_request(&SixMaxTable::new(1, 100_000, HOUR_MS))).await;
     sleep(PLAY_TIME).await;
@@ -97,6 +100,7 @@ async fn current_and_next_versions_serve_together_during_rolling_upgrade() {
     let shown = table.get_table(&mut second.client().await, "").await.expect("the table");
     assert_eq!(shown.settings.expect("settings").display_name, DISPLAY_NAME);
     sleep(PLAY_TIME).await;
+
     stop.store(true, Ordering::Relaxed);
     Caller::report(callers).await;
     print!("{}", run_as_owner(&fleet, "reconcile"));

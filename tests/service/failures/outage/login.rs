@@ -54,6 +54,7 @@ async fn unusual_database_passwords_are_accepted() {
     let methods = "host all admin all trust\nhost all plain all password\nhost all all all md5\n";
     std::fs::write(server.cluster.folder().join("data/pg_hba.conf"), methods).expect("written");
     server.restart();
+
     let forbidden = ["ace\u{1F0A1}", "tab\there", "\u{5D0}a", &"\u{1F0A1}".repeat(16)];
     let normalized = ["\u{FB01}ve\u{A0}e\u{301}\u{AD}"];
     let unlike_the_rfc = ["\u{AD}", "a\u{340}", "\u{5D0}\u{2122}\u{5D0}", &"\u{1F130}".repeat(17)];
@@ -63,6 +64,7 @@ async fn unusual_database_passwords_are_accepted() {
             assert_eq!(server.try_login(&format!("secret:{}", percent_encode(password)), query), Ok(()));
         }
     }
+
     let wrong =
         |password| server.try_login(&format!("secret:{}", percent_encode(password)), "").expect_err("a wrong password");
     assert_eq!(wrong("\u{1F0A1}"), wrong("other"), "an error says nothing about the password");
@@ -75,6 +77,7 @@ async fn unusual_database_passwords_are_accepted() {
     for login in ["a%2Cb:x", "%D7%90:x", "plain:x%09y", "holder:%E4", "holder"] {
         assert_eq!(server.try_login(login, "passfile=latin1"), Ok(()));
     }
+
     for login in ["plain:x%09y", "holder:%E4"] {
         assert!(server.try_login(login, "channel_binding=require").is_err_and(|error| error.contains("scram-sha-256")));
     }
@@ -88,6 +91,7 @@ async fn channel_binding_supports_rsa_and_ecdsa_certificates() {
     server.run_shell(
         "for k in rsa ed25519; do openssl req -x509 -newkey $k -nodes -subj /CN=$k -keyout $k -out $k.crt; done",
     );
+
     for (key, options, query) in [
         (PSS, "-sha256", "&sslmode=verify-full&sslrootcert=rsa.crt"),
         (PSS, "-sha384", "&sslmode=verify-full&sslrootcert=rsa.crt"),
@@ -100,6 +104,7 @@ async fn channel_binding_supports_rsa_and_ecdsa_certificates() {
         let sign = "openssl x509 -req -in server.csr -extfile names -out ../data/server.crt";
         server.run_shell(&format!("{sign} -CA {name}.crt -CAkey {key} {options}"));
         server.restart();
+
         match server.try_login("secret:a+b%23c", &format!("channel_binding=require{query}")) {
             Ok(()) => assert_ne!(key, "ed25519"),
             Err(error) => assert!(key == "ed25519" && error.contains("signed with RSA or ECDSA"), "{options}: {error}"),
@@ -124,6 +129,7 @@ async fn credentials_are_reloaded_for_each_connection() {
             eventually(what, async || dealer.client().await.wallets.deposit(deposit(1, 5)).await.is_ok()).await;
         }
     };
+
     run(server.cluster.url(), "ALTER ROLE secret PASSWORD 'new\tone'").await;
     server.write_private(".pgpass", b"*:*:*:secret:new\tone\n");
     all_reconnect("a login with the new password").await;
@@ -152,6 +158,7 @@ async fn no_libpq_variable_is_silently_ignored() {
         reconcile.env("PGHOST", "127.0.0.1").env("PGPORT", &first).envs(variables.iter().copied());
         Process::spawn(reconcile).finish(TIMEOUT)
     };
+
     for (query, target, is_refused) in [
         ("", "read-write", true),
         ("", "primary", true),
@@ -161,6 +168,7 @@ async fn no_libpq_variable_is_silently_ignored() {
         let ended = reconcile(query, &[("PGPORT", &second), ("PGTARGETSESSIONATTRS", target)]);
         assert_eq!(ended.err.contains("no server is the primary"), is_refused, "{query} {target}: {}", ended.err);
     }
+
     let ports = format!("{second},{first}");
     let ended = reconcile("", &[("PGHOST", "127.0.0.1,127.0.0.1"), ("PGPORT", &ports), ("PGTZ", "UTC")]);
     assert!(ended.code == Some(0) && !ended.err.contains("ignored"), "{}", ended.err);

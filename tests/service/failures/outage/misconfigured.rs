@@ -21,6 +21,7 @@ async fn misconfiguration_and_outage_have_different_exit_codes() {
     run(&server, &format!("CREATE DATABASE {empty}")).await;
     let name = database.name();
     let unreachable = "postgres://dealer@127.0.0.1:1/razz".to_owned();
+
     let cases: [(&str, String, i32, &[&str]); 8] = [
         ("reconcile", url(&server, Some("nobody_of_this_name"), name), 2, &["cannot be used", "nobody_of_this_name"]),
         ("reconcile", url(&server, Some("dealer"), "nowhere_of_this_name"), 2, &["cannot be used", "does not exist"]),
@@ -36,6 +37,7 @@ async fn misconfiguration_and_outage_have_different_exit_codes() {
         ("reconcile", unreachable.clone(), 3, &["the database is unreachable"]),
         ("migrate", unreachable, 3, &["the database is unreachable"]),
     ];
+
     for (verb, url, code, words) in cases {
         let ended = command::run(&[verb, "--database", &url]);
         assert_eq!(ended.code, Some(code), "{verb} {url}: {}{}", ended.out, ended.err);
@@ -44,6 +46,7 @@ async fn misconfiguration_and_outage_have_different_exit_codes() {
         }
         assert!(!ended.err.contains("at line"), "the error names a line of the server's source code: {}", ended.err);
     }
+
     run(&server, &format!("DROP DATABASE {empty}")).await;
 }
 
@@ -55,11 +58,13 @@ async fn store_error_includes_cause_from_postgres() {
     let admin = url(&Database::server_url(), None, database.name());
     let name = database.name();
     let store = PostgresStore::open(PostgresSettings::of(&[database.dealer_url()], true)).await.expect("a store");
+
     let limit = format!("ALTER DATABASE {name} CONNECTION LIMIT 0");
     let end = "SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity \
                WHERE datname = current_database() AND usename = 'dealer'";
     run(&admin, &limit).await;
     run(&admin, end).await;
+
     let why = store.wallet(&player(1)).await.expect_err("no connection").to_string();
     assert!(why.contains("too many connections") && !why.contains("127.0.0.1"), "{why}");
     store.close().await;
@@ -70,6 +75,7 @@ async fn store_error_includes_cause_from_postgres() {
     run(&admin, &format!("DO $$ DECLARE one text; BEGIN FOR one IN {revoke} LOOP EXECUTE one; END LOOP; END $$")).await;
     let store = database.connect().await;
     let (epoch, _) = store.wallet(&player(1)).await.expect("a wallet");
+
     let why = store.confirm(epoch).await.expect_err("no empty commit").to_string();
     assert!(why.contains("permission denied"), "{why}");
     store.close().await;

@@ -132,6 +132,7 @@ impl RelayedServer {
         call.request.send_data(grpc_frame(act), true).expect("sent");
         let response = call.response.with_timeout("an answer").await.expect("an answer");
         let millis = (World::system().now() - start) / 1000;
+
         let status = Status::from_header_map(response.headers()).expect("the database is silent");
         assert_eq!(
             (status.code(), reason(&status).as_str()),
@@ -159,6 +160,7 @@ impl RelayedServer {
                 (response.expect_err("the database is silent"), (World::system().now() - start) / 1000)
             })
         });
+
         let mut times = Vec::new();
         for call in calls.collect::<Vec<_>>() {
             let (status, millis) = call.with_timeout("an answer").await.expect("joined");
@@ -189,6 +191,7 @@ impl RelayedServer {
 async fn calls_fail_and_store_nothing_while_database_is_unreachable() {
     let mut server = RelayedServer::start(&[]).await;
     let before = server.record_counts().await;
+
     server.relay.cut();
     let act = server.next_request();
     let deposit = server.deposit("unreachable");
@@ -196,6 +199,7 @@ async fn calls_fail_and_store_nothing_while_database_is_unreachable() {
     // unknown, although nothing was stored.
     let error_reason = reason(&act.send(&mut server.client).await.expect_err("the database is unreachable"));
     assert!(["DATABASE_UNAVAILABLE", "OUTCOME_UNKNOWN"].contains(&error_reason.as_str()), "{error_reason}");
+
     for _ in 0..3 {
         server.expect_failure(&act, "DATABASE_UNAVAILABLE").await;
         server.expect_failure(&deposit, "DATABASE_UNAVAILABLE").await;
@@ -209,11 +213,13 @@ async fn calls_fail_and_store_nothing_while_database_is_unreachable() {
         );
     }
     assert_eq!(server.record_counts().await, before);
+
     server.relay.restore();
     server.last = send_ok(&mut server.client, &act).await;
     assert_eq!(server.get_hand().await.expect("a hand").seq, server.last.seq);
     send_ok(&mut server.client, &deposit).await;
     assert_eq!(server.record_counts().await, [before[0] + 1, before[1], before[2] + 1]);
+
     Box::pin(server.finish()).await;
 }
 
@@ -222,16 +228,19 @@ async fn calls_fail_and_store_nothing_while_database_is_unreachable() {
 async fn broken_idle_connection_never_causes_unknown_outcome() {
     let mut server = RelayedServer::start(&[]).await;
     let before = server.record_counts().await;
+
     server.relay.cut();
     tokio::time::sleep(Duration::from_millis(2_500)).await;
     let act = server.next_request();
     server.expect_failure(&act, "DATABASE_UNAVAILABLE").await;
     server.relay.restore();
+
     // Cut the connections again, and let the database come back before the next request. That request must not fail.
     tokio::time::sleep(Duration::from_millis(100)).await;
     server.relay.cut();
     server.relay.restore();
     tokio::time::sleep(Duration::from_millis(2_500)).await;
+
     assert_eq!(server.record_counts().await, before);
     server.last = send_ok(&mut server.client, &act).await;
     Box::pin(server.finish()).await;
@@ -241,6 +250,7 @@ async fn broken_idle_connection_never_causes_unknown_outcome() {
 #[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn retry_resolves_unknown_outcome_after_lost_commit_response() {
     let mut server = RelayedServer::with_options(&LONG_TIMEOUTS).await;
+
     for kind in 0..3 {
         let before = server.record_counts().await;
         // An action's batch is a single statement without a `COMMIT`, so the relay matches the request ID in its
@@ -251,12 +261,15 @@ async fn retry_resolves_unknown_outcome_after_lost_commit_response() {
             _ => (server.table.add_chips(1, 5), &b"COMMIT"[..], [0, 1, 1]),
         };
         let bytes = if bytes.is_empty() { request.id().as_bytes() } else { bytes };
+
         server.wait_for_idle_log().await;
         server.relay.drop_response_to(bytes);
         server.expect_failure(&request, "OUTCOME_UNKNOWN").await;
         server.relay.restore();
+
         let after = [before[0] + moved[0], before[1] + moved[1], before[2] + moved[2]];
         assert_eq!(server.record_counts().await, after, "{request:?} was done");
+
         let done = send_ok(&mut server.client, &request).await;
         assert_eq!(done.seq, [after[0], after[2], after[1]][kind]);
         assert_eq!(server.record_counts().await, after, "{request:?} was done once");
@@ -264,6 +277,7 @@ async fn retry_resolves_unknown_outcome_after_lost_commit_response() {
             server.last = done;
         }
     }
+
     Box::pin(server.finish()).await;
 }
 
@@ -276,19 +290,23 @@ async fn dealer_recovers_from_a_database_stall() {
         let act = server.next_request();
         server.last = send_ok(&mut server.client, &act).await;
     }
+
     for resume_connections in [true, false, true] {
         server.relay.stall();
         let act = server.next_request();
         let deposit = server.deposit(&format!("silent-{resume_connections}"));
+
         // The service reports a missed deadline with a reason.
         let Request::Act(act_request) = &act else { panic!("the hand has just begun: {act:?}") };
         server.expect_missed_deadline(act_request).await;
+
         // A call without a deadline must fail within the configured timeouts, even with many concurrent calls for one
         // table. Actions queue at their table, and each then waits for the database.
         for (number, millis) in server.fail_twelve_calls(&act, &deposit).await.into_iter().enumerate() {
             let limit = MAX_CALL_MS + if number % 3 == 0 { QUEUE_MS } else { MAX_CALL_MS };
             assert!(millis <= limit, "call {number} of twelve took {millis} ms");
         }
+
         if resume_connections {
             server.relay.restore();
         } else {
@@ -298,6 +316,7 @@ async fn dealer_recovers_from_a_database_stall() {
         server.send_with_retries(&deposit).await;
         assert_eq!(server.get_hand().await.expect("a hand").seq, server.last.seq);
     }
+
     Box::pin(server.finish()).await;
 }
 
@@ -309,8 +328,10 @@ async fn calls_time_out_promptly_when_database_stalls() {
     let act = server.next_request();
     let deposit = server.deposit("silent");
     let Request::Act(act_request) = &act else { panic!("the hand has just begun") };
+
     let millis = server.expect_missed_deadline(act_request).await;
     assert!((150..700).contains(&millis), "a deadline of 200 ms took {millis} ms");
+
     // The bound is twice the time that one call may take with these timeouts.
     let times = server.fail_twelve_calls(&act, &deposit).await;
     assert!(times.iter().all(|millis| *millis <= 8_800), "twelve calls took {times:?} ms");
@@ -328,11 +349,14 @@ async fn overloaded_dealer_rejects_commands_immediately() {
         tokio::spawn(async move { act.send(&mut client).await })
     };
     tokio::time::sleep(Duration::from_millis(200)).await;
+
     let start = World::system().now();
     let status = server.deposit("crowded").send(&mut server.client).await.expect_err("one is under way");
     let millis = (World::system().now() - start) / 1000;
+
     assert_eq!((status.code(), reason(&status).as_str()), (Code::ResourceExhausted, "OVERLOADED"));
     assert!(millis < 300, "refused after {millis} ms");
+
     server.relay.restore();
     server.last = match first.await.expect("joined") {
         Ok(done) => done,
@@ -354,11 +378,13 @@ async fn timed_out_statement_stores_nothing() {
     };
     void_latest_hand(&mut server.client, &server.table).await;
     server.client.tables.leave_seat(leave).await.expect("left");
+
     let mut holder = PgConnection::connect(&server.fleet.database.owner_url()).await.expect("the server");
     sqlx::raw_sql("BEGIN").execute(&mut holder).await.expect("begun");
     let sql = format!("SELECT FROM wallets WHERE player = '{}' FOR UPDATE", server.table.player(1));
     sqlx::raw_sql(AssertSqlSafe(sql)).execute(&mut holder).await.expect("held");
     let before = server.record_counts().await;
+
     let sit = Request::Sit(pb::TakeSeatRequest {
         table_id: server.table.id.clone(),
         seat: 1,
@@ -369,11 +395,13 @@ async fn timed_out_statement_stores_nothing() {
     });
     server.expect_failure(&sit, "DATABASE_UNAVAILABLE").await;
     assert_eq!(server.record_counts().await, before);
+
     // The failed request blocks nothing: the table is usable at once, and the wallet as soon as its lock is released.
     server.last = send_ok(&mut server.client, &server.table.deal(2)).await;
     holder.close().await.expect("released");
     send_ok(&mut server.client, &sit).await;
     let after = server.record_counts().await;
     assert_eq!([after[1], after[2]], [before[1] + 1, before[2] + 1]);
+
     Box::pin(server.finish()).await;
 }

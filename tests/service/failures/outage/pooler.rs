@@ -24,6 +24,7 @@ async fn two_dealers_stay_consistent_through_pooler() {
         members.push(fleet.start_member_with(settings.clone(), 41).await);
     }
     let clients = clients(&members);
+
     let mut playing = tokio::task::JoinSet::new();
     for number in 1..=8 {
         let mut clients = clients.clone();
@@ -32,6 +33,7 @@ async fn two_dealers_stay_consistent_through_pooler() {
             let mut table = SixMaxTable::new(number, 20_000, settle_after);
             let mut bots = Bots::new(u64::from(number));
             set_up_table(&mut clients[0], &mut table).await;
+
             let mut hands = 0;
             let mut calls = 0;
             let mut done = send_ok(&mut clients[1], &table.deal(1)).await;
@@ -46,6 +48,7 @@ async fn two_dealers_stay_consistent_through_pooler() {
             calls
         });
     }
+
     assert!(playing.join_all().await.into_iter().sum::<usize>() > 200);
     shut_down(members).await;
     fleet.reconcile().await;
@@ -62,10 +65,12 @@ async fn serve_works_with_database_pooler_option() {
     let mut table = SixMaxTable::new(1, 20_000, NO_DELAY);
     let mut bots = Bots::new(5);
     set_up_table(&mut client, &mut table).await;
+
     let mut done = send_ok(&mut client, &table.deal(1)).await;
     for _ in 0..60 {
         done = send_ok(&mut client, &next_request(&mut table, &mut bots, &done)).await;
     }
+
     assert_eq!(serve.terminate(), Some(0));
     let store = PostgresStore::open(pooler.settings(&fleet.database)).await.expect("a store");
     let reconciled = razz_dealer::audit::reconcile(&store, None, &mut |_| {}).await.expect("reconciled");
@@ -83,6 +88,7 @@ async fn repeated_migrations_through_pooler_leave_no_locks() {
     run(&fleet.database.owner_url(), "DROP SCHEMA public CASCADE; CREATE SCHEMA public").await;
     let owner = pooler.proxied_url(&fleet.database.owner_url());
     pooler.open_sessions(&owner).await;
+
     for migrate in [(); 3].map(|()| Process::start(&["migrate", "--database", &owner])) {
         let ended = migrate.finish(TIMEOUT);
         assert_eq!(ended.code, Some(0), "{}", ended.err);
@@ -90,6 +96,7 @@ async fn repeated_migrations_through_pooler_leave_no_locks() {
     for _ in 0..3 {
         assert_eq!(fleet.serve_with(&owner, &["--migrate", "--database-pooler"]).terminate(), Some(0));
     }
+
     let no_locks = "DO $$ BEGIN ASSERT NOT EXISTS (SELECT FROM pg_locks JOIN pg_database ON oid = database \
                     WHERE locktype = 'advisory' AND datname = current_database()); END $$";
     run(&fleet.database.owner_url(), no_locks).await;
@@ -106,9 +113,11 @@ async fn maintenance_creates_future_partitions_through_pooler() {
     let partitions: Vec<String> = sqlx::query_scalar(months).fetch_all(&mut owner).await.expect("the months");
     let next = partitions.iter().filter(|month| month.starts_with("hand_records_2")).max().expect("a month");
     run(&database.owner_url(), &format!("DROP TABLE {next}")).await;
+
     let store = PostgresStore::open(pooler.settings(&database)).await.expect("a store");
     store.maintain().await.expect("maintained");
     store.close().await;
+
     let again: Vec<String> = sqlx::query_scalar(months).fetch_all(&mut owner).await.expect("the months");
     assert_eq!(again, partitions);
     owner.close().await.expect("closed");

@@ -15,6 +15,7 @@ async fn dealer_without_database_is_alive_but_not_ready() {
     let ready = || block_in_place(|| command::run(&["health", "--connect", &addr]).code);
     let live = || block_in_place(|| command::run(&["health", "--live", "--connect", &addr]).code);
     assert_eq!((ready(), live()), (Some(0), Some(0)));
+
     for (is_reachable, expected) in [(false, Some(3)), (true, Some(0))] {
         if is_reachable {
             server.relay.restore();
@@ -25,5 +26,6 @@ async fn dealer_without_database_is_alive_but_not_ready() {
         eventually("a change of readiness", async || ready() == expected).await;
         assert_eq!((ready(), live()), (expected, Some(0)), "reachable: {is_reachable}");
     }
+
     Box::pin(server.finish()).await;
 }

@@ -35,10 +35,13 @@ async fn unresponsive_database_connections_are_replaced() {
     let playing = database.connect().await;
     wait_for_notification(&playing, &watching).await;
     let (epoch, _) = watching.wallet(&player(1)).await.expect("a wallet");
+
     relay.restore_for_new_connections();
+
     // This commit finds an unresponsive connection in the pool, and must open a new one.
     watching.confirm(epoch).await.expect("confirmed");
     wait_for_notification(&playing, &watching).await;
+
     playing.close().await;
     watching.close().await;
 }

@@ -23,6 +23,7 @@ async fn check_stalled_session_is_ended(fleet: &Fleet, settings: PostgresSetting
     set_up_table(&mut stalled.client.clone(), &mut table).await;
     // Catch up the signed log first, or the next `COMMIT` could be the log's.
     stalled.dealer.log().catch_up().await.expect("hashed");
+
     // Stall at the `COMMIT`, when both the table and the player's wallet are locked.
     relay.stop_at(b"COMMIT\0");
     let rebuy = table.add_chips(1, 5);
@@ -32,6 +33,7 @@ async fn check_stalled_session_is_ended(fleet: &Fleet, settings: PostgresSetting
         async move { rebuy.send(&mut client).await }
     });
     eventually("the COMMIT", async || relay.has_stopped()).await;
+
     let mut client = other.client.clone();
     for request in [table.add_chips(1, 7), table.deal(1), table.add_chips(2, 7)] {
         // Retry, because the lock may be held for longer than a single call waits.
@@ -41,12 +43,14 @@ async fn check_stalled_session_is_ended(fleet: &Fleet, settings: PostgresSetting
         })
         .await;
     }
+
     relay.restore();
     // The stalled dealer's caller gets an error, and can retry the request on any dealer.
     let status = call.await.expect("joined").expect_err("it was never committed");
     assert_eq!(status.code(), tonic::Code::Unavailable, "{status:?}");
     let before = table.get_table(&mut client, "").await.expect("a table").seq;
     assert_eq!(send_ok(&mut client, &rebuy).await.seq, before + 1);
+
     shut_down(vec![stalled, other]).await;
     fleet.reconcile().await;
 }
@@ -74,12 +78,14 @@ async fn audit_only_warns_about_an_action_stored_late() {
     server.keep_playing().await;
     let act = server.next_request();
     let mut client = server.client.clone();
+
     server.relay.stall();
     let stall = async {
         tokio::time::sleep(Duration::from_secs(7)).await;
         server.relay.restore();
     };
     server.last = tokio::join!(send_ok(&mut client, &act), stall).0;
+
     let audit = support::command::run(&["reconcile", "--database", &server.fleet.database.dealer_url()]);
     assert!(audit.code == Some(0) && audit.out.contains(" s late: its time is "), "{}{}", audit.out, audit.err);
     Box::pin(server.finish()).await;

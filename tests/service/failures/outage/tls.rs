@@ -88,6 +88,7 @@ async fn database_tls_trusts_only_configured_roots() {
     let server = TlsPostgres::start().await;
     server.install_in_home("right", &[("ca.crt", "root.crt")]);
     server.install_in_home("wrong", &[("other.crt", "root.crt")]);
+
     server.check_cases(&[
         ("dealer@127.0.0.1?sslmode=require", ""),
         ("dealer@127.0.0.1?sslmode=allow", ""),
@@ -137,6 +138,7 @@ async fn database_certificate_is_verified_over_ipv6() {
 async fn unusable_database_certificate_is_rejected_with_a_hint() {
     const FULL: &str = "dealer@localhost?sslmode=verify-full&sslrootcert=ca.crt";
     let server = TlsPostgres::start().await;
+
     server.switch_certificate(
         "own",
         &[
@@ -146,12 +148,15 @@ async fn unusable_database_certificate_is_rejected_with_a_hint() {
             ("dealer@127.0.0.1?sslmode=require&sslrootcert=ca.crt", "invalid peer certificate"),
         ],
     );
+
     server.switch_certificate("expired", &[("dealer@127.0.0.1?sslmode=require&sslrootcert=ca.crt", "xpired")]);
+
     // libpq would accept the common name in place of a `subjectAltName`.
     server.switch_certificate(
         "nameless",
         &[("dealer@localhost?sslmode=verify-ca&sslrootcert=ca.crt", ""), (FULL, CERTIFICATE_HINT)],
     );
+
     let text =
         Command::new("openssl").args(["x509", "-text", "-in"]).arg(server.path("manual.crt")).output_with_timeout();
     if String::from_utf8_lossy(&text.expect("openssl").stdout).contains("Version: 1") {
@@ -162,6 +167,7 @@ async fn unusable_database_certificate_is_rejected_with_a_hint() {
         );
     }
     server.check_cases(&[(FULL, CERTIFICATE_HINT)]);
+
     let recipe = server.connect(FULL).err.split('`').nth(1).expect("a command").replace("HOST", "localhost");
     let generated =
         Command::new("sh").args(["-c", &recipe]).current_dir(server.path("")).output_with_timeout().expect("a shell");
@@ -182,6 +188,7 @@ async fn database_login_honours_authentication_settings_in_url() {
         let utf16: Vec<u8> = format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
         server.write_private(&format!("wide-{name}"), &utf16);
     }
+
     server.check_cases(&[
         ("holder@127.0.0.1?sslcert=wide-holder.crt&sslkey=wide-holder.key&sslrootcert=wide-ca.crt", ""),
         ("secret@127.0.0.1?passfile=wide-passwords&sslrootcert=system SSL_CERT_FILE=wide-ca.crt", ""),
@@ -218,6 +225,7 @@ async fn database_login_honours_authentication_settings_in_url() {
     }
     drop(client);
     member.stop().await;
+
     let store = PostgresStore::open(PostgresSettings::new(&url)).await.expect("a store");
     eventually("a notification", async || store.moved(&[]).await.is_ok() && store.gets_announcements()).await;
     store.close().await;

@@ -28,6 +28,7 @@ fn multi_host_url_is_split_into_servers() {
         ("/razz?host=a,b,c&port=1,2", &[]),
         ("db:65536/razz", &[]),
     ];
+
     for (given, expected) in cases {
         let servers = match DatabaseUrl::parse(&format!("postgres://{given}")) {
             Ok(DatabaseUrl::Postgres(url)) => {
@@ -72,6 +73,7 @@ async fn no_database_url_parameter_is_silently_ignored() {
     let socket = socket.display();
     let silent = TcpListener::bind("127.0.0.1:0").expect("a port");
     let with = |query: &str| format!("{url}?{query}");
+
     let harmless = "connect_timeout=10&channel_binding=prefer&gssencmode=disable&client_encoding=UTF8&sslcompression=0\
                     &load_balance_hosts=random&krbsrvname=postgres&replication=false&target_session_attrs=any";
     let cases = [
@@ -92,11 +94,13 @@ async fn no_database_url_parameter_is_silently_ignored() {
         (with("sslmode=require"), 2, "does not support TLS"),
         (with("sslmod=require"), 2, "unknown parameter, sslmod"),
     ];
+
     for (url, code, words) in cases {
         let ended = run(&["reconcile", "--database", &url, "--database-wait-ms", "30000"]);
         let is_right = ended.err.contains(words) && (code != 0 || ended.err.contains("warning") != words.is_empty());
         assert!(ended.code == Some(code) && is_right, "{url}: {:?} {}", ended.code, ended.err);
     }
+
     // Without `connect_timeout`, `migrate` would wait forever for this unresponsive server.
     let silent = format!("postgres://owner@{}/razz?connect_timeout=2", silent.local_addr().expect("an address"));
     let ended = run(&["migrate", "--database", &silent]);
@@ -123,14 +127,17 @@ fn start_and_stop_in(folder: &Path, database: &str) -> String {
 fn new_sqlite_file_name_omits_the_query_string() {
     let folder = tempfile::tempdir().expect("a folder");
     let has = |name: &str| folder.path().join(name).exists();
+
     assert!(!start_and_stop_in(folder.path(), "sqlite://new.db?mode=rwc").contains("literally"));
     assert!(has("new.db") && has("new.db.key") && !has("new.db?mode=rwc"));
+
     for name in ["", ".key"] {
         let [from, to] = [format!("new.db{name}"), format!("old.db?mode=rwc{name}")];
         std::fs::copy(folder.path().join(from), folder.path().join(to)).expect("a copy");
     }
     assert!(start_and_stop_in(folder.path(), "sqlite://old.db?mode=rwc").contains("literally named"));
     assert!(!has("old.db") && !has("old.db.key"));
+
     for (url, expected, words) in [
         ("sqlite://old.db?mode=rwc", 0, "literally named"),
         ("sqlite:new.db?mode=rw&cache=shared", 0, ""),

@@ -44,6 +44,7 @@ async fn racing_settlements_settle_each_hand_once() {
     }
     tokio::time::sleep(Duration::from_millis(10)).await;
     let before = stored_position(&members, &tables[11]).await;
+
     let requests: Vec<Request> = tables.iter_mut().map(BotTable::settle_request).collect();
     let callers = requests.iter().cloned().map(|request| {
         let mut client = client.clone();
@@ -56,6 +57,7 @@ async fn racing_settlements_settle_each_hand_once() {
     for caller in callers {
         responses.push(caller.await.expect("an answer"));
     }
+
     let mut automatic = 0;
     for ((table, request), response) in tables.iter().zip(&requests).zip(&responses) {
         let settled = settlements(&*members[0].store, table.id()).await;
@@ -71,6 +73,7 @@ async fn racing_settlements_settle_each_hand_once() {
             (Some(false), u64::try_from(response.seq).expect("a seq"))
         );
     }
+
     assert_eq!(
         stored_position(&members, &tables[11]).await.hand.seq,
         before.hand.seq.next(),
@@ -78,6 +81,7 @@ async fn racing_settlements_settle_each_hand_once() {
     );
     assert_eq!(counts.0 + counts.1 + counts.2, automatic, "each says what it has done itself: {counts:?}");
     assert_eq!(settle_overdue(&members[2]).await, 0, "nothing is left");
+
     shut_down(members).await;
     fleet.reconcile().await;
 }
@@ -94,12 +98,15 @@ async fn running_dealers_settle_overdue_hand_exactly_once() {
         table.seat_players(&mut client).await;
         table.play_out(&mut client).await;
     }
+
     let store = fleet.database.store().await;
     let is_settled = async || !settlements(&*store, soon.id()).await.is_empty();
     eventually_within(Duration::from_secs(15), "the settlement of an overdue hand", is_settled).await;
     tokio::time::sleep(Duration::from_millis(2_500)).await;
+
     assert_eq!(settlements(&*store, soon.id()).await.len(), 1);
     assert!(settlements(&*store, later.id()).await.is_empty());
+
     store.close().await;
     for serve in serves {
         assert_eq!(serve.terminate(), Some(0));
@@ -134,22 +141,27 @@ async fn changing_settle_after_does_not_affect_hand_already_dealt() {
     table.seat_players(&mut client).await;
     table.play_out(&mut client).await;
     let due = settlement_time(&members[0], &table).await.expect("it is settled some time");
+
     send_ok(&mut client, &set_settle_after(&table, 1, "sooner")).await;
     tokio::time::sleep(Duration::from_millis(50)).await;
+
     assert_eq!(settlement_time(&members[0], &table).await, Some(due), "other settings do not move it");
     for member in &members {
         assert_eq!(settle_overdue(member).await, 0, "nothing is settled before its time");
     }
     table.settle(&mut client).await;
+
     // The next hand starts with the new `settle_after`, and a change during that hand does not affect it.
     table.last = Some(send_ok(&mut client, &table.six_max.deal(2)).await);
     send_ok(&mut client, &set_settle_after(&table, HOUR_MS, "later")).await;
     table.play_out(&mut client).await;
     tokio::time::sleep(Duration::from_millis(50)).await;
     assert_eq!(settle_overdue(&members[1]).await, 1);
+
     table.play_out(&mut client).await;
     tokio::time::sleep(Duration::from_millis(50)).await;
     assert_eq!(settle_overdue(&members[1]).await, 0, "the third hand waits for an hour");
+
     shut_down(members).await;
     fleet.reconcile().await;
 }
@@ -164,13 +176,16 @@ async fn caller_request_id_cannot_block_automatic_settlement() {
     let mut client = clients(&members).remove(0);
     let mut table = BotTable::new(1, 1);
     table.seat_players(&mut client).await;
+
     let Request::Deal(mut deal) = table.six_max.deal(1) else { panic!("a deal") };
     deal.request_id = dealer_origin().1;
     table.last = Some(send_ok(&mut client, &Request::Deal(deal)).await);
     table.play_out(&mut client).await;
     tokio::time::sleep(Duration::from_millis(10)).await;
+
     assert_eq!(settle_overdue(&members[0]).await, 1);
     assert_eq!(settlements(&*members[0].store, table.id()).await, [dealer_origin()]);
+
     shut_down(members).await;
     fleet.reconcile().await;
 }

@@ -15,6 +15,7 @@ async fn recover_command_uses_database_clock_to_find_due_hands() {
     dealer.play_out(hand).await;
     dealer.close().await;
     assert_prints(&run_recover(&db, &[]), &["0 are due\n0 settled"]);
+
     // Move the database's clock past the hand's `settle_after`. Other databases are unaffected, as each has its own
     // catalog.
     let ahead = ["now", "clock_timestamp", "statement_timestamp"].map(|clock| {
@@ -26,5 +27,6 @@ async fn recover_command_uses_database_clock_to_find_due_hands() {
         )
     });
     database::run(&database::url(&Database::server_url(), None, fleet.database.name()), &ahead.concat()).await;
+
     assert_prints(&run_recover(&db, &[]), &["1 are due\n1 settled"]);
 }

@@ -28,6 +28,7 @@ async fn play_folded_hand(test_dealer: &TestDealer, table: TableId) {
         let sit = TableCommand::TakeSeat { seat: Some(seat(number)), player: player(number), chips: chips(20) };
         test_dealer.dealer.change_table(table, sit, &context()).await.expect("a seat");
     }
+
     let mut hand = test_dealer
         .dealer
         .play(table, &context(), &TableRequest::Deal { hand: 1 }, &Viewer::Public)
@@ -56,11 +57,13 @@ async fn damaged_tables_do_not_block_other_settlements() {
     for number in 1..=2 {
         test_dealer.dealer.deposit(player(number), chips(10_000), &context()).await.expect("a deposit");
     }
+
     // Only the last table stays undamaged. It is due last, and has the highest ID.
     for number in 1..=DAMAGED_TABLES + 1 {
         play_folded_hand(&test_dealer, table_id(number)).await;
     }
     test_dealer.close().await;
+
     let intact = table_id(DAMAGED_TABLES + 1);
     let sql = format!(
         "UPDATE hand_records SET bytes = x'00' WHERE hand IN (SELECT hand FROM hands WHERE table_id <> x'{}')",
@@ -82,15 +85,18 @@ async fn damaged_tables_do_not_block_other_settlements() {
     let test_dealer = open_dealer(&path).await;
     let mut idle = IdleHands::default();
     let round = test_dealer.dealer.settle_overdue(&mut idle).await.expect("looked at");
+
     let failed: Vec<TableId> = round.failed.iter().map(|(table, ..)| *table).collect();
     assert_eq!(failed, (1..=DAMAGED_TABLES).map(table_id).collect::<Vec<_>>(), "each damaged table is reported");
     assert_eq!(round.settled, 1);
     let latest = position(&*test_dealer.store, intact).await.latest.expect("a hand");
     assert!(!latest.is_open, "it is settled");
+
     // A hand whose settlement has just failed is not retried immediately, and not reported again.
     let again = test_dealer.dealer.settle_overdue(&mut idle).await.expect("looked at");
     assert_eq!((again.settled, again.failed.len()), (0, 0));
     test_dealer.close().await;
+
     let output = run(&["recover", "--database", &address]);
     assert_eq!(output.code, Some(1), "{}{}", output.out, output.err);
     assert!(output.out.contains(&format!("table {} hand 1: cannot be read: ", table_id(1))), "{}", output.out);

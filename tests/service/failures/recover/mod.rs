@@ -37,6 +37,7 @@ async fn recover_command_leaves_hands_open_until_they_are_due(db: &TestDb) {
     for table in &mut tables {
         table.seat_players(&mut client).await;
     }
+
     let dealt = send_ok(&mut client, &tables[0].six_max.deal(1)).await;
     let opening = next_request(&mut tables[0].six_max, &mut tables[0].bots, &dealt);
     tables[0].last = Some(send_ok(&mut client, &opening).await);
@@ -51,6 +52,7 @@ async fn recover_command_leaves_hands_open_until_they_are_due(db: &TestDb) {
     let waits = line(0, &format!("waits for seat {}\n", shown[0].turn.as_ref().expect("somebody's turn").seat));
     let later = line(1, "played out: due for settlement in 35");
     let counts = "1 wait for a player, 1 are played out and wait for Settle, 0 are due\n0 settled";
+
     let dry = run_recover(db, &["--dry-run"]);
     assert_prints(&dry, &[&waits, &later, counts, "0 settled (dry run)\n"]);
     assert!(!dry.out.contains(&tables[2].six_max.id), "a table without a hand is not listed: {}", dry.out);
@@ -68,11 +70,13 @@ async fn recover_command_leaves_hands_open_until_they_are_due(db: &TestDb) {
         let now = pb::Hand { settle_time: shown.settle_time, ..now };
         assert_eq!(&now, shown, "the hand has not changed");
     }
+
     tables[0].play_out(&mut client).await;
     for table in &mut tables[..2] {
         table.settle(&mut client).await;
     }
     assert_eq!(serve.terminate(), Some(0));
+
     assert_prints(&run_recover(db, &["--dry-run"]), &["0 wait for a player, 0 are played out", "0 are due"]);
     for table in &tables[..2] {
         let settled = settlements(&*db.store().await, table.id()).await;
@@ -93,20 +97,24 @@ async fn recover_command_settles_only_hands_that_are_due(db: &TestDb) {
         table.play_out(&mut client).await;
     }
     serve.kill();
+
     let before = positions(db, &tables).await;
     assert_prints(&run_recover(db, &[]), &["played out: due for settlement in", "0 settled\n"]);
     assert_eq!(positions(db, &tables).await, before, "no hand is settled before it is due");
+
     tokio::time::sleep(Duration::from_millis(u64::from(AFTER))).await;
     assert_prints(&run_recover(db, &["--dry-run"]), &["played out: due for settlement", "1 are due", "dry run"]);
     assert_eq!(positions(db, &tables).await, before, "a dry run changes nothing");
     assert_prints(&run_recover(db, &[]), &["1 are due", "1 settled\n"]);
     assert_prints(&run_recover(db, &[]), &["0 are due", "0 settled\n"]);
+
     let store = db.store().await;
     let own = ("dealer".to_owned(), "settle".to_owned());
     assert_eq!(settlements(&*store, tables[0].id()).await, [own]);
     assert_eq!(settlements(&*store, tables[1].id()).await, [], "this hand has an hour");
     store.close().await;
     db.reconcile().await;
+
     // A `Settle` call for the settled hand still succeeds, and play continues at the table.
     let serve = db.serve();
     let mut client = serve.client().await;
@@ -125,6 +133,7 @@ async fn voiding_hand_after_crash_restores_all_stacks(db: &TestDb) {
     let mut client = serve.client().await;
     let mut tables = [BotTable::new(1, HOUR_MS), BotTable::new(2, HOUR_MS)];
     let mut starting_stacks = Vec::new();
+
     for table in &mut tables {
         table.seat_players(&mut client).await;
         starting_stacks.push(table.chips(&mut client).await);
@@ -136,11 +145,13 @@ async fn voiding_hand_after_crash_restores_all_stacks(db: &TestDb) {
     }
     tables[1].play_out(&mut client).await;
     serve.kill();
+
     let serve = db.serve();
     let mut client = serve.client().await;
     for (table, stacks) in tables.iter_mut().zip(&starting_stacks) {
         let hand_id = table.latest_hand().hand_id.clone();
         let reason = "again".to_owned();
+
         let output = run(&["void", &hand_id, "--reason", "a crash", "--connect", &serve.addr().to_string()]);
         assert_eq!(
             (output.out, output.code),
@@ -148,14 +159,17 @@ async fn voiding_hand_after_crash_restores_all_stacks(db: &TestDb) {
             "{}",
             output.err
         );
+
         let void = pb::VoidHandRequest { hand_id, reason, request_id: "void".to_owned() };
         let voided = client.dealer.void_hand(void.clone()).await.expect("voided").into_inner();
         assert_eq!(client.dealer.void_hand(void).await.expect("again").into_inner(), voided);
         let hand = voided.hand.expect("a hand");
         assert_eq!((hand.status(), hand.void_reason.as_str()), (pb::HandStatus::Voided, "a crash"));
         assert_eq!(&table.chips(&mut client).await, stacks, "every chip is back");
+
         table.play_out(&mut client).await;
     }
+
     assert_eq!(serve.terminate(), Some(0));
     db.reconcile().await;
 }

@@ -20,6 +20,7 @@ async fn recover_voids_only_unfinished_hands_dealt_before_the_time(db: &TestDb) 
     for table in &mut tables {
         table.seat_players(&mut client).await;
     }
+
     let [unfinished, played_out, newer] = &mut tables;
     unfinished.last = Some(send_ok(&mut client, &unfinished.six_max.deal(1)).await);
     played_out.play_out(&mut client).await;
@@ -38,6 +39,7 @@ async fn recover_voids_only_unfinished_hands_dealt_before_the_time(db: &TestDb) 
     let recover =
         |key: &str, more: &[&str]| run_recover(db, &[&["--key-file", key, "--void-dealt-before"], more].concat());
     let before = positions(db, &tables).await;
+
     let without_key = recover(&wrong_key, &[&time]);
     assert!(
         without_key.code == Some(1) && without_key.out.contains("1 cannot be voided without"),
@@ -47,6 +49,7 @@ async fn recover_voids_only_unfinished_hands_dealt_before_the_time(db: &TestDb) 
     assert_prints(&recover(&key, &[&time, "--dry-run"]), &[": must be voided\n", "\n0 voided (dry run), 1 would be"]);
     assert!(recover(&key, &["soon"]).err.contains("expected a time such as"));
     assert_eq!(positions(db, &tables).await, before);
+
     assert_prints(&recover(&key, &[&time]), &["1 were dealt at or after", "\n1 voided\n0 settled\n"]);
     assert_prints(&recover(&key, &[&time]), &["\n0 voided\n"]);
     assert_prints(&recover(&key, &["now"]), &["\n1 voided\n"]);
@@ -55,19 +58,23 @@ async fn recover_voids_only_unfinished_hands_dealt_before_the_time(db: &TestDb) 
     let mut client = serve.client().await;
     for table in [&tables[0], &tables[2]] {
         assert_eq!(table.chips(&mut client).await, [20_000; 6]);
+
         let id = table.latest_hand().hand_id.clone();
         let request = pb::GetHandHistoryRequest { hand_id: id.clone(), as_player: String::new() };
         let void = client.histories.get_hand_history(request).await.expect("a history").into_inner().events.pop();
         let actor = void.and_then(|void| void.actor).expect("an actor");
         assert_eq!((actor.r#type(), actor.name.as_str()), (pb::ActorType::Caller, "recover"));
+
         let request = pb::GetHandRecordsRequest { hand_id: id.clone(), ..Default::default() };
         let records = client.audits.get_hand_records(request).await.expect("records").into_inner().records;
         let records: Vec<_> = records.into_iter().map(|record| record.record).collect();
         let void = razz_dealer::record::HandRecord::decode(records.last().expect("a record")).expect("a record");
         assert!(!void.proof.nodes.is_empty(), "the void proves the cards that were shown");
+
         let evidence = forger::signed_evidence(hand_id(&id), records).to_json(razz_dealer::fairness::Root([0; 32]));
         assert_eq!(forger::verdict(evidence), "PROVED");
     }
+
     tables[1].settle(&mut client).await;
     assert_eq!(serve.terminate(), Some(0));
     db.reconcile().await;

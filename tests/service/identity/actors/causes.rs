@@ -62,6 +62,7 @@ async fn fold_and_cash_out_show_who_caused_them() {
         let id = player(seat);
         let mut desk = staff_client(&server, "desk").await;
         let mut player_client = server.client(&[Role::Player], &id).await;
+
         for step in steps.split(' ') {
             let client = if matches!(step, "fold" | "leave") { &mut player_client } else { &mut desk };
             let leave = pb::LeaveSeatRequest { after_hand: true, ..ask::leave_seat(seat) };
@@ -82,6 +83,7 @@ async fn fold_and_cash_out_show_who_caused_them() {
             done.expect(steps);
         }
         run_until(&server, |table| table.players.len() < 2).await;
+
         assert_prints(
             &server,
             &format!("show {}", hand.hand_id),
@@ -103,8 +105,10 @@ async fn lost_seat_is_attributed_to_whoever_requested_the_sit_out() {
     )
     .await;
     let show = format!("show {}", deal(&server, 1).await.hand_id);
+
     staff_client(&server, "desk").await.tables.sit_out(ask::sit_out(1)).await.expect("sat out");
     run_until(&server, |table| table.players.len() < 2).await;
+
     assert_prints(&server, &show, &["player-1 runs out of time", "[by the dealer]"]);
     assert_prints(&server, "transfers --player player-1", &["cash_out", INDIRECT]);
     server.close().await;
@@ -122,6 +126,7 @@ async fn check_sit_out_cause(db: TestDb) {
         pb::TableSettings { tournament, currency, stakes: None, rake: None, time_to_act: ONE_HOUR, ..cash_settings() },
     )
     .await;
+
     staff_client(&server, "desk").await.tables.sit_out(ask::sit_out(1)).await.expect("sat out");
     // Add enough records that finding the original request takes several reads. These later requests must not be
     // reported as the cause.
@@ -129,11 +134,13 @@ async fn check_sit_out_cause(db: TestDb) {
     for _ in 0..40 {
         other.tables.sit_out(ask::sit_out(1)).await.expect("sat out");
     }
+
     let show = format!("show {}", deal(&server, 1).await.hand_id);
     other.tables.sit_out(ask::sit_out(2)).await.expect("sat out");
     run_until(&server, has_hand_ended).await;
     other.tables.sit_in(ask::sit_in(1)).await.expect("back");
     other.tables.sit_out(ask::sit_out(1)).await.expect("sat out");
+
     assert_prints(&server, &show, &["player-1 is away", INDIRECT]);
     assert_prints(&server, &show, &["player-2 is away", "by caller \"other\""]);
 
@@ -185,6 +192,7 @@ async fn cut_is_attributed_to_its_sender() {
     seat_two_players(&server, pb::TableSettings { cut_time, time_to_act: ONE_HOUR, ..cash_settings() }).await;
     let mut desk = staff_client(&server, "desk").await;
     let pledge = |byte| pledge_of(&Cut([byte; 32])).bytes().to_vec();
+
     let request = pb::PledgeCutRequest {
         table_id: TABLE.into(),
         player_id: player(1),
@@ -192,6 +200,7 @@ async fn cut_is_attributed_to_its_sender() {
         request_id: fresh_id(),
     };
     desk.fairness.pledge_cut(request).await.expect("pledged");
+
     let hand_id = deal(&server, 1).await.hand_id;
     let show = format!("show {hand_id}");
     let request = pb::CutRequest {
@@ -202,6 +211,7 @@ async fn cut_is_attributed_to_its_sender() {
         request_id: fresh_id(),
     };
     desk.fairness.cut(request).await.expect("cut");
+
     assert_prints(&server, &show, &["The deck is cut", DIRECT]);
     server.close().await;
 }
@@ -212,6 +222,7 @@ async fn unauthenticated_requests_are_attributed_to_an_unnamed_caller() {
     play_raked_hands(&mut open, 1).await;
     let show = format!("show {}", open.latest_hand().await.hand_id);
     let server = AuthServer::with_store(open.stop_server().await).await;
+
     for line in [&*show, "transfers --player player-1", &*format!("table-history {TABLE}")] {
         assert_prints(&server, line, &["an unnamed caller"]);
     }

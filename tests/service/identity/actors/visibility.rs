@@ -51,6 +51,7 @@ async fn only_auditors_and_operators_see_who_made_each_request() {
     for quiet in [true, false] {
         owner.audits.open_deck(pb::OpenDeckRequest { quiet, ..ask::open_deck(&folded) }).await.expect("a deck");
     }
+
     for (role, role_name) in Role::every() {
         let sees = matches!(role, Auditor | Operator);
         let mut client = server.client(&[role], &player(1)).await;
@@ -60,6 +61,7 @@ async fn only_auditors_and_operators_see_who_made_each_request() {
         let api =
             |text: Result<String, Status>| text.inspect_err(|status| assert_eq!(reason(status), "NOT_ALLOWED")).ok();
         let hands = client.histories.list_hands(pb::ListHandsRequest::default()).await.map(|page| format!("{page:?}"));
+
         // Each case has an output, whether the role may request it, how often it mentions the caller "desk", and how
         // often it mentions the caller who opened the deck.
         for (text, is_allowed, acts, openings) in [
@@ -89,6 +91,7 @@ async fn only_auditors_and_operators_see_who_made_each_request() {
         events.extend(stream.message().with_timeout("events").await.expect("no error").expect("a message").events);
     }
     assert!(events.iter().all(|event| event.actor.is_none()));
+
     let request = pb::ExportHandsRequest {
         format: pb::ExportFormat::JsonLines.into(),
         as_player: player(1),
@@ -96,6 +99,7 @@ async fn only_auditors_and_operators_see_who_made_each_request() {
     };
     let part = owner.histories.export_hands(request).await.expect("an export").into_inner().message().await;
     assert!(part.expect("no error").is_some_and(|part| part.hand_count == 2 && !part.text.contains("ACTOR")));
+
     drop(stream);
     server.close().await;
 }
@@ -105,6 +109,7 @@ async fn caller_name_is_escaped_in_terminal_csv_and_json() {
     let server = AuthServer::start().await;
     seat_two_players(&server, cash_settings()).await;
     let [folded, _] = make_staff_changes(&server, "=1;@a\"]\u{202e}\u{2028}").await;
+
     let in_terminal = r#"caller "=1;@a""]\u{202e}\u{2028}""#;
     assert_prints(&server, &format!("show {folded}"), &[in_terminal]);
     for list in ["transfers --player player-1", &*format!("table-history {TABLE}")] {

@@ -64,6 +64,7 @@ async fn check_streams(
 ) {
     let position = |table: &pb::Table| (table.next_hand_number, table.hand.as_ref().map(|hand| hand.seq), table.seq);
     let mut event_lists = Vec::new();
+
     for mut stream in [live, watch_as(client, 1, &token).await.expect("a resumed stream")] {
         let mut last = Message::default();
         let mut events = Vec::new();
@@ -80,9 +81,11 @@ async fn check_streams(
                 assert_eq!(usize::try_from(last.events_hand_number), Ok(dealt.len()));
             }
         };
+
         assert_eq!((error.as_str(), events.last(), &dealt[..]), ("TABLE_NOT_FOUND", Some(&(Type::SeatLeft, 1)), hands));
         let table = last.table.expect("a table");
         assert_eq!((position(&table), &table.players), (position(end), &end.players));
+
         for (number, token) in [(1, last.resume_token.as_str()), (1, ""), (9, &token)] {
             assert_eq!(error_reason(watch_as(client, number, token).await), "TABLE_NOT_FOUND");
         }
@@ -100,9 +103,11 @@ async fn private_table_stream_ends_when_its_player_is_eliminated(db: &TestDb) {
     });
     let cup = pb::TableSettings { tournament, stakes: None, currency: "cup".to_owned(), ..private_settings(&[]) };
     server.create_table(pb::TableSettings { time_to_act: ONE_HOUR, self_service: false, ..cup }).await;
+
     for (number, chips) in [(1, 2), (2, 50_000), (3, 50_000)] {
         seat_player(&mut server, number, chips).await;
     }
+
     let stream = open_stream(&mut client).await;
     let mut hands = Vec::new();
     while server.table().await.players.iter().any(|seated| seated.seat == 1 && seated.chips > 0) {
@@ -111,8 +116,10 @@ async fn private_table_stream_ends_when_its_player_is_eliminated(db: &TestDb) {
     }
     server.dealer.do_due().await;
     let end = server.table().await;
+
     seat_player(&mut server, 4, 100).await;
     server.deal().await;
+
     check_streams(&mut client, stream, &hands, &end).await;
 }
 
@@ -132,9 +139,11 @@ async fn private_table_stream_ends_when_its_player_leaves_while_others_play(db: 
     for number in 1..=4 {
         seat_player(&mut server, number, 5000).await;
     }
+
     let stream = open_stream(&mut client).await;
     let hand = server.deal().await;
     let first = finish_hand(&mut server, hand).await;
+
     for number in [1, 2] {
         server.client.tables.sit_out(sit_out(number)).await.expect("sits out");
     }
@@ -145,11 +154,14 @@ async fn private_table_stream_ends_when_its_player_leaves_while_others_play(db: 
     for number in [2, 3, 5] {
         server.client.tables.add_chips(add_chips(number, 7)).await.expect("chips");
     }
+
     server.client.tables.leave_seat(leave_seat(1)).await.expect("leaves");
     let end = server.table().await;
+
     let hands = [first, finish_hand(&mut server, hand).await];
     server.client.tables.add_chips(add_chips(2, 11)).await.expect("chips");
     server.deal().await;
+
     check_streams(&mut client, stream, &hands, &end).await;
 }
 
@@ -160,6 +172,7 @@ async fn forged_cursor_reveals_no_hands_outside_the_players_session() {
     let mut club = TestDealer::with_table(&db, settings, 2).await;
     let place =
         async |club: &TestDealer| club.watch(&Viewer::Public, None).await.next().await.expect("the table").place;
+
     let before = place(&club).await;
     club.play_hand().await;
     let player = test_dealer::player(3);
@@ -169,8 +182,10 @@ async fn forged_cursor_reveals_no_hands_outside_the_players_session() {
     let table = place(&club).await.table;
     club.change(TableCommand::LeaveSeat { player, after_hand: false }).await.expect("leaves");
     club.play_hand().await;
+
     let after = TableCursor { table, ..place(&club).await };
     let without_hand = TableCursor { table, hands: after.hands, ..before };
+
     for cursor in [before, TableCursor { table, ..before }, after, without_hand] {
         let refused = club.dealer.watch_table(test_dealer::TABLE, &test_dealer::viewer(3), Some(cursor)).await;
         assert!(matches!(refused, Err(DealerError::TableUnknown(_))), "{cursor:?}");

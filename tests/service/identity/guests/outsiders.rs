@@ -70,14 +70,17 @@ async fn revealing_calls(server: &AuthServer, role: Role, number: i32, hand: &st
     let player = player(number);
     let mut revealing = Vec::new();
     let token = issue_token(&signing_key(1), &[role], &player, 3600);
+
     for (name, kind) in api_methods() {
         if role == Role::Platform && kind.get_field_by_name("as_player").is_none() {
             continue;
         }
+
         let [real, unknown] = [[TABLE, hand], [UNKNOWN_ID, LATEST_HAND]].map(|ids| build_request(&kind, ids, &player));
         let real = call_method(&channel, &name, &real, &token).await;
         let unknown = call_method(&channel, &name, &unknown, &token).await;
         assert!(!real.starts_with("InvalidArgument"), "{name}: {real}");
+
         let has_id = ["table_id", "hand_id", "filter"].iter().any(|field| kind.get_field_by_name(field).is_some());
         let differs = has_id && real.replace(TABLE, UNKNOWN_ID).replace(hand, LATEST_HAND) != unknown;
         if differs || [TABLE, hand, TABLE_NAME].iter().any(|secret| unknown.contains(secret)) {
@@ -93,6 +96,7 @@ async fn private_table_looks_nonexistent_to_outsider(db: &TestDb) {
     let past = host.deal_hand(1).await;
     host.void_hand(&past).await;
     let open = host.deal_hand(2).await;
+
     for hand in [&past, &open] {
         for role in [Role::Player, Role::Platform] {
             assert_eq!(
@@ -103,12 +107,14 @@ async fn private_table_looks_nonexistent_to_outsider(db: &TestDb) {
             );
         }
     }
+
     // As a control, the same requests do reveal the table to a guest.
     let own = "Act GetHand Cut GetCardProofs PledgeCut SetCardKey AddChips GetTable LeaveSeat SitIn SitOut \
                TakeSeat WatchHand WatchTable";
     assert_eq!(revealing_calls(&server, Role::Player, 3, &open.hand_id).await, own);
     let shown = "Act GetHand GetCardProofs ExportHands GetHandHistory GetEvidence GetTable WatchHand WatchTable";
     assert_eq!(revealing_calls(&server, Role::Platform, 3, &past.hand_id).await, shown);
+
     drop(host);
     server.stop().await;
 }
@@ -119,12 +125,14 @@ async fn lists_and_exports_hide_private_table_from_outsider(db: &TestDb) {
     let mut host = Host::open_table(&server, private_settings(&[44, 3])).await;
     let hidden = host.deal_hand(1).await;
     host.void_hand(&hidden).await;
+
     for (number, sitting, expected) in [(1, 0, 1), (3, 0, 1), (3, 1, 1), (4, 0, 0), (4, 1, 0)] {
         let player_id = if sitting > 0 { player(sitting) } else { String::new() };
         let list = pb::ListTablesRequest { page_size: 1, player_id, include_closed: true, ..Default::default() };
         let own =
             player_client(&server, number).await.tables.list_tables(list.clone()).await.expect("a page").into_inner();
         let shown = host.0.tables.list_tables(pb::ListTablesRequest { as_player: player(number), ..list }).await;
+
         assert_eq!((own.tables.len(), own.next_page_token.is_empty()), (expected, expected == 0), "player {number}");
         assert_eq!(shown.expect("a page").into_inner(), own);
     }
@@ -139,6 +147,7 @@ async fn lists_and_exports_hide_private_table_from_outsider(db: &TestDb) {
         host.0.dealer.deal(pb::DealRequest { table_id: UNKNOWN_ID.to_owned(), ..deal(1) }).await.expect("a deal");
     let public = public.into_inner().hand.expect("a hand");
     host.void_hand(&public).await;
+
     let format = pb::ExportFormat::JsonLines.into();
     let export = pb::ExportHandsRequest { format, as_player: player(4), ..Default::default() };
     let mut stream = host.0.histories.export_hands(export).await.expect("begun").into_inner();
@@ -147,12 +156,14 @@ async fn lists_and_exports_hide_private_table_from_outsider(db: &TestDb) {
         text.extend(part.encode_to_vec());
     }
     let text = String::from_utf8_lossy(&text);
+
     assert!(text.contains(&public.hand_id) && !text.contains(&hidden.hand_id), "{text}");
 
     // If a table's record is damaged, the dealer cannot read its guest list, so the store must hide the table.
     db.tamper("UPDATE table_records SET bytes = hash").await;
     let page = player_client(&server, 4).await.tables.list_tables(pb::ListTablesRequest::default()).await;
     assert_eq!(page.expect("a page").into_inner().damaged_table_ids, [UNKNOWN_ID]);
+
     drop((host, stream));
     server.stop().await;
 }

@@ -29,6 +29,7 @@ async fn check_guest_removal(host_server: &AuthServer, guest_server: &AuthServer
     guest.tables.take_seat(sit.clone()).await.expect("a seat");
     let own = host.deal_hand(1).await;
     host.void_hand(&own).await;
+
     host.set_guests(&[]).await;
     assert_eq!(guest.tables.leave_seat(leave.clone()).await.expect("the seat admits them").into_inner().amount, 100);
     let other = host.deal_hand(2).await;
@@ -38,6 +39,7 @@ async fn check_guest_removal(host_server: &AuthServer, guest_server: &AuthServer
         guest.dealer.get_hand(get_hand(&other.hand_id, "")).await.expect("a guest watches");
         host.set_guests(&[]).await;
         let stale = pb::ActRequest { expected_seq: 99, ..act(&other, 3, Action::Fold) };
+
         let (found, expected) = match case {
             0 => (error_reason(guest.dealer.act(stale).await), "HAND_NOT_FOUND"),
             1 => (error_reason(guest.tables.take_seat(take_seat(3, 100)).await), "TABLE_NOT_FOUND"),
@@ -57,6 +59,7 @@ async fn check_guest_removal(host_server: &AuthServer, guest_server: &AuthServer
     let table = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..Default::default() };
     let table_stream = guest.watch.watch_table(table).await.expect("a stream").into_inner();
     let hand_stream = guest.watch.watch_hand(watch(&hidden)).await.expect("a stream").into_inner();
+
     host.set_guests(&[]).await;
     assert_eq!([end_reason(table_stream).await, end_reason(hand_stream).await], ["TABLE_NOT_FOUND", "HAND_NOT_FOUND"]);
 

@@ -33,8 +33,10 @@ async fn players_buy_in_only_for_themselves_at_self_service_tables(db: &TestDb) 
     ] {
         assert_eq!(error_reason(own.take_seat(request.clone()).await), expected, "{request:?}");
     }
+
     assert_eq!(error_reason(own.add_chips(add_chips(1, 50)).await), "NOT_ALLOWED");
     assert_eq!(error_reason(own.add_chips(add_chips(3, 50)).await), "");
+
     host.0.staff.suspend_player(suspend(4)).await.expect("suspended");
     assert_eq!(
         error_reason(player_client(&server, 4).await.tables.take_seat(take_seat(4, 100)).await),
@@ -45,6 +47,7 @@ async fn players_buy_in_only_for_themselves_at_self_service_tables(db: &TestDb) 
     assert_eq!(error_reason(own.add_chips(add_chips(3, 50)).await), "NOT_ALLOWED");
     let retry = own.take_seat(sit).await.expect("a repeat").into_inner();
     assert_eq!((retry.seat, retry.wallet.expect("a wallet").balance), (3, 350));
+
     drop((own, host));
     server.close().await;
     db.reconcile().await;
@@ -54,14 +57,18 @@ async fn player_seated_as_sitting_out_is_not_dealt_in(db: &TestDb) {
     let server = AuthServer::with_store(db.store().await).await;
     let mut host = Host::open_table(&server, private_settings(&[])).await;
     let mut manager = server.client(&[Role::TableManager], "floor").await.tables;
+
     let sit = take_seat(3, 100);
     for (sitting_out, expected) in [(true, ""), (true, ""), (false, "REQUEST_ID_REUSED")] {
         assert_eq!(error_reason(manager.take_seat(pb::TakeSeatRequest { sitting_out, ..sit.clone() }).await), expected);
     }
+
     let without = host.deal_hand(1).await;
     host.void_hand(&without).await;
     player_client(&server, 3).await.tables.sit_in(sit_in(3)).await.expect("arrived");
+
     assert_eq!((without.players.len(), host.deal_hand(2).await.players.len()), (2, 3));
+
     drop((manager, host));
     server.close().await;
     db.reconcile().await;
@@ -76,6 +83,7 @@ async fn guest_settings_are_validated() {
         guests: Some(pb::Guests { player_ids: vec![id.into()] }),
         ..private_settings(&[])
     };
+
     for (settings, field) in [
         (private_settings(&(0..=100).collect::<Vec<_>>()), "up to 100 players"),
         (with("house"), "settings.guests.player_ids[0]"),
@@ -88,11 +96,13 @@ async fn guest_settings_are_validated() {
         let error = tables.create_table(create(UNKNOWN_ID, settings)).await.expect_err(field);
         assert!(error.message().contains(field), "{field}: {error:?}");
     }
+
     for (path, expected) in [("display_name", Some(100)), ("guests.player_ids", Some(0)), ("guests", None)] {
         let response = tables.update_table(update(pb::TableSettings::default(), &[path])).await.expect(path);
         let guests = response.into_inner().table.and_then(|table| table.settings?.guests);
         assert_eq!(guests.map(|guests| guests.player_ids.len()), expected, "{path}");
     }
+
     drop(tables);
     server.stop().await;
 }

@@ -18,15 +18,19 @@ const LOG_NAME: &str = "poker.example/razz/1";
 #[test]
 fn new_log_key_is_private_and_never_overwritten() {
     let files = TestDir::new();
+
     let public = files.new_key("a", LOG_NAME);
+
     let path = files.path_arg("a");
     let secret = files.read("a");
     assert_eq!(secret.trim_end().parse::<Signer>().expect("a key").verifier().to_string(), public);
     assert_eq!(fs::metadata(&path).expect("a file").permissions().mode() & 0o7777, 0o600);
     assert_eq!(run_expecting(&["tlog", "verifier-key", &path], 0).out, format!("{public}\n"));
+
     let again = run_expecting(&["tlog", "new-key", &path, "--name", LOG_NAME], 2);
     assert_contains(&again.err, &["already exists"]);
     assert_eq!((again.out, files.read("a")), (String::new(), secret));
+
     for name in ["", "two words", "a+b"] {
         assert_contains(
             &run_expecting(&["tlog", "new-key", &files.path_arg("b"), "--name", name], 2).err,
@@ -41,6 +45,7 @@ fn starting_new_log_preserves_old_verifier_keys() {
     let files = TestDir::new();
     let serve = || drop(support::command::ServeProcess::start(&files.path("x.db")));
     serve();
+
     let mut old = String::new();
     for name in ["second", "third"] {
         old += &run_expecting(&["tlog", "verifier-key", &files.path_arg("x.db.tlog-key")], 0).out;
@@ -48,6 +53,7 @@ fn starting_new_log_preserves_old_verifier_keys() {
         let new = files.new_key("x.db.tlog-key", name);
         run_expecting(&["tlog", "start", "--database", &files.path_arg("x.db")], 0);
         serve();
+
         assert_eq!(files.read("x.db.tlog-key.pub"), format!("{new}\n{old}"));
         assert_eq!(files.read("x.db.tlog-key.pub.old"), old);
     }
@@ -58,6 +64,7 @@ fn key_option_errors_never_print_secret_keys() {
     let files = TestDir::new();
     fs::write(files.path("public"), files.new_key("a", LOG_NAME)).expect("written");
     files.new_key("other", "other.example/1");
+
     let [key, other, public, deck, open, none] =
         ["a", "other", "public", "deck", "open", "none"].map(|name| files.path_arg(name));
     run_expecting(&["keys", "new", &deck], 0);
@@ -70,6 +77,7 @@ fn key_option_errors_never_print_secret_keys() {
     let start = ["tlog", "start", "--database", &database];
     let print = ["config", "print"];
     let checkpoint = ["tlog", "checkpoint", "--connect", "127.0.0.1:1"];
+
     let table: [(&[&str], &[&str], &str); 18] = [
         (&serve, &["--tlog-key-file", &secret], "not the key"),
         (&serve, &["--key-file", &secret], "not the key"),
@@ -90,6 +98,7 @@ fn key_option_errors_never_print_secret_keys() {
         (&checkpoint, &[&secret], "unexpected argument"),
         (&["tlog", "verifier-key"], &[&secret], "not the key"),
     ];
+
     for (command, options, message) in table {
         let ended = run_expecting(&[command, options].concat(), 2);
         let text = ended.out + &ended.err;
@@ -98,6 +107,7 @@ fn key_option_errors_never_print_secret_keys() {
             assert!(!text.contains(&secret[secret.len() - 20..]), "{options:?}: {text}");
         }
     }
+
     assert!(!files.path("x.db").exists(), "a failed start leaves no database");
 }
 
@@ -108,9 +118,12 @@ fn log_key_file_can_be_set_in_config_file() {
     let line = format!("tlog-key-file = [{:?}]", files.path_arg("a"));
     fs::write(files.path("razz.toml"), format!("{line}\ndatabase = {:?}", files.path_arg("x.db"))).expect("written");
     let config = files.path_arg("razz.toml");
+
     assert_contains(&run_expecting(&["config", "print", "--strict", "--config", &config], 0).out, &[&line]);
+
     let started = run_expecting(&["tlog", "start", "--config", &config], 0);
     assert_contains(&(started.out + &started.err), &["is started", "an empty database was created"]);
+
     let mut unset = command(&["config", "print", "--strict"]);
     unset.env("RAZZ_TLOG_KEY_FILE", "");
     assert_contains(&Process::spawn(unset).finish(TIMEOUT).out, &["\n# tlog-key-file =\n"]);
@@ -126,10 +139,12 @@ async fn log_keys_can_be_managed_while_dealers_run() {
     let start = |file: &str, code| {
         run_expecting(&["tlog", "start", "--database", &url, "--tlog-key-file", &files.path_arg(file)], code)
     };
+
     let keyless = fleet.serve();
     let address = keyless.addr().to_string();
     let checkpoint = ["tlog", "checkpoint", "--connect", &address];
     let first = fleet.serve_with(&url, &["--tlog-key-file", &files.path_arg("old")]);
+
     add_leaves(&keyless, 3).await;
     wait_for_log_line(&first, "no checkpoint of this key").await;
     assert_contains(&run_expecting(&checkpoint, 2).err, &["not signed", "tlog start"]);
@@ -151,6 +166,7 @@ async fn log_keys_can_be_managed_while_dealers_run() {
         latest_checkpoint(&both).await.is_some_and(|it| it.verify([&key]).is_ok())
     })
     .await;
+
     stop_dealer(both);
     let last = fleet.serve_with(&url, &["--tlog-key-file", &files.path_arg("new")]);
     add_leaves(&last, 1).await;

@@ -66,6 +66,7 @@ impl AuditedDealer {
         fs::write(files.path("key"), files.new_key("x.db.tlog-key", LOG_NAME) + "\n").expect("written");
         run_expecting(&["tlog", "start", "--database", &files.path_arg("x.db")], 0);
         let mut dealer = AuditedDealer { serve: files.serve(), files, notes: Vec::new() };
+
         for size in 0..=count {
             add_leaves(&dealer.serve, (size > 0).into()).await;
             wait_until_signed(&dealer.serve, size).await;
@@ -119,6 +120,7 @@ async fn reformatting_a_checkpoint_does_not_change_the_verdict() {
         changed("\n1\n", "\n2\n"),
         changed("café", "other.café"),
     ];
+
     for (name, reformat) in EDITOR_FORMATS.iter().chain(&MAIL_FORMATS) {
         println!("{name}");
         fs::write(dealer.files.path("key"), reformat(&key)).expect("written");
@@ -129,6 +131,7 @@ async fn reformatting_a_checkpoint_does_not_change_the_verdict() {
             dealer.remove_saved_files();
         }
     }
+
     dealer.save_file("1.checkpoint", dealer.notes[1].replace("\n\n—", "\nan unsigned line\n\n-"));
     dealer.reconcile_and_watch(2);
 }
@@ -156,11 +159,13 @@ async fn forked_checkpoint_is_detected_under_any_file_name() {
         (dealer.forked_checkpoint(4), 1),
         (mixed, 1),
     ];
+
     for name in names {
         for (content, code) in &contents {
             println!("{name}: {content}");
             dealer.save_file("00000000000000000002.checkpoint", &dealer.notes[2]);
             dealer.save_file(name, content);
+
             let [_, watched] = dealer.reconcile_and_watch(*code);
             assert_eq!((watched.err.contains(name), watched.out.is_empty()), (*code == 1, *code == 1));
             assert_eq!(&dealer.files.read(&format!("out/{name}")), content);
@@ -174,6 +179,7 @@ async fn each_skipped_checkpoint_file_is_reported() {
     let dealer = AuditedDealer::with_leaves(1).await;
     dealer.watch_once(0);
     assert!(dealer.reconcile_and_watch(0).iter().all(|ended| !ended.err.contains("skipped")));
+
     let checkpoint_of =
         |name| Checkpoint::sign(Head::default(), &[Signer::new(name, &[1; 32]).expect("a key")]).expect("a note");
     let table = [
@@ -190,7 +196,9 @@ async fn each_skipped_checkpoint_file_is_reported() {
         dealer.save_file(name, content);
     }
     std::os::unix::fs::symlink(".", dealer.files.path("out/circle")).expect("a link");
+
     let both = dealer.reconcile_and_watch(0);
+
     let summary: serde_json::Value = both[0].out.parse().expect("one object");
     assert_contains(&summary["not_checked"].to_string(), &table.each_ref().map(|row| row.2));
     for ended in both {
@@ -207,12 +215,15 @@ async fn running_log_watcher_reads_each_new_file_once() {
     let out = dealer.files.path_arg("out");
     let address = dealer.serve.addr().to_string();
     let watcher = Process::spawn(command(&["tlog", "watch", "--out", &out, "--connect", &address, "--interval", "1"]));
+
     for size in 1..=2 {
         eventually("a poll", async || dealer.files.path(&format!("out/{size:020}.checkpoint")).exists()).await;
         add_leaves(&dealer.serve, 1).await;
     }
+
     fs::write(dealer.files.path("mail"), dealer.forked_checkpoint(1)).expect("written");
     fs::rename(dealer.files.path("mail"), dealer.files.path("out/mail")).expect("moved");
+
     let ended = watcher.finish(TIMEOUT);
     assert_eq!((ended.code, ended.err.matches("is skipped").count()), (Some(1), 1), "{}", ended.err);
     assert_eq!(dealer.files.read(&format!("out/alarms/{:020}-fork/kept.note", 1)), dealer.forked_checkpoint(1));
@@ -226,8 +237,10 @@ async fn log_watcher_detects_fork_in_an_already_compared_checkpoint() {
     dealer.watch_once(0);
     assert_eq!(dealer.files.read("out/.compared").lines().count(), 11);
     assert_eq!(dealer.watch_once(0).err, "");
+
     dealer.save_file("theirs", dealer.forked_checkpoint(5));
     dealer.watch_once(1);
+
     // The fork must also be found if the other watcher's `.compared` list was copied with its checkpoint.
     dealer.save_file(".compared", format!("5:{}\n", TreeHash([7; 32])));
     dealer.watch_once(1);
@@ -241,6 +254,7 @@ async fn reconcile_checks_a_new_checkpoint_among_many_old_ones() {
         let signature = note.split_once("\n\n").expect("a note").1;
         dealer.save_file(&format!("{size:020}.checkpoint"), note.clone() + &signature.repeat(99));
     }
+
     for size in 1..=8 {
         dealer.save_file("theirs", dealer.forked_checkpoint(size));
         dealer.run_check(&["reconcile", "--checkpoint"], 1);
@@ -253,6 +267,7 @@ async fn commented_out_or_ambiguous_verifier_keys_are_not_trusted() {
     let dealer = AuditedDealer::with_leaves(0).await;
     let key = dealer.files.read("key").trim().to_owned();
     let other = dealer.files.new_key("other", LOG_NAME);
+
     let table = [
         (format!("{other} {key}"), 0),
         (format!("\"{other}\",\"{key}\""), 0),
@@ -263,6 +278,7 @@ async fn commented_out_or_ambiguous_verifier_keys_are_not_trusted() {
         (format!("Use {other}\nStolen:\n{key}"), 2),
         (format!("{key}\n{}", &other[..50]), 2),
     ];
+
     let address = dealer.serve.addr().to_string();
     for (text, code) in table {
         fs::write(dealer.files.path("key"), &text).expect("written");
@@ -283,6 +299,7 @@ fn secret_keys_load_after_editor_reformats_them() {
         ("log", &["tlog", "verifier-key", &log]),
         ("deck", &["config", "print", "--strict", "--database", &files.path_arg("x.db"), "--key-file", &deck]),
     ];
+
     for (file, args) in table {
         let text = files.read(file);
         let expected = run_expecting(args, 0).out;

@@ -30,14 +30,18 @@ async fn create_signed_database() -> TestDir {
 async fn new_database_has_a_signed_checkpoint_from_the_start() {
     let files = TestDir::new();
     let other = create_signed_database().await;
+
     let serve = files.serve();
+
     let key: Verifier = files.read(PUBLIC_KEYS_FILE).trim_end().parse().expect("a verifier key");
     assert!(latest_checkpoint(&serve).await.expect("signed before it serves").verify([&key]).is_ok());
     assert_contains(&serve.log(), &[&key.to_string()]);
     assert!(!other.read(PUBLIC_KEYS_FILE).contains(key.name()), "each house has its own name");
+
     add_leaves(&serve, 3).await;
     assert!(!serve.log().contains("ERROR") && !files.path(PERMIT_FILE).exists(), "{}", serve.log());
     stop_dealer(serve);
+
     let store = SqliteStore::open(&files.path("x.db")).await.expect("a store");
     let note = store.log().expect("a log").read_log_state().await.expect("its state").checkpoint.expect("a checkpoint");
     assert_eq!(note.lines().nth(1), Some("3"));
@@ -65,16 +69,20 @@ async fn serve_starts_signed_log_only_with_a_key_that_has_never_signed() {
             false,
         ),
     ];
+
     let original = create_signed_database().await;
     tamper(&original.path("x.db"), ERASE_CHECKPOINT).await;
+
     for (what, change, starts) in table {
         let files = TestDir::new();
         for name in ["x.db", KEY_FILE, PUBLIC_KEYS_FILE] {
             fs::copy(original.path(name), files.path(name)).expect("copied");
         }
         change(&files);
+
         let serve = files.serve();
         add_leaves(&serve, 1).await;
+
         if starts {
             wait_until_signed(&serve, 3).await;
             assert!(!files.path(PERMIT_FILE).exists(), "{what}");
@@ -82,6 +90,7 @@ async fn serve_starts_signed_log_only_with_a_key_that_has_never_signed() {
             wait_for_log_line(&serve, "the checkpoint was erased").await;
             assert_eq!(latest_checkpoint(&serve).await, None, "{what}");
         }
+
         let key = run_expecting(&["tlog", "verifier-key", &files.path_arg(KEY_FILE)], 0).out;
         let old = original.read(PUBLIC_KEYS_FILE);
         assert_eq!(files.read(PUBLIC_KEYS_FILE), if key == old { key } else { key + &old }, "{what}");
@@ -93,6 +102,7 @@ async fn play_continues_with_damaged_or_missing_log_key() {
     let files = create_signed_database().await;
     files.copy(KEY_FILE, "backup");
     fs::write(files.path(KEY_FILE), "PRIVATE+KEY+cut").expect("written");
+
     for message in ["restore the key file", "is missing. Restore the file"] {
         let serve = files.serve();
         assert_contains(&serve.log(), &["does not sign the log", message]);
@@ -101,6 +111,7 @@ async fn play_continues_with_damaged_or_missing_log_key() {
         // `serve` must not create a new key to replace the missing one.
         assert_eq!(fs::remove_file(files.path(KEY_FILE)).is_ok(), message.starts_with("restore"));
     }
+
     files.copy("backup", KEY_FILE);
     wait_until_signed(&files.serve(), 4).await;
 }
@@ -110,6 +121,7 @@ async fn play_continues_if_log_key_cannot_be_created() {
     let files = TestDir::new();
     // Block the permit file with a directory, because permissions would have no effect if the test runs as root.
     fs::create_dir(files.path(PERMIT_FILE)).expect("a folder");
+
     let serve = files.serve();
     assert_contains(&serve.log(), &["cannot create a log key", "--tlog-key-file"]);
     add_leaves(&serve, 1).await;

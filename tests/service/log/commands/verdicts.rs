@@ -31,6 +31,7 @@ fn log_watcher_accepts_only_signed_consistent_checkpoints() {
     let own = key("a/1", 1);
     let next = key("a/1", 2);
     let stranger = key("a/2", 1);
+
     let signed_by = |letters, keys: &[&Signer]| CheckpointResponse::Signed {
         note: signed_note(letters, keys),
         proof: consistency_proof(letters, 3),
@@ -38,6 +39,7 @@ fn log_watcher_accepts_only_signed_consistent_checkpoints() {
     let with_proof = |proof| CheckpointResponse::Signed { note: signed_note("abcde", &[&own]), proof };
     let with_note = |note| CheckpointResponse::Signed { note, proof: consistency_proof("abcde", 3) };
     let cut = consistency_proof("abcde", 3).into_iter().map(|hash| hash[1..].to_vec()).collect();
+
     // Each row lists the leaves of the saved checkpoint, the dealer's response, the expected verdict, and whether the
     // watcher waits before it raises an alarm.
     let table = [
@@ -64,6 +66,7 @@ fn log_watcher_accepts_only_signed_consistent_checkpoints() {
         (Some("abc"), CheckpointResponse::Unsigned, "erased", true),
         (Some("abc"), CheckpointResponse::Forked("leaf 1 is missing".to_owned()), "unproved", true),
     ];
+
     for (row, (saved, response, expected, waits)) in table.into_iter().enumerate() {
         let saved: Option<Checkpoint> =
             saved.map(|letters| signed_note(letters, &[&own]).parse().expect("a checkpoint"));
@@ -73,6 +76,7 @@ fn log_watcher_accepts_only_signed_consistent_checkpoints() {
             Ok(Verdict::NotStarted) => ("not started", false),
             Err(alarm) => (alarm.name(), alarm.may_be_transient()),
         };
+
         assert_eq!(found, (expected, waits), "row {row}");
     }
 }

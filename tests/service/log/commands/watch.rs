@@ -33,12 +33,14 @@ async fn log_watcher_tolerates_outage_and_temporarily_older_checkpoint() {
     stop_dealer(serve_with_leaves(&files, 1, 1).await);
     files.copy("x.db", "older.db");
     let serve = serve_with_leaves(&files, 1, 2).await;
+
     let out = files.path_arg("out");
     let address = serve.addr().to_string();
     let args = ["tlog", "watch", "--out", &out, "--connect", &address, "--interval", "1", "--grace", "600"];
     let mut watch = command(&args);
     watch.stderr(File::create(files.path("err")).expect("a file"));
     let watcher = Process::spawn(watch);
+
     eventually("the first checkpoint", async || files.path(&checkpoint_file(2)).exists()).await;
     assert_eq!(files.read(&checkpoint_file(2)).parse::<Checkpoint>().ok(), latest_checkpoint(&serve).await);
     assert_eq!(files.read("out/verifier-key"), files.read("x.db.tlog-key.pub"));
@@ -46,6 +48,7 @@ async fn log_watcher_tolerates_outage_and_temporarily_older_checkpoint() {
 
     stop_dealer(serve);
     eventually("the outage", async || files.read("err").contains("Trying again")).await;
+
     let key = files.path_arg("x.db.tlog-key");
     let serve_at = |database| {
         let args = ["serve", "--log-json", "--listen", &address, "--tlog-key-file", &key, "--database"];
@@ -54,9 +57,11 @@ async fn log_watcher_tolerates_outage_and_temporarily_older_checkpoint() {
     let older = serve_at("older.db");
     eventually("the older checkpoint", async || files.read("err").contains("A failover can cause this")).await;
     stop_dealer(older);
+
     let serve = serve_at("x.db");
     add_leaves(&serve, 1).await;
     eventually("the next checkpoint", async || files.path(&checkpoint_file(3)).exists()).await;
+
     watcher.signal("TERM");
     let ended = watcher.finish(TIMEOUT);
     assert_eq!(ended.code, Some(0), "{}", files.read("err"));
@@ -65,8 +70,10 @@ async fn log_watcher_tolerates_outage_and_temporarily_older_checkpoint() {
         &files.read("err"),
         &["WARNING: there is no --verifier-key", files.read("out/verifier-key").trim_end()],
     );
+
     let again = watch_once(&files, &serve, &[], 0);
     assert_eq!((again.out.contains("unchanged, with 3 entries"), again.err.as_str()), (true, ""));
+
     stop_dealer(serve);
     run_expecting(&[&args[..], &["--once"]].concat(), 3);
 }
@@ -78,9 +85,11 @@ async fn log_watcher_raises_an_alarm_after_a_restore() {
     stop_dealer(serve_with_leaves(&files, 1, 1).await);
     files.copy("x.db", "backup.db");
     let serve = serve_with_leaves(&files, 2, 3).await;
+
     let wrong = files.new_key("wrong", latest_checkpoint(&serve).await.expect("a checkpoint").origin());
     assert_contains(&watch_once(&files, &serve, &["--verifier-key", &wrong], 1).err, &["ALARM", "bad signature"]);
     assert!(!files.path("out/verifier-key").exists() && !files.path(&checkpoint_file(3)).exists());
+
     let right = watch_once(&files, &serve, &["--verifier-key", &files.path_arg("x.db.tlog-key.pub")], 0);
     assert!(!right.err.contains("WARNING") && right.err.contains("alarms from earlier runs"), "{}", right.err);
     stop_dealer(serve);
@@ -94,7 +103,9 @@ async fn log_watcher_raises_an_alarm_after_a_restore() {
         assert_eq!(proof("offered.note").parse::<Checkpoint>().ok(), latest_checkpoint(serve).await);
         assert_contains(&proof("finding.txt"), &[message]);
     };
+
     assert_alarm(&serve, "shrunk", "the log has shrunk").await;
+
     add_leaves(&serve, 3).await;
     wait_until_signed(&serve, 4).await;
     assert_alarm(&serve, "fork", "the log has forked").await;
@@ -110,6 +121,7 @@ async fn log_watcher_raises_an_alarm_after_a_restore() {
     );
     let serve = files.serve();
     assert_alarm(&serve, "origin", "the origin of the log has changed").await;
+
     fs::rename(files.path("out"), files.path("old")).expect("moved");
     watch_once(&files, &serve, &["--verifier-key", &key], 0);
     assert_eq!(files.read("out/verifier-key"), key + "\n");
@@ -120,10 +132,12 @@ async fn damaged_saved_checkpoint_causes_error_instead_of_alarm() {
     let files = TestDir::new();
     let serve = serve_with_leaves(&files, 1, 1).await;
     watch_once(&files, &serve, &[], 0);
+
     let note = files.read(&checkpoint_file(1));
     fs::write(files.path(&checkpoint_file(1)), format!("\u{feff}{}\r\n", note.replace('\n', " \r\n")))
         .expect("as by mail");
     watch_once(&files, &serve, &[], 0);
+
     let table = [
         (checkpoint_file(2), note.replace("\n1\n", "\n2\n"), "cannot be verified"),
         (checkpoint_file(2), note[..40].to_owned(), "is damaged"),
@@ -141,16 +155,19 @@ async fn old_checkpoints_are_pruned_to_one_per_hour() {
     let files = TestDir::new();
     let serve = serve_with_leaves(&files, 103, 103).await;
     watch_once(&files, &serve, &[], 0);
+
     // Create empty checkpoint files whose modification times are 25 minutes apart.
     for size in 0..103 {
         let file = File::create(files.path(&checkpoint_file(size))).expect("a file");
         file.set_modified(SystemTime::UNIX_EPOCH + Duration::from_mins(25 * size)).expect("its time");
     }
+
     for size in 104..108 {
         add_leaves(&serve, 1).await;
         wait_until_signed(&serve, size).await;
         watch_once(&files, &serve, &[], 0);
     }
+
     let deleted: Vec<u64> = (0..108).filter(|size| !files.path(&checkpoint_file(*size)).exists()).collect();
     assert_eq!(deleted, [4, 5, 7]);
 }

@@ -59,6 +59,7 @@ async fn damaged_record_affects_only_its_own_feed_entry(db: &TestDb) {
     play_raked_hands(&mut server, 6).await;
     let intact = all_entries(&server).await;
     server.stop().await;
+
     let damage = if matches!(db, TestDb::Sqlite(_)) { &DAMAGE[..] } else { &DAMAGE[..DAMAGE.len() - 1] };
     let sql = damage.iter().map(|(sql, _)| *sql).collect::<Vec<_>>().join("; ");
     let of_hand = |number: u8| HAND_CONDITION.replace("HAND", &number.to_string());
@@ -66,6 +67,7 @@ async fn damaged_record_affects_only_its_own_feed_entry(db: &TestDb) {
 
     let server = TestServer::with_store(db.store().await).await;
     let entries = all_entries(&server).await;
+
     let mut found: Vec<_> = entries.iter().filter_map(unreadable_details).collect();
     let mut expected: Vec<_> = damage.iter().filter_map(|(_, entry)| *entry).collect();
     found.sort_unstable();
@@ -80,6 +82,7 @@ async fn damaged_record_affects_only_its_own_feed_entry(db: &TestDb) {
 
 async fn feed_does_not_mistake_a_tampered_record_for_a_newer_format(db: &TestDb) {
     let mut server = TestServer::with_store(db.store().await).await;
+
     let newer = pb::record::WalletRecord { format: 99, ..Default::default() }.encode_to_vec();
     let mut sql = Vec::new();
     let mut leaves = vec![b"W\x01x".to_vec()];
@@ -92,12 +95,14 @@ async fn feed_does_not_mistake_a_tampered_record_for_a_newer_format(db: &TestDb)
         let hash = chain(Hash::default(), &Stream::Wallet(player.clone()), Seq(1), bytes);
         leaves.push(Leaf { subject: Subject::Wallet { player, seq: Seq(1) }, hash }.encode());
     }
+
     all_entries(&server).await;
     server.stop().await;
     tamper(db, &(sql.concat() + &append_leaves_sql(db, &leaves))).await;
 
     let server = TestServer::with_store(db.store().await).await;
     let (entries, end) = FeedReader::open(&server.client, "").await.expect("a stream").read_to_end().await;
+
     let changed = |player| Some((player, 1, Reason::Changed));
     let invalid = [Some(("", 0, Reason::Invalid)), None, Some(("player-1", 1, Reason::Invalid))];
     let found: Vec<_> = entries.iter().map(unreadable_details).collect();
@@ -118,12 +123,14 @@ async fn wallet_entries_include_their_currency(db: &TestDb) {
         let request = pb::DepositRequest { player_id, currency, reference, ..deposit(1, 5) };
         server.client.wallets.deposit(request).await.expect("a deposit");
     }
+
     all_entries(&server).await;
     server.stop().await;
     tamper(db, "DELETE FROM wallet_records WHERE seq = 1").await;
 
     let server = TestServer::with_store(db.store().await).await;
     let entries = all_entries(&server).await;
+
     let (Some(Kind::Unreadable(lost)), Some(Kind::Transfer(intact))) = (&entries[0].kind, &entries[1].kind) else {
         panic!("{entries:?}")
     };

@@ -59,10 +59,12 @@ async fn assert_equals_lists(mut client: Client, entries: &[pb::LogEntry]) {
             Kind::Unreadable(entry) => panic!("{entry:?}"),
         }
     }
+
     let list = pb::ListHandsRequest { page_size: 1000, ..pb::ListHandsRequest::default() };
     let mut listed = client.histories.list_hands(list).await.expect("a list").into_inner().hands;
     listed.retain(|hand| hand.end_time.is_some());
     assert!(listed.iter().any(|hand| hand.result.contains(" with ")), "some hand is won at the showdown");
+
     // The sorts are stable, so each stream's entries stay in feed order.
     listed.sort_by_key(|hand| (hand.table_id.clone(), hand.hand_number));
     hands.sort_by_key(|hand| hand.table_id.clone());
@@ -109,6 +111,7 @@ async fn make_every_table_change(server: &mut TestServer) {
         client.tables.set_connected(set).await.expect("set");
     }
     client.fairness.set_card_key(ask::set_card_key(1, &[9; 32])).await.expect("a key");
+
     let hand = server.deal().await;
     client.tables.leave_seat(pb::LeaveSeatRequest { after_hand: true, ..ask::leave_seat(1) }).await.expect("removed");
     let table = TableId(uuid::Uuid::parse_str(TABLE).expect("an id").into_bytes());
@@ -116,6 +119,7 @@ async fn make_every_table_change(server: &mut TestServer) {
     let player_context = RequestContext { actor: format!("{PLAYER}{}", player(2)), ..context() };
     server.dealer.change_table(table, leave, &player_context).await.expect("leaves");
     client.dealer.void_hand(ask::void(&hand.hand_id, "a misdeal")).await.expect("voided");
+
     client.audits.open_deck(ask::open_deck(&hand.hand_id)).await.expect("opened");
     client.wallets.collect_rake(ask::collect_rake()).await.expect("collected");
     for seated in server.table().await.players {
@@ -133,6 +137,7 @@ async fn feed_delivers_each_entry_once_and_resumes_anywhere(db: &TestDb) {
     let mut server = TestServer::with_store(db.store().await).await;
     let mut live = FeedReader::open(&server.client, "").await.expect("a stream");
     let mut entries = Vec::new();
+
     play_raked_hands(&mut server, 4).await;
     entries.extend(live.read_until(log_size(&server).await).await);
     make_every_table_change(&mut server).await;
@@ -143,6 +148,7 @@ async fn feed_delivers_each_entry_once_and_resumes_anywhere(db: &TestDb) {
     assert!(entries[..PADDING].iter().map(|entry| &entry.leaf).eq(&unknown_leaves(PADDING as u64)));
     assert_eq!(entries.iter().filter(|entry| entry.kind.is_none()).count(), PADDING);
     assert_equals_lists(server.client.clone(), &entries).await;
+
     let changes = table_changes(&entries);
     let actual: Vec<_> = changes.iter().map(|change| (change.r#type(), change.seat)).collect();
     #[rustfmt::skip]
@@ -159,6 +165,7 @@ async fn feed_delivers_each_entry_once_and_resumes_anywhere(db: &TestDb) {
         let mut resumed = FeedReader::open(&server.client, &entry.resume_token).await.expect("a stream");
         assert_eq!(resumed.read_until(size).await, entries[at + 1..], "after entry {at}");
     }
+
     drop(live);
     server.stop().await;
 }
@@ -169,6 +176,7 @@ async fn feed_includes_records_that_predate_the_log(db: &TestDb) {
         let file = support::root().join("tests/compat/00c8bfa").join(file);
         Command::new("gzip").arg("-dc").arg(file).output_with_timeout().expect("gzip").stdout
     };
+
     let store = if let TestDb::Postgres(fleet) = db {
         let url = superuser_url(&fleet.database);
         let dump = unpack("postgres/database.sql.gz");
@@ -181,9 +189,11 @@ async fn feed_includes_records_that_predate_the_log(db: &TestDb) {
         db.store().await
     };
     let mut server = TestServer::with_store(store).await;
+
     let old = all_entries(&server).await;
     server.deposit(1, 5).await;
     let entries = all_entries(&server).await;
+
     assert_eq!(entries[..entries.len() - 1], old);
     assert!(entries.iter().all(|entry| entry.kind.is_some()));
     assert_equals_lists(server.client.clone(), &entries).await;
@@ -198,12 +208,14 @@ async fn feed_reader_can_switch_dealers_at_any_entry() {
     let mut dealers = fleet.start_members(2, 11).await;
     play_raked_hands(&mut dealers[0], 4).await;
     let mut entries = all_entries(&dealers[1]).await;
+
     for turn in 0..8 {
         let token = entries.last().expect("an entry").resume_token.clone();
         let mut reader = FeedReader::open(&dealers[turn % 2].client, &token).await.expect("a valid token");
         dealers[turn / 2 % 2].deposit(1, 5).await;
         entries.extend(reader.read_until(log_size(&dealers[turn % 2]).await).await);
     }
+
     for dealer in &dealers {
         assert_eq!(all_entries(dealer).await, entries);
     }
@@ -221,11 +233,13 @@ async fn feed_shows_deck_opening_details_only_to_auditors() {
         let open = pb::OpenDeckRequest { quiet, request_id, ..ask::open_deck(&hand.hand_id) };
         staff.audits.open_deck(open).await.expect("opened");
     }
+
     let size = log_size(&server).await;
     let read = async |role| {
         let client = server.client(&[role], "reader").await;
         FeedReader::open(&client, "").await.expect("a stream").read_until(size).await
     };
+
     let mut expected = read(Role::Auditor).await;
     let [.., open, quiet] = &mut expected[..] else { panic!("too few entries") };
     let (Some(Kind::TableChange(open)), Some(Kind::TableChange(hidden))) = (&mut open.kind, quiet.kind.take()) else {
@@ -236,9 +250,11 @@ async fn feed_shows_deck_opening_details_only_to_auditors() {
         assert_eq!(actual, (Type::DeckOpened, 1, is_quiet, id));
         assert_eq!((&*change.opened_by, &*change.reason), ("board", "a complaint"));
     }
+
     (open.opened_by, open.reason, open.request_id, open.actor) = Default::default();
     assert_eq!(read(Role::Operator).await, expected);
     assert_eq!(read(Role::Platform).await, without_actors(expected));
+
     drop(staff);
     server.stop().await;
 }

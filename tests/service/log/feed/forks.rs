@@ -54,6 +54,7 @@ async fn malformed_or_unknown_resume_tokens_are_rejected(db: &TestDb) {
         change(&mut bytes);
         URL_SAFE_NO_PAD.encode(bytes)
     };
+
     let malformed = "is not from WatchLog";
     let unknown = "Resume with an older token";
     for (token, advice) in [
@@ -72,6 +73,7 @@ async fn malformed_or_unknown_resume_tokens_are_rejected(db: &TestDb) {
         let message = expect_invalid_token(&server, &token).await;
         assert!(message.contains(advice), "{token}: {message}");
     }
+
     other.stop().await;
     server.stop().await;
 }
@@ -79,12 +81,15 @@ async fn malformed_or_unknown_resume_tokens_are_rejected(db: &TestDb) {
 async fn after_restore_feed_rejects_resume_tokens_of_lost_entries(db: &TestDb) {
     let (server, before) = start_with_deposits(db, &[1, 2, 3]).await;
     server.stop().await;
+
     tamper(db, &restore_sql(db, &before[0])).await;
     // The new entry gets the same index as the first lost entry.
     let (server, after) = start_with_deposits(db, &[4]).await;
+
     for lost in &before[1..] {
         expect_invalid_token(&server, &lost.resume_token).await;
     }
+
     let mut reader = FeedReader::open(&server.client, &before[0].resume_token).await.expect("a valid token");
     assert_eq!(reader.read_until(2).await, after[1..]);
     drop(reader);
@@ -122,9 +127,12 @@ async fn fork_ends_open_feed_stream() {
     let (server, entries) = start_with_deposits(&db, &[1, 2, 3]).await;
     let mut reader = FeedReader::open(&server.client, "").await.expect("a stream");
     reader.read_until(3).await;
+
     tamper(&db, &restore_sql(&db, &entries[0])).await;
     let (more, end) = reader.read_to_end().await;
+
     assert_eq!((more, reason(&end).as_str()), (Vec::new(), "RESUME_TOKEN_INVALID"));
+
     // This token is still valid, but the dealer has stopped hashing because of the fork.
     let (more, end) =
         FeedReader::open(&server.client, &entries[0].resume_token).await.expect("a stream").read_to_end().await;
@@ -140,8 +148,10 @@ async fn feed_never_sends_tampered_leaf(db: &TestDb) {
     let server = TestServer::with_store(db.store().await).await;
     assert_eq!(log_size(&server).await, 260);
     server.stop().await;
+
     tamper(db, &format!("UPDATE tlog_leaves SET leaf = {} WHERE n = 2", blob_literal(db, &leaves[0]))).await;
     let server = TestServer::with_store(db.store().await).await;
+
     let (entries, end) = FeedReader::open(&server.client, "").await.expect("a stream").read_to_end().await;
     assert_eq!((entries, reason(&end).as_str()), (Vec::new(), "LOG_FORKED"));
     server.stop().await;

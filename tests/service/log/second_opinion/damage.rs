@@ -113,6 +113,7 @@ fn inclusion_proof_variants(ended: &str) -> Vec<(&'static str, String, &'static 
     let with_index = |new: String| replace_first(ended, &format!("index {index}\n"), &format!("index {new}\n"));
     let with_hashes = |count| format!("{path}{}\n\n{note}", format!("\n{}", head.root).repeat(count));
     let witness = "\u{2014} witness.example AAAAAAA=\n";
+
     vec![
         ("two keys", signed_by(&[signer(2), signer(1)]), PROVED),
         ("witnesses", format!("{ended}{}", witness.repeat(99)), PROVED),
@@ -171,6 +172,7 @@ pub fn damaged_cases(real: &GenuineFiles) -> Vec<Case> {
             cases.push((name, file.to_string().into(), expected));
         }
     }
+
     let mut file = real["fold"].clone();
     for (name, ended, expected) in inclusion_proof_variants(real["fold"]["ended"].as_str().expect("a proof")) {
         file["ended"] = json!(ended);

@@ -45,11 +45,13 @@ impl Table {
         let order = order.try_into().expect("52 cards");
         let script = Decks::Scripted(Arc::new(move |_, _| Deck::new(order)));
         let decks = if top.is_empty() { Decks::OsEntropy } else { script };
+
         let store = TestDb::sqlite().store().await;
         let world = World::scripted(1_750_000_000_000_000, 1000, number);
         let dealer = Dealer::new(Arc::clone(&store), world, sealing_key(1), decks).with_log_keys(vec![signer(1)]);
         dealer.log().sign_first_checkpoint().await.expect("the log starts");
         let mut server = TestServer::serve(store, Arc::new(dealer), Incoming::from).await;
+
         let id = Uuid::from_u128(number.into()).to_string();
         let settings = pb::TableSettings { min_buy_in: 1, seat_count: 8, ..settings };
         server.client.tables.create_table(create(&id, settings)).await.expect("a table");
@@ -62,6 +64,7 @@ impl Table {
             let request = pb::SetCardKeyRequest { table_id: id.clone(), ..set_card_key(1, card_key) };
             server.client.fairness.set_card_key(request).await.expect("a card key");
         }
+
         let dealt = server.client.dealer.deal(pb::DealRequest { table_id: id, ..deal(1) }).await.expect("a deal");
         Table { hand: dealt.into_inner().hand.expect("a hand"), server }
     }

@@ -37,14 +37,17 @@ async fn webhook_delivery_recovers_from_invalid_stored_state(db: &TestDb) {
         TestDb::Postgres(_) => (&CASES[..], ["now()", "interval '1 minute'", "'infinity'"]),
     };
     assert_eq!(Receiver::start().await.start_dealer(db, "/", &["--webhook-from-now"]).terminate(), Some(0));
+
     for (case, is_expected_lag) in cases {
         println!("{case}");
         let reset = "UPDATE webhooks SET failures = 0, post_end = NULL, behind_since = NULL, not_before = NOW";
         let sql = format!("{reset}; UPDATE webhooks SET {case}");
         tamper(db, &sql.replace("NOW", now).replace("MINUTE", minute).replace("NEVER", never)).await;
+
         let mut receiver = Receiver::start().await;
         let serve = receiver.start_dealer(db, "/", &["--webhook-timeout-ms", "1000"]);
         add_entries(&serve, 1).await;
+
         assert_eq!(receiver.next_post().await.0.indexes()[0], 0);
         wait_for_metric(&serve, LAG_METRIC, *is_expected_lag).await;
         assert_eq!(serve.terminate(), Some(0));
@@ -63,9 +66,11 @@ async fn webhook_backoff_and_lag_are_unaffected_by_clock_jump() {
         let sql = format!("UPDATE webhooks SET not_before = not_before + {step}, behind_since = behind_since + {step}");
         tamper(&db, &sql).await;
     };
+
     add_entries(&serve, 1).await;
     let first = receiver.reply_with("503 Later\r\nretry-after: 600\r\ncontent-length: 0").await;
     wait_for_metric(&serve, LAG_METRIC, |lag| lag >= 3).await;
+
     set_back(60).await;
     eventually("a correction", async || serve.log().contains("clock has jumped")).await;
     wait_for_metric(&serve, LAG_METRIC, |lag| lag >= 6).await;
@@ -76,6 +81,7 @@ async fn webhook_backoff_and_lag_are_unaffected_by_clock_jump() {
     wait_for_metric(&serve, LAG_METRIC, |lag| (6..600).contains(&lag)).await;
     reply.send("503 Later\r\nretry-after: 3\r\ncontent-length: 0").expect("sent");
     wait_for_metric(&serve, LAG_METRIC, |lag| lag >= 8).await;
+
     // The receiver could have requested a pause of this length, so the stored row alone does not reveal the jump.
     set_back(5).await;
     assert_eq!(receiver.reply_with(OK).await.id(), first.id());

@@ -44,16 +44,19 @@ async fn webhook_delivers_entries_in_order_despite_failures(db: &TestDb) {
     let start = |receiver: &Receiver, path: &str| receiver.start_dealer(db, path, &["--webhook-timeout-ms", "1000"]);
     let paths: &[&str] = if matches!(db, TestDb::Postgres(_)) { &["/a", "/b"] } else { &["/a"] };
     let mut dealers: BTreeMap<_, _> = paths.iter().map(|path| ((*path).to_owned(), start(&receiver, path))).collect();
+
     let mut outcomes = shuffled_outcomes(seed);
     let mut total = 0;
     let mut booked = Vec::new();
     let mut bodies = BTreeMap::new();
     let mut unanswered = Vec::new();
+
     while !outcomes.is_empty() || booked.len() < total {
         if !outcomes.is_empty() {
             add_entries(&dealers[paths[outcomes.len() % paths.len()]], 5).await;
             total += 5;
         }
+
         let (post, reply) = receiver.next_post().await;
         let entries = post.entries();
         let outcome = outcomes.pop().unwrap_or(PostOutcome::Accepted);
@@ -62,6 +65,7 @@ async fn webhook_delivers_entries_in_order_despite_failures(db: &TestDb) {
             Some(earlier) => assert_eq!(earlier, post.body, "a retry has the same body"),
             None => assert!(is_next, "a new id has exactly the next entries"),
         }
+
         if is_next
             && matches!(
                 outcome,
@@ -81,6 +85,7 @@ async fn webhook_delivers_entries_in_order_despite_failures(db: &TestDb) {
             dealers.insert(post.path.clone(), start(&receiver, &post.path));
         }
     }
+
     assert_eq!(booked, crate::log::feed::without_actors(read_feed(&dealers["/a"], total).await));
     let verified = receiver.verify_signatures(&webhook_secret(1));
     assert!(verified.len() > bodies.len() && !verified.contains(&false), "{verified:?}");

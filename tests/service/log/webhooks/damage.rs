@@ -67,10 +67,12 @@ async fn unreadable_indexes(db: &TestDb) -> Vec<i64> {
     let entries = without_actors(all_entries(&server).await);
     let found = entries.iter().filter(|entry| matches!(entry.kind, Some(Kind::Unreadable(_))));
     let found: Vec<i64> = found.map(|entry| entry.index).collect();
+
     server.client.reports.rebuild_reports(pb::RebuildReportsRequest {}).await.expect("discarded");
     let coverage = wait_for_reports(&mut server.client).await.coverage.expect("a coverage");
     assert_eq!(usize::try_from(coverage.unreadable_count), Ok(found.len()));
     server.stop().await;
+
     let mut receiver = Receiver::start().await;
     let mut posted = Vec::new();
     let _serve = receiver.start_dealer(db, "/", &[]);
@@ -95,6 +97,7 @@ async fn damaged_column_affects_only_its_own_entry(db: &TestDb) {
     }
     let intact = all_entries(&server).await;
     server.stop().await;
+
     let mut sql = Vec::new();
     let mut expected = Vec::new();
     for entry in intact {
@@ -119,8 +122,10 @@ async fn damaged_column_affects_only_its_own_entry(db: &TestDb) {
         }
     }
     assert_eq!(sql.len(), 3 * assignments.len());
+
     drop_constraints(db).await;
     tamper(db, &sql.concat()).await;
+
     assert_eq!(unreadable_indexes(db).await, expected);
 }
 
@@ -129,6 +134,7 @@ async fn damaged_column_affects_only_its_own_entry(db: &TestDb) {
 async fn out_of_range_timestamp_makes_entry_unreadable(db: &TestDb) {
     let mut server = TestServer::with_store(db.store().await).await;
     play_raked_hands(&mut server, 3).await;
+
     let mut sql = Vec::new();
     let mut leaves = Vec::new();
     let mut hands = Vec::new();
@@ -141,6 +147,7 @@ async fn out_of_range_timestamp_makes_entry_unreadable(db: &TestDb) {
                 let mut record = pb::record::HandRecord::decode(&records[index][..]).expect("a record");
                 record.origin.as_mut().expect("an origin").at_us = time;
                 records[index] = record.encode_to_vec();
+
                 for record in forger::chain_records(hand, &records) {
                     let bytes = blob_literal(db, &record.bytes);
                     let hash = blob_literal(db, &record.hash.0);
@@ -165,13 +172,16 @@ async fn out_of_range_timestamp_makes_entry_unreadable(db: &TestDb) {
             _ => {}
         }
     }
+
     server.stop().await;
     tamper(db, &(sql.concat() + &append_leaves_sql(db, &leaves))).await;
+
     let mut server = TestServer::with_store(db.store().await).await;
     for hand in hands {
         assert_hand_replays(&mut server, &hand).await;
     }
     server.stop().await;
+
     assert_eq!(unreadable_indexes(db).await.len(), 6);
 }
 
@@ -189,14 +199,17 @@ async fn lists_and_evidence_tolerate_damaged_stored_time(db: &TestDb) {
     let ended = server.latest_hand().await.hand_id;
     server.deal().await;
     server.stop().await;
+
     for time in bad_times(db) {
         let sql = format!(
             "UPDATE hand_records SET stored_at = {time}; UPDATE wallet_records SET stored_at = {time} WHERE seq < 3"
         );
         tamper(db, &sql).await;
         let mut server = TestServer::with_store(db.store().await).await;
+
         assert_hand_replays(&mut server, &ended).await;
         assert_eq!(server.store.open_hands(None, 9).await.expect(time).len(), 1);
+
         for (all_currencies, oldest_first) in [(false, false), (true, false), (true, true)] {
             let usual = pb::ListTransfersRequest { player_id: player(1), page_size: 1, ..Default::default() };
             let mut request = pb::ListTransfersRequest { all_currencies, oldest_first, ..usual };

@@ -48,6 +48,7 @@ async fn new_webhook_receives_every_entry() {
         let request = pb::OpenDeckRequest { quiet, ..open_deck(&hand.hand_id) };
         server.client.audits.open_deck(request).await.expect("opened");
     }
+
     let cut_time = Some(prost_types::Duration { seconds: 1, nanos: 0 });
     let settings = pb::TableSettings { cut_time, time_to_act: ONE_HOUR, seat_count: 7, ..Default::default() };
     server.update_table(settings, &["cut_time", "time_to_act", "seat_count"]).await;
@@ -55,14 +56,17 @@ async fn new_webhook_receives_every_entry() {
     let pledge = vec![7; 32];
     let request = pb::PledgeCutRequest { table_id, player_id: player(1), pledge, request_id: fresh_id() };
     server.client.fairness.pledge_cut(request).await.expect("pledged");
+
     for _ in 0..100 {
         server.deposit(1, 5).await;
     }
     server.dealer.log().catch_up().await.expect("hashed");
     let size = server.dealer.log().status().size.cast_signed();
     server.stop().await;
+
     let _serve = receiver.start_dealer(&db, "/", &[]);
     let post = receiver.reply_with(OK).await;
+
     assert_eq!(post.indexes(), (0..100).collect::<Vec<_>>());
     assert_eq!(receiver.reply_with(OK).await.indexes(), (100..size).collect::<Vec<_>>());
     assert!(post.body.starts_with(r#"{"entries":[{"index":"0","#), "{}", post.body);
@@ -79,13 +83,16 @@ async fn webhook_secret_is_rotated_without_interruption() {
     let mut receiver = Receiver::start().await;
     let serve = receiver.start_dealer(&db, "/", &[]);
     let (old, new) = (webhook_secret(1), webhook_secret(2));
+
     for text in [old.as_str(), &format!("\u{feff}{old} \r\n\r\n# new\r\n{new}\r\n"), &new[..20], &new] {
         receiver.set_secrets(text);
         add_entries(&serve, 1).await;
         receiver.reply_with(OK).await;
     }
+
     assert_eq!(receiver.verify_signatures(&old), [true, true, true, false]);
     assert_eq!(receiver.verify_signatures(&new), [false, true, true, true]);
+
     eventually("a warning", async || serve.log().contains("the old secrets stay in use")).await;
     assert!(!serve.log().contains(&new[6..20]));
 }
@@ -96,12 +103,14 @@ async fn webhook_retries_until_2xx_without_leaking_credentials() {
     let db = TestDb::sqlite();
     let mut receiver = Receiver::start().await;
     let serve = receiver.start_dealer(&db, "/hidden?token=hidden", &[]);
+
     add_entries(&serve, 1).await;
     let first = receiver.reply_with("307 Moved\r\nlocation: /elsewhere\r\ncontent-length: 0").await;
     let second = receiver.reply_with("429 Later\r\nretry-after: 3\r\ncontent-length: 0").await;
     add_entries(&serve, 1).await;
     // The receiver never sends the body that this response announces.
     let third = receiver.reply_with("200 OK\r\ncontent-length: 9000000000").await;
+
     for post in [&first, &second, &third] {
         assert_eq!((post.path.as_str(), post.id(), &post.body), ("/hidden?token=hidden", first.id(), &first.body));
         assert_eq!(post.headers["authorization"], format!("Basic {}", STANDARD.encode("user:hidden@+&=")));
@@ -109,6 +118,7 @@ async fn webhook_retries_until_2xx_without_leaking_credentials() {
     let time = |post: &Post| post.headers["webhook-timestamp"].parse::<i64>().expect("seconds");
     assert!(time(&third) >= time(&second) + 3);
     assert_eq!(receiver.reply_with(OK).await.indexes(), [1]);
+
     wait_for_metric(&serve, r#"razz_webhook_posts_total{outcome="failed""#, |posts| posts == 2).await;
     eventually("the reason", async || serve.log().contains("HTTP status 429")).await;
     assert!(!fetch_metrics(&serve).await.contains("hidden") && !serve.log().contains("hidden"), "{}", serve.log());
@@ -122,13 +132,16 @@ async fn hanging_webhook_receiver_blocks_no_command() {
     let holder = receiver.start_dealer(&db, "/old", &[]);
     add_entries(&holder, 1).await;
     let (hanging, _reply) = receiver.next_post().await;
+
     let other = receiver.start_dealer(&db, "/new", &[]);
     add_entries(&holder, 2).await;
+
     for serve in [&holder, &other] {
         wait_for_metric(serve, "razz_webhook_backlog", |entries| entries == 3).await;
         wait_for_metric(serve, "razz_webhook_lag_seconds", |seconds| seconds >= 2).await;
     }
     assert!(receiver.is_idle(), "one dealer posts at a time");
+
     // The lease outlasts the test's timeout, so the retry arrives only if shutdown releases the lease.
     assert_eq!(holder.terminate(), Some(0));
     let retry = receiver.reply_with(OK).await;
@@ -148,6 +161,7 @@ async fn webhook_ids_are_not_reused_after_a_restore() {
     add_entries(&db.serve(), 2).await;
     assert_eq!(receiver.start_dealer(&db, "/", &["--webhook-from-now"]).terminate(), Some(0));
     std::fs::copy(&file, &backup).expect("copied");
+
     let mut posts = Vec::new();
     for _ in 0..2 {
         std::fs::copy(&backup, &file).expect("restored");
@@ -157,12 +171,14 @@ async fn webhook_ids_are_not_reused_after_a_restore() {
         posts.push(receiver.reply_with(OK).await);
         assert_eq!(serve.terminate(), Some(0));
     }
+
     assert_eq!([posts[0].indexes(), posts[1].indexes()], [[2], [2]]);
     assert!(posts[0].id() != posts[1].id() && posts[0].entries()[0].leaf != posts[1].entries()[0].leaf);
 
     tamper(Path::new(&file), "UPDATE webhooks SET root = zeroblob(32)").await;
     let again = format!("again={}", receiver.url("/again"));
     let serve = receiver.start_dealer(&db, "/", &["--webhook-url", &again, "--webhook-secret-file", "again=secrets"]);
+
     let post = receiver.reply_with(OK).await;
     assert_eq!((post.path.as_str(), post.indexes()), ("/again", vec![0, 1, 2]));
     wait_for_metric(&serve, "razz_webhook_lag_seconds", |seconds| seconds >= 1).await;

@@ -20,6 +20,7 @@ async fn stale_lease_holder_cannot_change_webhook_state() {
         store.claim_delivery(holder, from, end, lease).await.expect("asked")
     };
     store.register_webhook("books", from).await.expect("registered");
+
     assert!(claim(&old, from, 3, Duration::ZERO).await);
     assert!(!claim(&new, from, 4, HOUR).await, "a retry has the same entries");
     assert!(claim(&new, from, 3, HOUR).await, "the lease has expired");

@@ -14,6 +14,7 @@ fn webhook_option_errors_are_explained_without_leaking_credentials() {
         std::fs::write(folder.path().join(name), text).expect("written");
     }
     let url = "http://hidden:hidden@127.0.0.1:9/hidden?key=hidden";
+
     for (urls, files, code, message) in [
         ("", "", 0, "# webhook-url =\n"),
         (url, "good", 0, r#"# webhook-url = ["default=http://127.0.0.1:9/..."]"#),
@@ -33,6 +34,7 @@ fn webhook_option_errors_are_explained_without_leaking_credentials() {
         let mut print = command(&["config", "print", "--strict"]);
         print.current_dir(&folder).env("RAZZ_WEBHOOK_URL", urls).env("RAZZ_WEBHOOK_SECRET_FILE", files);
         let ended = Process::spawn(print).finish(TIMEOUT);
+
         let text = ended.out + &ended.err;
         assert!(ended.code == Some(code) && text.contains(message), "{urls} {files}: {text}");
         assert!(!text.contains("hidden") && !text.contains(&secret[6..26]), "{text}");

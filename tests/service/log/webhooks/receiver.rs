@@ -68,11 +68,13 @@ impl Receiver {
                          -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=critical,CA:FALSE \
                          -out tls.crt -keyout tls.key";
         Command::new("openssl").args(arguments.split(' ')).current_dir(&folder).output_with_timeout().expect("openssl");
+
         let certificate = CertificateDer::from_pem_file(folder.path().join("tls.crt")).expect("a certificate");
         let key = PrivateKeyDer::from_pem_file(folder.path().join("tls.key")).expect("a key");
         let tls = ServerConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()));
         let tls = tls.with_safe_default_protocol_versions().expect("TLS").with_no_client_auth();
         let tls = TlsAcceptor::from(Arc::new(tls.with_single_cert(vec![certificate], key).expect("TLS")));
+
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let port = listener.local_addr().expect("an address").port();
         let (sender, posts) = mpsc::unbounded_channel();
@@ -81,6 +83,7 @@ impl Receiver {
                 tokio::spawn(serve_connection(tls.clone(), socket, sender.clone()));
             }
         });
+
         let receiver = Receiver { port, folder, posts, received: Vec::new() };
         receiver.set_secrets(&webhook_secret(1));
         receiver
@@ -152,6 +155,7 @@ async fn serve_connection(
         let headers: BTreeMap<_, _> = headers.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
         let mut body = vec![0; headers.get("content-length").map_or(Ok(0), |length| length.parse()).ok()?];
         socket.read_exact(&mut body).await.ok()?;
+
         let (reply, response) = oneshot::channel();
         posts.send((Post { path, headers, body: String::from_utf8(body).ok()? }, reply)).ok()?;
         let response = format!("HTTP/1.1 {}\r\n\r\n", response.await.ok()?);

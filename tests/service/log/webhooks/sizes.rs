@@ -27,9 +27,11 @@ async fn backlog_is_split_into_smaller_posts_after_413(db: &TestDb) {
     add_backlog(db, 150).await;
     let mut receiver = Receiver::start().await;
     let _serve = receiver.start_dealer(db, "/", &[]);
+
     // The receiver may have booked a post that got no response, so the dealer must retry it unchanged.
     let unanswered = receiver.next_post().await.0;
     assert_eq!(receiver.reply_with(TOO_LARGE).await.id(), unanswered.id());
+
     let mut booked = Vec::new();
     let mut bodies = BTreeMap::new();
     let receive = async {
@@ -43,6 +45,7 @@ async fn backlog_is_split_into_smaller_posts_after_413(db: &TestDb) {
         }
     };
     receive.with_timeout("the backlog").await;
+
     assert_eq!(booked, (0..150).collect::<Vec<i64>>());
 }
 
@@ -50,13 +53,16 @@ async fn oversized_single_entry_is_retried_instead_of_skipped(db: &TestDb) {
     add_backlog(db, 3).await;
     let mut receiver = Receiver::start().await;
     let serve = receiver.start_dealer(db, "/", &[]);
+
     assert_eq!(receiver.reply_with(TOO_LARGE).await.indexes(), [0, 1, 2]);
     let single = receiver.reply_with(TOO_LARGE).await;
     assert_eq!(single.indexes(), [0]);
+
     let advice = format!("configure the receiver to accept {} bytes", single.body.len());
     eventually("advice", async || serve.log().contains(&advice)).await;
     let _hanging = receiver.next_post().await;
     wait_for_metric(&serve, "razz_webhook_lag_seconds", |seconds| seconds >= 1).await;
+
     assert_eq!(serve.terminate(), Some(0));
     let _serve = receiver.start_dealer(db, "/", &[]);
     assert_eq!(receiver.reply_with(OK).await.id(), single.id(), "the split outlives a restart");
