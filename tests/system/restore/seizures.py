@@ -5,6 +5,7 @@ import sqlite3
 from contextlib import closing
 from uuid import uuid4
 
+import text_files
 from incident import ODD_TEXT, back_up, balance, start_room
 from support import Object
 from terminal import Client, Terminal, block
@@ -116,6 +117,8 @@ def check(terminal: Terminal) -> None:
         seizure_keeps_its_place_after_a_clock_step(terminal)
     no_deposit_is_suggested_for_a_seizure(terminal)
     each_seizure_is_repeated_once(terminal, dealer)
+    if not terminal.server:
+        text_files.check(terminal)
 
     terminal.follow(12)
     terminal.run('razz-dealer reconcile --database "$NEW"')
