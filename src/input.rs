@@ -70,6 +70,22 @@ pub(crate) fn normalise_encoding(bytes: Vec<u8>) -> io::Result<Vec<u8>> {
     Ok(text)
 }
 
+/// Fails if a PEM file has private keys, and each of them needs a passphrase. PEM parsers would report such a key as
+/// missing or damaged.
+pub(crate) fn reject_encrypted_key(pem: &[u8]) -> io::Result<()> {
+    let text = Zeroizing::new(String::from_utf8_lossy(pem).into_owned());
+    let mut keys = text.split("-----BEGIN ").filter(|section| section.contains("PRIVATE KEY-----")).peekable();
+    // PKCS #8 marks encryption in the label, and OpenSSL's traditional format marks it in a header.
+    let is_encrypted = |key: &str| key.starts_with("ENCRYPTED ") || key.contains("Proc-Type: 4,ENCRYPTED");
+
+    if keys.peek().is_some() && keys.all(is_encrypted) {
+        let message = "the private key is encrypted with a passphrase, which is not supported: \
+                       decrypt it with `openssl pkey -in FILE -out NEW_FILE`";
+        return Err(io::Error::new(ErrorKind::InvalidData, message));
+    }
+    Ok(())
+}
+
 fn from_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> io::Result<Zeroizing<Vec<u8>>> {
     let (pairs, []) = bytes.as_chunks() else { return Err(not_unicode_error()) };
     let mut text = Zeroizing::new(Vec::with_capacity(3 * pairs.len()));

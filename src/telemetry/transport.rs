@@ -141,6 +141,14 @@ impl PemFile {
         }
     }
 
+    fn read_key(variable: Variable) -> Result<PemFile, TelemetryError> {
+        let file = PemFile::read(variable)?;
+        match input::reject_encrypted_key(&file.pem) {
+            Ok(()) => Ok(file),
+            Err(error) => Err(file.variable.config_error(format_args!("{}: {error}", file.variable.value))),
+        }
+    }
+
     fn expected(&self, what: &str) -> TelemetryError {
         self.variable.config_error(format_args!("{}: expected {what} in PEM format", self.variable.value))
     }
@@ -161,7 +169,7 @@ impl TlsFiles {
     fn read(signal: Signal) -> Result<TlsFiles, TelemetryError> {
         let authority = signal.setting("CERTIFICATE").map(PemFile::read).transpose()?;
         let identity = match (signal.setting("CLIENT_CERTIFICATE"), signal.setting("CLIENT_KEY")) {
-            (Some(certificate), Some(key)) => Some((PemFile::read(certificate)?, PemFile::read(key)?)),
+            (Some(certificate), Some(key)) => Some((PemFile::read(certificate)?, PemFile::read_key(key)?)),
             (Some(alone), None) => return Err(alone.config_error("set OTEL_EXPORTER_OTLP_CLIENT_KEY too")),
             (None, Some(alone)) => return Err(alone.config_error("set OTEL_EXPORTER_OTLP_CLIENT_CERTIFICATE too")),
             (None, None) => None,

@@ -126,6 +126,7 @@ fn replace_atomically(path: &Path, text: &str) -> anyhow::Result<()> {
 pub(super) fn read_key(path: &Path) -> anyhow::Result<SigningKey> {
     let pem =
         Zeroizing::new(input::read_and_decode_file(path).with_context(|| format!("key file {}", path.display()))?);
+    input::reject_encrypted_key(&pem).with_context(|| format!("key file {}", path.display()))?;
     SigningKey::read(&pem).with_context(|| format!("key file {} does not contain a secret Ed25519 key", path.display()))
 }
 

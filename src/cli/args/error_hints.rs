@@ -6,6 +6,7 @@ use tokio_rustls::rustls::CertificateError;
 
 use crate::cli::output::{format_error_chain, replace_error_message, warn};
 use crate::client::{Address, Diagnosis, Tls, as_failed_call, diagnose};
+use crate::input;
 use crate::text::escape_line;
 use crate::trust::SIGNATURE_ADVICE;
 
@@ -207,6 +208,12 @@ fn format_host_names(why: &CertificateError) -> String {
 }
 
 fn tls_files_error_message(tls: &Tls) -> String {
+    if let Some((_, key)) = &tls.identity
+        && let Err(error) = input::reject_encrypted_key(key)
+    {
+        return format!("--certificate-key: {error}");
+    }
+
     let expected = match (&tls.identity, &tls.ca) {
         (Some(_), _) => {
             "--certificate needs an X.509 version 3 certificate, --certificate-key its unencrypted private key, and \

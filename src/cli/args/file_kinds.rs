@@ -239,6 +239,10 @@ impl InputFiles {
             }
 
             let text = saved::decode_leniently(&head);
+            if *reader == "--token-file" && text.trim().is_empty() {
+                return Some(format!("`{reader}`: {} is empty", escape_for_terminal(&path.to_string_lossy())));
+            }
+
             let mut kinds = FILE_KINDS.iter().filter(|kind| (kind.matches)(text.trim()));
             if kinds.clone().any(|kind| kind.readers.contains(reader)) {
                 return None;

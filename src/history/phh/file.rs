@@ -17,6 +17,7 @@ use super::{LineResult, ParsedHand, PhhError, Problem, RecordedHand, nested, pla
 const OTHER_GAMES: [&str; 10] = ["FT", "NT", "NS", "PO", "FO/8", "F7S", "F7S/8", "N2L1D", "F2L3D", "FB"];
 /// Phrases that identify a hand history from a poker site.
 const POKER_SITE_PHRASES: [&str; 7] = ["PokerStars", "Hand #", "Game #", "Hand History", "\nSeat ", "*** ", "<game"];
+const EXPECTED_FORMAT: &str = "PHH (Poker Hand History): replay reads PHH only, as from `export --format phh`";
 
 /// One item that is read from a file: a hand or an error.
 #[derive(Debug)]
@@ -85,6 +86,8 @@ pub struct HandReader<R> {
     /// of that hand.
     has_top_level_hand: bool,
     has_only_other_games: bool,
+    /// Whether nothing but whitespace has been read.
+    is_at_start: bool,
     names: RecentNames,
     ready: VecDeque<(Option<String>, ParsedEntry)>,
 }
@@ -96,6 +99,7 @@ impl<R: Read> HandReader<R> {
             is_phhs: Path::new(file).extension().is_some_and(|extension| extension.eq_ignore_ascii_case("phhs")),
             has_top_level_hand: false,
             has_only_other_games: true,
+            is_at_start: true,
             names: RecentNames::default(),
             ready: VecDeque::new(),
         }
@@ -107,15 +111,25 @@ impl<R: Read> HandReader<R> {
         match document {
             Ok(document) if part.is_first => self.read_top_level_fields(&lines, document.as_table()),
             Ok(document) => self.read_tables(&lines, document.as_table()),
-            Err(error) if part.is_first => {
+            // A JSON array is not in the first part, because its bracket looks like the start of a header.
+            Err(_) if self.is_at_start && is_json(&part.text) => {
+                self.parts.stop();
+                self.ready.push_back((None, ParsedEntry::Error(1, other_format_error("JSON"))));
+            }
+            Err((line, problem)) if part.is_first => {
                 let foreign = detect_other_format(&part.text);
                 if foreign.is_some() || !self.is_phhs {
                     self.parts.stop();
                 }
-                self.ready.push_back((None, ParsedEntry::from_error(foreign.map_or(error, |problem| (1, problem)))));
+                let error = match foreign {
+                    Some(foreign) => ParsedEntry::Error(1, foreign),
+                    None => ParsedEntry::Error(line, name_expected_format(problem, &part.text)),
+                };
+                self.ready.push_back((None, error));
             }
             Err(error) => self.ready.push_back((parse_hand_name(&part.text), ParsedEntry::from_error(error))),
         }
+        self.is_at_start = self.is_at_start && part.text.trim().is_empty();
     }
 
     /// Reads the fields before the first table header.
@@ -230,11 +244,26 @@ fn detect_other_format(text: &str) -> Option<Problem> {
     if text.contains('\0') {
         return Some(Problem::NotReadable("it contains binary data".to_owned()));
     }
-    POKER_SITE_PHRASES.iter().any(|word| text.contains(word)).then(|| Problem::Field {
-        field: "this",
-        found: "the text of a poker site".to_owned(),
-        expected: "PHH (Poker Hand History): replay reads PHH only, as from `export --format phh`".to_owned(),
-    })
+    POKER_SITE_PHRASES.iter().any(|word| text.contains(word)).then(|| other_format_error("the text of a poker site"))
+}
+
+/// Whether `text` begins like a JSON object, or an array of objects.
+fn is_json(text: &str) -> bool {
+    let start: String = text.chars().filter(|letter| !letter.is_whitespace()).take(3).collect();
+    start.starts_with("{\"") || start == "[{\""
+}
+
+fn other_format_error(found: &str) -> Problem {
+    Problem::Field { field: "this", found: found.to_owned(), expected: EXPECTED_FORMAT.to_owned() }
+}
+
+/// Adds the name of the format to a syntax error, unless `text` has a `variant` field and so is meant to be PHH.
+fn name_expected_format(problem: Problem, text: &str) -> Problem {
+    let has_variant = text.lines().filter_map(|line| line.split_once('=')).any(|(key, _)| key.trim() == "variant");
+    match problem {
+        Problem::NotToml(why) if !has_variant => Problem::NotToml(format!("{why}. The file must be {EXPECTED_FORMAT}")),
+        problem => problem,
+    }
 }
 
 /// Extracts the hand's name from the table header of text that is not valid TOML.

@@ -12,4 +12,5 @@ mod shuffle_lab;
 mod size_limits;
 mod temporary;
 mod terminal;
+mod unsupported_files;
 mod web_demo;

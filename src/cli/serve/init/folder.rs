@@ -159,7 +159,10 @@ impl Folder {
     }
 
     fn read_token_key(&self) -> anyhow::Result<SigningKey> {
-        SigningKey::read(self.read(TOKEN_KEY)?.as_bytes())
+        let pem = self.read(TOKEN_KEY)?;
+        input::reject_encrypted_key(pem.as_bytes())
+            .with_context(|| format!("key file {}", self.display_path(TOKEN_KEY)))?;
+        SigningKey::read(pem.as_bytes())
             .with_context(|| format!("key file {} does not contain a secret Ed25519 key", self.display_path(TOKEN_KEY)))
     }
 

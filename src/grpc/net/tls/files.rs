@@ -73,8 +73,7 @@ impl TlsFiles {
     pub(super) fn build_config(&self, contents: &Contents) -> anyhow::Result<(ServerConfig, Validity)> {
         let certificates = parse_certificates(&self.certificate, &contents.certificate)?;
         let validity = parse_validity(&certificates[0]).with_context(|| self.certificate.display().to_string())?;
-        let key = PrivateKeyDer::from_pem_slice(&contents.key)
-            .with_context(|| format!("{}: the file has no valid private key in PEM format", self.key.display()))?;
+        let key = parse_key(&contents.key).with_context(|| self.key.display().to_string())?;
 
         let provider = Arc::new(ring::default_provider());
         let builder =
@@ -115,6 +114,14 @@ fn parse_certificates(path: &Path, bytes: &[u8]) -> anyhow::Result<Vec<Certifica
     let all = CertificateDer::pem_slice_iter(bytes).collect::<Result<Vec<_>, _>>().with_context(expected)?;
     ensure!(!all.is_empty(), expected());
     Ok(all)
+}
+
+fn parse_key(pem: &[u8]) -> anyhow::Result<PrivateKeyDer<'static>> {
+    input::reject_encrypted_key(pem)?;
+    PrivateKeyDer::from_pem_slice(pem).ok().context(
+        "the file has no valid private key in PEM format. \
+         Convert a DER file with `openssl pkey`, or a PKCS #12 file with `openssl pkcs12 -nodes`",
+    )
 }
 
 fn parse_validity(certificate: &CertificateDer<'_>) -> anyhow::Result<Validity> {
