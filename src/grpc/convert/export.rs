@@ -62,7 +62,8 @@ impl ExportFormat {
         }
     }
 
-    /// Formats a hand for an export file that covers `currencies`. Returns `None` if the format omits the hand.
+    /// Formats a hand for an export file that covers `currencies`. Returns `None` if the hand is voided and the
+    /// format cannot represent that.
     pub(crate) fn format_hand(self, viewer: &Viewer, currencies: &Currencies, hand: ExportedHand) -> Option<String> {
         let ExportedHand { history, actors, seat_count, sitting_out, level } = hand;
         match self {

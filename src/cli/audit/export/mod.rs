@@ -41,7 +41,7 @@ fpdb-3 imports only the limits that it knows, with these small bets in chips: 2,
 200000, 500000, 1000000 and 2000000.
 
 Hands are exported in the order in which they ended. Open hands are left out. The phh and pokerstars formats also leave
-out voided hands.
+out voided hands, whose number is reported on standard error.
 
 An export covers one currency: the one given with --currency, the currency of --table, or else the default currency.
 With --all-currencies it covers all of them, and CSV gets a final `currency` column. The other formats state the
@@ -201,11 +201,14 @@ async fn export_from_database(dealer: &Dealer, url: &DatabaseUrl, args: &ExportA
                 Err(error) => {
                     warn(&format!("hand {} is left out: {error}", end.hand));
                     counts.damaged += 1;
-                    None
+                    continue;
                 }
             };
 
-            let Some(text) = text else { continue };
+            let Some(text) = text else {
+                counts.voided += 1;
+                continue;
+            };
             let is_pipe_open = output.add_hand(end.hand, &text)?;
             if !is_pipe_open {
                 return Ok(counts.exit_code());
@@ -251,6 +254,7 @@ async fn export_from_service(args: &ExportArgs) -> anyhow::Result<u8> {
             return Ok(CLEAN);
         }
         counts.written += usize::try_from(part.hand_count).unwrap_or_default();
+        counts.voided += usize::try_from(part.omitted_voided_count).unwrap_or_default();
         is_empty = false;
     };
 
@@ -296,10 +300,11 @@ fn build_request(args: &ExportArgs) -> pb::ExportHandsRequest {
     }
 }
 
-/// How many hands were exported, and how many were left out because they could not be read.
+/// How many hands were exported, and how many were left out because they were voided or could not be read.
 #[derive(Clone, Copy, Default)]
 struct Counts {
     written: usize,
+    voided: usize,
     damaged: usize,
 }
 
@@ -310,7 +315,12 @@ impl Counts {
 }
 
 fn finish_export(output: Output, counts: Counts, args: &ExportArgs) -> anyhow::Result<u8> {
-    let Counts { written, damaged } = counts;
+    let Counts { written, voided, damaged } = counts;
+    if voided > 0 {
+        let hands = if voided == 1 { "hand is" } else { "hands are" };
+        warn(&format!("{voided} voided {hands} left out: only the formats json and csv include voided hands"));
+    }
+
     // Fail if every hand was unreadable, perhaps for lack of a key. Writing an empty file would block the next attempt,
     // because existing files are never overwritten.
     anyhow::ensure!(written > 0 || damaged == 0, "no hand was exported");

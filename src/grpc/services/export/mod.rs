@@ -79,11 +79,11 @@ struct PartSender {
 
 impl PartSender {
     async fn send(&self, parts: impl IntoIterator<Item = Part>) -> Result<(), Status> {
-        for Part { text, hand_count, cursor } in parts {
+        for Part { text, hand_count, omitted_voided_count, cursor } in parts {
             let resume_token = convert::encode_export_token(self.filter.as_ref(), cursor);
             let currency = self.filter.as_ref().map(|filter| filter.currency.clone()).unwrap_or_default();
-            let sent = self.sender.send(Ok(pb::ExportHandsResponse { text, hand_count, resume_token, currency })).await;
-            sent.map_err(|_| Status::cancelled("the caller has disconnected"))?;
+            let response = pb::ExportHandsResponse { text, hand_count, resume_token, currency, omitted_voided_count };
+            self.sender.send(Ok(response)).await.map_err(|_| Status::cancelled("the caller has disconnected"))?;
         }
         Ok(())
     }
@@ -108,7 +108,7 @@ async fn stream_exported_hands(
                     let text = format
                         .format_legacy_hand(&hand.history, splitter.partial_hand())
                         .or_else(|| format.format_hand(export.viewer(), export.currencies(), hand));
-                    splitter.add_hand(end, text)
+                    if text.is_some() { splitter.add_hand(end, text) } else { splitter.skip_voided_hand(end) }
                 }
                 Err(error) => {
                     tracing::error!(hand = %end.hand, %error, "skipping a hand that cannot be exported");

@@ -17,6 +17,8 @@ pub(super) struct Part {
     pub text: String,
     /// The number of hands that end in this part.
     pub hand_count: i32,
+    /// The number of voided hands that the format omitted since the previous part.
+    pub omitted_voided_count: i32,
     pub cursor: ExportCursor,
 }
 
@@ -25,6 +27,7 @@ pub(super) struct PartSplitter {
     /// The text of the part that is being filled.
     buffer: String,
     hand_count: i32,
+    omitted_voided_count: i32,
     cursor: ExportCursor,
     /// The cursor of the last part that was returned.
     sent: ExportCursor,
@@ -32,7 +35,7 @@ pub(super) struct PartSplitter {
 
 impl PartSplitter {
     pub fn new(head: &str, cursor: ExportCursor) -> PartSplitter {
-        PartSplitter { buffer: head.to_owned(), hand_count: 0, cursor, sent: cursor }
+        PartSplitter { buffer: head.to_owned(), hand_count: 0, omitted_voided_count: 0, cursor, sent: cursor }
     }
 
     /// Returns the position within the next hand, if the export was resumed in the middle of it.
@@ -44,8 +47,8 @@ impl PartSplitter {
         self.cursor.skipped
     }
 
-    /// Adds the next hand, and returns the parts that are now full. `text` is `None` if the export format omits this
-    /// hand. Returns `None` if the export was resumed in the middle of this hand, but `text` does not match the cursor.
+    /// Adds the next hand, and returns the parts that are now full. `text` is `None` if the hand is skipped.
+    /// Returns `None` if the export was resumed in the middle of this hand, but `text` does not match the cursor.
     pub fn add_hand(&mut self, end: HandEnd, text: Option<String>) -> Option<Vec<Part>> {
         let is_written = text.is_some();
         let text = text.unwrap_or_default();
@@ -77,6 +80,13 @@ impl PartSplitter {
         Some(full_parts)
     }
 
+    /// Skips a voided hand. The return value is the same as for [`PartSplitter::add_hand`].
+    pub fn skip_voided_hand(&mut self, end: HandEnd) -> Option<Vec<Part>> {
+        let full = self.add_hand(end, None)?;
+        self.omitted_voided_count += 1;
+        Some(full)
+    }
+
     /// Skips an unreadable hand. The return value is the same as for [`PartSplitter::add_hand`].
     pub fn skip_unreadable_hand(&mut self, end: HandEnd) -> Option<Vec<Part>> {
         let full = self.add_hand(end, None)?;
@@ -100,7 +110,12 @@ impl PartSplitter {
 
     fn take_part(&mut self) -> Part {
         self.sent = self.cursor;
-        Part { text: take(&mut self.buffer), hand_count: take(&mut self.hand_count), cursor: self.cursor }
+        Part {
+            text: take(&mut self.buffer),
+            hand_count: take(&mut self.hand_count),
+            omitted_voided_count: take(&mut self.omitted_voided_count),
+            cursor: self.cursor,
+        }
     }
 }
 
