@@ -36,6 +36,15 @@ impl FilterArgs {
         (!self.all_currencies).then(|| self.currency.name())
     }
 
+    fn wallets_request(&self) -> pb::ListWalletsRequest {
+        pb::ListWalletsRequest {
+            player_id: self.player_id(),
+            currency: self.currency.name().to_owned(),
+            all_currencies: self.all_currencies,
+            ..Default::default()
+        }
+    }
+
     fn list_layout(&self, noun: &str, currency: Option<&str>) -> ListLayout {
         match &self.player {
             Some(player) => ListLayout::new(&format!("{noun} of {player}"), currency).with_player_hints(),
@@ -103,8 +112,23 @@ pub(in crate::cli) async fn list_tables(args: &TablesArgs) -> anyhow::Result<u8>
     }
     let (_, pages) = service.list(request, args.list.limit()).await?;
 
-    let layout = filter.list_layout("Tables", filter.selected_currency());
+    let mut layout = filter.list_layout("Tables", filter.selected_currency());
+    if let Some(player) = &filter.player
+        && pages.is_empty()
+        && has_wallet(&service, filter).await
+    {
+        let tables = if args.include_closed { "any table" } else { "an open table" };
+        let scope = if filter.all_currencies { "" } else { " in this currency: --all-currencies includes the others" };
+        warn(&format!("{player} has a wallet, but no seat at {tables}{scope}"));
+        layout = layout.without_hints();
+    }
     layout.print(args.list.format(), records::TABLES, pages, |page| page.into_iter().map(checked_row).collect()).await
+}
+
+/// Whether the player is known to have a wallet, which rules out a typo. A failed call must not fail the command,
+/// because the answer only selects a hint.
+async fn has_wallet(service: &Service, filter: &FilterArgs) -> bool {
+    service.call(filter.wallets_request()).await.is_ok_and(|response| !response.wallets.is_empty())
 }
 
 /// Warns if the list of a player's open tables leaves out one of their seats.
@@ -182,13 +206,7 @@ pub(in crate::cli) struct WalletsArgs {
 pub(in crate::cli) async fn list_wallets(args: &WalletsArgs) -> anyhow::Result<u8> {
     let filter = &args.filter;
     let service = args.service.connect().await?;
-    let request = pb::ListWalletsRequest {
-        player_id: filter.player_id(),
-        currency: filter.currency.name().to_owned(),
-        all_currencies: filter.all_currencies,
-        ..Default::default()
-    };
-    let (_, pages) = service.list(request, args.list.limit()).await?;
+    let (_, pages) = service.list(filter.wallets_request(), args.list.limit()).await?;
     filter
         .list_layout("Wallets", filter.selected_currency())
         .print(args.list.format(), records::WALLETS, pages, Ok)
@@ -325,7 +343,7 @@ what was requested for that case: open, blocking (open, with withdrawals blocked
 
 Staff records are not in the signed log. Only `reconcile --state` detects a changed or deleted record.")]
 pub(in crate::cli) struct StaffRecordsArgs {
-    /// Filter by subject: a player ID, a caller's name or a table ID.
+    /// Filter by what a record is about, not by who made it: a player ID, a revoked caller's name or a table ID.
     #[arg(long)]
     subject: Option<String>,
     /// The time zone for all times, such as Europe/Berlin. The default is this machine's time zone.
@@ -343,7 +361,7 @@ pub(in crate::cli) struct StaffRecordsArgs {
 /// Prints the staff records.
 pub(in crate::cli) async fn list_staff_records(args: &StaffRecordsArgs) -> anyhow::Result<u8> {
     let layout = match &args.subject {
-        Some(subject) => ListLayout::new(&format!("Staff records of {subject}"), None)
+        Some(subject) => ListLayout::new(&format!("Staff records about {subject}"), None)
             .with_hint("the spelling of the subject (case matters, and a pause's subject is its table ID)"),
         None => ListLayout::new("Staff records", None),
     };

@@ -25,6 +25,8 @@ pub(super) struct ListLayout {
     /// Hints about possible typos in the options, printed if the list is empty. The dealer cannot detect such typos,
     /// because it has no list of players or currencies.
     hints: Vec<&'static str>,
+    /// How to read the rows. It follows them in text output, and goes to standard error with CSV and JSON.
+    note: Option<&'static str>,
 }
 
 impl ListLayout {
@@ -39,7 +41,15 @@ impl ListLayout {
         let fields = vec![("currency", currency.into())];
         let hints =
             currency.filter(|name| !name.is_empty()).map(|_| "the spelling of the currency").into_iter().collect();
-        ListLayout { title, fields, hints, totals: Vec::new(), zone: TimeZone::UTC, names: TableNames::default() }
+        ListLayout {
+            title,
+            fields,
+            hints,
+            note: None,
+            totals: Vec::new(),
+            zone: TimeZone::UTC,
+            names: TableNames::default(),
+        }
     }
 
     pub fn with_period(self, period: &Period) -> ListLayout {
@@ -71,6 +81,14 @@ impl ListLayout {
             self.hints.push("the currency (without --currency, only the default currency is included)");
         }
         self
+    }
+
+    pub fn without_hints(self) -> ListLayout {
+        ListLayout { hints: Vec::new(), ..self }
+    }
+
+    pub fn with_note(self, note: Option<&'static str>) -> ListLayout {
+        ListLayout { note, ..self }
     }
 
     pub fn with_table_names(self, names: TableNames) -> ListLayout {
@@ -202,6 +220,12 @@ impl<'a, R> Printer<'a, R> {
             Format::Text => self.layout.print_text(align_rows(&self.table, &self.layout.zone, &self.layout.names)),
             Format::Csv => {}
             Format::Json => say!("\n],\"has_more\":{has_more}}}"),
+        }
+
+        match self.layout.note.filter(|_| !self.is_empty) {
+            Some(note) if self.format == Format::Text => say!("\n{note}"),
+            Some(note) => warn(note),
+            None => {}
         }
         if self.is_empty && !self.layout.hints.is_empty() {
             warn(&format!("if you expected rows, check {}", self.layout.hints.join(" and ")));

@@ -129,6 +129,11 @@ impl<L: ListCall> Pages<'_, L> {
         Ok((count > 0).then(|| self.rows.drain(..count).collect()))
     }
 
+    /// Returns whether the list is known to have no rows, not even unreadable ones. Call this only before `next`.
+    pub fn is_empty(&self) -> bool {
+        self.rows.is_empty() && self.token.is_empty() && self.damaged.is_empty()
+    }
+
     /// Returns whether the limit truncated the list. Call this only after `next` has returned `None`.
     pub fn has_more(&self) -> bool {
         !self.rows.is_empty()

@@ -254,16 +254,39 @@ async fn suspend(service: &Service, request: pb::SuspendPlayerRequest) -> anyhow
          The new suspension replaces any earlier suspension of this player"
     );
 
-    let withdrawals = match (record.block_withdrawals, record.case_id.as_str()) {
-        (true, _) => "cannot withdraw",
-        (false, "") => "can still withdraw; this lifts any earlier block",
-        (false, _) => "can still withdraw",
+    let withdrawals = if record.block_withdrawals {
+        "cannot withdraw"
+    } else {
+        match was_blocked_before(service, &player, record.number).await {
+            Ok(true) => "can withdraw again: this lifts the earlier block. To keep it, repeat with --block-withdrawals",
+            Ok(false) => "can still withdraw",
+            // The suspension is recorded, so the command has succeeded.
+            Err(_) => "can withdraw",
+        }
     };
     let code = print_outcome(Some(record), &format!("{player} is suspended, and {withdrawals}"));
     if response.open_cases.iter().any(|case| !case.case_id.is_empty()) {
         print_cases(&response.open_cases);
     }
     Ok(code)
+}
+
+/// Whether the player's withdrawals were blocked just before the staff record with this number.
+async fn was_blocked_before(service: &Service, player: &str, number: i64) -> anyhow::Result<bool> {
+    use pb::StaffRecordKind::{PlayerReinstated, PlayerSuspended};
+    let is_earlier_change = |record: &pb::StaffRecord| {
+        record.number < number && matches!(record.kind(), PlayerSuspended | PlayerReinstated)
+    };
+
+    // Records are listed newest first, and each has the combined effect of all cases.
+    let request = pb::ListStaffRecordsRequest { subject: player.to_owned(), ..Default::default() };
+    let (_, mut pages) = service.list(request, usize::MAX).await?;
+    while let Some(records) = pages.next().await? {
+        if let Some(previous) = records.into_iter().find(is_earlier_change) {
+            return Ok(previous.block_withdrawals);
+        }
+    }
+    Ok(false)
 }
 
 async fn reinstate(service: &Service, request: pb::ReinstatePlayerRequest) -> anyhow::Result<u8> {

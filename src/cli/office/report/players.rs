@@ -9,6 +9,9 @@ use crate::engine::PlayerId;
 use crate::lists::reports;
 use crate::pb;
 
+const WHOLE_SESSIONS_NOTE: &str = "Each session is counted in full, including any hands outside the period. \
+                                   `report results` counts only those within it.";
+
 /// Options of `report sessions`.
 #[derive(Clone, Debug, clap::Args)]
 pub(in crate::cli) struct SessionsArgs {
@@ -28,8 +31,11 @@ pub(super) async fn report_sessions(SessionsArgs { player, scope }: &SessionsArg
     let request = pb::ListSessionsRequest { player_id, start_time, end_time, currency, ..Default::default() };
     let (report, pages) = service.list(request, scope.list.limit()).await?;
     let names = TableNames::read_newest(&service, Some(scope.currency.name())).await?;
+
+    let has_period = period.from.is_some() || period.until.is_some();
     let layout = scope
         .list_layout(&format!("Sessions of {player}"), &period, report.coverage)
+        .with_note(has_period.then_some(WHOLE_SESSIONS_NOTE))
         .with_player_hints()
         .with_table_names(names);
     layout.print(scope.list.format(), reports::SESSIONS, pages, Ok).await

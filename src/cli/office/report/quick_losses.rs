@@ -10,6 +10,7 @@ use crate::pb;
 
 const CAUTION: &str = "A quick loss is a reason to look, never a proof. \
                        Losses in 12 hands or fewer, and those that look like normal play, are missed.";
+const EARLIER_HANDS_NOTE: &str = "A loss can include hands from up to 24 hours before the period.";
 
 pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
     let period = scope.period()?;
@@ -21,13 +22,14 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
 
     let layout = scope.list_layout("Quick losses", &period, report.coverage).with_json_field("note", CAUTION);
     let layout = layout.with_total("hand_count", "Hands in the period", report.hand_count);
+    let note = period.from.is_some().then_some(EARLIER_HANDS_NOTE);
 
     let format = scope.list.format();
     if format == Format::Csv {
         warn(CAUTION);
     }
     if format != Format::Text {
-        return layout.print(format, reports::QUICK_LOSSES, pages, Ok).await;
+        return layout.with_note(note).print(format, reports::QUICK_LOSSES, pages, Ok).await;
     }
 
     let mut lines = Vec::new();
@@ -39,6 +41,9 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
         (true, _) => "No quick loss was found.",
         (false, _) => "Each loss counts only hands at similar stakes. `razz-dealer show HAND_ID` shows a hand.",
     };
+    if !lines.is_empty() {
+        lines.extend(note.map(str::to_owned));
+    }
     lines.extend([conclusion, CAUTION].map(str::to_owned));
 
     layout.print_text(lines);

@@ -1,6 +1,7 @@
 //! Tests of the back-office commands.
 
 mod books;
+mod explanations;
 mod lists;
 mod mock_server;
 mod reports;

@@ -1,0 +1,74 @@
+//! The back-office commands explain results that could be misread.
+
+use razz_dealer::pb::RulesPreset::Pokerstars;
+use support::requests::leave_seat;
+use support::test_dealer::{TestDb, settings};
+use support::test_server::TestServer;
+use support::wait::eventually;
+
+use super::{OfficeCli, assert_contains};
+use crate::histories::export::dealer_with_key_file;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn suspension_mentions_a_lifted_block_only_if_there_was_one() {
+    let server = TestServer::with_table(Pokerstars, true).await;
+    let office = OfficeCli(server.address());
+
+    for (step, lifts_block) in [
+        ("suspend", false),
+        ("suspend --block-withdrawals", false),
+        ("suspend", true),
+        ("suspend", false),
+        ("suspend --case-id fraud --block-withdrawals", false),
+        ("suspend", false),
+        ("suspend --case-id fraud", true),
+    ] {
+        let text = office.run(&format!("{step} player-1 --reason review"), 0).out;
+
+        assert_eq!(text.contains("lifts"), lifts_block, "{step}: {text}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn staff_records_are_titled_as_being_about_their_subject() {
+    let server = TestServer::with_table(Pokerstars, true).await;
+
+    let text = OfficeCli(server.address()).run("staff-records --subject xavier", 0).out;
+
+    assert_contains(&text, &["Staff records about xavier"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn empty_table_list_tells_a_player_without_a_seat_from_a_typo() {
+    let mut server = TestServer::with_table(Pokerstars, true).await;
+    server.client.tables.leave_seat(leave_seat(1)).await.expect("left");
+    let office = OfficeCli(server.address());
+
+    for (options, has_wallet) in [("player-1", true), ("Player-1", false), ("player-1 --currency eru", false)] {
+        let hint = office.run(&format!("tables --include-closed --player {options}"), 0).err;
+
+        assert_eq!(hint.contains("has a wallet, but no seat"), has_wallet, "{options}: {hint}");
+        assert_eq!(hint.contains("spelling"), !has_wallet, "{options}: {hint}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn session_report_for_a_period_says_that_it_counts_whole_sessions() {
+    const NOTE: &str = "including any hands outside the period";
+    let db = TestDb::sqlite();
+    let dealer = dealer_with_key_file(&db).await;
+    dealer.set_up_table(settings(), 2).await;
+    dealer.close().await;
+    let serve = db.serve();
+    let office = OfficeCli(serve.addr());
+    eventually("a session", async || !office.column("report sessions p1", "table_id").is_empty()).await;
+
+    let text = office.run("report sessions p1 --from 2020-01-01", 0);
+    let csv = office.run("report sessions p1 --from 2020-01-01 --csv", 0);
+    let all_time = office.run("report sessions p1", 0);
+
+    assert_contains(&text.out, &[NOTE]);
+    assert_contains(&csv.err, &[NOTE]);
+    assert!(!csv.out.contains(NOTE), "{}", csv.out);
+    assert!(!all_time.out.contains(NOTE), "{}", all_time.out);
+}
