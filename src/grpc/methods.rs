@@ -177,6 +177,13 @@ pub(super) struct Method {
     pub allowed: AllowedCallers,
 }
 
+impl Method {
+    /// Returns the role that every request needs in addition to an allowed one. The method's handler checks it.
+    pub fn second_role(&self) -> Option<Role> {
+        (self.name == Some("razz.dealer.v1.StaffService/SeizeChips")).then_some(Cashier)
+    }
+}
+
 static BY_NAME: LazyLock<HashMap<String, (Kind, AllowedCallers)>> = LazyLock::new(|| {
     let own = METHODS
         .iter()

@@ -44,7 +44,7 @@ pub(in crate::grpc) struct AccessService<S> {
 /// Why a call was rejected.
 enum AccessError {
     NotAuthenticated(NotAuthenticated),
-    NotAllowed { needed: &'static [Role], caller: Arc<Caller> },
+    NotAllowed { needed: &'static [Role], second_role: Option<Role>, caller: Arc<Caller> },
     NoSuchMethod,
     ConnectionLimit(Limit),
 }
@@ -53,14 +53,15 @@ impl AccessError {
     fn status(&self) -> Status {
         match self {
             AccessError::NotAuthenticated(why) => status::access::not_authenticated(why.api_cause(), why.to_string()),
-            AccessError::NotAllowed { needed, caller } => {
+            AccessError::NotAllowed { needed, second_role, caller } => {
                 let names =
                     |roles: &[Role], and: &str| roles.iter().map(|role| role.name()).collect::<Vec<_>>().join(and);
                 let any_of = names(needed, " or ");
+                let second = status::access::describe_second_role(*second_role);
                 let roles = names(&caller.roles, " and ");
                 status::access::role_missing(
                     needed,
-                    format!("this method needs the role {any_of}, and yours is {roles}"),
+                    format!("this method needs the role {any_of}{second}, and yours is {roles}"),
                 )
             }
             AccessError::NoSuchMethod => status::no_such_method(),
@@ -73,7 +74,7 @@ impl<S> AccessService<S> {
     /// Checks a request and adds its caller to the extensions, unless the method is open to anybody. If a credential
     /// was checked, returns the `CredentialExpiry` that can end the call early.
     fn admit_request(&self, request: &mut Request<Body>) -> Result<Option<CredentialExpiry>, AccessError> {
-        let Method { kind, allowed, .. } = (self.callers.lookup_method)(request.uri().path());
+        let method @ Method { kind, allowed, .. } = (self.callers.lookup_method)(request.uri().path());
         let peer = request.extensions().get::<Peer>();
         if allowed == AllowedCallers::Anybody {
             if let Some(ticket) = peer.and_then(|peer| peer.ticket.as_ref()) {
@@ -96,7 +97,7 @@ impl<S> AccessService<S> {
         match allowed {
             AllowedCallers::Nobody => return Err(AccessError::NoSuchMethod),
             AllowedCallers::Roles(needed) if !needed.iter().any(|role| caller.is(*role)) => {
-                return Err(AccessError::NotAllowed { needed, caller });
+                return Err(AccessError::NotAllowed { needed, second_role: method.second_role(), caller });
             }
             _ => {}
         }

@@ -78,7 +78,8 @@ pub(in crate::grpc) fn authorise<T: PlayerFields>(request: Request<T>) -> Result
     }
 
     if let Some(needed) = message.needed_role().filter(|role| !caller.is(*role)) {
-        let message = format!("this request needs the role {}", needed.name());
+        let second = status::access::describe_second_role(T::SECOND_ROLE);
+        let message = format!("this request needs the role {}{second}", needed.name());
         return Err(status::access::role_missing(&[needed], message));
     }
 
@@ -107,6 +108,9 @@ fn require_own_player_id(own: &PlayerId, named: &mut String) -> Result<(), Statu
 
 /// Gives access to the fields of a request that specify a player.
 pub(in crate::grpc) trait PlayerFields {
+    /// The role that the method table requires in addition to `needed_role`, so that an error can name both.
+    const SECOND_ROLE: Option<Role> = None;
+
     /// Returns the field for the player who acts, or who owns the wallet.
     fn player(&mut self) -> Option<&mut String> {
         None
@@ -232,6 +236,8 @@ impl PlayerFields for pb::GetEvidenceRequest {
 }
 
 impl PlayerFields for pb::SeizeChipsRequest {
+    const SECOND_ROLE: Option<Role> = Some(Role::Operator);
+
     fn player(&mut self) -> Option<&mut String> {
         Some(&mut self.player_id)
     }

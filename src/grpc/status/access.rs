@@ -31,6 +31,11 @@ pub(in crate::grpc) fn role_missing(needed: &[Role], message: String) -> Status 
     permission_denied("ROLE_MISSING").with_metadata("neededRoles", &names.join(",")).into_status(message)
 }
 
+/// Returns the words that follow the missing role in a message, if the caller needs two roles at once.
+pub(in crate::grpc) fn describe_second_role(role: Option<Role>) -> String {
+    role.map(|role| format!(", together with the role {}", role.name())).unwrap_or_default()
+}
+
 /// Returns the status for a player who requests a hand that they did not play, or that does not exist.
 pub(in crate::grpc) fn not_dealt_in_status() -> Status {
     not_allowed("NOT_OWN_HAND", "you may only request hands that you were dealt into".to_owned())
