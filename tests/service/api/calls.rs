@@ -113,14 +113,14 @@ impl Refusal {
             assert_eq!(info.metadata.get(*key), Some(value), "{name}: the fact {key} of {message}");
         }
 
-        let wrong = status.get_details_bad_request().map(|wrong| wrong.field_violations);
-        assert_eq!(wrong.is_some(), documented.has_bad_request, "{name}: {wrong:?}");
-        let wrong = wrong.unwrap_or_default();
-        assert_eq!(wrong.len(), self.fields.len(), "{name}: {wrong:?}");
-        for (wrong, (field, expected)) in wrong.iter().zip(&self.fields) {
+        let violations = status.get_details_bad_request().map(|details| details.field_violations);
+        assert_eq!(violations.is_some(), documented.has_bad_request, "{name}: {violations:?}");
+        let violations = violations.unwrap_or_default();
+        assert_eq!(violations.len(), self.fields.len(), "{name}: {violations:?}");
+        for (violation, (field, expected)) in violations.iter().zip(&self.fields) {
             assert!(
-                wrong.field == *field && wrong.description.contains(expected),
-                "{name}: {field} {expected} {wrong:?}"
+                violation.field == *field && violation.description.contains(expected),
+                "{name}: {field} {expected} {violation:?}"
             );
         }
 

@@ -69,12 +69,13 @@ async fn pending_command_does_not_block_reads(db: &TestDb) {
 }
 
 async fn concurrent_reads_share_store_lookups(db: &TestDb) {
+    const READERS: u64 = 500;
     let (dealer, faulty) = dealer_with_fault(db, Fault::Block).await;
     let hand = dealer.deal().await.id;
     let before = faulty.position_reads.load(Ordering::Relaxed);
 
     let mut readers = JoinSet::new();
-    for _ in 0..500 {
+    for _ in 0..READERS {
         let dealer = Arc::clone(&dealer);
         readers.spawn(async move { dealer.dealer.hand(hand, &viewer(2)).await.map(drop) });
     }
@@ -83,7 +84,7 @@ async fn concurrent_reads_share_store_lookups(db: &TestDb) {
     }
 
     let lookups = faulty.position_reads.load(Ordering::Relaxed) - before;
-    assert!(lookups < 250, "{lookups} lookups for 500 readers");
+    assert!(lookups < READERS / 2, "{lookups} lookups for {READERS} readers");
 }
 
 /// The response to `CollectRake` includes the current balance of the house's wallet, so it needs a read after the
@@ -138,6 +139,7 @@ async fn overloaded_table_does_not_block_other_tables(db: &TestDb) {
     let first = spawn_request(&dealer, first_legal_action(&dealt), context());
     faulty.wait_for_fault().await;
 
+    // Each waiting command holds a reference to the dealer, so the count falls as the commands are rejected.
     let flood: Vec<_> = (0..5_000).map(|_| spawn_request(&dealer, first_legal_action(&dealt), context())).collect();
     eventually("the refusal of most commands", async || Arc::strong_count(&dealer) <= 200).await;
 
@@ -177,6 +179,7 @@ async fn lobby_skips_damaged_table_and_lists_the_rest(db: &TestDb) {
                 break;
             }
         }
+        // The newest table comes first. Table 3 is the fixture's, and table 2 is damaged.
         assert_eq!(listed, [4, 1, 3], "pages of {size}");
     }
 

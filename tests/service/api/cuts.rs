@@ -10,6 +10,7 @@ use support::requests::{
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;
 
+use super::DEPOSIT;
 use super::calls::{change, check_all, invalid_field, read, refusal};
 
 support::on_both_stores! {
@@ -47,13 +48,13 @@ fn enable_cuts() -> pb::UpdateTableRequest {
 
 #[tokio::test]
 async fn cut_time_is_rejected_with_incompatible_settings() {
-    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
+    let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
     let new = |settings| change!(tables.create_table(create(UNKNOWN_ID, settings)));
-    let seven = || invalid_field("settings.seat_count", "from 2 to 7 seats, or no value for 7: with cut_time");
+    let too_many = || invalid_field("settings.seat_count", "from 2 to 7 seats, or no value for 7: with cut_time");
 
     let mut rows = vec![
-        (new(pb::TableSettings { seat_count: 8, ..cut_time(1000) }), seven()),
-        (change!(tables.update_table(update(cut_time(1000), &["cut_time", "time_to_act"]))), seven()),
+        (new(pb::TableSettings { seat_count: 8, ..cut_time(1000) }), too_many()),
+        (change!(tables.update_table(update(cut_time(1000), &["cut_time", "time_to_act"]))), too_many()),
         (
             new(pb::TableSettings { time_to_act: None, ..cut_time(1000) }),
             invalid_field("settings.cut_time", "time_to_act"),
@@ -63,41 +64,47 @@ async fn cut_time_is_rejected_with_incompatible_settings() {
     rows.extend(
         [-1000, 99, 10_001].map(|millis| (new(cut_time(millis)), invalid_field("settings.cut_time", "0.1 to 10"))),
     );
-    check_all(&mut s, rows).await;
+    check_all(&mut server, rows).await;
 
-    s.client.tables.update_table(enable_cuts()).await.expect("updated");
-    let shown = s.table().await.settings.expect("settings");
+    // With cuts, the default number of seats is 7.
+    server.client.tables.update_table(enable_cuts()).await.expect("updated");
+    let shown = server.table().await.settings.expect("settings");
     assert_eq!((shown.seat_count, shown.cut_time), (7, cut_time(10_000).cut_time));
 
     let short = pb::PledgeCutRequest { pledge: vec![1; 31], ..pledge(1, 1) };
     let rows = vec![
-        (change!(tables.update_table(update(pb::TableSettings { seat_count: 8, ..shown }, &["seat_count"]))), seven()),
+        (
+            change!(tables.update_table(update(pb::TableSettings { seat_count: 8, ..shown }, &["seat_count"]))),
+            too_many(),
+        ),
         (change!(fairness.pledge_cut(short)), invalid_field("pledge", "32 bytes, not 31")),
         (change!(fairness.pledge_cut(pledge(4, 1))), refusal!("NOT_SEATED")),
     ];
-    check_all(&mut s, rows).await;
+    check_all(&mut server, rows).await;
 
-    let hand = s.deal().await;
+    let hand = server.deal().await;
     assert!(hand.cut.is_none() && hand.turn.is_some(), "without a pledge, nobody waits");
-    s.play_out(hand).await;
+    server.play_out(hand).await;
 
-    s.client.tables.close_table(close_table()).await.expect("closed");
-    check_all(&mut s, vec![(change!(fairness.pledge_cut(pledge(1, 2))), refusal!("TABLE_CLOSED"))]).await;
-    s.stop().await;
+    server.client.tables.close_table(close_table()).await.expect("closed");
+    check_all(&mut server, vec![(change!(fairness.pledge_cut(pledge(1, 2))), refusal!("TABLE_CLOSED"))]).await;
+    server.stop().await;
 }
 
 async fn invalid_cut_is_rejected_and_hand_keeps_waiting(db: &TestDb) {
-    let mut s = TestServer::with_store(db.store().await).await;
-    s.seat_three(pb::RulesPreset::Pokerstars, true).await;
-    s.client.tables.update_table(enable_cuts()).await.expect("updated");
+    let mut server = TestServer::with_store(db.store().await).await;
+    server.seat_three(pb::RulesPreset::Pokerstars, true).await;
+    server.client.tables.update_table(enable_cuts()).await.expect("updated");
 
+    // Players 1 and 2 pledge, and player 3 does not.
     let replaced = pledge(1, 9);
     // The last request is a late retry of the first, and must not restore the replaced pledge.
     for request in [replaced.clone(), pledge(1, 1), pledge(2, 1), replaced] {
-        s.client.fairness.pledge_cut(request).await.expect("pledged");
+        server.client.fairness.pledge_cut(request).await.expect("pledged");
     }
 
-    let hand = s.deal().await;
+    // The hand waits for their cuts, for the 10 seconds of `cut_time`.
+    let hand = server.deal().await;
     assert_eq!((hand.status(), hand.street(), &hand.turn), (pb::HandStatus::Playing, pb::Street::Unspecified, &None));
     assert!(hand.total_pot == 0 && hand.players.iter().all(|player| player.cards.is_empty()));
     let awaited = [1, 2].map(|seat| pb::AwaitedCut { seat, pledge: pledge(seat, 1).pledge }).to_vec();
@@ -105,12 +112,13 @@ async fn invalid_cut_is_rejected_and_hand_keeps_waiting(db: &TestDb) {
     let mut wait = pb::HandCut { opening: hand.record_hash.clone(), deadline, awaited };
     assert_eq!(hand.cut.as_ref(), Some(&wait));
 
+    // After player 2's cut, it waits only for player 1.
     let first = cut(2, &hand);
     for _ in 0..2 {
-        s.client.fairness.cut(first.clone()).await.expect("the cut, and its retry");
+        server.client.fairness.cut(first.clone()).await.expect("the cut, and its retry");
     }
     wait.awaited.pop();
-    let waiting = s.latest_hand().await;
+    let waiting = server.latest_hand().await;
     assert_eq!((waiting.seq, waiting.cut.as_ref()), (2, Some(&wait)));
 
     let listed = support::command::run(&["recover", "--dry-run", "--database", &db.dealer_url()]);
@@ -132,47 +140,50 @@ async fn invalid_cut_is_rejected_and_hand_keeps_waiting(db: &TestDb) {
         (change!(dealer.settle(settle(&hand.hand_id))), refusal!("HAND_NOT_PLAYED_OUT", "cuts")),
         (change!(dealer.deal(deal(2))), refusal!("HAND_IN_PROGRESS")),
     ];
-    check_all(&mut s, rows).await;
+    check_all(&mut server, rows).await;
 
-    s.client.fairness.cut(cut(1, &hand)).await.expect("the last cut");
-    let dealt = s.latest_hand().await;
+    // The last cut is the hand's third record. It deals the cards, and takes three antes of 1.
+    server.client.fairness.cut(cut(1, &hand)).await.expect("the last cut");
+    let dealt = server.latest_hand().await;
     assert_eq!((dealt.seq, dealt.street(), &dealt.cut, dealt.total_pot), (3, pb::Street::Third, &None, 3));
-    s.play_out(dealt).await;
-    s.top_up().await;
+    server.play_out(dealt).await;
+    server.top_up().await;
 
-    let voided = s.deal().await;
-    s.client.fairness.cut(first).await.expect("a retry, after the next deal");
-    s.client.fairness.cut(cut(1, &voided)).await.expect("the cut of a next_pledge");
-    s.client.dealer.void_hand(void(&voided.hand_id, "a test")).await.expect("voided");
-    let pledges: Vec<Vec<u8>> = s.table().await.players.into_iter().map(|player| player.cut_pledge).collect();
+    // A voided hand uses up its pledges. Only player 1 has cut, and so has pledged again.
+    let voided = server.deal().await;
+    server.client.fairness.cut(first).await.expect("a retry, after the next deal");
+    server.client.fairness.cut(cut(1, &voided)).await.expect("the cut of a next_pledge");
+    server.client.dealer.void_hand(void(&voided.hand_id, "a test")).await.expect("voided");
+    let pledges: Vec<Vec<u8>> = server.table().await.players.into_iter().map(|player| player.cut_pledge).collect();
     assert_eq!(pledges, [pledge(1, 3).pledge, Vec::new(), Vec::new()]);
 
     let late = || vec![(change!(fairness.cut(cut(2, &voided))), refusal!("CUT_NOT_AWAITED", "no more cuts"))];
-    check_all(&mut s, late()).await;
-    s.deal().await;
-    check_all(&mut s, late()).await;
-    assert!(s.total_chips().await >= 1500);
-    s.stop().await;
+    check_all(&mut server, late()).await;
+    server.deal().await;
+    check_all(&mut server, late()).await;
+    assert!(server.total_chips().await >= 3 * DEPOSIT);
+    server.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn cut_time_is_rejected_until_upgrade_finishes() {
+    const NEW_TABLE: &str = "0198c0de-0000-7000-8000-0000000000b2";
     let db = TestDb::postgres().await;
     let from_release = "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 11";
     support::database::run(&db.url(), from_release).await;
-    let mut s = TestServer::with_store(db.store().await).await;
-    s.seat_three(pb::RulesPreset::Pokerstars, true).await;
+    let mut server = TestServer::with_store(db.store().await).await;
+    server.seat_three(pb::RulesPreset::Pokerstars, true).await;
     let calls = || {
-        [change!(tables.create_table(create(UNKNOWN_ID, cut_time(100)))), change!(tables.update_table(enable_cuts()))]
+        [change!(tables.create_table(create(NEW_TABLE, cut_time(100)))), change!(tables.update_table(enable_cuts()))]
     };
 
-    check_all(&mut s, calls().map(|call| (call, refusal!("UPGRADE_NOT_FINISHED", "cut_time needs"))).into()).await;
+    check_all(&mut server, calls().map(|call| (call, refusal!("UPGRADE_NOT_FINISHED", "cut_time needs"))).into()).await;
 
     let finish = || support::command::run(&["migrate", "--finish", "--database", &db.url()]);
     assert_eq!(tokio::task::block_in_place(finish).code, Some(0));
     for call in calls() {
-        call.send(&s, &fresh_id()).await.expect(call.name);
+        call.send(&server, &fresh_id()).await.expect(call.name);
     }
-    s.stop().await;
+    server.stop().await;
 }

@@ -8,12 +8,12 @@ use super::calls::{change, check_all, invalid_field, refusal};
 
 #[tokio::test]
 async fn open_deck_requires_valid_fields_and_finished_hand() {
-    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
-    let hand = s.deal().await;
+    let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
+    let hand = server.deal().await;
     let open = || open_deck(&hand.hand_id);
-    let is_open = || refusal!("HAND_IN_PROGRESS" { "handId": &hand.hand_id }, "hand 1");
+    let in_progress = || refusal!("HAND_IN_PROGRESS" { "handId": &hand.hand_id }, "hand 1");
 
-    let mut rows = vec![(change!(audits.open_deck(open())), is_open())];
+    let mut rows = vec![(change!(audits.open_deck(open())), in_progress())];
     for name in ["", "a\nb", &"x".repeat(65)] {
         let request = pb::OpenDeckRequest { opened_by: name.to_owned(), ..open() };
         rows.push((change!(audits.open_deck(request)), invalid_field("opened_by", "1 to 64 characters")));
@@ -22,15 +22,16 @@ async fn open_deck_requires_valid_fields_and_finished_hand() {
         let request = pb::OpenDeckRequest { reason: reason.to_owned(), ..open() };
         rows.push((change!(audits.open_deck(request)), invalid_field("reason", "1 to 200 characters")));
     }
-    check_all(&mut s, rows).await;
+    check_all(&mut server, rows).await;
 
-    s.play_out(hand.clone()).await;
-    check_all(&mut s, vec![(change!(audits.open_deck(open())), is_open())]).await;
+    // A hand that is played out stays open until it is settled.
+    server.play_out(hand.clone()).await;
+    check_all(&mut server, vec![(change!(audits.open_deck(open())), in_progress())]).await;
 
-    s.settle(&hand.hand_id).await;
+    server.settle(&hand.hand_id).await;
     // Decks and proofs of a closed table are still available.
-    s.client.tables.close_table(close_table()).await.expect("closed");
-    s.client.audits.open_deck(open()).await.expect("opened");
-    s.client.fairness.get_card_proofs(card_proofs(&hand.hand_id, &player(1))).await.expect("proofs");
-    s.stop().await;
+    server.client.tables.close_table(close_table()).await.expect("closed");
+    server.client.audits.open_deck(open()).await.expect("opened");
+    server.client.fairness.get_card_proofs(card_proofs(&hand.hand_id, &player(1))).await.expect("proofs");
+    server.stop().await;
 }

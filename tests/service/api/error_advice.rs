@@ -6,61 +6,63 @@ use support::requests::{TABLE, add_chips, settings, take_seat};
 use support::test_server::TestServer;
 
 async fn start_with_three_players(settings: pb::TableSettings) -> TestServer {
-    let mut s = TestServer::start().await;
-    s.create_table(settings).await;
+    let mut server = TestServer::start().await;
+    server.create_table(settings).await;
     for number in 1..=3 {
-        s.deposit(number, 500).await;
-        s.client.tables.take_seat(take_seat(number, 200)).await.expect("a seat");
+        server.deposit(number, 500).await;
+        server.client.tables.take_seat(take_seat(number, 200)).await.expect("a seat");
     }
-    s
+    server
 }
 
 #[tokio::test]
 async fn error_explains_how_to_close_an_auto_dealing_table() {
     let deal_after = Some(prost_types::Duration::default());
-    let mut s =
+    let mut server =
         start_with_three_players(pb::TableSettings { deal_after, ..settings(pb::RulesPreset::Pokerstars) }).await;
-    let hand = s.deal().await;
+    let hand = server.deal().await;
     let close = pb::CloseTableRequest {
         table_id: TABLE.to_owned(),
         request_id: "close".to_owned(),
         ..pb::CloseTableRequest::default()
     };
 
-    let refused = s.client.tables.close_table(close.clone()).await.expect_err("a hand is open");
+    let refused = server.client.tables.close_table(close.clone()).await.expect_err("a hand is open");
     assert_eq!(reason(&refused), "HAND_IN_PROGRESS");
     assert!(refused.message().contains("clear deal_after with UpdateTable"), "{refused:?}");
 
-    s.update_table(pb::TableSettings::default(), &["deal_after"]).await;
-    let refused = s.client.tables.close_table(close.clone()).await.expect_err("it is still open");
+    server.update_table(pb::TableSettings::default(), &["deal_after"]).await;
+    let refused = server.client.tables.close_table(close.clone()).await.expect_err("it is still open");
     assert!(!refused.message().contains("deal_after"), "{refused:?}");
 
-    s.play_out(hand).await;
-    s.client.tables.close_table(close).await.expect("closed");
-    s.stop().await;
+    server.play_out(hand).await;
+    server.client.tables.close_table(close).await.expect("closed");
+    server.stop().await;
 }
 
 #[tokio::test]
 async fn add_chips_error_says_how_many_chips_can_still_be_added() {
-    let mut s =
+    let mut server =
         start_with_three_players(pb::TableSettings { max_buy_in: 230, ..settings(pb::RulesPreset::Pokerstars) }).await;
-    let mut hand = s.deal().await;
+    // A player who has folded still counts with the 200 chips from the start of the hand, which leaves room for 30.
+    let mut hand = server.deal().await;
     let mut seat = 0;
     for action in [ActionType::BringIn, ActionType::Fold] {
         let turn = hand.turn.clone().expect("a turn");
-        let act = s.choose_action(&hand).expect("an action");
-        hand = s.act(pb::ActRequest { action: action.into(), ..act }).await;
+        let act = server.choose_action(&hand).expect("an action");
+        hand = server.act(pb::ActRequest { action: action.into(), ..act }).await;
         seat = turn.seat;
     }
 
-    let table = s.table().await;
+    let table = server.table().await;
     let stack = table.players.iter().find(|seated| seated.seat == seat).expect("seated").chips;
     assert!(stack < 200, "the ante is in the pot");
 
+    // Each case has the amount to add, and the advice in the error. Without advice, the call succeeds.
     for (amount, advice) in [(230 - stack, "add at most 30"), (30, ""), (1, "nothing can be added now")] {
-        let result = s.client.tables.add_chips(add_chips(seat, amount)).await;
+        let result = server.client.tables.add_chips(add_chips(seat, amount)).await;
         let message = result.err().map(|refused| refused.message().to_owned()).unwrap_or_default();
         assert!(message.contains(advice) && message.is_empty() == advice.is_empty(), "{amount}: {message}");
     }
-    s.stop().await;
+    server.stop().await;
 }

@@ -10,6 +10,7 @@ use tonic::Status;
 fn rare_errors_have_machine_readable_metadata() {
     let detached = || "a partition of 2027-01 is missing: attach or restore it".to_owned();
     let crowded = |crowd| DealerError::Crowded { crowd, limit: 1 };
+    // Each case has an error, a metadata key and its expected value.
     let cases = [
         (StoreError::Corrupt(detached()).into(), "missingMonth", Some("2027-01")),
         (DealerError::DeckUnreadable { hand: 1, why: detached() }, "missingMonth", Some("2027-01")),

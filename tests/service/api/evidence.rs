@@ -21,15 +21,15 @@ use crate::log::evidence::{open_deck_options, signer};
 async fn start_with_open_hand(db: &TestDb) -> (TestServer, String) {
     let store = db.store().await;
     let dealer = Arc::new(Dealer::new(Arc::clone(&store), World::system(), sealing_key(1), seeded_decks(11)));
-    let mut s = TestServer::serve(store, dealer, Incoming::from).await;
-    s.seat_three(pb::RulesPreset::Pokerstars, false).await;
-    let hand = s.deal().await.hand_id;
-    (s, hand)
+    let mut server = TestServer::serve(store, dealer, Incoming::from).await;
+    server.seat_three(pb::RulesPreset::Pokerstars, false).await;
+    let hand = server.deal().await.hand_id;
+    (server, hand)
 }
 
 /// Starts the signed log as another dealer would, and signs all existing entries.
-async fn sign_log(s: &TestServer) -> Log {
-    let log = Log::new(Arc::clone(&s.store), vec![signer()]);
+async fn sign_log(server: &TestServer) -> Log {
+    let log = Log::new(Arc::clone(&server.store), vec![signer()]);
     log.sign_first_checkpoint().await.expect("started");
     log.catch_up().await.expect("signed");
     log
@@ -59,38 +59,41 @@ fn watch_log_call(resume_token: &'static str) -> Call {
 #[tokio::test]
 async fn evidence_requires_finished_hand_and_intact_signed_log() {
     let db = TestDb::sqlite();
-    let (mut s, hand) = start_with_open_hand(&db).await;
-    check_all(&mut s, evidence_cases(&hand, || refusal!("HAND_IN_PROGRESS" { "handId": &hand }, "hand 1"))).await;
+    let (mut server, hand) = start_with_open_hand(&db).await;
+    check_all(&mut server, evidence_cases(&hand, || refusal!("HAND_IN_PROGRESS" { "handId": &hand }, "hand 1"))).await;
 
-    s.client.dealer.void_hand(void(&hand, "misdeal")).await.expect("voided");
+    // The hand has ended, but the log has not been started.
+    server.client.dealer.void_hand(void(&hand, "misdeal")).await.expect("voided");
     let not_signed = || refusal!("LOG_NOT_SIGNED", "tlog start");
     let mut rows = evidence_cases(&hand, not_signed);
     rows.push((read!(log.get_checkpoint(pb::GetCheckpointRequest::default())), not_signed()));
     rows.push((read!(log.get_evidence(evidence(&hand, "cat"))), refusal!("NOT_IN_HAND")));
-    check_all(&mut s, rows).await;
+    check_all(&mut server, rows).await;
 
-    let log = sign_log(&s).await;
-    let hand = s.deal().await.hand_id;
-    s.client.dealer.void_hand(void(&hand, "misdeal")).await.expect("voided");
-    check_all(&mut s, evidence_cases(&hand, || refusal!("NOT_LOGGED_YET", "try again"))).await;
+    // The log has been started, but does not have the next hand yet.
+    let log = sign_log(&server).await;
+    let hand = server.deal().await.hand_id;
+    server.client.dealer.void_hand(void(&hand, "misdeal")).await.expect("voided");
+    check_all(&mut server, evidence_cases(&hand, || refusal!("NOT_LOGGED_YET", "try again"))).await;
 
     log.catch_up().await.expect("signed");
-    s.client.log.get_evidence(evidence(&hand, "")).await.expect("evidence");
-    s.stop().await;
+    server.client.log.get_evidence(evidence(&hand, "")).await.expect("evidence");
+    server.stop().await;
 
+    // The log has lost a leaf.
     tamper(db.url().as_ref(), "DELETE FROM tlog_leaves WHERE n = 1").await;
-    let mut s = TestServer::with_store(db.store().await).await;
+    let mut server = TestServer::with_store(db.store().await).await;
     let forked = || refusal!("LOG_FORKED", "leaf 1 is missing");
     let mut rows = evidence_cases(&hand, forked);
     rows.push((read!(log.get_checkpoint(pb::GetCheckpointRequest { old_size: 1 })), forked()));
-    check_all(&mut s, rows).await;
-    s.stop().await;
+    check_all(&mut server, rows).await;
+    server.stop().await;
 }
 
 #[tokio::test]
 async fn log_and_audit_calls_reject_invalid_fields() {
     let db = TestDb::sqlite();
-    let (mut s, hand) = start_with_open_hand(&db).await;
+    let (mut server, hand) = start_with_open_hand(&db).await;
     let with = |options| pb::GetEvidenceRequest { open_deck: Some(options), ..evidence(&hand, "") };
     let records = || pb::GetHandRecordsRequest { hand_id: hand.clone(), ..Default::default() };
     let list = pb::ListDeckOpeningsRequest::default;
@@ -138,8 +141,8 @@ async fn log_and_audit_calls_reject_invalid_fields() {
         (read!(audits.list_deck_openings(of_hand(UNKNOWN_ID))), refusal!("HAND_NOT_FOUND", UNKNOWN_ID)),
     ];
 
-    check_all(&mut s, rows).await;
-    s.stop().await;
+    check_all(&mut server, rows).await;
+    server.stop().await;
 }
 
 #[tokio::test]
@@ -147,9 +150,9 @@ async fn log_and_audit_calls_reject_invalid_fields() {
 async fn quiet_deck_opening_is_rejected_during_an_upgrade() {
     let db = TestDb::postgres().await;
     run(&db.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 2").await;
-    let (mut s, hand) = start_with_open_hand(&db).await;
-    s.client.dealer.void_hand(void(&hand, "misdeal")).await.expect("voided");
-    sign_log(&s).await;
+    let (mut server, hand) = start_with_open_hand(&db).await;
+    server.client.dealer.void_hand(void(&hand, "misdeal")).await.expect("voided");
+    sign_log(&server).await;
 
     let quiet = Some(pb::OpenDeckOptions { quiet: true, request_id: fresh_id(), ..open_deck_options() });
     let too_early = || refusal!("UPGRADE_NOT_FINISHED", "a quiet opening needs", "migrate --finish");
@@ -157,10 +160,10 @@ async fn quiet_deck_opening_is_rejected_during_an_upgrade() {
         (change!(audits.open_deck(pb::OpenDeckRequest { quiet: true, ..open_deck(&hand) })), too_early()),
         (read!(log.get_evidence(pb::GetEvidenceRequest { open_deck: quiet, ..evidence(&hand, "") })), too_early()),
     ];
-    check_all(&mut s, rows).await;
+    check_all(&mut server, rows).await;
 
-    let listed = s.client.audits.list_deck_openings(pb::ListDeckOpeningsRequest::default()).await.expect("a list");
+    let listed = server.client.audits.list_deck_openings(pb::ListDeckOpeningsRequest::default()).await.expect("a list");
     assert_eq!(listed.into_inner(), pb::ListDeckOpeningsResponse::default(), "no opening, and no quiet ones yet");
-    s.client.audits.open_deck(open_deck(&hand)).await.expect("an opening that older dealers can read");
-    s.stop().await;
+    server.client.audits.open_deck(open_deck(&hand)).await.expect("an opening that older dealers can read");
+    server.stop().await;
 }

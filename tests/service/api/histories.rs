@@ -8,11 +8,11 @@ use support::wait::WithTimeout;
 use super::calls::{invalid_field, read, refusal};
 use super::money::enable_rake;
 
-async fn get_history(s: &mut TestServer, hand_id: &str, as_player: &str) -> pb::GetHandHistoryResponse {
+async fn get_history(server: &mut TestServer, hand_id: &str, as_player: &str) -> pb::GetHandHistoryResponse {
     let hand_id = hand_id.to_owned();
     let as_player = as_player.to_owned();
     let request = pb::GetHandHistoryRequest { hand_id, as_player };
-    s.client.histories.get_hand_history(request).await.expect("a history").into_inner()
+    server.client.histories.get_hand_history(request).await.expect("a history").into_inner()
 }
 
 fn comparable_time(time: Option<prost_types::Timestamp>) -> (i64, i32) {
@@ -47,18 +47,18 @@ fn assert_events_match_hand(events: &[pb::GameEvent], hand: &pb::Hand) {
 #[ignore = "needs an optimised build: tests/run"]
 async fn history_matches_hand_for_every_viewer() {
     for rules in [pb::RulesPreset::Pokerstars, pb::RulesPreset::Club, pb::RulesPreset::Wsop] {
-        let mut s = TestServer::with_table(rules, true).await;
+        let mut server = TestServer::with_table(rules, true).await;
         for _ in 0..6 {
-            let hand = s.deal().await;
+            let hand = server.deal().await;
             assert_events_match_hand(
-                &get_history(&mut s, &hand.hand_id, &player(1)).await.events,
-                &s.hand(&hand.hand_id, &player(1)).await,
+                &get_history(&mut server, &hand.hand_id, &player(1)).await.events,
+                &server.hand(&hand.hand_id, &player(1)).await,
             );
 
-            let finished = s.play_out(hand).await;
+            let finished = server.play_out(hand).await;
             for viewer in [String::new(), player(1), player(2), player(3), player(4)] {
-                let response = get_history(&mut s, &finished.hand_id, &viewer).await;
-                let seen = s.hand(&finished.hand_id, &viewer).await;
+                let response = get_history(&mut server, &finished.hand_id, &viewer).await;
+                let seen = server.hand(&finished.hand_id, &viewer).await;
                 assert_events_match_hand(&response.events, &seen);
                 let last = response.events.last().expect("an event");
                 assert_eq!(
@@ -68,19 +68,19 @@ async fn history_matches_hand_for_every_viewer() {
                 assert_eq!((response.hand, response.rules.expect("rules").preset()), (Some(seen), rules));
             }
 
-            s.top_up().await;
+            server.top_up().await;
         }
-        s.stop().await;
+        server.stop().await;
     }
 }
 
 /// Lists all hands that match `filter`, fetching `page_size` hands per page.
-async fn list_all_hands(s: &mut TestServer, filter: &pb::HandFilter, page_size: i32) -> Vec<pb::HandSummary> {
+async fn list_all_hands(server: &mut TestServer, filter: &pb::HandFilter, page_size: i32) -> Vec<pb::HandSummary> {
     let mut page_token = String::new();
     let mut all = Vec::new();
     loop {
         let list = pb::ListHandsRequest { filter: Some(filter.clone()), page_size, page_token };
-        let page = s.client.histories.list_hands(list).await.expect("a page").into_inner();
+        let page = server.client.histories.list_hands(list).await.expect("a page").into_inner();
         all.extend(page.hands);
         page_token = page.next_page_token;
         if page_token.is_empty() {
@@ -123,33 +123,34 @@ fn assert_summary_matches_hand(summary: &pb::HandSummary, hand: &pb::Hand) {
 
 #[tokio::test]
 async fn list_hands_returns_every_hand_with_correct_totals() {
-    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
-    enable_rake(&mut s).await;
+    let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
+    enable_rake(&mut server).await;
+    // Hands 4 and 8 are voided, and hand 9 stays open. The IDs are kept newest first, as in the list.
     let mut ids = Vec::new();
     for number in 1..=9 {
-        let mut hand = s.deal().await;
+        let mut hand = server.deal().await;
         if number % 4 == 0 {
-            s.client.dealer.void_hand(void(&hand.hand_id, "misdeal")).await.expect("voided");
+            server.client.dealer.void_hand(void(&hand.hand_id, "misdeal")).await.expect("voided");
         } else if number < 9 {
-            hand = s.play_out(hand).await;
-            s.settle(&hand.hand_id).await;
-            s.top_up().await;
+            hand = server.play_out(hand).await;
+            server.settle(&hand.hand_id).await;
+            server.top_up().await;
         }
         ids.insert(0, hand.hand_id);
     }
 
-    let all = list_all_hands(&mut s, &pb::HandFilter::default(), 0).await;
+    let all = list_all_hands(&mut server, &pb::HandFilter::default(), 0).await;
     assert_eq!(all.iter().map(|summary| &summary.hand_id).collect::<Vec<_>>(), ids.iter().collect::<Vec<_>>());
     for summary in &all {
-        assert_summary_matches_hand(summary, &s.hand(&summary.hand_id, "").await);
+        assert_summary_matches_hand(summary, &server.hand(&summary.hand_id, "").await);
     }
 
     let named = pb::TableSettings { display_name: "Kitchen".to_owned(), ..pb::TableSettings::default() };
-    s.update_table(named, &["display_name"]).await;
+    server.update_table(named, &["display_name"]).await;
     // The export has six of the nine hands: this format omits the two voided hands, and the last hand is still open.
     let format = pb::ExportFormat::Pokerstars.into();
     let export = pb::ExportHandsRequest { format, ..pb::ExportHandsRequest::default() };
-    let mut parts = s.client.histories.export_hands(export).await.expect("an export").into_inner();
+    let mut parts = server.client.histories.export_hands(export).await.expect("an export").into_inner();
     let part = parts.message().with_timeout("a message").await.expect("a part").expect("the hands");
     // The export shows the table's ID, because the table had no name when the hands were dealt.
     let table = format!("\nTable '{TABLE}' 8-max\n");
@@ -163,9 +164,10 @@ async fn list_hands_returns_every_hand_with_correct_totals() {
     };
 
     // Player 4 takes a seat during the last hand, and so has played in no hand.
-    s.deposit(4, 100).await;
-    s.client.tables.take_seat(take_seat(4, 100)).await.expect("a seat");
+    server.deposit(4, 100).await;
+    server.client.tables.take_seat(take_seat(4, 100)).await.expect("a seat");
 
+    // Each case has a filter and the hands that it selects. `start_time` is inclusive, and `end_time` is not.
     let cases = [
         (filter("", TABLE), &all[..]),
         (filter(&player(2), ""), &all[..]),
@@ -178,19 +180,19 @@ async fn list_hands_returns_every_hand_with_correct_totals() {
     for (filter, expected) in cases {
         for page_size in [1, 4, 1000] {
             assert_eq!(
-                list_all_hands(&mut s, &filter, page_size).await,
+                list_all_hands(&mut server, &filter, page_size).await,
                 expected,
                 "{filter:?} in pages of {page_size}"
             );
         }
     }
-    s.stop().await;
+    server.stop().await;
 }
 
 #[tokio::test]
 async fn history_calls_reject_unknown_hand_and_invalid_fields() {
-    let mut s = TestServer::start().await;
-    s.client.tables.create_table(create(TABLE, settings(pb::RulesPreset::Club))).await.expect("a table");
+    let mut server = TestServer::start().await;
+    server.client.tables.create_table(create(TABLE, settings(pb::RulesPreset::Club))).await.expect("a table");
     let of = |hand_id: &str| pb::GetHandHistoryRequest { hand_id: hand_id.to_owned(), as_player: String::new() };
     let list = |page_token: &str, player_id: &str| pb::ListHandsRequest {
         page_token: page_token.to_owned(),
@@ -205,6 +207,6 @@ async fn history_calls_reject_unknown_hand_and_invalid_fields() {
         (read!(histories.list_hands(list("", "two words"))), invalid_field("filter.player_id", "without spaces")),
     ];
 
-    super::calls::check_all(&mut s, rows).await;
-    s.stop().await;
+    super::calls::check_all(&mut server, rows).await;
+    server.stop().await;
 }

@@ -53,7 +53,7 @@ fn hand_commands(id: &str) -> Vec<Call> {
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
 async fn invalid_or_unknown_table_and_hand_ids_are_rejected() {
-    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
+    let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     let of_table = |id: &str| table_commands(id).into_iter().chain([read!(tables.get_table(get_table(id)))]);
     let of_hand = |id: &str| {
         let reads = [
@@ -72,20 +72,20 @@ async fn invalid_or_unknown_table_and_hand_ids_are_rejected() {
         let mut rows: Vec<_> =
             of_table(id).chain([new]).map(|call| (call, invalid_field("table_id", "UUID"))).collect();
         rows.extend(of_hand(id).map(|call| (call, invalid_field("hand_id", "UUID"))));
-        check_all(&mut s, rows).await;
+        check_all(&mut server, rows).await;
     }
 
     let mut rows: Vec<_> = of_table(UNKNOWN_ID).map(|call| (call, refusal!("TABLE_NOT_FOUND", UNKNOWN_ID))).collect();
     rows.extend(of_hand(UNKNOWN_ID).map(|call| (call, refusal!("HAND_NOT_FOUND", UNKNOWN_ID))));
-    check_all(&mut s, rows).await;
-    s.stop().await;
+    check_all(&mut server, rows).await;
+    server.stop().await;
 }
 
 /// Sends every command with every kind of invalid request ID.
 #[tokio::test]
 async fn invalid_request_ids_are_rejected() {
-    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
-    let before = s.snapshot().await;
+    let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
+    let before = server.snapshot().await;
     let mut calls = table_commands(TABLE);
     calls.extend(hand_commands(UNKNOWN_ID));
     calls.push(change!(tables.create_table(create(UNKNOWN_ID, settings(pb::RulesPreset::Club)))));
@@ -95,25 +95,26 @@ async fn invalid_request_ids_are_rejected() {
 
     for call in calls {
         for id in ["", &"x".repeat(65), "é", "a\tb"] {
-            invalid_field("request_id", "1 to 64 printable ASCII characters").check(call.name, call.send(&s, id).await);
+            invalid_field("request_id", "1 to 64 printable ASCII characters")
+                .check(call.name, call.send(&server, id).await);
         }
     }
 
-    assert_eq!(s.snapshot().await, before);
-    let tables = s.client.tables.list_tables(pb::ListTablesRequest::default()).await.expect("tables").into_inner();
+    assert_eq!(server.snapshot().await, before);
+    let tables = server.client.tables.list_tables(pb::ListTablesRequest::default()).await.expect("tables").into_inner();
     assert_eq!(tables.tables.len(), 1);
 
     // A request ID of exactly 64 characters is valid.
     let request = pb::DepositRequest { request_id: " ~".repeat(32), ..deposit(1, 1) };
-    s.client.wallets.deposit(request).await.expect("a deposit");
-    s.stop().await;
+    server.client.wallets.deposit(request).await.expect("a deposit");
+    server.stop().await;
 }
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
 async fn invalid_player_ids_are_rejected() {
-    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
-    let hand = s.deal().await;
+    let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
+    let hand = server.deal().await;
 
     let mut rows = Vec::new();
     for name in ["x".repeat(65), "é".to_owned(), "a b".to_owned(), "a\u{7}b".to_owned(), "\n".to_owned()] {
@@ -156,13 +157,13 @@ async fn invalid_player_ids_are_rejected() {
     let house = pb::TakeSeatRequest { player_id: "house".to_owned(), ..take_seat(4, 1) };
     rows.push((change!(tables.take_seat(house)), invalid_field("player_id", "the wallet of the house")));
 
-    check_all(&mut s, rows).await;
-    s.stop().await;
+    check_all(&mut server, rows).await;
+    server.stop().await;
 }
 
 #[tokio::test]
 async fn invalid_list_filters_and_paging_fields_are_rejected() {
-    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
+    let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     let of = |player_id: &str, table_id: &str| {
         let player_id = player_id.to_owned();
         let table_id = table_id.to_owned();
@@ -200,13 +201,14 @@ async fn invalid_list_filters_and_paging_fields_are_rejected() {
     let list = pb::ListTablesRequest { min_small_bet: -1, ..Default::default() };
     rows.push((read!(tables.list_tables(list)), invalid_field("min_small_bet", "not -1")));
 
-    check_all(&mut s, rows).await;
+    check_all(&mut server, rows).await;
 
+    // Valid filters are accepted even if nothing matches. The table's transfers are its three buy-ins.
     for (list, count) in
         [(of("nobody", ""), 0), (of("", UNKNOWN_ID), 0), (of("", TABLE), 3), (of("player-1", TABLE), 1)]
     {
-        let page = s.client.wallets.list_transfers(list).await.expect("a page").into_inner();
+        let page = server.client.wallets.list_transfers(list).await.expect("a page").into_inner();
         assert_eq!((page.transfers.len(), page.next_page_token), (count, String::new()));
     }
-    s.stop().await;
+    server.stop().await;
 }

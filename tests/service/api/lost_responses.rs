@@ -35,9 +35,9 @@ fn strip_volatile_fields(response: &str) -> String {
 /// without faults.
 async fn check_retries_after_lost_responses(store: Arc<dyn Store>) {
     let faulty = Arc::new(FaultyStore::new(store, Fault::ResponseLost, 0));
-    let mut s = TestServer::with_store(Arc::clone(&faulty) as Arc<dyn Store>).await;
+    let mut server = TestServer::with_store(Arc::clone(&faulty) as Arc<dyn Store>).await;
     let mut done = CallLog { lossy_store: Some(faulty), ..CallLog::default() };
-    send_all_commands(&mut s, &mut done).await;
+    send_all_commands(&mut server, &mut done).await;
 
     let mut twin = TestServer::start().await;
     let mut expected = CallLog::default();
@@ -53,11 +53,11 @@ async fn check_retries_after_lost_responses(store: Arc<dyn Store>) {
         );
     }
     assert_eq!(
-        strip_volatile_fields(&format!("{:?}", s.snapshot().await)),
+        strip_volatile_fields(&format!("{:?}", server.snapshot().await)),
         strip_volatile_fields(&format!("{:?}", twin.snapshot().await))
     );
 
-    s.stop().await;
+    server.stop().await;
     twin.stop().await;
 }
 
@@ -80,27 +80,30 @@ async fn retry_after_lost_response_succeeds_on_postgres() {
 /// continue the hand.
 async fn check_action_survives_caller_disconnect(store: Arc<dyn Store>) {
     let faulty = Arc::new(FaultyStore::new(store, Fault::HangAfter, 0));
-    let mut s = TestServer::with_store(Arc::clone(&faulty) as Arc<dyn Store>).await;
-    s.seat_three(pb::RulesPreset::Pokerstars, false).await;
-    let dealt = s.deal().await;
-    let act = s.choose_action(&dealt).expect("an act");
+    let mut server = TestServer::with_store(Arc::clone(&faulty) as Arc<dyn Store>).await;
+    server.seat_three(pb::RulesPreset::Pokerstars, false).await;
+    let dealt = server.deal().await;
+    let act = server.choose_action(&dealt).expect("an act");
     let call = change!(dealer.act(act));
     let id = fresh_id();
 
     faulty.fail_next_commit();
     tokio::select! {
-        response = call.send(&s, &id) => panic!("{response:?}"),
+        response = call.send(&server, &id) => panic!("{response:?}"),
         () = faulty.wait_for_fault() => {}
     }
 
-    let hand = s.latest_hand().with_timeout("a read, which must not wait for that caller").await;
+    let hand = server.latest_hand().with_timeout("a read, which must not wait for that caller").await;
     assert_eq!(hand.seq, dealt.seq + 1, "the committed action is visible");
 
-    let second = s.choose_action(&hand).expect("an act");
-    let second = s.act(second).await;
+    let second = server.choose_action(&hand).expect("an act");
+    let second = server.act(second).await;
     assert_eq!(second.seq, dealt.seq + 2);
-    assert_eq!(call.send(&s, &id).await.expect("a repeat"), format!("{:?}", pb::ActResponse { hand: Some(second) }));
-    s.stop().await;
+    assert_eq!(
+        call.send(&server, &id).await.expect("a repeat"),
+        format!("{:?}", pb::ActResponse { hand: Some(second) })
+    );
+    server.stop().await;
 }
 
 #[tokio::test]

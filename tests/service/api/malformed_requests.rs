@@ -63,6 +63,8 @@ const PATHS: [&str; 37] = [
     "WalletService/CollectRake",
 ];
 
+const MAX_REQUEST_BYTES: usize = 64 * 1024;
+
 /// Random bytes can be a valid request for these methods, because unknown fields are not an error.
 const WITHOUT_REQUIRED_FIELDS: [&str; 5] = [
     "WalletService/ListWallets",
@@ -92,9 +94,9 @@ fn assert_client_error(path: &str, result: Result<Vec<u8>, Status>) {
 
 #[tokio::test]
 async fn truncated_requests_are_rejected() {
-    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
-    let channel = s.channel().await;
-    let before = s.snapshot().await;
+    let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
+    let channel = server.channel().await;
+    let before = server.snapshot().await;
 
     let whole = pb::TakeSeatRequest { player_id: player(1), ..take_seat(4, 100) }.encode_to_vec();
     for length in 0..whole.len() {
@@ -106,13 +108,13 @@ async fn truncated_requests_are_rejected() {
         assert_client_error("Deal", send_raw(&channel, "DealerService/Deal", whole[..length].to_vec()).await);
     }
 
-    assert_eq!(s.snapshot().await, before);
+    assert_eq!(server.snapshot().await, before);
 
     send_raw(&channel, "DealerService/Deal", whole).await.expect("whole, it is a request");
-    assert_eq!(s.latest_hand().await.hand_number, 1);
+    assert_eq!(server.latest_hand().await.hand_number, 1);
 
     drop(channel);
-    s.stop().await;
+    server.stop().await;
 }
 
 /// Returns calls with unknown paths or undecodable bodies, each with its expected error.
@@ -139,7 +141,7 @@ pub fn unreadable_request_cases(channel: &Channel) -> Vec<(Call, Refusal)> {
         row("DealerService/Deal", other, refusal!("REQUEST_UNREADABLE")),
         row(
             "DealerService/Deal",
-            vec![0x7a; 64 * 1024 + 1],
+            vec![0x7a; MAX_REQUEST_BYTES + 1],
             refusal!("REQUEST_UNREADABLE" { "limit": 65536 }, "65536"),
         ),
     ]
@@ -148,10 +150,10 @@ pub fn unreadable_request_cases(channel: &Channel) -> Vec<(Call, Refusal)> {
 /// gRPC requires the status code `UNIMPLEMENTED` for an unsupported compression.
 #[tokio::test]
 async fn unsupported_compression_returns_unimplemented() {
-    let s = TestServer::start().await;
+    let server = TestServer::start().await;
     let mut compressed = tonic::Request::new(Vec::new());
     compressed.metadata_mut().insert("grpc-encoding", "zstd".parse().expect("a value"));
-    let mut raw = tonic::client::Grpc::new(s.channel().await);
+    let mut raw = tonic::client::Grpc::new(server.channel().await);
     raw.ready().await.expect("ready");
     let path = PathAndQuery::from_static("/razz.dealer.v1.DealerService/Deal");
 
@@ -161,16 +163,16 @@ async fn unsupported_compression_returns_unimplemented() {
     assert!(status.message().contains("zstd"), "{status}");
 
     drop(raw);
-    s.stop().await;
+    server.stop().await;
 }
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
 async fn every_method_handles_random_and_oversized_requests() {
-    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
-    s.deal().await;
-    let channel = s.channel().await;
-    let before = s.snapshot().await;
+    let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
+    server.deal().await;
+    let channel = server.channel().await;
+    let before = server.snapshot().await;
     let mut dice = Dice::new(7, 1);
 
     for path in PATHS {
@@ -183,7 +185,7 @@ async fn every_method_handles_random_and_oversized_requests() {
             }
         }
 
-        let huge = send_raw(&channel, path, vec![0x7a; 64 * 1024 + 1]).await.expect_err("too large");
+        let huge = send_raw(&channel, path, vec![0x7a; MAX_REQUEST_BYTES + 1]).await.expect_err("too large");
         assert_eq!(
             (huge.code(), reason(&huge).as_str()),
             (Code::InvalidArgument, "REQUEST_UNREADABLE"),
@@ -192,9 +194,9 @@ async fn every_method_handles_random_and_oversized_requests() {
         assert_eq!(error_info_value(&huge, "limit").as_deref(), Some("65536"), "{path}: {huge:?}");
     }
 
-    assert_eq!(s.snapshot().await, before);
+    assert_eq!(server.snapshot().await, before);
     drop(channel);
-    s.stop().await;
+    server.stop().await;
 }
 
 /// Sends gRPC frames that end prematurely, and checks that they fail and change nothing.
@@ -203,9 +205,9 @@ async fn incomplete_grpc_frames_are_rejected() {
     use tonic::client::GrpcService;
     use tonic::codegen::http::Request;
 
-    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
-    let mut channel = s.channel().await;
-    let before = s.snapshot().await;
+    let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
+    let mut channel = server.channel().await;
+    let before = server.snapshot().await;
 
     // The cases are a frame that declares 100 bytes but has three, a frame that declares two gigabytes, and half a
     // header.
@@ -224,9 +226,9 @@ async fn incomplete_grpc_frames_are_rejected() {
     }
 
     drop(channel);
-    assert_eq!(s.snapshot().await, before);
-    s.deal().await;
-    s.stop().await;
+    assert_eq!(server.snapshot().await, before);
+    server.deal().await;
+    server.stop().await;
 }
 
 #[tokio::test]

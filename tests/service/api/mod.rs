@@ -29,3 +29,10 @@ mod turns;
 mod viewers;
 mod views;
 mod wallets;
+
+/// The chips that each of the three players of `TestServer::with_table` deposits.
+const DEPOSIT: i64 = 500;
+/// The part of the deposit that the player brings to the table.
+const BUY_IN: i64 = 200;
+/// The part of the deposit that stays in the wallet.
+const IN_WALLET: i64 = DEPOSIT - BUY_IN;

@@ -12,19 +12,20 @@ fn first_page_of_statement() -> pb::ListTransfersRequest {
 }
 
 async fn start_with_token() -> (TestServer, String) {
-    let mut s = TestServer::with_table(pb::RulesPreset::Club, true).await;
-    let page = s.client.wallets.list_transfers(first_page_of_statement()).await.expect("a page");
-    (s, page.into_inner().next_page_token)
+    let mut server = TestServer::with_table(pb::RulesPreset::Club, true).await;
+    let page = server.client.wallets.list_transfers(first_page_of_statement()).await.expect("a page");
+    (server, page.into_inner().next_page_token)
 }
 
 #[tokio::test]
 async fn only_times_and_page_size_may_change_between_pages() {
-    let (mut s, page_token) = start_with_token().await;
+    let (mut server, page_token) = start_with_token().await;
     let next = pb::ListTransfersRequest { page_token, ..first_page_of_statement() };
     let [start_time, end_time] = [1, 4_000_000_000].map(|seconds| Some(Timestamp { seconds, nanos: 0 }));
 
+    // The first page had the buy-in, so only the deposit, record 1, is left.
     let changed = pb::ListTransfersRequest { start_time, end_time, page_size: 9, ..next.clone() };
-    let page = s.client.wallets.list_transfers(changed).await.expect("a page").into_inner();
+    let page = server.client.wallets.list_transfers(changed).await.expect("a page").into_inner();
     assert_eq!(page.transfers.iter().map(|transfer| transfer.seq).collect::<Vec<_>>(), [1]);
 
     let others = [
@@ -34,24 +35,24 @@ async fn only_times_and_page_size_may_change_between_pages() {
         pb::ListTransfersRequest { oldest_first: true, ..next },
     ];
     let rows = others.map(|other| (read!(wallets.list_transfers(other)), invalid_field("page_token", "the same list")));
-    check_all(&mut s, rows.into()).await;
+    check_all(&mut server, rows.into()).await;
 
     // A missing filter is the same list as a filter that has only times.
     for _ in 0..2 {
-        let hand = s.deal().await;
-        s.play_out(hand).await;
+        let hand = server.deal().await;
+        server.play_out(hand).await;
     }
     let first = pb::ListHandsRequest { page_size: 1, ..Default::default() };
-    let page_token = s.client.histories.list_hands(first).await.expect("a page").into_inner().next_page_token;
+    let page_token = server.client.histories.list_hands(first).await.expect("a page").into_inner().next_page_token;
     let filter = Some(pb::HandFilter { start_time, ..Default::default() });
-    let next = s.client.histories.list_hands(pb::ListHandsRequest { filter, page_size: 0, page_token }).await;
+    let next = server.client.histories.list_hands(pb::ListHandsRequest { filter, page_size: 0, page_token }).await;
     assert_eq!(next.expect("a page").get_ref().hands.len(), 1);
-    s.stop().await;
+    server.stop().await;
 }
 
 #[tokio::test]
 async fn every_list_rejects_the_token_of_another_list() {
-    let (mut s, token) = start_with_token().await;
+    let (mut server, token) = start_with_token().await;
     macro_rules! calls {
         ($($service:ident.$rpc:ident($request:ident))*) => {
             [$(read!($service.$rpc(pb::$request { page_token: token.clone(), ..Default::default() }))),*]
@@ -78,10 +79,11 @@ async fn every_list_rejects_the_token_of_another_list() {
         wallets.list_wallets(ListWalletsRequest)
     };
 
+    // The calls above must cover every request that has a page token.
     let protos = support::source_files("proto/razz/dealer/v1", "proto");
     let protos = protos.iter().map(|path| std::fs::read_to_string(path).expect("text"));
     assert_eq!(protos.map(|text| text.matches("string page_token =").count()).sum::<usize>(), calls.len());
 
-    check_all(&mut s, calls.map(|call| (call, invalid_field("page_token", "the same list"))).into()).await;
-    s.stop().await;
+    check_all(&mut server, calls.map(|call| (call, invalid_field("page_token", "the same list"))).into()).await;
+    server.stop().await;
 }

@@ -22,19 +22,19 @@ fn lookup(id: &str) -> pb::ListTransfersRequest {
     pb::ListTransfersRequest { player_id: player(1), request_id: id.to_owned(), ..Default::default() }
 }
 
-async fn list(s: &mut TestServer, request: pb::ListTransfersRequest) -> Vec<pb::Transfer> {
-    let page = s.client.wallets.list_transfers(request).await.expect("a page").into_inner();
+async fn list(server: &mut TestServer, request: pb::ListTransfersRequest) -> Vec<pb::Transfer> {
+    let page = server.client.wallets.list_transfers(request).await.expect("a page").into_inner();
     assert_eq!(page.next_page_token, "");
     page.transfers.into_iter().map(|transfer| pb::Transfer { actor: None, ..transfer }).collect()
 }
 
 async fn expected_seq_makes_a_rejection_final(db: &TestDb) {
-    let mut s = TestServer::with_store(db.store().await).await;
+    let mut server = TestServer::with_store(db.store().await).await;
     let changed = |seq: i32, balance: i64| refusal!("WALLET_CHANGED" { "seq": seq, "balance": balance });
 
-    check_all(&mut s, vec![(change!(wallets.deposit(deposit_at(Some(1), "", 100))), changed(0, 0))]).await;
+    check_all(&mut server, vec![(change!(wallets.deposit(deposit_at(Some(1), "", 100))), changed(0, 0))]).await;
 
-    s.client.wallets.deposit(deposit_at(Some(0), "first", 100)).await.expect("0 is a new wallet");
+    server.client.wallets.deposit(deposit_at(Some(0), "first", 100)).await.expect("0 is a new wallet");
     let late = withdraw_at(Some(1), "out", 500);
     let rows = vec![
         (read!(wallets.withdraw(late.clone())), refusal!("BALANCE_TOO_LOW")),
@@ -45,35 +45,39 @@ async fn expected_seq_makes_a_rejection_final(db: &TestDb) {
         // A retry is recognised before the seq is compared, and so is a reused request ID.
         (read!(wallets.deposit(deposit_at(Some(0), "first", 101))), refusal!("REQUEST_ID_REUSED")),
     ];
-    check_all(&mut s, rows).await;
+    check_all(&mut server, rows).await;
 
-    s.deposit(1, 1_000).await;
-    check_all(&mut s, vec![(read!(wallets.withdraw(late)), changed(2, 1_100))]).await;
+    // The wallet could now pay the rejected withdrawal, but a late copy of it must still fail.
+    server.deposit(1, 1_000).await;
+    check_all(&mut server, vec![(read!(wallets.withdraw(late)), changed(2, 1_100))]).await;
 
+    // With the current seq, it is booked. The later calls are retries, whatever their seq.
     for seq in [Some(2), Some(2), Some(1), Some(3), None] {
-        let response = s.client.wallets.withdraw(withdraw_at(seq, "out", 500)).await.expect("booked").into_inner();
-        assert_eq!(response.wallet.map(|wallet| (wallet.seq, wallet.balance)), Some((3, 600)), "{seq:?}");
+        let response = server.client.wallets.withdraw(withdraw_at(seq, "out", 500)).await.expect("booked").into_inner();
+        assert_eq!(response.wallet.map(|wallet| (wallet.seq, wallet.balance)), Some((3, 1_100 - 500)), "{seq:?}");
     }
-    s.stop().await;
+    server.stop().await;
 }
 
 async fn payment_is_returned_and_found_by_its_request_id(db: &TestDb) {
-    let mut s = TestServer::with_store(db.store().await).await;
-    s.create_table(settings(pb::RulesPreset::Club)).await;
+    let mut server = TestServer::with_store(db.store().await).await;
+    server.create_table(settings(pb::RulesPreset::Club)).await;
 
-    let first = s.client.wallets.deposit(deposit_at(None, "pay-1", 517)).await.expect("booked").into_inner();
-    s.client.wallets.deposit(deposit_at(None, "pay-2", 7_000)).await.expect("booked");
+    let first = server.client.wallets.deposit(deposit_at(None, "pay-1", 517)).await.expect("booked").into_inner();
+    server.client.wallets.deposit(deposit_at(None, "pay-2", 7_000)).await.expect("booked");
     let buy_in = pb::TakeSeatRequest { request_id: "pay-3".to_owned(), ..take_seat(1, 200) };
-    s.client.tables.take_seat(buy_in).await.expect("a seat");
-    assert_eq!(list(&mut s, lookup("pay-3")).await, [], "a buy-in is never found");
-    let out = s.client.wallets.withdraw(withdraw_at(None, "pay-3", 17)).await.expect("booked").into_inner();
+    server.client.tables.take_seat(buy_in).await.expect("a seat");
+    assert_eq!(list(&mut server, lookup("pay-3")).await, [], "a buy-in is never found");
+    let out = server.client.wallets.withdraw(withdraw_at(None, "pay-3", 17)).await.expect("booked").into_inner();
 
-    let retried = s.client.wallets.deposit(deposit_at(None, "pay-1", 517)).await.expect("a retry").into_inner();
-    assert_eq!((&retried.transfer, retried.wallet.map(|wallet| wallet.balance)), (&first.transfer, Some(7_300)));
-    let all = list(&mut s, pb::ListTransfersRequest { oldest_first: true, ..lookup("") }).await;
+    let retried = server.client.wallets.deposit(deposit_at(None, "pay-1", 517)).await.expect("a retry").into_inner();
+    let balance = 517 + 7_000 - 200 - 17;
+    assert_eq!((&retried.transfer, retried.wallet.map(|wallet| wallet.balance)), (&first.transfer, Some(balance)));
+    let all = list(&mut server, pb::ListTransfersRequest { oldest_first: true, ..lookup("") }).await;
     assert_eq!([first.transfer.as_ref(), out.transfer.as_ref()], [all.first(), all.last()]);
 
     let time = all[0].time;
+    // Each case has a lookup and the transfers that it finds.
     for (request, expected) in [
         (lookup("pay-1"), &all[..1]),
         (pb::ListTransfersRequest { page_size: 1, ..lookup("pay-3") }, &all[3..]),
@@ -83,7 +87,7 @@ async fn payment_is_returned_and_found_by_its_request_id(db: &TestDb) {
         (pb::ListTransfersRequest { player_id: player(2), ..lookup("pay-1") }, &[]),
         (lookup("pay-4"), &[]),
     ] {
-        assert_eq!(list(&mut s, request.clone()).await, expected, "{request:?}");
+        assert_eq!(list(&mut server, request.clone()).await, expected, "{request:?}");
     }
 
     let invalid = [
@@ -93,8 +97,8 @@ async fn payment_is_returned_and_found_by_its_request_id(db: &TestDb) {
         (lookup("\0"), "request_id", "1 to 64"),
     ];
     let rows = invalid.map(|(request, field, why)| (read!(wallets.list_transfers(request)), invalid_field(field, why)));
-    check_all(&mut s, rows.into()).await;
-    s.stop().await;
+    check_all(&mut server, rows.into()).await;
+    server.stop().await;
 }
 
 /// An older dealer would ignore the new fields, and would reject a page token that is bound to its list.
@@ -103,24 +107,27 @@ async fn payment_is_returned_and_found_by_its_request_id(db: &TestDb) {
 async fn new_fields_and_page_tokens_wait_until_upgrade_finishes() {
     let db = TestDb::postgres().await;
     run(&db.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 20").await;
-    let mut s = TestServer::with_store(db.store().await).await;
-    s.client.wallets.deposit(deposit_at(None, "old", 100)).await.expect("booked");
-    s.client.wallets.deposit(deposit_at(Some(0), "old", 100)).await.expect("a retry of what an old dealer booked");
+    let mut server = TestServer::with_store(db.store().await).await;
+    server.client.wallets.deposit(deposit_at(None, "old", 100)).await.expect("booked");
+    server.client.wallets.deposit(deposit_at(Some(0), "old", 100)).await.expect("a retry of what an old dealer booked");
 
     let calls = [
         change!(wallets.deposit(deposit_at(Some(1), "", 1))),
         change!(wallets.withdraw(withdraw_at(Some(1), "", 1))),
         read!(wallets.list_transfers(lookup("old"))),
     ];
-    check_all(&mut s, calls.map(|call| (call, refusal!("UPGRADE_NOT_FINISHED", "--finish"))).into()).await;
+    check_all(&mut server, calls.map(|call| (call, refusal!("UPGRADE_NOT_FINISHED", "--finish"))).into()).await;
 
     let page = pb::ListTransfersRequest { page_size: 1, ..lookup("") };
-    let old = s.client.wallets.list_transfers(page.clone()).await.expect("a page").into_inner().next_page_token;
+    let old = server.client.wallets.list_transfers(page.clone()).await.expect("a page").into_inner().next_page_token;
     assert_eq!(old, "x0000000000000001");
 
     assert_eq!(support::command::run(&["migrate", "--finish", "--database", &db.url()]).code, Some(0));
-    assert_eq!(list(&mut s, lookup("old")).await.len(), 1);
-    assert_ne!(s.client.wallets.list_transfers(page.clone()).await.expect("a page").get_ref().next_page_token, old);
-    assert_eq!(list(&mut s, pb::ListTransfersRequest { page_token: old, ..page }).await, []);
-    s.stop().await;
+    assert_eq!(list(&mut server, lookup("old")).await.len(), 1);
+    assert_ne!(
+        server.client.wallets.list_transfers(page.clone()).await.expect("a page").get_ref().next_page_token,
+        old
+    );
+    assert_eq!(list(&mut server, pb::ListTransfersRequest { page_token: old, ..page }).await, []);
+    server.stop().await;
 }

@@ -154,12 +154,14 @@ impl ReasonCoverage {
             self.server.client.tables.take_seat(take_seat(number, chips)).await.expect("a seat");
         }
 
+        // After the ante, player 3 raises all-in from 10 to 13.
         let mut hand = self.server.deal().await;
         for action in [Action::Complete, Action::Raise, Action::Call] {
             hand = self.act_in_turn(&hand, action).await;
         }
         self.check_rejected(rejected_raise_case(&hand, refusal!("BETTING_NOT_REOPENED", "fold, call 13"))).await;
 
+        // On the next street, player 1 bets all that is left after the ante and the call: 22 - 1 - 13 = 8.
         hand = self.act_in_turn(&hand, Action::Call).await;
         if hand.turn.as_ref().expect("a turn").seat == 2 {
             hand = self.act_in_turn(&hand, Action::Check).await;
@@ -192,24 +194,16 @@ async fn start_overloaded_server() -> (Embedded, Call) {
 #[ignore = "needs an optimised build: tests/run"]
 async fn every_error_reason_is_triggered_or_tested_elsewhere() {
     let mut coverage = ReasonCoverage { server: TestServer::start().await, covered: BTreeSet::new() };
-    let s = &mut coverage.server;
-    let limits = pb::TableSettings { seat_count: 3, min_buy_in: 10, max_buy_in: 300, ..Default::default() };
-    let base = settings(pb::RulesPreset::Pokerstars);
-    s.create_table(pb::TableSettings {
-        stakes: base.stakes,
-        rules: base.rules,
-        rake: base.rake,
-        settle_after: ONE_HOUR,
-        ..limits
-    })
-    .await;
+    let server = &mut coverage.server;
+    let base = pb::TableSettings { settle_after: ONE_HOUR, ..settings(pb::RulesPreset::Pokerstars) };
+    server.create_table(pb::TableSettings { seat_count: 3, min_buy_in: 10, max_buy_in: 300, ..base }).await;
     for number in 1..=3 {
-        s.deposit(number, 500).await;
-        s.client.tables.take_seat(take_seat(number, 200)).await.expect("a seat");
+        server.deposit(number, 500).await;
+        server.client.tables.take_seat(take_seat(number, 200)).await.expect("a seat");
     }
     let used = deposit(4, 100);
-    s.client.wallets.deposit(used.clone()).await.expect("deposited");
-    let channel = s.channel().await;
+    server.client.wallets.deposit(used.clone()).await.expect("deposited");
+    let channel = server.channel().await;
 
     let (other, call) = start_overloaded_server().await;
     coverage.check_rejected(vec![(call, refusal!("OVERLOADED"))]).await;

@@ -12,32 +12,33 @@ fn take_any_seat(number: i32, buy_in: i64) -> pb::TakeSeatRequest {
 
 #[tokio::test]
 async fn take_seat_defaults_to_lowest_free_seat() {
-    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
-    s.client.tables.leave_seat(leave_seat(2)).await.expect("left");
+    let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
+    server.client.tables.leave_seat(leave_seat(2)).await.expect("left");
 
+    // Seats 1 and 3 are taken. Each case has the player who joins, and the seat that they get.
     for (number, expected) in [(7, 2), (8, 4), (2, 5)] {
-        s.deposit(number, 100).await;
+        server.deposit(number, 100).await;
         let sit = take_any_seat(number, 40);
 
-        let taken = s.client.tables.take_seat(sit.clone()).await.expect("a seat").into_inner();
+        let taken = server.client.tables.take_seat(sit.clone()).await.expect("a seat").into_inner();
 
         let table = taken.table.clone().expect("a table");
         let seated = table.players.iter().find(|seated| seated.player_id == player(number)).expect("seated");
         assert_eq!((taken.seat, seated.seat, seated.chips), (expected, expected, 40));
         let wallet = taken.wallet.clone().expect("a wallet");
-        assert_eq!((wallet.player_id, wallet.balance), (player(number), s.balance(&player(number)).await));
-        assert_eq!(s.client.tables.take_seat(sit).await.expect("a repeat").into_inner(), taken);
+        assert_eq!((wallet.player_id, wallet.balance), (player(number), server.balance(&player(number)).await));
+        assert_eq!(server.client.tables.take_seat(sit).await.expect("a repeat").into_inner(), taken);
     }
-    s.stop().await;
+    server.stop().await;
 }
 
 #[tokio::test]
 async fn table_enforces_seat_count_and_buy_in_limits() {
-    let mut s = TestServer::start().await;
+    let mut server = TestServer::start().await;
     let base = settings(pb::RulesPreset::Pokerstars);
-    s.create_table(pb::TableSettings { seat_count: 3, min_buy_in: 50, max_buy_in: 120, ..base }).await;
+    server.create_table(pb::TableSettings { seat_count: 3, min_buy_in: 50, max_buy_in: 120, ..base }).await;
     for number in 1..=4 {
-        s.deposit(number, 500).await;
+        server.deposit(number, 500).await;
     }
 
     let range = |min: i64| refusal!("BUY_IN_OUT_OF_RANGE" { "min": min, "max": 120 });
@@ -46,71 +47,73 @@ async fn table_enforces_seat_count_and_buy_in_limits() {
         (change!(tables.take_seat(take_seat(1, 121))), range(50)),
         (change!(tables.take_seat(take_seat(4, 100))), invalid_field("seat", "1 to 3")),
     ];
-    check_all(&mut s, rows).await;
+    check_all(&mut server, rows).await;
 
     for (number, chips) in [(1, 50), (2, 120), (3, 100)] {
-        s.client.tables.take_seat(take_seat(number, chips)).await.expect("a seat");
+        server.client.tables.take_seat(take_seat(number, chips)).await.expect("a seat");
     }
     let fewer = pb::TableSettings { seat_count: 2, ..pb::TableSettings::default() };
     let rows = vec![
-        (change!(tables.add_chips(add_chips(1, 71))), range(0)),
+        // The maximum also applies to a stack plus added chips, but the minimum does not.
+        (change!(tables.add_chips(add_chips(1, 121 - 50))), range(0)),
         (change!(tables.take_seat(take_any_seat(4, 100))), refusal!("TABLE_FULL", "3 seats")),
         (
             change!(tables.update_table(update(fewer.clone(), &["seat_count"]))),
             invalid_field("settings.seat_count", "at least 3"),
         ),
     ];
-    check_all(&mut s, rows).await;
+    check_all(&mut server, rows).await;
 
-    s.client.tables.add_chips(add_chips(1, 70)).await.expect("up to the limit");
+    server.client.tables.add_chips(add_chips(1, 120 - 50)).await.expect("up to the limit");
 
     let lobby = |has_free_seat| pb::ListTablesRequest { has_free_seat, ..pb::ListTablesRequest::default() };
     for (has_free_seat, count) in [(false, 1), (true, 0)] {
-        let listed = s.client.tables.list_tables(lobby(has_free_seat)).await.expect("a page").into_inner().tables;
+        let listed = server.client.tables.list_tables(lobby(has_free_seat)).await.expect("a page").into_inner().tables;
         assert_eq!(listed.len(), count, "free seat: {has_free_seat}");
     }
 
-    s.client.tables.leave_seat(leave_seat(3)).await.expect("left");
-    assert_eq!(s.update_table(fewer, &["seat_count"]).await.settings.expect("settings").seat_count, 2);
-    s.stop().await;
+    server.client.tables.leave_seat(leave_seat(3)).await.expect("left");
+    assert_eq!(server.update_table(fewer, &["seat_count"]).await.settings.expect("settings").seat_count, 2);
+    server.stop().await;
 }
 
 /// A player who leaves with winnings and returns within the window must bring them back, even if that exceeds the
 /// maximum buy-in.
 #[tokio::test]
 async fn player_who_rejoins_within_return_window_must_bring_back_winnings() {
-    let mut s = TestServer::start().await;
+    let mut server = TestServer::start().await;
     let window = |nanos| Some(prost_types::Duration { seconds: 0, nanos });
     let base = settings(pb::RulesPreset::Pokerstars);
     let limits = pb::TableSettings { max_buy_in: 100, return_window: window(100_000_000), ..base };
-    s.create_table(limits).await;
+    server.create_table(limits).await;
     for number in 1..=2 {
-        s.deposit(number, 500).await;
-        s.client.tables.take_seat(take_seat(number, 100)).await.expect("a seat");
+        server.deposit(number, 500).await;
+        server.client.tables.take_seat(take_seat(number, 100)).await.expect("a seat");
     }
 
-    let hand = s.deal().await;
-    s.play_out(hand).await;
-    let table = s.table().await;
+    let hand = server.deal().await;
+    server.play_out(hand).await;
+    let table = server.table().await;
     let winner = table.players.iter().find(|seated| seated.chips > 100).expect("somebody won").clone();
 
-    let left = s.client.tables.leave_seat(leave_seat(winner.seat)).await.expect("left").into_inner();
-    assert_eq!((left.amount, left.wallet.expect("a wallet").balance), (winner.chips, 400 + winner.chips));
+    let left = server.client.tables.leave_seat(leave_seat(winner.seat)).await.expect("left").into_inner();
+    assert_eq!((left.amount, left.wallet.expect("a wallet").balance), (winner.chips, 500 - 100 + winner.chips));
 
     let range = || refusal!("BUY_IN_OUT_OF_RANGE" { "min": winner.chips, "max": winner.chips });
     let rows = vec![
         (change!(tables.take_seat(take_seat(winner.seat, 100))), range()),
         (change!(tables.take_seat(take_seat(winner.seat, winner.chips + 1))), range()),
     ];
-    check_all(&mut s, rows).await;
-    s.client.tables.take_seat(take_seat(winner.seat, winner.chips)).await.expect("back with the winnings");
+    check_all(&mut server, rows).await;
+    server.client.tables.take_seat(take_seat(winner.seat, winner.chips)).await.expect("back with the winnings");
 
     // The test server's clock advances 1 ms each time it is read, so the deposits below use up the 100 ms window.
-    s.client.tables.leave_seat(leave_seat(winner.seat)).await.expect("left");
+    server.client.tables.leave_seat(leave_seat(winner.seat)).await.expect("left");
     for _ in 0..100 {
-        s.deposit(8, 1).await;
+        server.deposit(8, 1).await;
     }
-    let back = s.client.tables.take_seat(take_seat(winner.seat, 100)).await.expect("the window is over").into_inner();
+    let back =
+        server.client.tables.take_seat(take_seat(winner.seat, 100)).await.expect("the window is over").into_inner();
     assert_eq!((back.seat, back.table.expect("a table").table_id.as_str()), (winner.seat, TABLE));
-    s.stop().await;
+    server.stop().await;
 }

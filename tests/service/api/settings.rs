@@ -122,7 +122,7 @@ async fn invalid_settings_are_rejected_on_create_and_update() {
         "open_decks",
     ];
 
-    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
+    let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     let row = |call: Call, field: &str, expected| -> (Call, Refusal) {
         (call, invalid_field(&format!("settings.{field}"), expected))
     };
@@ -135,14 +135,14 @@ async fn invalid_settings_are_rejected_on_create_and_update() {
     let without = pb::CreateTableRequest { settings: None, ..create(UNKNOWN_ID, valid_settings()) };
     rows.push((change!(tables.create_table(without)), invalid_field("settings", "stakes, rules and rake")));
 
-    check_all(&mut s, rows).await;
-    s.client.tables.get_table(get_table(UNKNOWN_ID)).await.expect_err("it was never made");
-    s.stop().await;
+    check_all(&mut server, rows).await;
+    server.client.tables.get_table(get_table(UNKNOWN_ID)).await.expect_err("it was never made");
+    server.stop().await;
 }
 
 #[tokio::test]
 async fn one_error_lists_all_invalid_fields() {
-    let mut s = TestServer::start().await;
+    let mut server = TestServer::start().await;
     let settings = pb::TableSettings {
         seat_count: 1,
         min_buy_in: -1,
@@ -154,7 +154,7 @@ async fn one_error_lists_all_invalid_fields() {
     let create =
         pb::CreateTableRequest { table_id: "7".to_owned(), settings: Some(settings), request_id: String::new() };
 
-    let status = s.client.tables.create_table(create).await.expect_err("all is wrong");
+    let status = server.client.tables.create_table(create).await.expect_err("all is wrong");
 
     let wrong = status.get_details_bad_request().expect("the fields").field_violations;
     assert!(wrong.iter().all(|wrong| wrong.description.starts_with("expected ")), "{wrong:?}");
@@ -173,12 +173,20 @@ async fn one_error_lists_all_invalid_fields() {
     ];
     assert_eq!(fields, expected);
 
+    server.stop().await;
+}
+
+#[tokio::test]
+async fn one_error_lists_all_missing_fields_of_an_action() {
+    let mut server = TestServer::start().await;
     let act = pb::ActRequest { as_player: "é".to_owned(), ..pb::ActRequest::default() };
-    let status = s.client.dealer.act(act).await.expect_err("all is missing");
+
+    let status = server.client.dealer.act(act).await.expect_err("all is missing");
+
     let wrong = status.get_details_bad_request().expect("the fields").field_violations;
     let fields: Vec<&str> = wrong.iter().map(|wrong| wrong.field.as_str()).collect();
     assert_eq!(fields, ["request_id", "hand_id", "player_id", "action", "expected_seq", "as_player"]);
-    s.stop().await;
+    server.stop().await;
 }
 
 /// Returns settings in which the optional fields are also set.
@@ -200,8 +208,8 @@ fn full_settings() -> pb::TableSettings {
 /// Updates one setting at a time, and checks that all other settings are unchanged.
 #[tokio::test]
 async fn update_preserves_settings_outside_mask() {
-    let mut s = TestServer::start().await;
-    let mut expected = s.create_table(full_settings()).await.settings.expect("settings");
+    let mut server = TestServer::start().await;
+    let mut expected = server.create_table(full_settings()).await.settings.expect("settings");
     assert_eq!(expected, pb::TableSettings { rules: expected.rules, ..full_settings() });
 
     let new = pb::TableSettings {
@@ -210,6 +218,7 @@ async fn update_preserves_settings_outside_mask() {
         rules: Some(pb::HouseRules { max_raises: 5, ..preset(pb::RulesPreset::Romanian) }),
         ..valid_settings()
     };
+    // Each case has the path in the mask, and the change that it makes to the settings.
     let changes: [(&str, SettingsEdit); 13] = [
         ("rules.max_raises", |current| current.rules.as_mut().expect("rules").max_raises = 5),
         ("stakes.ante", |current| current.stakes.as_mut().expect("stakes").ante = Some(3)),
@@ -229,19 +238,20 @@ async fn update_preserves_settings_outside_mask() {
 
     for (path, change) in changes {
         change(&mut expected);
-        assert_eq!(s.update_table(new.clone(), &[path]).await.settings.as_ref(), Some(&expected), "{path}");
+        assert_eq!(server.update_table(new.clone(), &[path]).await.settings.as_ref(), Some(&expected), "{path}");
     }
 
-    let whole = s.update_table(new, &["rules", "display_name"]).await.settings.expect("settings").rules.expect("rules");
+    let whole =
+        server.update_table(new, &["rules", "display_name"]).await.settings.expect("settings").rules.expect("rules");
     assert_eq!((whole.preset(), whole.max_raises), (pb::RulesPreset::Romanian, 5));
     assert_eq!(whole.losing_hands(), pb::LosingHands::Shown, "the other rules come from the new preset");
-    s.stop().await;
+    server.stop().await;
 }
 
 #[tokio::test]
 async fn invalid_settings_update_is_rejected() {
-    let mut s = TestServer::start().await;
-    s.create_table(full_settings()).await;
+    let mut server = TestServer::start().await;
+    server.create_table(full_settings()).await;
     let bare = pb::TableSettings::default;
 
     let mut rows = vec![
@@ -274,32 +284,32 @@ async fn invalid_settings_update_is_rejected() {
     let twice = Refusal { fields: vec![unknown("x"), unknown("y")], ..refusal!("FIELD_INVALID") };
     rows.push((change!(tables.update_table(update(valid_settings(), &["x", "rake", "y"]))), twice));
 
-    check_all(&mut s, rows).await;
-    s.stop().await;
+    check_all(&mut server, rows).await;
+    server.stop().await;
 }
 
 /// A hand keeps the settings that it began with. Changes take effect with the next hand.
 #[tokio::test]
 async fn changed_settings_apply_from_next_hand() {
-    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
-    let first = s.deal().await;
+    let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
+    let first = server.deal().await;
 
     let new = pb::Stakes { small_bet: 20, ante: Some(3), bring_in: 5 };
     let settings = pb::TableSettings { stakes: Some(new), ..settings(pb::RulesPreset::Romanian) };
-    let table = s.update_table(settings, &["stakes", "rules", "settle_after"]).await;
+    let table = server.update_table(settings, &["stakes", "rules", "settle_after"]).await;
     let current = table.settings.expect("settings");
     assert_eq!((current.stakes, current.settle_after), (Some(new), None));
 
-    let first = s.play_out(first).await;
+    let first = server.play_out(first).await;
     assert_eq!((first.status(), first.stakes), (pb::HandStatus::PlayedOut, STAKES), "it began with the old settings");
-    s.settle(&first.hand_id).await;
+    server.settle(&first.hand_id).await;
 
-    let second = s.deal().await;
-    assert_eq!((second.stakes, second.total_pot), (Some(new), 9));
-    let finished = s.play_out(second).await;
+    let second = server.deal().await;
+    assert_eq!((second.stakes, second.total_pot), (Some(new), 3 * 3), "three antes of 3");
+    let finished = server.play_out(second).await;
     assert_eq!(finished.status(), pb::HandStatus::Settled);
     let shown = finished.players.iter().all(|player| player.status() != pb::HandPlayerStatus::Mucked);
     assert!(shown, "Romanian rules: every hand is shown");
-    assert_eq!(s.hand(&first.hand_id, "").await.stakes, STAKES);
-    s.stop().await;
+    assert_eq!(server.hand(&first.hand_id, "").await.stakes, STAKES);
+    server.stop().await;
 }

@@ -5,13 +5,14 @@ use razz_dealer::pb;
 use support::requests::{act, fresh_id, player};
 use support::test_server::{TestServer, seat};
 
+use super::BUY_IN;
 use super::calls::{change, check_all, refusal};
 
 /// At every turn of a hand, the waiting players and one player who is not in the hand try every legal action.
 #[tokio::test]
 async fn action_out_of_turn_is_rejected() {
-    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
-    let mut hand = s.deal().await;
+    let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
+    let mut hand = server.deal().await;
 
     while let Some(turn) = hand.turn.clone() {
         let mut rows = Vec::new();
@@ -22,37 +23,38 @@ async fn action_out_of_turn_is_rejected() {
                 rows.push((change!(dealer.act(request)), refused));
             }
         }
-        check_all(&mut s, rows).await;
+        check_all(&mut server, rows).await;
 
-        let next = s.choose_action(&hand).expect("an act");
-        hand = s.act(next).await;
+        let next = server.choose_action(&hand).expect("an act");
+        hand = server.act(next).await;
     }
-    s.stop().await;
+    server.stop().await;
 }
 
 /// The second click of a double click reaches the dealer when the same player must act again, and calling costs more.
 #[tokio::test]
 async fn stale_action_is_rejected_and_costs_no_chips() {
-    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
-    let dealt = s.deal().await;
+    let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
+    let dealt = server.deal().await;
     let first = dealt.turn.as_ref().expect("a turn").seat;
-    let after_bring_in = s.act(act(&dealt, first, Action::BringIn)).await;
+    let after_bring_in = server.act(act(&dealt, first, Action::BringIn)).await;
     let (second, third) = (first % 3 + 1, (first + 1) % 3 + 1);
 
+    // The second player calls the bring-in of 2, and the third completes to 10.
     let click = act(&after_bring_in, second, Action::Call);
-    let after_call = s.act(click.clone()).await;
-    let after_completion = s.act(act(&after_call, third, Action::Complete)).await;
-    let hand = s.act(act(&after_completion, first, Action::Fold)).await;
+    let after_call = server.act(click.clone()).await;
+    let after_completion = server.act(act(&after_call, third, Action::Complete)).await;
+    let hand = server.act(act(&after_completion, first, Action::Fold)).await;
     let turn = hand.turn.as_ref().expect("a turn");
     let price = turn.legal_actions.iter().find(|legal| legal.action() == pb::ActionType::Call).expect("a call");
-    assert_eq!((turn.seat, price.chips), (second, 8), "the button said 2");
+    assert_eq!((turn.seat, price.chips), (second, 10 - 2), "the button said 2");
 
     let late = pb::ActRequest { request_id: fresh_id(), ..click.clone() };
     let changed = refusal!("HAND_CHANGED" { "seq": hand.seq }, format!("expected_seq is {}", after_bring_in.seq));
-    check_all(&mut s, vec![(change!(dealer.act(late)), changed)]).await;
+    check_all(&mut server, vec![(change!(dealer.act(late)), changed)]).await;
 
     // With the original request ID, the click is a retry and returns the current state.
-    assert_eq!(s.act(click).await, hand);
-    assert_eq!(seat(&s.latest_hand().await, second).stack, 200 - 1 - 2);
-    s.stop().await;
+    assert_eq!(server.act(click).await, hand);
+    assert_eq!(seat(&server.latest_hand().await, second).stack, BUY_IN - 1 - 2, "the ante and one call");
+    server.stop().await;
 }

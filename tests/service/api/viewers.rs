@@ -7,6 +7,8 @@ use razz_dealer::pb;
 use support::requests::{add_chips, player, void};
 use support::test_server::{TestServer, down_cards, seat};
 
+use super::{BUY_IN, DEPOSIT};
+
 /// Returns the first two down cards of a seat, from the deck that the test server deals (R9). Three players are dealt
 /// in, so the cards are at positions `seat - 1` and `seat + 2`.
 fn first_down_cards(seat: i32) -> Vec<String> {
@@ -38,43 +40,43 @@ fn assert_card_visibility(hand: &pb::Hand, viewer: Option<i32>, is_finished: boo
 
 #[tokio::test]
 async fn down_cards_are_visible_only_to_their_owner() {
-    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
-    let mut hand = s.deal().await;
+    let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
+    let mut hand = server.deal().await;
     assert_card_visibility(&hand, None, false);
-    assert_eq!(down_cards(seat(&s.hand(&hand.hand_id, &player(2)).await, 2)), first_down_cards(2));
+    assert_eq!(down_cards(seat(&server.hand(&hand.hand_id, &player(2)).await, 2)), first_down_cards(2));
 
-    while let Some(act) = s.choose_action(&hand) {
+    while let Some(act) = server.choose_action(&hand) {
         for viewer in 0..=4 {
             // Viewer 0 is the public, 1 to 3 are the players, and 4 is a player who is not in the hand.
             let as_player = if viewer > 0 { player(viewer) } else { String::new() };
             assert_card_visibility(
-                &s.hand(&hand.hand_id, &as_player).await,
+                &server.hand(&hand.hand_id, &as_player).await,
                 (1..=3).contains(&viewer).then_some(viewer),
                 false,
             );
         }
 
-        hand = s.act(pb::ActRequest { as_player: player(1), ..act }).await;
+        hand = server.act(pb::ActRequest { as_player: player(1), ..act }).await;
         assert_card_visibility(&hand, Some(1), hand.status() == pb::HandStatus::PlayedOut);
     }
 
-    assert_card_visibility(&s.settle(&hand.hand_id).await, None, true);
-    s.stop().await;
+    assert_card_visibility(&server.settle(&hand.hand_id).await, None, true);
+    server.stop().await;
 }
 
 /// R32: after the hand, its players see mucked hands under `pokerstars` rules, but not under `club` rules.
 #[tokio::test]
 async fn mucked_hands_are_visible_only_if_house_rules_allow() {
     for (rules, seen) in [(pb::RulesPreset::Pokerstars, true), (pb::RulesPreset::Club, false)] {
-        let mut s = TestServer::with_table(rules, true).await;
+        let mut server = TestServer::with_table(rules, true).await;
 
         let mut found = 0;
         for _ in 0..12 {
-            let hand = s.deal().await;
-            let id = s.play_out(hand).await.hand_id;
+            let hand = server.deal().await;
+            let id = server.play_out(hand).await.hand_id;
 
             for viewer in [1, 2, 3] {
-                let own = s.hand(&id, &player(viewer)).await;
+                let own = server.hand(&id, &player(viewer)).await;
                 for other in own.players.iter().filter(|other| other.seat != viewer) {
                     let is_revealed = !down_cards(other).contains(&"??".to_owned());
                     match other.status() {
@@ -90,41 +92,49 @@ async fn mucked_hands_are_visible_only_if_house_rules_allow() {
         }
 
         assert!(found > 0, "no hand was mucked");
-        s.stop().await;
+        server.stop().await;
     }
 }
 
 /// Returns the chips in front of each seated player, as `GetTable` reports them.
-async fn seated_chips(s: &mut TestServer) -> Vec<i64> {
-    s.table().await.players.iter().map(|seated| seated.chips).collect()
+async fn seated_chips(server: &mut TestServer) -> Vec<i64> {
+    server.table().await.players.iter().map(|seated| seated.chips).collect()
 }
 
 #[tokio::test]
 async fn chips_stay_in_pot_until_hand_is_settled() {
-    for settles_at_once in [false, true] {
-        let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, settles_at_once).await;
+    const AFTER_ANTE: i64 = BUY_IN - 1;
+    const ADDED: i64 = 50;
+    const AT_TABLE: i64 = 3 * BUY_IN + ADDED;
 
-        let hand = s.deal().await;
-        assert_eq!((seated_chips(&mut s).await, hand.total_pot), (vec![199; 3], 3), "the antes");
+    for settles_at_once in [false, true] {
+        let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, settles_at_once).await;
+
+        let hand = server.deal().await;
+        assert_eq!((seated_chips(&mut server).await, hand.total_pot), (vec![AFTER_ANTE; 3], 3), "the antes");
 
         // R4: chips that are added during a hand are in front of the player, and play from the next hand.
-        s.client.tables.add_chips(add_chips(1, 50)).await.expect("added");
-        assert_eq!(seated_chips(&mut s).await, [249, 199, 199]);
-        assert_eq!(seat(&s.latest_hand().await, 1).stack, 199);
+        server.client.tables.add_chips(add_chips(1, ADDED)).await.expect("added");
+        assert_eq!(seated_chips(&mut server).await, [AFTER_ANTE + ADDED, AFTER_ANTE, AFTER_ANTE]);
+        assert_eq!(seat(&server.latest_hand().await, 1).stack, AFTER_ANTE);
 
-        let mut finished = s.play_out(hand).await;
+        let mut finished = server.play_out(hand).await;
         if !settles_at_once {
             assert_eq!(finished.status(), pb::HandStatus::PlayedOut);
-            assert_eq!(seated_chips(&mut s).await.iter().sum::<i64>() + finished.total_pot, 650, "nothing is paid yet");
-            finished = s.settle(&finished.hand_id).await;
+            assert_eq!(
+                seated_chips(&mut server).await.iter().sum::<i64>() + finished.total_pot,
+                AT_TABLE,
+                "nothing is paid yet"
+            );
+            finished = server.settle(&finished.hand_id).await;
         }
 
         assert_eq!(finished.status(), pb::HandStatus::Settled);
         let stack = |number| seat(&finished, number).stack;
-        assert_eq!(seated_chips(&mut s).await, [stack(1) + 50, stack(2), stack(3)], "the seats are paid");
-        assert_eq!(seated_chips(&mut s).await.iter().sum::<i64>(), 650);
-        assert_eq!(s.total_chips().await, 1500, "no chip was made or lost");
-        s.stop().await;
+        assert_eq!(seated_chips(&mut server).await, [stack(1) + ADDED, stack(2), stack(3)], "the seats are paid");
+        assert_eq!(seated_chips(&mut server).await.iter().sum::<i64>(), AT_TABLE);
+        assert_eq!(server.total_chips().await, 3 * DEPOSIT, "no chip was made or lost");
+        server.stop().await;
     }
 }
 
@@ -132,21 +142,21 @@ async fn chips_stay_in_pot_until_hand_is_settled() {
 #[tokio::test]
 async fn voiding_hand_returns_every_chip() {
     for played in [false, true] {
-        let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
-        let before = (seated_chips(&mut s).await, s.balances().await);
-        let mut hand = s.deal().await;
+        let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
+        let before = (seated_chips(&mut server).await, server.balances().await);
+        let mut hand = server.deal().await;
         if played {
-            hand = s.play_out(hand).await;
+            hand = server.play_out(hand).await;
         }
 
         let void = void(&hand.hand_id, "misdeal");
-        let voided = s.client.dealer.void_hand(void).await.expect("voided").into_inner().hand.expect("a hand");
+        let voided = server.client.dealer.void_hand(void).await.expect("voided").into_inner().hand.expect("a hand");
 
         assert_eq!((voided.status(), voided.void_reason.as_str()), (pb::HandStatus::Voided, "misdeal"));
         assert!(voided.result.is_empty() && voided.pots.iter().all(|pot| pot.winners.is_empty()));
         assert!(voided.players.iter().all(|player| player.stack == player.starting_stack && player.won == 0));
-        assert_eq!((seated_chips(&mut s).await, s.balances().await), before);
-        assert_eq!(s.deal().await.hand_number, 2, "a voided hand keeps its number");
-        s.stop().await;
+        assert_eq!((seated_chips(&mut server).await, server.balances().await), before);
+        assert_eq!(server.deal().await.hand_number, 2, "a voided hand keeps its number");
+        server.stop().await;
     }
 }

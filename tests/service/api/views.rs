@@ -18,31 +18,32 @@ fn as_player(viewer: Option<i32>) -> String {
 type ViewerResponse = (Option<i32>, pb::Hand);
 
 /// Plays the next hand, and returns every view of it that the server sent.
-async fn play_and_collect_views(s: &mut TestServer) -> Vec<ViewerResponse> {
-    let mut hand = s.deal().await;
+async fn play_and_collect_views(server: &mut TestServer) -> Vec<ViewerResponse> {
+    let mut hand = server.deal().await;
     let mut responses = vec![(None, hand.clone())];
     let mut turn = 0;
     loop {
         for viewer in VIEWERS {
-            responses.push((viewer, s.hand(&hand.hand_id, &as_player(viewer)).await));
+            responses.push((viewer, server.hand(&hand.hand_id, &as_player(viewer)).await));
             let get = pb::GetTableRequest { as_player: as_player(viewer), ..get_table(TABLE) };
-            let table = s.client.tables.get_table(get).await.expect("a table").into_inner().table.expect("a table");
+            let table =
+                server.client.tables.get_table(get).await.expect("a table").into_inner().table.expect("a table");
             responses.push((viewer, table.hand.expect("a hand")));
         }
 
         // The player to act chooses an action from their own view.
         let Some(to_act) = hand.turn.as_ref() else { break };
-        let own = s.hand(&hand.hand_id, &to_act.player_id).await;
-        let act = s.choose_action(&own).expect("an act");
+        let own = server.hand(&hand.hand_id, &to_act.player_id).await;
+        let act = server.choose_action(&own).expect("an act");
         turn += 1;
         let viewer = VIEWERS[turn % VIEWERS.len()];
-        hand = s.act(pb::ActRequest { as_player: as_player(viewer), ..act }).await;
+        hand = server.act(pb::ActRequest { as_player: as_player(viewer), ..act }).await;
         responses.push((viewer, hand.clone()));
     }
 
-    responses.push((None, s.settle(&hand.hand_id).await));
+    responses.push((None, server.settle(&hand.hand_id).await));
     for viewer in VIEWERS {
-        responses.push((viewer, s.hand(&hand.hand_id, &as_player(viewer)).await));
+        responses.push((viewer, server.hand(&hand.hand_id, &as_player(viewer)).await));
     }
     responses
 }
@@ -111,47 +112,48 @@ async fn no_response_reveals_card_too_early() {
     let sample = support::sample::size("RAZZ_VIEW_PRESETS", 1, presets.len());
 
     for (rules, mucked_are_seen) in presets.into_iter().take(sample) {
-        let mut s = TestServer::with_table(rules, false).await;
+        let mut server = TestServer::with_table(rules, false).await;
         let mut counts = CaseCounts::default();
         let mut hands = 0;
-        while hands < 12 && s.table().await.players.iter().all(|seated| seated.chips > 0) {
+        while hands < 12 && server.table().await.players.iter().all(|seated| seated.chips > 0) {
             hands += 1;
-            assert_no_early_cards(&play_and_collect_views(&mut s).await, mucked_are_seen, &mut counts);
+            assert_no_early_cards(&play_and_collect_views(&mut server).await, mucked_are_seen, &mut counts);
         }
 
         assert!(hands >= 4, "{rules:?}: {hands} hands");
         assert!(counts.folded > 0 && counts.shown > 0, "{rules:?}: nobody folded or showed");
         assert_eq!(counts.mucked > 0, mucked_are_seen, "{rules:?}: {} mucked hands seen", counts.mucked);
-        s.stop().await;
+        server.stop().await;
     }
 }
 
 /// Only the player who was dealt the cards may see them, not a later occupant of the seat.
 #[tokio::test]
 async fn new_occupant_of_seat_cannot_see_earlier_cards() {
-    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
+    let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
     // The opener posts the bring-in and the others fold, so no hand is shown.
-    let mut hand = s.deal().await;
+    let mut hand = server.deal().await;
     let mut action = Action::BringIn;
     while let Some(turn) = hand.turn.clone() {
-        hand = s.act(act(&hand, turn.seat, action)).await;
+        hand = server.act(act(&hand, turn.seat, action)).await;
         action = Action::Fold;
     }
 
-    s.client.tables.leave_seat(leave_seat(1)).await.expect("left");
-    s.deposit(4, 100).await;
-    s.client.tables.take_seat(pb::TakeSeatRequest { seat: 1, ..take_seat(4, 100) }).await.expect("seated");
-    let (first, second) = (hand.hand_id, s.deal().await.hand_id);
+    server.client.tables.leave_seat(leave_seat(1)).await.expect("left");
+    server.deposit(4, 100).await;
+    server.client.tables.take_seat(pb::TakeSeatRequest { seat: 1, ..take_seat(4, 100) }).await.expect("seated");
+    let (first, second) = (hand.hand_id, server.deal().await.hand_id);
 
     let known = |hand: &pb::Hand| {
         let known = |player| down_cards(player).iter().filter(|card| *card != "??").count();
         hand.players.iter().map(known).collect::<Vec<_>>()
     };
+    // Each case has a hand, a viewer, and the number of down cards that the viewer sees in seats 1 to 3.
     for (id, viewer, expected) in
         [(&first, 4, [0, 0, 0]), (&first, 1, [2, 0, 0]), (&second, 1, [0, 0, 0]), (&second, 4, [2, 0, 0])]
     {
-        let hand = s.hand(id, &player(viewer)).await;
+        let hand = server.hand(id, &player(viewer)).await;
         assert_eq!(known(&hand), expected, "hand {} for player {viewer}", hand.hand_number);
     }
-    s.stop().await;
+    server.stop().await;
 }

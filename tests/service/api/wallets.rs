@@ -35,48 +35,49 @@ fn describe_wallet(wallet: Option<pb::Wallet>) -> String {
 /// Starts a test server with two seated players. Each has 70 chips in the default currency, and in the currency "cup"
 /// 200 at the table and 300 in their wallet.
 async fn start_with_two_currencies(db: &TestDb) -> TestServer {
-    let mut s = TestServer::with_store(db.store().await).await;
-    s.create_table(settings_in("cup")).await;
+    let mut server = TestServer::with_store(db.store().await).await;
+    server.create_table(settings_in("cup")).await;
     for number in 1..=2 {
-        s.deposit(number, 70).await;
-        s.client.wallets.deposit(deposit_in("cup", number, 500)).await.expect("a deposit");
-        let taken = s.client.tables.take_seat(take_seat(number, 200)).await.expect("a seat").into_inner();
+        server.deposit(number, 70).await;
+        server.client.wallets.deposit(deposit_in("cup", number, 500)).await.expect("a deposit");
+        let taken = server.client.tables.take_seat(take_seat(number, 200)).await.expect("a seat").into_inner();
         assert_eq!(describe_wallet(taken.wallet), format!("player-{number}/cup/300"));
     }
-    s
+    server
 }
 
 async fn each_call_uses_the_wallet_of_its_currency(db: &TestDb) {
-    let mut s = start_with_two_currencies(db).await;
+    let mut server = start_with_two_currencies(db).await;
 
-    let added = s.client.tables.add_chips(add_chips(1, 50)).await.expect("added").into_inner();
+    let added = server.client.tables.add_chips(add_chips(1, 50)).await.expect("added").into_inner();
     assert_eq!(describe_wallet(added.wallet), "player-1/cup/250");
 
     let out = pb::WithdrawRequest { currency: "cup".to_owned(), reference: "prize".to_owned(), ..withdraw(1, 250) };
-    let emptied = s.client.wallets.withdraw(out).await.expect("withdrawn").into_inner();
+    let emptied = server.client.wallets.withdraw(out).await.expect("withdrawn").into_inner();
     assert_eq!(describe_wallet(emptied.wallet), "player-1/cup/0");
     let too_low = refusal!("BALANCE_TOO_LOW" { "balance": 0 }, "player-1 has 0 chips", "currency cup");
-    check_all(&mut s, vec![(change!(tables.add_chips(add_chips(1, 1))), too_low)]).await;
+    check_all(&mut server, vec![(change!(tables.add_chips(add_chips(1, 1))), too_low)]).await;
 
-    enable_rake(&mut s).await;
+    enable_rake(&mut server).await;
     let mut rake = 0;
     while rake == 0 {
-        let hand = s.deal().await;
-        rake = s.play_out(hand).await.rake;
+        let hand = server.deal().await;
+        rake = server.play_out(hand).await.rake;
     }
-    let collected = s.client.wallets.collect_rake(collect_rake()).await.expect("collected").into_inner();
+    let collected = server.client.wallets.collect_rake(collect_rake()).await.expect("collected").into_inner();
     assert_eq!(describe_wallet(collected.wallet), format!("house/cup/{rake}"));
 
-    let left = s.client.tables.leave_seat(leave_seat(2)).await.expect("left").into_inner();
+    let left = server.client.tables.leave_seat(leave_seat(2)).await.expect("left").into_inner();
     assert_eq!(describe_wallet(left.wallet), format!("player-2/cup/{}", 300 + left.amount));
 
+    // The wallets in other currencies are untouched.
     for (player_id, currency, balance) in [("player-1", "", 70), ("player-2", "", 70), ("house", "", 0), ("x", "y", 0)]
     {
         let get = pb::GetWalletRequest { player_id: player_id.to_owned(), currency: currency.to_owned() };
-        let wallet = s.client.wallets.get_wallet(get).await.expect("a wallet").into_inner().wallet;
+        let wallet = server.client.wallets.get_wallet(get).await.expect("a wallet").into_inner().wallet;
         assert_eq!(describe_wallet(wallet), format!("{player_id}/{currency}/{balance}"));
     }
-    stop_and_reconcile(s).await;
+    stop_and_reconcile(server).await;
 }
 
 /// Converts `currency` to the request fields `currency` and `all_currencies`. `*` means all currencies.
@@ -85,8 +86,9 @@ fn currency_filter(currency: &str) -> (String, bool) {
 }
 
 async fn lists_cover_one_currency_unless_all_are_requested(db: &TestDb) {
-    let mut s = start_with_two_currencies(db).await;
+    let mut server = start_with_two_currencies(db).await;
 
+    // Each case has the player and the currency to list, and the expected wallets as `player/currency/balance`.
     let wallets: [(&str, &str, &[&str]); 6] = [
         ("", "", &["player-1//70", "player-2//70"]),
         ("", "cup", &["player-1/cup/300", "player-2/cup/300"]),
@@ -102,7 +104,7 @@ async fn lists_cover_one_currency_unless_all_are_requested(db: &TestDb) {
         let mut list =
             pb::ListWalletsRequest { player_id, currency, all_currencies, page_size: 1, ..Default::default() };
         while found.is_empty() || !list.page_token.is_empty() {
-            let page = s.client.wallets.list_wallets(list.clone()).await.expect("a page").into_inner();
+            let page = server.client.wallets.list_wallets(list.clone()).await.expect("a page").into_inner();
             found.push(page.wallets);
             list.page_token = page.next_page_token;
         }
@@ -111,16 +113,17 @@ async fn lists_cover_one_currency_unless_all_are_requested(db: &TestDb) {
 
     let cash = "player-1//70";
     let cup = "player-1/cup/500";
-    let seat = "player-1/cup/-200";
+    let buy_in = "player-1/cup/-200";
+    // Each case has the player, the table and the currency to list, and the expected transfers.
     let transfers: [(&str, &str, &str, &[&str]); 9] = [
         ("player-1", "", "", &[cash]),
-        ("player-1", "", "cup", &[cup, seat]),
-        ("player-1", "", "*", &[cash, cup, seat]),
-        ("player-1", TABLE, "", &[seat]),
-        ("player-1", TABLE, "cup", &[seat]),
-        ("player-1", TABLE, "*", &[seat]),
+        ("player-1", "", "cup", &[cup, buy_in]),
+        ("player-1", "", "*", &[cash, cup, buy_in]),
+        ("player-1", TABLE, "", &[buy_in]),
+        ("player-1", TABLE, "cup", &[buy_in]),
+        ("player-1", TABLE, "*", &[buy_in]),
         ("player-1", UNKNOWN_ID, "", &[]),
-        ("", TABLE, "", &[seat, "player-2/cup/-200"]),
+        ("", TABLE, "", &[buy_in, "player-2/cup/-200"]),
         ("", TABLE, "play", &[]),
     ];
     for (player_id, table_id, name, expected) in transfers {
@@ -131,7 +134,7 @@ async fn lists_cover_one_currency_unless_all_are_requested(db: &TestDb) {
         let first = pb::ListTransfersRequest { oldest_first: true, page_size: 1, ..Default::default() };
         let mut list = pb::ListTransfersRequest { player_id, table_id, currency, all_currencies, ..first };
         while found.is_empty() || !list.page_token.is_empty() {
-            let page = s.client.wallets.list_transfers(list.clone()).await.expect("a page").into_inner();
+            let page = server.client.wallets.list_transfers(list.clone()).await.expect("a page").into_inner();
             found.push(page.transfers);
             list.page_token = page.next_page_token;
         }
@@ -139,38 +142,38 @@ async fn lists_cover_one_currency_unless_all_are_requested(db: &TestDb) {
             |transfer: &pb::Transfer| format!("{}/{}/{}", transfer.player_id, transfer.currency, transfer.amount);
         assert_eq!(found.iter().flatten().map(describe).collect::<Vec<_>>(), expected, "{list:?}");
     }
-    s.stop().await;
+    server.stop().await;
 }
 
 #[tokio::test]
 async fn request_id_is_scoped_to_one_wallet() {
-    let mut s = TestServer::start().await;
+    let mut server = TestServer::start().await;
     let request_id = "payment-1".to_owned();
     let reference = "Rückzahlung für Hand 7";
     let refund = pb::DepositRequest { request_id, ..deposit_with_reference(reference) };
 
     for currency in ["", "", "cup", "cup"] {
         let again = pb::DepositRequest { currency: currency.to_owned(), ..refund.clone() };
-        let wallet = s.client.wallets.deposit(again).await.expect("a deposit").into_inner().wallet;
+        let wallet = server.client.wallets.deposit(again).await.expect("a deposit").into_inner().wallet;
         assert_eq!(describe_wallet(wallet), format!("player-1/{currency}/5"));
     }
 
     for other in ["", "hand 8"] {
         let call = change!(wallets.deposit(deposit_with_reference(other)));
-        refusal!("REQUEST_ID_REUSED").check(call.name, call.send(&s, &refund.request_id).await);
+        refusal!("REQUEST_ID_REUSED").check(call.name, call.send(&server, &refund.request_id).await);
     }
 
     let list = pb::ListTransfersRequest { player_id: player(1), ..Default::default() };
-    let transfers = s.client.wallets.list_transfers(list).await.expect("a page").into_inner().transfers;
+    let transfers = server.client.wallets.list_transfers(list).await.expect("a page").into_inner().transfers;
     assert_eq!(transfers.iter().map(|transfer| &transfer.reference).collect::<Vec<_>>(), [reference]);
 
-    s.client.wallets.deposit(deposit_with_reference(&"語".repeat(200))).await.expect("the longest reference");
-    s.stop().await;
+    server.client.wallets.deposit(deposit_with_reference(&"語".repeat(200))).await.expect("the longest reference");
+    server.stop().await;
 }
 
 #[tokio::test]
 async fn wallet_calls_reject_invalid_fields() {
-    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
+    let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
     let transfers = || pb::ListTransfersRequest { player_id: player(1), ..Default::default() };
     let wallets = pb::ListWalletsRequest::default;
 
@@ -209,8 +212,8 @@ async fn wallet_calls_reject_invalid_fields() {
     let key = pb::DepositRequest { player_id: "ann cup".to_owned(), ..deposit(1, 5) };
     rows.push((change!(wallets.deposit(key)), invalid_field("player_id", "without spaces")));
 
-    check_all(&mut s, rows).await;
-    s.stop().await;
+    check_all(&mut server, rows).await;
+    server.stop().await;
 }
 
 /// An older dealer ignores these fields, so it would book play money as cash, for example.
@@ -219,10 +222,10 @@ async fn wallet_calls_reject_invalid_fields() {
 async fn new_features_are_rejected_until_upgrade_finishes() {
     let db = TestDb::postgres().await;
     run(&db.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 6").await;
-    let mut s = TestServer::with_store(db.store().await).await;
-    s.seat_three(pb::RulesPreset::Pokerstars, true).await;
-    s.deposit(4, 500).await;
-    s.deal().await;
+    let mut server = TestServer::with_store(db.store().await).await;
+    server.seat_three(pb::RulesPreset::Pokerstars, true).await;
+    server.deposit(4, 500).await;
+    server.deal().await;
 
     let minute = Some(prost_types::Duration { seconds: 60, nanos: 0 });
     let limited = pb::TableSettings { sit_out_limit: minute, ..settings_in("") };
@@ -234,15 +237,16 @@ async fn new_features_are_rejected_until_upgrade_finishes() {
         time_to_act: minute,
         ..settings_in("cup")
     };
+    let new_id = |number: u8| format!("0198c0de-0000-7000-8000-00000000000{number}");
     let calls = || {
         vec![
             change!(wallets.deposit(deposit_in("cup", 1, 5))),
             change!(wallets.deposit(deposit_with_reference("hand 7"))),
             change!(wallets.withdraw(pb::WithdrawRequest { currency: "cup".to_owned(), ..withdraw(1, 5) })),
             change!(wallets.withdraw(pb::WithdrawRequest { reference: "fee".to_owned(), ..withdraw(1, 5) })),
-            change!(tables.create_table(create(UNKNOWN_ID, settings_in("cup")))),
-            change!(tables.create_table(create(&UNKNOWN_ID.replace("bb", "b1"), tournament.clone()))),
-            change!(tables.create_table(create(&UNKNOWN_ID.replace("bb", "b2"), limited.clone()))),
+            change!(tables.create_table(create(&new_id(1), settings_in("cup")))),
+            change!(tables.create_table(create(&new_id(2), tournament.clone()))),
+            change!(tables.create_table(create(&new_id(3), limited.clone()))),
             change!(tables.update_table(update(limited.clone(), &["sit_out_limit"]))),
             change!(tables.take_seat(pb::TakeSeatRequest { display_name: "Jürgen".to_owned(), ..take_seat(4, 200) })),
             change!(tables.leave_seat(pb::LeaveSeatRequest { play_on: true, ..leave_seat(1) })),
@@ -250,24 +254,25 @@ async fn new_features_are_rejected_until_upgrade_finishes() {
         ]
     };
 
+    // These are the features that the errors name, in the order of the calls.
     let features = "a currency, a reference, a currency, a reference, a currency, a tournament table, sit_out_limit, \
                     sit_out_limit, a player's display_name, play_on, CloseTable with after_hand";
     assert_eq!(features.split(", ").count(), calls().len());
     let too_early =
         |(call, feature)| (call, refusal!("UPGRADE_NOT_FINISHED", format!("{feature} needs"), "migrate --finish"));
-    check_all(&mut s, calls().into_iter().zip(features.split(", ")).map(too_early).collect()).await;
+    check_all(&mut server, calls().into_iter().zip(features.split(", ")).map(too_early).collect()).await;
 
     let finish = ["migrate", "--finish", "--database", &db.url()].map(str::to_owned);
     let finished = tokio::task::block_in_place(|| support::command::run(&finish.each_ref().map(String::as_str)));
     assert_eq!(finished.code, Some(0), "{}", finished.err);
     for (number, call) in calls().into_iter().enumerate() {
-        call.send(&s, &format!("later-{number}")).await.expect(call.name);
+        call.send(&server, &format!("later-{number}")).await.expect(call.name);
     }
-    stop_and_reconcile(s).await;
+    stop_and_reconcile(server).await;
 }
 
-async fn stop_and_reconcile(s: TestServer) {
-    let store = s.stop_server().await;
+async fn stop_and_reconcile(server: TestServer) {
+    let store = server.stop_server().await;
     let findings = reconcile(&*store, None, &mut |_| {}).await.expect("reconciled").findings;
     assert_eq!(findings, []);
     store.close().await;

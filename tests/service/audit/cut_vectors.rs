@@ -43,7 +43,9 @@ fn claimed_positions(case: &Value) -> Positions {
 fn forge_first_record(case: &Value) -> ForgedHand {
     let mut forged = ForgedHand::random_hands().next().expect("a hand");
     let mut settings = settings();
-    (settings.clock.time_to_act_ms, settings.settle_after_ms, settings.rules.open_all_in_hands) = (1000, 0, true);
+    settings.clock.time_to_act_ms = 1000;
+    settings.settle_after_ms = 0;
+    settings.rules.open_all_in_hands = true;
     let dealt_in = array_items(&case["dealt_in"]).map(|dealt| {
         let seat = parse_seat(&dealt["seat"]);
         let cut_pledge = parse_hash(&dealt["pledge"]).map(Pledge::new);
@@ -83,7 +85,9 @@ fn forge_hand(case: &Value, positions: Positions) -> ForgedHand {
     }
 
     if let Some(mut record) = events(&forged, Command::EndCut { positions }).map(forger::record) {
-        (record.origin.actor, record.origin.at.0) = ("dealer".to_owned(), record.origin.at.0 + 100_000);
+        // The dealer ends the wait after the 100 ms of `cut_time`.
+        "dealer".clone_into(&mut record.origin.actor);
+        record.origin.at.0 += 100_000;
         forged.records.push(record);
     }
     forged.write_proofs();
@@ -137,6 +141,7 @@ fn cut_vectors_give_expected_positions_cards_and_verdict() {
 
         let ended = run_verify(&program(), &case, true);
 
+        // A case without cards is a forgery, which must be rejected.
         let Some(cards) = case["cards"].as_object() else {
             assert!(ended.code == Some(1) && ended.out.starts_with(expected), "{name}: {}{}", ended.out, ended.err);
             assert!(ended.out.contains("Cuts: 0 of 1 hands count as full.\n  1 false"), "{name}: {}", ended.out);

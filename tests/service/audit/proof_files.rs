@@ -26,6 +26,7 @@ fn both_verifiers_accept_and_reject_the_same_files() {
     let padded = |bytes: usize| proof.clone() + &" ".repeat(bytes - proof.len());
     let field = |name: &str| proof.replacen('{', &format!("{{\"{name}\": 1,"), 1);
 
+    // Each case has the file's bytes, the exit code and a part of the output.
     let cases: [(Vec<u8>, i32, &str); 10] = [
         (with_bom.clone().into(), 0, "PROVED"),
         (utf16(u16::to_le_bytes), 0, "PROVED"),
@@ -39,6 +40,7 @@ fn both_verifiers_accept_and_reject_the_same_files() {
         (field(&"long".repeat(10_000)).into(), 2, "no field"),
     ];
     let folder = tempfile::tempdir().expect("a folder");
+    // The file's name has control characters, which errors must escape.
     let path = folder.path().join("a\n\u{1b}[2J.json").display().to_string();
 
     for (number, (bytes, code, expected)) in cases.into_iter().enumerate() {

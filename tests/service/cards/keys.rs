@@ -77,6 +77,7 @@ async fn hidden_cards_are_unreadable_without_deck_key(db: &TestDb) {
         dealer.close().await;
     }
 
+    // The hand can be voided without its key.
     let dealer = TestDealer::open(db, sealing_key(9)).await;
     dealer.play(TableRequest::Void { hand: 1, reason: "the key is lost".into() }).await.expect("every chip goes back");
     dealer.close().await;
@@ -202,6 +203,7 @@ async fn retired_key_cannot_encrypt_decks(db: &TestDb) {
     // `rewrap` refuses to encrypt stored decks with the retired key.
     check_keys(&["rewrap", "--database", &url, "--key-file", &format!("{old}:{new}")], 2, "is retired");
 
+    // A dealer cannot deal with the retired key, but can with a new one.
     let dealer = match dealer {
         Some(dealer) => dealer,
         None => TestDealer::open(db, sealing_key(1)).await,
@@ -271,6 +273,7 @@ async fn deck_key_list_includes_missing_and_retired_keys(db: &TestDb) {
     let serve = ServeProcess::spawn(command(&args));
     let mut client = serve.client().await;
 
+    // Each case has the requested page size, and the number of keys on a full page.
     for (page_size, length) in [(0, 4), (1, 1), (3, 3), (4, 4)] {
         let mut page_token = String::new();
         for part in expected.chunks(length) {
@@ -332,6 +335,7 @@ fn serve_reads_deck_keys_from_environment() {
     assert_eq!(serve("").terminate(), Some(0));
     assert!(folder.path().join("x.db.key").exists());
 
+    // A damaged key is rejected, and is not echoed.
     let mut bad = command(&["serve", "--listen", "127.0.0.1:0", "--database", &url]);
     bad.env("RAZZ_KEYS", line(5).replace("05", "07"));
     let ended = bad.output_with_timeout().expect("it ends");

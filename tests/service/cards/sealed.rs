@@ -102,13 +102,26 @@ fn sealed_cards_with_any_flipped_bit_fail_to_open() {
         // is detected too.
         assert_eq!(take_over(&secret, HAND, third_seat(), &changed), Err(HandoverError::NotOpened), "bit {at}");
     }
+}
 
-    // Different entropy produces a different ciphertext of the same length, in which bytes match only by chance.
-    let other =
-        hand_over(&secret.card_key(), &Zeroizing::new([2; 32]), HAND, third_seat(), &sample_cards()).expect("sealed");
+/// Different entropy produces a different ciphertext of the same length, in which bytes match only by chance.
+#[test]
+fn sealing_with_other_entropy_gives_an_unrelated_ciphertext() {
+    let key = CardSecret::new([9; 32]).card_key();
+    let seal_with = |byte: u8| hand_over(&key, &Zeroizing::new([byte; 32]), HAND, third_seat(), &sample_cards());
+
+    let sealed = seal_with(1).expect("sealed");
+    let other = seal_with(2).expect("sealed");
+
     assert_eq!(other.len(), sealed.len());
     let same = sealed.iter().zip(&other).filter(|(one, other)| one == other).count();
     assert!(same < 8, "{same} bytes of {} are the same", sealed.len());
+}
+
+#[test]
+fn debug_output_hides_the_card_secret() {
+    let secret = CardSecret::new([9; 32]);
+
     assert_eq!(format!("{secret:?}"), "CardSecret(hidden)");
 }
 
@@ -135,22 +148,23 @@ fn low_order_and_non_canonical_card_keys_are_rejected() {
     // A non-canonical encoding of a valid key is rejected too, because its owner could never open cards sealed to it.
     let mut high = *valid.bytes();
     high[31] |= 0x80;
-    let beyond = |low: u8| {
+    // The field's prime, 2^255 - 19, has the lowest byte 0xed. Numbers from there on are not canonical.
+    let near_prime = |low: u8| {
         let mut bytes = [0xff; 32];
         (bytes[0], bytes[31]) = (low, 0x7f);
         CardKey::new(bytes)
     };
-    for key in [CardKey::new(high), beyond(0xed), beyond(0xee), beyond(0xff)] {
+    for key in [CardKey::new(high), near_prime(0xed), near_prime(0xee), near_prime(0xff)] {
         assert_eq!(check_card_key(&key), Err(HandoverError::KeyNotCanonical), "{key:?}");
     }
-    assert_ne!(check_card_key(&beyond(0xeb)), Err(HandoverError::KeyNotCanonical));
+    assert_ne!(check_card_key(&near_prime(0xeb)), Err(HandoverError::KeyNotCanonical));
 }
 
 /// Starts a test server with a table at which the player in seat 1 has a card key.
 async fn start_with_card_key(secret: &CardSecret) -> TestServer {
-    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
-    s.client.fairness.set_card_key(set_card_key(1, secret.card_key().bytes())).await.expect("a key");
-    s
+    let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
+    server.client.fairness.set_card_key(set_card_key(1, secret.card_key().bytes())).await.expect("a key");
+    server
 }
 
 fn is_hidden(player: &pb::HandPlayer) -> bool {
@@ -160,6 +174,12 @@ fn is_hidden(player: &pb::HandPlayer) -> bool {
 /// Checks that `cards open` and the Python program exit with the same expected code for variations of the arguments and
 /// the key file.
 fn assert_same_exit_codes(args: &[&str; 8]) {
+    // These are the indexes of the options' values in `args`.
+    const KEY_ARG: usize = 1;
+    const HAND_ARG: usize = 3;
+    const SEAT_ARG: usize = 5;
+    const SEALED_ARG: usize = 7;
+
     let check_both = |args: &[&str; 8], code: i32| {
         let ours = run(&[&["cards", "open"], &args[..]].concat());
         assert_eq!(
@@ -171,8 +191,8 @@ fn assert_same_exit_codes(args: &[&str; 8]) {
         );
     };
 
-    let hand = args[3];
-    let sealed = args[7];
+    let hand = args[HAND_ARG];
+    let sealed = args[SEALED_ARG];
     let braced = format!("{{{hand}}}");
     let plain = hand.replace('-', "");
     let base64 = STANDARD.encode(from_hex(sealed));
@@ -180,14 +200,15 @@ fn assert_same_exit_codes(args: &[&str; 8]) {
     let odd = format!("{sealed}0");
     let blank = format!("{sealed} ");
 
+    // Each case has the argument to replace, its replacements, and the exit code.
     let rows: [(usize, &[&str], i32); 7] = [
-        (3, &[&hand.to_uppercase(), &braced, &plain, ""], 2),
-        (3, &[UNKNOWN_ID], 1),
-        (5, &["0", "9", "+1", "01", " 1", "1_0", "1.0", "١", "256", "257", ""], 2),
-        (5, &["2", "8"], 1),
-        (7, &[&odd, &blank, "0x001"], 2),
-        (7, &["", "00", "0x00"], 1),
-        (7, &[&capitals, &base64], 0),
+        (HAND_ARG, &[&hand.to_uppercase(), &braced, &plain, ""], 2),
+        (HAND_ARG, &[UNKNOWN_ID], 1),
+        (SEAT_ARG, &["0", "9", "+1", "01", " 1", "1_0", "1.0", "١", "256", "257", ""], 2),
+        (SEAT_ARG, &["2", "8"], 1),
+        (SEALED_ARG, &[&odd, &blank, "0x001"], 2),
+        (SEALED_ARG, &["", "00", "0x00"], 1),
+        (SEALED_ARG, &[&capitals, &base64], 0),
     ];
 
     for (place, spellings, code) in rows {
@@ -198,7 +219,7 @@ fn assert_same_exit_codes(args: &[&str; 8]) {
         }
     }
 
-    let key = fs::read_to_string(args[1]).expect("the key");
+    let key = fs::read_to_string(args[KEY_ARG]).expect("the key");
     for (text, code) in [
         (format!("{key}\n"), 0),
         (format!("{key}\n\n"), 0),
@@ -211,7 +232,7 @@ fn assert_same_exit_codes(args: &[&str; 8]) {
         (hex(&[0xab; 32]), 1),
         (String::new(), 2),
     ] {
-        fs::write(args[1], text).expect("written");
+        fs::write(args[KEY_ARG], text).expect("written");
         check_both(args, code);
     }
 }
@@ -230,10 +251,10 @@ fn hand_ref(id: &str) -> HandRef {
 #[ignore = "needs Python: tests/run"]
 async fn player_with_card_key_receives_only_sealed_cards() {
     let secret = CardSecret::new([0x42; 32]);
-    let mut s = start_with_card_key(&secret).await;
-    let id = s.deal().await.hand_id;
+    let mut server = start_with_card_key(&secret).await;
+    let id = server.deal().await.hand_id;
 
-    let dealt = s.hand(&id, &player(1)).await;
+    let dealt = server.hand(&id, &player(1)).await;
     let own = seat(&dealt, 1);
     assert!(is_hidden(own) && dealt.confidential);
     let opened = take_over(&secret, hand_ref(&id), Seat::new(1).expect("a seat"), &own.sealed_cards).expect("opened");
@@ -253,35 +274,37 @@ async fn player_with_card_key_receives_only_sealed_cards() {
     assert_same_exit_codes(&args);
 
     // The cards are sealed again for each response, and no other field contains them.
-    let again = s.hand(&id, &player(1)).await;
+    let again = server.hand(&id, &player(1)).await;
     assert_ne!(seat(&again, 1).sealed_cards, own.sealed_cards);
     let text = format!("{again:?}");
     assert!(first_down_cards(1).iter().all(|(_, card)| !text.contains(&format!("\"{card}\""))), "{text}");
 
     // No other viewer gets the cards, sealed or unsealed.
     for other in [&player(2), &player(3), "stranger", ""] {
-        let seen = s.hand(&id, other).await;
+        let seen = server.hand(&id, other).await;
         assert!(is_hidden(seat(&seen, 1)) && seat(&seen, 1).sealed_cards.is_empty(), "{other:?}: {seen:?}");
     }
 
     // Players without a key still get their cards unsealed.
-    let other = s.hand(&id, &player(2)).await;
+    let other = server.hand(&id, &player(2)).await;
     assert!(!is_hidden(seat(&other, 2)));
     assert!(other.players.iter().all(|player| player.sealed_cards.is_empty()));
-    s.stop().await;
+    server.stop().await;
 }
 
 #[tokio::test]
 async fn proofs_verify_sealed_cards_without_revealing_them() {
     let secret = CardSecret::new([0x43; 32]);
-    let mut s = start_with_card_key(&secret).await;
-    let id = s.deal().await.hand_id;
+    let mut server = start_with_card_key(&secret).await;
+    let id = server.deal().await.hand_id;
 
-    let proofs = s.client.fairness.get_card_proofs(card_proofs(&id, &player(1))).await.expect("proofs").into_inner();
+    let proofs =
+        server.client.fairness.get_card_proofs(card_proofs(&id, &player(1))).await.expect("proofs").into_inner();
     let root = Root(proofs.commitment.expect("a commitment").deck_root.as_slice().try_into().expect("a root"));
     let opened =
         take_over(&secret, hand_ref(&id), Seat::new(1).expect("a seat"), &proofs.sealed_cards).expect("opened");
 
+    // With three players, seat 1 gets its down cards from positions 0 and 3.
     let hidden = proofs.cards.iter().filter(|card| card.card.is_empty());
     let hidden: Vec<&pb::CardProof> = hidden.collect();
     assert_eq!(hidden.iter().map(|card| card.position).collect::<Vec<_>>(), [0, 3]);
@@ -291,7 +314,7 @@ async fn proofs_verify_sealed_cards_without_revealing_them() {
         let proof = CardProof { revealed: shown, path: nodes.try_into().expect("six") };
         assert_eq!(proof.verify(hand_ref(&id), root), Ok(()));
     }
-    s.stop().await;
+    server.stop().await;
 }
 
 /// R32: a player with a card key neither reveals their own mucked hands nor sees those of other players.
@@ -299,18 +322,19 @@ async fn proofs_verify_sealed_cards_without_revealing_them() {
 #[ignore = "needs an optimised build: tests/run"]
 async fn r32_card_key_opts_a_player_out_of_sharing_mucked_hands() {
     let secret = CardSecret::new([0x44; 32]);
-    let mut s = start_with_card_key(&secret).await;
+    let mut server = start_with_card_key(&secret).await;
 
-    let mut of_keyed = 0;
-    let mut for_keyed = 0;
+    let mut own_mucks = 0;
+    let mut other_mucks = 0;
     for _ in 0..40 {
-        let dealt = s.deal().await;
-        let hand = s.play_out(dealt).await;
-        let keyed = s.hand(&hand.hand_id, &player(1)).await;
-        let plain = s.hand(&hand.hand_id, &player(2)).await;
+        let dealt = server.deal().await;
+        let hand = server.play_out(dealt).await;
+        let keyed = server.hand(&hand.hand_id, &player(1)).await;
+        let plain = server.hand(&hand.hand_id, &player(2)).await;
 
         // The proofs include the player's own sealed cards, and no other player's.
-        let proofs = s.client.fairness.get_card_proofs(card_proofs(&hand.hand_id, &player(1))).await.expect("proofs");
+        let proofs =
+            server.client.fairness.get_card_proofs(card_proofs(&hand.hand_id, &player(1))).await.expect("proofs");
         let own = &proofs.get_ref().sealed_cards;
         let first = Seat::new(1).expect("a seat");
         if seat(&hand, 1).status() == pb::HandPlayerStatus::Shown {
@@ -325,41 +349,45 @@ async fn r32_card_key_opts_a_player_out_of_sharing_mucked_hands() {
             let is_own = mucked.seat == 1;
             assert!(is_hidden(keyed) && keyed.sealed_cards.is_empty() != is_own);
             assert_eq!((is_hidden(plain), plain.sealed_cards.len()), (is_own, 0));
-            *if mucked.seat == 1 { &mut of_keyed } else { &mut for_keyed } += 1;
+            if is_own {
+                own_mucks += 1;
+            } else {
+                other_mucks += 1;
+            }
         }
 
-        s.top_up().await;
+        server.top_up().await;
     }
 
-    assert!(of_keyed > 0 && for_keyed > 0, "{of_keyed} and {for_keyed}");
-    s.stop().await;
+    assert!(own_mucks > 0 && other_mucks > 0, "{own_mucks} and {other_mucks}");
+    server.stop().await;
 }
 
 #[tokio::test]
 async fn card_key_change_takes_effect_from_next_hand() {
-    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
+    let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
     let secret = CardSecret::new([0x45; 32]);
     let mut is_sealed = false;
     for key in [secret.card_key().bytes().to_vec(), Vec::new(), Vec::new()] {
-        let hand = s.deal().await;
-        s.client.fairness.set_card_key(set_card_key(1, &key)).await.expect("a key");
+        let hand = server.deal().await;
+        server.client.fairness.set_card_key(set_card_key(1, &key)).await.expect("a key");
 
-        let seen = s.hand(&hand.hand_id, &player(1)).await;
+        let seen = server.hand(&hand.hand_id, &player(1)).await;
         assert_eq!((is_hidden(seat(&seen, 1)), !seat(&seen, 1).sealed_cards.is_empty()), (is_sealed, is_sealed));
 
         is_sealed = !key.is_empty();
-        s.play_out(hand).await;
+        server.play_out(hand).await;
     }
-    s.stop().await;
+    server.stop().await;
 }
 
 #[tokio::test]
 async fn invalid_card_key_is_rejected_with_field_name() {
-    let mut s = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
+    let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
     for (key, expected) in [(vec![1; 31], "32 bytes"), (vec![1; 33], "32 bytes"), (vec![0; 32], "low order")] {
-        let refused = s.client.fairness.set_card_key(set_card_key(1, &key)).await.expect_err("no key");
+        let refused = server.client.fairness.set_card_key(set_card_key(1, &key)).await.expect_err("no key");
         assert_eq!(refused.code(), Code::InvalidArgument);
         assert!(refused.message().contains("card_key") && refused.message().contains(expected), "{refused}");
     }
-    s.stop().await;
+    server.stop().await;
 }

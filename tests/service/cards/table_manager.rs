@@ -9,18 +9,20 @@ use razz_dealer::grpc::ROLES;
 use razz_dealer::identity::Role;
 use razz_dealer::pb::{self, ActionType};
 use support::codec::RawCodec;
-use support::requests::{self, TABLE, UNKNOWN_ID, fresh_id};
+use support::requests::{self, TABLE, fresh_id};
 use support::test_server::down_cards;
 use support::wait::WithTimeout;
 use tonic::{Request, Status};
 
 use crate::identity::auth_server::{AuthServer, issue_token, signing_key};
 
+const NEW_TABLE: &str = "0198c0de-0000-7000-8000-0000000000b2";
+
 /// Builds a request for `method` that succeeds if the caller's role and the table's state allow it.
 fn build_request(method: &MethodDescriptor, hand: &pb::Hand, as_player: &str, format: i32) -> Vec<u8> {
     let settings = requests::settings(pb::RulesPreset::FullTilt);
     match method.name() {
-        "CreateTable" => return requests::create(UNKNOWN_ID, settings).encode_to_vec(),
+        "CreateTable" => return requests::create(NEW_TABLE, settings).encode_to_vec(),
         "UpdateTable" => return requests::update(settings, &["stakes"]).encode_to_vec(),
         _ => {}
     }
@@ -112,7 +114,9 @@ impl LeakSearch {
         let methods: Vec<_> = pool.services().flat_map(|service| service.methods().collect::<Vec<_>>()).collect();
         for method in &methods {
             let has = |field| method.input().get_field_by_name(field).is_some();
-            for format in 1..=if has("format") { 4 } else { 1 } {
+            // There are four export formats.
+            let last_format = if has("format") { 4 } else { 1 };
+            for format in 1..=last_format {
                 for as_player in ["", "ann"] {
                     let response =
                         call_as(server, Role::TableManager, method, build_request(method, hand, as_player, format))

@@ -27,28 +27,34 @@ const FILES: [&str; 7] =
 const DIR: &str = "ann's room";
 
 /// A temporary working directory in which to run `init DIR`, and the options to pass to it.
-struct InitDir(tempfile::TempDir, Vec<String>);
+struct InitDir {
+    folder: tempfile::TempDir,
+    options: Vec<String>,
+}
 
 impl InitDir {
     fn new(options: &[&str]) -> InitDir {
-        InitDir(tempfile::tempdir().expect("a folder"), options.iter().map(ToString::to_string).collect())
+        let options = options.iter().map(ToString::to_string).collect();
+        InitDir { folder: tempfile::tempdir().expect("a folder"), options }
     }
 
     fn for_database(db: &TestDb) -> InitDir {
         let dealer = db.dealer_url();
         let owner = db.url();
-        InitDir::new(
-            &["--database", &dealer, "--owner-database", &owner][..if dealer.starts_with("sqlite") { 2 } else { 4 }],
-        )
+        if dealer.starts_with("sqlite") {
+            InitDir::new(&["--database", &dealer])
+        } else {
+            InitDir::new(&["--database", &dealer, "--owner-database", &owner])
+        }
     }
 
     fn path(&self, file: &str) -> PathBuf {
-        self.0.path().join(DIR).join(file)
+        self.folder.path().join(DIR).join(file)
     }
 
     fn command(&self, more: &[&str]) -> Command {
         let mut init = command(&["init", DIR, "--listen=127.0.0.1:0", "--log-json", "--database-wait-ms=30000"]);
-        init.args(&self.1).args(more).current_dir(self.0.path()).env_clear();
+        init.args(&self.options).args(more).current_dir(self.folder.path()).env_clear();
         init.env("RAZZ_CONFIG", self.path("razz.toml"));
         init
     }
@@ -115,11 +121,13 @@ async fn second_init_changes_nothing(db: &TestDb) {
     let files = dir.files();
     assert!(output.contains("It expires at 20") && !output.contains("warning"), "{output}");
     assert!(files["tlog.key.pub"].starts_with("poker.example/1+") && !files["razz.toml"].contains("owner"));
+    // Secret files are private, and none of their long words, which may be keys, is printed.
     for file in ["deck.key", "tlog.key", "token-key.pem", "platform.token", "razz.toml"] {
         assert_eq!(dir.path(file).metadata().expect(file).permissions().mode() & 0o777, 0o600, "{file}");
         assert!(files[file].split_whitespace().all(|word| word.len() < 40 || !output.contains(word)), "{file}");
     }
 
+    // A second run neither replaces a key that was moved away, nor signs a log that has lost its checkpoint.
     fs::remove_file(dir.path("token-key.pem")).expect("moved to another machine");
     dir.assert_dealer_works().await;
     let files = dir.files();
@@ -127,11 +135,12 @@ async fn second_init_changes_nothing(db: &TestDb) {
     assert!(!dir.init(&options, 0, "Nothing was changed").contains("warning"));
     dir.init(&["--http-json"], 0, "--http-json differs from razz.toml");
 
-    let databases = std::mem::take(&mut dir.1);
+    let databases = std::mem::take(&mut dir.options);
     dir.init(&["--database=other.db"], 2, "use another folder");
     assert_eq!(dir.files(), files);
 
-    dir.1 = databases;
+    // Lost files are not created again.
+    dir.options = databases;
     fs::remove_file(dir.path("deck.key")).expect("lost");
     dir.init(&[], 2, "is missing: restore it from a backup");
     fs::remove_file(dir.path("razz.toml")).expect("lost");
@@ -143,16 +152,19 @@ async fn init_rejects_database_in_use(db: &TestDb) {
     let [first, second] = [db; 2].map(InitDir::for_database);
     first.init(&[], 0, "is ready");
 
+    // A second folder cannot take the database over.
     let serve = first.serve();
     second.init(&[], 2, "copy the first dealer's folder");
     assert_eq!(serve.terminate(), Some(0));
     first.assert_dealer_works().await;
 
+    // Nor does the first folder get a new deck key after losing its own.
     for file in ["razz.toml", "deck.key"] {
         fs::remove_file(first.path(file)).expect("lost");
     }
     first.init(&[], 2, "deck.key does not exist");
 
+    // Erasing the signed log does not make the database look unused.
     db.tamper("DELETE FROM tlog_leaves; UPDATE tlog_head SET size = 0, checkpoint = NULL").await;
     second.init(&[], 2, "already in use");
     assert!(second.files().is_empty() && !first.path("deck.key").exists());
@@ -162,10 +174,12 @@ async fn concurrent_inits_agree_on_one_set_of_keys(db: &TestDb) {
     drop_schema(&db.url()).await;
     let dirs = [db; 2].map(InitDir::for_database);
 
+    // Two processes run in each of the two folders.
     let runs = [0, 1, 0, 1].map(|index| Process::spawn(dirs[index].command(&[])));
     let ended = runs.map(|running| running.finish(TIMEOUT)).map(|ended| (ended.code, ended.err));
 
-    let winner = ended.iter().position(|(code, _)| *code == Some(0)).unwrap_or_else(|| panic!("{ended:?}")) % 2;
+    let first_success = ended.iter().position(|(code, _)| *code == Some(0)).unwrap_or_else(|| panic!("{ended:?}"));
+    let winner = first_success % dirs.len();
     dirs[1 - winner].init(&[], 2, "already in use");
     dirs[winner].assert_rerun_keeps_keys().await;
 }
@@ -219,6 +233,7 @@ async fn init_explains_wrong_urls_and_missing_privileges() {
     database::run(&owner, "DELETE FROM _sqlx_migrations WHERE version > 19").await;
     init(&dealer, &owner, "an earlier release");
 
+    // A wrong database or role leaves no files behind.
     drop_schema(&owner).await;
     let elsewhere = dealer.replace(database.name(), "nothing");
     init(&elsewhere, &elsewhere, "\"nothing\" does not exist");
@@ -226,6 +241,7 @@ async fn init_explains_wrong_urls_and_missing_privileges() {
     init(&dealer, &owner.replace("//owner", "//nobody"), "\"nobody\"");
     assert!(dir.files().is_empty());
 
+    // Each missing privilege is named.
     init(&dealer, &dealer, "--owner-database");
     dir.init(&["--database", &database.clerk_url(), "--owner-database", &owner], 0, "GRANT razz_cashier");
 
@@ -233,7 +249,8 @@ async fn init_explains_wrong_urls_and_missing_privileges() {
     database::run(&owner, "REVOKE ALL ON tlog_head FROM razz_dealer").await;
     init(&dealer, &owner, "member of razz_dealer");
 
-    fs::write(dir.0.path().join("pass words"), "").expect("written");
+    // The owner's role works too, with advice. A relative path in its URL is made absolute.
+    fs::write(dir.folder.path().join("pass words"), "").expect("written");
     let url = format!("{owner}{}passfile=pass%20words", if owner.contains('?') { '&' } else { '?' });
     dir.init(&["--database", &url], 0, "A separate role can only add records");
     assert!(dir.files()["razz.toml"].contains("/pass%20words"));
@@ -242,7 +259,7 @@ async fn init_explains_wrong_urls_and_missing_privileges() {
 #[test]
 fn init_rejects_invalid_options() {
     let dir = InitDir::new(&[]);
-    let [key, key_set] = ["own.pem", "own.json"].map(|file| dir.0.path().join(file).display().to_string());
+    let [key, key_set] = ["own.pem", "own.json"].map(|file| dir.folder.path().join(file).display().to_string());
     assert_eq!(run(&["tokens", "new-key", &key, "--jwks", &key_set]).code, Some(0));
 
     for (option, words) in [
@@ -258,9 +275,10 @@ fn init_rejects_invalid_options() {
         assert!(!dir.path("razz.toml").exists() && !dir.path("razz.db").exists(), "{option}");
     }
 
+    // After those failures, valid options still work, and are saved.
     let secret = format!("whsec_{}", "A".repeat(32));
-    fs::write(dir.0.path().join("secret"), secret).expect("written");
-    fs::set_permissions(dir.0.path().join("secret"), fs::Permissions::from_mode(0o600)).expect("private");
+    fs::write(dir.folder.path().join("secret"), secret).expect("written");
+    fs::set_permissions(dir.folder.path().join("secret"), fs::Permissions::from_mode(0o600)).expect("private");
     let options = "--token-keys=own.json --database=sqlite:own.db --grpc-web-origin=http://a.test,http://b.test \
                    --webhook-url=books=http://127.0.0.1:1 --webhook-secret-file=books=secret";
 
@@ -279,6 +297,7 @@ async fn init_checks_restored_folder_against_its_database() {
     dir.init(&["--database=ann's room/../own.db"], 0, "is ready");
     assert!(!dir.files()["razz.toml"].contains(".."));
 
+    // Deal a hand, so that the database needs this folder's deck key.
     let serve = dir.serve();
     let mut table = SixMaxTable::new(1, 100, NO_DELAY);
     let address = Address::from(serve.addr()).with_token(Some(dir.path("platform.token")));
@@ -287,6 +306,7 @@ async fn init_checks_restored_folder_against_its_database() {
     send_ok(&mut client, &table.deal(1)).await;
     serve.kill();
 
+    // Each mistake in restoring the folder gets its own advice.
     other.init(&[], 0, "is ready");
     fs::rename(dir.path("razz.toml"), other.path("razz.toml")).expect("moved");
     other.init(&[], 0, "correct its paths");
@@ -336,6 +356,7 @@ fn secret_passed_as_wrong_argument_is_neither_printed_nor_sent() {
 #[ignore = "needs Postgres: tests/run"]
 async fn init_checks_the_database_before_it_creates_anything() {
     let foreign = "CREATE TABLE customers (name text); GRANT INSERT ON customers TO razz_dealer";
+    // Each case has the database's encoding, SQL that prepares it, the exit code and a part of the output.
     for (encoding, tables, code, words) in [
         ("LATIN1", "", 2, "the encoding LATIN1, which cannot store the signed log"),
         ("WIN1252", "", 0, "warning: the database has the encoding WIN1252"),

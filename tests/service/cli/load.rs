@@ -9,6 +9,12 @@ use support::command::{Process, ServeProcess, command, run};
 use support::journal::{self, Records};
 use support::wait::{TIMEOUT, eventually};
 
+/// The journal lines of a table that plays three hands, apart from its actions: its creation, six deposits, six buy-ins
+/// and three deals. No player runs out of chips in three hands.
+const LINES_PER_TABLE: u64 = 1 + 6 + 6 + 3;
+/// A lower bound on the average number of actions in a hand.
+const MIN_ACTS_PER_HAND: u32 = 10;
+
 /// Runs `load`, checks that it exits with code 0, and parses its report.
 fn run_load(args: &[&str]) -> serde_json::Value {
     let ended = run(&[&["load", "--json"], args].concat());
@@ -44,16 +50,14 @@ async fn load_test_report_and_journal_match_the_database() {
 
     let first = run_load(&args);
 
-    assert_eq!((count(&first, "hands"), count(&first, "retries")), (12, 0), "{first}");
+    assert_eq!((count(&first, "hands"), count(&first, "retries")), (4 * 3, 0), "{first}");
     assert_eq!(first["errors"], serde_json::json!({}));
-    assert!(first["acts_per_hand"].as_f64() >= Some(10.0), "{first}");
+    assert!(first["acts_per_hand"].as_f64() >= Some(f64::from(MIN_ACTS_PER_HAND)), "{first}");
     let latency = |name: &str| first["latency_ms"][name].as_f64().expect("a latency");
     let rising = ["p50", "p90", "p99", "p99.9", "max"].map(latency);
     assert!(rising[0] > 0.0 && rising.is_sorted(), "{first}");
 
-    // For each of the four tables, the journal has one table creation, six deposits, six buy-ins, three deals, and the
-    // actions. No player runs out of chips in three hands.
-    let expected_lines = |report| 4 * (1 + 6 + 6 + 3) + count(report, "acts");
+    let expected_lines = |report| 4 * LINES_PER_TABLE + count(report, "acts");
     assert_eq!(check_journal(&database, &journal_path).await, expected_lines(&first));
 
     // A second run on the same database uses other tables and players, and appends to the journal.
@@ -90,9 +94,9 @@ async fn load_test_plays_through_several_dealer_addresses() {
 
     let report = run_load(&["--tables", "4", "--hands", "3", "--connect", &addrs, "--journal", &path]);
 
-    assert_eq!((count(&report, "hands"), count(&report, "retries")), (12, 0), "{report}");
+    assert_eq!((count(&report, "hands"), count(&report, "retries")), (4 * 3, 0), "{report}");
     assert_eq!(serve.terminate(), Some(0));
-    assert!(check_journal(&database, &journal_path).await > 12 * 10, "{report}");
+    assert!(check_journal(&database, &journal_path).await > 4 * 3 * u64::from(MIN_ACTS_PER_HAND), "{report}");
 }
 
 #[test]
@@ -116,6 +120,7 @@ fn load_test_can_watch_another_load_tests_tables() {
     let delay = watched["delay_ms"]["p50"].as_f64().expect("a delay");
     assert!(delay > 0.0 && delay < 60_000.0, "{watched}");
 
+    // Once play has ended, there is nothing to measure.
     let late = ["load", "--connect", &addr, "--tables", "2", "--watchers", "6", "--seconds", "1"];
     let waiting = run(&[&late[..], &["--repeat"]].concat());
     assert!(waiting.code == Some(0) && waiting.out.is_empty(), "no line, so no measurement: {}", waiting.err);
@@ -128,6 +133,7 @@ fn repeated_load_test_reuses_its_tables() {
     let folder = tempfile::tempdir().expect("a folder");
     let input = folder.path().join("input");
     let journal_path = folder.path().join("journal");
+    // Each line of input starts one measurement.
     fs::write(&input, "\n\n\n").expect("written");
     let path = journal_path.display().to_string();
     let mut load = command(&["load", "--json", "--repeat", "--tables", "2", "--hands", "1", "--journal", &path]);
@@ -146,7 +152,7 @@ fn repeated_load_test_reuses_its_tables() {
 
     // Each table is created and filled once, and then has three deals.
     let acts: u64 = reports.iter().map(|report| count(report, "acts")).sum();
-    assert_eq!(journal::read(&journal_path).len() as u64, 2 * (1 + 6 + 6 + 3) + acts);
+    assert_eq!(journal::read(&journal_path).len() as u64, 2 * LINES_PER_TABLE + acts);
 }
 
 #[test]

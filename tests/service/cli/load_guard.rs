@@ -35,7 +35,7 @@ async fn load_waits_only_if_the_database_has_other_wallets(db: &TestDb) {
 
     assert!(ended.code == Some(0) && ended.err.contains("whose decks no key can open"), "{}", ended.err);
     assert!(waited >= Duration::from_secs(10), "{waited:?}");
-    assert_eq!(wallet_count(&db.serve()).await, 3 * 6 + 1);
+    assert_eq!(wallet_count(&db.serve()).await, 3 * 6 + 1, "three runs with six players each, and the euro wallet");
 }
 
 /// Starts `load`, and sends Ctrl-C as soon as it has warned.

@@ -27,6 +27,7 @@ const PANIC_SITE_VAR: &str = "RAZZ_TEST_PANIC";
 #[ignore = "needs an optimised build: tests/run"]
 fn only_background_panics_terminate_the_process() {
     let program = std::env::current_exe().expect("this test").display().to_string();
+    // Each case has the place of the panic, the exit code and a part of the log.
     let places = [
         ("task", 3, "the dealer is exiting"),
         ("thread", 3, "the dealer is exiting"),

@@ -38,6 +38,7 @@ async fn console_supports_hundreds_of_live_views() {
         view.bytes.clear();
     }
 
+    // With all views open, pages still load, and an update reaches every view.
     assert_eq!(get_status(console, "/", &token(Role::Auditor, "ada")).await, 200);
     client(Role::Cashier).wallets.deposit(requests::deposit(1, 500)).await.expect("chips");
     client(Role::Platform).tables.take_seat(requests::take_seat(1, 500)).await.expect("a seat");
@@ -45,6 +46,7 @@ async fn console_supports_hundreds_of_live_views() {
         view.read_until(&requests::player(1)).await;
     }
 
+    // A shutdown ends every stream cleanly.
     dealer.signal("TERM");
     for mut view in views {
         view.read_until(LAST_CHUNK).await;

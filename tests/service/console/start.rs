@@ -76,6 +76,7 @@ async fn console_ignores_credentials_and_listen_address_in_environment() {
 
     let (running, console) = start_console(command).await;
 
+    // A visitor without a valid token is redirected to the sign-in page.
     for (token, expected) in [("", 303), ("wrong", 303), (auditor.as_str(), 200)] {
         assert_eq!(get_status(console, "/audit", token).await, expected, "{token}");
     }

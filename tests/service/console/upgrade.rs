@@ -44,6 +44,7 @@ async fn console_uses_one_suspension_case_during_an_upgrade() {
     expect("before", "suspend-shared").await;
 
     assert_eq!(support::command::run(&["migrate", "--finish", "--database", &owner]).code, Some(0));
+    // A retry from before the upgrade keeps the shared case. A new request opens a second case, but only once.
     for (request_id, notice) in [("before", "suspend-shared"), ("after", "suspend"), ("after", "suspend")] {
         expect(request_id, notice).await;
     }

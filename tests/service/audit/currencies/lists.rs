@@ -86,6 +86,7 @@ fn check_csv(text: &str, all_currencies: bool, expected: &[usize]) {
     let column = if all_currencies { ",currency" } else { "" };
     assert_eq!(lines.next(), Some(format!("{}{column}", HEADER.trim_end()).as_str()));
 
+    // Column 1 is the table, and column 17 the currency.
     let found: Vec<_> =
         lines.map(|line| (line.split(',').nth(1).map(str::to_owned), line.split(',').nth(17))).collect();
     let line = |&index: &usize| (Some(table_id(index)), all_currencies.then_some(CURRENCIES[index]));

@@ -50,6 +50,7 @@ async fn run_without_triggers(db: &TestDb, sql: &str) {
     }
 }
 
+/// Checks the totals. For each table, 1,000 chips were deposited and 400 bought in. Two tables use "play".
 fn check_summaries(source: [&str; 2]) {
     let reconcile = |more: &[&str]| run(&[&["reconcile"], &source[..], more].concat()).out;
 

@@ -38,6 +38,7 @@ async fn acknowledged_finding_is_tolerated_until_the_damage_changes() {
     let of_hand = format!("{LAST_HAND} AND seq = 2");
     let of_ann = "player = 'ann' AND seq = 1";
 
+    // Each case has an SQL table, the rows to damage, the damage to acknowledge, and further damage.
     // The further damage changes the text of the finding only in the first case.
     for (table, rows, damage, further) in [
         ("wallets", "player = 'cy'", "balance = 301", "balance = 302"),
@@ -66,6 +67,7 @@ async fn acknowledged_finding_is_tolerated_until_the_damage_changes() {
         audited.assert_both_checks_exit(1, &[]);
         assert_exit(&audited.acknowledge(&ids), 2, &["no finding has the ID"]);
 
+        // Once the damage is repaired, the acknowledgement is no longer mentioned.
         audited.owner.write_and_sign(&audited.honest).await;
         let fixed = audited.check(&["--full"]);
         assert_eq!((fixed.code, fixed.out.contains("acknowledged")), (Some(0), false), "{damage}: {}", fixed.out);
@@ -80,6 +82,7 @@ async fn acknowledgement_stays_valid_after_further_play() {
     audited.owner.run(&damage).await;
     assert_exit(&audited.acknowledge(&audited.finding_ids()), 0, &[]);
 
+    // Adding a hand rewrites the database, so the same damage is applied again.
     steps.push(Step { id: 50, operation: Operation::Hand { table: 1, seed: 4, calls: 1 } });
     audited.owner.write_and_sign(&audited.owner.books(&steps)).await;
     audited.owner.run(&damage).await;
@@ -126,6 +129,7 @@ async fn rejected_acknowledgement_leaves_state_file_unchanged() {
 async fn findings_beyond_state_file_limit_still_fail_the_check() {
     let mut audited = AuditedDb::new().await;
     let mut steps = history();
+    // The state file keeps 1,000 findings, and these deposits cause 1,001.
     steps.extend((100..1_101).map(|id| Step { id, operation: Operation::Deposit(player("dee"), 1) }));
     audited.owner.write_and_sign(&audited.owner.books(&steps)).await;
     audited.owner.run("UPDATE wallet_records SET stored_at = stored_at - 9000000 WHERE player = 'dee'").await;

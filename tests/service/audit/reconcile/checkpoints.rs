@@ -8,7 +8,7 @@ use support::forged_db::{Operation, Step};
 use support::model::player;
 
 use super::command_and_rpc::assert_exit;
-use super::owner::{DbOwner, history, signer};
+use super::owner::{DbOwner, history, signer, step};
 
 /// Writes a file, and returns its path.
 pub fn write_file(folder: &Path, name: &str, content: &str) -> String {
@@ -28,6 +28,7 @@ fn reconcile_against(owner: &DbOwner, checkpoint: &str, more: &[&str]) -> RunOut
 }
 
 /// Applies `forgery` and checks that it is detected. If the log is untouched, the finding identifies the record. If the
+/// `forgery` edits the steps of `history`, which give 21 leaves. The output must contain `name` and `finding`.
 /// log is rehashed too, only a saved checkpoint reveals the forgery.
 async fn assert_forgery_detected(forgery: impl FnOnce(&mut Vec<Step>), name: &str, finding: &str) {
     let mut owner = DbOwner::sqlite().await;
@@ -59,7 +60,7 @@ async fn assert_forgery_detected(forgery: impl FnOnce(&mut Vec<Step>), name: &st
 #[tokio::test]
 async fn erased_last_hand_of_table_is_detected() {
     assert_forgery_detected(
-        |steps| drop(steps.remove(11)),
+        |steps| drop(steps.remove(step::HAND_AT_SECOND_TABLE)),
         "-020202020202 hand 1 (",
         "it is missing, but it is in leaf 16",
     )
@@ -69,7 +70,7 @@ async fn erased_last_hand_of_table_is_detected() {
 #[tokio::test]
 async fn erased_deposit_is_detected() {
     assert_forgery_detected(
-        |steps| drop(steps.remove(15)),
+        |steps| drop(steps.remove(step::ANNS_LAST_DEPOSIT)),
         "wallet of ann, record 5: ",
         "it is missing, but it is in leaf 20",
     )
@@ -79,7 +80,7 @@ async fn erased_deposit_is_detected() {
 #[tokio::test]
 async fn erased_deck_opening_record_is_detected() {
     assert_forgery_detected(
-        |steps| drop(steps.remove(14)),
+        |steps| drop(steps.remove(step::DECK_OPENING)),
         "-010101010101, record 5: ",
         "it is missing, but it is in leaf 19",
     )
@@ -88,7 +89,7 @@ async fn erased_deck_opening_record_is_detected() {
 
 #[tokio::test]
 async fn changed_and_rehashed_record_is_detected() {
-    let more = |steps: &mut Vec<Step>| steps[7].operation = Operation::Deposit(player("cy"), 3_000);
+    let more = |steps: &mut Vec<Step>| steps[step::CYS_DEPOSIT].operation = Operation::Deposit(player("cy"), 3_000);
     assert_forgery_detected(more, "wallet of cy, record 1: ", "it differs from leaf 9 of the log").await;
 }
 
@@ -110,7 +111,8 @@ async fn multiple_checkpoints_help_locate_a_change_to_the_log() {
         ["5 checkpoints from outside, confirming 18 of 21 leaves\n", "not checked: 3 leaves that no checkpoint"];
     assert_exit(&reconcile_against(&owner, &path, &[]), 0, &words);
 
-    steps[7].operation = Operation::Deposit(player("thief"), 300);
+    // The deposit is leaf 9, between the checkpoints of sizes 8 and 11.
+    steps[step::CYS_DEPOSIT].operation = Operation::Deposit(player("thief"), 300);
     let forged = owner.books(&steps);
     owner.write(&forged, &forged, &forged).await;
     let words =
@@ -128,7 +130,7 @@ async fn multiple_checkpoints_help_locate_a_change_to_the_log() {
     let lines: Vec<serde_json::Value> = output.lines().map(|line| line.parse().expect("JSON")).collect();
     let [finding, summary] = lines.as_slice() else { panic!("{lines:?}") };
     assert_eq!(finding["type"], "checkpoint");
-    assert_eq!((&summary["leaves_covered"], &summary["leaves_not_covered"]), (&8.into(), &13.into()));
+    assert_eq!((&summary["leaves_covered"], &summary["leaves_not_covered"]), (&8.into(), &(21 - 8).into()));
     assert_eq!((&summary["findings"], &summary["decks_not_opened"]), (&1.into(), &3.into()));
 }
 
@@ -150,6 +152,7 @@ async fn unverifiable_checkpoint_is_an_input_error() {
         &["checkpoint missing.checkpoint: No such file"],
     );
 
+    // Each case has the content of the checkpoint file, the exit code and a part of the output.
     let cases = [
         (Checkpoint::sign(books.head(21), &[signer(2)]).expect("a note"), 2, "it is not signed with this key"),
         (note.replace("\n21\n", "\n20\n"), 2, "its signature is false"),

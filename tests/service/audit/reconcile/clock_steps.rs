@@ -51,6 +51,7 @@ async fn assert_finding_count(case: &str, wallets: &[Times], expected: usize) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn step_that_dealers_follow_later_is_no_finding() {
+    // Each case has a name, and the times of each wallet's records.
     let cases: [(&str, &[Times]); 8] = [
         ("an hour", &[&[(0, 0), (1, -3_599), (29, -3_571), (-3_570, -3_570)]]),
         ("slow play", &[&[(0, 0), (8, -2), (16, 6), (14, 14)]]),
@@ -69,6 +70,7 @@ async fn step_that_dealers_follow_later_is_no_finding() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn step_excuses_only_what_both_kinds_of_time_show() {
+    // Each case has a name, the times of each wallet's records, and the number of findings.
     let cases: [(&str, &[Times], usize); 7] = [
         ("only stored_at", &[&[(0, 0), (1, -9), (2, -8), (3, 3)], &[(0, 0), (1, -9)]], 3),
         ("only signed times", &[&[(0, 0), (11, 1), (12, 2), (3, 3)]], 2),
@@ -94,6 +96,8 @@ async fn step_at_a_table_is_no_finding_even_just_after_a_check() {
         let state = folder.path().join("audit.state").display().to_string();
         let url = owner.url();
 
+        // After five steps that set up the table, the operation runs at each time of `STEP`. A step's ID is also
+        // its time in milliseconds.
         let mut steps = history()[..5].to_vec();
         let mut updates = Vec::new();
         for (seed, (signed_at, stored_at)) in (1..).zip(STEP) {
@@ -104,6 +108,7 @@ async fn step_at_a_table_is_no_finding_even_just_after_a_check() {
             }
         }
 
+        // The first check sees only the operation before the clock is set back.
         owner.write_and_sign(&owner.books(&steps[..6])).await;
         assert_exit(&run(&["reconcile", "--database", &url, "--state", &state, "--full"]), 0, &[]);
 

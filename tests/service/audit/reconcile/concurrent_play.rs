@@ -52,12 +52,12 @@ async fn audit_during_play_has_no_findings(db: &TestDb) {
     });
 
     let mut hands = 0;
-    let mut moved = 0;
+    let mut audits_with_new_hands = 0;
     let mut baselines = Baselines::default();
     while !tables.iter().all(JoinHandle::is_finished) {
         let reconciled = reconcile(&*store, None, &mut |_| {}).await.expect("reconciled");
         assert_eq!(reconciled.findings, [], "after {hands} hands");
-        moved += u32::from(reconciled.progress.hands > hands);
+        audits_with_new_hands += u32::from(reconciled.progress.hands > hands);
         hands = reconciled.progress.hands;
         baselines = assert_clean_audit(&*store, &baselines, Extent::New).await;
     }
@@ -68,7 +68,7 @@ async fn audit_during_play_has_no_findings(db: &TestDb) {
         table.await.expect("played");
     }
 
-    assert!(moved > 5, "only {moved} audits saw something new");
+    assert!(audits_with_new_hands > 5, "only {audits_with_new_hands} audits saw something new");
     assert_eq!(
         assert_clean_audit(&*store, &baselines, Extent::New).await,
         assert_clean_audit(&*store, &baselines, Extent::Full).await

@@ -9,7 +9,7 @@ use support::model::Model;
 use support::test_dealer::{TestDb, sealing_key};
 
 use super::incremental::hash_log;
-use super::owner::{DbOwner, history};
+use super::owner::{DbOwner, history, step};
 use super::played_db::findings_match;
 
 support::on_both_stores!(seed_reused_across_tables_is_a_finding);
@@ -51,6 +51,7 @@ async fn check_deck_audit(mut owner: DbOwner) {
         let without_keys = owner.audit(&Scope::default()).await;
         assert_eq!((without_keys.records.findings, without_keys.coverage.opened_decks), (vec![], 0));
 
+        // An audit of the first table leaves out the one deck of the second.
         for (only, opened) in [(None, opened), (Some(table_id(1)), opened - 1)] {
             let report = owner.audit(&Scope { only, keys: Some(sealing_key(1).into()), ..Scope::default() }).await;
             let findings: Vec<String> = report.records.findings.iter().map(ToString::to_string).collect();
@@ -78,9 +79,9 @@ async fn seed_reused_across_tables_is_a_finding(db: &TestDb) {
     let scope = Scope { keys: Some(models[0].key.clone().into()), ..Scope::default() };
     let mut baselines = Baselines::default();
 
-    for (model, expected) in
-        models.iter_mut().zip([&[][..], &["table * hand 1 (*): its deck has the same seed as hand "]])
-    {
+    let after_first: &[&str] = &[];
+    let after_second: &[&str] = &["table * hand 1 (*): its deck has the same seed as hand "];
+    for (model, expected) in models.iter_mut().zip([after_first, after_second]) {
         model.commit(&*store, model.void("void")).await.expect("voided");
         hash_log(&store).await;
 
@@ -99,8 +100,9 @@ async fn seed_reused_across_tables_is_a_finding(db: &TestDb) {
 async fn seed_reused_at_one_table_is_a_finding() {
     let mut owner = DbOwner::sqlite().await;
     let mut steps = history();
-    steps[13].operation = Operation::Hand { table: 1, seed: 1, calls: 2 };
+    steps[step::LAST_HAND].operation = Operation::Hand { table: 1, seed: 1, calls: 2 };
     owner.write_and_sign(&owner.books(&steps)).await;
+    // The first hand also has seed 1, and is dealt 5 ms after the start.
     let expected =
         format!("table 0101* hand 2 (*): *same seed as hand {}", HandId::first_at(Micros(owner.start.0 + 5_000)));
 
@@ -108,6 +110,6 @@ async fn seed_reused_at_one_table_is_a_finding() {
         let report = owner.audit(&Scope { only, keys: Some(sealing_key(1).into()), ..Scope::default() }).await;
         let findings: Vec<String> = report.records.findings.iter().map(ToString::to_string).collect();
         assert!(findings_match(&findings, &[&expected]), "{findings:#?}");
-        assert_eq!(report.coverage.seed_window, 500_000);
+        assert_eq!(report.coverage.seed_window, 500_000, "the number of recent seeds that an audit remembers");
     }
 }

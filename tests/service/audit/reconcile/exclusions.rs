@@ -5,7 +5,7 @@ use support::command::{RunOutput, run};
 use support::forged_db::{Operation, Step};
 
 use super::command_and_rpc::assert_exit;
-use super::owner::{DbOwner, history};
+use super::owner::{DbOwner, FIXED_START, history, step};
 
 const HOUR: i64 = 3_600;
 const DAY: i64 = 24 * HOUR;
@@ -14,8 +14,8 @@ const DAY: i64 = 24 * HOUR;
 /// in seconds from the buy-in. The suspension ends two hours after the buy-in.
 async fn audit_with_staff_records(times: &[i64]) -> RunOutput {
     let mut owner = DbOwner::sqlite().await;
-    owner.start.0 = 1_768_464_000_000_000;
-    let mut steps = history()[..5].to_vec();
+    owner.start = FIXED_START;
+    let mut steps = history()[..step::FIRST_HAND].to_vec();
     for seed in 1..=3 {
         steps.push(Step { id: u16::from(seed) * 20_000, operation: Operation::Hand { table: 1, seed, calls: 1 } });
     }
@@ -36,6 +36,8 @@ async fn audit_with_staff_records(times: &[i64]) -> RunOutput {
 
 #[tokio::test]
 async fn moved_staff_record_adds_only_its_step_to_the_margin() {
+    // Each case has the times of the staff records, and the exit code. The last two lie on either side of the margin.
+    // That margin is an hour, plus the 36 seconds by which the records step back.
     for (times, code) in [
         (&[36 - 20 * DAY, -20 * DAY][..], 1),
         (&[0, -10 * DAY, -20 * DAY], 1),

@@ -334,17 +334,19 @@ async fn hand_marked_as_scripted_is_counted_in_summary() {
 /// If the time in a hand's ID were wrong, the hand would be missing from the list of hands for its day.
 #[tokio::test(flavor = "multi_thread")]
 async fn hand_id_with_a_wrong_timestamp_is_a_finding() {
+    const DAY_US: i64 = 86_400_000_000;
     let played = PlayedDb::new().await;
-    let path =
-        played.damaged_copy("UPDATE hand_records SET stored_at = stored_at + 86400000000 WHERE hand = :H4").await;
-    forge(&path, |record| edit_hand(4, record, |record| record.origin.at.0 += 86_400_000_000)).await;
+    let a_day_later = format!("UPDATE hand_records SET stored_at = stored_at + {DAY_US} WHERE hand = :H4");
+    let path = played.damaged_copy(&a_day_later).await;
+    forge(&path, |record| edit_hand(4, record, |record| record.origin.at.0 += DAY_US)).await;
 
+    // The finding gives about 86,400 seconds.
     let findings = played.names.describe(&audit_file(&path, None).await.findings);
     assert!(findings_match(&findings, &["time: hand H4: its time is 864"]), "{findings:?}");
 
     // A first record that is older than the ID is a finding too, because no stall can explain it.
     let path = played.copy();
-    forge(&path, |record| edit_hand(4, record, |record| record.origin.at.0 -= 86_400_000_000)).await;
+    forge(&path, |record| edit_hand(4, record, |record| record.origin.at.0 -= DAY_US)).await;
     let findings = played.names.describe(&audit_file(&path, None).await.findings);
     assert!(findings_match(&findings, &["time: hand H4: its time is 864"]), "{findings:?}");
 }

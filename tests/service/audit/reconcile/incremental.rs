@@ -53,8 +53,9 @@ async fn incremental_audit_can_resume_after_any_commit(db: &TestDb) {
     let shared = db.store().await;
     let store = &*shared;
     let mut model = Model::new(store, 1).await;
-    let mut splits = vec![Baselines::default()];
+    let mut all_baselines = vec![Baselines::default()];
     let until_played_out: BuildCommit = Model::act;
+    // `None` stands for all the actions of the open hand.
     let script: [Option<BuildCommit>; 17] = [
         Some(|it, id| it.deposit(1, id, 900)),
         Some(Model::create),
@@ -77,27 +78,28 @@ async fn incremental_audit_can_resume_after_any_commit(db: &TestDb) {
 
     for step in script {
         loop {
-            let commit = step.unwrap_or(until_played_out)(&model, &splits.len().to_string());
+            let commit = step.unwrap_or(until_played_out)(&model, &all_baselines.len().to_string());
             model.commit(store, commit).await.expect("committed");
 
             // The baselines do not advance past records that the log has not hashed yet.
-            let last = splits.last().expect("baselines");
+            let last = all_baselines.last().expect("baselines");
             assert_eq!(assert_clean_audit(store, last, Extent::New).await, *last);
 
             hash_log(&shared).await;
             let next = assert_clean_audit(store, last, Extent::New).await;
             assert_eq!(next, assert_clean_audit(store, &Baselines::default(), Extent::Full).await);
-            splits.push(next);
+            all_baselines.push(next);
             if step.is_some() || model.table.hand().is_played_out() {
                 break;
             }
         }
     }
 
-    splits.dedup();
-    assert_eq!(splits.last().map(Baselines::hand_count), Some(3));
-    for split in &splits {
-        assert_eq!(Some(&assert_clean_audit(store, split, Extent::New).await), splits.last());
+    // An audit from any of the earlier baselines reaches the same final ones.
+    all_baselines.dedup();
+    assert_eq!(all_baselines.last().map(Baselines::hand_count), Some(3));
+    for earlier in &all_baselines {
+        assert_eq!(Some(&assert_clean_audit(store, earlier, Extent::New).await), all_baselines.last());
     }
     store.close().await;
 }
@@ -175,11 +177,11 @@ async fn cost_of_incremental_audit_does_not_grow_with_number_of_old_hands() {
     run(cluster.url(), "ALTER SYSTEM SET autovacuum = off").await;
     run(cluster.url(), "SELECT pg_reload_conf()").await;
 
-    let cost = async |old: u32| {
+    let rows_read = async |old_hands: u32| {
         let db = TestDb::Postgres(Fleet::with_database(cluster.create_database().await));
         let store = db.store().await;
         let mut model = Model::with_players(&*store, 1, &[500, 500]).await;
-        play(&store, &mut model, old).await;
+        play(&store, &mut model, old_hands).await;
         let baselines = assert_clean_audit(&*store, &Baselines::default(), Extent::Full).await;
         play(&store, &mut model, 5).await;
         store.close().await;
@@ -187,13 +189,13 @@ async fn cost_of_incremental_audit_does_not_grow_with_number_of_old_hands() {
 
         let before = db.read_count().await;
         let store = db.store().await;
-        assert_eq!(assert_clean_audit(&*store, &baselines, Extent::New).await.hand_count(), u64::from(old) + 5);
+        assert_eq!(assert_clean_audit(&*store, &baselines, Extent::New).await.hand_count(), u64::from(old_hands) + 5);
         store.close().await;
         db.read_count().await - before
     };
 
-    let few = cost(24).await;
-    let many = cost(240).await;
+    let few = rows_read(24).await;
+    let many = rows_read(240).await;
 
     println!("{few} and {many} rows");
     assert!((1..=few).contains(&many), "{few} and {many} rows");

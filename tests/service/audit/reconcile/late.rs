@@ -11,13 +11,13 @@ use support::model::player;
 use support::test_dealer::{TestDb, chips, context, sealing_key};
 
 use super::command_and_rpc::assert_exit;
-use super::owner::{DbOwner, history};
+use super::owner::{DbOwner, FIXED_START, history};
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
 async fn row_stored_late_is_only_a_warning() {
     let mut owner = DbOwner::sqlite().await;
-    owner.start.0 = 1_768_464_000_000_000;
+    owner.start = FIXED_START;
     let books = owner.books(&history());
     let url = owner.url();
 
@@ -28,6 +28,7 @@ async fn row_stored_late_is_only_a_warning() {
         ("tables", "created_at", "true"),
     ] {
         let late = ["warning: ", "7 s late: its time is 2026-01-15T08:00:00", "stored at 2026-01-15T08:00:07"];
+        // Each case has the change to the time in microseconds, the exit code, and parts of the output.
         for (shift, code, words) in [
             ("+ 7000000", 0, &late[..]),
             ("- 7000000", 1, &["its time is 7 s away"]),
@@ -50,13 +51,14 @@ async fn row_stored_late_is_only_a_warning() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_late_transfer_is_listed_as_a_warning() {
+    const DAY_US: i64 = 86_400_000_000;
     let mut owner = DbOwner::sqlite().await;
-    owner.start.0 -= 2 * 86_400_000_000;
+    owner.start.0 -= 2 * DAY_US;
     let steps: Vec<Step> = (0..1_100).map(|id| Step { id, operation: Operation::Deposit(player("ann"), 1) }).collect();
     let books = owner.books(&steps);
     let url = owner.url();
     owner.write(&books, &books, &support::forged_db::ForgedDb::default()).await;
-    owner.run("UPDATE wallet_records SET stored_at = stored_at + 86400000000").await;
+    owner.run(&format!("UPDATE wallet_records SET stored_at = stored_at + {DAY_US}")).await;
     let serve = ServeProcess::start(url.trim_start_matches("sqlite:").as_ref());
 
     for source in [["--database", &url], ["--connect", &serve.addr().to_string()]] {
@@ -80,6 +82,7 @@ async fn row_stored_early_is_only_a_warning_if_other_records_show_the_clock_step
         ([0, HOUR], 1, finding),
     ] {
         let db = TestDb::sqlite();
+        // The deposit of p1 is stored an hour before it is signed.
         for (name, [signed_at, stored_at]) in [("p1", [HOUR + 1_000, 0]), ("p2", [HOUR, HOUR]), ("p2", times)] {
             let store = db.store().await;
             let world = World::scripted(start + signed_at, 1, 1);

@@ -220,6 +220,7 @@ async fn log_damage_is_reported_on_postgres() {
 async fn audit_of_one_table_checks_only_its_own_queued_leaves() {
     let mut owner = DbOwner::postgres().await;
     owner.write_and_sign(&owner.books(&history())).await;
+    // Leaf 19 is for record 5 of table 1. Its copy claims to be for record 6.
     let change = "INSERT INTO tlog_queue (leaf) SELECT set_byte(leaf, 25, 6) FROM tlog_leaves WHERE n = 19";
     owner.run(change).await;
 
@@ -236,6 +237,7 @@ async fn audit_lists_first_100_erased_hands_and_counts_the_rest() {
     let mut owner = DbOwner::sqlite().await;
     let history = long_history();
     let honest = owner.books(&history);
+    // Of the 210 hands, the first 60 remain. They follow 558 other leaves.
     let forged = owner.books(&history[..history.len() - 150]);
     owner.write_and_sign(&honest).await;
     owner.write(&forged, &honest, &honest).await;

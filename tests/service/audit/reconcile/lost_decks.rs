@@ -14,7 +14,7 @@ use support::test_dealer::sealing_key;
 
 use super::checkpoints::write_file;
 use super::command_and_rpc::assert_exit;
-use super::owner::history;
+use super::owner::{history, step};
 use super::service::run_with_env;
 use super::state::AuditedDb;
 
@@ -46,6 +46,7 @@ impl AuditedDb {
 
     /// Encrypts each of the three decks with its key. The second is at another table than the first and the third.
     async fn encrypt_decks(&mut self, keys: [u8; 3]) {
+        // Each hand has its step in the history, its number at its table, and its seed.
         for ((step, number, seed), key) in [(5, 1, 1), (11, 1, 2), (13, 2, 3)].into_iter().zip(keys.map(sealing_key)) {
             let hand = HandId::first_at(Micros(self.owner.start.0 + step * 1_000));
             let deck = seal(&key, [0; 24], hand.0, number, &DeckSecret::Seed(Seed::new([seed; 32])));
@@ -124,6 +125,7 @@ async fn deck_that_opens_for_the_first_time_does_not_hide_a_lost_one() {
 
 #[tokio::test]
 async fn counts_in_a_released_state_file_reveal_lost_decks() {
+    // Each case has the key of the first deck, and the number of lost decks that the finding gives.
     for (first_key, count) in [(1, "2"), (9, "up to 2")] {
         let mut audited = AuditedDb::new().await;
         audited.encrypt_decks([first_key, 1, 1]).await;
@@ -164,6 +166,7 @@ async fn required_deck_that_never_opened_is_a_finding() {
     audited.encrypt_decks([9, 1, 9]).await;
     let [url, keys, table] = [audited.owner.url(), audited.key_file(&[1]), table_id(1).to_string()];
     let finding = unchecked(9, 2);
+    // Each case has the value of the variable, more options, the exit code and a part of the output.
     let cases: [(&str, &[&str], _, &str); 5] = [
         ("0", &["--key-file", &keys], 0, "not checked: 2 decks"),
         ("1", &["--key-file", &keys], 1, &finding),
@@ -198,7 +201,7 @@ async fn required_deck_that_a_service_cannot_open_is_a_finding() {
 async fn full_check_keeps_the_acknowledgements_of_several_nights() {
     let mut audited = AuditedDb::new().await;
     fs::remove_file(&audited.state).expect("removed");
-    let two_hands = audited.owner.books(&history()[..12]);
+    let two_hands = audited.owner.books(&history()[..=step::HAND_AT_SECOND_TABLE]);
     let three_hands = audited.owner.books(&history());
 
     for (books, options, new_decks) in [(two_hands, &["--full"][..], 2), (three_hands, &[], 1)] {

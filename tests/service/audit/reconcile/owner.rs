@@ -19,6 +19,20 @@ use support::forged_db::{Dialect, ForgedDb, Operation, Step};
 use support::model::{chips, player, seat};
 use tempfile::TempDir;
 
+/// A start for tests that expect exact times: 2026-01-15 at 08:00 UTC.
+pub const FIXED_START: Micros = Micros(1_768_464_000_000_000);
+
+/// Indexes into [`history`].
+pub mod step {
+    pub const ANNS_FIRST_DEPOSIT: usize = 0;
+    pub const FIRST_HAND: usize = 5;
+    pub const CYS_DEPOSIT: usize = 7;
+    pub const HAND_AT_SECOND_TABLE: usize = 11;
+    pub const LAST_HAND: usize = 13;
+    pub const DECK_OPENING: usize = 14;
+    pub const ANNS_LAST_DEPOSIT: usize = 15;
+}
+
 /// Returns a history with two tables and three players. Each kind of step is the last in at least one stream.
 pub fn history() -> Vec<Step> {
     let sit = |table, number, name| {

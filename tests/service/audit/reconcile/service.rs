@@ -12,7 +12,7 @@ use tonic::{Request, Response, Status};
 
 use super::checkpoints::write_file;
 use super::command_and_rpc::assert_exit;
-use super::owner::{DbOwner, history, signer};
+use super::owner::{DbOwner, history, signer, step};
 
 /// Writes a key file with the key that encrypts the forged decks, and returns its path.
 pub fn write_key_file(folder: &std::path::Path) -> String {
@@ -43,7 +43,7 @@ async fn remote_and_direct_reconcile_print_the_same_output() {
     let key = signer(1).verifier().to_string();
 
     let mut steps = history();
-    steps.remove(11);
+    steps.remove(step::HAND_AT_SECOND_TABLE);
     let forged = owner.books(&steps);
     owner.run(&forged.records_sql(owner.dialect())).await;
 
@@ -70,6 +70,7 @@ async fn remote_and_direct_reconcile_print_the_same_output() {
         assert_eq!(remote.out, direct.out);
     }
 
+    // Exactly one source must be given, and a service that is down has its own exit code.
     assert_exit(
         &run(&["reconcile", "--connect", &address, "--database", &url]),
         2,

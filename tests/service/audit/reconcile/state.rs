@@ -15,7 +15,7 @@ use tempfile::TempDir;
 
 use super::checkpoints::write_file;
 use super::command_and_rpc::assert_exit;
-use super::owner::{DbOwner, history, signer};
+use super::owner::{DbOwner, history, signer, step};
 
 /// A database whose log has 21 leaves, and a state file from a first check that saw 17 of them.
 pub struct AuditedDb {
@@ -29,7 +29,7 @@ impl AuditedDb {
     pub async fn new() -> AuditedDb {
         let mut owner = DbOwner::sqlite().await;
         let folder = tempfile::tempdir().expect("a folder");
-        owner.write_and_sign(&owner.books(&history()[..12])).await;
+        owner.write_and_sign(&owner.books(&history()[..=step::HAND_AT_SECOND_TABLE])).await;
         let honest = owner.books(&history());
         let state = folder.path().join("audit.state");
         let mut audited = AuditedDb { owner, honest, folder, state };
@@ -72,9 +72,11 @@ async fn incremental_and_full_checks_save_the_same_baselines() {
     assert_exit(&incremental, 0, &words);
     assert!(!incremental.out.contains("the log, which has"), "{}", incremental.out);
 
+    // A second incremental check has nothing new to read.
     let summary: serde_json::Value = audited.check(&["--json"]).out.parse().expect("JSON");
     assert_eq!((&summary["records"], &summary["state"]["hands_not_checked"]), (&0.into(), &3.into()));
 
+    // After its header, the state file has a line for each of the two tables and three wallets.
     let baselines = |text: String| text.lines().skip(1).take(5).map(str::to_owned).collect::<Vec<_>>();
     let incremental_baselines = baselines(audited.saved_state());
     assert_exit(&audited.check(&["--full"]), 0, &["only grew, from 21 to 21 leaves\n", "2 tables, 3 hands"]);
@@ -115,20 +117,22 @@ async fn deck_finding_clears_only_after_all_decks_are_checked() {
     let path = audited.folder.path().join("deck.key");
     fs::write(&path, format!("razz-dealer-key v1 {} {}\n", sealing_key(1).id(), "01".repeat(32))).expect("a key file");
     fs::set_permissions(&path, fs::Permissions::from_mode(0o600)).expect("private");
-    let with_key = ["--full", "--key-file", path.to_str().expect("a path")];
+    let with_key = ["--key-file", path.to_str().expect("a path")];
+    let full_with_key = [&["--full"][..], &with_key].concat();
 
     let swap = "UPDATE hands SET sealed = (SELECT min(sealed) FROM hands WHERE number = 1) WHERE number = 2";
     audited.owner.run(swap).await;
-    assert_exit(&audited.check(&with_key[1..]), 1, &["its deck cannot be read"]);
+    assert_exit(&audited.check(&with_key), 1, &["its deck cannot be read"]);
     assert_exit(&audited.check(&["--full"]), 1, &["run --full with the keys of all decks)"]);
 
+    // Marking the damaged deck as encrypted with another key does not clear the finding.
     let [old, new] = [1, 2].map(|byte| sealing_key(byte).id().to_string().to_uppercase());
     let hide = format!("key_id = x'{new}', sealed = unhex(replace(hex(sealed), '{old}', '{new}'))");
     audited.owner.run(&format!("UPDATE hands SET {hide} WHERE number = 2")).await;
-    assert_exit(&audited.check(&with_key), 1, &["checked: 2 decks\n", "run --full with the keys of all decks)"]);
+    assert_exit(&audited.check(&full_with_key), 1, &["checked: 2 decks\n", "run --full with the keys of all decks)"]);
 
     audited.owner.write_and_sign(&audited.honest).await;
-    assert_exit(&audited.check(&with_key), 0, &[]);
+    assert_exit(&audited.check(&full_with_key), 0, &[]);
 }
 
 #[tokio::test]
@@ -136,18 +140,28 @@ async fn deck_finding_clears_only_after_all_decks_are_checked() {
 async fn state_file_is_not_updated_from_truncated_or_rewritten_log() {
     let mut audited = AuditedDb::new().await;
     let mut steps = history();
-    let shorter = audited.owner.books(&steps[..8]);
-    steps[0].operation = Operation::Deposit(player("ann"), 2_000);
+    let truncated = audited.owner.books(&steps[..=step::CYS_DEPOSIT]);
+    steps[step::ANNS_FIRST_DEPOSIT].operation = Operation::Deposit(player("ann"), 2_000);
+    let rewritten = audited.owner.books(&steps);
 
-    for (books, finding) in [(shorter, "it had 17 hashed leaves"), (audited.owner.books(&steps), "The first 17 were")] {
+    // The state file remembers the first 17 leaves of the honest log.
+    for (books, finding) in [(truncated, "it had 17 hashed leaves"), (rewritten, "The first 17 were")] {
         audited.owner.write_and_sign(&books).await;
-        for (options, finding) in [(&[][..], finding), (&["--full"], "the last check's tree")].repeat(2) {
-            let ended = audited.check(options);
-            assert_exit(&ended, 1, &[finding]);
-            assert!(!ended.out.contains("only grew"), "{}", ended.out);
+
+        // The second round would pass if the first had saved the forged log.
+        for _round in 1..=2 {
+            let incremental = audited.check(&[]);
+            let full = audited.check(&["--full"]);
+
+            assert_exit(&incremental, 1, &[finding]);
+            assert_exit(&full, 1, &["the last check's tree"]);
+            for ended in [incremental, full] {
+                assert!(!ended.out.contains("only grew"), "{}", ended.out);
+            }
         }
     }
 
+    // With the honest log back, the check continues from the same 17 leaves.
     audited.owner.write_and_sign(&audited.honest).await;
     assert_exit(&audited.check(&["--full"]), 0, &["only grew, from 17 to 21"]);
 }
@@ -163,23 +177,26 @@ async fn smaller_checkpoint_cannot_clear_a_checkpoint_finding() {
     };
     let path = folder.path().display().to_string();
     let key = signer(1).verifier().to_string();
+    let incremental = ["--checkpoint", &path, "--verifier-key", &key];
     let full = ["--full", "--checkpoint", &path, "--verifier-key", &key];
 
     for size in [3, 7, 11, 19] {
         save_checkpoint(&audited.honest, size);
     }
     assert_exit(
-        &audited.check(&full[1..]),
+        &audited.check(&incremental),
         0,
         &["2 checkpoints from outside, confirming 19 of", "not checked: 2 of 4 check"],
     );
 
-    steps[7].operation = Operation::Deposit(player("thief"), 300);
+    // A checkpoint of another log is a finding.
+    steps[step::CYS_DEPOSIT].operation = Operation::Deposit(player("thief"), 300);
     save_checkpoint(&audited.owner.books(&steps), 20);
-    assert_exit(&audited.check(&full[1..]), 1, &["the checkpoint of size 20 has the root"]);
+    assert_exit(&audited.check(&incremental), 1, &["the checkpoint of size 20 has the root"]);
 
+    // Without that checkpoint, the finding stays until one of the same size matches.
     fs::remove_file(folder.path().join("20.checkpoint")).expect("removed");
-    for options in [&full[..1], &full] {
+    for options in [&["--full"][..], &full] {
         assert_exit(&audited.check(options), 1, &["run --full with a --checkpoint of size 20 or more)"]);
     }
 
@@ -205,12 +222,14 @@ async fn unusable_state_file_is_rejected_and_left_unchanged() {
         assert_rejected(&audited, text, "truncated, modified, or not a state file");
     }
 
-    let older = body.replace("\"checks\":", "\"checks\":10").replace("\"stacks\"", "\"other\"");
-    let sum = razz_dealer::record::Hash(Sha256::digest(&older).into());
-    fs::write(&audited.state, format!("{older}{{\"sha256\":\"{sum}\"}}\n")).expect("written");
+    // A file from another version of the checks needs a full check.
+    let other_version = body.replace("\"checks\":", "\"checks\":10").replace("\"stacks\"", "\"other\"");
+    let sum = razz_dealer::record::Hash(Sha256::digest(&other_version).into());
+    fs::write(&audited.state, format!("{other_version}{{\"sha256\":\"{sum}\"}}\n")).expect("written");
     assert_exit(&audited.check(&[]), 2, &["of the checks", "add --full"]);
     assert_exit(&audited.check(&["--full"]), 0, &["only grew, from 17 to 21"]);
 
+    // A byte order mark and Windows line endings do no harm.
     fs::write(&audited.state, format!("\u{feff}{}", whole.replace('\n', "\r\n"))).expect("written");
     assert_exit(&audited.check(&[]), 0, &["only grew, from 17 to 21"]);
 
@@ -218,6 +237,7 @@ async fn unusable_state_file_is_rejected_and_left_unchanged() {
         assert_exit(&audited.check(&option), 2, &["cannot be used with"]);
     }
 
+    // A file of another database is rejected.
     audited.owner = DbOwner::sqlite().await;
     let other = audited.owner.books(&history());
     audited.owner.write(&other, &other, &other).await;
@@ -268,6 +288,7 @@ async fn full_check_clears_an_obsolete_late_record_finding() {
     audited.owner.run("UPDATE wallet_records SET stored_at = stored_at - 7000000 WHERE player = 'cy'").await;
     assert_exit(&audited.check(&["--full"]), 1, &[]);
 
+    // Make the record 7 seconds late instead, and mark the state file as written by that version.
     audited.owner.run("UPDATE wallet_records SET stored_at = stored_at + 14000000 WHERE player = 'cy'").await;
     let whole = audited.saved_state().replace("\"checks\":4", "\"checks\":1");
     let body = &whole[..whole.rfind("{\"sha256").expect("a checksum")];

@@ -3,7 +3,7 @@
 use razz_dealer::audit::Scope;
 use support::forged_db::{Operation, Step};
 
-use super::owner::{DbOwner, history};
+use super::owner::{DbOwner, FIXED_START, history, step};
 
 /// The times of the deals, in seconds.
 const DEALS: [u8; 3] = [20, 40, 60];
@@ -25,8 +25,8 @@ const CASES: [(StaffRecords, &[&str]); 7] = [
 #[tokio::test]
 async fn hands_well_inside_a_stop_give_a_warning() {
     let mut owner = DbOwner::sqlite().await;
-    owner.start.0 = 1_768_464_000_000_000;
-    let mut steps = history()[..5].to_vec();
+    owner.start = FIXED_START;
+    let mut steps = history()[..step::FIRST_HAND].to_vec();
     steps.extend(DEALS.map(|second| Step {
         id: u16::from(second) * 1_000,
         operation: Operation::Hand { table: 1, seed: second, calls: 1 },

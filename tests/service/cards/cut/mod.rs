@@ -22,6 +22,8 @@ use support::test_server::TestServer;
 /// The occupied seats. They have gaps, so that a seat number differs from the player's index.
 const SEATS: [i32; 3] = [2, 3, 6];
 
+const BUY_IN: i64 = 5_000;
+
 fn settings() -> pb::TableSettings {
     let cut_time = Some(Duration { seconds: 10, nanos: 0 });
     pb::TableSettings { cut_time, time_to_act: ONE_HOUR, ..ask::settings(pb::RulesPreset::Pokerstars) }
@@ -35,29 +37,29 @@ async fn serve(store: Arc<dyn Store>) -> TestServer {
 
 /// Starts a test server with a table at which every player has pledged a cut.
 async fn start_with_players(store: Arc<dyn Store>, settings: pb::TableSettings) -> TestServer {
-    let mut s = serve(store).await;
-    s.create_table(settings).await;
+    let mut server = serve(store).await;
+    server.create_table(settings).await;
     for seat in SEATS {
-        s.deposit(seat, 5_000).await;
-        s.client.tables.take_seat(ask::take_seat(seat, 5_000)).await.expect("a seat");
-        pledge(&mut s, seat, 1).await;
+        server.deposit(seat, BUY_IN).await;
+        server.client.tables.take_seat(ask::take_seat(seat, BUY_IN)).await.expect("a seat");
+        pledge(&mut server, seat, 1).await;
     }
-    s
+    server
 }
 
 fn cut_for(seat: i32, hand_number: i32) -> Cut {
     Cut([u8::try_from(hand_number * 8 + seat).expect("few hands"); 32])
 }
 
-async fn pledge(s: &mut TestServer, seat: i32, hand_number: i32) {
+async fn pledge(server: &mut TestServer, seat: i32, hand_number: i32) {
     let pledge = pledge_of(&cut_for(seat, hand_number)).bytes().to_vec();
     let request =
         pb::PledgeCutRequest { table_id: TABLE.into(), player_id: player(seat), pledge, request_id: fresh_id() };
-    s.client.fairness.pledge_cut(request).await.expect("pledged");
+    server.client.fairness.pledge_cut(request).await.expect("pledged");
 }
 
 /// Sends the cut of each of `seats` with a pledge for the next hand, and returns the updated hand.
-async fn send_cuts(s: &mut TestServer, hand: &pb::Hand, seats: &[i32]) -> pb::Hand {
+async fn send_cuts(server: &mut TestServer, hand: &pb::Hand, seats: &[i32]) -> pb::Hand {
     for &seat in seats {
         let request = pb::CutRequest {
             hand_id: hand.hand_id.clone(),
@@ -66,40 +68,40 @@ async fn send_cuts(s: &mut TestServer, hand: &pb::Hand, seats: &[i32]) -> pb::Ha
             next_pledge: pledge_of(&cut_for(seat, hand.hand_number + 1)).bytes().to_vec(),
             request_id: fresh_id(),
         };
-        s.client.fairness.cut(request).await.expect("a cut");
+        server.client.fairness.cut(request).await.expect("a cut");
     }
-    s.latest_hand().await
+    server.latest_hand().await
 }
 
 /// Plays one action. The second player folds as soon as possible, and the others play to the showdown.
-async fn play_one_action(s: &mut TestServer, hand: &pb::Hand) -> pb::Hand {
+async fn play_one_action(server: &mut TestServer, hand: &pb::Hand) -> pb::Hand {
     let turn = hand.turn.as_ref().expect("a turn");
     let preferred = [Action::Fold, Action::BringIn, Action::Bet, Action::Call, Action::Check, Action::Show];
     let is_legal = |choice: &Action| turn.legal_actions.iter().any(|legal| legal.action == choice.code());
     let action = preferred.into_iter().skip(usize::from(turn.seat != SEATS[1])).find(is_legal).expect("an action");
-    s.act(ask::act(hand, turn.seat, action)).await
+    server.act(ask::act(hand, turn.seat, action)).await
 }
 
-async fn play_to_end(s: &mut TestServer, mut hand: pb::Hand) -> pb::Hand {
+async fn play_to_end(server: &mut TestServer, mut hand: pb::Hand) -> pb::Hand {
     while hand.turn.is_some() {
-        hand = play_one_action(s, &hand).await;
+        hand = play_one_action(server, &hand).await;
     }
     hand
 }
 
-async fn play_whole_hand(s: &mut TestServer) -> pb::Hand {
-    let hand = s.deal().await;
-    let hand = send_cuts(s, &hand, &SEATS).await;
-    play_to_end(s, hand).await
+async fn play_whole_hand(server: &mut TestServer) -> pb::Hand {
+    let hand = server.deal().await;
+    let hand = send_cuts(server, &hand, &SEATS).await;
+    play_to_end(server, hand).await
 }
 
-async fn get_history(s: &mut TestServer, hand_id: &str, as_player: &str) -> pb::GetHandHistoryResponse {
+async fn get_history(server: &mut TestServer, hand_id: &str, as_player: &str) -> pb::GetHandHistoryResponse {
     let request = pb::GetHandHistoryRequest { hand_id: hand_id.into(), as_player: as_player.into() };
-    s.client.histories.get_hand_history(request).await.expect("a history").into_inner()
+    server.client.histories.get_hand_history(request).await.expect("a history").into_inner()
 }
 
-async fn open_deck(s: &mut TestServer, hand_id: &str) -> pb::OpenDeckResponse {
-    s.client.audits.open_deck(ask::open_deck(hand_id)).await.expect("a deck").into_inner()
+async fn open_deck(server: &mut TestServer, hand_id: &str) -> pb::OpenDeckResponse {
+    server.client.audits.open_deck(ask::open_deck(hand_id)).await.expect("a deck").into_inner()
 }
 
 /// Returns the seven deck positions assigned to the player at `index`, each with its card.
@@ -118,8 +120,8 @@ fn run_expecting(args: &[&str], code: i32) -> String {
 }
 
 /// Runs a command against the test server, and returns its standard output.
-fn run_against(s: &TestServer, line: &str) -> String {
-    run_expecting(&format!("{line} --connect {}", s.address()).split(' ').collect::<Vec<_>>(), 0)
+fn run_against(server: &TestServer, line: &str) -> String {
+    run_expecting(&format!("{line} --connect {}", server.address()).split(' ').collect::<Vec<_>>(), 0)
 }
 
 #[track_caller]

@@ -19,18 +19,18 @@ use super::{
 
 const DOWN_CARDS: [usize; 3] = [0, 1, 6];
 
-async fn get_proofs(s: &mut TestServer, hand_id: &str, as_player: &str) -> pb::GetCardProofsResponse {
-    s.client.fairness.get_card_proofs(card_proofs(hand_id, as_player)).await.expect("proofs").into_inner()
+async fn get_proofs(server: &mut TestServer, hand_id: &str, as_player: &str) -> pb::GetCardProofsResponse {
+    server.client.fairness.get_card_proofs(card_proofs(hand_id, as_player)).await.expect("proofs").into_inner()
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn proofs_verify_after_the_deck_is_cut() {
     let db = TestDb::sqlite();
-    let mut s = start_with_players(db.store().await, pb::TableSettings { open_decks: true, ..settings() }).await;
-    let hand = play_whole_hand(&mut s).await;
+    let mut server = start_with_players(db.store().await, pb::TableSettings { open_decks: true, ..settings() }).await;
+    let hand = play_whole_hand(&mut server).await;
 
-    let opened = open_deck(&mut s, &hand.hand_id).await;
-    let response = get_proofs(&mut s, &hand.hand_id, "").await;
+    let opened = open_deck(&mut server, &hand.hand_id).await;
+    let response = get_proofs(&mut server, &hand.hand_id, "").await;
 
     assert_eq!(response.commitment, opened.commitment, "open_decks shows seed and positions to everybody");
     let mut expected = Vec::new();
@@ -46,10 +46,12 @@ async fn proofs_verify_after_the_deck_is_cut() {
         expected
     );
 
-    let voided = s.deal().await;
-    s.client.dealer.void_hand(void(&voided.hand_id, "a test")).await.expect("voided");
-    let address = s.address().to_string();
+    let voided = server.deal().await;
+    server.client.dealer.void_hand(void(&voided.hand_id, "a test")).await.expect("voided");
+    let address = server.address().to_string();
     let url = db.url();
+    // Each case has the options of `proof`, the number of files for the settled hand, and the exit code for the voided
+    // one.
     let sources: [(&[&str], usize, i32); 3] = [
         (&["--connect", &address], expected.len(), 1),
         (&["--database", &url], 2, 1),
@@ -70,38 +72,38 @@ async fn proofs_verify_after_the_deck_is_cut() {
         let without = write(&voided.hand_id, code_without_cards);
         assert_contains(&without, if code_without_cards == 0 { "deck.json" } else { "the hand has no cards" });
     }
-    s.stop().await;
+    server.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn sealed_cards_stay_in_deal_order_after_cut() {
     let db = TestDb::sqlite();
     let folder = tempfile::tempdir().expect("a folder");
-    let mut s = start_with_players(db.store().await, settings()).await;
+    let mut server = start_with_players(db.store().await, settings()).await;
     let key = folder.path().join("key").display().to_string();
     let public = CardSecret::new([9; 32]).card_key();
     fs::write(&key, hex(&[9; 32])).expect("written");
     for seat in SEATS {
-        s.client.fairness.set_card_key(set_card_key(seat, public.bytes())).await.expect("a key");
+        server.client.fairness.set_card_key(set_card_key(seat, public.bytes())).await.expect("a key");
     }
 
-    let hand = s.deal().await;
+    let hand = server.deal().await;
     let id = hand.hand_id.clone();
-    let early = get_proofs(&mut s, &id, &player(SEATS[0])).await;
+    let early = get_proofs(&mut server, &id, &player(SEATS[0])).await;
     assert!(early.cards.is_empty() && early.sealed_cards.is_empty(), "{early:?}");
 
-    let mut hand = send_cuts(&mut s, &hand, &SEATS).await;
+    let mut hand = send_cuts(&mut server, &hand, &SEATS).await;
     while hand.street() != pb::Street::Seventh {
-        hand = play_one_action(&mut s, &hand).await;
+        hand = play_one_action(&mut server, &hand).await;
     }
     let mut sealed = Vec::new();
     for (index, seat) in SEATS.into_iter().enumerate() {
-        sealed.push((index, s.hand(&id, &player(seat)).await.players[index].sealed_cards.clone()));
-        sealed.push((index, get_proofs(&mut s, &id, &player(seat)).await.sealed_cards));
+        sealed.push((index, server.hand(&id, &player(seat)).await.players[index].sealed_cards.clone()));
+        sealed.push((index, get_proofs(&mut server, &id, &player(seat)).await.sealed_cards));
     }
 
-    let hand = play_to_end(&mut s, hand).await;
-    let opened = open_deck(&mut s, &id).await;
+    let hand = play_to_end(&mut server, hand).await;
+    let opened = open_deck(&mut server, &id).await;
     for (index, bytes) in sealed {
         let seat = SEATS[index].to_string();
         let cards = assigned_cards(&opened, index);
@@ -113,16 +115,21 @@ async fn sealed_cards_stay_in_deal_order_after_cut() {
         let expected: Vec<_> = down.map(|place| format!("position {}: {}", cards[place].0, cards[place].1)).collect();
         assert_eq!(text.lines().filter_map(|line| line.split(" salt").next()).collect::<Vec<_>>(), expected);
     }
-    s.stop().await;
+    server.stop().await;
 }
 
 /// Returns the table, hand, history and card proofs that `viewer` receives, formatted as one string.
-async fn responses_for(s: &mut TestServer, id: &str, viewer: &str) -> String {
+async fn responses_for(server: &mut TestServer, id: &str, viewer: &str) -> String {
     let request = pb::GetTableRequest { table_id: TABLE.into(), as_player: viewer.into() };
-    let table = s.client.tables.get_table(request).await.expect("a table").into_inner();
+    let table = server.client.tables.get_table(request).await.expect("a table").into_inner();
     format!(
         "{:?}",
-        (table, s.hand(id, viewer).await, get_history(s, id, viewer).await, get_proofs(s, id, viewer).await)
+        (
+            table,
+            server.hand(id, viewer).await,
+            get_history(server, id, viewer).await,
+            get_proofs(server, id, viewer).await
+        )
     )
 }
 
@@ -131,22 +138,23 @@ async fn responses_for(s: &mut TestServer, id: &str, viewer: &str) -> String {
 #[tokio::test(flavor = "multi_thread")]
 async fn viewers_see_only_their_permitted_cards_after_a_cut() {
     let db = TestDb::sqlite();
-    let mut s = start_with_players(db.store().await, settings()).await;
-    let mut hand = s.deal().await;
+    let mut server = start_with_players(db.store().await, settings()).await;
+    let mut hand = server.deal().await;
 
+    // Collect the responses after every cut and action. Seat 0 stands for the public.
     let mut seen = Vec::new();
     loop {
         for (own, viewer) in [(0, String::new()), (SEATS[0], player(SEATS[0])), (SEATS[1], player(SEATS[1]))] {
-            seen.push((own, hand.players.clone(), responses_for(&mut s, &hand.hand_id, &viewer).await));
+            seen.push((own, hand.players.clone(), responses_for(&mut server, &hand.hand_id, &viewer).await));
         }
         hand = match &hand.cut {
-            Some(wait) => send_cuts(&mut s, &hand, &[wait.awaited[0].seat]).await,
-            None if hand.turn.is_some() => play_one_action(&mut s, &hand).await,
+            Some(wait) => send_cuts(&mut server, &hand, &[wait.awaited[0].seat]).await,
+            None if hand.turn.is_some() => play_one_action(&mut server, &hand).await,
             None => break,
         };
     }
 
-    let opened = open_deck(&mut s, &hand.hand_id).await;
+    let opened = open_deck(&mut server, &hand.hand_id).await;
     let commitment = opened.commitment.clone().expect("a commitment");
     for (own, players, text) in seen {
         let mut allowed = BTreeSet::new();
@@ -166,6 +174,7 @@ async fn viewers_see_only_their_permitted_cards_after_a_cut() {
         assert!(!text.contains(&format!("{:?}", commitment.seed)));
     }
 
+    // The database must hold neither the seed nor eight cards in a row. Finding the root shows that the search works.
     let deck: Vec<Card> = opened.deck.iter().map(|card| card.parse().expect("a card")).collect();
     let card_at = |&position: &i32| deck[usize::try_from(position).expect("a position")];
     let dealt = commitment.positions.iter().map(card_at).collect::<Vec<_>>();
@@ -176,7 +185,7 @@ async fn viewers_see_only_their_permitted_cards_after_a_cut() {
     secrets.add(commitment.seed, "the seed");
     secrets.add(commitment.deck_root, "the root");
 
-    s.stop().await;
+    server.stop().await;
     let found = secrets.search(Path::new(&db.url()).parent().expect("a folder"));
     assert!(!found.is_empty() && found.iter().all(|item| item.ends_with("the root")), "{found:?}");
 }

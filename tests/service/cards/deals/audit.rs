@@ -41,6 +41,7 @@ async fn opening_deck_requires_finished_hand_and_is_recorded(db: &TestDb) {
     dealer.play(TableRequest::Settle { hand: 1 }).await.expect("settled");
     assert_eq!(recorded_openings(&dealer).await, []);
 
+    // Two requests and a retry are recorded as two openings.
     let one = open_deck(&dealer, 1, context_with_id("open-1")).await.expect("opened");
     let again = open_deck(&dealer, 1, context_with_id("open-1")).await.expect("the same request");
     assert_eq!((one.deck.order(), one.bond.root), (again.deck.order(), played.view.deck_root));
@@ -64,6 +65,7 @@ async fn failed_deck_opening_is_not_recorded(db: &TestDb) {
     dealer.play_hand().await;
     dealer.close().await;
 
+    // This dealer lacks the deck's key.
     let dealer = TestDealer::open(db, sealing_key(2)).await;
     let refused = dealer.dealer.open_deck(TABLE, 1, "board".into(), "a test".into(), &context()).await;
     assert!(matches!(refused, Err(DealerError::DeckUnreadable { hand: 1, .. })));

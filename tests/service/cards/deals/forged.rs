@@ -25,18 +25,19 @@ async fn tampered_deck_is_reported_as_unreadable(db: &TestDb) {
     let hand = own.hand;
     let own = own.deck;
 
+    // An encrypted deck begins with one byte for its layout, and 16 for the ID of its key.
     let other_seed = DeckSecret::Seed(Seed::new([7; 32]));
     let sealed_with = |byte: u8| razz_dealer::fairness::seal(&sealing_key(byte), [3; 24], hand.0, 2, &other_seed);
-    let mut bit = own.sealed.clone();
-    bit[60] ^= 1;
-    let mut id = own.sealed.clone();
-    id[1..17].copy_from_slice(&sealing_key(2).id().0);
-    let mut version = own.sealed.clone();
-    version[0] = 9;
+    let mut flipped_bit = own.sealed.clone();
+    flipped_bit[60] ^= 1;
+    let mut other_key_id = own.sealed.clone();
+    other_key_id[1..17].copy_from_slice(&sealing_key(2).id().0);
+    let mut unknown_layout = own.sealed.clone();
+    unknown_layout[0] = 9;
     let cases: Vec<(Vec<u8>, &str)> = vec![
-        (bit, "it was changed"),
-        (id, "it was changed"),
-        (version, "layout 9"),
+        (flipped_bit, "it was changed"),
+        (other_key_id, "it was changed"),
+        (unknown_layout, "layout 9"),
         (earlier.deck.sealed, "the deck of another hand"),
         (own.sealed[..100].to_vec(), "it has 100 bytes"),
         (sealed_with(9), "to --key-file"),

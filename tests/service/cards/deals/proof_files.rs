@@ -57,9 +57,11 @@ async fn proof_files_verify_in_rust_and_python() {
     let id = hand.hand_id.clone();
     play_out(&mut client, hand).await;
 
+    // No option of `serve` chooses the cards.
     let help = run(&["serve", "--help"]).out;
     assert!(["--seed", "--deck", "--script", "--entropy"].iter().all(|option| !help.contains(option)), "{help}");
 
+    // Write the proofs of a player's cards and of the whole deck, and verify them.
     let addr = serve.addr().to_string();
     let out = folder.path().join("proofs");
     let place = out.display().to_string();
@@ -141,6 +143,7 @@ fn check_tampered_proofs(folder: &Path, root: &str) {
     };
     let other_card = |text: &serde_json::Value| serde_json::json!(if *text == "Ac" { "Ad" } else { "Ac" });
 
+    // Each case has a name, the proof, the change to it, and the verdict.
     let cases: Vec<(&str, &serde_json::Value, Change<'_>, &str)> = vec![
         ("root", &card, Box::new(|json| json["root"] = flip(&json["root"])), "ROOT_MISMATCH"),
         ("salt", &card, Box::new(|json| json["salt"] = flip(&json["salt"])), "ROOT_MISMATCH"),

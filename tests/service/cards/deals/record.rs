@@ -80,7 +80,7 @@ async fn hand_can_end_without_its_deck_key(db: &TestDb) {
     dealer.play(TableRequest::Void { hand: 1, reason: "a misdeal".into() }).await.expect("voided");
     let voided = recorded_cards(&dealer, 1).await;
     let proof = voided.proof().expect("a proof");
-    assert_eq!((proof.cards.len(), proof.verify(voided.of, Root(voided.bond.root))), (3, Ok(())));
+    assert_eq!((proof.cards.len(), proof.verify(voided.of, Root(voided.bond.root))), (3, Ok(())), "three door cards");
 
     // If a hand is voided after it was played out, it keeps the proof from the end of play.
     let hand = dealer.deal().await;
@@ -154,6 +154,7 @@ async fn open_decks_setting_publishes_deck_at_settlement(db: &TestDb) {
     dealer.change(again).await.expect("changed");
     dealer.close().await;
 
+    // A scripted deck has no seed, so its script is published.
     let store = db.store().await;
     let script = Arc::new(|_, hand| Some(razz_dealer::lab::players::deck(1, hand)));
     let mut dealer = TestDealer::with_store(store, sealing_key(1), Decks::Scripted(script));

@@ -15,6 +15,7 @@ fn mucked_seat(hand: &HandResponse) -> Option<&SeatView> {
 async fn retry_after_void_hides_mucked_cards(db: &TestDb) {
     let mut dealer = TestDealer::with_table(db, settings(), 4).await;
 
+    // Play until a hand ends with mucked cards.
     for number in 1..=30 {
         let mut hand = dealer.deal().await;
         let mut last = None;

@@ -125,17 +125,20 @@ pub fn assert_all_detected(mut pair: RunPair) {
     let logs = [log, pair.runs[1].telemetry.join("lines")];
     for (name, leak_bytes, expected) in FILE_LEAKS {
         let leaked = leak_bytes(&deck, &pair.runs[1]);
-        let text = leaked.is_ascii() && leaked.ends_with(b"\n");
+        let is_text = leaked.is_ascii() && leaked.ends_with(b"\n");
+        let needs_log_comparison = expected == "log, ";
         for place in logs.iter().cloned().chain(["x.db-wal", "x.db"].map(|name| files.join(name))) {
             // Lines that only the comparison of logs can find are planted in the logs. Binary data is planted only in
             // the database files. Everything else is planted in all files.
-            if (expected == "log, ") != logs.contains(&place) && (expected == "log, " || !text) {
+            let is_planted_here =
+                if logs.contains(&place) { needs_log_comparison || is_text } else { !needs_log_comparison };
+            if !is_planted_here {
                 continue;
             }
 
             let before = std::fs::metadata(&place).expect("it is there").len();
             append(&place, &leaked);
-            let found = find_leaks_in(&pair, if expected == "log, " { LogLines } else { Bytes });
+            let found = find_leaks_in(&pair, if needs_log_comparison { LogLines } else { Bytes });
             assert!(found.iter().any(|leak| leak.contains(expected)), "{name} in {}: {found:?}", place.display());
             OpenOptions::new().write(true).open(&place).expect("opens").set_len(before).expect("as it was");
         }
@@ -293,6 +296,7 @@ fn card_in_feed(run: &mut Run, deck: &Deck) {
 }
 
 fn deck_in_leaf(run: &mut Run, deck: &Deck) {
+    // The hash follows the leaf's key of 26 bytes, and has room for 32 of the 52 cards.
     hand_in_feed(run).leaf[26..58].copy_from_slice(&deck_bytes(deck)[20..]);
 }
 

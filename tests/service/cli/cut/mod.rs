@@ -16,7 +16,10 @@ use room::Room;
 use support::command::Process;
 use support::relay::Relay;
 use support::requests::{TABLE, UNKNOWN_ID, close_table, update};
+use support::test_server::TestServer;
 use support::wait::{TIMEOUT, WithTimeout, eventually};
+
+use crate::api::cuts;
 
 const CUT_TIME: Option<prost_types::Duration> = Some(prost_types::Duration { seconds: 10, nanos: 0 });
 const CUT: &str = "cut TABLE --receipts receipts as player-1";
@@ -30,6 +33,7 @@ async fn cuts_remain_verifiable_after_dealer_and_cutter_crashes() {
     room.create_table(None).await;
     let cut = room.start(CUT);
 
+    // The cutter waits until the table has a `cut_time`, and its player a seat.
     room.wait_for_output("has no cut_time").await;
     let settings = pb::TableSettings { cut_time: CUT_TIME, ..Default::default() };
     room.client.tables.update_table(update(settings, &["cut_time"])).await.expect("updated");
@@ -39,6 +43,7 @@ async fn cuts_remain_verifiable_after_dealer_and_cutter_crashes() {
     room.wait_for_output("Hand 1: receipt saved").await;
     assert!(!room.read("output").contains("warning"), "{}", room.read("output"));
 
+    // The dealer crashes between hands 1 and 2.
     let mut room = room.restart("db").await;
     room.wait_for_output("Connected again").await;
     room.deal().await;
@@ -48,6 +53,7 @@ async fn cuts_remain_verifiable_after_dealer_and_cutter_crashes() {
     room.assert_exit(EVIDENCE, 0, &["1 written, 1 already there, 0 missing"]);
     room.assert_exit(VERIFY, 0, &["2 of 2 hands count as full"]);
 
+    // The cutter crashes while it writes a line.
     drop(cut);
     fs::write(room.path("receipts"), room.read("receipts") + "{\"table_id").expect("a torn line");
     let cut = room.start(CUT);
@@ -64,6 +70,7 @@ async fn cuts_remain_verifiable_after_dealer_and_cutter_crashes() {
     let unknown = format!(r#"{{"table_id":"{}","hand_number":7,"hand_id":"{UNKNOWN_ID}",{own}}}"#, uuid::Uuid::nil());
     let not_shown = format!(r#"{{"table_id":"{TABLE}","hand_number":8,{own}}}"#);
     fs::write(room.path("receipts"), [room.read("receipts"), unknown, not_shown].join("\n")).expect("more lines");
+    // The torn line counts as a third missing hand.
     room.assert_exit(EVIDENCE, 1, &["1 written, 2 already there, 3 missing", "hand 7 of", "hand 8 of", "torn"]);
     room.assert_exit(VERIFY, 0, &["3 of 6 hands count as full", "3 without evidence"]);
 }
@@ -78,6 +85,7 @@ async fn cutter_survives_blocked_stdout_and_database_restore() {
         fs::copy(room.path(&format!("db.{key}")), room.path(&format!("old.{key}"))).expect(key);
     }
 
+    // The cutter's output is a full socket that nobody reads.
     let (mut full, _reader) = UnixStream::pair().expect("sockets");
     full.set_nonblocking(true).expect("a socket");
     while full.write(&[0; 64]).is_ok() {}
@@ -105,7 +113,7 @@ async fn cutter_saves_a_receipt_before_cutting() {
     room.create_table(CUT_TIME).await;
     room.seat_two().await;
     let relay = Relay::start(room.serve.addr().to_string()).await;
-    let cut = room.start(&format!("cut TABLE --receipts receipts --token-file player-1 --connect {}", relay.addr));
+    let _cut = room.start(&format!("cut TABLE --receipts receipts --token-file player-1 --connect {}", relay.addr));
     room.wait_for_output("Ready to cut hand 1").await;
 
     // Match the encoding of a `CutRequest`, in which the player ID is followed by field 3 with 32 bytes.
@@ -114,22 +122,45 @@ async fn cutter_saves_a_receipt_before_cutting() {
     eventually("the cut", async || relay.has_stopped()).await;
     assert!(room.read("receipts").contains("pledge"));
 
+    // The cut is sent again after a reconnect, and counts.
     relay.cut();
     relay.restore();
     room.finish_hand().await;
     room.assert_exit(EVIDENCE, 0, &[]);
     room.assert_exit(VERIFY, 0, &["1 of 1 hands count as full"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn cutter_exits_without_cutting_if_its_receipts_file_is_deleted() {
+    let mut room = Room::open().await;
+    room.create_table(CUT_TIME).await;
+    room.seat_two().await;
+    let cut = room.start(CUT);
+    room.play_hand().await;
 
     fs::remove_file(room.path("receipts")).expect("the file");
-    let waiting = room.deal().await;
+    room.deal().await;
+
     assert_eq!(cut.finish(TIMEOUT).code, Some(2));
     let table = room.wait_for_table("the table", |_| true).await;
     assert!(table.players[0].cut_pledge.is_empty(), "a cut would have brought a pledge");
+}
+
+#[tokio::test]
+async fn terminal_shows_whose_cut_is_awaited() {
+    const COLUMNS: usize = 80;
+    const ROWS: usize = 24;
+    let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
+    server.update_table(cuts::cut_time(10_000), &["cut_time", "time_to_act", "seat_count"]).await;
+    server.client.fairness.pledge_cut(cuts::pledge(1, 1)).await.expect("pledged");
+    let waiting = server.deal().await;
+    let table = server.table().await;
+
+    let lines = draw(&Scene { table: &table, age: std::time::Duration::ZERO, events: &[], trouble: "" }, COLUMNS, ROWS);
 
     assert_eq!(view_of(&waiting).expect("a hand without cards").legal.seat, None);
-    let table = pb::Table { hand: Some(waiting), ..table };
-    let lines = draw(&Scene { table: &table, age: std::time::Duration::ZERO, events: &[], trouble: "" }, 80, 24);
-    assert_eq!(lines.last().expect("lines").render(80, false), "Waiting for player-1 to cut the deck.");
+    assert_eq!(lines.last().expect("lines").render(COLUMNS, false), "Waiting for player-1 to cut the deck.");
+    server.stop().await;
 }
 
 #[tokio::test]

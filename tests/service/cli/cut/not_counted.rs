@@ -24,12 +24,14 @@ async fn missed_hand_counts_only_if_the_player_was_dealt_in() {
     let _cut = room.start(&format!("cut TABLE --receipts receipts --token-file player-1 --connect {}", relay.addr));
     room.play_hand().await;
 
+    // The cutter sees that its player sits out hand 2.
     room.client.wallets.deposit(requests::deposit(3, 500)).await.expect("chips");
     room.client.tables.take_seat(requests::take_seat(3, 500)).await.expect("a seat");
     room.client.tables.sit_out(requests::sit_out(1)).await.expect("sitting out");
     deal_and_void(&mut room, TABLE, 2).await;
     room.wait_for_output("Hand 2: you are not dealt in").await;
 
+    // It has no connection during hands 3 to 7, of which its player is dealt in only to hand 4.
     relay.cut();
     room.wait_for_output("no connection").await;
     deal_and_void(&mut room, TABLE, 3).await;
@@ -56,6 +58,7 @@ async fn missed_hand_counts_only_if_the_player_was_dealt_in() {
 
 #[tokio::test]
 async fn hands_at_other_tables_are_listed_as_lacking_receipts() {
+    const OTHER_TABLE: &str = "0198c0de-0000-7000-8000-000000000002";
     let mut room = Room::open().await;
     room.create_table(CUT_TIME).await;
     room.seat_two().await;
@@ -63,18 +66,18 @@ async fn hands_at_other_tables_are_listed_as_lacking_receipts() {
     room.play_hand().await;
 
     let settings = pb::TableSettings { currency: "cup".to_owned(), ..requests::settings(pb::RulesPreset::FullTilt) };
-    room.client.tables.create_table(requests::create(UNKNOWN_ID, settings)).await.expect("a table");
+    room.client.tables.create_table(requests::create(OTHER_TABLE, settings)).await.expect("a table");
     for seat in [1, 2] {
         let deposit = pb::DepositRequest { currency: "cup".to_owned(), ..requests::deposit(seat, 500) };
         room.client.wallets.deposit(deposit).await.expect("chips");
-        let request = pb::TakeSeatRequest { table_id: UNKNOWN_ID.to_owned(), ..requests::take_seat(seat, 500) };
+        let request = pb::TakeSeatRequest { table_id: OTHER_TABLE.to_owned(), ..requests::take_seat(seat, 500) };
         room.client.tables.take_seat(request).await.expect("a seat");
     }
     for number in [1, 2] {
-        deal_and_void(&mut room, UNKNOWN_ID, number).await;
+        deal_and_void(&mut room, OTHER_TABLE, number).await;
     }
 
-    let hands = format!("hands 1, 2 of table {UNKNOWN_ID}");
+    let hands = format!("hands 1, 2 of table {OTHER_TABLE}");
     for command in [EVIDENCE, "evidence --receipts receipts --out hands --database sqlite:db"] {
         room.assert_exit(command, 0, &["No receipt for 2 of your hands", &hands]);
         room.assert_exit(VERIFY, 0, &["1 of 1 hands", "Not counted: 2 of your hands without a receipt", &hands]);

@@ -13,6 +13,7 @@ type Steps = &'static [(&'static str, &'static str)];
 /// message pledges cut 1 and the second pledges cut 2.
 const FIRST_CUT: Steps = &[("", "pledge"), ("hand=1 awaits=1", "1 cut; send 1; Cutting(1)")];
 
+/// Each case has a name, the opening steps, and the steps that it tests.
 #[rustfmt::skip]
 const CASES: &[(&str, Steps, Steps)] = &[
     ("each cut brings the next pledge", FIRST_CUT, &[

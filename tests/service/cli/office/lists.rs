@@ -2,7 +2,7 @@
 
 use razz_dealer::pb::{self, RulesPreset::Pokerstars};
 use serde_json::json;
-use support::requests::{TABLE, UNKNOWN_ID, close_table, create, deposit, settings, void};
+use support::requests::{TABLE, close_table, create, deposit, settings, void};
 use support::test_server::TestServer;
 
 use super::{OfficeCli, assert_contains};
@@ -22,7 +22,7 @@ async fn table_list_escapes_names_and_aligns_columns() {
 
     let names = ["李雷", "=1+1, \"x\"", "a\u{202e}b", "דן"];
     for (number, name) in names.iter().rev().enumerate() {
-        let id = format!("{}{number}", &TABLE[..35]);
+        let id = format!("{}{number}", &TABLE[..TABLE.len() - 1]);
         server.client.tables.create_table(create(&id, settings_with_name(name))).await.expect("a table");
     }
 
@@ -34,7 +34,8 @@ async fn table_list_escapes_names_and_aligns_columns() {
         "a\\u{202e}b  open           10      8  -",
         "\u{200e}דן\u{200e}          open           10      8  -",
     ];
-    assert_eq!(text.lines().skip(2).map(|line| &line[38..]).collect::<Vec<_>>(), expected);
+    let id_column = TABLE.len() + "  ".len();
+    assert_eq!(text.lines().skip(2).map(|line| &line[id_column..]).collect::<Vec<_>>(), expected);
 
     assert_contains(&office.run("tables --csv", 0).out, &[r#","'=1+1, ""x""",open,,10,8,"#, r",a\u{202e}b,"]);
     assert_contains(&office.run("tables --json", 0).out, &[r"a\u202eb"]);
@@ -63,6 +64,7 @@ async fn table_list_of_a_player_warns_of_a_seat_at_a_closed_table() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
 async fn lists_apply_filters_and_resolve_table_names() {
+    const SECOND_TABLE: &str = "0198c0de-0000-7000-8000-0000000000b2";
     let mut server = TestServer::with_table(Pokerstars, true).await;
     let office = OfficeCli(server.address());
     server.update_table(settings_with_name("Main Room"), &["display_name"]).await;
@@ -71,6 +73,7 @@ async fn lists_apply_filters_and_resolve_table_names() {
         server.client.dealer.void_hand(void(&hand.hand_id, "misdeal")).await.expect("voided");
     }
 
+    // By default, only 50 of the 51 hands are listed.
     let recent = office.run("hands --table main~room", 0);
     assert_eq!(recent.out.matches("  Main Room  ").count(), 50, "{}", recent.out);
     assert_contains(&recent.out, &["2025-06-15 17:"]);
@@ -78,21 +81,23 @@ async fn lists_apply_filters_and_resolve_table_names() {
     assert_eq!(office.run("hands --limit 51", 0).err, "");
     assert_contains(&office.run("hands --table Side", 2).err, &["no table is named \"Side\""]);
 
+    // A second table has the same name, and another currency.
     let play = pb::TableSettings { currency: "play".to_owned(), ..settings_with_name("Main Room") };
-    server.client.tables.create_table(create(UNKNOWN_ID, play)).await.expect("a table");
+    server.client.tables.create_table(create(SECOND_TABLE, play)).await.expect("a table");
     let play = pb::DepositRequest { currency: "play".to_owned(), ..deposit(1, 1_234_567) };
     server.client.wallets.deposit(play).await.expect("a deposit");
-    assert_contains(&office.run("hands --table Main~Room", 2).err, &["2 tables", TABLE, UNKNOWN_ID]);
+    assert_contains(&office.run("hands --table Main~Room", 2).err, &["2 tables", TABLE, SECOND_TABLE]);
     assert_contains(&office.run("hands --all-currencies", 0).out, &[&format!("Main Room ({TABLE})")]);
     assert_contains(&office.run("wallets --all-currencies", 0).out, &["(default)        300", "play       1,234,567"]);
 
+    // Each case has a command, and the number of rows that it lists.
     let cases = [
         ("hands --day 2025-06-15", 51),
         ("hands --until 2025-06-15~17:00", 0),
         ("hands --from 7d", 0),
         ("hands --player nobody", 0),
         ("hands --currency play", 0),
-        (&format!("hands --table {}", UNKNOWN_ID.replace('-', "").to_uppercase()), 0),
+        (&format!("hands --table {}", SECOND_TABLE.replace('-', "").to_uppercase()), 0),
         ("tables --currency play", 1),
         ("tables --all-currencies", 2),
         ("tables --all-currencies --player player-2", 1),

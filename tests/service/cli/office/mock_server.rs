@@ -75,6 +75,7 @@ async fn listing_terminates_even_if_pages_are_endless() {
 
     assert_eq!(office.column("wallets --limit 3", "balance"), [1, 3, 5]);
 
+    // The listing also ends at a closed pipe, and at a full disk.
     let mut closed = office.command("wallets --csv");
     let mut full = office.command("wallets --json");
     closed.stdout(std::io::pipe().expect("a pipe").1);

@@ -16,13 +16,15 @@ async fn wait_for_reports(office: &OfficeCli) {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
 async fn report_figures_match_the_hands_played() {
+    const DEPOSIT: i64 = 5000;
+    const BUY_IN: i64 = 2000;
     let db = TestDb::sqlite();
     let mut server = TestServer::with_store(db.store().await).await;
     let rake = Some(pb::Rake { amount: 1, step: 4, ..Default::default() });
     server.create_table(pb::TableSettings { display_name: "Main".to_owned(), rake, ..settings(Pokerstars) }).await;
     for seat in 1..=2 {
-        server.deposit(seat, 5000).await;
-        server.client.tables.take_seat(take_seat(seat, 2000)).await.expect("a seat");
+        server.deposit(seat, DEPOSIT).await;
+        server.client.tables.take_seat(take_seat(seat, BUY_IN)).await.expect("a seat");
     }
 
     for _ in 0..3 {
@@ -30,7 +32,7 @@ async fn report_figures_match_the_hands_played() {
         server.play_out(hand).await;
     }
     let stacks: Vec<i64> = server.table().await.players.iter().map(|player| player.chips).collect();
-    let rake = 4000 - stacks[0] - stacks[1];
+    let rake = 2 * BUY_IN - stacks[0] - stacks[1];
     assert!(rake > 0);
     server.client.tables.leave_seat(leave_seat(1)).await.expect("left");
 
@@ -39,6 +41,7 @@ async fn report_figures_match_the_hands_played() {
     let office = OfficeCli(serve.addr());
     wait_for_reports(&office).await;
 
+    // The test server's clock starts on 15 June 2025.
     let csv = |line: &str| office.run(&format!("report {line} --csv"), 0).out;
     let by_day = format!("day,hand_count,rake\r\n2025-06-15,3,{rake}\r\n");
     assert_eq!(csv("rake"), by_day);
@@ -46,11 +49,15 @@ async fn report_figures_match_the_hands_played() {
     assert_eq!(office.column("report rake --by player", "hand_count"), [3, 3]);
     assert_contains(&csv("rake --by table"), &[&format!("{TABLE},Main,3,{rake},{rake}\r\n")]);
 
-    assert_contains(&csv("books"), &[&format!("\n10000,0,{},{},{rake},0,0\r\n", 6000 + stacks[0], stacks[1])]);
+    // Player 1 has cashed out, and player 2 is still at the table.
+    let deposits = 2 * DEPOSIT;
+    let in_wallets = 2 * (DEPOSIT - BUY_IN) + stacks[0];
+    assert_contains(&csv("books"), &[&format!("\n{deposits},0,{in_wallets},{},{rake},0,0\r\n", stacks[1])]);
     assert_eq!(office.json("report books --currency play")["deposits"], 0);
     let empty = office.run("report books --currency eru", 0);
     assert_contains(&(empty.out + &empty.err), &["The books are empty", "never had a deposit"]);
 
+    // A misspelt player or currency gets a hint.
     for line in ["report pair player-1", "report sessions", "wallets --player", "hands --player", "tables --player"] {
         assert_contains(&office.run(&format!("{line} Player-2"), 0).err, &["spelling of each player", "--currency"]);
         assert_contains(&office.run(&format!("{line} player-2 --currency eru"), 0).err, &["spelling of the currency"]);
@@ -58,9 +65,9 @@ async fn report_figures_match_the_hands_played() {
     }
 
     // One of the results is negative. The CSV must contain it as a plain number, not escaped as a formula.
-    let results = [0, 1].map(|seat| format!(",{}\r\n", stacks[seat] - 2000));
-    assert_contains(&csv("sessions player-1"), &[&format!("Main,3,2000,{},", stacks[0]), &results[0]]);
-    assert_contains(&csv("sessions player-2"), &["Main,3,2000,,", &results[1]]);
+    let results = [0, 1].map(|seat| format!(",{}\r\n", stacks[seat] - BUY_IN));
+    assert_contains(&csv("sessions player-1"), &[&format!("Main,3,{BUY_IN},{},", stacks[0]), &results[0]]);
+    assert_contains(&csv("sessions player-2"), &[&format!("Main,3,{BUY_IN},,"), &results[1]]);
 
     let flows = office.column("report pair player-1 player-2", "net_flow");
     let flow: i64 = flows.iter().map(|flow| flow.as_i64().expect("a number")).sum();
@@ -88,6 +95,7 @@ async fn chip_dumping_is_visible_in_reports() {
     let hands = crate::reports::quick_losses::play_chip_dump(&mut server).await;
     let office = OfficeCli(server.address());
 
+    // Both players bought in for 800 chips, and player 1 lost 434 of them to player 2 in 14 hands.
     let csv = "player_id,display_name,hand_count,bought_in,cashed_out,rake,result\r\n\
                player-2,,14,800,0,0,434\r\nplayer-1,\"'=1+1, \"\"x\"\"\",14,800,0,0,-434\r\n";
     let cases: [(&str, i32, &[&str]); _] = [

@@ -7,7 +7,7 @@ use razz_dealer::identity::Role;
 use razz_dealer::pb;
 use serde_json::json;
 use support::command::lines_with_timeout;
-use support::requests::{self, ONE_HOUR, STAKES, TABLE, UNKNOWN_ID};
+use support::requests::{self, ONE_HOUR, STAKES, TABLE};
 use support::wait::eventually;
 
 use super::{OfficeCli, assert_contains};
@@ -33,6 +33,8 @@ async fn suspensions_and_revocations_take_effect_and_are_listed() {
     let mut bob = server.client(&[Role::Player], "bob").await;
     let [operator, manager, player] =
         [Role::Operator, Role::TableManager, Role::Player].map(|role| token_option(&server, role));
+
+    // Each of these commands is rejected. A case has the command, its token and a part of the error.
     for (line, who, words) in [
         ("suspend ann", &operator, "--reason"),
         ("suspend ann --reason=", &operator, "reason"),
@@ -46,6 +48,8 @@ async fn suspensions_and_revocations_take_effect_and_are_listed() {
     ] {
         assert_contains(&office.run(&format!("{line} {who}"), 2).err, &[words]);
     }
+
+    // Each of these succeeds. A case has the command, part of its output, and the error of a withdrawal afterwards.
     let mut cashier = server.client(&[Role::Cashier], "cage").await;
     for (line, words, refusal) in [
         ("suspend ann --reason =1+1", "record 1: ann is suspended, and can still withdraw", None),
@@ -87,21 +91,25 @@ async fn watch_command_shows_when_a_tournament_is_paused() {
         ..Default::default()
     };
     let mut client = server.client(&[Role::TableManager], "eve").await;
-    client.tables.create_table(requests::create(UNKNOWN_ID, settings)).await.expect("a table");
+    client.tables.create_table(requests::create(TABLE, settings)).await.expect("a table");
+
     let office = OfficeCli(server.address());
     let manager = token_option(&server, Role::TableManager);
     let mut watcher = office.command(&format!("watch {manager}")).stdout(Stdio::piped()).spawn().expect("it starts");
     let mut levels = lines_with_timeout(watcher.stdout.take().expect("a pipe")).filter(|line| line.contains("Level 1"));
     let mut seen = vec![levels.next()];
-    for (line, words) in [("pause final --reason dinner", "is paused"), (&format!("resume {UNKNOWN_ID}"), "goes on")] {
+
+    for (line, words) in [("pause final --reason dinner", "is paused"), (&format!("resume {TABLE}"), "goes on")] {
         assert_contains(&office.run(&format!("{line} {manager}"), 0).out, &[words]);
         seen.push(levels.next());
     }
     watcher.kill().and_then(|()| watcher.wait()).expect("it ends");
+
+    // The level of an hour began a minute ago, so its remaining minutes begin with a 5.
     for (line, words) in seen.into_iter().zip(["begins at", "Paused. Level 1 has 5", "begins at"]) {
         assert_contains(&line.expect("a level"), &[words]);
     }
-    assert_eq!(office.column(&format!("staff-records --subject {UNKNOWN_ID} {manager}"), "reason"), ["", "dinner"]);
+    assert_eq!(office.column(&format!("staff-records --subject {TABLE} {manager}"), "reason"), ["", "dinner"]);
     server.stop().await;
 }
 
@@ -131,6 +139,7 @@ async fn reinstatement_ends_only_one_case() {
     let server = AuthServer::start().await;
     let office = OfficeCli(server.address());
     let operator = token_option(&server, Role::Operator);
+
     for (line, code, words) in [
         ("suspend zoe --reason stolen --case-id card --block-withdrawals --allow-no-wallet", 0, "cannot withdraw"),
         ("suspend zoe --reason asked", 0, "cannot withdraw\n  open case (shared): asked\n  open case card, blocks"),
@@ -143,6 +152,7 @@ async fn reinstatement_ends_only_one_case() {
         let ended = office.run(&format!("{line} {operator}"), code);
         assert_contains(if code == 0 { &ended.out } else { &ended.err }, &[words]);
     }
+
     assert_eq!(
         office.column(&format!("staff-records {operator}"), "case_status"),
         ["ended", "ended", "open", "blocking"]
@@ -164,8 +174,8 @@ async fn operator_who_is_also_a_cashier_seizes_chips_once() {
 
     for (line, who, code, words) in [
         ("suspend player-1 --case-id fraud --reason collusion --block-withdrawals", &operator, 0, "cannot withdraw"),
-        (seize, &operator, 2, "needs the role cashier"),
-        (seize, &platform, 2, "needs the role operator"),
+        (seize, &operator, 2, "needs the role cashier, together with the role operator"),
+        (seize, &platform, 2, "needs the role operator, together with the role cashier"),
         (seize, &both, 0, seized),
         (seize, &both, 0, seized),
         ("staff-records --csv", &both, 0, "chips_seized,player-1,,olga,collusion,once"),

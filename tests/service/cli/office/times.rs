@@ -58,6 +58,7 @@ async fn system_time_zone_is_used_and_displayed() {
     std::fs::create_dir_all(&target).expect("a target");
     std::os::unix::fs::symlink(target, &link).expect("a link");
 
+    // Each case has the value of `TZ`, the zone in the output, and whether there is a warning.
     let cases = [
         (":Asia/Tokyo", "(Asia/Tokyo)", false),
         (link.to_str().expect("text"), "(Asia/Kathmandu)", false),

@@ -66,6 +66,7 @@ fn printed_config_merges_all_sources() {
 
 #[test]
 fn serve_lists_all_config_errors_before_starting() {
+    // Each case has the configuration file, more arguments, and parts of the output.
     let table: [(&str, &[&str], &[&str]); 15] = [
         (
             "listen = 'x'\ncache-mib = 0\nlog-json = 'maybe'",
@@ -109,6 +110,7 @@ fn serve_lists_all_config_errors_before_starting() {
         assert_contains(&out, expected);
     }
 
+    // An invalid key file beside the database is part of the same list.
     let (code, out) = run_with_config("database = 'sqlite:x.db'\nlog = 'nonsense'", &["serve"], |command| {
         let folder = command.get_current_dir().expect("a folder");
         std::fs::write(folder.join("x.db.key"), "no key").expect("written");

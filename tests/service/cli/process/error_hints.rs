@@ -202,8 +202,8 @@ fn export_accepts_the_same_time_formats_as_lists() {
     run_client(LOAD);
     let hands = run_client("hands --csv --time-zone UTC").out;
     let start = hands.lines().nth(1).and_then(|hand| hand.split(',').nth(1)).expect("a start time");
-    let day = &start[..10];
-    let minute = &start[..16];
+    let day = &start[.."YYYY-MM-DD".len()];
+    let minute = &start[.."YYYY-MM-DDTHH:MM".len()];
 
     for (period, has_hand) in [
         ("--from yesterday --until now", true),

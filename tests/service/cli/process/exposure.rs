@@ -87,6 +87,7 @@ async fn health_command_reports_status_through_exit_code() {
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn serve_disables_core_dumps() {
+    const NOBODY: u32 = 65_534;
     let folder = tempfile::tempdir().expect("a folder");
     std::fs::set_permissions(folder.path(), PermissionsExt::from_mode(0o755)).expect("its mode");
     let program = folder.path().join("razz-dealer");
@@ -105,7 +106,7 @@ fn serve_disables_core_dumps() {
     // dealer must not run as root.
     let mut user = std::fs::metadata(&data_dir).expect("the folder").uid();
     if user == 0 {
-        user = 65_534;
+        user = NOBODY;
         chown(&data_dir, Some(user), Some(user)).expect("given away");
         serve.uid(user).gid(user);
     }
@@ -115,6 +116,7 @@ fn serve_disables_core_dumps() {
     let proc_path = |name: &str| format!("/proc/{}/{name}", serve.pid());
     let limits = std::fs::read_to_string(proc_path("limits")).expect("its limits");
     let core = limits.lines().find(|line| line.starts_with("Max core file size")).expect("a limit");
+    // The soft and the hard limit follow the four words of the name.
     assert_eq!(core.split_whitespace().skip(4).take(2).collect::<Vec<_>>(), ["0", "0"], "{core}");
     assert_eq!(std::fs::metadata(proc_path("environ")).expect("its environment").uid(), 0, "not its user's, {user}");
     assert_eq!(serve.terminate(), Some(0));

@@ -192,15 +192,29 @@ async fn serve_reads_options_from_environment_variables() {
     let mode = std::fs::metadata(&database).expect("the database").permissions().mode();
     assert_eq!(mode & 0o7777, 0o600, "only the owner can use the database");
 
-    let mut invalid = command(&["serve", "--listen", "127.0.0.1:0"]);
-    let invalid = invalid.env("RAZZ_MIGRATE", "maybe").output_with_timeout().expect("an end");
-    assert_eq!(invalid.status.code(), Some(2));
-    assert_contains(&String::from_utf8_lossy(&invalid.stderr), &["maybe", "--migrate", "expected 1 or 0"]);
-
     // An idle client connection must not prevent the shutdown.
     assert_eq!(serve.terminate(), Some(0));
-    std::fs::set_permissions(&key, PermissionsExt::from_mode(0o644)).expect("its mode");
+}
+
+#[test]
+fn serve_rejects_an_invalid_environment_variable() {
+    let mut serve = command(&["serve", "--listen", "127.0.0.1:0"]);
+
+    let invalid = serve.env("RAZZ_MIGRATE", "maybe").output_with_timeout().expect("an end");
+
+    assert_eq!(invalid.status.code(), Some(2));
+    assert_contains(&String::from_utf8_lossy(&invalid.stderr), &["maybe", "--migrate", "expected 1 or 0"]);
+}
+
+#[test]
+fn serve_rejects_a_key_file_that_others_can_read() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let database = folder.path().join("x.db");
+    let key = folder.path().join("deck.key");
     let path = key.display().to_string();
+    run_expecting(&["keys", "new", &path], 0);
+    std::fs::set_permissions(&key, PermissionsExt::from_mode(0o644)).expect("its mode");
+
     let args = ["serve", "--listen", "127.0.0.1:0", "--database", &sqlite_url(&database), "--key-file", &path];
     assert_contains(&run_expecting(&args, 2).err, &[&path, "0644", "chmod 600"]);
 }
@@ -228,6 +242,7 @@ async fn every_committed_call_gets_a_response_during_graceful_shutdown() {
             tokio::spawn(async move { client.wallets.deposit(request).await })
         };
 
+        // The signal arrives after the first response, while the other deposits are in flight.
         let mut calls: Vec<_> = (0..400).map(deposit).collect();
         calls.remove(0).await.expect("a call").expect("answered before the signal");
         serve.signal(signal);

@@ -93,8 +93,8 @@ fn sample_table() -> pb::Table {
     }
 }
 
-fn render(server: &Scene<'_>, width: usize, height: usize) -> String {
-    let lines = draw(server, width, height);
+fn render(scene: &Scene<'_>, width: usize, height: usize) -> String {
+    let lines = draw(scene, width, height);
     lines.iter().map(|line| line.render(width, false) + "\n").collect()
 }
 
@@ -110,6 +110,7 @@ fn assert_text_eq(found: &str, expected: &str) {
 fn wide_terminal_shows_the_full_table() {
     let table = sample_table();
     let events = ["Fifth street.", "Seat 2 bets 40.", "Seat 4 calls 40, all-in."].map(str::to_owned);
+    // Of the 42 seconds left, 30 are time bank. The other 12 have run for 1.5 seconds, and the rest is rounded up.
     let age = Duration::from_millis(1500);
 
     let expected = "\
@@ -314,21 +315,27 @@ async fn bots_refuse_to_start_if_table_is_full_or_closed() {
         request.send(&mut client).await.expect("seated");
     }
 
-    let seats = async |client: &mut Client, seat_count: i32| {
+    let set_seat_count = async |client: &mut Client, seat_count: i32| {
         let settings = Some(pb::TableSettings { seat_count, ..pb::TableSettings::default() });
         let update_mask = Some(prost_types::FieldMask { paths: vec!["seat_count".to_owned()] });
         let table_id = six_max.id.clone();
-        let request_id = format!("{seat_count} seats");
+        let request_id = format!("{seat_count} set_seat_count");
         let update = pb::UpdateTableRequest { table_id, settings, update_mask, request_id, sit_players_out: false };
         client.tables.update_table(update).await.expect("updated");
     };
     let args = ["bots", &six_max.id, "--connect", &address, "--players", "3"];
 
-    seats(&mut client, 6).await;
+    set_seat_count(&mut client, 6).await;
     let full = run(&args);
-    assert!(full.code == Some(2) && full.err.contains("is full: all 6 seats are taken"), "{}{}", full.out, full.err);
+    assert!(
+        full.code == Some(2) && full.err.contains("is full: all 6 set_seat_count are taken"),
+        "{}{}",
+        full.out,
+        full.err
+    );
 
-    seats(&mut client, 8).await;
+    // With eight seats, two of the three bots fit in.
+    set_seat_count(&mut client, 8).await;
     let bots = Process::start(&args);
     eventually("a full table", async || {
         six_max.get_table(&mut client, "").await.expect("the table").players.len() >= 8
@@ -379,6 +386,7 @@ async fn bots_and_watchers_resume_after_dealer_crash() {
     eventually("a later hand", async || std::fs::read_to_string(&output).is_ok_and(|output| output.contains(&later)))
         .await;
 
+    // The watcher has reported every hand once. 130 is the exit code after Ctrl-C.
     watch.signal("INT");
     let ended = watch.finish(TIMEOUT);
     assert_eq!(ended.code, Some(130), "{}", ended.err);
@@ -388,6 +396,7 @@ async fn bots_and_watchers_resume_after_dealer_crash() {
     assert!(output.starts_with("Seats: 1 bot-ada, 2 bot-bela, 3 bot-chen\n"), "{output}");
     assert_eq!(output.matches("Seats: ").count(), 1, "nobody has come or left");
 
+    // The bots leave, and their wallets then hold all that they deposited.
     bots.signal("INT");
     let ended = bots.finish(TIMEOUT);
     assert_eq!(ended.code, Some(0), "{}{}", ended.out, ended.err);

@@ -35,6 +35,7 @@ fn table_header_shows_currency_and_level() {
     let next_level_time = Some(prost_types::Timestamp { seconds: 60, nanos: 0 });
     let level = pb::CurrentLevel { number: 2, stakes, is_break: false, next_level_time, ..pb::CurrentLevel::default() };
     let pause = pb::CurrentLevel { stakes: None, is_break: true, ..level };
+    // Each case has the level, whether the table is closing, and the header after the table's name.
     let cases = [
         (None, true, "20/40 limit, currency cup, 5 of 8 seats taken, closing\nHand 12"),
         (Some(level), false, "100/200 limit, currency cup, 5 of 8 seats taken\nLevel 2. Level 3 begins at 1970-01-01"),

@@ -59,6 +59,7 @@ async fn log_may_grow_but_not_shrink_during_an_audit() {
     let mut db = SignedDb::with_leaves(LEAVES).await;
     let hash_until =
         |size| format!("INSERT INTO tlog_hashes VALUES (1, 0, zeroblob(32)); UPDATE tlog_head SET size = {size}");
+    // Each case has SQL that runs during the audit, and the expected findings. A stored hash covers 256 leaves.
     let cases: &[(&str, &[&str])] = &[
         (&append_leaf_sql(5), &[]),
         (&hash_until(256), &[]),

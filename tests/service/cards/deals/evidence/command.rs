@@ -44,12 +44,14 @@ fn verify_explains_its_verdict_in_plain_language() {
         dir.verify("own.json --verifier-key key", 0, &[&expected_start, &hidden, "Not proved:\n", "Add --root"]);
     assert!(output.starts_with("PROVED") && !output.contains("Summary"), "{output}");
 
+    // An auditor's file shows all cards, and `--root` must match.
     let root = forged.commitment().root();
     let opened = format!("Seat {other}, player-{other}: down {}", cards_of(&mut forged, other)[..2].join(" "));
     let output = dir.verify(&format!("audit.json --verifier-key key --root {root}"), 0, &[&opened]);
     assert!(!["??", "Your", "--root", "each card once"].iter().any(|part| output.contains(part)), "{output}");
     dir.verify(&format!("own.json --verifier-key key --root {}", "0".repeat(64)), 1, &["ROOT_MISMATCH: own.json: "]);
 
+    // Without the house's key, nothing is proved.
     let output = dir.verify("own.json", 2, &["UNCHECKED: own.json: ", "Add --verifier-key"]);
     assert!(!output.contains("PROVED") && !output.contains("Your cards"), "{output}");
     dir.verify("--proof own.json", 2, &["not a valid proof file", "leave out --proof"]);
@@ -93,6 +95,7 @@ fn verify_checks_sealed_cards_with_players_card_key() {
     beyond_deck[0].revealed.position = u8::MAX;
     let yours = format!("Your cards {} were the ones due", cards_of(&mut forged, own).join(" "));
 
+    // Each case has the cards to seal, how many of them get a path, more options, the exit code and part of the output.
     let cases = [
         (&proofs, 3, "", 0, "They are sealed, and were not opened. Add --card-key"),
         (&proofs, 3, " --card-key secret", 0, yours.as_str()),
@@ -121,7 +124,8 @@ fn verify_checks_sealed_cards_with_players_card_key() {
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn verify_accepts_multiple_files_and_folders() {
-    let (dir, (mut forged, [own, _])) = (WorkDir::new(), plain_hand());
+    let dir = WorkDir::new();
+    let (mut forged, [own, _]) = plain_hand();
     let evidence = forged.json(&viewer_in_seat(own));
     dir.write("good/card.json", card_proof_json(&forged, 0));
     dir.write("good/inner/hand.evidence", &evidence);
@@ -134,6 +138,7 @@ fn verify_accepts_multiple_files_and_folders() {
     dir.write("twin.json", forged.json(&viewer_in_seat(own)));
     let due = format!("was due to seat {own}.");
 
+    // Each case has the arguments, the exit code and parts of the output.
     let cases: [(&str, i32, &[&str]); 9] = [
         (
             "good",
@@ -158,7 +163,8 @@ fn verify_accepts_multiple_files_and_folders() {
 
 #[test]
 fn verify_prints_player_names_and_currency() {
-    let (dir, (mut forged, [own, _])) = (WorkDir::new(), plain_hand());
+    let dir = WorkDir::new();
+    let (mut forged, [own, _]) = plain_hand();
     let opening = forged.opening();
     opening.currency = Currency::new("play").expect("a currency");
     opening.dealt_in[0].name = PlayerName::new("Big C");

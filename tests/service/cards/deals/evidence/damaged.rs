@@ -58,6 +58,7 @@ fn each_change_to_evidence_gets_expected_verdict() {
 
     let not_in_log = "the file or the stored records were changed";
     let other_hand = "does not belong to this hand";
+    // Each case has the verdict, a part of its message, and the change to the file.
     let cases: [(&str, &str, Change); 30] = [
         ("PROVED", "PROVED", &|_| ()),
         ("PROVED", "PROVED", &|json| array_mut(json, "cards").clear()),
@@ -116,10 +117,11 @@ fn evidence_verifies_only_with_house_key() {
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn evidence_parser_accepts_common_encodings_and_enforces_limits() {
+    const MAX_FILE_BYTES: usize = 16 * 1024 * 1024;
     let (forged, [own, _]) = plain_hand();
     let file = forged.json(&viewer_in_seat(own));
     assert!(file.is_ascii(), "no code page can damage it");
-    // This has the dash of the signature line as it is.
+    // Unlike the original file, this form does not escape the dash that begins the signature line.
     let compact = parse_json(&file).to_string();
     let utf16 = |bytes: fn(u16) -> [u8; 2]| format!("\u{feff}{compact}").encode_utf16().flat_map(bytes).collect();
     let padded = |bytes: usize| (file.clone() + &" ".repeat(bytes - file.len())).into();
@@ -132,8 +134,9 @@ fn evidence_parser_accepts_common_encodings_and_enforces_limits() {
         (utf16(u16::to_be_bytes), "PROVED"),
         (file.replace('\n', "\r\n").into(), "PROVED"),
         (file.replace('/', "\\/").replace("salt", "\\u0073alt").into(), "PROVED"),
-        (padded(16 << 20), "PROVED"),
-        (padded((16 << 20) + 1), "UNREADABLE"),
+        (padded(MAX_FILE_BYTES), "PROVED"),
+        (padded(MAX_FILE_BYTES + 1), "UNREADABLE"),
+        // These two repeat a field, and the rest exceed the limits on values, record size and nesting.
         (file.replacen('{', "{\"\\u0063ards\": [],", 1).into(), "UNREADABLE"),
         (file.replacen("\"kind\"", "\"kind\": \"card\", \"kind\"", 1).into(), "UNREADABLE"),
         (with_records(&"\"\",".repeat(500_000)), "UNREADABLE"),

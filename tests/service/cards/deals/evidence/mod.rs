@@ -52,6 +52,7 @@ fn evidence_of_random_honest_hands_verifies() {
         }
     }
 
+    // The sample has 21 kinds of event, and each of five presets in two revisions of the rules.
     assert_eq!((events.len(), presets.len()), (21, 10), "all kinds occur: {events:?} {presets:?}");
     assert!(has_no_pot, "in some hand, all fold before there is a pot");
 }

@@ -167,6 +167,7 @@ fn grade_and_summary_name_the_flaw_of_a_hand() {
             *away = true;
         }
     }
+    // Each case has a hand, its grade and a line of the summary.
     let cases = [
         (dealt().play(Some(OTHER)), "Cut: full.", "Cuts: 1 of 1 hands"),
         (dealt().play(Some(OWN)), "Cut: full.", "  1 timed out: hand 1"),
@@ -190,6 +191,7 @@ fn grade_and_summary_take_every_receipt_into_account() {
     let reused = receipt(r#""hand_number": 2, "hand_id": "ID", "opening": "HASH""#);
     let second_opening = receipt(r#""hand_number": 2, "hand_id": "ID""#);
     let rival = receipt_without_cut(r#""hand_number": 2, "hand_id": "03030303-0303-0303-0303-030303030303""#);
+    // Each case has the receipts and parts of the output.
     let cases: [(String, &[&str]); _] = [
         (own.repeat(2), &["Cuts: 1 of 1 hands"]),
         (String::new(), &["Cut: none. You gave no receipt", "  1 none: hand 1"]),

@@ -246,6 +246,7 @@ fn opened_deck_exposes_false_up_card_in_voided_hand() {
         let mut order = *forged.secret.dealt().deck.order();
         let honest = verdict(forged.json(&Viewer::Auditor));
 
+        // The house commits to a deck in which the first up card is at the bottom instead.
         let position = forged.records[0].revealed()[0].0;
         order.swap(position.into(), 51);
         forged.secret = DeckSecret::Script { deck: Deck::new(order).expect("a deck"), salts: SaltsKey::new([5; 32]) };

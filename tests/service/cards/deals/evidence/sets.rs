@@ -132,7 +132,11 @@ fn assert_verdicts(verifier: Verifier, files: &[&str], verdicts: &[&str]) -> Str
         let prefix = format!("{word}: {index}.json");
         assert!(out.lines().any(|line| line.starts_with(&prefix)), "{prefix} from {verifier:?}:\n{out}");
     }
-    let code = verdicts.iter().find(|word| **word != "PROVED").map_or(0, |word| 1 + i32::from(*word == "UNCHECKED"));
+    let code = match verdicts.iter().find(|word| **word != "PROVED") {
+        None => 0,
+        Some(&"UNCHECKED") => 2,
+        Some(_) => 1,
+    };
     assert_eq!(ended.status.code(), Some(code), "{verifier:?}:\n{out}");
     out
 }
@@ -212,7 +216,8 @@ fn assert_warnings_are_printed(verifier: Verifier) {
 
     let key = signer(1).verifier().to_string();
     let won = format!("seat {seat} had won {won}");
-    let key = format!("signed with the key {}.\n", &key[..29]);
+    // The output shortens the key to its name and ID.
+    let key = format!("signed with the key {}.\n", &key[.."poker.example/razz/1+01234567".len()]);
     let expected = ["PROVED: 0.json\nWARNING: ", "WARNING: early time-out: record ", "0.1.0", &won, &key];
 
     let out = assert_verdicts(verifier, &[&file], &["PROVED"]);
