@@ -71,7 +71,8 @@ test("so do the pages of an empty room", async () => {
   const tab = await newTab(await room.visitor("owner"));
   await tour(tab, "empty", { room: "/", suspicious: "/suspicious", "sign-in": "/sign-in" });
   await tab.goto("/");
-  for (const [width, most] of [[375, 90], [1280, 64]]) {
+  // The header has two rows, of which the second is the menu.
+  for (const [width, most] of [[375, 90], [1280, 100]]) {
     await tab.setViewportSize({ width, height: 664 });
     const { height } = present(await tab.locator("header").boundingBox());
     assert(height <= most, `with all roles, the header is ${height} pixels high at ${width}`);
