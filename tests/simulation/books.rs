@@ -56,6 +56,7 @@ async fn books_of_random_periods_equal_the_sum_of_the_records(db: &TestDb) {
     for currency in ["", "play", "cup"] {
         let entries: Vec<_> = entries.iter().filter(|entry| entry.currency == currency).cloned().collect();
         let times: Vec<_> = entries.iter().map(|entry| entry.at).collect();
+        // Check the whole run, which lasts less than five days, and then random periods.
         check_period(&mut server.client, &entries, "a1", START..START + 5 * 24 * HOUR, ZONES[0]).await;
         for zone in ZONES.iter().cycle().take(PERIODS_PER_CURRENCY) {
             // Each edge is at the time of a record, or just after it.
@@ -78,6 +79,7 @@ fn play_for_days(seed: u64) -> Arc<MemoryStore> {
 
         let fleet = std::rc::Rc::clone(fleet);
         tokio::task::spawn_local(async move {
+            // The 40 steps are spread evenly over the records, and end before the play does.
             for (number, hours) in (1..).zip([3, 4, -2, 5].repeat(10)) {
                 while store.data().records < number * RECORDS / 45 {
                     tokio::time::sleep(STEP).await;

@@ -102,6 +102,7 @@ fn run_with_failovers(seed: u64, drops_age: bool) -> (u64, usize) {
 fn cached_table_matches_a_full_reload_after_failover() {
     for seed in 1..=support::sample::size("RAZZ_SIMULATION_FAILOVER_RUNS", 1, 5) {
         let (compared, lost) = run_with_failovers(seed, false);
+        // `CatchUpChecker` made the comparisons. This only ensures that the run had enough of them.
         assert!(compared > 100 && lost > 20, "seed {seed} has only {compared} catch-ups and {lost} lost commits");
     }
 }
@@ -109,5 +110,6 @@ fn cached_table_matches_a_full_reload_after_failover() {
 #[test]
 #[should_panic = "a caught-up table differs from a loaded one"]
 fn catch_up_checker_detects_injected_bug() {
-    run_with_failovers(1, true);
+    let (seed, drops_age) = (1, true);
+    run_with_failovers(seed, drops_age);
 }

@@ -41,6 +41,7 @@ async fn turn_is_done_only_if_no_leaves_are_left() {
     // A turn's first call finds the leaves in the queue, and its second call appends them.
     let other_dealer_appends: (u32, Change) = (1, |data| _ = data.log.append(u32::MAX));
     let leaf_is_queued: (u32, Change) = (2, |data| data.log.queue.push(Vec::new()));
+    // Each case has the number of queued leaves, the changes during the turn, and its result.
     let cases = [
         (BATCH - 1, &[][..], Progress::Done),
         (BATCH + 1, &[], Progress::Backlog),

@@ -206,6 +206,7 @@ fn concurrent_dealers_keep_invariants_under_random_faults() {
     let done = AtomicU64::new(0);
     let covered = Mutex::new(BTreeSet::new());
 
+    // Each thread takes the next seed until enough records are written. `simulate` checks the invariants.
     std::thread::scope(|scope| {
         for _ in 0..std::thread::available_parallelism().map_or(1, usize::from) {
             scope.spawn(|| {
@@ -232,6 +233,10 @@ fn concurrent_dealers_keep_invariants_under_random_faults() {
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn same_seed_reproduces_simulation_run() {
-    assert_eq!(run_all_tables(7, 3_000), run_all_tables(7, 3_000));
-    assert_ne!(run_all_tables(7, 3_000).1, run_all_tables(8, 3_000).1);
+    const RECORDS: u64 = 3_000;
+
+    let [first, repeated, other_seed] = [7, 7, 8].map(|seed| run_all_tables(seed, RECORDS));
+
+    assert_eq!(first, repeated);
+    assert_ne!(first.1, other_seed.1, "the hashes of the records");
 }

@@ -136,6 +136,7 @@ fn payment_rejected_with_expected_seq_is_never_booked_by_a_delayed_attempt() {
     for seed in first..first + support::sample::size("RAZZ_SIMULATION_PAYMENT_RUNS", 1, RUNS) {
         println!("RAZZ_SIMULATION_SEED={seed}");
         let (.., cases) = crate::simulate(seed, &|fleet, callers| {
+            // `Cashier::wake` checks each delayed attempt. One table plays beside the two cashiers.
             for number in 0..2 {
                 callers.spawn_local(run_cashier(Rc::clone(fleet), seed, number));
             }

@@ -23,11 +23,11 @@ fn context(id: &str) -> RequestContext {
 async fn retries_and_proofs_do_not_read_later_table_records() {
     let chips = |units| Chips::new(units).expect("chips");
     let store = Arc::new(MemoryStore::default());
-    let start = || {
+    let start_dealer = || {
         let shared = Arc::clone(&store);
         Dealer::new(shared, World::scripted(0, 1, 9), SealingKey::new([1; 32]), Decks::OsEntropy)
     };
-    let dealer = start();
+    let dealer = start_dealer();
 
     let stakes = Stakes::new(chips(1), chips(2), chips(10)).expect("stakes");
     let settings = Settings::new(stakes, Preset::Pokerstars.rules());
@@ -48,13 +48,14 @@ async fn retries_and_proofs_do_not_read_later_table_records() {
     }
 
     // The first dealer has the table cached, and the second has just started.
-    for dealer in [&dealer, &start()] {
+    for dealer in [&dealer, &start_dealer()] {
         let before = store.data().records_read;
         dealer.play(TABLE, &context("deal"), &deal, &Viewer::Public).await.expect("a repeat");
         let viewer = Viewer::Player(players[0].1.clone());
         dealer.card_proofs(hand, &viewer).await.expect("proofs");
 
         let read = store.data().records_read - before;
+        // Reading the toggles would take hundreds of records.
         assert!(read < 10, "{read} records were read");
     }
 }

@@ -83,6 +83,7 @@ async fn idle_table_stream_sends_heartbeats() {
     let mut watch = dealer.watch(&Viewer::Public, None).await;
     let first = watch.next().await.expect("the table");
 
+    // A heartbeat is due every 15 seconds.
     let again = timeout(Duration::from_secs(25), watch.next()).await.expect("a heartbeat").expect("an update");
 
     assert_eq!((again.place, again.events.len()), (first.place, 0));

@@ -37,6 +37,7 @@ async fn audit_detects_tampered_report(db: &TestDb) {
         TestDb::Sqlite(_) => format!("2025-06-15 (UTC) has {} chips of rake, but the hands give {rake}", rake / 2),
         TestDb::Postgres(_) => "chips of rake, but the hands give".to_owned(),
     };
+    // Each case has the SQL that tampers, and a part of every finding that it causes.
     for (change, expected) in [
         ("UPDATE report_rake SET rake = rake / 2 WHERE currency = ''", halved.as_str()),
         ("UPDATE report_rake SET rake = 0 WHERE currency = 'play' AND is_day", "in \"play\" has 0 chips"),
@@ -103,9 +104,12 @@ async fn negative_cursor_is_a_finding_until_a_dealer_rebuilds_the_reports(db: &T
 async fn concurrent_play_and_report_rebuilds_cause_no_findings(db: &TestDb) {
     // On SQLite, this fast clock gives each hand its own rows of rake sums, so the audit needs several pages to read
     // them.
+    const CLOCK_START_US: i64 = 1_000_000_000_000_000;
+    const CLOCK_STEP_US: i64 = 20 * 60 * 1_000_000;
+    const SEED: u64 = 11;
     let store = db.store().await;
-    let world = World::scripted(1_000_000_000_000_000, 1_200_000_000, 11);
-    let dealer = razz_dealer::dealer::Dealer::new(store.clone(), world, sealing_key(1), seeded_decks(11));
+    let world = World::scripted(CLOCK_START_US, CLOCK_STEP_US, SEED);
+    let dealer = razz_dealer::dealer::Dealer::new(store.clone(), world, sealing_key(1), seeded_decks(SEED));
     let server = TestServer::serve(store, dealer.into(), Into::into).await;
     let mut room = Room::open(server.client.clone(), 2).await;
 
@@ -122,6 +126,7 @@ async fn concurrent_play_and_report_rebuilds_cause_no_findings(db: &TestDb) {
         play_finished.set(true);
     };
 
+    // Audit repeatedly during the play, and once more after it.
     let audits = async {
         let mut is_last = false;
         while !is_last {

@@ -53,6 +53,7 @@ pub async fn check_all_reports(client: &mut Client) {
             for table in TABLES.iter().filter(|table| table.1 == currency).map(|table| table.0).chain([""]) {
                 check_results(client, &expected, &period, table).await;
             }
+            // Player 9 has never played.
             for (one, other) in [(1, 2), (3, 1), (3, 4), (5, 4), (1, 9)] {
                 check_pair(client, &expected, &period, &player(one), &player(other)).await;
             }

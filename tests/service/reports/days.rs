@@ -38,6 +38,7 @@ async fn report_days_end_at_local_midnight_across_clock_changes(db: &TestDb) {
     let snapshot = Snapshot::load(store, 0).await.expect("a snapshot");
     let hands =
         snapshot.scan_hands(&currency, &Period::new(None, None)).next_hands().await.expect("read").expect("hands");
+    // Each of four midnights needs four hands.
     assert!(hands.len() >= 16);
 
     for (zone, change, before, after) in CLOCK_CHANGES {
@@ -58,6 +59,7 @@ async fn report_days_end_at_local_midnight_across_clock_changes(db: &TestDb) {
             );
         }
 
+        // Replace the reports with the batch. Adding it a second time has no effect.
         let full = store.report_cursor().await.expect("a cursor");
         store.clear_reports(full.generation, full.version).await.expect("discarded");
         let empty = store.report_cursor().await.expect("a cursor");
@@ -66,6 +68,7 @@ async fn report_days_end_at_local_midnight_across_clock_changes(db: &TestDb) {
         }
 
         let offset = |seconds: i64| 60 * if seconds * 1_000_000 < change { before } else { after };
+        // The second period leaves out some hands at both ends.
         for period in [ALL_TIME, micros(expected.hands[2].end_time)..micros(expected.hands[13].end_time) + 1] {
             compare::check_rake(&mut server.client, &expected, &period, zone, &offset).await;
         }

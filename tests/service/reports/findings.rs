@@ -73,6 +73,7 @@ async fn audit_reports(db: &mut SignedDb, before: &str, meanwhile: &str) -> Verd
 #[tokio::test(flavor = "multi_thread")]
 async fn audit_names_each_difference_in_the_reports() {
     let mut db = create_db_with_reports(LEAVES).await;
+    // Each case has the SQL that tampers, and the findings. Leaf 8 is the last one that the reports have counted.
     let cases: &[(&str, &[&str])] = &[
         ("", &[]),
         (ADD_RAKE, &[RAKE_DIFFERS]),

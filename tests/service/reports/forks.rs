@@ -12,12 +12,13 @@ support::on_both_stores!(reports_are_kept_when_the_log_has_forked);
 
 async fn reports_are_kept_when_the_log_has_forked(db: &TestDb) {
     db.store().await.close().await;
+    // The leaves of the real records follow 520 placeholders.
     tamper(db, &append_leaves_sql(db, &unknown_leaves(520))).await;
     let mut server = TestServer::with_store(db.store().await).await;
     play_raked_hands(&mut server, 2).await;
     let good = wait_for_reports(&mut server.client).await;
     server.stop().await;
-    tamper(db, "CREATE TABLE sound AS SELECT * FROM tlog_leaves").await;
+    tamper(db, "CREATE TABLE intact_leaves AS SELECT * FROM tlog_leaves").await;
 
     for damage in [
         "DELETE FROM tlog_leaves WHERE n = 521",
@@ -27,7 +28,8 @@ async fn reports_are_kept_when_the_log_has_forked(db: &TestDb) {
         // A cursor with the wrong root normally makes a dealer rebuild the reports automatically.
         "DELETE FROM tlog_leaves WHERE n = 3; UPDATE report_cursor SET root = substr(root, 2)",
     ] {
-        tamper(db, &format!("DELETE FROM tlog_leaves; INSERT INTO tlog_leaves SELECT * FROM sound; {damage}")).await;
+        tamper(db, &format!("DELETE FROM tlog_leaves; INSERT INTO tlog_leaves SELECT * FROM intact_leaves; {damage}"))
+            .await;
         let mut server = TestServer::with_store(db.store().await).await;
         let address = server.address().to_string();
         let mut assert_is_kept = async || {

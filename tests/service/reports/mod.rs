@@ -35,6 +35,7 @@ async fn reports_match_export_before_and_after_rebuild(db: &TestDb) {
         wait_for_reports(&mut server.client).await;
     }
 
+    // The play must include a voided hand, a side pot, a returning player and collected rake.
     let expected = Expected::read(&mut server.client, "").await;
     assert!(expected.voided > 0 && expected.hands.iter().any(|hand| hand.pots.len() > 1));
     assert!(expected.sessions("player-3").len() > 2 && expected.books().in_house_wallet > 0);
@@ -60,15 +61,18 @@ async fn rake_report_is_consistent_across_pages(db: &TestDb) {
         server.client.reports.get_rake_report(request).await.map(tonic::Response::into_inner)
     };
 
+    // A page size of 0 selects the default, which holds all rows.
     let whole = fetch_page(0, "").await.expect("all");
     let first = fetch_page(1, "").await.expect("a page");
 
+    // Later pages ignore the hands that were played after the first page.
     room.play(1).await;
     assert!(wait_for_reports(&mut room.client).await.hand_count > whole.hand_count);
     let rest = fetch_page(0, &first.next_page_token).await.expect("a page");
 
     assert_eq!((&rest.rows[..], rest.total_rake, rest.coverage), (&whole.rows[1..], whole.total_rake, whole.coverage));
 
+    // A rebuild invalidates the page token.
     room.client.reports.rebuild_reports(pb::RebuildReportsRequest {}).await.expect("discarded");
     let error = fetch_page(0, &first.next_page_token).await.expect_err("the rows are gone");
     assert!(error.message().contains("start from the first page"), "{error}");
@@ -98,6 +102,7 @@ async fn error_for_invalid_report_request_lists_all_invalid_fields() {
 
     let start_time = Some(timestamp(2));
     let end_time = Some(timestamp(1));
+    // The largest page has 1,000 rows.
     let page_size = 1001;
     let [currency, page_token, table_id] = ["EUR", "p00", "Main"].map(str::to_owned);
     let results = pb::ListResultsRequest { start_time, end_time, table_id, currency, page_size, page_token };

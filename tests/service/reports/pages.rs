@@ -34,6 +34,7 @@ async fn play_raked_hand(server: &mut TestServer, table: &str) -> pb::Hand {
 
 async fn collecting_rake_between_pages_skips_no_table(db: &TestDb) {
     let mut server = TestServer::with_store(db.store().await).await;
+    // Twelve tables, whose IDs end in two digits.
     let tables: Vec<_> = (10..22).map(|number| format!("0198c0de-0000-7000-8000-0000000000{number}")).collect();
     let mut ends = Vec::new();
     for table in &tables {
@@ -44,7 +45,8 @@ async fn collecting_rake_between_pages_skips_no_table(db: &TestDb) {
     // Only the last three tables have hands in the period.
     let group_by = pb::RakeGrouping::Table.into();
     let mut seen = Vec::new();
-    let mut request = pb::GetRakeReportRequest { group_by, start_time: ends[9], page_size: 2, ..Default::default() };
+    let mut request =
+        pb::GetRakeReportRequest { group_by, start_time: ends[tables.len() - 3], page_size: 2, ..Default::default() };
 
     while seen.is_empty() || !request.page_token.is_empty() {
         let page = server.client.reports.get_rake_report(request.clone()).await.expect("a page").into_inner();

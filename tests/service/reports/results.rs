@@ -47,6 +47,7 @@ async fn closed_tournament_table_keeps_results_and_display_names(db: &TestDb) {
         deposit_and_sit(&mut server, TABLE, number, name).await;
     }
 
+    // Play one hand, and close the table.
     let hand = server.deal().await;
     let end = micros(server.play_out(hand).await.end_time);
     for number in 1..=4 {
@@ -54,6 +55,7 @@ async fn closed_tournament_table_keeps_results_and_display_names(db: &TestDb) {
     }
     server.client.tables.close_table(ask::close_table()).await.expect("closed");
 
+    // The results of a second table can be requested only once it exists, and only in its currency.
     let mut request = pb::ListResultsRequest { table_id: OTHER.into(), ..Default::default() };
     let error = server.client.reports.list_results(request.clone()).await.expect_err("no such table");
     assert_eq!(error.code(), tonic::Code::NotFound);
@@ -62,10 +64,12 @@ async fn closed_tournament_table_keeps_results_and_display_names(db: &TestDb) {
     let error = server.client.reports.list_results(request).await.expect_err("another currency");
     assert!(error.message().contains("the currency of the table"), "{error}");
 
+    // Player 1 moves there under a new name.
     deposit_and_sit(&mut server, OTHER, 1, "Moved").await;
 
     wait_for_reports(&mut server.client).await;
     let expected = Expected::read(&mut server.client, "cup").await;
+    // Each case has a period, a table (empty for all), and the names in the results.
     let cases: [(_, _, &[&str]); _] = [
         (ALL_TIME, TABLE, &names),
         (ALL_TIME, OTHER, &["Moved"]),
@@ -93,6 +97,7 @@ async fn results_are_consistent_across_pages(db: &TestDb) {
         server.client.reports.list_results(request).await.expect("a page").into_inner()
     };
 
+    // The first page has one row, so its token must lead to all other rows. A page size of 0 selects the default.
     let mut rest = fetch_page("", 0, "").await;
     let token = fetch_page("", 1, "").await.next_page_token;
     rest.results.remove(0);
@@ -101,6 +106,7 @@ async fn results_are_consistent_across_pages(db: &TestDb) {
     fetch_page(TABLES[0].0, 1, "").await;
     assert_eq!(fetch_page("", 0, &token).await, rest);
 
+    // Later hands change a new query, but not the rest of this one.
     room.play(1).await;
     wait_for_reports(&mut room.client).await;
     assert!(fetch_page("", 1, "").await.hand_count > rest.hand_count);
@@ -108,6 +114,7 @@ async fn results_are_consistent_across_pages(db: &TestDb) {
 }
 
 async fn reports_read_in_several_slices_count_each_row_exactly_once(db: &TestDb) {
+    const ROWS: u64 = 9_000;
     let plan = Plan { seed: 3, players: 8, hands: 50, pairs: Vec::new(), shared_hands: 0, cheating: 0.0 };
     let mut hands = plan.simulate_hands().map(|(hand, events)| Facts::from_hand(&hand, &events));
     let facts = hands.find(|it| it.chip_flows().any(|flow| flow.chips > it.small_bet)).expect("a large pot");
@@ -118,9 +125,9 @@ async fn reports_read_in_several_slices_count_each_row_exactly_once(db: &TestDb)
     let mut batch = Batch::default();
     let mut finder = QuickLossFinder::default();
     // Seven rows share each key. The first slice ends among the seat rows, and the second among the hand rows.
-    for index in 0..9000_u64 {
+    for index in 0..ROWS {
         let stamp = Stamp { index, at: Micros(index.cast_signed() / 7), table, table_seq: Seq(index / 7) };
-        if index < 4500 && index % 100 != 0 {
+        if index < ROWS / 2 && index % 100 != 0 {
             let row = SeatRow { stamp, change: SeatChange::Taken, chips: 1 };
             batch.seats.push((currency.clone(), PlayerId::new(loser).expect("an id"), row));
             finder.add_seat_change(stamp.at, table, loser, row.change, row.chips);
@@ -134,14 +141,16 @@ async fn reports_read_in_several_slices_count_each_row_exactly_once(db: &TestDb)
     let opened = db.store().await;
     let store = report_store(&*opened);
     let cursor = store.report_cursor().await.expect("a cursor");
-    assert_eq!(store.add_batch(&cursor, Head { size: 9000, ..cursor.head }, &batch).await, Ok(true));
+    assert_eq!(store.add_batch(&cursor, Head { size: ROWS, ..cursor.head }, &batch).await, Ok(true));
 
     let snapshot = Snapshot::load(store, 0).await.expect("a snapshot");
     let always = Period::new(None, None);
     for table in [None, Some(table)] {
         let total =
             snapshot.results(&snapshot.build_selection(&currency, table, &always)).await.expect("results").total;
-        assert_eq!((total.played.hands, total.bought_in, total.result + total.played.rake), (4545, 4455, 0));
+        // Each half has 4,500 rows. The first half is buy-ins of one chip, except for 45 hands.
+        assert_eq!((total.played.hands, total.bought_in), (4_500 + 45, 4_500 - 45));
+        assert_eq!(total.result + total.played.rake, 0);
     }
 
     let found = snapshot.quick_losses(&currency, &always).await.expect("a list");

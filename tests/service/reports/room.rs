@@ -85,6 +85,7 @@ impl Room {
         let deal = pb::DealRequest { table_id: table.to_owned(), ..ask::deal(number) };
         let mut hand = self.client.dealer.deal(deal).await.expect("a deal").into_inner().hand.expect("a hand");
         while let Some((seat, action)) = self.bots.choose(&view(&hand)) {
+            // Void every fifth hand after its first action.
             if number % 5 == 3 && hand.seq == 2 {
                 self.client.dealer.void_hand(ask::void(&hand.hand_id, "a test")).await.expect("voided");
                 let collect = pb::CollectRakeRequest { table_id: table.to_owned(), request_id: fresh_id() };

@@ -40,6 +40,7 @@ async fn colluding_pair_is_listed_with_its_hands(db: &TestDb) {
     let found = server.client.reports.list_suspicious_pairs(pb::ListSuspiciousPairsRequest::default()).await;
     let found = found.expect("a list").into_inner();
     let [pair] = &found.pairs[..] else { panic!("{found:?}") };
+    // The plan's first two players are the pair, and the counts are its `hands` and `shared_hands`.
     assert_eq!((&pair.player_id[..], &pair.other_player_id[..]), ("player-000", "player-001"));
     assert_eq!((found.hand_count, pair.hand_count), (1500, 500));
     let first = &pair.suspicions[0];

@@ -32,6 +32,7 @@ async fn reports_stay_correct_when_dealer_is_killed_mid_update(db: &TestDb) {
     let mut serve = db.serve();
     let mut room = Room::open(serve.client().await, 4).await;
 
+    // Each delay kills the dealer at a different point of the update.
     for millis in [1, 2, 4, 8, 16, 32] {
         room.play(1).await;
         begin_update(&room);
@@ -69,6 +70,7 @@ async fn reports_stay_correct_when_two_dealers_race_after_crash() {
     let stale = room.client.reports.get_rake_report(pb::GetRakeReportRequest::default()).await.expect("an answer");
     assert!(stale.get_ref().coverage.expect("a coverage").pending_count > 0 && stale.get_ref().hand_count == 0);
 
+    // Two new dealers start the same update, and race once the lock is released.
     serve.kill();
     let members = fleet.start_members(2, 5).await;
     for member in &members {
@@ -91,20 +93,23 @@ async fn dealer_rebuilds_only_stale_reports() {
     let url = database::url(&Database::server_url(), None, fleet.database.name());
     let change = async |sql: &str| database::run(&url, &format!("SET session_replication_role = replica; {sql}")).await;
 
+    // A cursor of an older version or of another log causes a rebuild, which removes the wrong rake.
     for cursor in ["version = 0", "root = sha256('other')", "size = size + 5"] {
         change(&format!("UPDATE report_rake SET rake = 999; UPDATE report_cursor SET {cursor}")).await;
         assert_eq!(wait_for_reports(&mut server.client).await, correct, "{cursor}");
     }
 
+    // The reports of a newer version are left alone.
     change("UPDATE report_cursor SET version = 99").await;
     let result = server.client.reports.get_rake_report(pb::GetRakeReportRequest::default()).await;
     assert_eq!(reason(&result.expect_err("too new")), "RECORD_TOO_NEW");
 
+    // A rebuild counts a hand without records as unreadable.
     change("DELETE FROM hand_records WHERE hand = (SELECT hand FROM hands ORDER BY hand LIMIT 1)").await;
     server.client.reports.rebuild_reports(pb::RebuildReportsRequest {}).await.expect("discarded");
-    let without = wait_for_reports(&mut server.client).await;
+    let rebuilt = wait_for_reports(&mut server.client).await;
     assert_eq!(
-        (without.hand_count + 1, without.coverage.expect("a coverage").unreadable_count),
+        (rebuilt.hand_count + 1, rebuilt.coverage.expect("a coverage").unreadable_count),
         (correct.hand_count, 1)
     );
 }

@@ -62,11 +62,11 @@ async fn plant_staff_records(db: &TestDb, rows: impl Iterator<Item = (&str, &str
 }
 
 /// Returns the findings and warnings of a full audit, after checking that an audit with a state file agrees.
-async fn audit(s: &TestServer) -> (Vec<String>, Vec<String>) {
+async fn audit(server: &TestServer) -> (Vec<String>, Vec<String>) {
     let scope = Scope::default();
-    let (report, ended) = check(&*s.store, &scope, &mut |_| {}).await;
+    let (report, ended) = check(&*server.store, &scope, &mut |_| {}).await;
     ended.expect("a whole audit");
-    let first = check_since(&*s.store, &scope, &Baselines::default(), Extent::New, &mut |_| {}).await.0;
+    let first = check_since(&*server.store, &scope, &Baselines::default(), Extent::New, &mut |_| {}).await.0;
     assert_eq!(first.records.findings, report.records.findings);
     (report.records.findings.iter().map(ToString::to_string).collect(), report.warnings)
 }
@@ -74,47 +74,49 @@ async fn audit(s: &TestServer) -> (Vec<String>, Vec<String>) {
 /// Starts a server whose records have the real time.
 async fn start_server(db: &TestDb) -> TestServer {
     let dealer = support::test_dealer::TestDealer::open(db, support::test_dealer::sealing_key(1)).await;
-    let mut s = TestServer::serve(dealer.store, dealer.dealer, Into::into).await;
-    s.create_table(settings(pb::RulesPreset::Club)).await;
-    s.deposit(1, 1_000).await;
-    s
+    let mut server = TestServer::serve(dealer.store, dealer.dealer, Into::into).await;
+    server.create_table(settings(pb::RulesPreset::Club)).await;
+    server.deposit(1, 1_000).await;
+    server
 }
 
 async fn audit_reports_play_inside_a_suspension(db: &TestDb) {
-    let mut s = start_server(db).await;
-    s.client.tables.take_seat(take_seat(1, 200)).await.expect("a seat");
-    s.client.tables.add_chips(add_chips(1, 10)).await.expect("chips");
-    s.client.tables.sit_out(sit_out(1)).await.expect("out");
-    s.client.tables.sit_in(sit_in(1)).await.expect("in");
-    s.client.wallets.withdraw(withdraw(1, 10)).await.expect("withdrawn");
-    let count = |lines: &[String]| lines.iter().filter(|line| FORBIDDEN.iter().any(|it| line.contains(it))).count();
+    let mut server = start_server(db).await;
+    server.client.tables.take_seat(take_seat(1, 200)).await.expect("a seat");
+    server.client.tables.add_chips(add_chips(1, 10)).await.expect("chips");
+    server.client.tables.sit_out(sit_out(1)).await.expect("out");
+    server.client.tables.sit_in(sit_in(1)).await.expect("in");
+    server.client.wallets.withdraw(withdraw(1, 10)).await.expect("withdrawn");
+    let count_forbidden =
+        |lines: &[String]| lines.iter().filter(|line| FORBIDDEN.iter().any(|it| line.contains(it))).count();
 
     // No clock explains that a suspended player is still playing.
     plant_staff_records(db, [("freeze", "", "", -1)].into_iter()).await;
-    let (findings, warnings) = audit(&s).await;
-    assert_eq!((count(&findings), count(&warnings)), (3, 1), "{findings:#?} {warnings:#?}");
+    let (findings, warnings) = audit(&server).await;
+    // The three table records are findings, and the withdrawal is a warning.
+    assert_eq!((count_forbidden(&findings), count_forbidden(&warnings)), (3, 1), "{findings:#?} {warnings:#?}");
 
-    s.client.tables.leave_seat(leave_seat(1)).await.expect("left");
+    server.client.tables.leave_seat(leave_seat(1)).await.expect("left");
     for (records, finding_count, warning_count, other) in CASES {
         plant_staff_records(db, records.iter().map(|&(kind, minutes)| (kind, "", "", minutes))).await;
-        let (findings, warnings) = audit(&s).await;
+        let (findings, warnings) = audit(&server).await;
 
         let context = format!("{records:?}: {findings:#?} {warnings:#?}");
         assert_eq!(
-            [findings.len(), count(&findings), count(&warnings)],
+            [findings.len(), count_forbidden(&findings), count_forbidden(&warnings)],
             [finding_count, finding_count, warning_count],
             "{context}"
         );
         assert!(other.is_empty() || warnings.iter().any(|warning| warning.contains(other)), "{context}");
     }
-    s.stop().await;
+    server.stop().await;
 }
 
 async fn audit_reports_a_suspended_player_who_is_still_dealt_in(db: &TestDb) {
-    let mut s = start_server(db).await;
-    s.deposit(2, 1_000).await;
+    let mut server = start_server(db).await;
+    server.deposit(2, 1_000).await;
     for number in [1, 2] {
-        s.client.tables.take_seat(take_seat(number, 200)).await.expect("a seat");
+        server.client.tables.take_seat(take_seat(number, 200)).await.expect("a seat");
     }
 
     // The suspension must begin after the buy-ins, and more than the audit's tolerance before the deal.
@@ -122,49 +124,52 @@ async fn audit_reports_a_suspended_player_who_is_still_dealt_in(db: &TestDb) {
     plant_staff_records(db, [("suspend", "", "", 0)].into_iter()).await;
     tokio::time::sleep(Duration::from_secs(6)).await;
     for _ in 0..2 {
-        let hand = s.deal().await;
-        s.play_out(hand).await;
+        let hand = server.deal().await;
+        server.play_out(hand).await;
     }
 
     let is_deal = |lines: &[String]| matches!(lines, [only] if only.contains("player-1 was dealt in"));
-    let (findings, warnings) = audit(&s).await;
+    let (findings, warnings) = audit(&server).await;
     assert!(is_deal(&findings) && warnings.is_empty(), "{findings:#?} {warnings:#?}");
 
     // A stall can explain the deals once the player has left.
-    s.client.tables.leave_seat(leave_seat(1)).await.expect("left");
-    let (findings, warnings) = audit(&s).await;
+    server.client.tables.leave_seat(leave_seat(1)).await.expect("left");
+    let (findings, warnings) = audit(&server).await;
     assert!(findings.is_empty() && is_deal(&warnings), "{findings:#?} {warnings:#?}");
-    s.stop().await;
+    server.stop().await;
 }
 
 async fn audit_reports_staff_records_with_impossible_times(db: &TestDb) {
-    let s = start_server(db).await;
-    s.dealer.log().catch_up().await.expect("hashed");
+    let server = start_server(db).await;
+    server.dealer.log().catch_up().await.expect("hashed");
     let records = [("suspend", "", "", -600), ("reinstate", "", "", -300)];
 
     let mut baselines = Baselines::default();
+    // Both records are hours old. That is suspicious only for the second, which the first audit did not see.
     for (count, is_backdated) in [(1, false), (2, true)] {
         plant_staff_records(db, records[..count].iter().copied()).await;
-        let (report, next) = check_since(&*s.store, &Scope::default(), &baselines, Extent::New, &mut |_| {}).await;
+        let (report, next) = check_since(&*server.store, &Scope::default(), &baselines, Extent::New, &mut |_| {}).await;
         assert_eq!(report.warnings.concat().contains("is before the last check"), is_backdated, "{report:#?}");
         baselines = next.expect("a whole audit").expect("baselines");
     }
 
     let infinity = if matches!(db, TestDb::Sqlite(_)) { "9223372036854775807" } else { "'infinity'" };
     db.tamper(&format!("UPDATE staff_records SET stored_at = {infinity} WHERE number = 2")).await;
-    assert_eq!(audit(&s).await.0, ["database: staff record 2 has an invalid time"]);
-    s.stop().await;
+    assert_eq!(audit(&server).await.0, ["database: staff record 2 has an invalid time"]);
+    server.stop().await;
 }
 
 async fn audit_replays_the_cases(db: &TestDb) {
-    let mut s = start_server(db).await;
+    let mut server = start_server(db).await;
     let freeze = pb::SuspendPlayerRequest { case_id: "card".to_owned(), block_withdrawals: true, ..suspend(1) };
-    s.client.staff.reinstate_player(reinstate(1)).await.expect("the shared case always exists");
-    s.client.staff.suspend_player(freeze).await.expect("suspended");
-    s.client.staff.suspend_player(suspend(1)).await.expect("suspended");
-    s.client.staff.reinstate_player(reinstate(1)).await.expect("reinstated");
-    assert_eq!(audit(&s).await, (vec![], vec![]));
+    server.client.staff.reinstate_player(reinstate(1)).await.expect("the shared case always exists");
+    server.client.staff.suspend_player(freeze).await.expect("suspended");
+    server.client.staff.suspend_player(suspend(1)).await.expect("suspended");
+    server.client.staff.reinstate_player(reinstate(1)).await.expect("reinstated");
+    assert_eq!(audit(&server).await, (vec![], vec![]));
 
+    // Each planted record follows this suspension, and comes with a part of its finding. A record has a kind, a case
+    // ID, a kind within the case, and a time in minutes from now.
     let open = ("suspend", "self", "", -2);
     for (planted, expected) in [
         (
@@ -177,8 +182,8 @@ async fn audit_replays_the_cases(db: &TestDb) {
         (("reinstate", "", "restore", -1), "has the kind `reinstate`, replay gives `restore`"),
     ] {
         plant_staff_records(db, [open, planted].into_iter()).await;
-        let (findings, _) = audit(&s).await;
+        let (findings, _) = audit(&server).await;
         assert!(matches!(&findings[..], [only] if only.contains(expected)), "{planted:?}: {findings:#?}");
     }
-    s.stop().await;
+    server.stop().await;
 }

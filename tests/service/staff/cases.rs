@@ -47,11 +47,12 @@ async fn check_records(client: &mut Client) -> Vec<(String, bool)> {
 }
 
 async fn newest_staff_record_reflects_all_open_cases(db: &TestDb) {
-    let mut s = TestServer::with_store(db.store().await).await;
-    s.seat_three(pb::RulesPreset::Club, true).await;
+    let mut server = TestServer::with_store(db.store().await).await;
+    server.seat_three(pb::RulesPreset::Club, true).await;
     let other = pb::SuspendPlayerRequest { case_id: "self".to_owned(), block_withdrawals: true, ..suspend(2) };
-    s.client.staff.suspend_player(other).await.expect("the same id for another player");
+    server.client.staff.suspend_player(other).await.expect("the same id for another player");
 
+    // Each step has a case ID, its new status, and the cases that are then open, newest first.
     // `!` marks a case that blocks withdrawals.
     let steps: [(&str, CaseStatus, &[&str]); 10] = [
         ("card", Blocking, &["card!"]),
@@ -68,37 +69,38 @@ async fn newest_staff_record_reflects_all_open_cases(db: &TestDb) {
     let label = |id: &str, blocks: bool| format!("{id}{}", if blocks { "!" } else { "" });
 
     for (id, to, expected) in steps {
-        let open = set_case_status(s.client.clone(), id, to).await.expect("changed");
+        let open = set_case_status(server.client.clone(), id, to).await.expect("changed");
         assert_eq!(open.iter().map(|it| label(&it.case_id, it.block_withdrawals)).collect::<Vec<_>>(), expected);
         assert!(open.iter().all(|it| it.reason == format!("about {}", it.case_id)), "{open:?}");
 
-        let replayed = check_records(&mut s.client).await;
+        let replayed = check_records(&mut server.client).await;
         assert_eq!(replayed.iter().map(|it| label(&it.0, it.1)).collect::<Vec<_>>(), expected);
         let list = pb::ListStaffRecordsRequest { subject: player(1), page_size: 1, ..Default::default() };
-        assert_eq!(s.client.staff.list_staff_records(list).await.expect("a page").into_inner().open_cases, open);
+        assert_eq!(server.client.staff.list_staff_records(list).await.expect("a page").into_inner().open_cases, open);
     }
 
-    let restored = s.client.staff.restore_tokens(restore(&player(1))).await.expect("restored").into_inner().record;
+    let restored = server.client.staff.restore_tokens(restore(&player(1))).await.expect("restored").into_inner().record;
     assert_eq!(restored.map(|it| it.kind()), Some(Kind::TokensRestored), "cases do not affect other records");
-    s.stop().await;
+    server.stop().await;
 }
 
 async fn suspending_player_without_wallet_requires_allow_no_wallet(db: &TestDb) {
-    let mut s = TestServer::with_store(db.store().await).await;
-    s.seat_three(pb::RulesPreset::Club, true).await;
+    let mut server = TestServer::with_store(db.store().await).await;
+    server.seat_three(pb::RulesPreset::Club, true).await;
 
-    for (number, expected) in [(4, "PLAYER_SUSPENDED"), (5, "")] {
-        assert_eq!(error_reason(s.client.staff.suspend_player(suspend(number)).await), "PLAYER_NOT_FOUND");
+    // Players 4 and 5 have no wallet. Only player 5 is reinstated before buying in.
+    for (number, is_reinstated, expected) in [(4, false, "PLAYER_SUSPENDED"), (5, true, "")] {
+        assert_eq!(error_reason(server.client.staff.suspend_player(suspend(number)).await), "PLAYER_NOT_FOUND");
         let request = pb::SuspendPlayerRequest { allow_no_wallet: true, ..suspend(number) };
-        s.client.staff.suspend_player(request).await.expect("suspended");
-        if expected.is_empty() {
-            s.client.staff.reinstate_player(reinstate(number)).await.expect("reinstated without a wallet");
+        server.client.staff.suspend_player(request).await.expect("suspended");
+        if is_reinstated {
+            server.client.staff.reinstate_player(reinstate(number)).await.expect("reinstated without a wallet");
         }
 
-        s.client.wallets.deposit(deposit(number, 200)).await.expect("a first deposit");
-        assert_eq!(error_reason(s.client.tables.take_seat(take_seat(number, 200)).await), expected);
+        server.client.wallets.deposit(deposit(number, 200)).await.expect("a first deposit");
+        assert_eq!(error_reason(server.client.tables.take_seat(take_seat(number, 200)).await), expected);
     }
-    s.stop().await;
+    server.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -129,21 +131,23 @@ async fn concurrent_case_changes_at_two_dealers_stay_consistent() {
 async fn case_ids_are_rejected_until_upgrade_from_schema_19_is_finished() {
     let db = TestDb::postgres().await;
     run(&db.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 19").await;
-    let mut s = TestServer::with_store(db.store().await).await;
-    s.seat_three(pb::RulesPreset::Club, true).await;
+    let mut server = TestServer::with_store(db.store().await).await;
+    server.seat_three(pb::RulesPreset::Club, true).await;
 
+    // Only the shared case, whose ID is empty, can be changed.
     for to in [Open, Ended, Blocking] {
-        assert_eq!(error_reason(set_case_status(s.client.clone(), "", to).await), "");
-        assert_eq!(error_reason(set_case_status(s.client.clone(), "card", to).await), "UPGRADE_NOT_FINISHED");
+        assert_eq!(error_reason(set_case_status(server.client.clone(), "", to).await), "");
+        assert_eq!(error_reason(set_case_status(server.client.clone(), "card", to).await), "UPGRADE_NOT_FINISHED");
     }
 
+    // Everything else that schema 19 supports keeps working.
     let unknown = pb::SuspendPlayerRequest { allow_no_wallet: true, ..suspend(9) };
-    s.client.staff.suspend_player(unknown).await.expect("old dealers obey this too");
-    s.client.staff.restore_tokens(restore("ann")).await.expect("another kind of staff record");
+    server.client.staff.suspend_player(unknown).await.expect("old dealers obey this too");
+    server.client.staff.restore_tokens(restore("ann")).await.expect("another kind of staff record");
     let settings = pb::TableSettings { self_service: true, ..Default::default() };
-    s.client.tables.update_table(update(settings, &["self_service"])).await.expect("record format 5");
+    server.client.tables.update_table(update(settings, &["self_service"])).await.expect("record format 5");
 
     assert_eq!(support::command::run(&["migrate", "--finish", "--database", &db.url()]).code, Some(0));
-    assert_eq!(set_case_status(s.client.clone(), "card", Open).await.expect("a second case").len(), 2);
-    s.stop().await;
+    assert_eq!(set_case_status(server.client.clone(), "card", Open).await.expect("a second case").len(), 2);
+    server.stop().await;
 }

@@ -13,14 +13,16 @@ use crate::api::calls::{change, check_all, invalid_field, read, refusal};
 support::on_both_stores!(each_valid_staff_request_is_recorded_once);
 
 async fn each_valid_staff_request_is_recorded_once(db: &TestDb) {
-    let mut s = TestServer::with_store(db.store().await).await;
-    s.seat_three(pb::RulesPreset::Club, true).await;
+    let mut server = TestServer::with_store(db.store().await).await;
+    server.seat_three(pb::RulesPreset::Club, true).await;
+    // Three valid requests, of which the first is sent twice.
     let first = pb::SuspendPlayerRequest { block_withdrawals: true, reason: "'); <b>=1 é".to_owned(), ..suspend(1) };
-    let record = s.client.staff.suspend_player(first.clone()).await.expect("suspended").into_inner().record;
-    assert_eq!(s.client.staff.suspend_player(first.clone()).await.expect("a repeat").into_inner().record, record);
-    s.client.staff.reinstate_player(reinstate(2)).await.expect("on record");
-    s.client.staff.restore_tokens(restore(&first.player_id)).await.expect("on record");
+    let record = server.client.staff.suspend_player(first.clone()).await.expect("suspended").into_inner().record;
+    assert_eq!(server.client.staff.suspend_player(first.clone()).await.expect("a repeat").into_inner().record, record);
+    server.client.staff.reinstate_player(reinstate(2)).await.expect("on record");
+    server.client.staff.restore_tokens(restore(&first.player_id)).await.expect("on record");
 
+    // None of these rejected requests may add a record.
     let for_player = |id: &str| pb::SuspendPlayerRequest { player_id: id.to_owned(), ..suspend(2) };
     let with_reason = |reason: &str| pb::SuspendPlayerRequest { reason: reason.to_owned(), ..suspend(2) };
     let reused = pb::SuspendPlayerRequest { block_withdrawals: false, ..first.clone() };
@@ -50,17 +52,17 @@ async fn each_valid_staff_request_is_recorded_once(db: &TestDb) {
         (change!(tables.take_seat(take_seat(1, 200))), refusal!("PLAYER_SUSPENDED")),
         (change!(wallets.withdraw(withdraw(1, 1))), refusal!("PLAYER_SUSPENDED")),
     ];
-    check_all(&mut s, rows).await;
+    check_all(&mut server, rows).await;
 
-    let all = records(&mut s.client, "").await;
+    let all = records(&mut server.client, "").await;
     let kinds: Vec<_> = all.iter().map(|record| (record.number, record.kind())).collect();
     assert_eq!(kinds, [(3, Kind::TokensRestored), (2, Kind::PlayerReinstated), (1, Kind::PlayerSuspended)]);
     assert_eq!(
         (&all[2].reason, &all[2].request_id, all[2].block_withdrawals),
         (&first.reason, &first.request_id, true)
     );
-    assert_eq!(records(&mut s.client, &first.player_id).await, [all[0].clone(), record.expect("a record")]);
-    s.stop().await;
+    assert_eq!(records(&mut server.client, &first.player_id).await, [all[0].clone(), record.expect("a record")]);
+    server.stop().await;
 }
 
 /// An older dealer would ignore these records, and so would still seat the player and accept the token.
@@ -69,8 +71,8 @@ async fn each_valid_staff_request_is_recorded_once(db: &TestDb) {
 async fn staff_requests_are_rejected_until_upgrade_finishes() {
     let db = TestDb::postgres().await;
     run(&db.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 11").await;
-    let mut s = TestServer::with_store(db.store().await).await;
-    s.seat_three(pb::RulesPreset::Club, true).await;
+    let mut server = TestServer::with_store(db.store().await).await;
+    server.seat_three(pb::RulesPreset::Club, true).await;
 
     let calls =
         [
@@ -84,10 +86,10 @@ async fn staff_requests_are_rejected_until_upgrade_finishes() {
                 &["self_service"]
             ))),
         ];
-    check_all(&mut s, calls.map(|call| (call, refusal!("UPGRADE_NOT_FINISHED", "--finish"))).into()).await;
-    assert_eq!(records(&mut s.client, "").await, []);
+    check_all(&mut server, calls.map(|call| (call, refusal!("UPGRADE_NOT_FINISHED", "--finish"))).into()).await;
+    assert_eq!(records(&mut server.client, "").await, []);
 
     assert_eq!(support::command::run(&["migrate", "--finish", "--database", &db.url()]).code, Some(0));
-    assert_eq!(error_reason(s.client.staff.suspend_player(suspend(1)).await), "");
-    s.stop().await;
+    assert_eq!(error_reason(server.client.staff.suspend_player(suspend(1)).await), "");
+    server.stop().await;
 }

@@ -18,6 +18,8 @@ use crate::identity::tokens::token_with_claims;
 
 support::on_both_stores!(revocation_rejects_older_and_undated_tokens_even_after_restart);
 
+const HOUR_SECS: i64 = 3600;
+
 async fn is_accepted(server: &AuthServer, token: &str) -> bool {
     let outcome =
         error_reason(server.client_with_token(token).await.server.get_server_info(pb::GetServerInfoRequest {}).await);
@@ -35,24 +37,27 @@ async fn accepted_token_names(server: &AuthServer, tokens: &[(&'static str, Stri
 
 async fn revocation_rejects_older_and_undated_tokens_even_after_restart(db: &TestDb) {
     let server = AuthServer::with_store(db.store().await).await;
-    let issued =
-        |iat: Value| token_with_claims(&json!({ "sub": "lobby", "iat": iat, "exp": now_micros() / 1_000_000 + 3600 }));
+    let issued_at = |iat: Value| {
+        token_with_claims(&json!({ "sub": "lobby", "iat": iat, "exp": now_micros() / 1_000_000 + HOUR_SECS }))
+    };
+    // Each token has a label. Names are case-sensitive, so "other" belongs to another caller.
     let mut tokens = vec![
-        ("old", issue_token(&signing_key(1), &[Role::Platform], "lobby", 3600)),
-        ("undated", issued(Value::Null)),
-        ("milliseconds", issued((now_micros() / 1000).into())),
-        ("other", issue_token(&signing_key(1), &[Role::Platform], "Lobby", 3600)),
+        ("old", issue_token(&signing_key(1), &[Role::Platform], "lobby", HOUR_SECS)),
+        ("undated", issued_at(Value::Null)),
+        ("milliseconds", issued_at((now_micros() / 1000).into())),
+        ("other", issue_token(&signing_key(1), &[Role::Platform], "Lobby", HOUR_SECS)),
     ];
     assert_eq!(accepted_token_names(&server, &tokens).await, "old undated milliseconds other");
 
     let mut operator = server.client(&[Role::Operator], "desk").await;
     let request = revoke("lobby");
     let record = operator.staff.revoke_tokens(request.clone()).await.expect("revoked").into_inner().record;
-    tokens.push(("new", issue_token(&signing_key(1), &[Role::Platform], "lobby", 3600)));
+    tokens.push(("new", issue_token(&signing_key(1), &[Role::Platform], "lobby", HOUR_SECS)));
     let second = record.and_then(|record| record.time).expect("a time").seconds;
-    tokens.push(("same second", issued(format!("{second}.999").parse().expect("a number"))));
+    tokens.push(("same second", issued_at(format!("{second}.999").parse().expect("a number"))));
     assert_eq!(accepted_token_names(&server, &tokens).await, "other new");
 
+    // Restoring the name brings back only the tokens without a usable date.
     operator.staff.restore_tokens(restore("lobby")).await.expect("restored");
     operator.staff.revoke_tokens(request).await.expect("a late retry");
     assert_eq!(accepted_token_names(&server, &tokens).await, "undated milliseconds other new");
@@ -94,11 +99,13 @@ async fn check_stream_continues(mut platform: Client, mut stream: Streaming<pb::
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn revocation_ends_open_calls_at_every_dealer_within_3_seconds() {
+    const UNAVAILABLE: &str = "14";
+    const UNAUTHENTICATED: &str = "16";
     let db = TestDb::postgres().await;
     let here = AuthServer::with_store(db.store().await).await;
     let there = AuthServer::with_store(db.store().await).await;
     here.deal().await;
-    let lost = issue_token(&signing_key(1), &[Role::Player], "ann", 3600);
+    let lost = issue_token(&signing_key(1), &[Role::Player], "ann", HOUR_SECS);
     let streams = [
         start_watching(here.client_with_token(&lost).await).await,
         start_watching(there.client_with_token(&lost).await).await,
@@ -109,7 +116,7 @@ async fn revocation_ends_open_calls_at_every_dealer_within_3_seconds() {
     let mut raw = RawClient::connect(there.address(), 100_000).await;
     let bearer = format!("Bearer {lost}");
     let mut held = vec![];
-    for (method, code) in [("DealerService/GetHand", "16"), ("DealerService/Act", "14")] {
+    for (method, code) in [("DealerService/GetHand", UNAUTHENTICATED), ("DealerService/Act", UNAVAILABLE)] {
         let call = raw.start_call(&format!("razz.dealer.v1.{method}"), &[("authorization", &bearer)]).await;
         held.push((call.expect("a call"), code));
     }
@@ -138,8 +145,9 @@ async fn polling_misses_no_revocations() {
     let db = TestDb::postgres().await;
     let server = AuthServer::with_store(db.store().await).await;
 
+    // First, thousands of revocations arrive at once. Then the numbers start again, as after a restore from a backup.
     for (prefix, count) in [("many", 4001), ("restored", 1)] {
-        let last = issue_token(&signing_key(1), &[Role::Player], &format!("{prefix}{count}"), 3600);
+        let last = issue_token(&signing_key(1), &[Role::Player], &format!("{prefix}{count}"), HOUR_SECS);
         let sql = format!(
             "DELETE FROM staff_records; INSERT INTO staff_records \
              SELECT n, now(), 'revoke', '{prefix}' || n, '', '', '', sha256('') FROM generate_series(1, {count}) AS n"
@@ -158,7 +166,7 @@ async fn idle_stream_ends_when_its_token_key_is_removed() {
     let publish =
         |keys: &[Value]| std::fs::write(server.key_set_path(), json!({ "keys": keys }).to_string()).expect("written");
 
-    let lost = issue_token(&signing_key(2), &[Role::Player], "ann", 3600);
+    let lost = issue_token(&signing_key(2), &[Role::Player], "ann", HOUR_SECS);
     let other_client = server.client(&[Role::Player], "bob").await;
     let bystander = start_watching(other_client).await;
     publish(&[signing_key(1).public(), signing_key(2).public()]);

@@ -62,59 +62,61 @@ async fn imitate_seizure(client: &mut Client) -> pb::Transfer {
 }
 
 async fn retry_returns_the_seizure_after_its_case_has_ended(db: &TestDb) {
-    let mut s = start_server(db).await;
-    fund_and_freeze(&mut s.client).await;
+    let mut server = start_server(db).await;
+    fund_and_freeze(&mut server.client).await;
     let request = seize(BALANCE);
 
-    let first = s.client.staff.seize_chips(request.clone()).await.expect("seized").into_inner();
-    let when_empty = s.client.staff.seize_chips(request.clone()).await.expect("a retry").into_inner();
-    s.client.staff.reinstate_player(end_case(CASE)).await.expect("reinstated");
-    let when_ended = s.client.staff.seize_chips(request.clone()).await.expect("a retry").into_inner();
+    let first = server.client.staff.seize_chips(request.clone()).await.expect("seized").into_inner();
+    let when_empty = server.client.staff.seize_chips(request.clone()).await.expect("a retry").into_inner();
+    server.client.staff.reinstate_player(end_case(CASE)).await.expect("reinstated");
+    let when_ended = server.client.staff.seize_chips(request.clone()).await.expect("a retry").into_inner();
 
     assert_eq!([&when_empty, &when_ended], [&first; 2]);
     let (record, transfer) = (first.record.expect("a record"), first.transfer.expect("a transfer"));
     assert_eq!((record.kind(), &*record.case_id), (pb::StaffRecordKind::ChipsSeized, CASE));
     assert_eq!((transfer.amount, transfer.balance, &*transfer.reference), (-BALANCE, 0, "seizure"));
     assert_eq!([&record.request_id, &transfer.request_id], [&request.request_id; 2]);
-    s.stop().await;
+    server.stop().await;
     db.reconcile().await;
 }
 
 /// Stored records depend on this hash, which `docs/audit/evidence-format.md` specifies.
 #[tokio::test]
 async fn only_the_specified_request_hash_marks_a_seizure() {
-    let mut s = TestServer::with_table(pb::RulesPreset::Club, false).await;
+    let mut server = TestServer::with_table(pb::RulesPreset::Club, false).await;
     let mut expected = Sha256::new_with_prefix("razz.request.v1");
     for field in [&b"SeizeChips"[..], b"player-1", &1_i64.to_be_bytes(), b"seizure"] {
         expected.update((field.len() as u64).to_be_bytes());
         expected.update(field);
     }
 
-    let imitation = imitate_seizure(&mut s.client).await;
-    fund_and_freeze(&mut s.client).await;
-    let seizure = s.client.staff.seize_chips(seize(1)).await.expect("seized").into_inner().transfer.expect("booked");
+    let imitation = imitate_seizure(&mut server.client).await;
+    fund_and_freeze(&mut server.client).await;
+    let seizure =
+        server.client.staff.seize_chips(seize(1)).await.expect("seized").into_inner().transfer.expect("booked");
 
     assert_eq!((imitation.seized, seizure.seized), (false, true));
     let wallet = razz_dealer::engine::PlayerId::new(&player(1)).expect("an ID");
     let key = razz_dealer::store::RequestKey { actor: "platform".to_owned(), id: seizure.request_id };
-    let row = s.store.wallet_request(&wallet, &key).await.expect("read").expect("a row");
+    let row = server.store.wallet_request(&wallet, &key).await.expect("read").expect("a row");
     assert_eq!(WalletRecord::decode(&row.bytes).expect("a record").origin.request_hash[..], expected.finalize()[..]);
-    s.stop().await;
+    server.stop().await;
 }
 
 async fn invalid_seizures_are_rejected(db: &TestDb) {
-    let mut s = start_server(db).await;
-    let paid = imitate_seizure(&mut s.client).await;
-    fund_and_freeze(&mut s.client).await;
-    s.client.wallets.deposit(pb::DepositRequest { currency: "play".into(), ..deposit(1, 1) }).await.expect("chips");
+    let mut server = start_server(db).await;
+    let paid = imitate_seizure(&mut server.client).await;
+    fund_and_freeze(&mut server.client).await;
+    let play_chip = pb::DepositRequest { currency: "play".into(), ..deposit(1, 1) };
+    server.client.wallets.deposit(play_chip).await.expect("chips");
     let [other, ended] = ["other", "ended"].map(|id| pb::SuspendPlayerRequest { case_id: id.into(), ..suspend(1) });
     for case in [&other, &ended] {
-        s.client.staff.suspend_player(case.clone()).await.expect("suspended");
+        server.client.staff.suspend_player(case.clone()).await.expect("suspended");
     }
-    s.client.staff.reinstate_player(end_case("ended")).await.expect("ended");
+    server.client.staff.reinstate_player(end_case("ended")).await.expect("ended");
     let done = seize(1);
-    s.client.staff.seize_chips(done.clone()).await.expect("seized");
-    let records_before = records(&mut s.client, "").await;
+    server.client.staff.seize_chips(done.clone()).await.expect("seized");
+    let records_before = records(&mut server.client, "").await;
 
     let edited = |edit: &dyn Fn(&mut pb::SeizeChipsRequest)| {
         let mut request = done.clone();
@@ -144,25 +146,25 @@ async fn invalid_seizures_are_rejected(db: &TestDb) {
         (read!(wallets.withdraw(same_withdrawal)), reused()),
         (change!(wallets.withdraw(withdraw(1, 1))), refusal!("PLAYER_SUSPENDED")),
     ];
-    check_all(&mut s, rows).await;
+    check_all(&mut server, rows).await;
 
-    assert_eq!(records(&mut s.client, "").await, records_before);
-    s.stop().await;
+    assert_eq!(records(&mut server.client, "").await, records_before);
+    server.stop().await;
     db.reconcile().await;
 }
 
 async fn seizure_takes_no_chips_if_its_staff_record_fails(db: &TestDb) {
-    let mut s = start_server(db).await;
-    fund_and_freeze(&mut s.client).await;
+    let mut server = start_server(db).await;
+    fund_and_freeze(&mut server.client).await;
     let stop = "CREATE TRIGGER stop BEFORE INSERT ON staff_records FOR EACH ROW";
     let postgres = format!("{stop} EXECUTE FUNCTION razz_refuse('stop')");
     change_schema(db, postgres, format!("{stop} BEGIN SELECT RAISE(ABORT, 'stop'); END")).await;
 
-    let failure = s.client.staff.seize_chips(seize(1)).await.expect_err("the trigger fails");
+    let failure = server.client.staff.seize_chips(seize(1)).await.expect_err("the trigger fails");
 
     assert!(failure.message().contains("stop"), "{failure}");
-    assert_eq!(s.balance(&player(1)).await, BALANCE);
-    s.stop().await;
+    assert_eq!(server.balance(&player(1)).await, BALANCE);
+    server.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -170,15 +172,15 @@ async fn seizure_takes_no_chips_if_its_staff_record_fails(db: &TestDb) {
 async fn seizure_is_rejected_until_upgrade_finishes() {
     let db = TestDb::postgres().await;
     run(&db.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 22").await;
-    let mut s = start_server(&db).await;
-    fund_and_freeze(&mut s.client).await;
+    let mut server = start_server(&db).await;
+    fund_and_freeze(&mut server.client).await;
 
-    let before = error_reason(s.client.staff.seize_chips(seize(BALANCE)).await);
+    let before = error_reason(server.client.staff.seize_chips(seize(BALANCE)).await);
     assert_eq!(support::command::run(&["migrate", "--finish", "--database", &db.url()]).code, Some(0));
-    let after = error_reason(s.client.staff.seize_chips(seize(BALANCE)).await);
+    let after = error_reason(server.client.staff.seize_chips(seize(BALANCE)).await);
 
     assert_eq!([before, after], ["UPGRADE_NOT_FINISHED", ""]);
-    s.stop().await;
+    server.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -218,23 +220,23 @@ async fn withdrawals_that_race_with_seizures_on_two_dealers_stay_blocked() {
 #[ignore = "needs Postgres: tests/run"]
 async fn seizure_is_rejected_if_its_case_ends_during_the_commit() {
     let db = TestDb::postgres().await;
-    let mut s = start_server(&db).await;
-    fund_and_freeze(&mut s.client).await;
-    s.client.staff.suspend_player(suspend(1)).await.expect("a case that stays open");
+    let mut server = start_server(&db).await;
+    fund_and_freeze(&mut server.client).await;
+    server.client.staff.suspend_player(suspend(1)).await.expect("a case that stays open");
     let mut holder = PgConnection::connect(&db.url()).await.expect("a connection");
     sqlx::raw_sql("BEGIN; SELECT FROM wallets FOR UPDATE").execute(&mut holder).await.expect("locked");
 
-    let mut staff = s.client.staff.clone();
+    let mut staff = server.client.staff.clone();
     let seizure = tokio::spawn(async move { error_reason(staff.seize_chips(seize(1)).await) });
     eventually("the seizure to wait", async || {
         let sql = "SELECT FROM pg_locks WHERE NOT granted AND pg_backend_pid() = ANY (pg_blocking_pids(pid))";
         !sqlx::query(sql).fetch_all(&mut holder).await.expect("locks").is_empty()
     })
     .await;
-    s.client.staff.reinstate_player(end_case(CASE)).await.expect("ended");
+    server.client.staff.reinstate_player(end_case(CASE)).await.expect("ended");
     holder.close().await.expect("unlocked");
 
     assert_eq!(seizure.await.expect("joined"), "FIELD_INVALID");
-    assert_eq!(s.balance(&player(1)).await, BALANCE);
-    s.stop().await;
+    assert_eq!(server.balance(&player(1)).await, BALANCE);
+    server.stop().await;
 }

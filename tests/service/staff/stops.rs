@@ -17,10 +17,10 @@ on_both_stores!(
 );
 
 async fn serve_three_players(db: &TestDb) -> TestServer {
-    let mut s = TestServer::with_store(db.store().await).await;
-    s.seat_three(pb::RulesPreset::Club, true).await;
-    s.deposit(4, 1_000).await;
-    s
+    let mut server = TestServer::with_store(db.store().await).await;
+    server.seat_three(pb::RulesPreset::Club, true).await;
+    server.deposit(4, 1_000).await;
+    server
 }
 
 fn recover(db: &TestDb, options: &[&str]) -> RunOutput {
@@ -28,37 +28,37 @@ fn recover(db: &TestDb, options: &[&str]) -> RunOutput {
 }
 
 async fn stop_rejects_only_new_deals_and_chips(db: &TestDb) {
-    let mut s = serve_three_players(db).await;
+    let mut server = serve_three_players(db).await;
     let (dealt, seated, added) = (deal(1), take_seat(4, 100), add_chips(4, 100));
-    let hand = s.client.dealer.deal(dealt.clone()).await.expect("dealt").into_inner().hand.expect("a hand");
-    s.client.tables.take_seat(seated.clone()).await.expect("seated");
-    s.client.tables.add_chips(added.clone()).await.expect("added");
+    let hand = server.client.dealer.deal(dealt.clone()).await.expect("dealt").into_inner().hand.expect("a hand");
+    server.client.tables.take_seat(seated.clone()).await.expect("seated");
+    server.client.tables.add_chips(added.clone()).await.expect("added");
 
-    s.client.staff.stop_play(stop_play()).await.expect("stopped");
-    s.play_out(hand).await;
+    server.client.staff.stop_play(stop_play()).await.expect("stopped");
+    server.play_out(hand).await;
     let next = deal(2);
-    assert_eq!(error_reason(s.client.dealer.deal(next.clone()).await), "PLAY_STOPPED");
-    assert_eq!(error_reason(s.client.tables.add_chips(add_chips(4, 100)).await), "PLAY_STOPPED");
-    s.client.dealer.deal(dealt).await.expect("a retry");
-    s.client.tables.add_chips(added).await.expect("a retry");
+    assert_eq!(error_reason(server.client.dealer.deal(next.clone()).await), "PLAY_STOPPED");
+    assert_eq!(error_reason(server.client.tables.add_chips(add_chips(4, 100)).await), "PLAY_STOPPED");
+    server.client.dealer.deal(dealt).await.expect("a retry");
+    server.client.tables.add_chips(added).await.expect("a retry");
 
-    s.client.tables.leave_seat(leave_seat(4)).await.expect("left");
-    s.client.tables.take_seat(seated).await.expect("a retry");
-    assert_eq!(error_reason(s.client.tables.take_seat(take_seat(4, 100)).await), "PLAY_STOPPED");
-    s.deposit(4, 1).await;
-    s.client.wallets.withdraw(withdraw(4, 1_001)).await.expect("all chips");
-    s.client.staff.suspend_player(suspend(4)).await.expect("suspended");
+    server.client.tables.leave_seat(leave_seat(4)).await.expect("left");
+    server.client.tables.take_seat(seated).await.expect("a retry");
+    assert_eq!(error_reason(server.client.tables.take_seat(take_seat(4, 100)).await), "PLAY_STOPPED");
+    server.deposit(4, 1).await;
+    server.client.wallets.withdraw(withdraw(4, 1_000 + 1)).await.expect("all chips");
+    server.client.staff.suspend_player(suspend(4)).await.expect("suspended");
 
-    s.client.staff.resume_play(resume_play()).await.expect("resumed");
-    s.client.dealer.deal(next).await.expect("the same request");
-    s.stop().await;
+    server.client.staff.resume_play(resume_play()).await.expect("resumed");
+    server.client.dealer.deal(next).await.expect("the same request");
+    server.stop().await;
     db.reconcile().await;
 }
 
 async fn late_retry_of_a_stop_or_its_end_has_no_effect(db: &TestDb) {
-    let mut s = serve_three_players(db).await;
+    let mut server = serve_three_players(db).await;
     let request = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..Default::default() };
-    let mut updates = s.client.watch.watch_table(request).await.expect("a stream").into_inner();
+    let mut updates = server.client.watch.watch_table(request).await.expect("a stream").into_inner();
     let mut wait_for_update = async |is_stopped| loop {
         let update = updates.message().with_timeout("an update").await.expect("read").expect("an update");
         assert!(update.events.is_empty() && !format!("{update:?}").contains("incident"));
@@ -66,7 +66,7 @@ async fn late_retry_of_a_stop_or_its_end_has_no_effect(db: &TestDb) {
             break;
         }
     };
-    let staff = &mut s.client.staff;
+    let staff = &mut server.client.staff;
     let (early, stop) = (resume_play(), stop_play());
 
     staff.resume_play(early.clone()).await.expect("only a record");
@@ -83,15 +83,16 @@ async fn late_retry_of_a_stop_or_its_end_has_no_effect(db: &TestDb) {
         let request = pb::StopPlayRequest { reason: why.to_owned(), ..stop.clone() };
         assert_eq!(error_reason(staff.stop_play(request).await), expected);
     }
-    let kinds: Vec<_> = records(&mut s.client, "").await.iter().map(pb::StaffRecord::kind).collect();
+    let kinds: Vec<_> = records(&mut server.client, "").await.iter().map(pb::StaffRecord::kind).collect();
     assert_eq!(kinds, [Kind::PlayResumed, Kind::PlayStopped, Kind::PlayResumed]);
     drop(updates);
-    s.stop().await;
+    server.stop().await;
 }
 
 async fn recover_stops_play_before_a_dealer_starts(db: &TestDb) {
     serve_three_players(db).await.stop().await;
     let stop = ["--stop-play", "--request-id", "restore-1"];
+    // Each case has the options, the exit code and a part of the output. Only the last case stops play.
     for (options, code, words) in [
         (&["--void-dealt-before", "now"][..], 0, "0 voided"),
         (&["--stop-play", "--dry-run"], 0, "no stop of play was recorded"),
@@ -113,8 +114,9 @@ async fn recover_stops_play_before_a_dealer_starts(db: &TestDb) {
     client.dealer.deal(deal(1)).await.expect("dealt");
     serve.kill();
 
+    // The same request ID makes this a retry. Without an ID, it is a new stop.
     assert!(recover(db, &stop).out.starts_with("staff record 1: play goes on, because it was resumed"));
-    assert!(recover(db, &stop[..1]).out.starts_with("staff record 3: play is stopped"));
+    assert!(recover(db, &["--stop-play"]).out.starts_with("staff record 3: play is stopped"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -123,14 +125,14 @@ async fn stop_is_rejected_until_the_upgrade_finishes() {
     let db = TestDb::postgres().await;
     let downgrade = "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 21";
     database::run(&db.url(), downgrade).await;
-    let mut s = serve_three_players(&db).await;
+    let mut server = serve_three_players(&db).await;
 
-    assert_eq!(error_reason(s.client.staff.stop_play(stop_play()).await), "UPGRADE_NOT_FINISHED");
-    assert_eq!(error_reason(s.client.staff.resume_play(resume_play()).await), "UPGRADE_NOT_FINISHED");
+    assert_eq!(error_reason(server.client.staff.stop_play(stop_play()).await), "UPGRADE_NOT_FINISHED");
+    assert_eq!(error_reason(server.client.staff.resume_play(resume_play()).await), "UPGRADE_NOT_FINISHED");
     let refused = recover(&db, &["--stop-play"]);
     assert!(refused.code == Some(2) && refused.err.contains("migrate --finish"), "{}", refused.err);
 
     assert_eq!(run(&["migrate", "--finish", "--database", &db.url()]).code, Some(0));
-    s.client.staff.stop_play(stop_play()).await.expect("stopped");
-    s.stop().await;
+    server.client.staff.stop_play(stop_play()).await.expect("stopped");
+    server.stop().await;
 }

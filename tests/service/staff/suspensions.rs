@@ -105,6 +105,7 @@ impl ScriptRunner<'_> {
             ),
             "reinstate" => send!(staff.reinstate_player(reinstate(who)), case_id = case_id.into()),
             "deposit" => send!(wallets.deposit(deposit(who, 5000)), currency = currency),
+            // The wallet has 4,000 chips after one "deposit" and one "sit".
             "fill" => send!(wallets.deposit(deposit(who, Chips::MAX.units() - 4000)), currency = currency),
             "withdraw" => send!(wallets.withdraw(withdraw(who, 10)), currency = currency),
             "sit" => send!(tables.take_seat(take_seat(who, 1000)), table_id = table_id, seat = 0),
@@ -138,6 +139,7 @@ impl ScriptRunner<'_> {
 async fn suspension_restricts_player_at_cash_and_tournament_tables(db: &TestDb) {
     let mut server = TestServer::with_store(db.store().await).await;
 
+    // Each script has its own player. Players 1 and 2 are the opponents.
     for (number, script) in (10..).zip(SCRIPTS) {
         let mut runner = ScriptRunner { server: &mut server, number, table_id: String::new() };
         assert_eq!(runner.call(number, "deposit", fresh_id()).await, "");

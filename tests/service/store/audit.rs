@@ -14,6 +14,7 @@ use tokio::task::JoinSet;
 use super::{SharedStore, read_all_pages};
 
 pub(super) async fn audit_queries_return_all_table_and_hand_records(store: SharedStore) {
+    const MINUTE_US: i64 = 60_000_000;
     let begun = World::system().now();
     let mut model = Model::with_played_hand(&*store, 1).await;
     let mut expected = vec![results(model.table.hand())];
@@ -25,8 +26,9 @@ pub(super) async fn audit_queries_return_all_table_and_hand_records(store: Share
     // The last hand is open.
     expected.push(Vec::new());
 
-    let is_recent = |stored_at: Micros| (stored_at.0 - begun).abs() < 60_000_000;
+    let is_recent = |stored_at: Micros| (stored_at.0 - begun).abs() < MINUTE_US;
     for limit in 1..=4 {
+        // Replaying the table's records gives the model's state.
         let records = read_all_pages(
             limit,
             |stored: &StoredRecord| stored.record.seq,
@@ -41,6 +43,7 @@ pub(super) async fn audit_queries_return_all_table_and_hand_records(store: Share
         assert_eq!(requests, ["create", "sit 1", "sit 2"].map(request_key));
         assert!(records.iter().all(|stored| is_recent(stored.stored_at)));
 
+        // Replaying the hands on top of that gives the model's chips.
         let hands = read_all_pages(
             limit,
             |hand: &AuditedHand| hand.number,
@@ -64,6 +67,7 @@ pub(super) async fn audit_queries_return_all_table_and_hand_records(store: Share
 
 pub(super) async fn wallets_are_listed_in_player_order(store: SharedStore) {
     let mut expected = Vec::new();
+    // The tables are created out of order. Each player's whole deposit goes to their seat.
     for number in [12, 3, 1] {
         let model = Model::with_players(&*store, number, &[100, 100]).await;
         expected.extend(model.wallets.into_values());
@@ -92,6 +96,7 @@ pub(super) async fn large_sums_are_exact(store: SharedStore) {
     let model = Model::new(&*store, 0).await;
 
     let mut callers = JoinSet::new();
+    // Each of 100 concurrent callers fills every 100th wallet.
     for first in 1..=100 {
         let store = Arc::clone(&store);
         let mut model = model.clone();

@@ -45,14 +45,15 @@ const RACES: [(&str, BuildCommit); 6] = [
 ];
 
 pub(super) async fn exactly_one_conflicting_commit_succeeds(store: SharedStore) {
+    const RACERS: u32 = 16;
     for (number, (what, make)) in (1..).zip(RACES) {
         let mut model = Model::with_players(&*store, number, &[100, 100]).await;
         model.commit(&*store, model.deposit(1, "more", 100)).await.expect("deposited");
-        if number > 4 {
+        if matches!(what, "act" | "end") {
             model.commit(&*store, model.deal("deal first")).await.expect("dealt");
         }
 
-        let commits = (0..16).map(|racer| make(&model, &format!("{what} {racer}"))).collect();
+        let commits = (0..RACERS).map(|racer| make(&model, &format!("{what} {racer}"))).collect();
         let won = race_commits(&store, &model, commits, &[StoreError::Conflict]).await;
         model.apply(&won);
 
@@ -61,7 +62,7 @@ pub(super) async fn exactly_one_conflicting_commit_succeeds(store: SharedStore) 
 
     // Race different kinds of command for the same sequence number.
     let mut model = Model::with_open_hand(&*store, 99).await;
-    let commits = (0..16).map(|racer| if racer % 2 == 0 { model.act("a") } else { model.void("v") }).collect();
+    let commits = (0..RACERS).map(|racer| if racer % 2 == 0 { model.act("a") } else { model.void("v") }).collect();
     let won = race_commits(&store, &model, commits, &[StoreError::Conflict]).await;
     model.apply(&won);
     assert_matches_model(&*store, &model).await;
@@ -71,6 +72,7 @@ pub(super) async fn concurrent_duplicate_request_commits_once(store: SharedStore
     let mut model = Model::with_players(&*store, 1, &[100, 100]).await;
     for round in 0..40 {
         let id = format!("round {round}");
+        // Two different commands share the ID: at the table in even rounds, and in a wallet in odd ones.
         let commits = if round % 2 == 0 {
             vec![model.sit_out(1, &id), model.sit_out(2, &id)]
         } else {
@@ -87,20 +89,23 @@ pub(super) async fn concurrent_duplicate_request_commits_once(store: SharedStore
 
 /// In each round, all tables send one command concurrently. Most of the commands must be rejected.
 pub(super) async fn rejected_commit_does_not_affect_concurrent_commits(store: SharedStore) {
+    /// Each table sends each kind of command once.
+    const KINDS_OF_COMMAND: usize = 7;
+    const MORE_THAN_BALANCE: i64 = 5_000;
     let mut models = Vec::new();
     for number in 0..35 {
         models.push(Model::with_open_hand(&*store, number).await);
     }
 
-    for round in 0..7 {
+    for round in 0..KINDS_OF_COMMAND {
         let mut sent = JoinSet::new();
         for (number, model) in models.iter().enumerate() {
             let id = format!("round {round}");
-            let (commit, expected) = match (number + round) % 7 {
+            let (commit, expected) = match (number + round) % KINDS_OF_COMMAND {
                 0 => (model.act(&id), Ok(())),
                 1 => (model.deposit(1, &id, 7), Ok(())),
-                2 => (model.withdraw(1, &id, 5_000), Err(StoreError::BalanceTooLow)),
-                3 => (model.add_chips(1, &id, 5_000), Err(StoreError::BalanceTooLow)),
+                2 => (model.withdraw(1, &id, MORE_THAN_BALANCE), Err(StoreError::BalanceTooLow)),
+                3 => (model.add_chips(1, &id, MORE_THAN_BALANCE), Err(StoreError::BalanceTooLow)),
                 4 => (model.sit_out(1, "create"), Err(StoreError::DuplicateRequest)),
                 5 => (with_extra_chip(model.void(&id)), Err(StoreError::Corrupt(String::new()))),
                 _ => (with_stale_seq(model.act(&id)), Err(StoreError::Conflict)),
@@ -111,8 +116,12 @@ pub(super) async fn rejected_commit_does_not_affect_concurrent_commits(store: Sh
         }
 
         for (number, outcome, commit, expected) in sent.join_all().await {
-            let same = matches!((&outcome, &expected), (Err(StoreError::Corrupt(_)), Err(StoreError::Corrupt(_))));
-            assert!(same || outcome == expected, "table {number} in round {round}: {outcome:?}, not {expected:?}");
+            let both_corrupt =
+                matches!((&outcome, &expected), (Err(StoreError::Corrupt(_)), Err(StoreError::Corrupt(_))));
+            assert!(
+                both_corrupt || outcome == expected,
+                "table {number} in round {round}: {outcome:?}, not {expected:?}"
+            );
             if outcome.is_ok() {
                 models[number].apply(&commit);
             }
@@ -184,6 +193,7 @@ pub(super) async fn paging_skips_no_transfer_during_concurrent_writes(store: Sha
     let of_table = TransferQuery::all(TransferScope::Table(model.id));
     let mut after = Seq(0);
     let mut seen = 0;
+    // Each of the eight players has one buy-in, and one transfer per round.
     while seen < 8 * (ROUNDS + 1) {
         // Poll without a pause, so that reads overlap the commits.
         let next_page = async {

@@ -30,9 +30,10 @@ async fn list_wallets(store: &dyn Store, filter: &WalletFilter, limit: usize) ->
 }
 
 pub(super) async fn each_currency_balances_separately(store: SharedStore) {
+    // In each currency, a table plays a hand, its rake is collected, and player 1 leaves.
     let mut models = Vec::new();
-    let longest = "z".repeat(40);
-    for (number, name) in (1..).zip(["", "cup", &longest]) {
+    let longest_name = "z".repeat(40);
+    for (number, name) in (1..).zip(["", "cup", &longest_name]) {
         let stack = 100 * i64::from(number);
         let mut model = Model::with_players_in(&*store, number, currency(name), &[stack, stack]).await;
 
@@ -58,12 +59,14 @@ pub(super) async fn each_currency_balances_separately(store: SharedStore) {
         let at_table = TransferQuery::all(TransferScope::Table(model.id));
         let listed = store.transfers(&at_table, None, 9).await.expect("transfers");
         let sides: Vec<_> = listed.into_iter().map(|one| (one.transfer.player, one.transfer.currency)).collect();
+        // The transfers are two buy-ins, the rake and the cash-out.
         let owners = [model.player(1), model.player(2), player(HOUSE), model.player(1)];
         assert_eq!(sides, owners.map(|owner| (owner, currency.clone())));
     }
 }
 
 pub(super) async fn transfer_across_currencies_is_rejected(store: SharedStore) {
+    // Each case has the currency of the table, and that of the wallet.
     for (number, (at_table, other)) in (1..).zip([("", "cup"), ("cup", ""), ("cup", "play")]) {
         let mut model = Model::with_players_in(&*store, number, currency(at_table), &[100, 100]).await;
         model.commit(&*store, model.deal("deal")).await.expect("dealt");
@@ -72,6 +75,7 @@ pub(super) async fn transfer_across_currencies_is_rejected(store: SharedStore) {
         deposit(&*store, &model.player(1).wallet_key(&currency(other)), "other", 50).await;
 
         for commit in [model.add_chips(1, "a", 5), model.leave(1, "b"), model.change("c", &TableCommand::CollectRake)] {
+            // Redirect the command's transfer to the same owner's wallet in the other currency.
             let Commit::Table(mut change) = commit else { panic!("not a change") };
             let moved = change.transfer.take().expect("chips");
             let (_, found) = store.wallet(&moved.transfer.player.wallet_key(&currency(other))).await.expect("a wallet");
@@ -87,6 +91,7 @@ pub(super) async fn transfer_across_currencies_is_rejected(store: SharedStore) {
 }
 
 pub(super) async fn wallets_are_listed_by_owner_and_by_currency(store: SharedStore) {
+    // A wallet's key is its owner, followed by a space and the currency unless that is the default one.
     let longest = format!("{} {}", "p".repeat(64), "z".repeat(40));
     let all = ["an cup", "ann", "ann cup", "ann cup-2", "ann!", "anna cup", "cup", &longest];
     // Request IDs are scoped to a wallet, so all deposits can use the same ID.
@@ -94,6 +99,7 @@ pub(super) async fn wallets_are_listed_by_owner_and_by_currency(store: SharedSto
         deposit(&*store, &parse_wallet_key(key), "first", 5).await;
     }
 
+    // Each case has a filter, and the keys that it finds. `%` and `_` must not act as SQL wildcards.
     let cases: [(WalletFilter, &[&str]); 8] = [
         (WalletFilter::All, &all),
         (WalletFilter::Owner(player("ann")), &["ann", "ann cup", "ann cup-2"]),
@@ -117,6 +123,7 @@ pub(super) async fn wallets_are_listed_by_owner_and_by_currency(store: SharedSto
 }
 
 pub(super) async fn owner_transfers_are_listed_by_time_across_currencies(store: SharedStore) {
+    // The amounts 1 to 7 identify the deposits. Deposits 3 and 6 belong to players with similar IDs.
     for (amount, key) in (1..).zip(["ann play", "ann", "anna", "ann cup", "ann", "ann! cup", "ann play"]) {
         deposit(&*store, &parse_wallet_key(key), &amount.to_string(), amount).await;
         // Give each transfer a distinct timestamp. SQLite's clock has millisecond resolution.
@@ -127,6 +134,7 @@ pub(super) async fn owner_transfers_are_listed_by_time_across_currencies(store: 
     let all = PlayerTransferQuery { owner: player("ann"), from: None, until: None, oldest_first: true };
     let listed = lists.player_transfers(&all, None, 9).await.expect("transfers");
     let time = |index: usize| Some(listed[index].stored.stored_at);
+    // Each case has a query, and the amounts that it finds.
     let cases: [(PlayerTransferQuery, &[i64]); 3] = [
         (all.clone(), &[1, 2, 4, 5, 7]),
         (PlayerTransferQuery { oldest_first: false, ..all.clone() }, &[7, 5, 4, 2, 1]),

@@ -86,11 +86,11 @@ async fn postgres_schema_rejects_mixing_currencies() {
 
     // Act as that role without needing its password.
     sqlx::raw_sql("SET SESSION AUTHORIZATION razz_dealer").execute(&mut conn).await.expect("set");
-    let two_words = "INSERT INTO tables (id, seq, hash, small_bet, seat_count, closed, currency) \
+    let currency_with_space = "INSERT INTO tables (id, seq, hash, small_bet, seat_count, closed, currency) \
                      SELECT gen_random_uuid(), 1, hash, 10, 8, false, 'a cup' FROM tables";
-    let from_outside = "INSERT INTO wallet_records (player, seq, amount, actor, request_id, hash, bytes) \
+    let deposit_by_dealer = "INSERT INTO wallet_records (player, seq, amount, actor, request_id, hash, bytes) \
                         VALUES ('p2-of-2 play', 1, 10, 'a test', 'a test', sha256(''), '')";
-    let postgres_only = [(two_words, "currency_name", ""), (from_outside, "razz_cashier", "")];
+    let postgres_only = [(currency_with_space, "currency_name", ""), (deposit_by_dealer, "razz_cashier", "")];
 
     for (attempt, expected, _) in ATTEMPTS.iter().chain(&postgres_only) {
         let mut transaction = conn.begin().await.expect("begun");

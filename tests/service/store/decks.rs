@@ -31,6 +31,7 @@ pub(super) async fn deck_is_stored_with_its_hand(store: SharedStore) {
         }
     }
 
+    // Only the two open hands need the key.
     assert_eq!(store.keys_in_use().await, Ok(vec![(models[0].key.id().to_vec(), 2)]));
 }
 

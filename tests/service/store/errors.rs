@@ -47,10 +47,11 @@ async fn only_damage_is_called_damage() {
         let error = store.wallet(&player("ann")).await.expect_err(code);
 
         let is_damage = DAMAGE.contains(&code);
+        let is_unstorable_text = ["22021", "22P05"].contains(&code);
         let is_violation = ["23502", "23514", "RZ001"].contains(&code);
         assert_eq!(error.to_string().contains("damaged"), is_damage, "{code}: {error}");
         assert_eq!(matches!(error, StoreError::Corrupt(_)), is_damage || is_violation, "{code}: {error}");
-        assert!(!(["22021", "22P05"].contains(&code) && error.is_outage()), "{code}: {error}");
+        assert!(!(is_unstorable_text && error.is_outage()), "{code}: {error}");
         assert!(error.to_string().contains("the cause"), "{code}: {error}");
     }
 }

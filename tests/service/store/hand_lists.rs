@@ -101,6 +101,7 @@ pub(super) async fn hands_are_filtered_and_listed_by_time(store: SharedStore) {
         }
     }
 
+    // `records_of` returns the hands oldest first, and skips an unknown ID.
     let ids: Vec<HandId> = known.iter().rev().map(|hand| hand.id).chain([HandId([9; 16])]).collect();
     let records = store.records_of(&ids).await.expect("records");
     assert_eq!(records.len(), known.len());
@@ -128,6 +129,7 @@ pub(super) async fn hand_pages_are_stable_when_hands_are_added(store: SharedStor
                 }
                 seen.extend(page);
 
+                // Add a hand after each page.
                 let new = deal(&*store, &mut model, names).await;
                 let request = format!("void {:?}", new.id);
                 assert_eq!(store.hands(&query, None, 1).await, Ok(vec![new.id]), "the next time, it is the first one");

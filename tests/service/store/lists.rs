@@ -32,6 +32,7 @@ pub(super) async fn tables_are_listed_by_id(store: SharedStore) {
         }
     }
 
+    // No table has this ID, which sorts between those of tables 7 and 300.
     let between = TableId([1; 16]);
     let next = store.tables(Some(between), 1).await.expect("a page").first().map(|table| table.key);
     assert_eq!(next, ids.last().copied(), "the one before need not exist");
@@ -48,7 +49,8 @@ pub(super) async fn open_hands_are_listed_and_counted(store: SharedStore) {
     first.commit(&*store, first.act("act")).await.expect("acted");
     models.sort_by_key(|model| model.id);
 
-    assert_eq!(store.in_play().await, Ok(OpenHandTotals { hands: 3, chips: 6_000 }));
+    // Three hands are still open, each between two stacks of 1,000 chips.
+    assert_eq!(store.in_play().await, Ok(OpenHandTotals { hands: 3, chips: 3 * 2 * 1_000 }));
     for limit in 1..=4 {
         let open = read_all_pages(
             limit,
@@ -65,6 +67,7 @@ pub(super) async fn open_hands_are_listed_and_counted(store: SharedStore) {
         }
     }
 
+    // The idle time grows. The check allows 5 ms for the resolution of the database's clock.
     tokio::time::sleep(Duration::from_millis(50)).await;
     let idle = store.open_hands(None, 1).await.expect("a page")[0].idle;
     assert!(idle >= Duration::from_millis(45), "{idle:?}");
@@ -73,7 +76,7 @@ pub(super) async fn open_hands_are_listed_and_counted(store: SharedStore) {
 pub(super) async fn hands_overdue_for_settlement_are_listed(store: SharedStore) {
     let mut overdue = Vec::new();
     // `settle_after_ms` is how long a hand may wait to be settled. 0 means no limit.
-    for (number, settle_after_ms) in [(1, 0), (2, 1), (3, 3_600_000), (4, 1)] {
+    for (number, settle_after_ms) in [(1, 0), (2, 1), (3, HOUR_MS), (4, 1)] {
         let mut model = Model::with_players(&*store, number, &[100, 100]).await;
         let rules = TableCommand::ChangeSettings(Settings { settle_after_ms, ..settings() }.into());
         model.commit(&*store, model.change("rules", &rules)).await.expect("changed");
@@ -101,8 +104,8 @@ async fn check_idle_tables(store: SharedStore) {
     for (number, (leaves, closed, deals)) in (1..).zip(cases) {
         let mut model = Model::with_players(&*store, number, &[100, 100]).await;
         let deal_after_ms = deals.then_some(0);
-        let alone = TableCommand::ChangeSettings(TableSettings { deal_after_ms, ..settings().into() });
-        model.commit(&*store, model.change("alone", &alone)).await.expect("changed");
+        let auto_deal = TableCommand::ChangeSettings(TableSettings { deal_after_ms, ..settings().into() });
+        model.commit(&*store, model.change("auto_deal", &auto_deal)).await.expect("changed");
 
         model.commit(&*store, model.deal("deal")).await.expect("dealt");
         if leaves {
@@ -116,7 +119,9 @@ async fn check_idle_tables(store: SharedStore) {
 
         let early = store.idle_tables(None, 10).await.expect("a list");
         assert!(!early.contains(&model.id), "its dealer may still be there");
-        idle.extend((leaves || deals && !closed).then_some(model.id));
+        if leaves || (deals && !closed) {
+            idle.push(model.id);
+        }
     }
 
     // Each case says whether the table frees seats, and whether the hand in which a player loses all their chips has
@@ -132,15 +137,19 @@ async fn check_idle_tables(store: SharedStore) {
         model.play_out(&*store).await;
         if has_ended {
             let Commit::End(mut end) = model.settle("settle") else { panic!("not an end") };
+            // Whatever the cards were, the first player wins both stacks.
             for (result, won) in end.results.iter_mut().zip([40, 0]) {
                 (result.put_in, result.won, result.rake) = (chips(20), chips(won), chips(0));
             }
             store.commit(model.epoch, Commit::End(end)).await.expect("settled");
         }
 
-        idle.extend((frees_seats && has_ended).then_some(model.id));
+        if frees_seats && has_ended {
+            idle.push(model.id);
+        }
     }
 
+    // A table counts as idle two seconds after its last record.
     tokio::time::sleep(Duration::from_millis(2_100)).await;
     for limit in 1..=4 {
         let found =

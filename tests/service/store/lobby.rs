@@ -122,12 +122,9 @@ pub(super) async fn lobby_lists_matching_tables_newest_first(store: SharedStore)
         assert_eq!(table.created_at, created_at);
     }
 
+    let newest_first: Vec<u16> = TABLES.iter().rev().map(|known| known.number).collect();
     for limit in 1..=8 {
-        assert_eq!(
-            table_numbers(&list_lobby(&*store, &all, limit).await),
-            [3, 6, 4, 1, 7, 2, 5],
-            "in pages of {limit}"
-        );
+        assert_eq!(table_numbers(&list_lobby(&*store, &all, limit).await), newest_first, "in pages of {limit}");
     }
 
     for filter in filter_combinations() {
@@ -143,6 +140,7 @@ pub(super) async fn lobby_lists_matching_tables_newest_first(store: SharedStore)
     }
 }
 
+/// Returns the number of each table, which the model puts into the first two bytes of its ID.
 fn table_numbers(listed: &[LobbyRow]) -> Vec<u16> {
     listed.iter().map(|row| u16::from_be_bytes([row.key.1.0[0], row.key.1.0[1]])).collect()
 }
@@ -163,6 +161,7 @@ pub(super) async fn lobby_pages_are_stable_when_tables_are_added(store: SharedSt
     for limit in [1, 2, 5] {
         let before = list_lobby(&*store, &open, 50).await;
         let mut seen = Vec::<LobbyRow>::new();
+        // Each page size has its own range of numbers for new tables.
         let mut number = u16::try_from(100 * limit).expect("small");
         loop {
             let page = store.lobby(&open, seen.last().map(|row| row.key), limit).await.expect("a page");
@@ -171,6 +170,7 @@ pub(super) async fn lobby_pages_are_stable_when_tables_are_added(store: SharedSt
             }
             seen.extend(page);
 
+            // Add a newer table after each page.
             tokio::time::sleep(Duration::from_millis(2)).await;
             Model::with_players(&*store, number, &[]).await;
             number += 1;

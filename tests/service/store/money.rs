@@ -14,44 +14,47 @@ async fn assert_totals(store: &dyn Store, model: &Model, deposited: i128, in_wal
 
 pub(super) async fn transfers_and_hands_conserve_chips(store: SharedStore) {
     let mut model = Model::with_players(&*store, 1, &[500, 300]).await;
-    assert_totals(&*store, &model, 800, 0).await;
+    assert_totals(&*store, &model, 500 + 300, 0).await;
 
     model.commit(&*store, model.deposit(1, "in", 70)).await.expect("deposited");
     model.commit(&*store, model.withdraw(1, "out", 20)).await.expect("withdrawn");
-    assert_totals(&*store, &model, 850, 50).await;
+    let deposited = 500 + 300 + 70 - 20;
+    assert_totals(&*store, &model, deposited, 70 - 20).await;
 
     model.commit(&*store, model.add_chips(1, "add", 30)).await.expect("added");
-    assert_totals(&*store, &model, 850, 20).await;
+    let in_wallets = 70 - 20 - 30;
+    assert_totals(&*store, &model, deposited, in_wallets).await;
 
     let before = *model.table.chips();
     for (id, make) in [("void", Model::void as fn(&Model, &str) -> Commit), ("settle", Model::settle)] {
         model.commit(&*store, model.deal("deal")).await.expect("dealt");
         model.play_out(&*store).await;
-        assert_totals(&*store, &model, 850, 20).await;
+        assert_totals(&*store, &model, deposited, in_wallets).await;
         assert_eq!(*model.table.chips(), before, "an open hand moves nothing");
 
         model.commit(&*store, make(&model, id)).await.expect("ended");
-        assert_totals(&*store, &model, 850, 20).await;
+        assert_totals(&*store, &model, deposited, in_wallets).await;
         assert_eq!(*model.table.chips() == before, id == "void", "{id}");
     }
 
     let rake = i128::from(model.table.chips().rake.units());
     assert!(rake > 0);
     model.commit(&*store, model.change("rake", &TableCommand::CollectRake)).await.expect("collected");
-    assert_totals(&*store, &model, 850, 20 + rake).await;
+    assert_totals(&*store, &model, deposited, in_wallets + rake).await;
 
     for seat in [1, 2] {
         model.commit(&*store, model.leave(seat, &format!("leave {seat}"))).await.expect("left");
     }
-    assert_totals(&*store, &model, 850, 850).await;
+    assert_totals(&*store, &model, deposited, deposited).await;
 }
 
 pub(super) async fn wallet_overdraft_is_rejected(store: SharedStore) {
+    const BALANCE: i64 = 50;
     let mut model = Model::with_players(&*store, 1, &[100]).await;
-    model.commit(&*store, model.deposit(1, "more", 50)).await.expect("deposited");
+    model.commit(&*store, model.deposit(1, "more", BALANCE)).await.expect("deposited");
     let too_much = [
-        ("a withdrawal", model.withdraw(1, "a", 51)),
-        ("a buy-in", model.add_chips(1, "b", 51)),
+        ("a withdrawal", model.withdraw(1, "a", BALANCE + 1)),
+        ("a buy-in", model.add_chips(1, "b", BALANCE + 1)),
         ("a withdrawal from a wallet that was never used", model.withdraw(2, "c", 1)),
         ("a buy-in from a wallet that was never used", model.take_seat(2, "d", 1)),
     ];
@@ -62,7 +65,7 @@ pub(super) async fn wallet_overdraft_is_rejected(store: SharedStore) {
 
     // The request IDs of the rejected commands can be reused.
     model.commit(&*store, model.add_chips(1, "b", 20)).await.expect("added");
-    model.commit(&*store, model.withdraw(1, "a", 30)).await.expect("withdrawn to the last chip");
+    model.commit(&*store, model.withdraw(1, "a", BALANCE - 20)).await.expect("withdrawn to the last chip");
     assert_matches_model(&*store, &model).await;
 }
 
@@ -79,17 +82,17 @@ pub(super) async fn wallets_and_tables_cannot_exceed_chip_limit(store: SharedSto
 
 pub(super) async fn unbalanced_hand_results_are_rejected(store: SharedStore) {
     let mut model = Model::with_played_hand(&*store, 1).await;
-    let with = |change: fn(&mut razz_dealer::store::End)| {
+    let settle_with = |change: fn(&mut razz_dealer::store::End)| {
         let Commit::End(mut end) = model.settle("settle") else { panic!("not an end") };
         change(&mut end);
         Commit::End(end)
     };
     let unbalanced = [
-        ("a chip more for a player", with(|end| end.results[0].won += chips(1))),
-        ("a chip less from a player", with(|end| end.results[1].put_in -= chips(1))),
-        ("a chip more for the house", with(|end| end.results[0].rake += chips(1))),
-        ("a result left out", with(|end| end.results.truncate(1))),
-        ("no results", with(|end| end.results.clear())),
+        ("a chip more for a player", settle_with(|end| end.results[0].won += chips(1))),
+        ("a chip less from a player", settle_with(|end| end.results[1].put_in -= chips(1))),
+        ("a chip more for the house", settle_with(|end| end.results[0].rake += chips(1))),
+        ("a result left out", settle_with(|end| end.results.truncate(1))),
+        ("no results", settle_with(|end| end.results.clear())),
     ];
 
     for (what, commit) in unbalanced {

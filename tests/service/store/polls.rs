@@ -43,12 +43,15 @@ async fn deal(store: &dyn Store, number: u16, began: i64, wake_after_ms: u32) ->
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn polls_plan_only_for_the_months_of_their_hands() {
+    const DAY_MS: u32 = 86_400_000;
     let database = Database::create().await;
     let store = database.store().await;
     let lock = add_months(&database).await;
-    let old = deal(&*store, 1, LONG_AGO, 86_400_000).await;
+    let old = deal(&*store, 1, LONG_AGO, DAY_MS).await;
     let old_overdue = deal(&*store, 2, LONG_AGO + 1_000, 1).await;
     let recent = deal(&*store, 3, store.now().expect("the time").0, 1).await;
+
+    // Make every table idle for an hour, without touching the locked months.
     let backdate = "SET session_replication_role = replica; UPDATE tables SET leaving = true; \
                     UPDATE table_records SET stored_at = now() - interval '1 hour'; \
                     UPDATE hand_records SET stored_at = now() - interval '1 hour' \
@@ -57,6 +60,7 @@ async fn polls_plan_only_for_the_months_of_their_hands() {
     run(&url(&Database::server_url(), None, database.name()), backdate).await;
     let all = [old, old_overdue, recent];
 
+    // A table has moved only for a poller that has missed a record or the whole hand.
     assert_eq!(store.moved(&all).await, Ok(vec![]));
     for seen in all {
         assert_eq!(store.moved(&[SeenTable { hand_seq: Seq(0), ..seen }]).await, Ok(vec![seen.table]));

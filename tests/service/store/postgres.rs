@@ -23,6 +23,7 @@ pub(super) async fn fresh() -> (SharedStore, Database) {
 #[ignore = "needs Postgres: tests/run"]
 async fn export_position_waits_for_uncommitted_hands() {
     let (store, database) = fresh().await;
+    // One transaction takes number 1 and stays open. Another takes number 2 and commits.
     let mut slow = PgConnection::connect(&database.owner_url()).await.expect("a connection");
     let begun = "BEGIN; LOCK TABLE hand_players IN ROW EXCLUSIVE MODE; SELECT nextval('hand_ends')";
     sqlx::raw_sql(begun).execute(&mut slow).await.expect("a number");
@@ -52,18 +53,18 @@ async fn cancelled_read_keeps_its_connection() {
     let ann = PlayerId::new("ann").expect("a name");
     store.wallet(&ann).await.expect("a wallet");
 
-    let mut slow = PgConnection::connect(&database.owner_url()).await.expect("a connection");
+    let mut owner = PgConnection::connect(&database.owner_url()).await.expect("a connection");
     let sessions = "SELECT array_agg(pid ORDER BY pid) FROM pg_stat_activity WHERE datname = $1 AND usename = 'dealer'";
     let sessions = || sqlx::query_scalar::<_, Vec<i32>>(sessions).bind(database.name());
-    let before = sessions().fetch_one(&mut slow).await.expect("sessions");
+    let before = sessions().fetch_one(&mut owner).await.expect("sessions");
 
-    sqlx::raw_sql("BEGIN; LOCK TABLE wallets").execute(&mut slow).await.expect("a lock");
+    sqlx::raw_sql("BEGIN; LOCK TABLE wallets").execute(&mut owner).await.expect("a lock");
     let cancelled = tokio::time::timeout(Duration::from_millis(100), store.wallet(&ann)).await;
     assert!(cancelled.is_err(), "it waits for the lock");
-    sqlx::raw_sql("COMMIT").execute(&mut slow).await.expect("committed");
+    sqlx::raw_sql("COMMIT").execute(&mut owner).await.expect("committed");
     store.wallet(&ann).await.expect("a wallet");
 
-    assert_eq!(sessions().fetch_one(&mut slow).await.expect("sessions"), before);
+    assert_eq!(sessions().fetch_one(&mut owner).await.expect("sessions"), before);
 }
 
 #[tokio::test]
@@ -74,11 +75,11 @@ async fn closed_store_has_no_connections() {
 
     store.close().await;
 
-    let mut open = PgConnection::connect(&Database::server_url()).await.expect("a connection");
+    let mut observer = PgConnection::connect(&Database::server_url()).await.expect("a connection");
     // Postgres ends a session shortly after its connection closes, so poll the count.
     eventually("the end of all sessions", async || {
         let count = sqlx::query_scalar("SELECT count(*) FROM pg_stat_activity WHERE datname = $1");
-        let count: i64 = count.bind(database.name()).fetch_one(&mut open).await.expect("a number");
+        let count: i64 = count.bind(database.name()).fetch_one(&mut observer).await.expect("a number");
         count == 0
     })
     .await;

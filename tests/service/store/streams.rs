@@ -41,13 +41,10 @@ pub(super) async fn committed_records_can_be_read_back(store: SharedStore) {
     let table = store.table(model.id).await.expect("a table").expect("the table");
     let record = PlayedTable::read(model.id, &table.record, table.previous).expect("the next record after `previous`");
     assert_eq!(record.state, *model.table.state());
-    assert!(
-        table
-            .players
-            .iter()
-            .all(|(seat, player)| model.table.state().seats[seat].as_ref().map(|occupant| &occupant.player)
-                == player.as_ref())
-    );
+    for (seat, player) in table.players.iter() {
+        let occupant = model.table.state().seats[seat].as_ref();
+        assert_eq!(player.as_ref(), occupant.map(|occupant| &occupant.player));
+    }
     assert_eq!((table.id, table.hands, table.epoch), (model.id, 1, model.epoch));
 
     let position = store.position(model.id, Some(hand.id)).await.expect("a position").expect("the table's");
@@ -56,6 +53,8 @@ pub(super) async fn committed_records_can_be_read_back(store: SharedStore) {
 
     let stored = store.hand(hand.id).await.expect("a hand");
     assert!(stored.idle < Duration::from_mins(1), "{:?}", stored.idle);
+
+    // A reader that catches up gets exactly the records after the one that it has seen.
     if let Some(reads) = store.parts().catch_up {
         for (count, seen) in (1..).zip(&stored.records) {
             let progress = reads.read_progress(model.id, hand.id, seen.seq).await.expect("read").expect("the table's");
@@ -78,6 +77,7 @@ pub(super) async fn committed_records_can_be_read_back(store: SharedStore) {
     for other in [0, 2, u64::MAX] {
         assert_eq!(store.hand_id(model.id, other).await, Ok(None), "hand {other}");
     }
+    // The second buy-in is the table's latest record.
     assert_eq!(store.table_request(model.id, &request_key("sit 2")).await, Ok(Some(table.record)));
 }
 
@@ -113,10 +113,12 @@ fn void_with_seq_gap(model: &Model, id: &str) -> Commit {
 }
 
 pub(super) async fn stale_commit_fails_with_conflict(store: SharedStore) {
+    const CASES_BEFORE_A_HAND: u16 = 9;
+
     for (number, (what, late, other, first)) in (1..).zip(STALE_COMMANDS) {
         let mut model = Model::with_players(&*store, number, &[1_000, 1_000]).await;
         model.commit(&*store, model.deposit(1, "more", 100)).await.expect("deposited");
-        if number > 9 {
+        if number > CASES_BEFORE_A_HAND {
             model.commit(&*store, model.deal("deal")).await.expect("dealt");
         }
         let late = late(&model, "late");
@@ -149,6 +151,7 @@ pub(super) async fn hand_without_actions_settles_in_one_commit(store: SharedStor
     model.commit(&*store, Commit::Deal(deal)).await.expect("dealt and settled");
 
     assert_matches_model(&*store, &model).await;
+    // The two records are the deal and the settlement.
     assert_eq!(store.hand(model.hand.expect("a hand").id).await.expect("a hand").records.len(), 2);
     assert_eq!(store.in_play().await, Ok(OpenHandTotals::default()));
 }

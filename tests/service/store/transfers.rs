@@ -41,7 +41,7 @@ async fn create_transfers(store: &dyn Store) -> Vec<(TransferScope, Vec<Transfer
     let bought_in = of_player(100, TransferKind::BuyIn { table, seq: Seq(2), seat: seat(1) });
     let neighbour = of(first.player(2), 50, TransferKind::BuyIn { table, seq: Seq(3), seat: seat(2) });
     let added = of_player(9, TransferKind::BuyIn { table, seq: Seq(4), seat: seat(1) });
-    let left = of_player(109, TransferKind::CashOut { table, seq: Seq(6), seat: seat(1) });
+    let left = of_player(100 + 9, TransferKind::CashOut { table, seq: Seq(6), seat: seat(1) });
     let host = of(second.player(1), 70, TransferKind::BuyIn { table: other, seq: Seq(2), seat: seat(1) });
     let elsewhere = of_player(20, TransferKind::BuyIn { table: other, seq: Seq(3), seat: seat(5) });
     let deposit = of_player(100, TransferKind::Deposit);

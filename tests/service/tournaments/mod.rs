@@ -9,11 +9,12 @@ use prost_types::{Duration, Timestamp};
 use razz_dealer::client::Client;
 use razz_dealer::pb;
 use razz_dealer::world::World;
-use support::requests::{ONE_HOUR, TABLE, UNKNOWN_ID, create, deposit, get_table, settings, take_seat};
+use support::requests::{ONE_HOUR, TABLE, create, deposit, get_table, settings, take_seat};
 use support::wait::eventually;
 
-const THIRD: &str = "0198c0de-0000-7000-8000-0000000000dd";
-const TABLES: [&str; 3] = [TABLE, UNKNOWN_ID, THIRD];
+const SECOND_TABLE: &str = "0198c0de-0000-7000-8000-0000000000bb";
+const THIRD_TABLE: &str = "0198c0de-0000-7000-8000-0000000000dd";
+const TABLES: [&str; 3] = [TABLE, SECOND_TABLE, THIRD_TABLE];
 const HOUR: i64 = 3600;
 const NO_DELAY: Option<Duration> = Some(Duration { seconds: 0, nanos: 0 });
 

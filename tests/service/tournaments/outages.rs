@@ -8,14 +8,14 @@ use sqlx::{AssertSqlSafe, Connection, PgConnection, SqliteConnection, query_scal
 use support::command::ServeProcess;
 use support::on_both_stores;
 use support::relay::{Relay, host_and_port};
-use support::requests::{TABLE, UNKNOWN_ID, close_table, deal, get_table, leave_seat, pause, resume, update, void};
+use support::requests::{TABLE, close_table, deal, get_table, leave_seat, pause, resume, update, void};
 use support::test_dealer::TestDb;
 use support::wait::eventually;
 use tokio::time::sleep;
 
 use super::{
-    HOUR, TABLES, THIRD, cup_settings, fetch_table, list_tables_at_bet, now_ms, open_table, pause_state, seat_player,
-    tournament_mut, wait_for_hand,
+    HOUR, SECOND_TABLE, TABLES, THIRD_TABLE, cup_settings, fetch_table, list_tables_at_bet, now_ms, open_table,
+    pause_state, seat_player, tournament_mut, wait_for_hand,
 };
 
 on_both_stores!(
@@ -60,7 +60,8 @@ async fn pause_during_hand(hand: i32, [one, other]: &mut [Client; 2]) -> (i32, i
     for id in TABLES {
         wait_for_hand(other, id, hand).await;
     }
-    let paused = one.staff.pause_tournament(pause(THIRD)).await.expect("paused").into_inner().table.expect("a table");
+    let paused =
+        one.staff.pause_tournament(pause(THIRD_TABLE)).await.expect("paused").into_inner().table.expect("a table");
     for id in TABLES {
         let seen = fetch_table(other, id).await;
         assert_eq!((seen.level, pause_state(&seen)), (paused.level, pause_state(&paused)));
@@ -79,7 +80,7 @@ async fn play_until_second_hand(clients: &mut [Client; 2], mut settings: pb::Tab
 
     pause_during_hand(1, clients).await;
     clients[0].tables.leave_seat(leave_seat(3)).await.expect("no hand was dealt");
-    seat_player(&mut clients[1], UNKNOWN_ID, 3).await;
+    seat_player(&mut clients[1], SECOND_TABLE, 3).await;
 
     let resumed = clients[1].staff.resume_tournament(resume(TABLE)).await.expect("resumed").into_inner();
     for id in TABLES {
@@ -91,15 +92,17 @@ async fn play_until_second_hand(clients: &mut [Client; 2], mut settings: pb::Tab
 async fn tournament_tables_stay_at_the_same_level(db: &TestDb) {
     let (dealers, mut clients) = start_dealers(db, None).await;
     let began = now_ms();
-    let before = play_until_second_hand(&mut clients, cup_settings(3 * HOUR + 60, true)).await;
+    let paused_before = play_until_second_hand(&mut clients, cup_settings(3 * HOUR + 60, true)).await;
 
+    // An outage of three hours takes the tournament from level 4 back to level 1, whose small bet is 10.
     drop(dealers);
     db.tamper(BACKDATE_HEARTBEAT).await;
     let (dealers, mut clients) = start_dealers(db, None).await;
 
-    assert_eq!(list_tables_at_bet(&mut clients[1], 10).await.len(), 3);
+    assert_eq!(list_tables_at_bet(&mut clients[1], 10).await.len(), TABLES.len());
     let (level, paused_for) = pause_during_hand(2, &mut clients).await;
-    assert!((before..=now_ms() - began).contains(&(paused_for - 3000 * HOUR)), "it counts once: {paused_for}");
+    let without_outage = paused_for - 3 * HOUR * 1000;
+    assert!((paused_before..=now_ms() - began).contains(&without_outage), "it counts once: {paused_for}");
     assert_eq!(level, 1);
 
     // An outage during a pause counts as part of the pause.
@@ -107,7 +110,7 @@ async fn tournament_tables_stay_at_the_same_level(db: &TestDb) {
     db.tamper(BACKDATE_HEARTBEAT).await;
     let dealer = db.serve();
     let client = &mut dealer.client().await;
-    client.staff.resume_tournament(resume(UNKNOWN_ID)).await.expect("resumed");
+    client.staff.resume_tournament(resume(SECOND_TABLE)).await.expect("resumed");
     for id in TABLES {
         assert_eq!(wait_for_hand(client, id, 3).await.tournament_level, 1);
     }
@@ -121,13 +124,14 @@ async fn restart_restores_the_tournament_clock(db: &TestDb) {
     let settings = cup_settings(4 * HOUR + 60, true);
     let client = &mut dealer.client().await;
     assert!(open_table(client, TABLE, &settings, &[1, 2]).await.level.expect("a level").is_break);
-    open_table(client, UNKNOWN_ID, &pb::TableSettings { deal_after: None, ..settings }, &[3, 4]).await;
+    open_table(client, SECOND_TABLE, &pb::TableSettings { deal_after: None, ..settings }, &[3, 4]).await;
 
     dealer.kill();
     db.tamper(BACKDATE_HEARTBEAT).await;
     let dealer = db.serve();
     let client = &mut dealer.client().await;
 
+    // Three of the four hours were an outage, so the tournament is in its second hour.
     assert_eq!(fetch_table(client, TABLE).await.level.expect("a level").number, 2);
     assert_eq!(wait_for_hand(client, TABLE, 1).await.tournament_level, 2);
     dealer.kill();
@@ -136,7 +140,7 @@ async fn restart_restores_the_tournament_clock(db: &TestDb) {
     db.tamper("UPDATE tournament_clocks SET version = version + 1, pause_time = alive_at").await;
     let dealer = db.serve();
     let client = &mut dealer.client().await;
-    let refusal = client.dealer.deal(pb::DealRequest { table_id: UNKNOWN_ID.to_owned(), ..deal(1) }).await;
+    let refusal = client.dealer.deal(pb::DealRequest { table_id: SECOND_TABLE.to_owned(), ..deal(1) }).await;
     assert_eq!(razz_dealer::client::reason(&refusal.expect_err("paused")), "TOURNAMENT_PAUSED");
     eventually("the copy", async || pause_state(&fetch_table(client, TABLE).await).0).await;
     dealer.kill();
@@ -157,7 +161,7 @@ async fn tournament_clock_has_heartbeats_only_while_an_open_table_needs_them(db:
         assert_eq!(count_clocks(db, "alive_at IS NOT NULL").await, i64::from(is_on));
     }
 
-    let later = format!("alive_at > {}000", now_ms() + 1);
+    let later = format!("alive_at > {}", (now_ms() + 1) * 1000);
     eventually("a heartbeat", async || count_clocks(db, &later).await == 1).await;
 
     client.tables.close_table(close_table()).await.expect("closed");

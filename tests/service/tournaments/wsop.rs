@@ -3,10 +3,10 @@
 use razz_dealer::pb::HeadsUpCap::{Always, NotHeadsUp, Unspecified};
 use razz_dealer::pb::RulesPreset::Wsop;
 use razz_dealer::pb::{self, HeadsUpCap};
-use support::requests::{TABLE, UNKNOWN_ID, create, preset, settings};
+use support::requests::{TABLE, create, preset, settings};
 use support::test_server::TestServer;
 
-use super::{THIRD, cup_settings, open_table};
+use super::{SECOND_TABLE, THIRD_TABLE, cup_settings, open_table};
 
 fn wsop_heads_up_cap(table: pb::Table) -> HeadsUpCap {
     let rules = table.settings.and_then(|it| it.rules).expect("rules");
@@ -16,24 +16,29 @@ fn wsop_heads_up_cap(table: pb::Table) -> HeadsUpCap {
 
 #[tokio::test]
 async fn new_wsop_tournament_table_caps_heads_up_raises() {
-    let mut s = TestServer::start().await;
+    let mut server = TestServer::start().await;
     let cup = cup_settings(0, false);
-    let with = |cap: HeadsUpCap| {
+    let cup_with_cap = |cap: HeadsUpCap| {
         let rules = Some(pb::HouseRules { heads_up_cap: cap.into(), ..preset(Wsop) });
         pb::TableSettings { rules, ..cup.clone() }
     };
 
-    assert_eq!(wsop_heads_up_cap(open_table(&mut s.client, UNKNOWN_ID, &with(Unspecified), &[]).await), Always);
-    assert_eq!(wsop_heads_up_cap(open_table(&mut s.client, THIRD, &settings(Wsop), &[]).await), NotHeadsUp);
+    // The preset's default differs between a tournament table and a cash table.
+    assert_eq!(
+        wsop_heads_up_cap(open_table(&mut server.client, SECOND_TABLE, &cup_with_cap(Unspecified), &[]).await),
+        Always
+    );
+    assert_eq!(wsop_heads_up_cap(open_table(&mut server.client, THIRD_TABLE, &settings(Wsop), &[]).await), NotHeadsUp);
 
     // The second request must count as a retry, because an earlier version stored the same record and hash for it as
     // this version stores for the first.
-    let first = create(TABLE, with(NotHeadsUp));
-    for request in [first.clone(), pb::CreateTableRequest { settings: Some(with(Unspecified)), ..first }] {
-        let created = s.client.tables.create_table(request).await.expect("created").into_inner();
+    let first = create(TABLE, cup_with_cap(NotHeadsUp));
+    for request in [first.clone(), pb::CreateTableRequest { settings: Some(cup_with_cap(Unspecified)), ..first }] {
+        let created = server.client.tables.create_table(request).await.expect("created").into_inner();
         assert_eq!(wsop_heads_up_cap(created.table.expect("a table")), NotHeadsUp);
     }
 
+    // Each update has the requested cap, the field mask, and the table's cap afterwards.
     for (given, mask, expected) in [
         (Unspecified, "rules.max_raises", NotHeadsUp),
         (Unspecified, "rules", NotHeadsUp),
@@ -41,7 +46,7 @@ async fn new_wsop_tournament_table_caps_heads_up_raises() {
         (Unspecified, "rules", Always),
         (NotHeadsUp, "rules", NotHeadsUp),
     ] {
-        assert_eq!(wsop_heads_up_cap(s.update_table(with(given), &[mask]).await), expected, "{mask}");
+        assert_eq!(wsop_heads_up_cap(server.update_table(cup_with_cap(given), &[mask]).await), expected, "{mask}");
     }
-    s.stop().await;
+    server.stop().await;
 }

@@ -12,6 +12,7 @@ use support::wait::eventually_within;
 async fn table_keeps_dealing_when_seat_cannot_be_freed() {
     let auto_deal = TableSettings { deal_after_ms: Some(100), ..settings().into() };
     let dealer = TestDealer::with_table(&TestDb::sqlite(), auto_deal, 3).await;
+    // The fixture deposited 10,000 chips, and bought in for 500.
     let headroom = Chips::MAX.units() - (10_000 - 500);
     dealer.dealer.deposit(player(3), chips(headroom), &context()).await.expect("a full wallet");
 

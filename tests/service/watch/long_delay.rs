@@ -13,6 +13,8 @@ use support::test_dealer::{
 };
 use support::wait::WithTimeout;
 
+/// A player who has no seat.
+const SPECTATOR: u8 = 9;
 const MINUTE: i64 = 60_000_000;
 
 /// Seats two players at a table with a spectator delay of one hour. The returned store lets the test move the
@@ -30,11 +32,11 @@ async fn spectator_who_takes_seat_skips_delay_even_with_many_updates_queued() {
     let db = TestDb::postgres().await;
     let (dealer, _) = dealer_with_hour_delay(&db).await;
     let mut watch = dealer.watch(&viewer(3), None).await;
-    let seated =
-        tokio::spawn(
-            async move { while watch.next().await.expect("an update").table.state.seats[seat(3)].is_none() {} },
-        );
+    let wait_for_seat =
+        async move { while watch.next().await.expect("an update").table.state.seats[seat(3)].is_none() {} };
+    let seated = tokio::spawn(wait_for_seat);
 
+    // These are more changes than the 256 updates that a table buffers.
     for number in 0..300 {
         let toggle = TableCommand::SetSittingOut { player: player(1), sitting_out: number % 2 == 0 };
         dealer.change(toggle).await.expect("sits out or in");
@@ -57,8 +59,9 @@ async fn seat_change_does_not_reveal_the_winner_to_spectators() {
     dealer.change(TableCommand::LeaveSeat { player: player(1), after_hand: false }).await.expect("leaves");
     let take = TableCommand::TakeSeat { seat: Some(seat(5)), player: player(1), chips: chips(1_000) };
     dealer.change(take).await.expect("another seat");
-    let table = dealer.dealer.table(TABLE, &viewer(9)).await.expect("the table");
+    let table = dealer.dealer.table(TABLE, &viewer(SPECTATOR)).await.expect("the table");
 
+    // The spectator still sees the stack with which player 1 began the hidden hand.
     assert_eq!(table.chips[seat(5)], chips(500));
     dealer.close().await;
 }
@@ -69,15 +72,16 @@ async fn spectator_resuming_mid_hand_sees_delayed_state() {
     let db = TestDb::postgres().await;
     let (mut dealer, store) = dealer_with_hour_delay(&db).await;
     let dealt = dealer.deal().await;
+    // The deal becomes visible, but the action after it stays hidden.
     store.clock_offset.store(61 * MINUTE, Ordering::Relaxed);
-    let seen = dealer.watch(&viewer(9), None).await.next().with_timeout("an update").await.expect("the deal");
+    let seen = dealer.watch(&viewer(SPECTATOR), None).await.next().with_timeout("an update").await.expect("the deal");
     let (seat, action) = dealer.bots.choose(&dealt.view).expect("a turn");
     dealer.play(act(&dealt, seat, action)).await.expect("an action");
     let player_place =
         dealer.watch(&viewer(1), None).await.next().with_timeout("an update").await.expect("the action").place;
 
-    let mut own = dealer.watch(&viewer(9), Some(seen.place)).await;
-    let mut borrowed = dealer.watch(&viewer(9), Some(player_place)).await;
+    let mut own = dealer.watch(&viewer(SPECTATOR), Some(seen.place)).await;
+    let mut borrowed = dealer.watch(&viewer(SPECTATOR), Some(player_place)).await;
     let (own, borrowed) = tokio::try_join!(own.next(), borrowed.next()).expect("heartbeats");
 
     assert_eq!(own.table.hand.as_ref().map(|hand| hand.tip), Some(dealt.tip));
@@ -91,6 +95,8 @@ async fn spectator_resuming_mid_hand_sees_delayed_state() {
 #[ignore = "needs Postgres: tests/run"]
 async fn hidden_hands_are_not_reread_for_each_update() {
     const HANDS: i64 = 30;
+    /// Rereading all hidden hands for each update would take about `HANDS / 2` reads per hand.
+    const MAX_READS_PER_HAND: u64 = 8;
     let db = TestDb::postgres().await;
     let (mut dealer, store) = dealer_with_hour_delay(&db).await;
     let mut played = Vec::new();
@@ -102,6 +108,7 @@ async fn hidden_hands_are_not_reread_for_each_update() {
         played.push(dealer.play_hand().await.tip);
     }
 
+    // The hands were played a minute apart, so each further minute reveals one.
     store.hand_reads.store(0, Ordering::Relaxed);
     let mut watch = dealer.watch(&Viewer::Public, None).await;
     watch.next().with_timeout("an update").await.expect("the table before the first hand");
@@ -111,7 +118,7 @@ async fn hidden_hands_are_not_reread_for_each_update() {
     }
 
     let reads = store.hand_reads.load(Ordering::Relaxed);
-    assert!(reads <= 8 * HANDS.unsigned_abs(), "{reads} reads for {HANDS} hands");
+    assert!(reads <= MAX_READS_PER_HAND * HANDS.unsigned_abs(), "{reads} reads for {HANDS} hands");
     dealer.close().await;
 }
 
@@ -129,13 +136,9 @@ async fn resume_token_with_another_tables_hand_is_rejected() {
     dealer.change_table(own, take, &context()).await.expect("a seat");
 
     let forged = TableCursor { hand: Some(hidden.id), ..TableCursor::default() };
-    let shown = dealer
-        .watch_table(own, &viewer(3), Some(forged))
-        .await
-        .expect("a stream")
-        .next()
-        .with_timeout("an update")
-        .await;
+    let mut watch = dealer.watch_table(own, &viewer(3), Some(forged)).await.expect("a stream");
+    let shown = watch.next().with_timeout("an update").await;
+    drop(watch);
 
     assert!(matches!(shown, Err(DealerError::PlaceUnknown)), "{shown:?}");
     test_dealer.close().await;

@@ -4,6 +4,7 @@
 
 mod blocked_commands;
 mod failing_tasks;
+mod last_actions;
 mod long_delay;
 mod notifications;
 mod restart;
@@ -49,6 +50,7 @@ async fn drain_updates(dealer: &TestDealer, watch: &mut TableWatch) -> Vec<Arc<T
                 .as_ref()
                 .is_none_or(|hand| (Some(hand.id), hand.tip) == (update.place.hand, update.place.hand_tip))
     };
+
     let mut received = Vec::new();
     let catch_up = async {
         while !received.last().is_some_and(is_last) {
@@ -56,6 +58,7 @@ async fn drain_updates(dealer: &TestDealer, watch: &mut TableWatch) -> Vec<Arc<T
         }
     };
     catch_up.with_timeout("the present state of the table").await;
+
     while let Ok(update) = tokio::time::timeout(QUIET_PERIOD, watch.next()).await {
         received.push(update.expect("an update"));
     }
@@ -74,15 +77,22 @@ async fn table_stream_matches_hand_history(db: &TestDb) {
     let mut watch = dealer.watch(&Viewer::Public, None).await;
     let first = watch.next().with_timeout("an update").await.expect("the table");
     assert!(first.events.is_empty() && first.table.hand.is_none());
+
     let hand = dealer.play_hand().await;
     dealer.change(TableCommand::SetSittingOut { player: player(1), sitting_out: true }).await.expect("sits out");
     let updates = drain_updates(&dealer, &mut watch).await;
+
     let mut received = Vec::new();
     let mut seqs = Vec::new();
     for update in &updates {
         received.extend(event_texts(&update.events));
-        seqs.extend(update.table.hand.as_ref().filter(|_| !update.events.is_empty()).map(|hand| hand.tip.seq.0));
+        if let Some(hand) = &update.table.hand
+            && !update.events.is_empty()
+        {
+            seqs.push(hand.tip.seq.0);
+        }
     }
+
     let history = dealer.dealer.hand_history(hand.id, &Viewer::Public).await.expect("a history");
     let of_hand: Vec<String> = event_texts(&history.events);
     assert_eq!(received[..of_hand.len()], of_hand);
@@ -92,19 +102,23 @@ async fn table_stream_matches_hand_history(db: &TestDb) {
 }
 
 async fn watcher_sees_only_their_own_down_cards(db: &TestDb) {
+    const DOWN_CARDS: usize = 2;
     let dealer = seated_dealer(db, 2).await;
     let mut watches = Vec::new();
     for viewer in [Viewer::Public, viewer(1), viewer(2)] {
         watches.push(dealer.watch(&viewer, None).await);
     }
+
     dealer.deal().await;
+
+    // A watcher's index is their seat. The public has index 0, which is no seat.
     for (index, watch) in watches.iter_mut().enumerate() {
         let dealt = drain_updates(&dealer, watch).await.pop().expect("the deal");
         for event in &dealt.events {
             let Some((event_seat, _)) = &event.about else { continue };
             let hidden = event.cards(&dealt.known).iter().filter(|card| card.is_none()).count();
             let own = Seat::new(u8::try_from(index).expect("few")) == Some(*event_seat);
-            let expected = if own || event.cards(&dealt.known).is_empty() { 0 } else { 2 };
+            let expected = if own || event.cards(&dealt.known).is_empty() { 0 } else { DOWN_CARDS };
             assert_eq!(hidden, expected, "watcher {index}: {}", event.text(&dealt.known));
         }
     }
@@ -117,9 +131,11 @@ async fn hand_stream_delivers_events_until_hand_ends(db: &TestDb) {
     let mut watch = dealer.dealer.watch_hand(hand.id, &viewer(1), None).await.expect("a stream");
     let first = watch.next().with_timeout("an update").await.expect("an update").expect("the hand");
     assert_eq!((first.events.len(), first.hand.tip), (0, hand.tip));
+
     let finished = dealer.play_out(hand.clone()).await;
     dealer.play(razz_dealer::dealer::TableRequest::Settle { hand: finished.view.number }).await.expect("settled");
     dealer.deal().await;
+
     let mut received = Vec::new();
     let wait = async {
         while let Some(update) = watch.next().await.expect("an update") {
@@ -128,8 +144,10 @@ async fn hand_stream_delivers_events_until_hand_ends(db: &TestDb) {
         }
     };
     wait.with_timeout("the end of the hand").await;
+
     let history = dealer.dealer.hand_history(hand.id, &viewer(1)).await.expect("a history");
     let all = event_texts(&history.events);
+    // Even the shortest hand has more events than its bring-in and two folds.
     assert!(all.ends_with(&received) && received.len() > 3, "{received:?} is not the end of {all:?}");
     dealer.close().await;
 }
@@ -138,8 +156,10 @@ async fn stream_of_finished_hand_sends_one_update_and_ends(db: &TestDb) {
     let mut dealer = seated_dealer(db, 2).await;
     let past = dealer.play_hand().await;
     dealer.play_hand().await;
+
     let mut watch = dealer.dealer.watch_hand(past.id, &Viewer::Public, None).await.expect("a stream");
     let only = watch.next().with_timeout("an update").await.expect("an update").expect("the hand");
+
     assert_eq!((only.hand.id, only.hand.tip), (past.id, past.tip));
     assert!(watch.next().with_timeout("an update").await.expect("the end").is_none());
     dealer.close().await;
@@ -152,15 +172,18 @@ async fn resuming_watch_from_unknown_position_is_rejected(db: &TestDb) {
     let mut watch = dealer.watch(&Viewer::Public, None).await;
     let place = watch.next().with_timeout("an update").await.expect("the table").place;
     dealer.change(TableCommand::SetSittingOut { player: player(1), sitting_out: true }).await.expect("sits out");
+
     let mut forked = place;
     forked.table.hash.0[0] ^= 1;
     let mut ahead = place;
     ahead.table.seq.0 += 5;
+
     for wrong in [forked, ahead] {
         let mut watch = dealer.watch(&Viewer::Public, Some(wrong)).await;
         let refused = watch.next().with_timeout("an update").await.expect_err("a place that never was");
         assert!(matches!(refused, DealerError::PlaceUnknown), "{refused}");
     }
+
     let unknown_table =
         dealer.dealer.watch_table(TableId([9; 16]), &Viewer::Public, Some(TableCursor::default())).await;
     assert!(matches!(unknown_table.err(), Some(DealerError::TableUnknown(_))));

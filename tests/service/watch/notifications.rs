@@ -21,8 +21,8 @@ async fn notifications_resume_after_the_listener_reconnects() {
     let watching = db.store().await;
     assert!(!watching.gets_announcements(), "nobody knows of its watchers yet");
     // Polling also notifies other dealers that this dealer has watchers.
-    let works = async || watching.moved(&[]).await.is_ok() && watching.gets_announcements();
-    eventually("its own notification", works).await;
+    let gets_notifications = async || watching.moved(&[]).await.is_ok() && watching.gets_announcements();
+    eventually("its own notification", gets_notifications).await;
 
     // The watching dealer has stopped polling, so the new dealer must ask whether any dealer has watchers.
     let playing = db.store().await;
@@ -36,8 +36,8 @@ async fn notifications_resume_after_the_listener_reconnects() {
     let end = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity \
                WHERE datname = current_database() AND query LIKE 'LISTEN%'";
     run(&database.dealer_url(), end).await;
-    eventually("the loss to be noticed", async || !works().await).await;
-    eventually("a new listener", works).await;
+    eventually("the loss to be noticed", async || !gets_notifications().await).await;
+    eventually("a new listener", gets_notifications).await;
     playing.close().await;
     watching.close().await;
 }

@@ -10,11 +10,11 @@ use crate::histories::export::dealer_with_key_file;
 #[tokio::test(flavor = "multi_thread")]
 async fn r40_restarted_dealer_does_not_wait_for_the_reconnect_time_of_a_connected_player() {
     let db = TestDb::sqlite();
-    let before = dealer_with_key_file(&db).await;
+    let first_dealer = dealer_with_key_file(&db).await;
     let clock = Clock { time_to_act_ms: 1_000, time_bank_ms: 0, reconnect_ms: HOUR_MS };
-    before.set_up_table(Settings { clock, settle_after_ms: 0, ..settings() }, 2).await;
-    let hand = before.deal().await;
-    before.close().await;
+    first_dealer.set_up_table(Settings { clock, settle_after_ms: 0, ..settings() }, 2).await;
+    let hand = first_dealer.deal().await;
+    first_dealer.close().await;
 
     // Read only the history, because a call that shows the clock would itself cause the takeover.
     let serve = db.serve();

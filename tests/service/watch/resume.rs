@@ -29,6 +29,7 @@ async fn resuming_from_any_update_delivers_exactly_the_remaining_events(db: &Tes
         dealer.play(settle).await.expect("settled");
     }
     let updates = drain_updates(&dealer, &mut watch).await;
+    // The four hands must give enough places to resume from.
     assert!(updates.len() > 40, "{} updates", updates.len());
 
     for (index, update) in updates.iter().enumerate() {

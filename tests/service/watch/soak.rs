@@ -238,6 +238,9 @@ fn event_time_micros(event: &GameEvent) -> i64 {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn watchers_receive_each_event_once_despite_dealer_crashes() {
+    // These minimums ensure that the run has tested something.
+    const MIN_EVENTS_PER_WATCHER: usize = 50;
+    const MIN_FLAPS_PER_WATCHER: usize = 2;
     let tables = env_or_default("RAZZ_SOAK_TABLES", 4);
     let watchers = env_or_default("RAZZ_SOAK_WATCHERS", 16);
     let seconds = env_or_default("RAZZ_SOAK_SECONDS", 8);
@@ -251,6 +254,7 @@ async fn watchers_receive_each_event_once_despite_dealer_crashes() {
         ids.push(create_table(&mut client, number).await);
     }
 
+    // Start the watchers, spread over the tables and the kinds of viewer.
     let mut listening = Vec::new();
     for index in 0..watchers {
         let (table, viewer) = (ids[index % tables].clone(), VIEWERS[index / tables % VIEWERS.len()]);
@@ -261,6 +265,7 @@ async fn watchers_receive_each_event_once_despite_dealer_crashes() {
         listening.push((table, viewer, total, received));
     }
 
+    // Start the bots, and a player at each table whose connection comes and goes.
     let (stop, stopped) = watch::channel(false);
     let (mut playing, mut flapping) = (Vec::new(), JoinSet::new());
     for (index, table_id) in ids.iter().enumerate() {
@@ -272,6 +277,7 @@ async fn watchers_receive_each_event_once_despite_dealer_crashes() {
         playing.push(tokio::spawn(bots.play(stop, |_| {})));
     }
 
+    // Kill and restart one dealer every four seconds.
     for _ in 0..seconds / 4 {
         tokio::time::sleep(Duration::from_secs(4)).await;
         crashing.kill();
@@ -286,6 +292,7 @@ async fn watchers_receive_each_event_once_despite_dealer_crashes() {
     wait_until_empty(&mut client, &ids).await;
     let store = fleet.database.store().await;
 
+    // Read what was recorded, and tell each watcher how many events to wait for.
     let (mut histories, mut count, mut flaps) = (BTreeMap::new(), 0, 0);
     for (table, viewer, total, _) in &listening {
         let key = (table.clone(), *viewer);
@@ -297,6 +304,7 @@ async fn watchers_receive_each_event_once_despite_dealer_crashes() {
         total.send_replace(histories[&key].0.len() + histories[&key].1.len());
     }
 
+    // Compare what each watcher received with the records.
     for (table, viewer, _, received) in listening {
         let (recorded, times) = &histories[&(table.clone(), viewer)];
         let received = received.with_timeout("the last event").await.expect("joined");
@@ -308,8 +316,8 @@ async fn watchers_receive_each_event_once_despite_dealer_crashes() {
         count += received.len();
     }
 
-    assert!(count > 50 * watchers, "only {count} events");
-    assert!(flaps > 2 * watchers, "only {flaps} changes of a connection");
+    assert!(count > MIN_EVENTS_PER_WATCHER * watchers, "only {count} events");
+    assert!(flaps > MIN_FLAPS_PER_WATCHER * watchers, "only {flaps} changes of a connection");
     println!("{watchers} watchers heard {count} events of hands, and {flaps} changes of a connection");
     fleet.reconcile().await;
 }

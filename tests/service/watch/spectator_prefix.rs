@@ -16,6 +16,9 @@ use support::test_dealer::{
 use support::wait::WithTimeout;
 use tokio::time::{sleep, timeout};
 
+/// A player who has no seat.
+const SPECTATOR: u8 = 9;
+
 /// The spectator delay in seconds. It is longer than any test runs, so it passes only when a test moves the clock.
 const DELAY: i64 = 600;
 
@@ -51,9 +54,9 @@ impl DelayedTable {
     /// running dealer.
     async fn spectator_view(&self) -> TableResponse {
         let new = Dealer::new(self.store.clone(), World::system(), sealing_key(1), Decks::OsEntropy);
-        let seen = self.dealer.dealer.table(TABLE, &viewer(9)).await.expect("the table");
+        let seen = self.dealer.dealer.table(TABLE, &viewer(SPECTATOR)).await.expect("the table");
         assert_eq!(
-            visible_state(&new.table(TABLE, &viewer(9)).await.expect("the table")),
+            visible_state(&new.table(TABLE, &viewer(SPECTATOR)).await.expect("the table")),
             visible_state(&seen),
             "at a new dealer"
         );
@@ -71,7 +74,7 @@ fn visible_state(table: &TableResponse) -> (Option<Tip>, Vec<i64>, u64) {
 #[ignore = "needs Postgres: tests/run"]
 async fn every_read_shows_spectators_the_delayed_state() {
     let mut fixture = DelayedTable::new().await;
-    let spectator = viewer(9);
+    let spectator = viewer(SPECTATOR);
     let dealer = Arc::clone(&fixture.dealer.dealer);
     let mut past = vec![visible_state(&fixture.dealer.table().await)];
 
@@ -92,6 +95,7 @@ async fn every_read_shows_spectators_the_delayed_state() {
                 assert_eq!(dealer.card_proofs(shown.id, &spectator).await.expect("proofs").cards.len(), open);
             }
 
+            // Void the hand when its play ends, or at every fourth state.
             if hand.view.legal.seat.is_none() || past.len().is_multiple_of(4) {
                 break;
             }
@@ -145,6 +149,7 @@ async fn spectator_read_does_not_load_every_hidden_hand() {
         fixture.dealer.deal().await;
         fixture.dealer.play(TableRequest::Void { hand, reason: "quick".into() }).await.expect("voided");
     }
+    // The first spectator fills the dealer's cache. A second then needs at most two of the 20 hands.
     fixture.spectator_view().await;
 
     fixture.store.hand_reads.store(0, Ordering::Relaxed);
@@ -173,10 +178,12 @@ async fn delayed_hand_stream_skips_no_events() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn new_stream_releases_delayed_hand_step_by_step() {
+    /// The seconds between the deal and the first action, and between the two actions.
+    const STEP: i64 = 100;
     let mut fixture = DelayedTable::new().await;
     let mut hands = vec![fixture.dealer.deal().await];
     for sitting_out in [true, false] {
-        fixture.advance_clock(100);
+        fixture.advance_clock(STEP);
         fixture.dealer.change(TableCommand::SetSittingOut { player: player(1), sitting_out }).await.expect("changed");
         hands.push(fixture.play_action(&hands[hands.len() - 1].clone()).await);
     }
@@ -184,9 +191,10 @@ async fn new_stream_releases_delayed_hand_step_by_step() {
     let mut watch = fixture.dealer.watch(&Viewer::Public, None).await;
     assert!(watch.next().with_timeout("an update").await.expect("the table").table.hand.is_none());
 
-    fixture.advance_clock(DELAY - 250);
+    // The deal is two steps old. Stop half a step before it becomes visible.
+    fixture.advance_clock(DELAY - 2 * STEP - STEP / 2);
     for (step, hand) in hands.iter().enumerate() {
-        fixture.advance_clock(100);
+        fixture.advance_clock(STEP);
         let update = watch.next().with_timeout("an update").await.expect("a step");
         assert_eq!(
             (update.place.hand_tip, update.table.hand.as_ref().map(|shown| shown.tip)),
@@ -201,6 +209,7 @@ async fn new_stream_releases_delayed_hand_step_by_step() {
 async fn hand_played_while_system_clock_was_ahead_is_visible_after_restart() {
     let mut fixture = DelayedTable::new().await;
 
+    // Play one hand with the clock an hour ahead, and one after it has been corrected.
     for ahead in [3600, -3600] {
         fixture.advance_clock(ahead);
         fixture.dealer.play_hand().await;
@@ -218,6 +227,7 @@ async fn watch_hand_sends_heartbeats_while_hand_is_hidden() {
 
     let mut watch = fixture.dealer.dealer.watch_hand(dealt.id, &Viewer::Public, None).await.expect("a stream");
     let heartbeat = watch.next().with_timeout("a heartbeat").await.expect("ok").expect("a hand");
+    // The heartbeat names the hand, but shows no record and no player.
     assert_eq!((heartbeat.hand.id, heartbeat.hand.tip, heartbeat.hand.view.seats.len()), (dealt.id, Tip::default(), 0));
 
     fixture.advance_clock(DELAY);
@@ -232,10 +242,11 @@ async fn watch_hand_sends_heartbeats_while_hand_is_hidden() {
 #[ignore = "needs an idle machine: tests/run"]
 async fn future_timestamps_do_not_prolong_delays() {
     let db = TestDb::sqlite();
-    let spectator = viewer(9);
+    let spectator = viewer(SPECTATOR);
     let mut ahead = TestDealer::open(&db, sealing_key(1)).await;
     let world = World::scripted(World::system().now() + 3_600_000_000, 1000, 1);
     ahead.dealer = Arc::new(Dealer::new(Arc::clone(&ahead.store), world, sealing_key(1), Decks::OsEntropy));
+    // Both the return window and the spectator delay last two seconds.
     ahead.set_up_table(TableSettings { return_window_ms: 2_000, ..settings_with_delay(2).into() }, 3).await;
     let hand = ahead.play_hand().await;
     ahead.change(TableCommand::LeaveSeat { player: player(3), after_hand: false }).await.expect("left");

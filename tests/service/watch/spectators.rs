@@ -13,6 +13,10 @@ use support::test_dealer::{
 };
 use support::wait::WithTimeout;
 
+/// A player who has no seat.
+const SPECTATOR: u8 = 9;
+/// The chips with which the fixture seats each player.
+const STACK: i64 = 500;
 const DELAY: Duration = Duration::from_secs(3);
 const LONG_DELAY_MS: u32 = 600_000;
 
@@ -54,14 +58,14 @@ async fn dealer_with_short_delay(db: &TestDb, players: u8) -> TestDealer {
 
 async fn hand_is_hidden_from_spectators_until_delay_passes(db: &TestDb) {
     let (mut test_dealer, store) = dealer_with_movable_clock(db, 2, LONG_DELAY_MS).await;
-    let spectator = viewer(9);
+    let spectator = viewer(SPECTATOR);
     let dealer = test_dealer.dealer.clone();
 
     let hand = test_dealer.play_hand().await;
 
     let table = dealer.table(TABLE, &spectator).await.expect("the table");
     assert!(table.hand.is_none(), "GetTable");
-    assert_eq!((table.chips[seat(1)], table.chips[seat(2)]), (chips(500), chips(500)), "who has won");
+    assert_eq!((table.chips[seat(1)], table.chips[seat(2)]), (chips(STACK), chips(STACK)), "who has won");
     let early = [
         dealer.hand(hand.id, &spectator).await.err(),
         dealer.hand_history(hand.id, &spectator).await.err(),
@@ -86,7 +90,7 @@ async fn player_who_has_left_cannot_bypass_spectator_delay_by_retrying(db: &Test
     let hand = test_dealer.play_hand().await;
     let again = dealer.change_table(TABLE, leave.clone(), &own).await.expect("a repeat").table;
     assert!(again.hand.is_none(), "the hand of the others");
-    assert_eq!((again.chips[seat(1)], again.chips[seat(2)]), (chips(500), chips(500)), "who has won");
+    assert_eq!((again.chips[seat(1)], again.chips[seat(2)]), (chips(STACK), chips(STACK)), "who has won");
 
     advance_past_delay(&store);
     let later = dealer.change_table(TABLE, leave, &own).await.expect("a repeat").table;
@@ -102,7 +106,7 @@ async fn action_is_rejected_if_response_is_requested_for_a_spectator(db: &TestDb
     let act = act(&hand, seat, action);
     let dealer = &test_dealer.dealer;
 
-    let refused = dealer.play(TABLE, &context(), &act, &viewer(9)).await.expect_err("a spectator");
+    let refused = dealer.play(TABLE, &context(), &act, &viewer(SPECTATOR)).await.expect_err("a spectator");
     assert!(matches!(refused, DealerError::HandUnknown(_)), "{refused}");
     assert_eq!(test_dealer.table().await.hand.expect("the hand").tip, hand.tip, "nothing has changed");
 
@@ -112,18 +116,23 @@ async fn action_is_rejected_if_response_is_requested_for_a_spectator(db: &TestDb
 
 async fn hand_keeps_its_initial_spectator_delay(db: &TestDb) {
     let (mut test_dealer, _) = dealer_with_movable_clock(db, 2, LONG_DELAY_MS).await;
-    let spectator = viewer(9);
+    let spectator = viewer(SPECTATOR);
     let dealer = test_dealer.dealer.clone();
     test_dealer.play_hand().await;
     let hand = test_dealer.deal().await;
     let mut watch = test_dealer.watch(&spectator, None).await;
     assert!(watch.next().with_timeout("an update").await.expect("the table").table.hand.is_none(), "WatchTable");
 
+    // Removing the delay during the second hand reveals neither of the first two.
     test_dealer.change(TableCommand::ChangeSettings(settings().into())).await.expect("no delay any more");
     assert!(dealer.hand(hand.id, &spectator).await.is_err(), "GetHand");
     let table = dealer.table(TABLE, &spectator).await.expect("the table");
     assert!(table.hand.is_none(), "GetTable");
-    assert_eq!((table.chips[seat(1)], table.chips[seat(2)]), (chips(500), chips(500)), "who has won the hand before");
+    assert_eq!(
+        (table.chips[seat(1)], table.chips[seat(2)]),
+        (chips(STACK), chips(STACK)),
+        "who has won the hand before"
+    );
     assert!(tokio::time::timeout(DELAY / 3, watch.next()).await.is_err(), "WatchTable");
 
     test_dealer.play_out(hand).await;
@@ -133,17 +142,13 @@ async fn hand_keeps_its_initial_spectator_delay(db: &TestDb) {
     // The next hand has no delay, but it must stay hidden because its stacks reveal the results of the earlier hands.
     assert!(dealer.hand(next.id, &spectator).await.is_err(), "GetHand");
     let table = dealer.table(TABLE, &spectator).await.expect("the table");
-    assert!(table.hand.is_none() && [1, 2].iter().all(|&at| table.chips[seat(at)] == chips(500)), "{table:?}");
+    assert!(table.hand.is_none() && [1, 2].iter().all(|&at| table.chips[seat(at)] == chips(STACK)), "{table:?}");
 
+    // Its streams stay silent too, even with the resume token of a seated player.
     let mut of_hand = dealer.watch_hand(next.id, &Viewer::Public, None).await.expect("a stream");
-    let live = test_dealer
-        .watch(&viewer(1), None)
-        .await
-        .next()
-        .with_timeout("an update")
-        .await
-        .expect("a player's view")
-        .place;
+    let mut of_player = test_dealer.watch(&viewer(1), None).await;
+    let live = of_player.next().with_timeout("an update").await.expect("a player's view").place;
+    drop(of_player);
     let mut resumed = test_dealer.watch(&Viewer::Public, Some(live)).await;
     test_dealer.play_out(next).await;
     assert!(tokio::time::timeout(DELAY / 6, of_hand.next()).await.is_err(), "WatchHand");
@@ -155,8 +160,8 @@ async fn watcher_who_takes_seat_gets_updates_without_delay(db: &TestDb) {
     let (dealer, _) = dealer_with_movable_clock(db, 1, LONG_DELAY_MS).await;
     let mut watch = dealer.watch(&viewer(2), None).await;
 
-    let take = TableCommand::TakeSeat { seat: None, player: player(2), chips: chips(500) };
-    dealer.dealer.deposit(player(2), chips(500), &context()).await.expect("a deposit");
+    let take = TableCommand::TakeSeat { seat: None, player: player(2), chips: chips(STACK) };
+    dealer.dealer.deposit(player(2), chips(STACK), &context()).await.expect("a deposit");
     dealer.change(take).await.expect("a seat");
     let dealt = dealer.deal().await;
 
@@ -175,7 +180,7 @@ async fn spectator_stream_starts_at_last_released_hand(db: &TestDb) {
     let before = dealer.table().await;
     let second = dealer.play_hand().await;
 
-    let mut watches = [dealer.watch(&Viewer::Public, None).await, dealer.watch(&viewer(9), None).await];
+    let mut watches = [dealer.watch(&Viewer::Public, None).await, dealer.watch(&viewer(SPECTATOR), None).await];
     for watch in &mut watches {
         let update = watch.next().with_timeout("an update").await.expect("the table");
         let table = &update.table;
@@ -203,7 +208,8 @@ async fn frequently_reconnecting_spectator_still_receives_events(db: &TestDb) {
     let seen = tokio::time::timeout(60 * DELAY, async {
         while received == 0 {
             dealer.play_hand().await;
-            let mut watch = dealer.watch(&viewer(9), place).await;
+            let mut watch = dealer.watch(&viewer(SPECTATOR), place).await;
+            // Each stream is dropped after a silence that is much shorter than the delay.
             while let Ok(update) = tokio::time::timeout(DELAY / 4, watch.next()).await {
                 let update = update.expect("an update");
                 place = Some(update.place);
@@ -241,26 +247,28 @@ async fn spectator_of_busy_table_misses_no_events(db: &TestDb) {
 }
 
 async fn resumed_spectator_gets_no_extra_delay(db: &TestDb) {
+    const CHANGES_WHILE_AWAY: usize = 4;
+    const CHANGES_AFTER_RESUMING: usize = 12;
     let dealer = dealer_with_short_delay(db, 2).await;
     let mut watch = dealer.watch(&Viewer::Public, None).await;
     let place = watch.next().with_timeout("an update").await.expect("the table").place;
     drop(watch);
 
-    for number in 0..4 {
+    for number in 0..CHANGES_WHILE_AWAY {
         let toggle = TableCommand::SetSittingOut { player: player(1), sitting_out: number % 2 == 0 };
         dealer.change(toggle).await.expect("sits out or in");
     }
 
     let mut watch = dealer.watch(&Viewer::Public, Some(place)).await;
     let mut received = 0;
-    for number in 0..12 {
+    for number in 0..CHANGES_AFTER_RESUMING {
         let toggle = TableCommand::SetSittingOut { player: player(1), sitting_out: number % 2 == 0 };
         dealer.change(toggle).await.expect("sits out or in");
         tokio::time::sleep(DELAY / 10).await;
     }
 
     let catch_up = tokio::time::timeout(2 * DELAY, async {
-        while received < 16 {
+        while received < CHANGES_WHILE_AWAY + CHANGES_AFTER_RESUMING {
             received += watch.next().await.expect("an update").events.len();
         }
     });

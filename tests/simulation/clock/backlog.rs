@@ -4,8 +4,8 @@
 use razz_dealer::engine::{Action, TableCommand};
 use razz_dealer::ledger::TableId;
 
-use super::room::{Room, player, settings};
-use super::{turn_order, with_clock};
+use super::room::{NO_PLAYERS, ONE_DEALER, Room, THREE_PLAYERS, TURN_MS, player, settings};
+use super::{turn_order, with_clock, with_time_bank};
 
 /// Each table takes a millisecond, so the last one waits four seconds in the queue.
 const TABLE_COUNT: usize = 4_000;
@@ -17,7 +17,7 @@ fn table_ids() -> impl Iterator<Item = TableId> {
 /// Returns a room in which all clocks expired together and the dealer has processed half of them. The room's current
 /// table is the last in the queue.
 async fn room_halfway_through_backlog() -> Room {
-    let mut room = Room::new(settings(), 1, 0).await;
+    let mut room = Room::new(settings(), ONE_DEALER, NO_PLAYERS).await;
     room.store.data().skips_totals = true;
     for (number, table) in (1..).zip(table_ids()) {
         let reconnect_ms = if number == TABLE_COUNT { 4_500 } else { 0 };
@@ -27,7 +27,8 @@ async fn room_halfway_through_backlog() -> Room {
     room.store.data().skips_totals = false;
     room.store.data().check_totals(&"the set-up");
 
-    room.wait(15_500).await;
+    // Each turn ends after the time to act and a time bank of one second. No timer runs in the last half second.
+    room.wait(TURN_MS + 500).await;
     room.pause(500);
     room.store.data().position_millis = table_ids().map(|table| (table, 1)).collect();
     tokio::spawn(room.dealer(0).run_clock());
@@ -62,7 +63,8 @@ async fn r38_timer_backlog_does_not_restart_clocks() {
     // Seating a player sets the timer of a table that is still in the queue.
     room.sit(3).await;
 
-    assert_eq!(drain_backlog(room).await, [TABLE_COUNT, 0]);
+    let [timed_out, restarted] = drain_backlog(room).await;
+    assert_eq!((timed_out, restarted), (TABLE_COUNT, 0));
 }
 
 #[tokio::test]
@@ -74,6 +76,7 @@ async fn r38_late_action_during_timer_backlog_uses_time_bank() {
 
     room.act(0, &seen, Action::BringIn).await.expect("it comes before the time-out");
 
+    // The player loses their whole time bank of one second.
     assert_eq!(room.hand_events(1), [format!("{first} used 1000"), format!("{first} brings in")]);
 }
 
@@ -103,16 +106,18 @@ async fn r40_database_stall_after_timer_backlog_restarts_clock() {
     room.dealer(1).change_table(room.table, lost, &context).await.expect("changed");
     room.store.data().position_millis.insert(room.table, 1_500);
 
-    assert_eq!(drain_backlog(room).await, [TABLE_COUNT - 1, 1]);
+    let [timed_out, restarted] = drain_backlog(room).await;
+    assert_eq!((timed_out, restarted), (TABLE_COUNT - 1, 1));
 }
 
 #[tokio::test]
 async fn r38_dealer_does_not_poll_table_during_long_turn() {
-    let mut room = Room::new(with_clock(60_000, 0), 1, 3).await;
+    let mut room = Room::new(with_time_bank(60_000), ONE_DEALER, THREE_PLAYERS).await;
     room.deal().await;
     let before = room.store.data().position_reads;
 
-    room.wait(74_000).await;
+    // Wait until a second before the time bank runs out.
+    room.wait(TURN_MS + 59_000).await;
     assert_eq!(room.store.data().position_reads, before);
 
     room.wait(1_000).await;

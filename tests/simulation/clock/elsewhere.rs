@@ -7,8 +7,12 @@ use std::sync::Arc;
 use razz_dealer::dealer::{HandResponse, SettingsUpdate};
 use razz_dealer::engine::{Action, Currency, Level, Micros, TableCommand, TableSettings, Tournament};
 
-use super::room::{Room, player};
+use super::room::{Room, THREE_PLAYERS, TURN_MS, TWO_DEALERS, player};
 use super::{turn_order, with_clock};
+
+// The time bank and the reconnect time in `deal_tournament_hand`.
+const BANK_MS: i64 = 30_000;
+const RECONNECT_MS: i64 = 20_000;
 
 /// Deals a tournament hand through the first of two dealers. Returns the room, the hand and the seats in turn order.
 async fn deal_tournament_hand() -> (Room, HandResponse, [u8; 3]) {
@@ -16,7 +20,7 @@ async fn deal_tournament_hand() -> (Room, HandResponse, [u8; 3]) {
     let levels = vec![Level { stakes: Some(settings.hand.stakes), length_ms: 0 }];
     let tournament = Some(Arc::new(Tournament::new(Micros(1_000_000), levels).expect("a schedule")));
     let currency = Currency::new("cup").expect("a currency");
-    let mut room = Room::new(TableSettings { currency, tournament, ..settings }, 2, 3).await;
+    let mut room = Room::new(TableSettings { currency, tournament, ..settings }, TWO_DEALERS, THREE_PLAYERS).await;
     let seen = room.deal().await;
     let order = turn_order(&room).await;
     (room, seen, order)
@@ -47,6 +51,7 @@ fn timed_out_fold_events(seat: u8) -> [String; 2] {
 
 #[tokio::test]
 async fn r42_absent_player_is_folded_immediately_across_dealers() {
+    // Each case has the number of actions before the player's turn, and whether they leave or only sit out.
     for (turn, leaves) in [(1, false), (2, false), (1, true), (2, true)] {
         let (mut room, seen, order) = deal_tournament_hand().await;
         let leave = TableCommand::LeaveSeat { player: player(order[turn]), after_hand: true };
@@ -66,9 +71,10 @@ async fn r42_sitting_in_via_other_dealer_restores_full_time_to_act() {
     change_via_second_dealer(&mut room, sit_out(second, false)).await;
     play_actions(&mut room, seen, &[Action::BringIn]).await;
 
-    room.wait(44_999).await;
-    assert_eq!(room.hand_events(1).len(), 1);
+    room.wait(TURN_MS + BANK_MS - 1).await;
+    assert_eq!(room.hand_events(1).len(), 1, "only the bring-in");
     room.wait(1).await;
+    // The first two events are the bring-in and the use of the time bank.
     assert_eq!(room.hand_events(1)[2..], timed_out_fold_events(second));
 }
 
@@ -77,7 +83,7 @@ async fn r42_sit_out_takes_effect_even_if_dealer_that_received_it_dies() {
     let (mut room, seen, [_, second, _]) = deal_tournament_hand().await;
 
     change_via_second_dealer(&mut room, sit_out(second, true)).await;
-    room.dealers[1] = None;
+    room.kill_dealer(1);
     play_actions(&mut room, seen, &[Action::BringIn]).await;
     room.wait(1_000).await;
 
@@ -86,13 +92,14 @@ async fn r42_sit_out_takes_effect_even_if_dealer_that_received_it_dies() {
 
 #[tokio::test]
 async fn r42_time_bank_stops_when_player_sits_out() {
-    for (think_ms, used) in [(14_000, None), (17_000, Some(2_000))] {
+    // Each case has the time before the player sits out, and how much of their time bank that uses.
+    for (think_ms, used) in [(TURN_MS - 1_000, None), (TURN_MS + 2_000, Some(2_000))] {
         let (mut room, _, [first, ..]) = deal_tournament_hand().await;
         room.wait(think_ms).await;
 
         change_via_second_dealer(&mut room, sit_out(first, true)).await;
         room.pause(2_000);
-        room.wait(0).await;
+        room.run_due_work().await;
 
         let mut expected = Vec::from_iter(used.map(|millis| format!("{first} used {millis}")));
         expected.extend([format!("{first} timed out"), format!("{first} brings in")]);
@@ -106,16 +113,18 @@ async fn r38_reconnect_via_other_dealer_keeps_announced_deadline() {
     room.change(TableCommand::SetConnected { player: player(third), connected: false }).await;
     let seen = room.act(0, &seen, Action::BringIn).await.expect("it is legal");
 
+    // The first dealer misses the reconnect, so it announces a deadline that includes the reconnect time.
     change_via_second_dealer(&mut room, TableCommand::SetConnected { player: player(third), connected: true }).await;
     room.pause(500);
     let seen = room.act(0, &seen, Action::Call).await.expect("it is legal");
 
-    room.wait(45_500).await;
+    room.wait(TURN_MS + BANK_MS + 500).await;
     assert_eq!(room.hand_events(1).len(), 2, "announced: {:?}", seen.clock);
 
-    room.wait(19_000).await;
+    room.wait(RECONNECT_MS - 1_000).await;
     assert!(!room.hand_events(1).contains(&timed_out_fold_events(third)[0]), "{:?}", room.hand_events(1));
 
+    // The player does time out after that deadline.
     room.wait(50_000).await;
     assert!(
         room.hand_events(1).windows(2).any(|pair| pair == timed_out_fold_events(third)),

@@ -10,17 +10,20 @@ use razz_dealer::store::{Epoch, StoreError};
 use razz_dealer::world::World;
 use tokio::sync::Notify;
 
-use super::room::{Room, TABLE, player, settings};
-use super::{turn_order, with_clock};
+use super::room::{
+    HOUR_MS, ONE_DEALER, ONE_PLAYER, Room, TABLE, THREE_PLAYERS, TURN_MS, TWO_DEALERS, player, settings,
+};
+use super::{turn_order, with_clock, with_time_bank};
 
 #[tokio::test]
 async fn retried_requests_do_not_delay_time_out() {
-    let mut room = Room::new(settings(), 1, 3).await;
+    let mut room = Room::new(settings(), ONE_DEALER, THREE_PLAYERS).await;
     room.deal().await;
     let [first, ..] = turn_order(&room).await;
 
     let context = room.context();
-    for _ in 0..150 {
+    // Retry every 100 ms for the whole turn.
+    for _ in 0..TURN_MS / 100 {
         let sit_in = TableCommand::SetSittingOut { player: player(first), sitting_out: false };
         room.dealer(0).change_table(TABLE, sit_in, &context).await.expect("a repeat changes nothing");
         room.wait(100).await;
@@ -32,7 +35,7 @@ async fn retried_requests_do_not_delay_time_out() {
 /// The dealer's limit on concurrent commands is zero, so it rejects all external commands.
 #[tokio::test]
 async fn overloaded_dealer_still_times_players_out() {
-    let mut room = Room::new(settings(), 1, 3).await;
+    let mut room = Room::new(settings(), ONE_DEALER, THREE_PLAYERS).await;
     room.deal().await;
     let [first, ..] = turn_order(&room).await;
 
@@ -41,18 +44,20 @@ async fn overloaded_dealer_still_times_players_out() {
     let overloaded =
         Dealer::with_limits(store, World::scripted(0, 1, 50), SealingKey::new([1; 32]), Decks::OsEntropy, limits);
     room.dealers[0] = Some(Arc::new(overloaded));
-    room.wait(40_000).await;
+    // The new dealer first restarts the clock, so the time-out is the second event.
+    room.wait(2 * TURN_MS + 10_000).await;
 
     assert_eq!(room.hand_events(1)[1], format!("{first} timed out"));
 }
 
 #[tokio::test]
 async fn failure_to_store_action_restarts_clock() {
-    let mut room = Room::new(settings(), 1, 3).await;
+    let mut room = Room::new(settings(), ONE_DEALER, THREE_PLAYERS).await;
     let seen = room.deal().await;
     let [first, ..] = turn_order(&room).await;
-    room.wait(14_500).await;
+    room.wait(TURN_MS - 500).await;
 
+    // The action's commit hangs until the deadline, and then fails.
     let store = Arc::clone(&room.store);
     let dealer = room.dealer(0);
     let released = Arc::new(Notify::new());
@@ -77,15 +82,17 @@ async fn failure_to_store_action_restarts_clock() {
 
 #[tokio::test]
 async fn small_backward_clock_jump_does_not_shorten_turn() {
-    let mut room = Room::new(settings(), 1, 3).await;
+    const THINK_MS: i64 = 5_000;
+    const JUMP_MS: i64 = 400;
+    let mut room = Room::new(settings(), ONE_DEALER, THREE_PLAYERS).await;
     room.deal().await;
     let [first, ..] = turn_order(&room).await;
-    room.wait(5_000).await;
+    room.wait(THINK_MS).await;
 
-    room.pause(-400);
-    room.wait(0).await;
+    room.pause(-JUMP_MS);
+    room.run_due_work().await;
 
-    room.wait(10_399).await;
+    room.wait(TURN_MS - THINK_MS + JUMP_MS - 1).await;
     assert!(room.hand_events(1).is_empty());
 
     room.wait(1).await;
@@ -95,30 +102,30 @@ async fn small_backward_clock_jump_does_not_shorten_turn() {
 /// No hand can be dealt, because one of the two players with chips is sitting out.
 #[tokio::test]
 async fn table_that_cannot_deal_is_rarely_polled() {
-    let mut room = Room::new(TableSettings { deal_after_ms: Some(0), ..settings() }, 2, 1).await;
+    let mut room = Room::new(TableSettings { deal_after_ms: Some(0), ..settings() }, TWO_DEALERS, ONE_PLAYER).await;
     room.sit(2).await;
-    room.wait(0).await;
+    room.run_due_work().await;
     room.change(TableCommand::SetSittingOut { player: player(2), sitting_out: true }).await;
-    while room.hand().await.view.legal.seat.is_some() {
-        room.check_or_call().await;
-    }
+    room.play_out().await;
     room.wait(5_000).await;
     let before = room.store.data().position_reads;
 
     room.wait(50_000).await;
 
     let read = room.store.data().position_reads - before;
-    assert!(read <= 12, "two dealers have looked {read} times");
+    // Each dealer may look once every ten seconds, which is at most six times.
+    assert!(read <= 2 * 6, "two dealers have looked {read} times");
 }
 
 /// The time-out is delayed by another command at the same table.
 #[tokio::test]
 async fn delayed_time_out_still_uses_time_bank() {
-    let mut room = Room::new(with_clock(10_000, 0), 1, 3).await;
+    let mut room = Room::new(with_time_bank(10_000), ONE_DEALER, THREE_PLAYERS).await;
     room.deal().await;
     let [first, second, _] = turn_order(&room).await;
-    room.wait(24_500).await;
+    room.wait(TURN_MS + 10_000 - 500).await;
 
+    // The other command's commit hangs from half a second before the deadline until half a second after it.
     let store = Arc::clone(&room.store);
     let dealer = room.dealer(0);
     let released = Arc::new(Notify::new());
@@ -144,13 +151,13 @@ async fn delayed_time_out_still_uses_time_bank() {
 /// The database's clock was an hour ahead when it started, and was corrected afterwards.
 #[tokio::test]
 async fn future_database_start_time_is_not_treated_as_outage() {
-    let mut room = Room::new(settings(), 1, 3).await;
+    let mut room = Room::new(settings(), ONE_DEALER, THREE_PLAYERS).await;
     let now = room.store.data().clock;
-    room.store.data().epoch = Epoch(now + 3_600_000_000);
+    room.store.data().epoch = Epoch(now + HOUR_MS * 1_000);
 
     room.deal().await;
     let [first, ..] = turn_order(&room).await;
-    room.wait(15_000).await;
+    room.wait(TURN_MS).await;
 
     assert_eq!(room.hand_events(1), [format!("{first} timed out"), format!("{first} brings in")]);
 }
@@ -158,8 +165,10 @@ async fn future_database_start_time_is_not_treated_as_outage() {
 /// The dealer that handles the action does not know about the disconnect.
 #[tokio::test]
 async fn disconnect_via_other_dealer_preserves_timer_and_time_bank() {
-    for think_ms in [1_000, 19_000] {
-        let mut room = Room::new(with_clock(10_000, 20_000), 2, 3).await;
+    // The player acts within the normal time, or within the reconnect time.
+    for think_ms in [1_000, TURN_MS + 4_000] {
+        let (time_bank_ms, reconnect_ms) = (10_000, 20_000);
+        let mut room = Room::new(with_clock(time_bank_ms, reconnect_ms), TWO_DEALERS, THREE_PLAYERS).await;
         let seen = room.deal().await;
         let [first, second, _] = turn_order(&room).await;
         let context = room.context();
@@ -170,7 +179,7 @@ async fn disconnect_via_other_dealer_preserves_timer_and_time_bank() {
         room.act(0, &seen, Action::BringIn).await.expect("in time");
         assert_eq!(room.hand_events(1), [format!("{first} brings in")]);
 
-        room.wait(25_000).await;
+        room.wait(TURN_MS + i64::from(time_bank_ms)).await;
         assert_eq!(
             room.hand_events(1)[1..],
             ["used 10000", "timed out", "folds"].map(|what| format!("{second} {what}"))

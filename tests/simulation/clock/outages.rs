@@ -2,10 +2,9 @@
 
 use razz_dealer::engine::{Action, TableCommand};
 
-use super::room::{Room, TABLE, player, settings};
+use super::room::{ONE_DEALER, Room, TABLE, THREE_DEALERS, THREE_PLAYERS, TURN_MS, TWO_DEALERS, player, settings};
 use super::turn_order;
 
-const TURN_MS: i64 = 15_000;
 const OUTAGE_MS: i64 = 2_000;
 
 /// Makes commits fail for two seconds, in which the player calls the second dealer. Reads keep working.
@@ -20,7 +19,7 @@ async fn fail_timely_action(room: &mut Room) {
 #[tokio::test]
 async fn r40_outage_at_any_time_of_the_turn_restarts_the_clock_once() {
     for began_ms in [0, 7_000, 12_500, 14_500] {
-        let mut room = Room::new(settings(), 2, 3).await;
+        let mut room = Room::new(settings(), TWO_DEALERS, THREE_PLAYERS).await;
         room.deal().await;
         let [first, ..] = turn_order(&room).await;
 
@@ -36,7 +35,7 @@ async fn r40_outage_at_any_time_of_the_turn_restarts_the_clock_once() {
 #[tokio::test]
 async fn r40_only_a_commit_of_over_a_second_counts_as_an_outage() {
     for (commit_ms, event) in [(1_000, "timed out"), (1_001, "restarted")] {
-        let mut room = Room::new(settings(), 1, 3).await;
+        let mut room = Room::new(settings(), ONE_DEALER, THREE_PLAYERS).await;
         room.deal().await;
         let [first, ..] = turn_order(&room).await;
 
@@ -49,7 +48,7 @@ async fn r40_only_a_commit_of_over_a_second_counts_as_an_outage() {
 
 #[tokio::test]
 async fn r40_dealer_that_gets_the_timer_after_an_outage_times_nobody_out() {
-    let mut room = Room::new(settings(), 3, 3).await;
+    let mut room = Room::new(settings(), THREE_DEALERS, THREE_PLAYERS).await;
     room.deal().await;
     let [first, second, _] = turn_order(&room).await;
     fail_timely_action(&mut room).await;
@@ -66,7 +65,7 @@ async fn r40_dealer_that_gets_the_timer_after_an_outage_times_nobody_out() {
 #[tokio::test]
 async fn r40_players_who_retry_at_another_dealer_are_not_timed_out() {
     for (cut_off, other) in [(0, 1), (1, 0)] {
-        let mut room = Room::new(settings(), 2, 3).await;
+        let mut room = Room::new(settings(), TWO_DEALERS, THREE_PLAYERS).await;
         let mut seen = room.deal().await;
         let [first, second, _] = turn_order(&room).await;
 
@@ -86,7 +85,7 @@ async fn r40_players_who_retry_at_another_dealer_are_not_timed_out() {
 
 #[tokio::test]
 async fn dealer_without_a_running_clock_makes_no_probe() {
-    let mut room = Room::new(settings(), 1, 3).await;
+    let mut room = Room::new(settings(), ONE_DEALER, THREE_PLAYERS).await;
     room.store.data().next_probe_ms = 1;
 
     room.wait(TURN_MS).await;

@@ -19,6 +19,26 @@ use crate::memory::MemoryStore;
 
 pub const TABLE: TableId = TableId([1; 16]);
 const SECOND: i64 = 1_000_000;
+pub const HOUR_MS: i64 = 3_600_000;
+
+/// The time to act in [`settings`].
+pub const TURN_MS: i64 = 15_000;
+pub const TURN_SECS: u64 = TURN_MS.unsigned_abs() / 1_000;
+/// How long a table's work must be overdue before another dealer takes it over.
+pub const TAKEOVER_MS: i64 = 2_000;
+
+/// The buy-in of each player.
+pub const STACK: i64 = 1_000;
+pub const ANTE: i64 = 1;
+
+// Arguments of `Room::new`.
+pub const ONE_DEALER: usize = 1;
+pub const TWO_DEALERS: usize = 2;
+pub const THREE_DEALERS: usize = 3;
+pub const NO_PLAYERS: u8 = 0;
+pub const ONE_PLAYER: u8 = 1;
+pub const TWO_PLAYERS: u8 = 2;
+pub const THREE_PLAYERS: u8 = 3;
 
 pub fn chips(units: i64) -> Chips {
     Chips::new(units).expect("chips")
@@ -26,7 +46,7 @@ pub fn chips(units: i64) -> Chips {
 
 /// Returns settings with 15 seconds to act, and no time bank or reconnect time.
 pub fn settings() -> TableSettings {
-    let stakes = Stakes::new(chips(1), chips(2), chips(10)).expect("stakes");
+    let stakes = Stakes::new(chips(ANTE), chips(2), chips(10)).expect("stakes");
     let clock = Clock { time_to_act_ms: 15_000, ..Clock::default() };
     Settings { clock, ..Settings::new(stakes, Preset::Pokerstars.rules()) }.into()
 }
@@ -62,7 +82,7 @@ pub struct Room {
 }
 
 impl Room {
-    /// Creates a room with one table, and seats `players` players with 1000 chips each in the first seats.
+    /// Creates a room with one table, and seats `players` players with [`STACK`] chips each in the first seats.
     pub async fn new(settings: TableSettings, dealers: usize, players: u8) -> Room {
         let store = Arc::new(MemoryStore::default());
         store.data().clock = 1_750_000_000 * SECOND;
@@ -95,6 +115,10 @@ impl Room {
         self.idle.push(IdleHands::default());
     }
 
+    pub fn kill_dealer(&mut self, number: usize) {
+        self.dealers[number] = None;
+    }
+
     pub fn dealer(&self, number: usize) -> Arc<Dealer> {
         Arc::clone(self.dealers[number].as_ref().expect("a dealer that lives"))
     }
@@ -114,8 +138,8 @@ impl Room {
     pub async fn sit(&mut self, seat: u8) {
         let context = self.context();
         let wallet = player(seat).wallet_key(&self.store.data().tables[&self.table].currency);
-        self.dealer(0).deposit(wallet, chips(1_000), &context).await.expect("a deposit");
-        self.change(TableCommand::TakeSeat { seat: Seat::new(seat), player: player(seat), chips: chips(1_000) }).await;
+        self.dealer(0).deposit(wallet, chips(STACK), &context).await.expect("a deposit");
+        self.change(TableCommand::TakeSeat { seat: Seat::new(seat), player: player(seat), chips: chips(STACK) }).await;
     }
 
     pub async fn change(&mut self, command: TableCommand) {
@@ -166,6 +190,20 @@ impl Room {
         self.act(0, &seen, action).await.expect("it is legal")
     }
 
+    /// Makes passive moves until play ends.
+    pub async fn play_out(&mut self) {
+        while self.hand().await.view.legal.seat.is_some() {
+            self.check_or_call().await;
+        }
+    }
+
+    /// Makes passive moves until `seat` is to act.
+    pub async fn play_until_turn_of(&mut self, seat: u8) {
+        while self.hand().await.view.legal.seat.expect("a turn").number() != seat {
+            self.check_or_call().await;
+        }
+    }
+
     /// Makes one passive move, and then folds every player until play ends.
     pub async fn fold_out(&mut self) {
         let mut seen = self.check_or_call().await;
@@ -184,6 +222,11 @@ impl Room {
         let next_pledge = Some(pledge_of(&cut_for(seat, hand + 1)));
         let cut = TableRequest::Cut { hand: hand.into(), player: player(seat), cut: cut_for(seat, hand), next_pledge };
         self.dealer(dealer).play(self.table, &context, &cut, &Viewer::Public).await
+    }
+
+    /// Fires the timers that are due, and runs the background jobs, without advancing time.
+    pub async fn run_due_work(&mut self) {
+        self.wait(0).await;
     }
 
     /// Advances time by `millis`, and runs the timers and background jobs of all live dealers every 500 ms.

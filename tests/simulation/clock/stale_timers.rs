@@ -6,8 +6,8 @@ use std::sync::Arc;
 use razz_dealer::engine::{Clock, TableCommand, TableSettings};
 use tokio::sync::Notify;
 
-use super::room::{Room, TABLE, player, settings};
-use super::{turn_order, with_clock};
+use super::room::{ONE_DEALER, Room, TABLE, THREE_PLAYERS, TURN_MS, TWO_PLAYERS, player, settings};
+use super::{turn_order, with_reconnect_time};
 
 /// Commits a table change while a timer, which is due after `millis`, waits for the table's lock.
 async fn commit_ahead_of_timer(room: &mut Room, millis: i64, change: TableCommand) {
@@ -31,18 +31,19 @@ async fn commit_ahead_of_timer(room: &mut Room, millis: i64, change: TableComman
 
 #[tokio::test]
 async fn sitting_in_just_before_queued_time_out_restores_full_time_to_act() {
+    // A time to act of 0 turns the clock off.
     for time_to_act_ms in [15_000, 0] {
         let mut settings = settings();
         settings.hand.clock = Clock { time_to_act_ms, ..Clock::default() };
-        let mut room = Room::new(settings, 1, 3).await;
+        let mut room = Room::new(settings, ONE_DEALER, THREE_PLAYERS).await;
         room.deal().await;
         let [first, ..] = turn_order(&room).await;
         room.change(TableCommand::LeaveSeat { player: player(first), after_hand: true }).await;
 
-        commit_ahead_of_timer(&mut room, 0, TableCommand::SetSittingOut { player: player(first), sitting_out: false })
-            .await;
+        let sit_in = TableCommand::SetSittingOut { player: player(first), sitting_out: false };
+        commit_ahead_of_timer(&mut room, 0, sit_in).await;
 
-        room.wait(14_999).await;
+        room.wait(TURN_MS - 1).await;
         assert_eq!(room.hand_events(1), [""; 0]);
 
         room.wait(1).await;
@@ -54,19 +55,15 @@ async fn sitting_in_just_before_queued_time_out_restores_full_time_to_act() {
 #[tokio::test]
 async fn disconnecting_just_before_queued_time_out_grants_reconnect_time() {
     for late in [0, 500] {
-        let mut room = Room::new(with_clock(0, 20_000), 1, 3).await;
+        let mut room = Room::new(with_reconnect_time(20_000), ONE_DEALER, THREE_PLAYERS).await;
         room.deal().await;
         let [first, ..] = turn_order(&room).await;
-        room.wait(14_500).await;
+        room.wait(TURN_MS - 500).await;
 
-        commit_ahead_of_timer(
-            &mut room,
-            500 + late,
-            TableCommand::SetConnected { player: player(first), connected: false },
-        )
-        .await;
+        let disconnect = TableCommand::SetConnected { player: player(first), connected: false };
+        commit_ahead_of_timer(&mut room, 500 + late, disconnect).await;
 
-        room.wait(19_999 - late).await;
+        room.wait(20_000 - late - 1).await;
         assert_eq!(room.hand_events(1), [""; 0]);
 
         room.wait(1).await;
@@ -77,21 +74,19 @@ async fn disconnecting_just_before_queued_time_out_grants_reconnect_time() {
 #[tokio::test]
 async fn queued_automatic_deal_respects_changed_delay() {
     for deal_after_ms in [Some(10_000), None] {
-        let mut room = Room::new(TableSettings { deal_after_ms: Some(500), ..settings() }, 1, 2).await;
-        room.wait(0).await;
+        let mut room =
+            Room::new(TableSettings { deal_after_ms: Some(500), ..settings() }, ONE_DEALER, TWO_PLAYERS).await;
+        room.run_due_work().await;
         while room.check_or_call().await.view.legal.seat.is_some() {}
 
-        commit_ahead_of_timer(
-            &mut room,
-            500,
-            TableCommand::ChangeSettings(TableSettings { deal_after_ms, ..settings() }),
-        )
-        .await;
+        let change_delay = TableCommand::ChangeSettings(TableSettings { deal_after_ms, ..settings() });
+        commit_ahead_of_timer(&mut room, 500, change_delay).await;
 
-        room.wait(9_499).await;
+        // The new delay counts from the end of the hand, which was 500 ms ago.
+        room.wait(10_000 - 500 - 1).await;
         assert_eq!(room.hand().await.view.number, 1);
 
         room.wait(1).await;
-        assert_eq!(room.hand().await.view.number, 1 + u64::from(deal_after_ms.is_some()));
+        assert_eq!(room.hand().await.view.number, if deal_after_ms.is_some() { 2 } else { 1 });
     }
 }

@@ -9,7 +9,9 @@ use razz_dealer::engine::{
 };
 use razz_dealer::ledger::TableId;
 
-use super::room::{Room, chips, player, settings};
+use super::room::{NO_PLAYERS, ONE_DEALER, Room, STACK, TAKEOVER_MS, TURN_MS, chips, player, settings};
+
+const STARTS_IN_MS: i64 = 10_000;
 
 /// Returns a level with the given ante, or a break if the ante is 0.
 fn level(ante: i64, seconds: u32) -> Level {
@@ -21,9 +23,9 @@ fn tournament_currency() -> Currency {
     Currency::new("cup").expect("a currency")
 }
 
-/// Opens a table whose tournament starts in ten seconds, and seats players with the given stacks.
+/// Opens a table whose tournament starts in [`STARTS_IN_MS`], and seats players with the given stacks.
 async fn open_tournament_table(room: &mut Room, id: u8, levels: &[Level], deal_after_ms: Option<u32>, stacks: &[i64]) {
-    let start = Micros(room.store.data().clock + 10_000_000);
+    let start = Micros(room.store.data().clock + STARTS_IN_MS * 1_000);
     let tournament = Some(Arc::new(Tournament::new(start, levels.to_vec()).expect("a schedule")));
     room.open_table(
         TableId([id; 16]),
@@ -43,7 +45,7 @@ async fn open_tournament_table(room: &mut Room, id: u8, levels: &[Level], deal_a
 }
 
 async fn tournament_room(levels: &[Level], deal_after_ms: Option<u32>, stacks: &[i64]) -> Room {
-    let mut room = Room::new(settings(), 1, 0).await;
+    let mut room = Room::new(settings(), ONE_DEALER, NO_PLAYERS).await;
     open_tournament_table(&mut room, 2, levels, deal_after_ms, stacks).await;
     room
 }
@@ -58,12 +60,6 @@ async fn latest_hand_and_ante(room: &Room) -> Option<(u64, i64)> {
     fetch_table(room).await.hand.map(|hand| (hand.view.number, hand.view.stakes.ante().units()))
 }
 
-async fn play_out(room: &mut Room) {
-    while room.hand().await.view.legal.seat.is_some() {
-        room.check_or_call().await;
-    }
-}
-
 fn restart_dealer(room: &mut Room) {
     room.start_dealer();
     room.dealers.swap_remove(0);
@@ -75,18 +71,19 @@ async fn sit_out(room: &mut Room, seat: u8, sitting_out: bool) {
 
 #[tokio::test]
 async fn r43_level_change_applies_from_next_hand() {
-    let mut room = tournament_room(&[level(1, 5), level(2, 0)], Some(1_000), &[1_000, 1_000]).await;
+    let mut room = tournament_room(&[level(1, 5), level(2, 0)], Some(1_000), &[STACK; 2]).await;
 
-    room.wait(9_999).await;
+    room.wait(STARTS_IN_MS - 1).await;
     assert_eq!(latest_hand_and_ante(&room).await, None, "no hand before the start");
 
     room.wait(1).await;
     assert_eq!(latest_hand_and_ante(&room).await, Some((1, 1)));
 
+    // The first level ends after five seconds, while its hand is still open.
     room.wait(6_000).await;
     let now = fetch_table(&room).await.level.expect("a level");
     assert_eq!((now.number, now.ends_at), (2, None));
-    play_out(&mut room).await;
+    room.play_out().await;
     assert_eq!(latest_hand_and_ante(&room).await, Some((1, 1)));
 
     room.wait(1_000).await;
@@ -99,12 +96,13 @@ async fn r43_no_hand_is_dealt_during_break() {
     // The delay after the first hand ends before or during the break. Either way, the dealer runs only during the
     // break.
     for pause_ms in [1_000, 8_000] {
-        let mut room = tournament_room(&levels, Some(pause_ms), &[1_000, 1_000]).await;
-        room.wait(10_000).await;
-        play_out(&mut room).await;
+        let mut room = tournament_room(&levels, Some(pause_ms), &[STACK; 2]).await;
+        room.wait(STARTS_IN_MS).await;
+        room.play_out().await;
 
+        // The break ends 5 + 30 + 30 seconds after the start. Stop a millisecond before that.
         room.pause(6_000);
-        room.wait(58_999).await;
+        room.wait(65_000 - 6_000 - 1).await;
         assert_eq!(latest_hand_and_ante(&room).await, Some((1, 1)));
 
         let context = room.context();
@@ -121,10 +119,11 @@ async fn r43_no_hand_is_dealt_during_break() {
 #[tokio::test]
 async fn r43_restarted_dealer_deals_at_current_level() {
     let levels = [level(1, 20), level(2, 20), level(3, 20), level(4, 0)];
-    let mut room = tournament_room(&levels, Some(3_000), &[1_000, 1_000]).await;
-    room.wait(10_000).await;
-    play_out(&mut room).await;
+    let mut room = tournament_room(&levels, Some(3_000), &[STACK; 2]).await;
+    room.wait(STARTS_IN_MS).await;
+    room.play_out().await;
 
+    // No dealer runs until the third level, which begins after 40 seconds.
     room.pause(45_000);
     restart_dealer(&mut room);
     room.wait(1_000).await;
@@ -145,12 +144,12 @@ fn expected_eliminations() -> Vec<TableEvent> {
 
 /// Plays the first hand at new tables, where the ante puts two players all-in, until both lose the same hand.
 async fn play_until_short_stacks_lose(large_stacks: usize) -> Room {
-    let mut room = Room::new(settings(), 1, 0).await;
+    let mut room = Room::new(settings(), ONE_DEALER, NO_PLAYERS).await;
     for id in 2..100 {
-        open_tournament_table(&mut room, id, &[level(50, 0)], None, &[1_000, 30, 20, 1_000][..2 + large_stacks]).await;
-        room.wait(10_000).await;
+        open_tournament_table(&mut room, id, &[level(50, 0)], None, &[STACK, 30, 20, STACK][..2 + large_stacks]).await;
+        room.wait(STARTS_IN_MS).await;
         room.deal().await;
-        play_out(&mut room).await;
+        room.play_out().await;
 
         let stacks = fetch_table(&room).await.chips;
         if [2, 3].into_iter().all(|seat| stacks[Seat::new(seat).expect("a seat")].is_zero()) {
@@ -168,7 +167,7 @@ async fn r44_double_elimination_is_recorded_even_if_dealer_dies() {
         if dies {
             restart_dealer(&mut room);
         }
-        room.wait(if dies { 4_000 } else { 0 }).await;
+        room.wait(if dies { 2 * TAKEOVER_MS } else { 0 }).await;
 
         assert_eq!(room.automatic_events(), expected_eliminations(), "dies: {dies}");
     }
@@ -194,20 +193,21 @@ async fn r42_tournament_continues_when_everyone_sits_out() {
     for seat in 1..=3 {
         sit_out(&mut room, seat, true).await;
     }
-    room.wait(10_000).await;
+    room.wait(STARTS_IN_MS).await;
     assert!(room.hand().await.ended_at.is_some(), "the dealer acts at once for all");
 
-    room.wait(14_999).await;
+    room.wait(TURN_MS - 1).await;
     assert_eq!(latest_hand_and_ante(&room).await, Some((1, 1)), "the time to act passes between hands");
     room.wait(1).await;
     assert_eq!(latest_hand_and_ante(&room).await, Some((2, 1)));
 
+    // The antes of the second level leave one player with all chips.
     for _ in 0..200 {
-        room.wait(15_000).await;
+        room.wait(TURN_MS).await;
         let now = fetch_table(&room).await;
         let left: Vec<_> = now.state.seats.iter().filter(|(_, player)| player.is_some()).collect();
         if let [(winner, _)] = left[..] {
-            return assert_eq!(now.chips[winner], chips(900));
+            return assert_eq!(now.chips[winner], chips(3 * 300));
         }
     }
     panic!("the tournament does not end");
@@ -215,26 +215,26 @@ async fn r42_tournament_continues_when_everyone_sits_out() {
 
 #[tokio::test]
 async fn r42_returning_player_gets_normal_time_to_act() {
-    let mut room = tournament_room(&[level(1, 0)], Some(0), &[1_000, 1_000]).await;
+    let mut room = tournament_room(&[level(1, 0)], Some(0), &[STACK; 2]).await;
     sit_out(&mut room, 1, true).await;
     sit_out(&mut room, 2, true).await;
-    room.wait(10_000 + 5 * 15_000).await;
+    // While everyone sits out, the time to act passes between hands, so five more follow the first.
+    room.wait(STARTS_IN_MS + 5 * TURN_MS).await;
     assert_eq!(latest_hand_and_ante(&room).await, Some((6, 1)));
 
     sit_out(&mut room, 1, false).await;
     sit_out(&mut room, 2, false).await;
-    room.wait(14_000).await;
+    room.wait(TURN_MS - 1_000).await;
 
-    assert_eq!(
-        (latest_hand_and_ante(&room).await, room.hand_events(7), room.automatic_events()),
-        (Some((7, 1)), vec![], vec![])
-    );
+    assert_eq!(latest_hand_and_ante(&room).await, Some((7, 1)));
+    assert_eq!(room.hand_events(7), [""; 0], "nobody was timed out");
+    assert_eq!(room.automatic_events(), []);
 }
 
 #[tokio::test]
 async fn r45_moved_player_finishes_current_hand() {
-    let mut room = tournament_room(&[level(1, 0)], Some(0), &[1_000, 1_000, 1_000]).await;
-    room.wait(10_000).await;
+    let mut room = tournament_room(&[level(1, 0)], Some(0), &[STACK; 3]).await;
+    room.wait(STARTS_IN_MS).await;
     let seat = room.hand().await.view.legal.seat.expect("somebody's turn");
 
     room.change(TableCommand::LeaveAfterPlay { player: player(seat.number()) }).await;
@@ -243,12 +243,12 @@ async fn r45_moved_player_finishes_current_hand() {
     let context = RequestContext { actor: format!("player:{}", player(seat.number())), ..room.context() };
     let sit_in = TableCommand::SetSittingOut { player: player(seat.number()), sitting_out: false };
     room.dealer(0).change_table(room.table, sit_in, &context).await.expect("back");
-    room.wait(14_000).await;
+    room.wait(TURN_MS - 1_000).await;
     assert_eq!(room.hand_events(1), [""; 0], "nobody acts for them");
 
-    play_out(&mut room).await;
+    room.play_out().await;
     let left = fetch_table(&room).await.chips[seat];
-    room.wait(0).await;
+    room.run_due_work().await;
 
     let event = TableEvent::SeatLeft { seat, player: player(seat.number()), chips: left, cause: LeaveCause::Asked };
     assert_eq!(room.automatic_events(), [event]);

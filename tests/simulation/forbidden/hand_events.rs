@@ -28,6 +28,7 @@ fn with_pledge(opening: &mut Opening, count: u8) {
 
 #[test]
 fn r1_hand_rejects_an_impossible_set_of_players() {
+    // Each case has a change to the opening, and its error. `InvalidEvent::Opening` holds the number of players.
     let cases: [(OpeningChange, _); 6] = [
         (|it| it.dealt_in[1].player = player(1), Some(InvalidEvent::Opening(2))),
         (|it| it.dealt_in[1].seat = seat(1), Some(InvalidEvent::Opening(2))),
@@ -76,6 +77,7 @@ fn honest_events() -> Vec<Event> {
 fn r9_hand_rejects_a_wrongly_dealt_card() {
     let deal = |number, position, card| CardDealt { seat: seat(number), position, card };
     let first_card = replay_until(&honest_events(), Due::Card(seat(1)));
+    // Positions 0 to 3 are the down cards of both seats, so position 4 is the first up card.
     let up_card = (0..4).fold(first_card.clone(), |hand, at| after(&hand, &deal(1 + at % 2, at, None)));
     let card = deck().card(4);
 

@@ -5,7 +5,7 @@ use razz_dealer::engine::TableCommand::{self, AddChips, LeaveAfterPlay, LeaveSea
 use razz_dealer::engine::{Chips, Rejection, Stops};
 
 use super::house::{PLATFORM, tournament_settings};
-use crate::clock::room::{Room, TABLE, player, settings};
+use crate::clock::room::{ONE_DEALER, Room, TABLE, TWO_PLAYERS, player, settings};
 
 const PLAYER: &str = "player:p1";
 
@@ -20,7 +20,8 @@ async fn request(room: &mut Room, actor: &str, command: TableCommand) -> Result<
 
 #[tokio::test]
 async fn r45_only_the_platform_moves_a_tournament_player_or_adds_chips() {
-    let mut room = Room::new(tournament_settings(Stops::default()), 1, 2).await;
+    let mut room = Room::new(tournament_settings(Stops::default()), ONE_DEALER, TWO_PLAYERS).await;
+    // Each case has an actor, their command and its result.
     let cases = [
         (PLAYER, LeaveSeat { player: player(1), after_hand: false }, Err(Rejection::StaysInTournament)),
         (PLAYER, LeaveAfterPlay { player: player(1) }, Err(Rejection::StaysInTournament)),
@@ -38,11 +39,12 @@ async fn r38_only_the_platform_undoes_a_removal() {
     let mut settings = settings();
     // The hand stays open, even if the dealer folds for the removed player.
     settings.hand.settle_after_ms = support::test_dealer::HOUR_MS;
-    let mut room = Room::new(settings, 1, 2).await;
+    let mut room = Room::new(settings, ONE_DEALER, TWO_PLAYERS).await;
     room.deal().await;
     let remove = || LeaveSeat { player: player(1), after_hand: true };
     let play_on = || LeaveAfterPlay { player: player(1) };
     let sit_out = |sitting_out| SetSittingOut { player: player(1), sitting_out };
+    // Each step has an actor, their command and its result.
     let steps = [
         (PLAYER, play_on(), Ok(())),
         (PLATFORM, remove(), Ok(())),

@@ -246,6 +246,7 @@ async fn forged_record_metadata_is_detected() {
 #[ignore = "needs an optimised build: tests/run"]
 async fn early_time_out_of_absent_player_is_only_a_warning() {
     let forgery = Forgery::new().await;
+    // Both forgeries remove the mark `away` from a time-out, which then looks too early.
     let after_missed_turns = Hand(|record, _| match &mut record.events[..] {
         [Event::TimedOut { away, .. }, ..] => std::mem::take(away).then_some(()),
         _ => None,
@@ -268,14 +269,22 @@ async fn early_time_out_of_absent_player_is_only_a_warning() {
 #[ignore = "needs an optimised build: tests/run"]
 async fn audit_warns_about_cumulative_backward_clock_drift() {
     let forgery = Forgery::new().await;
-    let first = &forgery.originals.iter().find(|it| matches!(it.stream, Stream::Hand(_))).expect("a hand").stream;
+    let first_hand = &forgery.originals.iter().find(|it| matches!(it.stream, Stream::Hand(_))).expect("a hand").stream;
 
+    // Records 2 to 4 each go back by another 0.6 s. Only the sum exceeds the tolerance of one second.
     forgery.rewrite(|Original { stream, record }| {
-        let mut it = HandRecord::decode(&record.bytes).ok().filter(|_| stream == first)?;
-        it.origin.at.0 -= [0, 0, 600_000, 1_200_000, 1_800_000].get(usize::try_from(record.seq.0).ok()?)?;
-        Some(it.encode())
+        let mut decoded = HandRecord::decode(&record.bytes).ok().filter(|_| stream == first_hand)?;
+        decoded.origin.at.0 -= match record.seq.0 {
+            1 => 0,
+            2 => 600_000,
+            3 => 1_200_000,
+            4 => 1_800_000,
+            _ => return None,
+        };
+        Some(decoded.encode())
     });
 
-    assert_eq!(forgery.verify(first), Some(("PROVED", vec!["time runs backwards"])));
-    assert!(matches!(&forgery.reconcile().await.warnings[..], [one] if one.contains("record 3: its time is 1.200 s")));
+    assert_eq!(forgery.verify(first_hand), Some(("PROVED", vec!["time runs backwards"])));
+    let warnings = forgery.reconcile().await.warnings;
+    assert!(matches!(&warnings[..], [one] if one.contains("record 3: its time is 1.200 s")), "{warnings:?}");
 }

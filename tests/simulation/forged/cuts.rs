@@ -131,9 +131,9 @@ async fn forged_cuts_and_pledges_are_detected() {
     let mut mismatches = Vec::new();
     for (index, &(table, number, tamper, finding, verdict)) in CASES.iter().enumerate() {
         let (forgery, stream) = forge(table, number, tamper).await;
-        mismatches.extend(
-            forgery.describe_mismatch(&stream, finding, verdict).await.map(|what| format!("case {index}: {what}")),
-        );
+        if let Some(mismatch) = forgery.describe_mismatch(&stream, finding, verdict).await {
+            mismatches.push(format!("case {index}: {mismatch}"));
+        }
     }
 
     assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));

@@ -136,8 +136,8 @@ async fn forging_any_record_field_is_detected_unless_documented_as_undetectable(
         messages.flat_map(|message| message.fields().map(|field| qualified_name(&field)).collect::<Vec<_>>()).collect();
 
     let mut tried = BTreeSet::new();
-    let mut pass_reconcile = BTreeSet::new();
-    let mut pass_verify = BTreeSet::new();
+    let mut missed_by_audit = BTreeSet::new();
+    let mut missed_by_verifier = BTreeSet::new();
     let is_long = std::env::var_os("RAZZ_FORGE_ALL").is_some();
 
     for Original { stream, record } in &forgery.originals {
@@ -151,25 +151,29 @@ async fn forging_any_record_field_is_detected_unless_documented_as_undetectable(
         let honest = forgery.verify(stream);
         assert!(honest.as_ref().is_none_or(|(verdict, _)| *verdict == "PROVED"), "{honest:?}");
 
-        for change in single_field_changes(&message)
-            .into_iter()
-            .filter(|it| tried.insert((kind.clone(), it.path.clone())) || is_long)
-        {
+        for change in single_field_changes(&message) {
+            let is_new = tried.insert((kind.clone(), change.path.clone()));
+            if !is_new && !is_long {
+                continue;
+            }
+
             untried.remove(&change.field);
             forgery.rewrite(|it| (it.record == *record).then(|| encode_change(stream, &change)));
             let is_proved = honest.is_some() && forgery.verify(stream) == honest;
             if forgery.reconcile().await.records.findings.is_empty() {
-                pass_reconcile.insert(change.field);
+                missed_by_audit.insert(change.field);
             } else if is_proved {
-                pass_verify.insert(change.field);
+                missed_by_verifier.insert(change.field);
             }
         }
     }
 
     assert_eq!(untried, BTreeSet::new(), "history.rs must make a record with each of these fields");
+
+    // Compare the missed fields with the manual's two lists, which are named by the start of their headings.
     let mut problems = Vec::new();
     for (heading, passed) in
-        [("What nothing", pass_reconcile), ("What only", &pass_verify - &documented_fields("What nothing"))]
+        [("What nothing", missed_by_audit), ("What only", &missed_by_verifier - &documented_fields("What nothing"))]
     {
         let covers = |entry: &String, field: &String| {
             entry == field

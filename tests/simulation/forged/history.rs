@@ -16,7 +16,7 @@ use razz_dealer::ledger::TableId;
 use razz_dealer::world::World;
 
 use crate::clock::cut::with_cuts;
-use crate::clock::room::{Room, TABLE, chips, player, settings};
+use crate::clock::room::{NO_PLAYERS, ONE_DEALER, Room, TABLE, chips, player, settings};
 use crate::clock::with_clock;
 use crate::memory::MemoryStore;
 
@@ -50,7 +50,7 @@ pub async fn full_history() -> Arc<MemoryStore> {
 }
 
 pub async fn history_with_only_cuts() -> Arc<MemoryStore> {
-    let mut room = Room::new(settings(), 1, 0).await;
+    let mut room = Room::new(settings(), ONE_DEALER, NO_PLAYERS).await;
     cut_decks(&mut room).await;
     room.store
 }
@@ -165,14 +165,12 @@ async fn lose_all_chips(room: &mut Room) {
         room.open_table(TableId([id; 16]), settings.clone(), 2).await;
         room.change(ChangeSettings(settings)).await;
 
-        room.wait(0).await;
+        room.run_due_work().await;
         let seen = room.check_or_call().await;
         room.act(0, &seen, Action::Fold).await.expect("it is legal");
         for _ in 0..20 {
             room.wait(3_000).await;
-            while room.hand().await.view.legal.seat.is_some() {
-                room.check_or_call().await;
-            }
+            room.play_out().await;
         }
         room.change(CloseAfterHand).await;
     }

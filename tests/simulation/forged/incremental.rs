@@ -69,7 +69,10 @@ async fn incremental_audit_matches_a_full_audit() {
     assert_eq!(forgery.baselines[all].hand_count(), forgery.store.data().hands.len() as u64);
 
     for (hashed, baselines) in forgery.baselines.iter().enumerate() {
-        assert_eq!(forgery.audit(hashed, &Baselines::default(), Extent::Full).await.1.as_ref(), Some(baselines));
+        let (_, from_full_audit) = forgery.audit(hashed, &Baselines::default(), Extent::Full).await;
+        assert_eq!(from_full_audit.as_ref(), Some(baselines));
+
+        // An audit that continues from here reads only the remaining hands, and reaches the final baselines.
         let (report, next) = forgery.audit(all, baselines, Extent::New).await;
         assert_eq!(next.as_ref(), forgery.baselines.last(), "after leaf {hashed}");
         assert_eq!(baselines.hand_count() + report.records.progress.hands, forgery.baselines[all].hand_count());

@@ -343,12 +343,10 @@ fn suspensions_and_pauses_hold_under_random_faults() {
 
     for seed in first..first + runs {
         println!("RAZZ_SIMULATION_SEED={seed}");
-        covered.extend(
-            crate::simulate(seed, &|fleet, callers| {
-                drop(callers.spawn_local(run_staff_simulation(Rc::clone(fleet), seed)));
-            })
-            .2,
-        );
+        let (.., cases) = crate::simulate(seed, &|fleet, callers| {
+            callers.spawn_local(run_staff_simulation(Rc::clone(fleet), seed));
+        });
+        covered.extend(cases);
     }
 
     assert!(

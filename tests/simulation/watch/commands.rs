@@ -7,7 +7,7 @@ use razz_dealer::ledger::HandId;
 use support::test_dealer::{act, chips, context, player, viewer};
 
 use super::game::{DELAY, DELAY_ADDED, DELAY_REMOVED, Game, LEAVER, NO_DELAY, OUTSIDER, SITTING_OUT, SPECTATOR};
-use crate::clock::room::{Room, TABLE, settings};
+use crate::clock::room::{Room, TABLE, TWO_DEALERS, TWO_PLAYERS, settings};
 
 const ACCEPTED: &str = "accepted";
 
@@ -30,6 +30,7 @@ fn from_player(number: u8) -> RequestContext {
 
 #[tokio::test(start_paused = true)]
 async fn action_is_not_carried_out_if_its_viewer_may_not_see_the_response() {
+    // Each case has the delay, the second of `game::SCRIPT` at which the action is sent, its viewer and the outcome.
     for case @ (delay, time, number, is_accepted) in [
         (NO_DELAY, 20, SPECTATOR, true),
         (NO_DELAY, 20, OUTSIDER, false),
@@ -60,6 +61,7 @@ async fn action_is_not_carried_out_if_its_viewer_may_not_see_the_response() {
 #[tokio::test(start_paused = true)]
 async fn delay_hides_a_response_even_if_all_earlier_steps_are_visible() {
     let mut game = Game::at_public_table(DELAY_REMOVED).await;
+    // The open hand still has its delay of 50 seconds, and nothing happens in it for a minute.
     game.play_until(60).await;
     game.room.pause(60_000);
     let hand = game.room.hand().await;
@@ -73,6 +75,7 @@ async fn delay_hides_a_response_even_if_all_earlier_steps_are_visible() {
 #[tokio::test(start_paused = true)]
 async fn player_without_access_gets_the_usual_rejection_for_their_own_hand() {
     let mut game = Game::at_private_table(NO_DELAY).await;
+    // By this time, the player has left and the second hand has been dealt.
     game.play_until(140).await;
     let context = in_hand(game.hand(1).expect("the hand").id);
     let request = TableRequest::Act { hand: 1, player: player(LEAVER), action: Action::Fold, expected_seq: None };
@@ -90,7 +93,7 @@ async fn removed_guest_learns_nothing_from_a_dealer_that_still_lists_them() {
         self_service: true,
         ..settings()
     };
-    let mut room = Room::new(private(&[GUEST]), 2, 2).await;
+    let mut room = Room::new(private(&[GUEST]), TWO_DEALERS, TWO_PLAYERS).await;
     let ended = room.deal().await;
     room.fold_out().await;
     let open = room.deal().await;
@@ -98,6 +101,7 @@ async fn removed_guest_learns_nothing_from_a_dealer_that_still_lists_them() {
 
     let fold = |hand, player| TableRequest::Act { hand, player, action: Action::Fold, expected_seq: None };
     let leave = TableCommand::LeaveSeat { player: player(GUEST), after_hand: false };
+    // This is one chip more than the guest's wallet holds after they leave.
     let buy_in = TableRequest::Table(TableCommand::TakeSeat { seat: None, player: player(GUEST), chips: chips(1_001) });
     room.sit(GUEST).await;
     let used = in_hand(open.id);

@@ -100,6 +100,7 @@ async fn player_who_leaves_during_a_hand_of_others_can_resume_only_up_to_that_mo
 #[tokio::test(start_paused = true)]
 async fn player_without_access_can_read_only_their_own_hands() {
     let mut game = Game::at_private_table(NO_DELAY).await;
+    // By this time, the guest list and the seats have changed, and the second hand is open.
     game.play_until(160).await;
     let dealer = game.room.dealer(0);
     // The record decides who sees the table in the lobby, even if the store's copy of the guest list is lost.

@@ -7,7 +7,7 @@ use support::test_dealer::{chips, context, player, seat, viewer};
 use super::game::{
     DELAY, DELAY_ADDED, DELAY_REMOVED, Game, Kind, NO_DELAY, REGULAR, SCRIPT, SPECTATOR, kinds_of_viewer,
 };
-use crate::clock::room::{Room, TABLE, settings};
+use crate::clock::room::{ONE_DEALER, Room, TABLE, TWO_PLAYERS, settings};
 
 /// Returns the time of the last visible step of a hand, if there is one.
 fn last_visible_step(game: &Game, hand: u64, is_live: bool) -> Option<u32> {
@@ -56,6 +56,7 @@ async fn check_reads(game: &Game, dealer: &Dealer, kind: &Kind) {
 
 #[tokio::test(start_paused = true)]
 async fn each_read_shows_the_last_step_that_its_viewer_may_see() {
+    // Each case has a delay, and the seconds of `SCRIPT` at which every viewer reads.
     for (delay, times) in [
         (NO_DELAY, &[0, 40, 160][..]),
         (DELAY, &[60, 70, 100, 130, 160, 170, 190, 230]),
@@ -84,7 +85,7 @@ const DELAY_MS: u32 = 5_000;
 async fn room_with_delay(delay_ms: u32) -> Room {
     let mut settings = settings();
     settings.hand.spectator_delay_ms = delay_ms;
-    Room::new(settings, 1, 2).await
+    Room::new(settings, ONE_DEALER, TWO_PLAYERS).await
 }
 
 #[tokio::test]
@@ -112,6 +113,7 @@ async fn card_proofs_reveal_nothing_of_a_hidden_street() {
     room.check_or_call().await;
     room.check_or_call().await;
 
+    // The spectator sees both players' up cards of third street. The platform also sees those of fourth street.
     for (viewer, up_cards) in [(viewer(SPECTATOR), 2), (Viewer::Public, 4)] {
         let proofs = room.dealer(0).card_proofs(hand, &viewer).await.expect("proofs");
 
@@ -124,6 +126,7 @@ async fn card_proofs_reveal_nothing_of_a_hidden_street() {
 async fn delayed_spectator_sees_added_chips_only_after_the_hand() {
     const ADDED: i64 = 70;
 
+    // Each case has the delay, whether the hand ends, and how many chips the spectator does not see.
     for (delay_ms, has_ended, hidden) in [(0, false, 0), (DELAY_MS, false, ADDED), (DELAY_MS, true, 0)] {
         let mut room = room_with_delay(delay_ms).await;
         room.dealer(0).deposit(player(REGULAR), chips(ADDED), &context()).await.expect("a deposit");

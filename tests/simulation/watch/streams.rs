@@ -186,11 +186,13 @@ async fn hand_without_a_delay_waits_for_the_hand_before_it() {
 #[tokio::test(start_paused = true)]
 async fn hand_stream_omits_table_events_when_it_catches_up() {
     let mut game = Game::at_public_table(NO_DELAY).await;
+    // The stream starts at the deal, and receives the bring-in live.
     game.play_until(20).await;
     let recorder = Recorder::start(&game, viewer(REGULAR), Hand(1), None);
     game.play_until(40).await;
     game.room.start_dealer();
 
+    // A second dealer changes the table and the hand, so the first must catch up.
     let sit_in = TableCommand::SetSittingOut { player: player(SITTING_OUT), sitting_out: false };
     game.room.dealer(1).change_table(TABLE, sit_in, &context()).await.expect("sits in");
     let seen = game.room.hand().await;

@@ -35,6 +35,7 @@ fn generate_hands(count: u32) -> Vec<SyntheticHand> {
         let (table, currency, players) = match number {
             _ if number < count / 4 => (number % 3, "old", ["ann", "eve"]),
             _ if number == count / 2 + 1 => (3, "", ["ann", "cid"]),
+            // Of these 53 hands, the first quarter has already gone to the old currency.
             _ if number.is_multiple_of(count / 53) => (4 + number % 2, "rare", ["bob", "dan"]),
             _ => (6 + number % 30, "play", ["ann", "bob"]),
         };
@@ -108,14 +109,18 @@ async fn check_page_costs(db: &TestDb, hands: &[SyntheticHand], max_cost: i64) {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn paged_queries_read_few_rows_on_postgres() {
+    const MAX_ROWS: i64 = 1_500;
+
     for size in hand_counts() {
         let db = TestDb::postgres().await;
         let hands = generate_hands(size);
         insert_hands(&db, &hands, size / 10).await;
 
-        check_page_costs(&db, &hands, 1_500).await;
+        check_page_costs(&db, &hands, MAX_ROWS).await;
+
+        // The planner may choose other plans once it has statistics.
         run(&db.url(), "ANALYZE").await;
-        check_page_costs(&db, &hands, 1_500).await;
+        check_page_costs(&db, &hands, MAX_ROWS).await;
     }
 }
 
@@ -123,11 +128,13 @@ async fn paged_queries_read_few_rows_on_postgres() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an idle machine: tests/run"]
 async fn paged_queries_read_little_of_the_sqlite_file() {
+    const MAX_FILE_PAGES: i64 = 250;
+
     for size in hand_counts() {
         let db = TestDb::sqlite();
         let hands = generate_hands(size);
         insert_hands(&db, &hands, size / 10).await;
 
-        check_page_costs(&db, &hands, 250).await;
+        check_page_costs(&db, &hands, MAX_FILE_PAGES).await;
     }
 }

@@ -97,7 +97,8 @@ async fn insert_hands(db: &TestDb, hands: &[SyntheticHand], tournaments: u32) {
     db.tamper(&(sql + "COMMIT")).await;
 }
 
-async fn filtered_hand_queries_return_same_results_as_in_memory_search(db: &TestDb) {
+/// Returns 120 hands, oldest first. Play moves on to new tables over time, and bob and cid play rarely.
+fn random_hands() -> Vec<SyntheticHand> {
     let rng = World::scripted(0, 0, 5);
     let now = World::system().now();
     let build_hand = |number: u8| {
@@ -115,38 +116,54 @@ async fn filtered_hand_queries_return_same_results_as_in_memory_search(db: &Test
         }
     };
 
-    let hands: Vec<SyntheticHand> = (0..120).map(build_hand).collect();
+    (0..120).map(build_hand).collect()
+}
+
+/// Returns a query for every combination of period, table, player and currency.
+fn query_combinations(hands: &[SyntheticHand]) -> Vec<HandQuery> {
+    let [early, late] = [50, 90].map(|index| Some(hands[index].id.began_at()));
+
+    let mut queries = Vec::new();
+    for (from, until) in [(None, None), (early, None), (early, late)] {
+        for table in [None, Some(table_id(3))] {
+            for name in [None, Some("ann"), Some("cid")] {
+                for currencies in [one_currency(""), one_currency("play"), one_currency("cup"), Currencies::All] {
+                    queries.push(HandQuery { currencies, player: name.map(player), table, from, until });
+                }
+            }
+        }
+    }
+    queries
+}
+
+async fn filtered_hand_queries_return_same_results_as_in_memory_search(db: &TestDb) {
+    /// The export stops at this end number, which leaves out some of the newest hands.
+    const LAST_END: u64 = 230;
+    const PAGE_SIZES: [u32; 5] = [1, 2, 3, 7, 20];
+    let hands = random_hands();
     insert_hands(db, &hands, 0).await;
     let store = db.store().await;
 
-    for case in 0..72 {
-        let query = HandQuery {
-            currencies: [one_currency(""), one_currency("play"), one_currency("cup"), Currencies::All][case % 4]
-                .clone(),
-            player: [None, Some("ann"), Some("cid")][case / 4 % 3].map(player),
-            table: [None, Some(table_id(3))][case / 12 % 2],
-            from: (case >= 24).then(|| hands[50].id.began_at()),
-            until: (case >= 48).then(|| hands[90].id.began_at()),
-        };
-
-        let newest: Vec<_> = matching_hands(&hands, &query).map(|hand| hand.id).collect();
+    for (query, limit) in query_combinations(&hands).into_iter().zip(PAGE_SIZES.into_iter().cycle()) {
+        let oldest_first: Vec<_> = matching_hands(&hands, &query).map(|hand| hand.id).collect();
         let mut ends: Vec<_> =
             matching_hands(&hands, &query).map(|entry| HandEnd { number: entry.ended, hand: entry.id }).collect();
-        ends.retain(|end| end.number <= 230);
+        ends.retain(|end| end.number <= LAST_END);
         ends.sort_by_key(|end| end.number);
-        let limit = [1, 2, 3, 7, 20][case % 5];
 
+        // The list has the newest hands first, and ends with an empty page.
         let mut before = None;
-        for page in newest.rchunks(limit as usize).chain([&[][..]]) {
+        for page in oldest_first.rchunks(limit as usize).chain([&[][..]]) {
             let found = store.hands(&query, before, limit).await.expect("a page");
             assert!(found.iter().rev().eq(page), "{query:?} in pages of {limit}");
             before = found.last().copied();
         }
 
+        // The export never splits hands with the same end number across pages.
         let numbers = ends.chunk_by(|one, next| one.number == next.number).collect::<Vec<_>>();
         let mut after = 0;
         for page in numbers.chunks(limit as usize).chain([&[][..]]) {
-            let found = store.ends(&query, after, 230, limit).await.expect("a page");
+            let found = store.ends(&query, after, LAST_END, limit).await.expect("a page");
             assert_eq!(found, page.concat(), "{query:?} in pages of {limit}");
             after = found.last().map_or(0, |end| end.number);
         }

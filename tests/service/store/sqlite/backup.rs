@@ -42,6 +42,8 @@ async fn backup_under_load_contains_every_acknowledged_command() {
     let mut load = Process::start(&[&load[..], &["--connect", &serve.addr().to_string()]].concat());
     let hand = wait_for_ended_hand(&path).await;
 
+    // Readers work beside the dealer, and writers are refused. Each case has a command, its exit code and a part of its
+    // output.
     let commands: [(&[&str], i32, &str); 10] = [
         (&["evidence", &hand, "--out", "-"], 0, &hand),
         (&["export", "--format", "json", "--out", "-"], 0, &hand),
@@ -58,10 +60,12 @@ async fn backup_under_load_contains_every_acknowledged_command() {
         assert_exits(&path, command, code, expected);
     }
 
+    // Keep the journal of the commands that were acknowledged before the backup began.
     let lines = fs::read_to_string(&written).expect("the journal");
     fs::write(&before, &lines[..=lines.rfind('\n').expect("a whole line")]).expect("written");
     let backup = ["backup", "--out", path_str(&copy), "--key-file", "typo", "--tlog-key-file", "typo"];
     let output = assert_exits(&path, &backup, 0, "razz.db.key: the key ");
+    // Both key files were mistyped.
     assert_eq!(output.matches("typo does not exist: specify the file that `serve` uses").count(), 2, "{output}");
     assert!(output.contains("razz.db.tlog-key: the key of the log"), "{output}");
     assert!(load.is_running(), "no command was refused");
@@ -79,6 +83,7 @@ async fn play_can_resume_from_a_backup() {
     let old = folder.path().join("old.db");
     create_old_database(&old, 1, &path).await;
 
+    // Each case has a database, and a part of the output of `backup`.
     for (source, expected) in [(&old, "not checked: the records"), (&path, "hands: 2")] {
         let copy = source.with_extension("it's a copy?");
         let before = fs::read(source).expect("the file");
@@ -116,12 +121,14 @@ async fn failed_backup_leaves_no_files() {
     populate(&path).await;
     let file = |name: &str| folder.path().join(name);
     let mut damaged = fs::read(&path).expect("the file");
-    damaged[8192..].fill(7);
+    // Overwrite everything after the first two pages.
+    damaged[2 * 4096..].fill(7);
     for (name, bytes) in [("letter", &b"Dear auditor"[..]), ("used.db-wal", b"changes"), ("damaged.db", &damaged)] {
         fs::write(file(name), bytes).expect("written");
     }
     let before = list_files(folder.path());
 
+    // Each case has the database, the name of the copy, and a part of the error.
     for (source, out, expected) in [
         (&path, "letter", "already exists"),
         (&path, "razz.db", "already exists"),

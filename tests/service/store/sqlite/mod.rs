@@ -124,11 +124,11 @@ async fn closed_store_returns_unreachable_error() {
 
     store.close().await;
 
-    let unreachable =
+    let assert_unreachable =
         |error: Option<StoreError>| assert!(matches!(error, Some(StoreError::Unreachable(_))), "{error:?}");
-    unreachable(store.commit(model.epoch, model.act("act")).await.err());
-    unreachable(store.table(model.id).await.err());
-    unreachable(store.total().await.err());
+    assert_unreachable(store.commit(model.epoch, model.act("act")).await.err());
+    assert_unreachable(store.table(model.id).await.err());
+    assert_unreachable(store.total().await.err());
     store.close().await;
 }
 
@@ -136,6 +136,7 @@ async fn closed_store_returns_unreachable_error() {
 async fn newer_schema_is_rejected_and_left_unchanged() {
     let (_folder, path) = temp_db_path();
     populate(&path).await;
+    let known = schema_version(&path).await;
     let mut conn = raw_connection(&path).await;
     let newer = "INSERT INTO _sqlx_migrations (version, description, success, checksum, execution_time) \
                  VALUES (8000, 'later', TRUE, x'00', 0), (9000, 'later still', TRUE, x'00', 0)";
@@ -143,7 +144,7 @@ async fn newer_schema_is_rejected_and_left_unchanged() {
     conn.close().await.expect("closed");
     let before = std::fs::read(&path).expect("the file");
 
-    assert_eq!(open_error(&path).await, StoreError::NewerFormat { found: 9000, known: 22 });
+    assert_eq!(open_error(&path).await, StoreError::NewerFormat { found: 9000, known });
     assert_eq!(SqliteStore::open_reader(&path).await.err(), Some(open_error(&path).await));
     assert!(before == std::fs::read(&path).expect("the file"), "the file was changed");
 }
@@ -151,31 +152,31 @@ async fn newer_schema_is_rejected_and_left_unchanged() {
 #[tokio::test]
 async fn corrupt_or_foreign_database_cannot_be_opened() {
     let (folder, path) = temp_db_path();
-    let is_corrupt = |error: StoreError| {
+    let assert_corrupt = |error: StoreError| {
         assert!(matches!(error, StoreError::Corrupt(_)), "{error:?}");
         assert!(!error.to_string().contains("damaged"), "{error}");
     };
 
     std::fs::write(&path, "Dear diary, today I was dealt the wheel.".repeat(100)).expect("written");
-    is_corrupt(open_error(&path).await);
+    assert_corrupt(open_error(&path).await);
 
     let foreign = folder.path().join("foreign.db");
     std::fs::write(&foreign, "").expect("written");
     let mut conn = raw_connection(&foreign).await;
     run_sql(&mut conn, "CREATE TABLE recipes (name TEXT)").await.expect("somebody's table");
     conn.close().await.expect("closed");
-    is_corrupt(open_error(&foreign).await);
+    assert_corrupt(open_error(&foreign).await);
 
     let changed = folder.path().join("changed.db");
     populate(&changed).await;
     let mut conn = raw_connection(&changed).await;
     run_sql(&mut conn, "UPDATE _sqlx_migrations SET checksum = x'00'").await.expect("changed");
     conn.close().await.expect("closed");
-    is_corrupt(open_error(&changed).await);
+    assert_corrupt(open_error(&changed).await);
 
     let empty = folder.path().join("empty.db");
     std::fs::write(&empty, "").expect("written");
-    is_corrupt(SqliteStore::open_existing(&empty).await.err().expect("an error"));
+    assert_corrupt(SqliteStore::open_existing(&empty).await.err().expect("an error"));
     assert_eq!(std::fs::read(&empty).expect("the file"), b"", "the file was changed");
 
     let nowhere = open_error(&folder.path().join("no/such/folder/razz.db")).await;
@@ -192,6 +193,7 @@ async fn deleted_rows_affect_only_their_own_table() {
     let hand = store.hand_id(model.id, 1).await.expect("an answer").expect("the settled hand");
     store.close().await;
 
+    // Delete the first table's settled hand, its latest record, and the wallet of its first player.
     let mut conn = raw_connection(&path).await;
     let damage = "DROP TRIGGER hands_are_kept; DROP TRIGGER table_records_are_kept; DROP TRIGGER wallets_are_kept; \
                   DELETE FROM hands WHERE number = 1 AND table_id = (SELECT min(id) FROM tables); \
@@ -203,8 +205,12 @@ async fn deleted_rows_affect_only_their_own_table() {
     let store = open_store(&path).await;
     let orphans = store.strays(9).await.expect("strays");
     let orphans: Vec<String> = orphans.iter().map(|orphan| format!("{}: no {}", orphan.what, orphan.missing)).collect();
-    let records = format!("records of hand {hand}: no hand");
-    assert_eq!(orphans, [&*records, &records.replace("records", "results"), "transfers of p1-of-1: no wallet"]);
+    let expected = [
+        format!("records of hand {hand}: no hand"),
+        format!("results of hand {hand}: no hand"),
+        "transfers of p1-of-1: no wallet".to_owned(),
+    ];
+    assert_eq!(orphans, expected);
 
     assert!(matches!(store.table(model.id).await, Err(StoreError::Corrupt(_))));
     let tables = store.tables(None, 9).await.expect("both tables");

@@ -109,6 +109,7 @@ async fn write_protected_database_allows_readers_and_rejects_writers() {
     assert_exits(&path, &["evidence", &hand, "--out", "-"], 0, &hand);
     serve.kill();
 
+    // Each command comes with its exit code and a part of its output.
     let readers: [(&[&str], i32, &str); 8] = [
         (&["reconcile", "--check-decks"], 0, "1 table, 1 hand,"),
         (&["backup", "--out", "backup.db"], 0, "hands: 1"),
@@ -123,12 +124,14 @@ async fn write_protected_database_allows_readers_and_rejects_writers() {
         [&["recover"], &["serve", "--listen", "127.0.0.1:0"], &["show", &hand, "--open", "--reason", "a complaint"]];
     let writers = writers.map(|args| (args, 3, "is read-only, but this command writes"));
 
-    for left in [&["-wal", "-shm", "-lock"][..], &["-wal"], &[]] {
-        if left.is_empty() {
+    // The copy has all of the files that the crash left, only the write-ahead log, or none after a clean close.
+    for leftovers in [&["-wal", "-shm", "-lock"][..], &["-wal"], &[]] {
+        if leftovers.is_empty() {
             open_store(&path).await.close().await;
         }
-        let files = [&["", ".key", ".tlog-key", ".tlog-key.pub"], left].concat();
+        let files = [&["", ".key", ".tlog-key", ".tlog-key.pub"], leftovers].concat();
         auditor.run_on_copy(&path, &files, &MODES, &readers);
+        // The last pair of modes allows writing.
         auditor.run_on_copy(&path, &files, &MODES[..3], &writers);
     }
 }
@@ -141,6 +144,7 @@ async fn older_schema_is_read_without_changing_the_file() {
     let old = folder.path().join("old.db");
     create_old_database(&old, 1, &path).await;
 
+    // Each command comes with its exit code and a part of its output.
     let readers: [(&[&str], i32, &str); 2] =
         [(&["reconcile"], 0, "1 table, 2 hands,"), (&["backup", "--out", "backup.db"], 0, "older version")];
     auditor.run_on_copy(&old, &[""], &MODES, &readers);
@@ -149,6 +153,7 @@ async fn older_schema_is_read_without_changing_the_file() {
 #[tokio::test]
 async fn evidence_command_does_not_sign_log_in_write_protected_database() {
     let (_folder, path) = temp_db_path();
+    // The dealer starts the signed log, and stops before the hand is stored.
     assert_eq!(ServeProcess::start(&path).terminate(), Some(0));
     populate(&path).await;
     let mut conn = raw_connection(&path).await;

@@ -47,6 +47,7 @@ async fn second_writer_is_rejected_even_if_file_is_linked_or_renamed() {
     assert_eq!(open_error(&moved).await, StoreError::Held);
     fs::rename(&moved, &path).expect("moved back");
 
+    // Once the dealer is gone, another writer is accepted.
     serve.kill();
     Model::with_open_hand(&open_store(&soft).await, 2).await;
 }
@@ -86,15 +87,16 @@ async fn release_0_1_and_current_version_lock_each_other_out() {
 
 #[tokio::test]
 async fn reader_rejects_older_schema_while_writer_holds_lock() {
+    const OLD_SCHEMA: i64 = 6;
     let (folder, path) = temp_db_path();
     let model = populate(&path).await;
     let old = folder.path().join("old.db");
-    create_old_database(&old, 6, &path).await;
+    create_old_database(&old, OLD_SCHEMA, &path).await;
 
     let writer = fs::File::create(folder.path().join("old.db-lock")).expect("a file");
     writer.lock().expect("locked, as by a dealer of that schema");
     assert_eq!(SqliteStore::open_reader(&old).await.err(), Some(StoreError::Held));
-    assert_eq!(schema_version(&old).await, 6);
+    assert_eq!(schema_version(&old).await, OLD_SCHEMA);
 
     writer.unlock().expect("unlocked");
     assert_matches_model(&SqliteStore::open_reader(&old).await.expect("a reader"), &model).await;
@@ -142,6 +144,7 @@ async fn external_database_lock_causes_an_outage() {
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
 async fn long_read_blocks_no_commit_and_wal_shrinks_afterwards() {
+    /// The size in bytes to which the store truncates its write-ahead log.
     const LIMIT: u64 = 128 << 20;
     let (_folder, path) = temp_db_path();
     let store = open_store(&path).await;

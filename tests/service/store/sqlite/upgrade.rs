@@ -78,6 +78,7 @@ async fn database_at_schema_11_is_read_without_a_temporary_copy() {
     let path = folder.path().join("11.db");
     create_old_database(&path, 11, &source).await;
 
+    // The temporary folder does not exist, so an attempt to copy the file would fail.
     for args in [&["reconcile"][..], &["export", "--format", "csv", "--out", "-"]] {
         let ended = command(args).arg("--database").arg(&path).env("TMPDIR", "/nowhere").output_with_timeout();
         assert!(ended.as_ref().is_ok_and(|ended| ended.status.success()), "{ended:?}");
@@ -98,6 +99,7 @@ async fn migration_preserves_staff_record_digest() {
         records.expect("readable").iter().map(StaffRecord::digest).collect::<Vec<_>>()
     };
 
+    // Each case has a schema, and the number of staff records in it. Schema 11 cannot store any.
     for (version, count) in [(11, 0), (19, 1)] {
         let path = folder.path().join(format!("{version}.db"));
         create_old_database(&path, version, &source).await;

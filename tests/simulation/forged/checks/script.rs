@@ -12,7 +12,7 @@ use razz_dealer::store::staff::{StaffKind, StaffRecord, StaffRequest};
 use support::test_dealer::sealing_key;
 
 use super::{edit_hand_record, edit_table_record, edit_wallet_record, hand_rows, last, table_rows, wallet_rows};
-use crate::clock::room::{Room, TABLE, chips, player, settings};
+use crate::clock::room::{ONE_DEALER, Room, TABLE, TWO_PLAYERS, chips, player, settings};
 use crate::forged::Forgery;
 use crate::forged::history::void;
 use crate::memory::{AuditedLog, Data};
@@ -87,7 +87,7 @@ pub struct Script {
 
 impl Script {
     pub async fn new() -> Script {
-        let room = Room::new(settings(), 1, 2).await;
+        let room = Room::new(settings(), ONE_DEALER, TWO_PLAYERS).await;
         let forgery = Forgery { store: Arc::clone(&room.store), originals: Vec::new(), baselines: Vec::new() };
         Script { room, forgery, scope: Scope::default(), baselines: None, during_audit: None }
     }
