@@ -14,8 +14,8 @@ support::on_both_stores! {
     dealer_killed_while_awaiting_cuts_resumes_with_same_deck,
 }
 
-async fn seat_cutters(client: &mut Client, millis: i32, players: i32) {
-    client.tables.create_table(create(TABLE, cut_time(millis))).await.expect("a table");
+async fn seat_cutters(client: &mut Client, cut_time_ms: i32, players: i32) {
+    client.tables.create_table(create(TABLE, cut_time(cut_time_ms))).await.expect("a table");
     for number in 1..=players {
         client.wallets.deposit(deposit(number, 200)).await.expect("chips");
         client.tables.take_seat(take_seat(number, 200)).await.expect("a seat");
@@ -44,7 +44,8 @@ async fn cut_sent_to_two_dealers_counts_only_once() {
         calls.join_all().await;
 
         let dealt = members[1].latest_hand().await;
-        assert_eq!((dealt.seq, dealt.turn.is_some(), dealt.deck_root), (8, true, hand.deck_root));
+        // The hand has its opening record and one record for each of the seven cuts.
+        assert_eq!((dealt.seq, dealt.turn.is_some(), dealt.deck_root), (1 + 7, true, hand.deck_root));
         members[0].client.dealer.void_hand(void(&hand.hand_id, "enough")).await.expect("voided");
     }
 
@@ -68,6 +69,7 @@ async fn dealer_killed_while_awaiting_cuts_resumes_with_same_deck(db: &TestDb) {
         response.into_inner().hand.filter(|hand| hand.turn.is_some())
     })
     .await;
+    // The second record ends the wait for cuts.
     assert_eq!((dealt.seq, dealt.street(), &dealt.deck_root), (2, pb::Street::Third, &hand.deck_root));
 
     let late = client.fairness.cut(cut(1, &hand)).await.expect_err("it is too late");

@@ -14,10 +14,12 @@ async fn suggested_grants_let_the_schema_owner_migrate() {
     // A schema named after the role comes first in the default search path.
     run(&admin, "CREATE SCHEMA plain AUTHORIZATION plain").await;
 
+    // `migrate` fails twice, and each error suggests an SQL statement in backticks.
     for _ in 0..2 {
         let refused = command::run(&["migrate", "--database", &owner]);
         assert_eq!(refused.code, Some(2), "{}", refused.err);
-        run(&admin, refused.err.split('`').nth(1).unwrap_or_else(|| panic!("no advice: {}", refused.err))).await;
+        let advice = refused.err.split('`').nth(1).unwrap_or_else(|| panic!("no advice: {}", refused.err));
+        run(&admin, advice).await;
     }
 
     for verb in ["migrate", "migrate", "reconcile"] {

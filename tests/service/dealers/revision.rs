@@ -42,6 +42,7 @@ async fn run_steps(dealer: &mut TestDealer, script: &str) -> (usize, bool) {
 
 async fn player_removed_by_platform_cannot_cancel_the_removal(db: &TestDb) {
     let mut dealer = TestDealer::with_table(db, settings(), 2).await;
+    // Each case has the steps, the number of rejected steps, and whether the player leaves.
     #[rustfmt::skip]
     let cases = [
         ("platform:leave player:in",                           (1, true)),
@@ -92,7 +93,9 @@ async fn new_rules_apply_to_hands_dealt_after_upgrade_is_finished() {
     assert!(migrate(&["--finish"]).contains("finished"));
     dealer.play_out(open).await;
     dealer.play(TableRequest::Settle { hand: 2 }).await.expect("settled");
-    assert_eq!([revision_and_format(&dealer, 1).await, revision_and_format(&dealer, 2).await], [(1, 1); 2]);
+    for hand in [1, 2] {
+        assert_eq!(revision_and_format(&dealer, hand).await, (1, 1), "hand {hand} was dealt before the finish");
+    }
 
     dealer.play_hand().await;
     assert_eq!(revision_and_format(&dealer, 3).await, (2, 2));

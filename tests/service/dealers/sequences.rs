@@ -31,6 +31,7 @@ async fn numbers_are_not_reused_after_database_sequences_are_reset() {
     dealer.close().await;
     db.reconcile().await;
 
+    // `migrate` also repairs the sequences, so its second run finds nothing to do.
     run(&db.url(), RESTART).await;
     let migrate_repairs = || command::run(&["migrate", "--database", &db.url()]).out.contains("A sequence was behind");
     assert_eq!([migrate_repairs(), migrate_repairs()], [true, false]);

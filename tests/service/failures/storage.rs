@@ -15,6 +15,8 @@ use support::test_dealer::HOUR_MS;
 use support::wait::eventually;
 use tokio::task::block_in_place;
 
+const SQLITE_PAGE_BYTES: u64 = 4096;
+
 async fn wait_until(what: &str, serve: &ServeProcess, condition: impl Fn() -> bool) {
     eventually(what, async || block_in_place(&condition).then_some(()).ok_or_else(|| serve.log())).await;
 }
@@ -144,21 +146,25 @@ fn truncate(path: &Path, bytes: u64) {
 #[ignore = "needs an optimised build: tests/run"]
 fn lost_or_truncated_sqlite_file_is_rejected() {
     type Damage = fn(&Path);
+    let empty_without_marker: Damage = |path| {
+        truncate(path, 0);
+        fs::remove_file(path.with_extension("db.created")).expect("deleted");
+    };
     // Each row holds whether the previous dealer crashed, the damage to the file, and the expected error from `serve`.
-    let table: [(bool, Damage, &str); 9] = [
+    let cases: [(bool, Damage, &str); 9] = [
         (false, |path| truncate(path, 0), "is empty"),
         (false, |path| truncate(path, 1), "is empty"),
-        (false, |path| truncate(path, 4096), "is empty"),
-        (false, |path| truncate(path, 8192), "damaged"),
+        (false, |path| truncate(path, SQLITE_PAGE_BYTES), "is empty"),
+        (false, |path| truncate(path, 2 * SQLITE_PAGE_BYTES), "damaged"),
         (false, |path| truncate(path, fs::metadata(path).expect("a file").len() - 1), "cut off"),
         (false, |path| fs::remove_file(path).expect("deleted"), "is missing"),
         (true, |path| fs::remove_file(path.with_extension("db-wal")).expect("deleted"), "is empty"),
         (true, |path| truncate(path, 0), "is empty"),
         // The first release writes no marker file, so only the key file shows that a database existed.
-        (false, |path| (truncate(path, 0), fs::remove_file(path.with_extension("db.created"))).1.expect("one"), "key"),
+        (false, empty_without_marker, "key"),
     ];
 
-    for (row, (has_crashed, damage, message)) in table.into_iter().enumerate() {
+    for (row, (has_crashed, damage, message)) in cases.into_iter().enumerate() {
         let folder = tempfile::tempdir().expect("a folder");
         let path = folder.path().join("x.db");
         let serve = ServeProcess::start(&path);
@@ -188,6 +194,7 @@ fn new_database_is_created_if_old_one_was_deliberately_deleted() {
     let file = |name: &str| folder.path().join(name);
     assert_eq!(run(&["keys", "new", &file("x.db.key").display().to_string()]).code, Some(0));
 
+    // The first start creates the database. The others follow its deletion together with its marker or its key.
     for deleted in [&[][..], &["x.db", "x.db.created"], &["x.db", "x.db.key"]] {
         for name in deleted {
             fs::remove_file(file(name)).expect("deleted");
@@ -207,6 +214,7 @@ async fn serve_logs_error_if_keys_of_finished_hands_are_missing() {
 
     for url in [fleet.path("x.db").display().to_string(), fleet.database.dealer_url()] {
         let mut table = SixMaxTable::new(1, 500, HOUR_MS);
+        // Each start deals one hand. The new key first decrypts none of the finished hands, and then only the second.
         for (hand, keys, expected) in [(1, &old, None), (2, &new, Some("decrypt none")), (3, &new, Some("only some"))] {
             let args = ["serve", "--listen", "127.0.0.1:0", "--log-json", "--database", &url, "--key-file", keys];
             let serve = ServeProcess::spawn(command(&args));

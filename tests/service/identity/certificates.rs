@@ -26,12 +26,19 @@ fn client_certificate_identifies_caller_by_exactly_one_uri() {
     let caller =
         parse("DNS:lobby.example,URI:spiffe://example/lobby,URI:razz://platform+cashier/lobby").expect("a caller");
     assert_eq!((&caller.name[..], &caller.roles[..]), ("lobby", &[Role::Platform, Role::Cashier][..]));
-    let remaining = caller.expires.expect("an end").0 - now_micros();
-    assert!((86_000..=86_400).contains(&(remaining / 1_000_000)), "it is known for a day, not {remaining} µs");
+    let seconds_left = (caller.expires.expect("an end").0 - now_micros()) / 1_000_000;
+    let (day, margin) = (24 * 3600, 400);
+    assert!((day - margin..=day).contains(&seconds_left), "it is valid for a day, not {seconds_left} s");
 
     assert_eq!(parse("URI:razz://table-manager/eve").expect("a caller").roles, [Role::TableManager]);
     let player = parse("URI:razz://player/ann").expect("a player").player.expect("a player");
     assert_eq!(player.as_str(), "ann");
+}
+
+#[test]
+#[ignore = "needs openssl: tests/run"]
+fn client_certificate_without_exactly_one_valid_uri_is_rejected() {
+    let parse = |names: &str| Caller::of_certificate(&create_certificate(names));
 
     for (names, expected) in [
         ("DNS:lobby.example", "exactly one URI"),

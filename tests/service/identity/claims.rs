@@ -19,8 +19,11 @@ async fn check_claims(options: &[&str], variables: &[(&str, &str)], default_clai
     let key = RsaKey::new();
     let mut signing = key.public_jwk("a+b/c=");
     let mut encryption = key.public_jwk("enc");
-    (signing["x5c"], signing["x5t"], signing["x5t#S256"]) = (json!(["MIIC"]), json!("AA"), json!("AA"));
-    (encryption["use"], encryption["alg"]) = (json!("enc"), json!("RSA-OAEP"));
+    signing["x5c"] = json!(["MIIC"]);
+    signing["x5t"] = json!("AA");
+    signing["x5t#S256"] = json!("AA");
+    encryption["use"] = json!("enc");
+    encryption["alg"] = json!("RSA-OAEP");
     provider.publish(&[encryption, signing]);
 
     let mut serve = provider.serve_command();

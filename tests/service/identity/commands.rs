@@ -17,6 +17,7 @@ fn serve_accepts_tokens_issued_by_the_cli() {
     let token = path("lobby.token");
     let new_key = |private: &str| run(&["tokens", "new-key", private, "--jwks", &keys]);
 
+    // Create two signing keys.
     assert_eq!(new_key(&private).code, Some(0));
     assert_eq!(fs::metadata(&private).expect("a file").permissions().mode() & 0o777, 0o600, "only its owner reads it");
     assert_eq!(new_key(&private).code, Some(2), "a key is never overwritten");
@@ -24,12 +25,14 @@ fn serve_accepts_tokens_issued_by_the_cli() {
     let set: Value = serde_json::from_slice(&fs::read(&keys).expect("a file")).expect("JSON");
     assert_eq!(set["keys"].as_array().map(Vec::len), Some(2), "the first key stays: {set}");
 
+    // Issue a token with the first key.
     let issue = |more: &[&str]| run(&[&["tokens", "issue", "--key", &private, "--name", "lobby"], more].concat());
     assert_eq!(issue(&["--role", "player", "--role", "platform"]).code, Some(2), "a player has no other role");
     let issued = issue(&["--role", "platform", "--role", "cashier", "--days", "1"]);
     assert_eq!(issued.code, Some(0), "{}", issued.err);
     fs::write(&token, issued.out).expect("written");
 
+    // Start a dealer that requires tokens.
     let serve = ["serve", "--listen", "0.0.0.0:0", "--log-json", "--token-keys", &keys, "--database", &path("x.db")];
     let contradiction = run(&[&serve[..], &["--trust-callers"]].concat());
     assert!(contradiction.code == Some(2) && contradiction.err.contains("--trust-callers"), "{}", contradiction.err);
@@ -44,9 +47,10 @@ fn serve_accepts_tokens_issued_by_the_cli() {
     let played = run(&[&load[..], &["--token-file", &token]].concat());
     assert_eq!(played.code, Some(0), "{}{}", played.out, played.err);
 
-    let mut by_environment = command(&connected("watch"));
-    by_environment.env("RAZZ_TOKEN_FILE", path("nothing"));
-    let refused = Process::spawn(by_environment).finish(TIMEOUT);
+    // A command without a token says what is missing.
+    let mut with_missing_file = command(&connected("watch"));
+    with_missing_file.env("RAZZ_TOKEN_FILE", path("nothing"));
+    let refused = Process::spawn(with_missing_file).finish(TIMEOUT);
     assert!(refused.code == Some(2) && refused.err.contains("nothing: No such file"), "{}", refused.err);
     let refused = run(&connected("watch"));
     assert!(refused.code == Some(2) && refused.err.contains("add --token-file FILE"), "{}", refused.err);

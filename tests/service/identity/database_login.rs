@@ -21,12 +21,12 @@ async fn database_password_may_contain_special_characters() {
     cluster.crash();
     cluster.restart();
     let host = cluster.url().split(['@', '/']).nth(3).expect("a host");
-    let down = TcpListener::bind("127.0.0.1:0").and_then(|free| free.local_addr()).expect("a free port");
+    let closed_port = TcpListener::bind("127.0.0.1:0").and_then(|free| free.local_addr()).expect("a free port");
 
     for (name, role, hosts, password) in [
         ("migrate", "owner", host.to_owned(), PASSWORD),
         ("reconcile", "dealer", host.to_owned(), PASSWORD),
-        ("reconcile", "dealer", format!("{down},{host}"), PASSWORD),
+        ("reconcile", "dealer", format!("{closed_port},{host}"), PASSWORD),
         ("reconcile", "dealer", host.to_owned(), "wrong"),
     ] {
         let mut command = command(&[name, "--database", &format!("postgres://{hosts}/{}", database.name())]);

@@ -8,6 +8,10 @@ use support::wait::{TIMEOUT, eventually};
 use super::auth_server::{issue_token, signing_key};
 use super::provider::{Provider, RsaKey, get_server_info, http_response};
 
+/// The length in Base64 of an RSA modulus of about 1024 bits.
+const WEAK_MODULUS_LENGTH: usize = 172;
+const YEAR_2100: u64 = 4_102_444_800;
+
 /// Returns a platform token signed with test key `number`.
 fn token_signed_by(number: u8) -> String {
     issue_token(&signing_key(number), &[Role::Platform], "lobby", 600)
@@ -32,7 +36,9 @@ async fn unknown_token_key_triggers_a_rate_limited_download() {
         get_server_info(&serve, &token_signed_by(number)).await.expect_err("an invented key");
         get_server_info(&serve, &new).await.expect("a good token");
     }
-    let allowed = 3 + usize::try_from(clock.elapsed().as_secs() / 10).expect("small");
+    // Allow the two downloads so far, one more at once, and one after each cooldown.
+    let cooldown_seconds = 10;
+    let allowed = 2 + 1 + usize::try_from(clock.elapsed().as_secs() / cooldown_seconds).expect("small");
     assert!(provider.request_count() <= allowed, "{} downloads", provider.request_count());
 
     // A token with a new key is rejected during the download cooldown, but accepted after it.
@@ -82,7 +88,7 @@ async fn weak_and_unknown_keys_are_skipped_with_a_warning() {
     // Pad the modulus with three leading zero bytes.
     padded["n"] = format!("AAAA{}==", padded["n"].as_str().expect("a modulus")).into();
     let skipped = [
-        json!({ "kid": "weak", "kty": "RSA", "n": "_".repeat(172), "e": "AQAB" }),
+        json!({ "kid": "weak", "kty": "RSA", "n": "_".repeat(WEAK_MODULUS_LENGTH), "e": "AQAB" }),
         json!({ "kid": "no-modulus", "kty": "RSA", "e": "AQAB" }),
         json!({ "kid": "short", "kty": "OKP", "crv": "Ed25519", "x": "AAAA" }),
         json!({ "kid": "other-curve", "kty": "EC", "crv": "secp256k1", "x": "AA", "y": "AA" }),
@@ -93,10 +99,11 @@ async fn weak_and_unknown_keys_are_skipped_with_a_warning() {
     provider.respond_with(&[http_response("302 Found\r\nlocation: /moved", ""), http_response("200 OK", &set)]);
 
     let serve = ServeProcess::spawn(provider.serve_command());
-    let claims = json!({ "sub": "lobby", "aud": "razz-dealer", "exp": 4_102_444_800_u64, "roles": "platform" });
+    let claims = json!({ "sub": "lobby", "aud": "razz-dealer", "exp": YEAR_2100, "roles": "platform" });
 
     get_server_info(&serve, &rsa.sign_token("padded", &claims)).await.expect("the good key");
     get_server_info(&serve, &rsa.sign_token("weak", &claims)).await.expect_err("a skipped key");
+    // The only requests are the first download and its redirect.
     assert_eq!(provider.request_count(), 2, "a skipped key is not an unknown one");
 
     for key in skipped {
@@ -114,7 +121,7 @@ async fn serve_exits_if_key_set_cannot_be_loaded() {
     let url = &provider.url;
     let plain = provider.url.replace("https", "http");
     let good = http_response("200 OK", &json!({ "keys": [signing_key(1).public()] }).to_string());
-    let weak = json!({ "keys": [{ "kid": "weak", "kty": "RSA", "n": "_".repeat(172), "e": "AQAB" }] });
+    let weak = json!({ "keys": [{ "kid": "weak", "kty": "RSA", "n": "_".repeat(WEAK_MODULUS_LENGTH), "e": "AQAB" }] });
 
     for (url, response, code, expected) in [
         (url, http_response("503 Service Unavailable", ""), 3, "HTTP status 503"),

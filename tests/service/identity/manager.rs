@@ -83,9 +83,11 @@ async fn check_settings(one: &AuthServer, other: &AuthServer) {
                 expected[seated],
                 "case {number}, {seated} seated"
             );
-            assert_eq!(fetch_table(&mut platform).await.seq == seq, expected[seated] == DENIED, "case {number}");
+            let is_unchanged = fetch_table(&mut platform).await.seq == seq;
+            assert_eq!(is_unchanged, expected[seated] == DENIED, "case {number}");
         }
 
+        // Seat a player for the second round. A retry of a change from before that succeeds, but has no effect.
         if seated == 0 {
             let shorter = update(clock_settings([20, 0, 0]), &["time_to_act"]);
             manager.tables.update_table(shorter.clone()).await.expect("nobody is seated");
@@ -137,6 +139,7 @@ async fn player_removed_by_manager_stays_in_current_hand() {
     let removal = leave(waiting, true, false);
     platform.tables.leave_seat(removal.clone()).await.expect("a platform may");
 
+    // A manager may not use `after_hand`, or override the platform's removal. Only `play_on` alone is accepted.
     for (request, expected) in [
         (removal, DENIED),
         (leave(waiting, false, true), DENIED),
@@ -148,6 +151,7 @@ async fn player_removed_by_manager_stays_in_current_hand() {
         assert_eq!(error_reason(manager.tables.leave_seat(request.clone()).await), expected, "{request:?}");
     }
 
+    // Closing the table does not change the hand either.
     let close = pb::CloseTableRequest { after_hand: true, ..requests::close_table() };
     manager.tables.close_table(close).await.expect("it closes later");
 

@@ -45,6 +45,7 @@ async fn server_certificate_verification_matches_curl() {
     let named = "/CN=x -addext subjectAltName=IP:127.0.0.1";
     let own = "SSL_CERT_FILE=tls.crt";
     let ca = "SSL_CERT_FILE=ca.crt";
+    // Each case has the options for the server's certificate, and pairs of an environment and the expected error.
     let cases: [(String, &[(&str, &str)]); 8] = [
         (
             format!("{named} {}", signed("ca")),
@@ -112,6 +113,7 @@ async fn private_ca_is_trusted_alongside_public_cas() {
     ] {
         check_key_download(&provider, variables, expected);
 
+        // A client command trusts the same CAs, unless RAZZ_CA replaces them.
         let expected = if expected == "Signature" { "signature" } else { "unknown CA" };
         for (more, expected) in [("", expected), ("RAZZ_CA=own/ca.crt", "unknown CA")] {
             let tables =
@@ -128,7 +130,7 @@ async fn start_proxy() -> (String, Arc<Mutex<Vec<String>>>) {
     async fn tunnel(socket: TcpStream, targets: Arc<Mutex<Vec<String>>>) -> std::io::Result<()> {
         let mut socket = BufReader::new(socket);
         let mut head = String::new();
-        while socket.read_line(&mut head).await? > 2 {}
+        while socket.read_line(&mut head).await? > "\r\n".len() {}
         if !head.starts_with("CONNECT 127.0.0.1:") || !head.contains("Proxy-Authorization: Basic Z2VoZWltOnBAc3M=") {
             return socket.write_all(b"HTTP/1.1 407 Proxy Authentication Required\r\n\r\n").await;
         }
@@ -158,6 +160,7 @@ async fn proxy_is_used_only_when_explicitly_configured() {
     let tunnels = || std::mem::take(&mut *targets.lock().expect("nobody panics here")).len();
     let url = format!("http://geheim:p%40ss@{address}");
 
+    // Each case has the environment, the number of tunnels through the proxy, and a part of the error.
     for (variables, count, expected) in [
         (format!("HTTPS_PROXY={url} RAZZ_HTTPS_PROXY="), 0, ""),
         (format!("https_proxy={url} SSL_CERT_FILE="), 0, "https_proxy is set, but is not used"),
@@ -191,6 +194,7 @@ async fn proxy_is_used_only_when_explicitly_configured() {
 
         eventually(expected, async || provider.request_count() > before && serve.log().contains(expected)).await;
         assert_eq!(tunnels() > 0, variable == "RAZZ_HTTPS_PROXY");
+        // The log has the proxy's user name neither as text nor in Base64.
         assert!(!serve.log().contains("geheim") && !serve.log().contains("Z2VoZWlt"), "{}", serve.log());
     }
 }

@@ -158,6 +158,7 @@ async fn opening_deck_requires_auditor_and_records_their_name() {
         assert_eq!(response.err().map(|status| reason(&status)).as_deref(), expected, "{role:?}");
     }
 
+    // A second auditor opens the deck with the CLI.
     let file = server.key_set_path().with_file_name("ida.token").display().to_string();
     std::fs::write(&file, issue_token(&signing_key(1), &[Role::Auditor], "ida", 3600)).expect("written");
     let access = ["--connect", &server.address().to_string(), "--token-file", &file];

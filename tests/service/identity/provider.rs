@@ -129,7 +129,7 @@ impl Provider {
 
 async fn respond(tls: TlsAcceptor, socket: TcpStream, state: Arc<ProviderState>) -> std::io::Result<()> {
     let mut socket = BufReader::new(tls.accept(socket).await?);
-    while socket.read_line(&mut String::new()).await? > 2 {}
+    while socket.read_line(&mut String::new()).await? > "\r\n".len() {}
     let response = {
         let mut responses = state.responses.lock().expect("nobody panics here");
         if responses.len() > 1 { Some(responses.remove(0)) } else { responses.first().cloned() }

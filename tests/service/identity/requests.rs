@@ -29,6 +29,7 @@ async fn request_ids_are_shared_only_among_platforms() {
         as_player: String::new(),
     };
 
+    // Another platform cannot reuse the ID of the deal, but a player can.
     let mut lobby = server.client(&[Role::Platform], "another-lobby").await;
     let reused = lobby.dealer.act(act.clone()).await.expect_err("the platform has dealt with this id");
     assert_eq!(reason(&reused), "REQUEST_ID_REUSED");
@@ -38,6 +39,7 @@ async fn request_ids_are_shared_only_among_platforms() {
     let again = player.dealer.act(act).await.expect("a repeat").into_inner().hand;
     assert_eq!(acted.expect("a hand").seq, again.expect("a hand").seq, "it is carried out once");
 
+    // Two cashiers who send the same ID make one deposit.
     let deposit = |name: &str| pb::DepositRequest {
         player_id: "cat".to_owned(),
         amount: 70,
@@ -50,6 +52,7 @@ async fn request_ids_are_shared_only_among_platforms() {
         assert_eq!(wallet.expect("a wallet").balance, 70, "{name}");
     }
 
+    // The records store the namespace as the actor, and a platform's name as the caller.
     let records = server.store.hand(HandId(uuid_bytes(&hand.hand_id))).await.expect("a hand").records;
     let origins = records.iter().map(|record| HandRecord::decode(&record.bytes).expect("a record").origin);
     let names: Vec<(String, String)> = origins.map(|origin| (origin.actor, origin.caller)).collect();

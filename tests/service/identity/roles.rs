@@ -128,12 +128,16 @@ async fn denial_reason(
 async fn compare_json(http: &HttpClient, name: &str, message: &DynamicMessage, token: &str, error: Option<&Status>) {
     let bearer = format!("Bearer {token}");
     let headers = [("content-type", "application/json"), ("authorization", &bearer)];
-    let headers = &headers[..if token.is_empty() { 1 } else { 2 }];
+    let headers = if token.is_empty() { &headers[..1] } else { &headers[..] };
     let method = method_descriptor(name);
 
     if !method.is_server_streaming() {
         let reply = http.post(name, headers, serde_json::to_string(message).expect("JSON")).await;
-        return error.map_or_else(|| _ = reply.message(method.output()), |error| reply.assert_matches_grpc(error));
+        match error {
+            Some(error) => reply.assert_matches_grpc(error),
+            None => _ = reply.message(method.output()),
+        }
+        return;
     }
 
     let denial = |reason: String| DENIALS.contains(&&*reason).then_some(reason);

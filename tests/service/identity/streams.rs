@@ -13,6 +13,8 @@ use tonic::{Code, Status};
 
 use super::auth_server::{AuthServer, TABLE, issue_token, signing_key};
 
+const TOKEN_SECONDS: i64 = 3;
+
 const WATCH: &str = "razz.dealer.v1.WatchService/WatchTable";
 
 /// Also checks that a caller with a new token can resume the stream where it ended.
@@ -22,7 +24,8 @@ async fn stream_ends_when_its_token_expires() {
     let server = AuthServer::start().await;
     server.deal().await;
     let mut request = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..pb::WatchTableRequest::default() };
-    let mut client = server.client_with_token(&issue_token(&signing_key(1), &[Role::Player], "ann", 3)).await;
+    let mut client =
+        server.client_with_token(&issue_token(&signing_key(1), &[Role::Player], "ann", TOKEN_SECONDS)).await;
     let mut updates = client.watch.watch_table(request.clone()).await.expect("a stream").into_inner();
 
     let ended = async {
@@ -44,14 +47,15 @@ async fn stream_ends_when_its_token_expires() {
     let mut updates = client.watch.watch_table(request.clone()).await.expect("a stream").into_inner();
     let first = updates.message().with_timeout("a message").await.expect("a message").expect("a table");
     assert_eq!(first.events, [], "nothing has happened meanwhile");
-    let cards = |table: Option<pb::Table>| table.and_then(|table| table.hand).is_some_and(|hand| hand.confidential);
-    assert!(cards(first.table), "ann sees her own cards");
+    let has_down_cards =
+        |table: Option<pb::Table>| table.and_then(|table| table.hand).is_some_and(|hand| hand.confidential);
+    assert!(has_down_cards(first.table), "ann sees her own cards");
 
     // A resume token grants no access, so an auditor who uses ann's sees no hidden cards.
     let mut auditor = server.client(&[Role::Auditor], "board").await;
     let mut updates = auditor.watch.watch_table(request).await.expect("a stream").into_inner();
     let first = updates.message().with_timeout("a message").await.expect("a message").expect("a table");
-    assert!(!cards(first.table), "an auditor sees only what everybody sees");
+    assert!(!has_down_cards(first.table), "an auditor sees only what everybody sees");
     drop((updates, client, auditor));
     server.stop().await;
 }
@@ -63,14 +67,16 @@ async fn unread_stream_ends_when_its_token_expires() {
     let server = AuthServer::start().await;
     server.deal().await;
 
+    // The flow-control window has room for none of the first message, or only for its start.
     for window in [0, 20] {
         let mut raw = RawClient::connect(server.address(), window).await;
-        let bearer = format!("Bearer {}", issue_token(&signing_key(1), &[Role::Player], "ann", 3));
+        let bearer = format!("Bearer {}", issue_token(&signing_key(1), &[Role::Player], "ann", TOKEN_SECONDS));
         let mut call = raw.start_call(WATCH, &[("authorization", &bearer)]).await.expect("a call");
         let request = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..pb::WatchTableRequest::default() };
         call.request.send_data(grpc_frame(&request), true).expect("sent");
         let mut body = call.response.with_timeout("an answer").await.expect("an answer").into_body();
 
+        // Change the table after the token has expired.
         tokio::time::sleep(Duration::from_millis(3_500)).await;
         let mut platform = server.client(&[Role::Platform], "lobby").await;
         let table_id = TABLE.to_owned();
@@ -78,6 +84,7 @@ async fn unread_stream_ends_when_its_token_expires() {
         let change = pb::SitOutRequest { table_id, player_id, request_id: format!("late {window}") };
         platform.tables.sit_out(change).await.expect("bob sits out");
 
+        // Only now read the stream.
         raw.set_window(100_000).await;
         let mut bytes = BytesMut::new();
         let wait = async {
@@ -100,7 +107,7 @@ async fn unread_stream_ends_when_its_token_expires() {
 
         assert_eq!(messages, 1, "the first one had begun in time");
         let end = body.trailers().await.expect("an end").expect("trailers");
-        assert_eq!(end["grpc-status"], "16", "{end:?}");
+        assert_eq!(end["grpc-status"], i32::from(Code::Unauthenticated).to_string(), "{end:?}");
     }
     server.stop().await;
 }

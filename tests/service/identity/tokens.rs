@@ -64,13 +64,15 @@ async fn server_info(client: &mut Client) -> Result<pb::GetServerInfoResponse, S
 async fn invalid_tokens_are_rejected() {
     let server = AuthServer::start().await;
     let seconds = now_micros() / 1_000_000;
-    let no_change = token_with("sub", "lobby");
+    let valid_token = token_with("sub", "lobby");
     let public = URL_SAFE_NO_PAD.decode(signing_key(1).public()["x"].as_str().expect("a key")).expect("bytes");
     let hs256 = |secret: &[u8]| {
         let secret = hmac::Key::new(hmac::HMAC_SHA256, secret);
         build_jwt(&json!({ "alg": "HS256" }), &valid_claims(), |message| hmac::sign(&secret, message).as_ref().to_vec())
     };
-    let (_, end) = no_change.rsplit_once('.').expect("a signature");
+    let (_, valid_signature) = valid_token.rsplit_once('.').expect("a signature");
+    let other_token = token_with("sub", "x");
+    let (other_payload, _) = other_token.rsplit_once('.').expect("a signature");
 
     let rows = [
         ("expired", token_with("exp", seconds - 1), "has expired"),
@@ -94,8 +96,8 @@ async fn invalid_tokens_are_rejected() {
             "not signed with a key",
         ),
         ("of a foreign key", issue_token(&signing_key(2), &[Role::Platform], "lobby", 60), "not signed with a key"),
-        ("with another's signature", format!("{}.{end}", token_with("sub", "x").rsplit_once('.').expect("").0), ""),
-        ("cut off", no_change[..no_change.len() - 5].to_owned(), ""),
+        ("with another's signature", format!("{other_payload}.{valid_signature}"), ""),
+        ("cut off", valid_token[..valid_token.len() - 5].to_owned(), ""),
         ("no token", "lobby".to_owned(), "not a JWT"),
     ];
 
@@ -136,6 +138,7 @@ async fn changed_key_set_is_reloaded() {
     server_info(&mut old).await.expect("the old key is known");
     server_info(&mut new).await.expect_err("the new key is not known");
 
+    // Write an invalid key set, and wait until the server must have read it.
     fs::write(server.key_set_path(), "{").expect("written");
     tokio::time::sleep(Duration::from_secs(3)).await;
     server_info(&mut old).await.expect("the old key stays");
@@ -166,6 +169,7 @@ fn es256_rs256_and_eddsa_tokens_are_accepted() {
     let random = SystemRandom::new();
     let pkcs8 = EcdsaKeyPair::generate_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, &random).expect("a key");
     let pair = EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, pkcs8.as_ref(), &random).expect("a key");
+    // The public key is a byte for its format, followed by two coordinates of 32 bytes.
     let (x, y) = pair.public_key().as_ref()[1..].split_at(32);
     let set = json!({ "keys": [
         { "kty": "EC", "crv": "P-256", "kid": "ec", "x": base64(x), "y": base64(y) },
@@ -208,13 +212,16 @@ fn unusable_key_sets_are_rejected() {
     }
 }
 
-/// A key's ID is its RFC 7638 thumbprint, so other tools compute the same ID.
 #[test]
 fn signing_key_round_trips_through_pem() {
     let key = signing_key(7);
     let read = SigningKey::read(key.pem().as_bytes()).expect("a key");
     assert_eq!(read.public(), key.public());
+}
 
+#[test]
+fn signing_key_id_is_its_rfc_7638_thumbprint() {
+    let key = signing_key(7);
     let parts = format!(r#"{{"crv":"Ed25519","kty":"OKP","x":{}}}"#, key.public()["x"]);
     assert_eq!(key.id(), base64(digest::digest(&digest::SHA256, parts.as_bytes())));
 }

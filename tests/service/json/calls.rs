@@ -39,8 +39,9 @@ async fn deposit_retried_in_different_encodings_is_booked_once() {
         http.post(DEPOSIT, &[JSON], "{").await.assert_error(400, "JSON");
     }
 
+    // Each of the two HTTP versions has sent six deposits as JSON, one as protobuf, one over gRPC, and one invalid one.
     let (_, metrics) = http_request(metrics, "GET /metrics").await;
-    for (status, count) in [("OK", 16), ("INVALID_ARGUMENT", 2)] {
+    for (status, count) in [("OK", 2 * (6 + 1 + 1)), ("INVALID_ARGUMENT", 2)] {
         let labels = [("rpc_method", "razz.dealer.v1.WalletService/Deposit"), ("rpc_response_status_code", status)];
         assert_eq!(metric_value(&metrics, "rpc_server_call_duration_seconds_count", &labels), Some(count), "{metrics}");
     }
@@ -66,6 +67,7 @@ async fn json_views_and_errors_match_grpc() {
         let view = view.message(method_descriptor("DealerService/GetHand").output()).transcode_to();
         assert_eq!(view, Ok(client.dealer.get_hand(get).await.expect("a view").into_inner()));
 
+        // Every caller gets an error for this action, whose `expected_seq` is wrong.
         let act = pb::ActRequest {
             hand_id: hand.hand_id.clone(),
             player_id: "ann".into(),
@@ -86,11 +88,12 @@ async fn rejected_request_never_silently_closes_the_connection() {
     let mut socket = tokio::net::TcpStream::connect(server.address()).await.expect("connected");
     let head = format!("POST /razz.dealer.v1.{DEPOSIT} HTTP/1.1\r\ncontent-type: {}\r\ncontent-length: 2\r\n", JSON.1);
 
+    // Send a whole request, and then one whose body never comes. Both lack a token.
     socket.write_all(format!("{head}\r\n{{}}{head}\r\n").as_bytes()).await.expect("sent");
     let mut text = String::new();
     socket.read_to_string(&mut text).with_timeout("the end").await.expect("text");
 
-    let counts =
-        ["HTTP/1.1 401", "www-authenticate: Bearer", "connection: close"].map(|pattern| text.matches(pattern).count());
-    assert_eq!(counts, [2, 2, 1], "{text}");
+    for (part, count) in [("HTTP/1.1 401", 2), ("www-authenticate: Bearer", 2), ("connection: close", 1)] {
+        assert_eq!(text.matches(part).count(), count, "{part}: {text}");
+    }
 }

@@ -16,6 +16,11 @@ use super::{
 };
 use crate::identity::auth_server::AuthServer;
 
+const GZIP_HEADER_BYTES: usize = 10;
+const FRAME_PREFIX_BYTES: usize = 5;
+const INVALID_ARGUMENT: &str = "3";
+const UNIMPLEMENTED: &str = "12";
+
 const OPTIONS: &[&str] = &["--http-json", "--grpc-web-origin", "https://poker.example"];
 
 pub fn gzip(bytes: &[u8]) -> Vec<u8> {
@@ -26,7 +31,7 @@ pub fn gzip(bytes: &[u8]) -> Vec<u8> {
 
 /// Pads a gzip member to about 60 kB without changing its content. Each repetition is four empty deflate blocks.
 fn with_empty_blocks(member: &[u8]) -> Vec<u8> {
-    let (header, rest) = member.split_at(10);
+    let (header, rest) = member.split_at(GZIP_HEADER_BYTES);
     [header, &[0x02, 0x08, 0x20, 0x80, 0x00].repeat(12_000), rest].concat()
 }
 
@@ -56,18 +61,20 @@ async fn gzip_request_gets_an_uncompressed_response_in_every_protocol() {
         "{responses:?}"
     );
 
+    // JSON can be compressed too, and an empty body counts as an empty message.
     let json =
         http.post("WalletService/GetWallet", &[JSON, ("content-encoding", "GZIP")], gzip(br#"{"playerId": "ann"}"#));
     assert_eq!(json.await.json()["wallet"]["balance"], "1000");
     let empty = [("content-type", "application/proto"), ("content-encoding", "gzip")];
     assert_eq!(http.post("ServerService/GetServerInfo", &empty, "").await.status, 200);
 
+    // The request that opens a stream can be compressed in each format.
     client.tables.create_table(create(TABLE, settings(pb::RulesPreset::Club))).await.expect("a table");
     for format in FORMATS {
         let plain = format.encode_request(WATCH_TABLE, &watch_request());
         let (header, body): (_, Bytes) = match format {
             Format::Events => ("content-encoding", gzip(&plain).into()),
-            _ => ("connect-content-encoding", frame(1, &gzip(&plain[5..]))),
+            _ => ("connect-content-encoding", frame(1, &gzip(&plain[FRAME_PREFIX_BYTES..]))),
         };
         let mut stream = http.open_stream_with_body(format, WATCH_TABLE, &[(header, "gzip")], body).await;
         assert!(stream.expect::<pb::WatchTableResponse>().await.table.is_some());
@@ -80,26 +87,24 @@ async fn oversized_damaged_or_unknown_compression_is_rejected_in_every_protocol(
     let http = HttpClient::new(serve.addr(), true);
     let valid = gzip(&deposit_request().encode_to_vec());
 
+    // Each case has the encoding, the body, the gRPC status, the HTTP status, and a part of the error.
     for (encoding, body, code, status, advice) in [
-        ("gzip", gzip(&vec![0; 65_537]), "3", 400, "longer than 65536 bytes"),
+        ("gzip", gzip(&vec![0; 65_537]), INVALID_ARGUMENT, 400, "longer than 65536 bytes"),
         // Many members, each of which is within the limit.
-        ("gzip", gzip(&vec![0; 60_000]).repeat(100), "3", 400, "longer than 65536 bytes"),
-        ("gzip", with_empty_blocks(&valid), "3", 400, "more than 512 deflate blocks"),
-        ("gzip", [gzip(b"").repeat(3000), valid.clone()].concat(), "3", 400, "or gzip members"),
-        ("gzip", valid[..valid.len() - 4].to_vec(), "3", 400, "cannot be decompressed"),
-        ("gzip", deposit_request().encode_to_vec(), "3", 400, "cannot be decompressed"),
-        ("br", valid, "12", 501, "expected gzip"),
+        ("gzip", gzip(&vec![0; 60_000]).repeat(100), INVALID_ARGUMENT, 400, "longer than 65536 bytes"),
+        ("gzip", with_empty_blocks(&valid), INVALID_ARGUMENT, 400, "more than 512 deflate blocks"),
+        ("gzip", [gzip(b"").repeat(3000), valid.clone()].concat(), INVALID_ARGUMENT, 400, "or gzip members"),
+        ("gzip", valid[..valid.len() - 4].to_vec(), INVALID_ARGUMENT, 400, "cannot be decompressed"),
+        ("gzip", deposit_request().encode_to_vec(), INVALID_ARGUMENT, 400, "cannot be decompressed"),
+        ("br", valid, UNIMPLEMENTED, 501, "expected gzip"),
     ] {
         let [grpc, web, connect] = deposit_in_each_protocol(&http, encoding, &body).await;
         connect.assert_error(status, advice);
 
         for response in [grpc, web] {
-            let is_rejected =
-                response.headers["grpc-status"] == code && response.headers["razz-reason"] == "REQUEST_UNREADABLE";
-            assert!(
-                is_rejected && response.headers.contains_key("grpc-accept-encoding") == (status == 501),
-                "{response:?}"
-            );
+            assert_eq!(response.headers["grpc-status"], code, "{response:?}");
+            assert_eq!(response.headers["razz-reason"], "REQUEST_UNREADABLE", "{response:?}");
+            assert_eq!(response.headers.contains_key("grpc-accept-encoding"), code == UNIMPLEMENTED, "{response:?}");
         }
     }
 

@@ -50,14 +50,17 @@ async fn connection_announces_its_end_at_the_maximum_age_and_at_shutdown() {
     let mut old = connect(&serve).await;
     let http = HttpClient::new(serve.addr(), false);
 
+    // A stream ends when its connection reaches the maximum age.
     let mut stream = http.open_stream(Format::Events, WATCH_TABLE, &[], &watch_request()).await;
     let error = stream.read_to_end::<pb::WatchTableResponse>().await.1.expect("an error");
     assert_eq!(error_reason(&error), "STREAM_CLOSED");
 
+    // The first connection is now too old as well, and says so in its next response.
     sleep(Duration::from_secs(1)).await;
     let head = call(&mut old).await.expect("an old connection stays open while it is idle");
     assert!(head.contains("connection: close") && call(&mut old).await.is_none(), "{head}");
 
+    // A shutdown is announced in the same way.
     let mut busy = connect(&serve).await;
     serve.signal("TERM");
     while !call(&mut busy).await.expect("no call is lost").contains("connection: close") {
@@ -71,6 +74,7 @@ async fn connection_announces_its_end_at_the_maximum_age_and_at_shutdown() {
 async fn idle_connection_outlives_the_timeout_of_a_load_balancer() {
     let (_folder, serve) = start_server(&["--http-json"]);
     let mut socket = connect(&serve).await;
+    // Load balancers commonly close an idle connection after 60 seconds.
     sleep(Duration::from_secs(62)).await;
     call(&mut socket).await.expect("it is still open");
 }
@@ -86,6 +90,7 @@ async fn streams_leave_connections_for_other_calls() {
     let http = HttpClient::with_route(&route, false);
     let open = async || http.open_stream(Format::Events, WATCH_TABLE, &[], &watch_request()).await;
 
+    // Streams may use 9 of the address's 10 connections.
     let mut streams = Vec::new();
     for _ in 0..9 {
         streams.push(open().await);

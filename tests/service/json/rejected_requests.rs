@@ -31,12 +31,14 @@ async fn error_for_invalid_json_includes_field_and_expected_value() {
     let (_folder, serve) = start_server(&["--http-json"]);
     let http = HttpClient::new(serve.addr(), false);
 
+    // The body is not one JSON object.
     let nested = "[".repeat(10_000) + &"]".repeat(10_000);
     for body in ["", "{", "null", "[]", "\"x\"", "a=1", &nested, &nested[..10_000], &VALID_BODY.repeat(2)] {
         http.post(DEPOSIT, &[JSON], body.to_owned()).await.assert_error(400, "expected a JSON object");
     }
     http.post(DEPOSIT, &[JSON], &b"{\"playerId\": \"\xe9\"}"[..]).await.assert_error(400, "UTF-8");
 
+    // The amount is not a whole number of 64 bits.
     let amounts = r#"1.5 "1.5" 15e-1 1e-400 1.00000000000000000001 9007199254740993.0 1e19 1e999 "" true {} [5]"#;
     for amount in amounts.split(' ').chain(["9223372036854775808", &nested]) {
         http.post(DEPOSIT, &[JSON], VALID_BODY.replace('5', amount))
@@ -47,6 +49,7 @@ async fn error_for_invalid_json_includes_field_and_expected_value() {
     let update = "TableService/UpdateTable";
     let hex_cut = format!(r#""cut": "{}""#, "0f".repeat(32));
     let long_name = format!("\"{}\": 1", "x".repeat(60_000));
+    // Each case has a method, the fields of its request, and a part of the error.
     for (method, fields, message) in [
         (DEPOSIT, r#""amount": 1, "amount": 2"#, "amount: expected only one value"),
         (DEPOSIT, r#""amount": null, "\u0061mount": 2"#, "duplicate"),
@@ -104,6 +107,7 @@ async fn request_rejected_for_its_headers_is_counted() {
     let (_folder, serve) = start_server(&["--http-json", "--metrics-listen", &metrics.to_string()]);
     let http = HttpClient::new(serve.addr(), false);
 
+    // Each case has the headers, the status under which the request is counted, and that status's count so far.
     for (headers, status, count) in [
         (&[("content-type", "text/plain")][..], "UNIMPLEMENTED", 1),
         (&[("content-type", "application/grpc")], "UNIMPLEMENTED", 2),
@@ -185,8 +189,11 @@ async fn partial_body_of_cancelled_deposit_is_not_booked() {
         let request = request.header("content-type", "application/proto").body(()).expect("a request");
         calls.clone().ready().await.expect("ready").send_request(request, is_complete).expect("sent")
     };
-    let round_trip =
-        async || assert_eq!(begin(true).await.0.with_timeout("a response").await.expect("one").status(), 400);
+    // The response to an empty deposit shows that the server has read everything that was sent before it.
+    let round_trip = async || {
+        let (response, _body) = begin(true).await;
+        assert_eq!(response.with_timeout("a response").await.expect("a response").status(), 400);
+    };
 
     for reason in [h2::Reason::NO_ERROR, h2::Reason::CANCEL] {
         let (_response, mut body) = begin(false).await;
@@ -212,9 +219,10 @@ async fn cross_origin_deposit_is_rejected_in_every_mode() {
         let advice = "--grpc-web-origin";
 
         for http in HttpClient::both_versions(serve.addr()) {
+            // A browser sends these content types without a preflight request.
             for kind in ["", "text/plain", "multipart/form-data", "application/grpc;, text/plain"] {
                 let headers = [("origin", "https://thief.example"), ("content-type", kind)];
-                let headers = &headers[..if kind.is_empty() { 1 } else { 2 }];
+                let headers = if kind.is_empty() { &headers[..1] } else { &headers[..] };
                 for body in [grpc_frame(&deposit_request()), VALID_BODY.into()] {
                     http.post(DEPOSIT, headers, body.clone()).await.assert_error(status, advice);
                     // The request must also fail without its `Origin` header, which a proxy may drop.
@@ -228,6 +236,7 @@ async fn cross_origin_deposit_is_rejected_in_every_mode() {
                 http.send("OPTIONS", DEPOSIT, &[("origin", origin)], Body::empty()).await.assert_error(status, advice);
             }
 
+            // As a control, the allowed origin gets as far as the validation of its request, if JSON is enabled.
             if !options.contains(&"--http-json") {
                 http.post(DEPOSIT, &[JSON], VALID_BODY).await.assert_error(415, "--http-json");
             } else if options.contains(&PAGE_ORIGIN) {

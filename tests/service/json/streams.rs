@@ -7,7 +7,7 @@ use razz_dealer::pb;
 use support::requests::{TABLE, void};
 
 use super::stream_client::{FORMATS, Format, error_reason, frame};
-use super::{HttpClient, JSON, WATCH_TABLE, watch_request};
+use super::{HttpClient, WATCH_TABLE, watch_request};
 use crate::identity::auth_server::{AuthServer, issue_token, signing_key};
 
 const WATCH_HAND: &str = "WatchService/WatchHand";
@@ -77,6 +77,7 @@ async fn last_event_id_overrides_the_resume_token() {
     let token = bearer(Role::Platform, "lobby", 3600);
     let headers = |id| [("authorization", &*token), ("last-event-id", id)];
 
+    // Take a resume token from the table's stream and from the feed.
     let before: pb::WatchTableResponse =
         http.open_stream(Format::Events, WATCH_TABLE, &headers(""), &watch_request()).await.expect().await;
     let from_now = pb::WatchLogRequest { from_now: true, ..Default::default() };
@@ -86,6 +87,7 @@ async fn last_event_id_overrides_the_resume_token() {
 
     void_hand(&server, &hand).await;
 
+    // The header wins over the body, unless it is empty.
     for (id, in_body) in [(&*before.resume_token, "wrong"), ("", &before.resume_token)] {
         let request = pb::WatchTableRequest { resume_token: in_body.to_owned(), ..watch_request() };
         let missed: pb::WatchTableResponse =
@@ -93,11 +95,13 @@ async fn last_event_id_overrides_the_resume_token() {
         assert_eq!(missed.events[0].r#type(), pb::GameEventType::HandVoided, "{missed:?}");
     }
 
+    // It also wins over `from_now`.
     server.dealer.log().catch_up().await.expect("the log");
     let missed: pb::WatchLogResponse =
         http.open_stream(Format::Events, WATCH_LOG, &headers(&start.resume_token), &from_now).await.expect().await;
     assert!(!missed.entries.is_empty(), "{missed:?}");
 
+    // The error for an invalid ID names the header.
     let mut wrong = http.open_stream(Format::Events, WATCH_TABLE, &headers("7"), &watch_request()).await;
     assert_eq!((wrong.status, wrong.headers["razz-reason"].to_str().ok()), (400, Some("RESUME_TOKEN_INVALID")));
     let error = wrong.next::<()>().await.expect_err("an error");
@@ -117,6 +121,7 @@ async fn malformed_stream_request_gets_advice() {
             (frame(0, json.as_bytes()).slice(..9), "prefix of 5 bytes"),
             (frame(1, json.as_bytes()), "Connect-Content-Encoding"),
             (frame(0, b"{\"table\": 1}"), "tableId"),
+            // This prefix announces 65,537 bytes.
             (vec![0, 0, 1, 0, 1].into(), "longer than 65536 bytes"),
             (frame(0, json.as_bytes()), "there is no table"),
         ] {
@@ -125,9 +130,9 @@ async fn malformed_stream_request_gets_advice() {
             assert!(error["message"].as_str().is_some_and(|message| message.contains(advice)), "{error}");
         }
 
-        let headers = [JSON, headers[0], ("origin", "https://thief.example")];
+        let [authorization] = headers;
         for format in FORMATS {
-            let headers = [("content-type", format.request_type()), headers[1], headers[2]];
+            let headers = [("content-type", format.request_type()), authorization, ("origin", "https://thief.example")];
             let response = http.post(WATCH_TABLE, &headers, format.encode_request(WATCH_TABLE, &watch_request())).await;
             response.assert_error(403, "--grpc-web-origin");
             assert!(!response.headers.contains_key("access-control-allow-origin"));

@@ -48,6 +48,7 @@ async fn each_log_entry_has_one_leaf_and_valid_proof(db: &TestDb) {
     assert_eq!(log.checkpoint(0).await, Err(LogError::NotSigned), "only `start` signs the first checkpoint");
     assert_eq!([log.sign_first_checkpoint().await, log.sign_first_checkpoint().await], [Ok(true), Ok(false)]);
 
+    // A finished hand has no proof until the log has advanced.
     let hand = dealer.deal().await;
     dealer.play(TableRequest::Void { hand: 2, reason: "over".into() }).await.expect("voided");
     let hash = dealer.store.hand(hand.id).await.expect("read").records.pop().expect("a record").hash;
@@ -62,6 +63,7 @@ async fn each_log_entry_has_one_leaf_and_valid_proof(db: &TestDb) {
         assert_eq!((proof.index(), proof.proves(&bytes)), (index, true));
     }
 
+    // A leaf with another hash has none.
     let changed = Leaf { hash: Hash([1; 32]), ..voided.clone() };
     assert_eq!(log.prove_inclusion(&changed).await, Err(LogError::Differs(voided.subject)));
 
@@ -74,6 +76,7 @@ const LEAF_COUNT: u64 = 66_000;
 
 async fn proofs_verify_across_three_tile_levels(db: &TestDb) {
     let leaf = |seq| Leaf { subject: Subject::Wallet { player: player(1), seq: Seq(seq) }, hash: Hash([0; 32]) };
+    // The SQL below writes the same leaves as `leaf`, which is much faster than making deposits.
     let insert = |leaf: &str| {
         format!(
             "WITH RECURSIVE numbers (n) AS (SELECT 0 UNION ALL SELECT n + 1 FROM numbers WHERE n + 1 < {LEAF_COUNT}) \
@@ -98,6 +101,7 @@ async fn proofs_verify_across_three_tile_levels(db: &TestDb) {
     let all = (0..LEAF_COUNT).map(|seq| leaf(seq).encode()).collect::<Vec<_>>();
     assert_eq!(head, Head { size: LEAF_COUNT, root: super::tree::reference_root(&all) });
 
+    // The sizes lie on both sides of the tile boundaries at 256 and 256².
     for size in [1, 255, 256, 257, 10_000, 65_535, 65_536, 65_537, LEAF_COUNT - 1] {
         let old = log.tree_at(size).await.expect("read").expect("so many leaves").head();
         assert!(head.extends(old, &log.checkpoint(size).await.expect("a proof").consistency), "from {size}");
@@ -147,6 +151,7 @@ async fn slow_transaction_enters_signed_log_only_if_it_commits() {
     log.sign_first_checkpoint().await.expect("started");
     let mut slow = PgConnection::connect(&db.dealer_url()).await.expect("the server");
 
+    // The log advances past a later deposit while the slow transaction is open.
     for end in ["ROLLBACK", "COMMIT"] {
         let begin = "BEGIN; INSERT INTO wallet_records (player, seq, actor, request_id, amount, hash, bytes) \
                      VALUES ('slow', 1, '', '', 5, sha256(''), '')";
@@ -190,6 +195,7 @@ async fn dealer_stops_signing_when_it_detects_rewritten_log() {
         ["leaves", "head"].map(one).concat()
     };
 
+    // The tables `old_*` keep an early state of the log, and `new_*` keep the true state during each case.
     for table in ["leaves", "head"] {
         let like = |name| format!("CREATE TABLE {name}_{table} (LIKE tlog_{table});");
         as_owner(&format!("ALTER TABLE tlog_{table} DISABLE TRIGGER USER; {}{}", like("old"), like("new"))).await;

@@ -31,7 +31,7 @@ pub fn signer() -> Signer {
 }
 
 /// Creates a test dealer and starts its signed log. The log advances automatically only while the dealer is
-/// [`start_server`].
+/// served by [`start_server`].
 pub async fn signing_dealer(db: &TestDb, keys: impl Into<SealingKeys>) -> TestDealer {
     let mut test_dealer = TestDealer::open(db, sealing_key(1)).await;
     let dealer = Dealer::new(Arc::clone(&test_dealer.store), World::system(), keys, Decks::OsEntropy);
@@ -161,8 +161,11 @@ async fn evidence_contains_exactly_the_viewers_hidden_cards(db: &TestDb) {
     }
 
     assert_verify_accepts(&texts);
+    // Each hand has three counts: the public's, p1's and p3's. Each of the four players has two down cards.
     assert_eq!(counts[..3], [0, 2, 2], "folded cards stay hidden");
-    assert_eq!(counts[15..], [0, 2, 2, 8, 8, 8], "a voided hand, and a deck that is open to all");
+    let last_two_hands = &counts[counts.len() - 2 * 3..];
+    assert_eq!(last_two_hands[..3], [0, 2, 2], "a voided hand");
+    assert_eq!(last_two_hands[3..], [4 * 2; 3], "a deck that is open to all");
     server.stop().await;
 }
 
@@ -186,7 +189,7 @@ async fn evidence_is_sealed_if_the_player_has_a_card_key() {
     assert!(response.confidential && proved_cards(&file).is_empty());
     let own_cards =
         take_over(&secret, HandRef(hand.id.0), seat(2), &decode_base64(&file["sealed_cards"])).expect("her cards");
-    assert_eq!((own_cards.len(), as_list(&file["sealed_paths"]).len()), (2, 2));
+    assert_eq!((own_cards.len(), as_list(&file["sealed_paths"]).len()), (2, 2), "her two down cards");
 
     for (revealed, path) in own_cards.into_iter().zip(as_list(&file["sealed_paths"])) {
         let node = |level: usize| {
@@ -238,6 +241,7 @@ async fn evidence_needs_deck_key_only_for_hidden_cards() {
     dealer.deal().await;
     dealer.close().await;
 
+    // This dealer has another deck key, so it cannot read any of the three decks.
     let dealer = signing_dealer(&db, sealing_key(2)).await;
     let voided = dealer.play(TableRequest::Void { hand: 3, reason: "the key is lost".into() }).await.expect("voided");
     let mut server = start_server(&dealer).await;

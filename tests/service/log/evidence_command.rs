@@ -68,6 +68,7 @@ async fn evidence_command_signs_hand_left_unsigned_by_dealer() {
     let mode = |name: &str| fs::metadata(stopped.path(name)).expect("a file").permissions().mode() & 0o777;
     let quiet = &["--deck", "--auditor", "board", "--reason", "collusion", "--quiet"];
 
+    // Each case has the file, the options, the number of proved cards, whether it has the deck, and its permissions.
     let cases: [(&str, &[&str], usize, bool, u32); 4] = [
         ("public.json", &[], 0, false, mode("any")),
         ("player.json", &["--as-player", "p2"], 2, false, 0o600),
@@ -75,13 +76,16 @@ async fn evidence_command_signs_hand_left_unsigned_by_dealer() {
         ("quiet.json", quiet, 0, true, 0o600),
     ];
 
-    for (name, options, cards, has_deck, expected) in cases {
+    for (name, options, cards, has_deck, expected_mode) in cases {
         let ended = stopped.run_evidence(name, options);
         assert_eq!((ended.code, ended.out.as_str()), (Some(0), ""), "{name}: {}", ended.err);
         let hint = format!("razz-dealer verify {} --verifier-key", stopped.path(name).display());
         assert!(ended.err.contains(&hint) && ended.err.contains(&signer().verifier().to_string()), "{}", ended.err);
         let file = parse_and_check_evidence(&fs::read_to_string(stopped.path(name)).expect("the file"), &stopped.hand);
-        assert_eq!((as_list(&file["cards"]).len(), file["deck"].is_object(), mode(name)), (cards, has_deck, expected));
+        assert_eq!(
+            (as_list(&file["cards"]).len(), file["deck"].is_object(), mode(name)),
+            (cards, has_deck, expected_mode)
+        );
     }
     parse_and_check_evidence(&stopped.run_evidence("-", &[]).out, &stopped.hand);
 
@@ -114,6 +118,7 @@ async fn failed_evidence_command_leaves_no_file_or_record() {
         assert!(ended.code == Some(2) && ended.err.contains(message), "{options:?}: {}", ended.err);
     }
 
+    // Without the log key, the hand cannot be signed yet.
     let without_key = StoppedDealer::new().await;
     let elsewhere = stopped.path("x.db.other-key").display().to_string();
     fs::rename(without_key.path("x.db.tlog-key"), &elsewhere).expect("moved");
@@ -146,6 +151,7 @@ async fn evidence_command_fails_on_tampered_records() {
     let original = stopped.path("original");
     fs::copy(&database, &original).expect("a copy");
 
+    // Forge the last record, with a valid hash.
     let [.., before, last] = &stopped.records[..] else { panic!("two records") };
     let mut record = HandRecord::decode(&last.bytes).expect("a record");
     record.origin.caller = "somebody else".to_owned();
@@ -154,6 +160,7 @@ async fn evidence_command_fails_on_tampered_records() {
     let bytes = blob_literal(&forged.bytes);
     let seq = last.seq.0;
     let rehashed = format!("UPDATE hand_records SET hash = {hash}, bytes = {bytes} WHERE seq = {seq}");
+    // A hand's leaf begins with the byte `E`, and has the record's hash in bytes 27 to 58.
     let of_hand = "WHERE substr(leaf, 1, 1) = x'45'";
     let leaf_too = format!(
         "{rehashed}; UPDATE tlog_leaves SET leaf = unhex(hex(substr(leaf, 1, 26)) || hex({hash}) || \
@@ -177,6 +184,7 @@ async fn evidence_command_fails_on_tampered_records() {
         assert!(ended.code == Some(1) && ended.err.contains(message), "{change}: {}", ended.err);
         assert!(!stopped.path("hand.json").exists() && stopped.list_openings().is_empty(), "{change}");
 
+        // `GetHandRecords` returns what is stored.
         let dealer = TestDealer::open(&stopped.db, sealing_key(1)).await;
         let stored = dealer.store.hand(stopped.hand.id).await.expect("the hand").records;
         let mut server = start_server(&dealer).await;

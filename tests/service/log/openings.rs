@@ -63,6 +63,7 @@ async fn each_deck_opening_that_matches_the_filter_is_listed_once(db: &TestDb) {
     let context = RequestContext { caller: "audit-tool".to_owned(), ..context() };
     dealer.dealer.change_table(TABLE, quiet, &context).await.expect("opened");
 
+    // The newest opening comes first, with all its details.
     let page = server.client.audits.list_deck_openings(pb::ListDeckOpeningsRequest::default()).await.expect("a page");
     let records = dealer.table_records().await;
     let at = records.last().expect("a record").origin.at.0;
@@ -85,6 +86,7 @@ async fn each_deck_opening_that_matches_the_filter_is_listed_once(db: &TestDb) {
 
     let table = TABLE.to_string();
     let other = OTHER_TABLE.to_string();
+    // Each case has the table and the hand to filter by, and the reasons of the listed openings, one letter each.
     let cases: [(&str, &str, &str); 7] = [
         ("", "", "dcba"),
         (&table, "", "dba"),
@@ -98,8 +100,9 @@ async fn each_deck_opening_that_matches_the_filter_is_listed_once(db: &TestDb) {
     for (table, hand, expected) in cases {
         for size in [1, 2, 3, 1000] {
             let pages = list_reasons_by_page(&mut server.client, table, hand, size).await;
-            let count = expected.len().div_ceil(size.unsigned_abs() as usize).max(1);
-            assert_eq!((pages.concat().concat(), pages.len()), (expected.to_owned(), count), "{table} {hand} {size}");
+            let page_count = expected.len().div_ceil(size.unsigned_abs() as usize).max(1);
+            assert_eq!(pages.concat().concat(), expected, "{table} {hand} {size}");
+            assert_eq!(pages.len(), page_count, "{table} {hand} {size}");
         }
     }
     server.stop().await;
@@ -121,6 +124,7 @@ async fn deck_opening_list_scans_a_bounded_range_per_page() {
     tamper(db.url().as_ref(), changes).await;
     let mut server = start_server(&TestDealer::open(&db, sealing_key(1)).await).await;
 
+    // Without a filter, the second page scans only the gap and is empty.
     assert_eq!(list_reasons_by_page(&mut server.client, "", "", 0).await, [vec!["new"], vec![], vec!["old"]]);
     assert_eq!(list_reasons_by_page(&mut server.client, &TABLE.to_string(), "", 0).await, [["new", "old"]]);
     server.stop().await;

@@ -11,6 +11,8 @@ use support::database::run;
 use support::test_dealer::{TABLE, TestDb, TestDealer, context_with_id, player, sealing_key, settings};
 use support::wait::WithTimeout;
 
+const MANY_OPENINGS: u64 = 510;
+
 support::on_both_stores! {
     quiet_deck_opening_is_hidden_from_table_watchers,
 }
@@ -78,6 +80,7 @@ async fn quiet_deck_opening_is_hidden_from_table_watchers(db: &TestDb) {
         assert!(events.iter().all(GameEventKind::is_in_hand), "{events:?}");
     }
 
+    // The next public change arrives alone.
     test_dealer.change(TableCommand::SetSittingOut { player: player(1), sitting_out: true }).await.expect("sits out");
     let now = test_dealer.table().await.tip;
     for watch in &mut watches {
@@ -100,7 +103,7 @@ async fn stream_resumed_after_restart_skips_many_quiet_deck_openings() {
     let mut dealer = TestDealer::with_table(&db, settings(), 2).await;
     dealer.play_hand().await;
     let (_, before) = start_watching(&dealer).await;
-    for _ in 0..510 {
+    for _ in 0..MANY_OPENINGS {
         open_quietly(&dealer).await;
     }
     dealer.close().await;
@@ -110,7 +113,7 @@ async fn stream_resumed_after_restart_skips_many_quiet_deck_openings() {
     dealer.change(TableCommand::SetSittingOut { player: player(1), sitting_out: true }).await.expect("sits out");
 
     let (events, tip) = next_update(&mut dealer.watch(&Viewer::Public, Some(before)).await).await;
-    assert_eq!((events, tip.seq), (vec![GameEventKind::SatOut], Seq(before.table.seq.0 + 511)));
+    assert_eq!((events, tip.seq), (vec![GameEventKind::SatOut], Seq(before.table.seq.0 + MANY_OPENINGS + 1)));
     dealer.close().await;
 }
 
@@ -155,7 +158,9 @@ async fn public_deck_opening_cannot_reuse_a_quiet_openings_request_id() {
         .await
         .expect("opened");
     let format = |record: &TableRecord| pb::TableRecord::decode(&record.encode()[..]).expect("a record").format;
-    assert_eq!(dealer.table_records().await[before..].iter().map(format).collect::<Vec<_>>(), [3, 1]);
+    let (quiet_format, public_format) = (3, 1);
+    let formats: Vec<_> = dealer.table_records().await[before..].iter().map(format).collect();
+    assert_eq!(formats, [quiet_format, public_format]);
     dealer.close().await;
 }
 

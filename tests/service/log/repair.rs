@@ -49,11 +49,12 @@ async fn running_dealer_reports_fork_until_log_is_restored() {
     run_as_owner(&db, flip).await;
     log.catch_up().await.expect("nothing to do");
 
-    assert!(
-        is_forked(&log.prove_inclusion(&first).await) && is_forked(&log.run_once().await) && log.status().is_forked
-    );
+    assert!(is_forked(&log.prove_inclusion(&first).await));
+    assert!(is_forked(&log.run_once().await));
+    assert!(log.status().is_forked);
     assert!(is_forked(&log.checkpoint(LEAVES).await) && log.checkpoint(0).await.is_ok(), "a watcher hears of it");
 
+    // Flipping the byte again restores it.
     run_as_owner(&db, flip).await;
     log.catch_up().await.expect("the true log is back");
 
@@ -78,15 +79,13 @@ async fn log_repair_requires_key_with_new_name(db: &TestDb) {
     assert_eq!(command::run(&["tlog", "new-key", &new, "--name", "next"]).code, Some(0));
 
     let url = db.url();
+    // Each step has the key, more options, the exit code, and a part of the output.
     let steps =
         [(&new, &[][..], 1, "--repair"), (&old, &["--repair"], 2, "new name"), (&new, &["--repair"], 0, "started")];
     for (key, more, code, message) in steps {
         let ended = command::run(&[&["tlog", "start", "--database", &url, "--tlog-key-file", key], more].concat());
-        assert!(
-            ended.code == Some(code) && [&ended.out, &ended.err].iter().any(|it| it.contains(message)),
-            "{}",
-            ended.err
-        );
+        let has_message = ended.out.contains(message) || ended.err.contains(message);
+        assert!(ended.code == Some(code) && has_message, "{}", ended.err);
     }
 
     let dealer = TestDealer::open(db, sealing_key(1)).await;
@@ -94,9 +93,10 @@ async fn log_repair_requires_key_with_new_name(db: &TestDb) {
     let log = Log::new(dealer.store.clone(), vec![key]);
     make_deposits(&dealer, 1).await;
     log.catch_up().await.expect("signed");
-    assert_eq!(log.status().signed_size, LEAVES - 1);
+    assert_eq!(log.status().signed_size, LEAVES - 2 + 1, "two leaves were deleted, and one was added");
     dealer.close().await;
 
+    // The audit still reports the records of the deleted leaves. Leaves count from 0, and records from 1.
     let found = command::run(&["reconcile", "--database", &url]).out;
     assert!(found.contains("wallet of p1, record 8") && found.contains("wallet of p1, record 258"), "{found}");
 }

@@ -91,6 +91,7 @@ fn checkpoint_needs_valid_signature_from_its_own_log() {
     let note = Checkpoint::sign(Head { size: 12, root: TreeHash([5; 32]) }, &keys[..2]).expect("a note");
     let cosigned = Checkpoint::sign(Head::default(), &[keys[0].clone(), keys[3].clone()]).expect("a note");
 
+    // Each case has a note, the index of the key that verifies it, and the result.
     let cases = [
         (note.clone(), 0, Ok(())),
         (note.clone(), 1, Ok(())),
@@ -108,7 +109,7 @@ fn checkpoint_needs_valid_signature_from_its_own_log() {
 }
 
 #[test]
-fn keys_and_proofs_reject_non_canonical_text() {
+fn log_keys_reject_non_canonical_text() {
     let key = Signer::new("poker.example/razz/1", &[7; 32]).expect("a key");
     let secret = key.to_secret_text();
     let public = key.verifier().to_string();
@@ -118,7 +119,11 @@ fn keys_and_proofs_reject_non_canonical_text() {
     let mixed_up = secret.parse::<Verifier>().expect_err("a secret").to_string();
     assert!(mixed_up.contains("secret key") && !mixed_up.contains("PRIVATE"), "{mixed_up}");
     assert!(["", "a b", "a+b", "a\u{1b}", &"x".repeat(256)].iter().all(|name| Signer::new(name, &[7; 32]).is_err()));
+}
 
+#[test]
+fn inclusion_proofs_reject_non_canonical_text() {
+    let key = Signer::new("poker.example/razz/1", &[7; 32]).expect("a key");
     let note = Checkpoint::sign(Head { size: 12, root: TreeHash([5; 32]) }, &[key]).expect("a note");
     let proof = Inclusion::new(3, vec![TreeHash([6; 32])], &note).expect("a proof");
     let text = proof.to_string();
@@ -126,6 +131,7 @@ fn keys_and_proofs_reject_non_canonical_text() {
 
     let hash = format!("{}\n", TreeHash([6; 32]));
     let signature = note.split("\n\n").nth(1).expect("a signature");
+    // Each case replaces one part of the text. The long number and the repetitions exceed the limits of the format.
     let changes = [
         ("@v1", "@v2"),
         ("index 3", "index 03"),

@@ -52,6 +52,7 @@ async fn migration_adds_each_record_to_the_log_once() {
     };
 
     let unlocks = async {
+        // The fifth migration needs the locked table.
         eventually("the fourth migration", async || latest_migration(&mut other).await >= 4).await;
         // Hold the lock for longer than the migration's lock timeout.
         tokio::time::sleep(Duration::from_millis(800)).await;

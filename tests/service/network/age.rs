@@ -15,6 +15,11 @@ use support::wait::{WithTimeout, eventually};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
+use super::DEFAULT_WINDOW;
+
+const CONNECTIONS: usize = 4;
+const CALLERS_PER_CONNECTION: usize = 8;
+
 const RUN_TIME: Duration = Duration::from_secs(5);
 
 /// Sends calls back to back, and returns how many succeeded and how many were never sent. If the connection closes
@@ -58,9 +63,9 @@ async fn max_connection_age_loses_no_calls_or_events() {
     let mut updates = follow(&Client::lazy(serve.addr()), &table.id, "");
     updates.recv().with_timeout("an update").await.expect("a stream").expect("the table as it is");
     let mut callers = JoinSet::new();
-    for _ in 0..4 {
+    for _ in 0..CONNECTIONS {
         let client = serve.client().await;
-        for _ in 0..8 {
+        for _ in 0..CALLERS_PER_CONNECTION {
             callers.spawn(call_continuously(client.clone()));
         }
     }
@@ -111,7 +116,7 @@ async fn max_connection_age_loses_no_calls_or_events() {
     let counts = callers.join_all().await.into_iter().fold([0, 0], |sum, one| [sum[0] + one[0], sum[1] + one[1]]);
     println!("calls that were answered, and that were not sent at first: {counts:?}");
 
-    let idle = RawClient::connect(serve.addr(), 65_535).await;
+    let idle = RawClient::connect(serve.addr(), DEFAULT_WINDOW).await;
     timeout(Duration::from_secs(9), idle.closed).await.expect("an idle connection ends too").expect("ended");
     assert_eq!(serve.terminate(), Some(0));
 }

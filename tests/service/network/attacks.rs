@@ -16,7 +16,7 @@ use support::http2::{Call, RawClient, Route, grpc_frame, ping_without_reading, s
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
-use super::{GET_TABLE, LIST_TABLES, create_thousand_tables, full_page_request, resident_bytes};
+use super::{DEFAULT_WINDOW, GET_TABLE, LIST_TABLES, create_thousand_tables, full_page_request, resident_bytes};
 
 /// The address of all attackers.
 pub const ATTACKER: IpAddr = IpAddr::V4(Ipv4Addr::new(127, 0, 0, 66));
@@ -81,7 +81,7 @@ impl Attack {
             _ => {}
         }
 
-        let window = if matches!(self, Attack::NeverReading) { 0 } else { 65_535 };
+        let window = if matches!(self, Attack::NeverReading) { 0 } else { DEFAULT_WINDOW };
         let mut raw = RawClient::connect(transport, window).await;
         for count in 1_u64.. {
             if raw.closed.is_finished() {

@@ -17,7 +17,9 @@ use tokio::time::timeout;
 use tonic::{Code, Status};
 use tonic_types::StatusExt;
 
-use super::GET_TABLE;
+use super::{DEFAULT_WINDOW, GET_TABLE};
+
+const GREEDY_CONNECTIONS: usize = 20;
 
 fn start_dealer(folder: &tempfile::TempDir, options: &[&str]) -> ServeProcess {
     let url = format!("sqlite:{}", folder.path().join("x.db").display());
@@ -41,7 +43,7 @@ async fn rate_limited_caller_succeeds_after_retry_delay() {
     let folder = tempfile::tempdir().expect("a folder");
     let serve = start_dealer(&folder, &["--platform-rate", "1"]);
     let mut client = serve.client().await;
-    let refused = async |client: &mut Client| {
+    let call_until_refused = async |client: &mut Client| {
         for _ in 0..100 {
             if let Err(status) = list_tables(client).await {
                 return status;
@@ -50,7 +52,7 @@ async fn rate_limited_caller_succeeds_after_retry_delay() {
         panic!("100 calls at once are within the limit");
     };
 
-    let status = refused(&mut client).await;
+    let status = call_until_refused(&mut client).await;
     let address = serve.addr().to_string();
     assert_eq!(run(&["health", "--connect", &address]).code, Some(0), "health checks have no limit");
 
@@ -64,7 +66,7 @@ async fn concurrent_calls_and_streams_are_limited() {
     let folder = tempfile::tempdir().expect("a folder");
     let serve = start_dealer(&folder, &["--platform-calls", "2", "--platform-streams", "1"]);
     let mut client = serve.client().await;
-    let mut raw = RawClient::connect(serve.addr(), 65_535).await;
+    let mut raw = RawClient::connect(serve.addr(), DEFAULT_WINDOW).await;
 
     // Add unfinished calls until the limit is reached. Some of them may themselves be rejected while other calls are in
     // progress.
@@ -79,6 +81,7 @@ async fn concurrent_calls_and_streams_are_limited() {
     drop((unfinished, raw));
     eventually("room for new calls", async || list_tables(&mut client.clone()).await.is_ok()).await;
 
+    // Streams have a limit of their own.
     let table_id = "0198c0de-0000-7000-8000-000000000000".to_owned();
     let settings = Some(SixMaxTable::new(1, 1, HOUR_MS).settings());
     let create = pb::CreateTableRequest { table_id: table_id.clone(), settings, request_id: "create".to_owned() };
@@ -108,11 +111,12 @@ async fn one_address_cannot_take_all_connections() {
     let serve = start_dealer(&folder, &["--max-connections", "10"]);
 
     let mut greedy = Vec::new();
-    for _ in 0..20 {
+    for _ in 0..GREEDY_CONNECTIONS {
         greedy.push(connect_from("127.0.0.2", serve.addr()).await);
     }
 
-    for refused in &mut greedy[..15] {
+    // By default, one address gets half of the 10 connections. Its oldest ones are closed.
+    for refused in &mut greedy[..GREEDY_CONNECTIONS - 10 / 2] {
         let mut bytes = Vec::new();
         let ended = timeout(Duration::from_secs(9), refused.read_to_end(&mut bytes)).await;
         // Ignore a read error, because a connection reset also counts as closed.

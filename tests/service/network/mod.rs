@@ -29,6 +29,11 @@ use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
+const INVALID_ARGUMENT: &str = "3";
+const DEADLINE_EXCEEDED: &str = "4";
+/// The default flow-control window of HTTP/2, in bytes.
+pub const DEFAULT_WINDOW: u32 = 65_535;
+
 const LIST_TABLES: &str = "razz.dealer.v1.TableService/ListTables";
 const GET_TABLE: &str = "razz.dealer.v1.TableService/GetTable";
 
@@ -62,13 +67,14 @@ async fn create_thousand_tables(client: &Client) {
 async fn oversized_and_unfinished_requests_are_rejected() {
     let folder = tempfile::tempdir().expect("a folder");
     let serve = ServeProcess::start(&folder.path().join("x.db"));
-    let mut raw = RawClient::connect(serve.addr(), 65_535).await;
+    let mut raw = RawClient::connect(serve.addr(), DEFAULT_WINDOW).await;
     let status_of = async |call: Call| {
         let response = timeout(Duration::from_secs(15), call.response).await.expect("in time").expect("an answer");
         let header = |name: &str| response.headers()[name].to_str().expect("text").to_owned();
         (header("grpc-status"), header("grpc-message"))
     };
 
+    // This request stops within the five bytes of a message's prefix.
     let slow = raw.start_padded_call(LIST_TABLES, Bytes::from_static(&[0, 0, 0])).await.expect("a call");
     // Keep sending empty messages until the request exceeds the server's size limit.
     let mut endless = raw.start_padded_call(LIST_TABLES, Bytes::from_static(&[0; 5])).await.expect("a call");
@@ -79,10 +85,10 @@ async fn oversized_and_unfinished_requests_are_rejected() {
 
     assert_eq!(
         status_of(endless).await,
-        ("3".to_owned(), "the%20request%20is%20longer%20than%2065536%20bytes".to_owned())
+        (INVALID_ARGUMENT.to_owned(), "the%20request%20is%20longer%20than%2065536%20bytes".to_owned())
     );
     let (code, words) = status_of(slow).await;
-    assert!(code == "4" && words.contains("did%20not%20arrive"), "{code}: {words}");
+    assert!(code == DEADLINE_EXCEEDED && words.contains("did%20not%20arrive"), "{code}: {words}");
     assert_eq!(serve.terminate(), Some(0));
 }
 
@@ -104,6 +110,7 @@ async fn connections_beyond_max_connections_are_closed() {
     }
     drop(silent);
 
+    // The dealer is full. It closes new connections before its usual limit of 10 seconds for the HTTP/2 preface.
     let elsewhere = Route { from: Ipv4Addr::new(127, 0, 0, 2).into(), ..addr.into() };
     let newcomers: JoinSet<_> = (0..40).map(|_| send_then_idle(elsewhere.clone(), b"")).collect();
     timeout(Duration::from_secs(9), newcomers.join_all()).await.expect("closed before the preface is overdue");
@@ -114,8 +121,10 @@ async fn connections_beyond_max_connections_are_closed() {
         client.tables.list_tables(full_page_request()).await.expect("who is there is served");
     }
     eventually("a line in the log", async || serve.log().contains("--max-connections")).await;
+    // The 40 closed connections do not get a log line each.
     assert!(serve.log().matches("--max-connections").count() <= 2, "{}", serve.log());
 
+    // A new connection stays open once there is room.
     drop(clients);
     let stays = async || timeout(Duration::from_secs(4), send_then_idle(elsewhere.clone(), b"")).await.is_err();
     eventually("a free place", stays).await;

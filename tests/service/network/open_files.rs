@@ -43,6 +43,7 @@ fn open_file_limit_is_raised_and_checked_at_startup() {
         assert_eq!(serve.terminate(), Some(0));
     }
 
+    // A limit that is far too low stops the start.
     let refused = serve_with_file_limits(50, 50, &url).output_with_timeout().expect("an end");
     assert_eq!(refused.status.code(), Some(2));
     assert!(String::from_utf8_lossy(&refused.stderr).contains("the limit of 50 open files"), "{refused:?}");
@@ -52,6 +53,7 @@ fn open_file_limit_is_raised_and_checked_at_startup() {
 fn cpu_seconds(serve: &ServeProcess) -> f64 {
     let stat = std::fs::read_to_string(format!("/proc/{}/stat", serve.pid())).expect("the process runs");
     let fields: Vec<&str> = stat.rsplit(')').next().expect("fields").split_whitespace().collect();
+    // These fields are the user and the system time, in ticks of 10 ms.
     fields[11..13].iter().map(|ticks| ticks.parse::<f64>().expect("a number")).sum::<f64>() / 100.0
 }
 

@@ -126,6 +126,7 @@ async fn burst_of_spectators_does_not_displace_calls() {
 
     dealer.serve.signal("STOP");
     let mut burst = Vec::new();
+    // Every tenth request is a call, and the others are streams. All arrive while the dealer is paused.
     for number in 0..200 {
         let (path, status) = if number % 10 == 0 { (GET_TABLE, 200) } else { (WATCH_TABLE, 429) };
         burst.push((send_over_http1(&dealer, &format!("player-{number}"), path).await, status));

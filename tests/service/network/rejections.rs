@@ -8,10 +8,10 @@ use support::requests::{TABLE, get_table};
 use support::test_dealer::TestDb;
 use support::wait::WithTimeout;
 
-use super::GET_TABLE;
 use super::saturation::SmallDealer;
 use super::shared_connection::{WATCH_TABLE, assert_streams_continue, connect, open_watches};
 use super::unread::{read_response, serve_json};
+use super::{DEFAULT_WINDOW, GET_TABLE};
 
 /// Sends a call's body only after another call has finished, by when the dealer has seen the headers.
 async fn assert_late_body_is_read(raw: &mut RawClient, path: &str, headers: &[(&str, &str)]) {
@@ -41,7 +41,7 @@ async fn call_without_access_is_not_reset() {
 async fn rejected_call_is_not_reset_in_any_protocol() {
     let db = TestDb::sqlite();
     let serve = serve_json(&db, &["--grpc-web-origin", "https://poker.example", "--platform-streams", "1"]);
-    let mut raw = connect(&serve, 65_535).await;
+    let mut raw = connect(&serve, DEFAULT_WINDOW).await;
     let mut only_allowed_stream = open_watches(&mut raw, 1).await;
 
     for protocol in ["grpc", "grpc-web", "grpc-web-text", "connect+proto", "json", "unknown"] {
@@ -68,7 +68,7 @@ async fn connection_with_many_resets_gets_goaway_and_keeps_its_streams() {
     for bad_header in [("content-length", "1"), ("cookie", &long_cookie)] {
         let db = TestDb::sqlite();
         let serve = serve_json(&db, &[]);
-        let mut raw = connect(&serve, 65_535).await;
+        let mut raw = connect(&serve, DEFAULT_WINDOW).await;
         let mut watches = open_watches(&mut raw, 1).await;
 
         let mut calls = Vec::new();

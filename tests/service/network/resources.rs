@@ -20,6 +20,8 @@ use super::certificates::Authority;
 use super::unread::start_calls;
 use super::{GET_TABLE, LIST_TABLES, create_thousand_tables, full_page_request, resident_bytes};
 
+const GREEDY_CONNECTIONS: usize = 10;
+
 /// A running service, a well-behaved client, and the connection settings for raw clients.
 struct RunningDealer {
     serve: ServeProcess,
@@ -96,8 +98,8 @@ async fn check_memory_is_bounded(dealer: RunningDealer) {
         [(LIST_TABLES, grpc_frame(&full_page_request()), true), (GET_TABLE, unfinished, false)]
     {
         let mut connections = JoinSet::new();
-        let all_ready = Arc::new(Barrier::new(10));
-        for _ in 0..10 {
+        let all_ready = Arc::new(Barrier::new(GREEDY_CONNECTIONS));
+        for _ in 0..GREEDY_CONNECTIONS {
             connections.spawn(run_greedy_client(
                 transport.clone(),
                 path,
@@ -123,8 +125,8 @@ async fn check_memory_is_bounded(dealer: RunningDealer) {
         let finished = finished.await;
 
         let held = peak.saturating_sub(before);
-        println!("10 connections hold {held} bytes; a page has {}", response.encoded_len());
-        assert!(held < 10 * MAX_CONNECTION_BYTES, "{held} bytes are held");
+        println!("{GREEDY_CONNECTIONS} connections hold {held} bytes; a page has {}", response.encoded_len());
+        assert!(held < GREEDY_CONNECTIONS * MAX_CONNECTION_BYTES, "{held} bytes are held");
         finished.expect("the server does something about it");
     }
 

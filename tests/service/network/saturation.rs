@@ -15,7 +15,7 @@ use tonic::{Code, Status};
 use tonic_health::pb::HealthCheckRequest;
 use zeroize::Zeroizing;
 
-use super::LIST_TABLES;
+use super::{DEFAULT_WINDOW, LIST_TABLES};
 
 pub const PLATFORM: (Role, &str) = (Role::Platform, "lobby");
 
@@ -72,7 +72,7 @@ impl SmallDealer {
     /// Opens a connection from 127.0.0.`last`.
     pub async fn connect(&self, last: u8) -> RawClient {
         let to: SocketAddr = self.serve.addr();
-        RawClient::connect(Route { from: Ipv4Addr::new(127, 0, 0, last).into(), ..to.into() }, 65_535).await
+        RawClient::connect(Route { from: Ipv4Addr::new(127, 0, 0, last).into(), ..to.into() }, DEFAULT_WINDOW).await
     }
 
     async fn check_health(&self, raw: &mut RawClient) {
@@ -84,6 +84,7 @@ impl SmallDealer {
 #[tokio::test(flavor = "multi_thread")]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 async fn platform_and_health_checks_can_connect_even_if_dealer_is_saturated() {
+    // Each case has the clients that fill the dealer, and whether the dealer requires tokens.
     let crowds = [
         ("one player", true),
         ("many players", true),
@@ -96,6 +97,7 @@ async fn platform_and_health_checks_can_connect_even_if_dealer_is_saturated() {
     for (crowd, checks_callers) in crowds {
         let dealer = SmallDealer::start(checks_callers);
         let mut held = Vec::new();
+        // The crowd comes from two addresses, which have 6 connections each.
         for number in 0..40 {
             let mut raw = dealer.connect(2 + number % 2).await;
             let name = format!("player-{number}");
@@ -110,7 +112,7 @@ async fn platform_and_health_checks_can_connect_even_if_dealer_is_saturated() {
                 _ => Ok(()),
             };
 
-            let is_refused = number >= 12 && ["many players", "an auditor", "anybody"].contains(&crowd);
+            let is_refused = number >= 2 * 6 && ["many players", "an auditor", "anybody"].contains(&crowd);
             assert_eq!(response.is_err(), is_refused, "{crowd}, connection {number}: {response:?}");
             if let Err(status) = response {
                 assert_eq!(status.code(), Code::ResourceExhausted, "{status:?}");
@@ -135,6 +137,7 @@ async fn platform_and_health_checks_can_connect_even_if_dealer_is_saturated() {
 async fn player_connection_limit_closes_the_oldest_unshared_connection() {
     let dealer = SmallDealer::start(true);
     let ann = (Role::Player, "ann");
+    // Ann's very first connection is shared with other players.
     let mut gateway = dealer.connect(2).await;
     for number in 0..20 {
         dealer.list(&mut gateway, (Role::Player, &format!("player-{number}"))).await.expect("served");
@@ -150,6 +153,7 @@ async fn player_connection_limit_closes_the_oldest_unshared_connection() {
     let stream = dealer.call(&mut oldest, ann, "razz.dealer.v1.WatchService/WatchTable", &watch).await;
     let mut stream = stream.expect("a stream");
 
+    // Four more connections of her own take her over the limit.
     let mut newer = Vec::new();
     for address in 4..8 {
         let mut raw = dealer.connect(address).await;

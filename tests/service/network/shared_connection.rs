@@ -21,10 +21,14 @@ use support::wait::{WithTimeout, eventually};
 use tokio::time::sleep;
 use tonic::Status;
 
-use super::GET_TABLE;
 use super::unread::{HISTORY, WATCH_HAND, read_response, serve_json, start_calls, token_for_start};
+use super::{DEFAULT_WINDOW, GET_TABLE};
 use crate::histories::export::long_hands::play_long_hand;
 use crate::json::{JSON, watch_request};
+
+const FRAME_PREFIX_BYTES: usize = 5;
+/// The number of concurrent streams that the dealer advertises for a connection.
+const MAX_STREAMS: usize = 128;
 
 const GRPC: &str = "application/grpc";
 const EXPORT: &str = "razz.dealer.v1.HistoryService/ExportHands";
@@ -64,11 +68,11 @@ async fn read_data(stream: &mut RecvStream) -> Option<Vec<u8>> {
 pub async fn expect_event(stream: &mut RecvStream) {
     let mut bytes = Vec::new();
     loop {
-        while bytes.len() < 5 || bytes.len() < 5 + (&bytes[1..]).get_u32() as usize {
+        while bytes.len() < FRAME_PREFIX_BYTES || bytes.len() < FRAME_PREFIX_BYTES + (&bytes[1..]).get_u32() as usize {
             bytes.extend(read_data(stream).await.expect("the stream continues"));
         }
-        let frame: Vec<u8> = bytes.drain(..5 + (&bytes[1..]).get_u32() as usize).collect();
-        if !pb::WatchTableResponse::decode(&frame[5..]).expect("an update").events.is_empty() {
+        let frame: Vec<u8> = bytes.drain(..FRAME_PREFIX_BYTES + (&bytes[1..]).get_u32() as usize).collect();
+        if !pb::WatchTableResponse::decode(&frame[FRAME_PREFIX_BYTES..]).expect("an update").events.is_empty() {
             return;
         }
     }
@@ -93,11 +97,12 @@ async fn expect_goaway(raw: &mut RawClient) {
 async fn check_full_connection(options: &[&str], close: impl FnOnce(&ServeProcess)) {
     let db = TestDb::sqlite();
     let serve = serve_json(&db, options);
-    let mut raw = connect(&serve, 65_535).await;
+    let mut raw = connect(&serve, DEFAULT_WINDOW).await;
 
     let mut streams = open_watches(&mut raw, 100).await;
     assert_serves_calls(&mut raw).await;
-    streams.extend(open_watches(&mut raw, 28).await);
+    let room = MAX_STREAMS - streams.len();
+    streams.extend(open_watches(&mut raw, room).await);
     expect_goaway(&mut raw).await;
     assert_streams_continue(&serve, &mut streams).await;
 
@@ -125,14 +130,14 @@ async fn full_connection_obeys_the_maximum_age() {
 async fn proxy_can_use_all_advertised_streams_before_the_goaway() {
     let db = TestDb::sqlite();
     let serve = serve_json(&db, &[]);
-    let mut raw = connect(&serve, 65_535).await;
+    let mut raw = connect(&serve, DEFAULT_WINDOW).await;
 
     let mut streams = Vec::new();
-    for _ in 0..128 {
+    for _ in 0..MAX_STREAMS {
         let mut call = raw.start_call(WATCH_TABLE, &[("x-forwarded-for", "192.0.2.1")]).await.expect("room");
         call.request.send_data(grpc_frame(&watch_request()), true).expect("sent");
         streams.push(expect_accepted(call).await);
-        if streams.len() == 127 {
+        if streams.len() == MAX_STREAMS - 1 {
             sleep(Duration::from_millis(300)).await;
             assert_serves_calls(&mut raw).await;
         }
@@ -151,6 +156,7 @@ async fn fifth_export_gets_goaway_and_none_is_rejected() {
     let db = TestDb::sqlite();
     play_long_hand(&db, 100).await;
     let serve = serve_json(&db, &[]);
+    // An export is longer than this flow-control window, so it stays open until it is read.
     let mut raw = connect(&serve, 1_000).await;
 
     let first = start_calls(&mut raw, EXPORT, GRPC, &export_request(), 4).await;
@@ -179,7 +185,7 @@ async fn stalled_readers_lose_only_their_own_calls() {
     let history = grpc_frame(&pb::GetHandHistoryRequest { hand_id: hand_id.clone(), as_player: String::new() });
     let watch = json!({"handId": hand_id, "resumeToken": token_for_start(&hand_id)}).to_string().into();
     let mut stalled = start_calls(&mut raw, HISTORY, GRPC, &history, 4).await;
-    stalled.extend(start_calls(&mut raw, HISTORY, "application/proto", &history.slice(5..), 1).await);
+    stalled.extend(start_calls(&mut raw, HISTORY, "application/proto", &history.slice(FRAME_PREFIX_BYTES..), 1).await);
     stalled.extend(start_calls(&mut raw, WATCH_HAND, JSON.1, &watch, 1).await);
     stalled.extend(start_calls(&mut raw, EXPORT, GRPC, &export_request(), 1).await);
 
@@ -215,7 +221,7 @@ async fn stalled_readers_lose_only_their_own_calls() {
 async fn calls_that_are_cancelled_together_do_not_end_other_streams() {
     let db = TestDb::sqlite();
     let serve = serve_json(&db, &[]);
-    let mut raw = connect(&serve, 65_535).await;
+    let mut raw = connect(&serve, DEFAULT_WINDOW).await;
     let mut watches = open_watches(&mut raw, 1).await;
 
     // The dealer is too busy to see these calls before their callers give up.

@@ -14,6 +14,9 @@ use tokio::time::timeout;
 
 use super::certificates::{Authority, CertificatePair};
 
+const VALID_DAYS: i32 = 2;
+const EXPIRED_YESTERDAY: i32 = -1;
+
 pub fn serve_with_tls(folder: &Path, pair: &CertificatePair, more: &[&str]) -> ServeProcess {
     let url = format!("sqlite:{}", folder.join("x.db").display());
     let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--log-json", "--database", &url]);
@@ -33,7 +36,7 @@ async fn is_served(client: anyhow::Result<Client>) -> bool {
 async fn renewed_certificate_is_loaded_without_restart() {
     let folder = tempfile::tempdir().expect("a folder");
     let (old, new) = (Authority::new(folder.path(), "old"), Authority::new(folder.path(), "new"));
-    let pair = old.sign("server", 2);
+    let pair = old.sign("server", VALID_DAYS);
     let serve = serve_with_tls(folder.path(), &pair, &[]);
 
     let early = old.client(serve.addr(), None).await;
@@ -41,7 +44,7 @@ async fn renewed_certificate_is_loaded_without_restart() {
     assert!(!is_served(new.client(serve.addr(), None).await).await, "clients check the authority");
 
     // Install the new certificate without its key.
-    let renewed = new.sign("renewed", 2);
+    let renewed = new.sign("renewed", VALID_DAYS);
     std::fs::copy(&renewed.certificate, &pair.certificate).expect("copied");
     eventually("an error in the log", async || serve.log().contains("the old ones stay in use")).await;
     assert!(is_served(old.client(serve.addr(), None).await).await, "the old certificate is still in use");
@@ -52,7 +55,7 @@ async fn renewed_certificate_is_loaded_without_restart() {
     assert!(is_served(early).await, "a connection outlives the certificate with which it began");
     assert!(!serve.log().contains("expire"), "{}", serve.log());
 
-    new.sign("expired", -1).copy_to(&pair);
+    new.sign("expired", EXPIRED_YESTERDAY).copy_to(&pair);
     eventually("a warning", async || serve.log().contains("the TLS certificate has expired")).await;
     assert_eq!(serve.terminate(), Some(0));
 }
@@ -63,28 +66,31 @@ async fn only_valid_client_certificates_are_accepted() {
     let folder = tempfile::tempdir().expect("a folder");
     let own = Authority::new(folder.path(), "own");
     let other = Authority::new(folder.path(), "other");
-    let serve = serve_with_tls(folder.path(), &own.sign("server", 2), &["--client-ca", &own.certificate()]);
-    let known = own.sign("known", 2);
-    let unknown = other.sign("unknown", 2);
-    let expired = own.sign("expired", -1);
+    let serve = serve_with_tls(folder.path(), &own.sign("server", VALID_DAYS), &["--client-ca", &own.certificate()]);
+    let known = own.sign("known", VALID_DAYS);
+    let unknown = other.sign("unknown", VALID_DAYS);
+    let expired = own.sign("expired", EXPIRED_YESTERDAY);
 
-    for (client, may) in [(Some(&known), true), (Some(&unknown), false), (Some(&expired), false), (None, false)] {
+    for (client, is_accepted) in [(Some(&known), true), (Some(&unknown), false), (Some(&expired), false), (None, false)]
+    {
         let path = client.map(|client| client.certificate.display().to_string());
-        assert_eq!(is_served(own.client(serve.addr(), client).await).await, may, "{path:?}");
+        assert_eq!(is_served(own.client(serve.addr(), client).await).await, is_accepted, "{path:?}");
     }
     eventually("a line in the log", async || serve.log().contains("the TLS handshake failed")).await;
 
+    // Commands need a certificate too.
     let address = serve.addr().to_string();
     let certificate = known.certificate.display().to_string();
     let key = known.key.display().to_string();
     let health = ["health", "--tls", "--connect", &address];
     assert_eq!(run(&health).code, Some(3), "without a certificate");
-    let shown = ["--certificate", &certificate, "--certificate-key", &key];
-    assert_eq!(run(&[&health[..], &shown].concat()).code, Some(0));
-    let watched = ["show", "01981234-0000-7000-8000-000000000000", "--ca", &own.certificate(), "--connect", &address];
-    assert!(run(&[&watched[..], &shown].concat()).err.contains("there is no hand"), "commands can use TLS");
+    let with_certificate = ["--certificate", &certificate, "--certificate-key", &key];
+    assert_eq!(run(&[&health[..], &with_certificate].concat()).code, Some(0));
+    let show = ["show", "01981234-0000-7000-8000-000000000000", "--ca", &own.certificate(), "--connect", &address];
+    assert!(run(&[&show[..], &with_certificate].concat()).err.contains("there is no hand"), "commands can use TLS");
 
-    let mut desk = own.client(serve.addr(), Some(&own.sign("desk", 2))).await.expect("a client");
+    // Revoking the caller's tokens also applies to a connection that is already open.
+    let mut desk = own.client(serve.addr(), Some(&own.sign("desk", VALID_DAYS))).await.expect("a client");
     let open = own.client(serve.addr(), Some(&known)).await.expect("a client");
     desk.staff.revoke_tokens(crate::staff::revoke("known")).await.expect("revoked");
     assert!(!is_served(Ok(open.clone())).await, "a revoked certificate");
@@ -99,7 +105,7 @@ async fn only_valid_client_certificates_are_accepted() {
 async fn stalled_or_plaintext_handshakes_do_not_delay_others() {
     let folder = tempfile::tempdir().expect("a folder");
     let authority = Authority::new(folder.path(), "authority");
-    let serve = serve_with_tls(folder.path(), &authority.sign("server", 2), &[]);
+    let serve = serve_with_tls(folder.path(), &authority.sign("server", VALID_DAYS), &[]);
     let addr = serve.addr();
 
     let mut silent = JoinSet::new();

@@ -18,11 +18,13 @@ use support::wait::{WithTimeout, eventually};
 use tokio::time::sleep;
 use tonic::Status;
 
-use super::resident_bytes;
+use super::{DEFAULT_WINDOW, resident_bytes};
 use crate::histories::export::long_hands::play_long_hand;
 use crate::json::stream_client::{Format, frame};
 use crate::json::{HttpClient, JSON, WATCH_TABLE, compression, watch_request};
 use crate::telemetry::prometheus::{http_request, metric_value};
+
+const CALLS: usize = 100;
 
 pub const HISTORY: &str = "razz.dealer.v1.HistoryService/GetHandHistory";
 pub const WATCH_HAND: &str = "razz.dealer.v1.WatchService/WatchHand";
@@ -86,7 +88,7 @@ async fn unread_responses_about_a_long_hand_stay_within_the_budget() {
         pb::WatchHandRequest { hand_id: hand_id.clone(), resume_token: resume_token.clone(), ..Default::default() };
     let size =
         serve.client().await.histories.get_hand_history(history.clone()).await.expect("one").into_inner().encoded_len();
-    assert!(100 * size > MAX_CONNECTION_BYTES, "{size}");
+    assert!(CALLS * size > MAX_CONNECTION_BYTES, "{size}");
 
     for (path, content_type, body) in [
         (HISTORY, "application/grpc", grpc_frame(&history)),
@@ -97,17 +99,22 @@ async fn unread_responses_about_a_long_hand_stay_within_the_budget() {
         wait_until_idle(&serve).await;
         let before = resident_bytes(&serve);
         let mut raw = RawClient::connect(serve.addr(), 0).await;
-        let calls = start_calls(&mut raw, path, content_type, &body, 100).await;
+        let calls = start_calls(&mut raw, path, content_type, &body, CALLS).await;
         wait_until_idle(&serve).await;
 
         let held = resident_bytes(&serve).saturating_sub(before);
-        println!("{path} as {content_type}: 100 responses of {size} bytes hold {held} bytes");
+        println!("{path} as {content_type}: {CALLS} responses of {size} bytes hold {held} bytes");
         assert!(held < MAX_CONNECTION_BYTES, "{path} as {content_type}: {held} bytes are held");
 
+        // Now read. Every history is complete, but some of the streams were closed to stay within the budget.
         raw.set_window(1 << 20).await;
         let responses = join_all(calls.into_iter().map(read_response)).with_timeout("the responses").await;
         let complete = responses.iter().filter(|(length, error)| *length > size * 9 / 10 && error.is_none()).count();
-        assert!(if path == HISTORY { complete == 100 } else { (1..100).contains(&complete) }, "{path}: {responses:?}");
+        if path == HISTORY {
+            assert_eq!(complete, CALLS, "{path}: {responses:?}");
+        } else {
+            assert!((1..CALLS).contains(&complete), "{path}: {responses:?}");
+        }
         assert!(responses.iter().filter_map(|(_, error)| error.as_ref()).all(|error| reason(error) == "STREAM_CLOSED"));
     }
 }
@@ -149,6 +156,7 @@ async fn gzip_bombs_and_abandoned_streams_stay_within_the_budget() {
     let serve = serve_json(&db, &["--metrics-listen", &metrics.to_string()]);
     serve.client().await.tables.create_table(create(TABLE, settings(pb::RulesPreset::Club))).await.expect("a table");
 
+    // Each bomb would inflate to 60 MiB.
     let bomb = Bytes::from(compression::gzip(&vec![0; 1 << 20]).repeat(60));
     let [http1, http2] = HttpClient::both_versions(serve.addr());
     let send_bomb = async |_| {
@@ -162,7 +170,7 @@ async fn gzip_bombs_and_abandoned_streams_stay_within_the_budget() {
     let tournament = Some(pb::Tournament { levels: vec![pb::Level::default(); 32_000], ..Default::default() });
     let levels = create(TABLE, pb::TableSettings { tournament, ..Default::default() }).encode_to_vec();
     let levels = frame(1, &compression::gzip(&levels));
-    let mut raw = RawClient::connect(serve.addr(), 65_535).await;
+    let mut raw = RawClient::connect(serve.addr(), DEFAULT_WINDOW).await;
     let leave_unfinished = async {
         let mut calls = Vec::new();
         for _ in 0..120 {
@@ -176,6 +184,7 @@ async fn gzip_bombs_and_abandoned_streams_stay_within_the_budget() {
     let peak = serve.measure_peak_growth(leave_unfinished).await;
     assert!(peak < MAX_CONNECTION_BYTES, "unfinished requests took {peak} bytes");
 
+    // Open 1,000 streams, and drop each one at once. The dealer must count all of them as cancelled.
     let abandon = async |number: usize| {
         let http = [&http1, &http2][number % 2];
         assert_eq!(http.open_stream(Format::Events, WATCH_TABLE, &[], &watch_request()).await.status, 200);

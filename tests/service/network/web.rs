@@ -15,6 +15,9 @@ use support::wait::{TIMEOUT, WithTimeout};
 use tonic::codegen::http::{HeaderMap, Request};
 use tonic::{Code, Status};
 
+/// Enough tables for a list that is sent in several pieces.
+const TABLES: usize = 150;
+
 const ORIGIN: &str = "https://poker.example";
 const WEB: &str = "application/grpc-web+proto";
 const TEXT: &str = "application/grpc-web-text";
@@ -112,17 +115,18 @@ async fn grpc_web_text_returns_same_responses_in_base64() {
     const LIST: &str = "TableService/ListTables";
     let (_folder, serve) = start_dealer(&["--grpc-web-origin", ORIGIN]);
     let mut client = serve.client().await;
-    for number in 0..150 {
+    for number in 0..TABLES {
         let table_id = format!("0198c0de-0000-7000-8000-{number:012}");
         let request_id = "create".to_owned();
         let settings = Some(SixMaxTable::new(1, 1, NO_DELAY).settings());
         client.tables.create_table(pb::CreateTableRequest { table_id, settings, request_id }).await.expect("a table");
     }
 
+    // The binary response is the reference: a prefix of five bytes, the message, and a frame with the trailers.
     let request = grpc_frame(&super::full_page_request());
     let (_, binary) = call_over_http2(&serve, LIST, &[("content-type", WEB)], &[&request]).await;
     let message = binary.strip_suffix(b"\x80\0\0\0\x0fgrpc-status:0\r\n").expect("trailers");
-    assert_eq!(pb::ListTablesResponse::decode(&message[5..]).expect("a list").tables.len(), 150);
+    assert_eq!(pb::ListTablesResponse::decode(&message[5..]).expect("a list").tables.len(), TABLES);
     assert!(message.len() > 12 * 1024, "the answer has several pieces: {}", message.len());
 
     let text = STANDARD.encode(&request);
@@ -130,6 +134,7 @@ async fn grpc_web_text_returns_same_responses_in_base64() {
     let each_padded: String = request.iter().map(|byte| STANDARD.encode([*byte])).collect();
     let whole = vec![text.as_bytes()];
 
+    // Each case has the content type, the accepted type, the request's chunks, and whether the response is text.
     for (kind, accept, chunks, is_text) in [
         (TEXT, TEXT, whole.clone(), true),
         ("application/grpc-web-text+proto", "*/*", whole.clone(), true),

@@ -6,12 +6,14 @@ use razz_dealer::client::Client;
 use razz_dealer::lab::players::Bots;
 use razz_dealer::pb;
 use support::command::{ServeProcess, command, free_address};
-use support::requests::{TABLE, UNKNOWN_ID, act, create, deal, deposit, settings, take_seat};
+use support::requests::{TABLE, act, create, deal, deposit, settings, take_seat};
 use support::test_dealer::TestDb;
 use support::test_server::view;
 use support::wait::eventually;
 
 use super::prometheus::{http_request, metric_value};
+
+const PLAY_MONEY_TABLE: &str = "0198c0de-0000-7000-8000-0000000000dd";
 
 fn serve_with_metrics(db: &TestDb) -> (ServeProcess, SocketAddr) {
     let url = db.dealer_url();
@@ -58,7 +60,7 @@ async fn chip_metrics_count_only_default_currency(db: &TestDb) {
     let mut client = first.client().await;
 
     let rake = play_raked_hand(&mut client, TABLE, "").await;
-    play_raked_hand(&mut client, UNKNOWN_ID, "play").await;
+    play_raked_hand(&mut client, PLAY_MONEY_TABLE, "play").await;
 
     let (_, metrics) = http_request(address, "GET /metrics").await;
     assert_eq!(metric_value(&metrics, "razz_hands_finished_total", &[("outcome", "settled")]), Some(2), "{metrics}");
@@ -74,7 +76,8 @@ async fn chip_metrics_count_only_default_currency(db: &TestDb) {
         metric_value(&metrics, "razz_hands_open", &[]).zip(metric_value(&metrics, "razz_chips_in_play", &[]))
     });
 
-    assert_eq!(gauges.await, (2, 600 - rake));
+    // Both tables have an open hand, but only the first table's chips count.
+    assert_eq!(gauges.await, (2, 3 * 200 - rake));
     assert_eq!(second.terminate(), Some(0));
 }
 

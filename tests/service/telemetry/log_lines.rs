@@ -53,13 +53,17 @@ fn lines_with_message<'a>(lines: &'a [Value], message: &str) -> Vec<&'a Value> {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
-async fn log_filter_selects_expected_lines() {
+async fn info_level_logs_each_hand_but_no_commands() {
     let info = log_lines_after_hand("info").await;
     let [ended] = lines_with_message(&info, "hand settled")[..] else { panic!("one line for the hand: {info:#?}") };
     assert_eq!((&ended["hand"], &ended["players"]), (&1.into(), &6.into()), "{ended}");
     assert!(ended["pot"].as_i64() > Some(0) && ended["winners"] != "" && ended["rake"].is_i64(), "{ended}");
     assert!(lines_with_message(&info, "command").is_empty(), "{info:#?}");
+}
 
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
+async fn debug_level_logs_each_command_but_no_other_crates() {
     let debug = log_lines_after_hand("debug").await;
     assert_eq!(count_by_crate(&debug).into_keys().collect::<Vec<_>>(), ["razz_dealer"]);
     let commands = lines_with_message(&debug, "command");
@@ -68,7 +72,11 @@ async fn log_filter_selects_expected_lines() {
     assert_eq!(deals, ["OK", "OK", "HAND_IN_PROGRESS"], "{debug:#?}");
     assert!(commands.iter().all(|one| one["request_id"] != "" && one["micros"].is_u64()), "{commands:#?}");
     assert!(commands.iter().filter(|one| one["table"].is_string()).count() > 10, "{commands:#?}");
+}
 
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
+async fn log_filter_enables_the_crates_that_it_names() {
     let named = count_by_crate(&log_lines_after_hand("info,h2=debug").await);
     assert!(named["h2"] > 100, "whoever names a crate gets its lines: {named:?}");
 }

@@ -82,7 +82,8 @@ async fn prometheus_endpoint_exposes_all_metrics() {
     }
 
     let mut client = serve.client().await;
-    let mut table = seat_and_deal(&mut client, 500).await;
+    let (players, buy_in) = (6, 500);
+    let mut table = seat_and_deal(&mut client, buy_in).await;
     play_out(&mut client, &mut table).await;
     let (_, metrics) = http_request(address, "GET /metrics").await;
 
@@ -92,7 +93,7 @@ async fn prometheus_endpoint_exposes_all_metrics() {
     assert_eq!(metric_value(&metrics, "razz_hands_finished_total", &[("outcome", "settled")]), Some(1), "{metrics}");
     let hand = table.get_hand(&mut client, "").await.expect("a hand");
     let stacks: i64 = hand.players.iter().map(|player| player.stack).sum();
-    assert_eq!(metric_value(&metrics, "razz_rake_total", &[]), Some(3000 - stacks), "{metrics}");
+    assert_eq!(metric_value(&metrics, "razz_rake_total", &[]), Some(players * buy_in - stacks), "{metrics}");
 
     for (request, expected) in [("GET /", "404 Not Found"), ("POST /metrics", "405 Method Not Allowed")] {
         assert!(http_request(address, request).await.0.ends_with(expected), "{request}");
@@ -113,7 +114,7 @@ async fn gauges_include_open_hands_right_after_restart() {
     table.deal(2).send(&mut client).await.expect("dealt");
     assert_eq!(serve.terminate(), Some(0));
 
-    let (serve, address) = self::serve_with_metrics(&folder.path().join("x.db"));
+    let (serve, address) = serve_with_metrics(&folder.path().join("x.db"));
 
     // The gauges are refreshed every 15 seconds, so a value within 10 seconds must come from the refresh at start-up.
     let levels = eventually_within(Duration::from_secs(10), "the gauges", async || {
@@ -127,7 +128,7 @@ async fn gauges_include_open_hands_right_after_restart() {
 /// Sends a request that never ends, and waits for the server to time it out. Uses a raw client, because a normal
 /// client's own timer could fire first.
 async fn call_until_deadline(address: SocketAddr, method: &str) {
-    let mut raw = RawClient::connect(address, 65_535).await;
+    let mut raw = RawClient::connect(address, crate::network::DEFAULT_WINDOW).await;
     let call = raw.start_call(method, &[("grpc-timeout", "20m")]).await.expect("a call");
     call.response.with_timeout("an answer").await.expect("the service ends the call");
 }
@@ -162,6 +163,7 @@ async fn calls_are_counted_by_method_and_status() {
     let deposit = "razz.dealer.v1.WalletService/Deposit";
     call_until_deadline(serve.addr(), deposit).await;
 
+    // Each row has the method, the status, the label `error_type`, and the number of calls.
     let rows = [
         (deposit, "OK", None, 1),
         (deposit, "INVALID_ARGUMENT", None, 1),
@@ -183,7 +185,7 @@ async fn calls_are_counted_by_method_and_status() {
     })
     .await;
 
-    assert_eq!(counted, rows.map(|row| Some(row.3)), "{metrics}");
+    assert_eq!(counted, rows.map(|(.., count)| Some(count)), "{metrics}");
     assert!(!metrics.contains("Steal"), "nobody can make series: {metrics}");
     let is_error = |line: &&str| line.contains("error_type");
     assert!(metrics.lines().filter(is_error).all(|line| !line.contains("INVALID_ARGUMENT")), "{metrics}");

@@ -26,22 +26,25 @@ async fn wait_for_gauges(address: SocketAddr, minimum: &[(&str, i64)]) -> String
 async fn gauges_reflect_the_state_of_the_signed_log() {
     let fleet = Fleet::create().await;
     let address = free_address();
-    let ((key, _), url) = (fleet.start_log(), fleet.database.dealer_url());
+    let (key, _) = fleet.start_log();
+    let url = fleet.database.dealer_url();
     let relay = Relay::start(host_and_port(&url)).await;
     let options = ["--tlog-key-file", &key, "--metrics-listen", &address.to_string()];
     let serve = fleet.serve_with(&relay.proxied_url(&url), &options);
 
     serve.client().await.wallets.deposit(deposit(1, 5)).await.expect("a deposit");
     let metrics = wait_for_gauges(address, &[("razz_log_signed_size", 1)]).await;
-    let gauges =
-        ["size", "signed_size", "keys", "forked"].map(|name| metric_value(&metrics, &format!("razz_log_{name}"), &[]));
-    assert_eq!(gauges, [1, 1, 1, 0].map(Some), "{metrics}");
+    for (name, expected) in [("size", 1), ("signed_size", 1), ("keys", 1), ("forked", 0)] {
+        assert_eq!(metric_value(&metrics, &format!("razz_log_{name}"), &[]), Some(expected), "{name}: {metrics}");
+    }
 
+    // The lag grows while the database is silent.
     relay.stall();
     wait_for_gauges(address, &[("razz_log_lag_seconds", 2), ("razz_log_size", 1)]).await;
 
     relay.cut();
     relay.restore();
+    // A checkpoint whose size was changed counts as a fork.
     let forge = "UPDATE tlog_head SET checkpoint = replace(checkpoint, E'\\n1\\n', E'\\n0\\n')";
     run(&fleet.database.owner_url(), forge).await;
     wait_for_gauges(address, &[("razz_log_forked", 1)]).await;

@@ -73,6 +73,7 @@ async fn traces_metrics_and_logs_of_an_action_are_flushed_on_shutdown() {
     let mut client = serve.client().await;
     let mut table = seat_and_deal(&mut client, 500).await;
 
+    // The last field of `traceparent` says that only the first action is sampled.
     act_with_trace(&mut client, &mut table, &format!("00-{TRACE}-{SPAN}-01")).await;
     act_with_trace(&mut client, &mut table, &format!("00-{}-{SPAN}-00", "1".repeat(32))).await;
     play_out(&mut client, &mut table).await;
@@ -127,6 +128,7 @@ async fn only_valid_trace_context_is_recorded() {
     let mut client = serve.client().await;
     let mut table = seat_and_deal(&mut client, 500).await;
     let good = format!("00-{TRACE}-{SPAN}-01");
+    // These are malformed, have a trace ID of zeros, are in upper case, and are too long.
     let bad = ["x".repeat(55), format!("00-{}-{SPAN}-01", "0".repeat(32)), good.to_uppercase(), format!("{good}-")];
 
     for given in bad.iter().chain([&good]) {

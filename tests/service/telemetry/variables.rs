@@ -75,7 +75,8 @@ async fn otel_variables_select_where_traces_metrics_and_logs_are_sent() {
         let log = run_once(serve).await;
 
         assert_eq!((&received_signals(&a)[..], &received_signals(&b)[..]), (at_a, at_b), "{variables}");
-        assert!(log.contains(warning) && log.contains("not supported") != warning.is_empty(), "{variables}: {log}");
+        assert!(log.contains(warning), "{variables}: {log}");
+        assert_eq!(log.contains("not supported"), !warning.is_empty(), "{variables}: {log}");
     }
 }
 
@@ -123,6 +124,7 @@ async fn prometheus_endpoint_ignores_otel_variables() {
 
 #[test]
 fn invalid_otel_setting_is_rejected_with_variable_name() {
+    // The last `@` in each case stands for an address.
     for (variables, words) in [
         ("*_ENDPOINT=http://@ *_PROTOCOL=http/json", "OTLP_PROTOCOL: http/json is not supported"),
         ("*_LOGS_ENDPOINT=http://@ *_LOGS_PROTOCOL=HTTP/JSON", "LOGS_PROTOCOL: http/json is not supported"),

@@ -28,10 +28,12 @@ async fn r42_player_who_sits_out_via_another_dealer_is_folded_promptly() {
 
         let hand = one.deal().await;
         let first = hand.view.legal.seat.expect("a turn");
-        let sit_out = TableCommand::SetSittingOut { player: player(first.number() % 3 + 1), sitting_out: true };
+        let next_player = player(first.number() % 3 + 1);
+        let sit_out = TableCommand::SetSittingOut { player: next_player, sitting_out: true };
         other.change(sit_out).await.expect("sat out");
         one.play(act(&hand, first, Action::BringIn)).await.expect("brought in");
 
+        // The fold follows the records of the deal and the bring-in.
         let events = eventually("the fold", async || one.hand_records(1).await.into_iter().nth(2)).await.events;
         assert!(matches!(events[..], [Event::TimedOut { away: true, .. }, Event::Folded { .. }]), "{events:?}");
 

@@ -28,6 +28,7 @@ async fn only_table_change_or_corruption_triggers_full_reload() {
     let second = TestDealer::with_store(store.clone(), sealing_key(1), Decks::OsEntropy);
     let loads = || store.hand_reads.load(Ordering::Relaxed);
 
+    // Actions at the other dealer cause no further load.
     let mut hand = first.deal().await;
     for dealer in [&second, &first, &second, &first, &first, &first, &second, &first] {
         hand = stay_in(dealer, &hand).await;
@@ -35,11 +36,13 @@ async fn only_table_change_or_corruption_triggers_full_reload() {
     assert_eq!(second.table().await.hand.expect("a hand").view, hand.view);
     assert_eq!(loads(), 1, "only its first call loads the hand");
 
+    // A change to the table causes a second load.
     hand = stay_in(&first, &hand).await;
     let changed = first.change(TableCommand::SetSittingOut { player: player(1), sitting_out: true }).await;
     changed.expect("sits out");
     assert_eq!((second.table().await.tip, loads()), (first.table().await.tip, 2));
 
+    // A damaged record is reported.
     let last = stay_in(&first, &hand).await.tip.seq.0;
     db.tamper(&format!("UPDATE hand_records SET bytes = hash WHERE seq = {last}")).await;
     let refusal = second.dealer.table(TABLE, &Viewer::Public).await.expect_err("a damaged record");
@@ -90,6 +93,8 @@ async fn batched_reads_give_each_caller_its_own_result() {
     for (&(table, seen), progress) in requests.iter().zip(join_all(requests.iter().map(read)).await) {
         let added = progress.expect("a read").map(|progress| progress.added.records);
         let added = added.map(|records| records.iter().map(|record| record.seq.0).collect::<Vec<_>>());
-        assert_eq!(added, (table == TABLE).then(|| (seen.0 + 1..=hand.tip.seq.0).collect()), "after {seen:?}");
+        let records_after_seen = (seen.0 + 1..=hand.tip.seq.0).collect();
+        let expected = if table == TABLE { Some(records_after_seen) } else { None };
+        assert_eq!(added, expected, "after {seen:?}");
     }
 }

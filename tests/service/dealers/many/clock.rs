@@ -76,23 +76,26 @@ async fn r38_both_dealers_show_the_same_clock() {
         assert_eq!(update_clock(&mut other, &table, &[field], clock).await, expected, "{field}");
     }
 
+    // A turn has 4 hours to act and 2 hours of time bank.
     let hand = send_ok(&mut one, &table.deal(1)).await.hand.expect("a hand");
-    assert_eq!(turn_hours(&hand), [6, 6, 2]);
+    assert_eq!(turn_hours(&hand), [4 + 2, 4 + 2, 2]);
 
     // Changing the settings does not affect the clock of the open hand.
     assert_eq!(update_clock(&mut one, &table, &FIELDS, [0; 3]).await, [None; 3]);
-    assert_eq!(turn_hours(&table.get_hand(&mut other, "").await.expect("a hand")), [6, 6, 2]);
+    assert_eq!(turn_hours(&table.get_hand(&mut other, "").await.expect("a hand")), [4 + 2, 4 + 2, 2]);
 
+    // A disconnected player also gets the hour to reconnect.
     let player = hand.turn.expect("a turn").player_id;
     set_connected(&mut other, &table, &player, false).await;
     for client in [&mut one, &mut other] {
         assert_eq!(disconnected_players(client, &table).await, [player.as_str()]);
-        assert_eq!(turn_hours(&table.get_hand(client, "").await.expect("a hand")), [7, 7, 2]);
+        assert_eq!(turn_hours(&table.get_hand(client, "").await.expect("a hand")), [4 + 2 + 1, 4 + 2 + 1, 2]);
     }
 
     set_connected(&mut one, &table, &player, true).await;
     assert!(disconnected_players(&mut other, &table).await.is_empty());
 
+    // The next hand uses the changed settings, which have no clock.
     void_latest_hand(&mut one, &table).await;
     let turn = send_ok(&mut other, &table.deal(2)).await.hand.and_then(|hand| hand.turn).expect("a turn");
     assert_eq!((turn.deadline, turn.time_left, turn.time_bank), (None, None, None));
@@ -124,7 +127,8 @@ async fn r38_r40_each_turn_times_out_once_after_dealer_is_killed() {
     let (mut one, mut other) = (dying.client().await, survivor.client().await);
     let mut table = SixMaxTable::new(1, 1000, NO_DELAY);
     set_up_table(&mut one, &mut table).await;
-    update_clock(&mut one, &table, &FIELDS, [1000, 100, 0]).await;
+    let (time_to_act_ms, time_bank_ms) = (1000, 100);
+    update_clock(&mut one, &table, &FIELDS, [time_to_act_ms, time_bank_ms, 0]).await;
 
     let hand = send_ok(&mut one, &table.deal(1)).await.hand.expect("a hand");
     dying.kill();
@@ -144,6 +148,6 @@ async fn r38_r40_each_turn_times_out_once_after_dealer_is_killed() {
     let acted_at = micros(of_opener(GameEventType::Acted).expect("a time-out").time);
     assert!(acted_at >= micros(turn.deadline), "too early: {events:?}");
     let restart = of_opener(GameEventType::ClockRestarted).expect("R40: the time begins anew");
-    assert!(acted_at - micros(restart.time) >= 1_000_000, "R40: not the full time: {events:?}");
+    assert!(acted_at - micros(restart.time) >= i64::from(time_to_act_ms) * 1000, "R40: not the full time: {events:?}");
     fleet.reconcile().await;
 }

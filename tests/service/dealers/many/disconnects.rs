@@ -76,6 +76,7 @@ async fn play_with_disconnecting_callers(store: Arc<dyn Store>) {
     let mut request = TableRequest::Deal { hand: 1 };
     let mut hung_up = 0;
     let mut committed_anyway = 0;
+    // The numbers are request IDs, and start above those of the set-up.
     for number in 100..100 + ACTS {
         let before = stored_position(&*store).await;
         let caller = Arc::clone(&dealer);
@@ -83,6 +84,7 @@ async fn play_with_disconnecting_callers(store: Arc<dyn Store>) {
         let id = context(number);
         let call = tokio::spawn(async move { caller.play(TABLE, &id, &sent, &Viewer::Public).await.map(drop) });
 
+        // Disconnect after a random delay.
         let spins = dice.below(200);
         if dice.chance(50) {
             tokio::time::sleep(Duration::from_micros(dice.below(2_000))).await;

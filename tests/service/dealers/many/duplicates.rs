@@ -73,9 +73,9 @@ async fn duplicate_requests_across_dealers_take_effect_once() {
         }
     }
 
-    let kinds = |wanted: fn(&Request) -> bool| journal.iter().filter(|(request, _)| wanted(request)).count();
-    assert!(kinds(|it| matches!(it, Request::Act(_))) > 4);
-    assert_eq!(kinds(|it| matches!(it, Request::Settle(_))), 2);
+    let count_requests = |wanted: fn(&Request) -> bool| journal.iter().filter(|(request, _)| wanted(request)).count();
+    assert!(count_requests(|it| matches!(it, Request::Act(_))) > 4);
+    assert_eq!(count_requests(|it| matches!(it, Request::Settle(_))), 2);
 
     // Retry every request after both hands, on the same two processes and on a new one. Each retry must return the
     // current state.

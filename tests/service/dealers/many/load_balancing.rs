@@ -99,6 +99,7 @@ async fn play_hands(fleet: &Fleet, dealers: usize, seed: u64) -> Observations {
         let settle = table.settle(done.hand.as_ref().expect("a hand"));
         let done = callers.send(&mut observed, &table, settle).await;
         callers.read_views(&mut observed, &table, done.seq).await;
+        // Two of the players add chips between hands.
         for seat in [1, 4] {
             let add = table.add_chips(seat, 10);
             callers.send(&mut observed, &table, add).await;

@@ -13,6 +13,8 @@ use support::test_dealer::{HOUR_MS, TABLE, TestDb, TestDealer, chips, context, p
 use support::wait::eventually;
 use tokio::time::sleep;
 
+const PLAYERS_AT_LOCKED_TABLE: u8 = 8;
+
 async fn dealer_with_players(
     db: &TestDb,
     settings: impl Into<TableSettings>,
@@ -66,7 +68,7 @@ async fn locked_wallet_does_not_block_next_deal() {
     let held = hold_lock(&db, "BEGIN; SELECT FROM wallets FOR UPDATE").await;
 
     dealer.dealer.do_due().await;
-    assert_eq!(dealer.next_hand().await, 3);
+    assert_eq!(dealer.next_hand().await, 3, "hand 2 has been dealt");
 
     held.close().await.expect("released");
     dealer.close().await;
@@ -77,7 +79,8 @@ async fn locked_wallet_does_not_block_next_deal() {
 async fn locked_table_does_not_delay_disconnects_at_other_tables() {
     let db = TestDb::postgres().await;
     let clock = Clock { time_to_act_ms: HOUR_MS, time_bank_ms: 0, reconnect_ms: HOUR_MS };
-    let (test_dealer, store) = dealer_with_players(&db, Settings { clock, ..settings() }, 8).await;
+    let (test_dealer, store) =
+        dealer_with_players(&db, Settings { clock, ..settings() }, PLAYERS_AT_LOCKED_TABLE).await;
     let held = hold_lock(&db, "BEGIN; SELECT FROM tables FOR UPDATE").await;
 
     let dealer = &test_dealer.dealer;
@@ -89,12 +92,16 @@ async fn locked_table_does_not_delay_disconnects_at_other_tables() {
     let shown = async |table| dealer.table(table, &Viewer::Public).await.expect("the table");
     let before = shown(other).await.tip;
     store.table_commits.store(0, Ordering::Relaxed);
-    for (table, number) in (1..=8).map(|number| (TABLE, number)).chain([(other, 1)]) {
+    // Everybody at the locked table disconnects, and then the player at the other table.
+    for (table, number) in (1..=PLAYERS_AT_LOCKED_TABLE).map(|number| (TABLE, number)).chain([(other, 1)]) {
         Presence::new(Arc::clone(dealer), table, player(number), || false).update(&shown(table).await);
         sleep(Duration::from_millis(10)).await;
     }
 
     eventually("the report of the lost connection", async || shown(other).await.tip != before).await;
-    assert!(store.table_commits.load(Ordering::Relaxed) < 8, "it has waited for all players of the locked table");
+    assert!(
+        store.table_commits.load(Ordering::Relaxed) < u64::from(PLAYERS_AT_LOCKED_TABLE),
+        "it has waited for all players of the locked table"
+    );
     held.close().await.expect("released");
 }

@@ -168,7 +168,7 @@ async fn overlapping_tables_and_wallets_never_deadlock() {
     let done = done.load(Ordering::Relaxed);
     let busy = busy.load(Ordering::Relaxed);
     println!("{done} commands done, {busy} told to come again");
-    // Allow two such errors per worker, because a stall of the machine can affect all workers at once.
+    // Fewer than one in 20 may be busy. Allow two more per worker, because a stall can affect all workers at once.
     assert!(busy.saturating_sub(2 * WORKERS) * 20 < done, "{done} commands done, {busy} told to come again");
 
     drop(first);

@@ -53,7 +53,7 @@ async fn dealer_with_stale_cache_accepts_legal_actions() {
     let mut bots = Bots::new(6);
     set_up_table(&mut ahead, &mut table).await;
 
-    let mut late = 0;
+    let mut stale_actions = 0;
     let mut hands = 0;
     // The stale dealer gets every fourth request, and is not notified of the others.
     let mut done = send_ok(&mut behind, &table.deal(1)).await;
@@ -62,14 +62,14 @@ async fn dealer_with_stale_cache_accepts_legal_actions() {
         hands += u32::from(matches!(request, Request::Deal(_)));
         if step % 4 == 0 {
             // Each action carries the latest `seq`, which the caller got from the other dealer.
-            late += u32::from(matches!(request, Request::Act(_)));
+            stale_actions += u32::from(matches!(request, Request::Act(_)));
             done = send_ok(&mut behind, &request).await;
         } else {
             done = send_ok(&mut ahead, &request).await;
         }
     }
 
-    assert!(late > 10 && hands >= 2, "{late} late acts, {hands} hands");
+    assert!(stale_actions > 10 && hands >= 2, "{stale_actions} actions at the stale dealer, {hands} hands");
 
     shut_down(members).await;
     fleet.reconcile().await;

@@ -47,14 +47,13 @@ async fn call_while_the_table_is_locked(time_to_act_ms: u32, at_another_dealer: 
     let clock = tokio::spawn(Arc::clone(&test_dealer.dealer).run_clock());
     let dealt = test_dealer.deal().await;
     sqlx::raw_sql("BEGIN; SELECT FROM tables FOR UPDATE").execute(&mut held).await.expect("locked");
-    let call = action_request(
-        &test_dealer.play(action_request(&dealt, Action::Complete)).await.expect("completed"),
-        Action::Call,
-    );
+    let completed = test_dealer.play(action_request(&dealt, Action::Complete)).await.expect("completed");
+    let call = action_request(&completed, Action::Call);
 
     let dealer = if at_another_dealer { &other.dealer } else { &test_dealer.dealer };
     let send = async || dealer.play(TABLE, &context_with_id("call"), &call, &Viewer::Public).await;
-    let (first, ()) = tokio::join!(send(), sleep(Duration::from_millis(u64::from(SHORT_TURN_MS) + 400)));
+    let past_short_turn = Duration::from_millis(u64::from(SHORT_TURN_MS) + 400);
+    let (first, ()) = tokio::join!(send(), sleep(past_short_turn));
     assert!(matches!(first, Err(DealerError::AnswerUnread(_))), "the hand cannot be settled yet: {first:?}");
 
     held.close().await.expect("released");
@@ -82,6 +81,7 @@ async fn r40_action_does_not_wait_for_blocked_table_command() {
     let (dealer, store) = dealer_with_slow_store(&db, with_clock(SHORT_TURN_MS, 0), Limits::default()).await;
     let bring_in = action_request(&dealer.deal().await, Action::BringIn);
 
+    // The store blocks this commit until it is released.
     store.fail_next_commit();
     let slow = dealer.change(TableCommand::AddChips { player: player(1), chips: chips(7) });
     let action = async {
@@ -114,6 +114,7 @@ async fn r40_slow_commit_restarts_the_next_turns_clock() {
     dealer.dealer.do_due().await;
     let bring_in = action_request(&dealer.deal().await, Action::BringIn);
 
+    // The store blocks the commit of the bring-in for a second.
     store.fail_next_commit();
     let slow = async {
         store.wait_for_fault().await;
@@ -122,6 +123,7 @@ async fn r40_slow_commit_restarts_the_next_turns_clock() {
     };
     tokio::join!(dealer.play(bring_in), slow).0.expect("an action");
 
+    // The third record, after the deal and the bring-in, ends the next turn.
     eventually("the end of the turn", async || dealer.hand_records(1).await.len() >= 3).await;
     clock.abort();
     assert!(matches!(dealer.hand_records(1).await[2].events[..], [Event::ClockRestarted { .. }]));
@@ -145,16 +147,18 @@ fn set_clock(store: &FaultyStore, ahead_ms: i64) {
 #[ignore = "needs Postgres: tests/run"]
 async fn r40_time_bank_is_not_charged_for_queueing() {
     let db = TestDb::postgres().await;
-    let (dealer, store) = dealer_with_slow_store(&db, with_clock(600_000, HOUR_MS), Limits::default()).await;
+    let time_to_act_ms = 600_000;
+    let (dealer, store) = dealer_with_slow_store(&db, with_clock(time_to_act_ms, HOUR_MS), Limits::default()).await;
     let bring_in = action_request(&dealer.deal().await, Action::BringIn);
 
+    // The action queues behind a command whose commit is blocked.
     store.fail_next_commit();
     let slow = dealer.change(TableCommand::SetConnected { player: player(1), connected: true });
     let queued = async {
         store.wait_for_fault().await;
         // `join` polls the action first, so the action arrives before the clock moves.
         let later = async {
-            set_clock(&store, 1_200_000);
+            set_clock(&store, 2 * i64::from(time_to_act_ms));
             store.release();
         };
         tokio::join!(biased; dealer.play(bring_in), later).0
@@ -176,6 +180,7 @@ async fn r40_action_rejected_for_overload_restarts_the_clock() {
     dealer.dealer.do_due().await;
     let bring_in = action_request(&dealer.deal().await, Action::BringIn);
 
+    // A deposit whose commit is blocked holds the only permit for commands.
     store.fail_next_commit();
     let refused = async {
         store.wait_for_fault().await;

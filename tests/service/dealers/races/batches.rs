@@ -69,8 +69,9 @@ async fn overlapping_batches_neither_deadlock_nor_lose_actions() {
     let mut done = 0;
     let mut late = 0;
     for (number, results) in (1..).zip(&results) {
-        let counts = results.check_records(&*members[0].store, table_id(number)).await;
-        (done, late) = (done + counts.0, late + counts.1);
+        let (accepted, rejected) = results.check_records(&*members[0].store, table_id(number)).await;
+        done += accepted;
+        late += rejected;
     }
     println!("{done} actions done in {rounds} rounds, {late} too late");
     assert_eq!(late, (DEALERS - 1) * done, "of the dealers that act on the same state, one wins");

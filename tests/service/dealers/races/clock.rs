@@ -14,7 +14,8 @@ use support::test_dealer::{TestDealer, context, sealing_key, settings};
 
 use super::{create_seated_table, deal, next_action, table_id};
 
-const HOUR: i64 = 3_600_000_000;
+const HOUR_MICROS: i64 = 3_600_000_000;
+const HALF_HOUR_MS: u32 = 1_800_000;
 
 /// Plays a hand until only its settlement remains.
 async fn play_out(dealer: &Dealer, number: u8, settle_after_ms: u32) {
@@ -39,16 +40,16 @@ async fn wrong_system_clock_does_not_shift_settlement_times() {
     let wrong = TestDealer::with_store(Arc::clone(&faulty) as Arc<dyn Store>, sealing_key(1), Decks::OsEntropy);
     let right = TestDealer::with_store(store, sealing_key(1), Decks::OsEntropy);
 
-    for (first, ahead) in [(1, HOUR), (3, -HOUR)] {
+    for (waiting_table, due_table, ahead) in [(1, 2, HOUR_MICROS), (3, 4, -HOUR_MICROS)] {
         faulty.clock_offset.store(ahead, Ordering::Relaxed);
-        play_out(&wrong.dealer, first, 1_800_000).await;
-        play_out(&wrong.dealer, first + 1, 1).await;
+        play_out(&wrong.dealer, waiting_table, HALF_HOUR_MS).await;
+        play_out(&wrong.dealer, due_table, 1).await;
         tokio::time::sleep(Duration::from_millis(10)).await;
 
         assert_eq!(settle_overdue_hands(&right).await, 1, "one hand was due");
         assert_eq!(settle_overdue_hands(&wrong).await, 0, "the other has half an hour left");
         let pending =
-            wrong.dealer.table(table_id(first), &Viewer::Public).await.expect("a table").hand.expect("a hand");
+            wrong.dealer.table(table_id(waiting_table), &Viewer::Public).await.expect("a table").hand.expect("a hand");
         assert_eq!(pending.view.status, Status::PlayedOut);
     }
 }

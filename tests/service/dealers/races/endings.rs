@@ -57,8 +57,9 @@ async fn no_action_is_lost_when_a_hand_is_voided_concurrently() {
     for (number, results, voids) in tables.join_all().await {
         voided += voids;
         for results in &results {
-            let counts = results.check_records(&*members[0].store, table_id(number)).await;
-            (done, late) = (done + counts.0, late + counts.1);
+            let (accepted, rejected) = results.check_records(&*members[0].store, table_id(number)).await;
+            done += accepted;
+            late += rejected;
         }
     }
     println!("{done} actions done, {late} too late, {voided} hands voided");
@@ -89,7 +90,6 @@ async fn concurrent_rebuys_never_force_a_settlement_retry() {
     let members = fleet.start_members(3, 52).await;
     let store = Arc::new(FaultyStore::new(fleet.database.store().await, Fault::Block, 0));
     let test_dealer = TestDealer::with_store(Arc::clone(&store) as Arc<dyn Store>, sealing_key(1), Decks::OsEntropy);
-    let mut hands = Vec::new();
     for number in 1..=TABLES {
         create_seated_table(&test_dealer.dealer, number, settings()).await;
         let mut hand = deal(&test_dealer.dealer, number, 1).await;
@@ -101,7 +101,6 @@ async fn concurrent_rebuys_never_force_a_settlement_retry() {
                 .await
                 .expect("a legal action");
         }
-        hands.push(hand.view.number);
     }
 
     let ended = Arc::new(AtomicBool::new(false));

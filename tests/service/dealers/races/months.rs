@@ -50,6 +50,7 @@ async fn missing_partition_blocks_only_hands_of_that_month() {
         create_seated_table(&now.dealer, number, settings()).await;
     }
 
+    // The first group of tables acts in hands of last month.
     let mut requests = Vec::new();
     for number in 1..=TABLES {
         let hand = deal(&behind.dealer, number, 1).await;
@@ -60,6 +61,7 @@ async fn missing_partition_blocks_only_hands_of_that_month() {
     for name in &names {
         run(&database.owner_url(), &format!("DROP TABLE {name}")).await;
     }
+    // The second group deals in last month, and the third in this month, whose partitions are gone.
     for number in TABLES + 1..=3 * TABLES {
         let dealer = if number <= 2 * TABLES { &behind } else { &now };
         requests.push((dealer, number, TableRequest::Deal { hand: 1 }));

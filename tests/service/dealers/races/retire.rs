@@ -19,7 +19,7 @@ async fn retiring_a_key_does_not_delay_deals() {
     let db = TestDb::postgres().await;
     let owner = db.owner_store().await;
     let dealer = TestDealer::with_table(&db, settings(), 3).await;
-    let old = sealing_key(2).id().to_vec();
+    let unused_key = sealing_key(2).id().to_vec();
     let current = sealing_key(1).id().to_vec();
     // Register a key that was once in use, but that no deck is sealed with any more.
     let known = format!("INSERT INTO deck_keys VALUES (decode('{}', 'hex'), false)", sealing_key(2).id());
@@ -34,7 +34,7 @@ async fn retiring_a_key_does_not_delay_deals() {
 
     let retiring = tokio::spawn({
         let owner = Arc::clone(&owner);
-        async move { owner.retire_key(&old).await }
+        async move { owner.retire_key(&unused_key).await }
     });
     let waiting = "SELECT FROM pg_locks WHERE NOT granted AND pg_backend_pid() = ANY (pg_blocking_pids(pid))";
     eventually("the search to reach the lock", async || {
@@ -42,6 +42,7 @@ async fn retiring_a_key_does_not_delay_deals() {
     })
     .await;
 
+    // Hands are dealt and ended while the search waits.
     for hand in 1..=10 {
         let play = async {
             dealer.deal().await;
@@ -66,6 +67,7 @@ async fn key_retirement_waits_only_for_deck_writers() {
     let db = TestDb::postgres().await;
     let old = sealing_key(2).id().to_string();
     run(&db.url(), &format!("INSERT INTO deck_keys VALUES (decode('{old}', 'hex'), false)")).await;
+    // Open three transactions: one in another database, one that touches no deck, and one that writes decks.
     let mut sessions = Vec::new();
     for url in [Database::server_url(), db.url(), db.url()] {
         let mut session = PgConnection::connect(&url).await.expect("the server");

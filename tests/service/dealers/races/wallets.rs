@@ -10,6 +10,8 @@ use support::test_dealer::{TestDealer, chips, context, player, sealing_key, seat
 
 use super::table_id;
 
+const WHOLE_BALANCE: i64 = 100;
+
 /// How the last chips of the wallet are spent.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Spending {
@@ -20,7 +22,7 @@ enum Spending {
 
 async fn spend(dealer: &Dealer, spending: Spending) -> Result<(), DealerError> {
     let player = player(1);
-    let chips = chips(100);
+    let chips = chips(WHOLE_BALANCE);
     match spending {
         Spending::Withdrawal => dealer.withdraw(player, chips, &context()).await.map(drop),
         Spending::Seat(number) => {
@@ -33,7 +35,9 @@ async fn spend(dealer: &Dealer, spending: Spending) -> Result<(), DealerError> {
 /// Returns the spent chips to the wallet.
 async fn undo(dealer: &Dealer, spending: Spending) {
     match spending {
-        Spending::Withdrawal => _ = dealer.deposit(player(1), chips(100), &context()).await.expect("a deposit"),
+        Spending::Withdrawal => {
+            _ = dealer.deposit(player(1), chips(WHOLE_BALANCE), &context()).await.expect("a deposit")
+        }
         Spending::Seat(number) => {
             let leave = TableCommand::LeaveSeat { player: player(1), after_hand: false };
             dealer.change_table(table_id(number), leave, &context()).await.expect("the player leaves");
@@ -48,7 +52,7 @@ async fn second_of_two_racing_spends_fails_with_balance_too_low() {
     let fleet = Fleet::create().await;
     let members = fleet.start_members(2, 54).await;
     let (one, other) = (&members[0].dealer, &members[1].dealer);
-    one.deposit(player(1), chips(100), &context()).await.expect("a deposit");
+    one.deposit(player(1), chips(WHOLE_BALANCE), &context()).await.expect("a deposit");
     for number in 1..=2 {
         one.create_table(table_id(number), settings().into(), &context()).await.expect("a table");
     }

@@ -17,6 +17,8 @@ use support::witness::{KEY, LogSnapshot, Witness, start_log};
 
 use super::{ReplicatedPair, count_records, host_and_port};
 
+const JOURNAL_BYTES_BEFORE_CRASH: u64 = 40_000;
+
 const TABLES: &str = "8";
 
 /// Waits until the journal is longer than `min_bytes` bytes, and returns its length.
@@ -44,7 +46,7 @@ async fn failover_loses_no_commits() {
     let hands = std::env::var("RAZZ_FAILOVER_HANDS").unwrap_or_else(|_| "20".to_owned());
     let load = ["load", "--connect", &addrs, "--tables", TABLES, "--hands", &hands, "--journal", &path, "--json"];
     let load = Process::start(&load);
-    wait_for_journal_length(&journal_path, 40_000).await;
+    wait_for_journal_length(&journal_path, JOURNAL_BYTES_BEFORE_CRASH).await;
 
     let world = World::system();
     let crash = world.now();

@@ -13,6 +13,9 @@ use support::wait::eventually;
 
 use super::ReplicatedPair;
 
+/// The number of hands that [`begin_play`] deals. The last one stays open.
+const HANDS_DEALT: usize = 4;
+
 /// Runs a block of commands from the manual, and returns its output.
 fn run_manual_block(section: &str, block: usize, fleet: &Fleet, [old, new]: [&Cluster; 2]) -> String {
     let manual = std::fs::read_to_string(support::root().join("docs/operate/postgres.md")).expect("the manual");
@@ -95,6 +98,7 @@ async fn migrate_restores_privileges_that_a_dump_omitted() {
     run_manual_block("With a dump", 1, &fleet, [&old, &new]);
 
     let admin = url(new.url(), None, fleet.database.name());
+    // `migrate` refuses a copy that lacks a trigger or a key.
     for (loss, repair) in [
         ("TABLE wallet_records DISABLE TRIGGER move_chips", "TABLE wallet_records ENABLE TRIGGER move_chips"),
         ("TRIGGER tlog ON tables RENAME TO gone", "TRIGGER gone ON tables RENAME TO tlog"),
@@ -106,10 +110,12 @@ async fn migrate_restores_privileges_that_a_dump_omitted() {
         run(&admin, &format!("ALTER {repair}")).await;
     }
 
+    // The first run restores the privileges, and the second finds nothing to do.
     let restores = || run_manual_block("Finish", 1, &fleet, [&old, &new]).contains("They are restored");
     assert_eq!([restores(), restores()], [true, false]);
     assert_eq!(list_privileges(&on_new("owner")).await, list_privileges(&fleet.database.owner_url()).await);
 
+    // A dealer cannot repair a privilege that is too wide. It names the repair, and still serves.
     run(new.url(), "GRANT razz_dealer TO dealer").await;
     run(&on_new("owner"), "GRANT EXECUTE ON FUNCTION razz_move_chips TO PUBLIC").await;
     run(&on_new("owner"), "GRANT CREATE ON SCHEMA public TO dealer").await;
@@ -119,7 +125,7 @@ async fn migrate_restores_privileges_that_a_dump_omitted() {
     let serve = fleet.serve_with(&on_new("dealer"), &[]);
     serve.wait_for_log("REVOKE EXECUTE ON FUNCTION razz_move_chips() FROM PUBLIC");
     void_with_retries(&mut serve.client().await, &open).await;
-    assert_eq!(count_exported_hands(&on_new("dealer")), 4);
+    assert_eq!(count_exported_hands(&on_new("dealer")), HANDS_DEALT);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -141,16 +147,17 @@ async fn moving_database_by_logical_replication_loses_no_hands() {
     run_manual_block("With logical replication", 2, &fleet, [&old, &new]);
     assert_eq!(
         count_exported_hands(&url(new.url(), Some("dealer"), fleet.database.name())),
-        3,
+        HANDS_DEALT - 1,
         "before anything is mended"
     );
 
+    // The new server takes over the address of the old one.
     old.crash();
     new.crash();
     std::fs::copy(old.folder().join("port"), new.folder().join("port")).expect("the old address");
     new.restart();
     void_with_retries(&mut client, &open).await;
-    assert_eq!(count_exported_hands(&fleet.database.dealer_url()), 4);
+    assert_eq!(count_exported_hands(&fleet.database.dealer_url()), HANDS_DEALT);
     fleet.reconcile().await;
     // Drop the database while its server is still running.
     drop(fleet);
@@ -170,6 +177,6 @@ async fn dealer_survives_failover_followed_by_pg_upgrade() {
     run_postgres_script(&["upgrade", &pair.second.folder().display().to_string()]);
     void_with_retries(&mut client, &open).await;
     run_manual_block("Finish", 1, &pair.fleet, [&pair.first, &pair.second]);
-    assert_eq!(count_exported_hands(&pair.fleet.database.dealer_url()), 4);
+    assert_eq!(count_exported_hands(&pair.fleet.database.dealer_url()), HANDS_DEALT);
     assert!(!serve.log().contains("former primary"), "{}", serve.log());
 }

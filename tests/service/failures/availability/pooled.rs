@@ -15,9 +15,10 @@ async fn dealer_behind_poolers_follows_failover() {
     let mut pair = ReplicatedPair::start().await;
     let poolers = [&pair.first, &pair.second].map(|cluster| Pooler::start_for(cluster.url()));
     let [first, second] = poolers.each_ref().map(|pooler| host_and_port(&pooler.url));
-    let one = poolers[0].proxied_url(&pair.url_on(&pair.first, "dealer"));
-    poolers[0].open_sessions(&one).await;
-    let dealer = pair.fleet.serve_with(&one.replace(&first, &format!("{first},{second}")), &["--database-pooler"]);
+    let first_url = poolers[0].proxied_url(&pair.url_on(&pair.first, "dealer"));
+    poolers[0].open_sessions(&first_url).await;
+    let dealer =
+        pair.fleet.serve_with(&first_url.replace(&first, &format!("{first},{second}")), &["--database-pooler"]);
 
     let mut client = dealer.client().await;
     let mut table = SixMaxTable::new(1, 20_000, NO_DELAY);
@@ -55,6 +56,6 @@ async fn dealer_uses_either_of_two_addresses_of_one_server() {
     relay.cut();
     let (second, _) = send_with_retries(&mut client, &Request::Deposit(deposit(1, 100))).await;
 
-    assert_eq!(second.seq, 2);
+    assert_eq!(second.seq, 2, "each deposit is recorded once");
     assert!(!serve.log().contains("also claims to be the primary"), "{}", serve.log());
 }

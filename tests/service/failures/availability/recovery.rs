@@ -12,6 +12,8 @@ use support::wait::eventually;
 
 use super::count_records;
 
+const REQUESTS_PER_STAGE: usize = 40;
+
 /// Evaluates an SQL expression on the server, and returns its value as text.
 async fn query_text(url: &str, sql: &str) -> String {
     let mut conn = PgConnection::connect(url).await.expect("the server");
@@ -45,11 +47,12 @@ async fn play_resumes_after_point_in_time_recovery() {
     let mut bots = Bots::new(4);
     set_up_table(&mut client, &mut table).await;
     let dealt = send_ok(&mut client, &table.deal(1)).await;
-    let then = play_requests(&mut client, &mut table, &mut bots, dealt, 40).await;
+    let at_restore_point = play_requests(&mut client, &mut table, &mut bots, dealt, REQUESTS_PER_STAGE).await;
     let moment = query_text(cluster.url(), "clock_timestamp()").await;
     let expected = count_records(&fleet.database.owner_url()).await;
 
-    play_requests(&mut client, &mut table, &mut bots, then.clone(), 40).await;
+    // Play past the restore point, and wait until that is archived too.
+    play_requests(&mut client, &mut table, &mut bots, at_restore_point.clone(), REQUESTS_PER_STAGE).await;
     assert!(count_records(&fleet.database.owner_url()).await > expected, "there is something to go back from");
     drop(client);
     member.stop().await;
@@ -70,8 +73,8 @@ async fn play_resumes_after_point_in_time_recovery() {
     let member = fleet.start_member(4).await;
     let mut client = member.client.clone();
     let now = table.get_table(&mut client, "").await.expect("a table");
-    assert_eq!(now.hand.as_ref().map(|hand| hand.seq), then.hand.as_ref().map(|hand| hand.seq));
-    play_requests(&mut client, &mut table, &mut bots, Reply::with_hand(now.hand), 40).await;
+    assert_eq!(now.hand.as_ref().map(|hand| hand.seq), at_restore_point.hand.as_ref().map(|hand| hand.seq));
+    play_requests(&mut client, &mut table, &mut bots, Reply::with_hand(now.hand), REQUESTS_PER_STAGE).await;
 
     drop(client);
     member.stop().await;

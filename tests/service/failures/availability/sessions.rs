@@ -51,6 +51,7 @@ async fn number_of_database_sessions_stays_bounded_while_standby_is_down() {
     database::run(pair.first.url(), roles).await;
     let pooler = Pooler::start_for(pair.first.url());
     let both = pair.url_with_both().replace("dealer@", "two@");
+    // Each dealer has its own role, URL and additional option.
     let setups = [
         ("one", pair.url_on(&pair.first, "one"), ""),
         ("two", both.clone(), ""),
@@ -64,6 +65,7 @@ async fn number_of_database_sessions_stays_bounded_while_standby_is_down() {
     pair.second.crash();
     let mut callers = JoinSet::new();
     for ((name, ..), dealer) in setups.iter().zip(&dealers) {
+        // Two callers give up before the dealer's timeout, and one waits for it.
         for millis in [150, 200, 10_000] {
             callers.spawn(send_failing_deposits(
                 dealer.client().await,

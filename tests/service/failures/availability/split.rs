@@ -64,9 +64,9 @@ async fn dealer_stuck_on_former_primary_stops_serving() {
     let mut pair = ReplicatedPair::start().await;
     let limits = ["--database-timeout-ms", "2000"];
     let only_first = format!("{}?target_session_attrs=read-write", pair.url_on(&pair.first, "dealer"));
-    let free = pair.fleet.serve_with(&pair.url_with_both(), &limits);
+    let reaches_both = pair.fleet.serve_with(&pair.url_with_both(), &limits);
     let cut_off = pair.fleet.serve_with(&only_first, &limits);
-    let mut client = free.client().await;
+    let mut client = reaches_both.client().await;
     let mut other = cut_off.client().await;
     let mut table = SixMaxTable::new(1, 20_000, HOUR_MS);
     let mut bots = Bots::new(3);
@@ -104,6 +104,6 @@ async fn dealer_stuck_on_former_primary_stops_serving() {
     }
 
     assert_eq!(cut_off.terminate(), Some(0));
-    assert_eq!(free.terminate(), Some(0));
+    assert_eq!(reaches_both.terminate(), Some(0));
     pair.fleet.reconcile().await;
 }

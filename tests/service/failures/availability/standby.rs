@@ -85,6 +85,7 @@ async fn resumed_export_includes_a_hand_that_commits_late() {
     let mut owner = PgConnection::connect(&pair.fleet.database.owner_url()).await.expect("the primary");
     sqlx::raw_sql(HOLD_ENDS).execute(&mut owner).await.expect("triggers");
     sqlx::raw_sql("BEGIN; CREATE TABLE unrelated ()").execute(&mut owner).await.expect("a transaction");
+    // Both hands begin to end and wait for their locks. Table 1 is then allowed to commit.
     for (number, (table, mut client)) in (1..).zip(tables) {
         tokio::spawn(async move { void_latest_hand(&mut client, &table).await });
         wait_until(&primary, &format!("EXISTS (SELECT FROM pg_locks WHERE objid = {number} AND NOT granted)")).await;
@@ -92,6 +93,7 @@ async fn resumed_export_includes_a_hand_that_commits_late() {
     sqlx::raw_sql("SELECT pg_advisory_unlock(1)").execute(&mut owner).await.expect("the first commit");
     wait_until(&standby, "EXISTS (SELECT FROM hand_players WHERE ended = 2)").await;
 
+    // Table 2 commits while an export is running.
     let first = tokio::spawn(export(reader.client().await, String::new()));
     eventually("the export", async || first.is_finished() || reader.log().contains("backend_xid")).await;
     sqlx::raw_sql("SELECT pg_advisory_unlock(2)").execute(&mut owner).await.expect("the late commit");
@@ -99,7 +101,7 @@ async fn resumed_export_includes_a_hand_that_commits_late() {
     wait_until(&standby, "EXISTS (SELECT FROM hand_players WHERE ended = 1)").await;
     let (after, _) = export(reader.client().await, token).await;
 
-    assert_eq!(before + after, 2);
+    assert_eq!(before + after, 2, "each of the two hands is exported once");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -127,6 +129,7 @@ async fn back_office_reads_from_a_standby_without_reporting_damage() {
     let (address, key) = (reader.addr().to_string(), pair.fleet.key_file());
     let direct = [&PATIENT[..], &["--database", &standby, "--key-file", &key]].concat();
     let served = vec!["--connect", &address];
+    // Each case has a command, the options that select its source, and a part of its output.
     let commands: [(&[&str], _, &str); 6] = [
         (&["reconcile"], &direct, "0 findings"),
         (&["export", "--format", "csv", "--out", "-"], &direct, &hand),
@@ -141,6 +144,7 @@ async fn back_office_reads_from_a_standby_without_reporting_damage() {
     }
     assert!(!reader.log().contains("damaged"), "{}", reader.log());
 
+    // A store that is opened on the standby cannot confirm commits.
     let settings = PostgresSettings { urls: vec![standby.clone()], ..pair.fleet.database.settings() };
     let store = PostgresStore::open(settings).await.expect("a store");
     let (epoch, _) = store.wallet(&player("ann")).await.expect("a wallet");

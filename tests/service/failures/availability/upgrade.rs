@@ -18,6 +18,8 @@ use tonic::Code;
 
 use super::count_records;
 
+const JOURNAL_BYTES_BEFORE_MIGRATION: u64 = 20_000;
+
 /// A simulated migration of the next version, which adds a column and records its schema version.
 const NEXT_MIGRATION: &str = "\
     SET lock_timeout = '2s'; ALTER TABLE tables ADD COLUMN mood text NOT NULL DEFAULT 'calm'; \
@@ -41,7 +43,10 @@ async fn old_dealers_keep_serving_during_compatible_migration() {
     let path = journal_path.display().to_string();
     let load = ["load", "--connect", &addrs, "--tables", "4", "--hands", "30", "--journal", &path, "--json"];
     let load = Process::start(&load);
-    eventually("some load", async || std::fs::metadata(&journal_path).map_or(0, |file| file.len()) >= 20_000).await;
+    eventually("some load", async || {
+        std::fs::metadata(&journal_path).map_or(0, |file| file.len()) >= JOURNAL_BYTES_BEFORE_MIGRATION
+    })
+    .await;
 
     run(&fleet.database.owner_url(), NEXT_MIGRATION).await;
 
@@ -61,6 +66,7 @@ async fn old_dealers_keep_serving_during_compatible_migration() {
     Records::from_postgres(&fleet.database.owner_url()).await.assert_matches(&journal::read(&journal_path));
     fleet.reconcile().await;
 
+    // In contrast, old commands refuse the schema after an incompatible migration.
     run(&fleet.database.owner_url(), BREAKING_MIGRATION).await;
     for verb in ["reconcile", "migrate"] {
         let refused = command::run(&[verb, "--database", &fleet.database.owner_url()]);

@@ -116,6 +116,6 @@ fn restarting_after_every_action_does_not_change_hand_result() {
         let (ended, starts) = run_with_restarts(&Storage::Sqlite(folder.path().join(format!("{seed}.db"))), seed);
         assert_eq!(ended, expected, "seed {seed}");
         assert_eq!(ended.view.status, Status::Settled);
-        assert!(starts > 20, "seed {seed}: only {starts} lives");
+        assert!(starts > 20, "seed {seed}: only {starts} starts");
     }
 }

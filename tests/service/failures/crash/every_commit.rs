@@ -48,6 +48,7 @@ impl Scenario {
     fn new(number: u8) -> Scenario {
         let mut table = SixMaxTable::new(number, DEPOSIT / 2, HOUR_MS);
         let mut pending = table.setup_requests();
+        // The first request creates the table. A deposit and a buy-in follow for each player.
         pending.truncate(1 + 2 * STACKS.len());
         for (request, stack) in pending.iter_mut().skip(2).step_by(2).zip(STACKS) {
             let Request::Sit(sit) = request else { panic!("{request:?} seats nobody") };

@@ -61,9 +61,10 @@ async fn open_store(storage: &Storage) -> Arc<dyn Store> {
         }
         Storage::Sqlite(path) => path,
     };
-    let opened = eventually("the previous life to release the file", async || match SqliteStore::open(path).await {
-        Err(StoreError::Held) => None,
-        opened => Some(opened.expect("a store")),
-    });
+    let opened =
+        eventually("the previous instance to release the file", async || match SqliteStore::open(path).await {
+            Err(StoreError::Held) => None,
+            opened => Some(opened.expect("a store")),
+        });
     Arc::new(opened.await)
 }

@@ -142,10 +142,11 @@ async fn acknowledged_commands_survive_sigkill_exactly_once() {
             playing.push(tokio::spawn(caller.play(serve.client().await, Arc::clone(&journal))));
         }
 
+        // Kill the dealer after 60 to 259 more acknowledged commands.
         let enough = retried + 60 + usize::try_from(dice.below(200)).expect("a small number");
-        let plays = |playing: &[JoinHandle<Caller>]| playing.iter().any(|caller| !caller.is_finished());
+        let is_any_playing = |playing: &[JoinHandle<Caller>]| playing.iter().any(|caller| !caller.is_finished());
         eventually("enough commands", async || {
-            journal.lock().expect("the journal").sent.len() >= enough || !plays(&playing)
+            journal.lock().expect("the journal").sent.len() >= enough || !is_any_playing(&playing)
         })
         .await;
         serve.kill();

@@ -90,6 +90,7 @@ async fn hand_resumes_after_sigkill_with_same_result() {
     let mut bots = Bots::new(9);
     let mut journal = Vec::new();
 
+    // Play into fifth street, and kill the dealer.
     let serve = ServeProcess::start(&path);
     let mut client = serve.client().await;
     for request in table.setup_requests() {
@@ -128,6 +129,7 @@ async fn hand_resumes_after_sigkill_with_same_result() {
     let ended = all_views(&mut client, &table).await;
     assert_eq!(serve.terminate(), Some(0));
 
+    // The result must equal that of the same deck and requests without a crash.
     let (deck, killed) = read_deck_and_records(&path, table.table_id()).await;
     let (undisturbed_views, undisturbed) = replay_without_crash(deck, &table, &journal).await;
     assert_eq!(ended.iter().map(comparable_hand).collect::<Vec<_>>(), undisturbed_views);

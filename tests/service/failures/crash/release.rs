@@ -60,8 +60,8 @@ async fn oldest_allowed_schema(fleet: &Fleet) -> i64 {
 async fn wait_for_more_hands(fleet: &Fleet, load: &mut Process) {
     let (old, new) = hands_by_format(fleet).await;
     eventually("24 more hands", async || {
-        let now = hands_by_format(fleet).await;
-        let are_dealt = now.0 + now.1 >= old + new + 24;
+        let (old_now, new_now) = hands_by_format(fleet).await;
+        let are_dealt = old_now + new_now >= old + new + 24;
         assert!(are_dealt || load.is_running(), "the load has ended before the upgrade");
         are_dealt
     })
@@ -161,11 +161,13 @@ async fn no_call_fails_during_rolling_upgrade_from_released_version() {
     let mut requests = check_staff_calls(release_schema, [&first, &second]).await;
     let has_old_rules = hands_by_format(&fleet).await.1 == 0;
 
+    // Migrate while both dealers still run the release.
     expect_success(&fleet, command, &["migrate"]);
     start_log(fleet.database.store().await, &fleet.path("tlog-key")).await;
     let witness = Witness::start(&addrs);
     wait_for_more_hands(&fleet, &mut load).await;
 
+    // One dealer of each version serves.
     let first = replace(first, command, 0);
     wait_for_more_hands(&fleet, &mut load).await;
     requests.extend(check_staff_calls(release_schema, [&first, &second]).await);
@@ -179,6 +181,7 @@ async fn no_call_fails_during_rolling_upgrade_from_released_version() {
     let (old, new) = hands_by_format(&fleet).await;
     assert_eq!(if has_old_rules { new } else { old }, 0, "the rules of the release stay in force");
 
+    // Finishing the upgrade enables the new features.
     expect_success(&fleet, command, &["migrate", "--finish"]);
     wait_for_more_hands(&fleet, &mut load).await;
     requests.extend(check_staff_calls(release_schema, [&first, &second]).await);
@@ -194,7 +197,8 @@ async fn no_call_fails_during_rolling_upgrade_from_released_version() {
         hands_by_format(&fleet).await
     );
     assert_eq!(report["errors"], serde_json::json!({}), "no call fails");
-    assert!(hands_by_format(&fleet).await.1 >= 16, "the new rules are in force without a restart");
+    // Of the 24 hands that were awaited after the finish, one at each of the 8 tables may have been under way.
+    assert!(hands_by_format(&fleet).await.1 >= 24 - 8, "the new rules are in force without a restart");
 
     assert_eq!([first.terminate(), second.terminate()], [Some(0); 2]);
     let requests = [journal::read(journal_path.as_ref()), Vec::from_iter(requests)].concat();

@@ -28,7 +28,9 @@ async fn each_pot_is_paid_once_despite_crashes(db: &TestDb) {
     let mut client = serve.client().await;
     let settings = pb::TableSettings { settle_after: ONE_HOUR, ..settings(pb::RulesPreset::Pokerstars) };
     client.tables.create_table(create(TABLE, settings)).await.expect("a table");
-    for (seat, chips) in [(1, 11), (2, 21), (3, 21)] {
+    let (short_stack, big_stack) = (11, 21);
+    let (main_pot, side_pot) = (3 * short_stack, 2 * (big_stack - short_stack));
+    for (seat, chips) in [(1, short_stack), (2, big_stack), (3, big_stack)] {
         client.wallets.deposit(deposit(seat, chips)).await.expect("a deposit");
         client.tables.take_seat(take_seat(seat, chips)).await.expect("a seat");
     }
@@ -52,11 +54,11 @@ async fn each_pot_is_paid_once_despite_crashes(db: &TestDb) {
         let hand = client.dealer.settle(request).await.expect("a settlement").into_inner().hand.expect("a hand");
 
         assert_eq!((hand.status(), hand.seq), (pb::HandStatus::Settled, played_out + 1));
-        assert_eq!(hand.pots.iter().map(|pot| pot.amount).collect::<Vec<_>>(), [33, 20]);
+        assert_eq!(hand.pots.iter().map(|pot| pot.amount).collect::<Vec<_>>(), [main_pot, side_pot]);
         assert!(hand.pots[1].winners.iter().all(|winner| winner.seat != 1), "the short stack has won the side pot");
         let stacks: Vec<i64> = fetch_table(&mut client).await.players.iter().map(|player| player.chips).collect();
         assert_eq!(stacks, hand.players.iter().map(|player| player.won).collect::<Vec<_>>());
-        assert_eq!(stacks.iter().sum::<i64>(), 53);
+        assert_eq!(stacks.iter().sum::<i64>(), main_pot + side_pot);
     }
 
     serve.kill();

@@ -55,6 +55,7 @@ async fn unusual_database_passwords_are_accepted() {
     std::fs::write(server.cluster.folder().join("data/pg_hba.conf"), methods).expect("written");
     server.restart();
 
+    // SASLprep (RFC 4013) forbids some passwords and normalises others, and Postgres departs from it for a few.
     let forbidden = ["ace\u{1F0A1}", "tab\there", "\u{5D0}a", &"\u{1F0A1}".repeat(16)];
     let normalized = ["\u{FB01}ve\u{A0}e\u{301}\u{AD}"];
     let unlike_the_rfc = ["\u{AD}", "a\u{340}", "\u{5D0}\u{2122}\u{5D0}", &"\u{1F130}".repeat(17)];
@@ -65,10 +66,11 @@ async fn unusual_database_passwords_are_accepted() {
         }
     }
 
-    let wrong =
+    let error_for =
         |password| server.try_login(&format!("secret:{}", percent_encode(password)), "").expect_err("a wrong password");
-    assert_eq!(wrong("\u{1F0A1}"), wrong("other"), "an error says nothing about the password");
+    assert_eq!(error_for("\u{1F0A1}"), error_for("other"), "an error says nothing about the password");
 
+    // Unusual role names work too, as do cleartext and MD5 passwords, one of which is in Latin-1.
     let roles = "CREATE ROLE \"a,b\" LOGIN PASSWORD 'x'; CREATE ROLE \"\u{5D0}\" LOGIN PASSWORD 'x'; \
                  GRANT razz_dealer TO \"a,b\", \"\u{5D0}\"; ALTER ROLE plain PASSWORD 'x\ty'; DO $$ BEGIN \
                  EXECUTE format('ALTER ROLE holder PASSWORD %L', 'md5' || md5('\\344holder'::bytea)); END $$";
@@ -78,6 +80,7 @@ async fn unusual_database_passwords_are_accepted() {
         assert_eq!(server.try_login(login, "passfile=latin1"), Ok(()));
     }
 
+    // Those two methods have no channel binding.
     for login in ["plain:x%09y", "holder:%E4"] {
         assert!(server.try_login(login, "channel_binding=require").is_err_and(|error| error.contains("scram-sha-256")));
     }
@@ -92,6 +95,7 @@ async fn channel_binding_supports_rsa_and_ecdsa_certificates() {
         "for k in rsa ed25519; do openssl req -x509 -newkey $k -nodes -subj /CN=$k -keyout $k -out $k.crt; done",
     );
 
+    // Each case has the CA's key, the options with which it signs, and more parameters for the URL.
     for (key, options, query) in [
         (PSS, "-sha256", "&sslmode=verify-full&sslrootcert=rsa.crt"),
         (PSS, "-sha384", "&sslmode=verify-full&sslrootcert=rsa.crt"),
@@ -139,6 +143,7 @@ async fn credentials_are_reloaded_for_each_connection() {
     server.install_in_home("", &[("holder.key", "postgresql.key"), ("holder.crt", "postgresql.crt")]);
     all_reconnect("a login with a certificate that came after the start").await;
 
+    // A password file that others can read is reported.
     server.run_shell("chmod 644 .pgpass");
     server.restart();
     dealers[0].wait_for_log("only its owner may have access");
@@ -151,28 +156,32 @@ async fn no_libpq_variable_is_silently_ignored() {
     let database = primary.create_database().await;
     // Rebind `database` so that it is dropped first, because dropping it is a commit that needs the standby.
     let (standby, database) = (primary.start_standby(), database);
-    let [first, second] = [&primary, &standby].map(|one| host_and_port(one.url()).replace("127.0.0.1:", ""));
+    let [primary_port, standby_port] =
+        [&primary, &standby].map(|one| host_and_port(one.url()).replace("127.0.0.1:", ""));
     let reconcile = |query: &str, variables: &[(&str, &str)]| {
         let url = format!("postgres://dealer@/{}?{query}", database.name());
         let mut reconcile = command(&["reconcile", "--database", &url, "--database-wait-ms", "30000"]);
-        reconcile.env("PGHOST", "127.0.0.1").env("PGPORT", &first).envs(variables.iter().copied());
+        reconcile.env("PGHOST", "127.0.0.1").env("PGPORT", &primary_port).envs(variables.iter().copied());
         Process::spawn(reconcile).finish(TIMEOUT)
     };
 
+    // PGTARGETSESSIONATTRS refuses the standby, unless the URL overrides it.
     for (query, target, is_refused) in [
         ("", "read-write", true),
         ("", "primary", true),
         ("", "any", false),
         ("target_session_attrs=any", "primary", false),
     ] {
-        let ended = reconcile(query, &[("PGPORT", &second), ("PGTARGETSESSIONATTRS", target)]);
+        let ended = reconcile(query, &[("PGPORT", &standby_port), ("PGTARGETSESSIONATTRS", target)]);
         assert_eq!(ended.err.contains("no server is the primary"), is_refused, "{query} {target}: {}", ended.err);
     }
 
-    let ports = format!("{second},{first}");
+    // PGHOST and PGPORT may list several servers.
+    let ports = format!("{standby_port},{primary_port}");
     let ended = reconcile("", &[("PGHOST", "127.0.0.1,127.0.0.1"), ("PGPORT", &ports), ("PGTZ", "UTC")]);
     assert!(ended.code == Some(0) && !ended.err.contains("ignored"), "{}", ended.err);
 
+    // A variable that cannot be honoured is named in a warning.
     let ignored = "PGTARGETSESSIONATTRS PGLOADBALANCEHOSTS PGSERVICE PGSERVICEFILE PGSYSCONFDIR PGREQUIRESSL PGTZ \
                    PGSSLNEGOTIATION PGSSLCOMPRESSION PGMINPROTOCOLVERSION PGMAXPROTOCOLVERSION PGKRBSRVNAME PGGSSLIB \
                    PGGSSDELEGATION PGCLIENTENCODING PGDATESTYLE PGGEQO PGLOCALEDIR";

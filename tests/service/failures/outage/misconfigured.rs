@@ -8,6 +8,9 @@ use support::database::{Database, run, url};
 use support::pooler::Pooler;
 use support::test_dealer::player;
 
+const EXIT_MISCONFIGURED: i32 = 2;
+const EXIT_UNREACHABLE: i32 = 3;
+
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and pgbouncer: tests/run"]
 async fn misconfiguration_and_outage_have_different_exit_codes() {
@@ -22,20 +25,46 @@ async fn misconfiguration_and_outage_have_different_exit_codes() {
     let name = database.name();
     let unreachable = "postgres://dealer@127.0.0.1:1/razz".to_owned();
 
+    // Each case has a command, its database, the exit code, and parts of the error.
     let cases: [(&str, String, i32, &[&str]); 8] = [
-        ("reconcile", url(&server, Some("nobody_of_this_name"), name), 2, &["cannot be used", "nobody_of_this_name"]),
-        ("reconcile", url(&server, Some("dealer"), "nowhere_of_this_name"), 2, &["cannot be used", "does not exist"]),
-        ("reconcile", url(&server, Some("stranger"), name), 2, &["cannot be used", "permission denied"]),
-        ("reconcile", url(&server, Some("dealer"), &empty), 2, &["the schema has version 0", "razz-dealer migrate"]),
-        ("migrate", url(&server, Some("stranger"), &empty), 2, &["cannot be used", "permission denied"]),
+        (
+            "reconcile",
+            url(&server, Some("nobody_of_this_name"), name),
+            EXIT_MISCONFIGURED,
+            &["cannot be used", "nobody_of_this_name"],
+        ),
+        (
+            "reconcile",
+            url(&server, Some("dealer"), "nowhere_of_this_name"),
+            EXIT_MISCONFIGURED,
+            &["cannot be used", "does not exist"],
+        ),
+        (
+            "reconcile",
+            url(&server, Some("stranger"), name),
+            EXIT_MISCONFIGURED,
+            &["cannot be used", "permission denied"],
+        ),
+        (
+            "reconcile",
+            url(&server, Some("dealer"), &empty),
+            EXIT_MISCONFIGURED,
+            &["the schema has version 0", "razz-dealer migrate"],
+        ),
+        (
+            "migrate",
+            url(&server, Some("stranger"), &empty),
+            EXIT_MISCONFIGURED,
+            &["cannot be used", "permission denied"],
+        ),
         (
             "reconcile",
             url(&pooler.settings(&database).urls[0], None, name),
-            2,
+            EXIT_MISCONFIGURED,
             &["cannot be used", "--database-pooler"],
         ),
-        ("reconcile", unreachable.clone(), 3, &["the database is unreachable"]),
-        ("migrate", unreachable, 3, &["the database is unreachable"]),
+        ("reconcile", unreachable.clone(), EXIT_UNREACHABLE, &["the database is unreachable"]),
+        ("migrate", unreachable, EXIT_UNREACHABLE, &["the database is unreachable"]),
     ];
 
     for (verb, url, code, words) in cases {
@@ -59,6 +88,7 @@ async fn store_error_includes_cause_from_postgres() {
     let name = database.name();
     let store = PostgresStore::open(PostgresSettings::of(&[database.dealer_url()], true)).await.expect("a store");
 
+    // Postgres ends the store's connections and refuses new ones.
     let limit = format!("ALTER DATABASE {name} CONNECTION LIMIT 0");
     let end = "SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity \
                WHERE datname = current_database() AND usename = 'dealer'";
@@ -69,6 +99,7 @@ async fn store_error_includes_cause_from_postgres() {
     assert!(why.contains("too many connections") && !why.contains("127.0.0.1"), "{why}");
     store.close().await;
 
+    // Postgres denies the function with which the store confirms a commit.
     run(&admin, &format!("ALTER DATABASE {name} CONNECTION LIMIT -1")).await;
     let revoke = "SELECT format('REVOKE ALL ON FUNCTION %s FROM PUBLIC', oid::regprocedure) FROM pg_proc \
                   WHERE proname = 'pg_logical_emit_message'";

@@ -27,6 +27,9 @@ use support::test_dealer::HOUR_MS;
 use support::wait::{WithTimeout, eventually, eventually_within};
 use tonic::{Code, Status};
 
+/// Long enough for an idle writer to notice that its connection is broken.
+const TIME_TO_NOTICE: Duration = Duration::from_millis(2_500);
+
 /// Short database timeouts that keep the tests fast. `timeout` limits a statement, and `wait` limits the wait for a
 /// connection.
 const SHORT_TIMEOUTS: [&str; 4] = ["--database-timeout-ms", "1000", "--database-wait-ms", "700"];
@@ -218,7 +221,8 @@ async fn calls_fail_and_store_nothing_while_database_is_unreachable() {
     server.last = send_ok(&mut server.client, &act).await;
     assert_eq!(server.get_hand().await.expect("a hand").seq, server.last.seq);
     send_ok(&mut server.client, &deposit).await;
-    assert_eq!(server.record_counts().await, [before[0] + 1, before[1], before[2] + 1]);
+    let [hand_records, table_records, wallet_records] = before;
+    assert_eq!(server.record_counts().await, [hand_records + 1, table_records, wallet_records + 1]);
 
     Box::pin(server.finish()).await;
 }
@@ -230,7 +234,7 @@ async fn broken_idle_connection_never_causes_unknown_outcome() {
     let before = server.record_counts().await;
 
     server.relay.cut();
-    tokio::time::sleep(Duration::from_millis(2_500)).await;
+    tokio::time::sleep(TIME_TO_NOTICE).await;
     let act = server.next_request();
     server.expect_failure(&act, "DATABASE_UNAVAILABLE").await;
     server.relay.restore();
@@ -239,7 +243,7 @@ async fn broken_idle_connection_never_causes_unknown_outcome() {
     tokio::time::sleep(Duration::from_millis(100)).await;
     server.relay.cut();
     server.relay.restore();
-    tokio::time::sleep(Duration::from_millis(2_500)).await;
+    tokio::time::sleep(TIME_TO_NOTICE).await;
 
     assert_eq!(server.record_counts().await, before);
     server.last = send_ok(&mut server.client, &act).await;
@@ -251,29 +255,35 @@ async fn broken_idle_connection_never_causes_unknown_outcome() {
 async fn retry_resolves_unknown_outcome_after_lost_commit_response() {
     let mut server = RelayedServer::with_options(&LONG_TIMEOUTS).await;
 
-    for kind in 0..3 {
+    for kind in ["action", "deposit", "rebuy"] {
         let before = server.record_counts().await;
         // An action's batch is a single statement without a `COMMIT`, so the relay matches the request ID in its
-        // record.
-        let (request, bytes, moved) = match kind {
-            0 => (server.next_request(), &b""[..], [1, 0, 0]),
-            1 => (server.deposit("lost"), &b"COMMIT"[..], [0, 0, 1]),
-            _ => (server.table.add_chips(1, 5), &b"COMMIT"[..], [0, 1, 1]),
+        // record. `added` counts the new records of the hand, the table and the wallet.
+        let (request, added) = match kind {
+            "action" => (server.next_request(), [1, 0, 0]),
+            "deposit" => (server.deposit("lost"), [0, 0, 1]),
+            _ => (server.table.add_chips(1, 5), [0, 1, 1]),
         };
-        let bytes = if bytes.is_empty() { request.id().as_bytes() } else { bytes };
+        let commit_marker = if kind == "action" { request.id() } else { "COMMIT" };
 
         server.wait_for_idle_log().await;
-        server.relay.drop_response_to(bytes);
+        server.relay.drop_response_to(commit_marker.as_bytes());
         server.expect_failure(&request, "OUTCOME_UNKNOWN").await;
         server.relay.restore();
 
-        let after = [before[0] + moved[0], before[1] + moved[1], before[2] + moved[2]];
+        let after = [before[0] + added[0], before[1] + added[1], before[2] + added[2]];
         assert_eq!(server.record_counts().await, after, "{request:?} was done");
 
         let done = send_ok(&mut server.client, &request).await;
-        assert_eq!(done.seq, [after[0], after[2], after[1]][kind]);
+        let [hand_seq, table_seq, wallet_seq] = after;
+        let expected_seq = match kind {
+            "action" => hand_seq,
+            "deposit" => wallet_seq,
+            _ => table_seq,
+        };
+        assert_eq!(done.seq, expected_seq);
         assert_eq!(server.record_counts().await, after, "{request:?} was done once");
-        if kind == 0 {
+        if kind == "action" {
             server.last = done;
         }
     }
@@ -303,7 +313,8 @@ async fn dealer_recovers_from_a_database_stall() {
         // A call without a deadline must fail within the configured timeouts, even with many concurrent calls for one
         // table. Actions queue at their table, and each then waits for the database.
         for (number, millis) in server.fail_twelve_calls(&act, &deposit).await.into_iter().enumerate() {
-            let limit = MAX_CALL_MS + if number % 3 == 0 { QUEUE_MS } else { MAX_CALL_MS };
+            let is_action = number % 3 == 0;
+            let limit = MAX_CALL_MS + if is_action { QUEUE_MS } else { MAX_CALL_MS };
             assert!(millis <= limit, "call {number} of twelve took {millis} ms");
         }
 
@@ -332,15 +343,17 @@ async fn calls_time_out_promptly_when_database_stalls() {
     let millis = server.expect_missed_deadline(act_request).await;
     assert!((150..700).contains(&millis), "a deadline of 200 ms took {millis} ms");
 
-    // The bound is twice the time that one call may take with these timeouts.
+    // The time that one call may take is the sum of `MAX_CALL_MS`, but with this test's timeouts.
+    let max_call_ms = 2_000 + 400 + 500 + 1_500;
     let times = server.fail_twelve_calls(&act, &deposit).await;
-    assert!(times.iter().all(|millis| *millis <= 8_800), "twelve calls took {times:?} ms");
+    assert!(times.iter().all(|millis| *millis <= 2 * max_call_ms), "twelve calls took {times:?} ms");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn overloaded_dealer_rejects_commands_immediately() {
     let mut server = RelayedServer::start(&["--max-commands", "1"]).await;
+    // An action that waits for the stalled database holds the only permit.
     server.relay.stall();
     let act = server.next_request();
     let mut client = server.client.clone();
@@ -379,6 +392,7 @@ async fn timed_out_statement_stores_nothing() {
     void_latest_hand(&mut server.client, &server.table).await;
     server.client.tables.leave_seat(leave).await.expect("left");
 
+    // Lock the player's wallet, so that their buy-in times out.
     let mut holder = PgConnection::connect(&server.fleet.database.owner_url()).await.expect("the server");
     sqlx::raw_sql("BEGIN").execute(&mut holder).await.expect("begun");
     let sql = format!("SELECT FROM wallets WHERE player = '{}' FOR UPDATE", server.table.player(1));
@@ -400,8 +414,9 @@ async fn timed_out_statement_stores_nothing() {
     server.last = send_ok(&mut server.client, &server.table.deal(2)).await;
     holder.close().await.expect("released");
     send_ok(&mut server.client, &sit).await;
-    let after = server.record_counts().await;
-    assert_eq!([after[1], after[2]], [before[1] + 1, before[2] + 1]);
+    let [_, table_before, wallet_before] = before;
+    let [_, table_after, wallet_after] = server.record_counts().await;
+    assert_eq!([table_after, wallet_after], [table_before + 1, wallet_before + 1]);
 
     Box::pin(server.finish()).await;
 }

@@ -25,6 +25,7 @@ async fn two_dealers_stay_consistent_through_pooler() {
     }
     let clients = clients(&members);
 
+    // Eight tables play three hands each. Calls alternate between the dealers, and the other dealer reads each result.
     let mut playing = tokio::task::JoinSet::new();
     for number in 1..=8 {
         let mut clients = clients.clone();
@@ -49,7 +50,8 @@ async fn two_dealers_stay_consistent_through_pooler() {
         });
     }
 
-    assert!(playing.join_all().await.into_iter().sum::<usize>() > 200);
+    let total_calls: usize = playing.join_all().await.into_iter().sum();
+    assert!(total_calls > 200, "too little was played: {total_calls} calls");
     shut_down(members).await;
     fleet.reconcile().await;
 }
@@ -111,8 +113,8 @@ async fn maintenance_creates_future_partitions_through_pooler() {
     let months = "SELECT relname FROM pg_class WHERE relispartition AND relkind = 'r' ORDER BY relname";
     let mut owner = PgConnection::connect(&database.owner_url()).await.expect("a connection");
     let partitions: Vec<String> = sqlx::query_scalar(months).fetch_all(&mut owner).await.expect("the months");
-    let next = partitions.iter().filter(|month| month.starts_with("hand_records_2")).max().expect("a month");
-    run(&database.owner_url(), &format!("DROP TABLE {next}")).await;
+    let newest = partitions.iter().filter(|month| month.starts_with("hand_records_2")).max().expect("a month");
+    run(&database.owner_url(), &format!("DROP TABLE {newest}")).await;
 
     let store = PostgresStore::open(pooler.settings(&database)).await.expect("a store");
     store.maintain().await.expect("maintained");

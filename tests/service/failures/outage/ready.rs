@@ -6,6 +6,9 @@ use tokio::task::block_in_place;
 
 use super::{LONG_TIMEOUTS, RelayedServer};
 
+const EXIT_HEALTHY: i32 = 0;
+const EXIT_UNAVAILABLE: i32 = 3;
+
 /// Needs spare CPU time, because `razz-dealer health` waits only two seconds for a response.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and spare CPU time: tests/run"]
@@ -14,9 +17,9 @@ async fn dealer_without_database_is_alive_but_not_ready() {
     let addr = server.serve.addr().to_string();
     let ready = || block_in_place(|| command::run(&["health", "--connect", &addr]).code);
     let live = || block_in_place(|| command::run(&["health", "--live", "--connect", &addr]).code);
-    assert_eq!((ready(), live()), (Some(0), Some(0)));
+    assert_eq!((ready(), live()), (Some(EXIT_HEALTHY), Some(EXIT_HEALTHY)));
 
-    for (is_reachable, expected) in [(false, Some(3)), (true, Some(0))] {
+    for (is_reachable, expected) in [(false, Some(EXIT_UNAVAILABLE)), (true, Some(EXIT_HEALTHY))] {
         if is_reachable {
             server.relay.restore();
         } else {
@@ -24,7 +27,7 @@ async fn dealer_without_database_is_alive_but_not_ready() {
         }
         // Readiness changes only after several checks, because a single failure may just be a lost connection.
         eventually("a change of readiness", async || ready() == expected).await;
-        assert_eq!((ready(), live()), (expected, Some(0)), "reachable: {is_reachable}");
+        assert_eq!((ready(), live()), (expected, Some(EXIT_HEALTHY)), "reachable: {is_reachable}");
     }
 
     Box::pin(server.finish()).await;

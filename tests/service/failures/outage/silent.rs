@@ -36,6 +36,7 @@ async fn unresponsive_database_connections_are_replaced() {
     wait_for_notification(&playing, &watching).await;
     let (epoch, _) = watching.wallet(&player(1)).await.expect("a wallet");
 
+    // From now on, the existing connections get no response.
     relay.restore_for_new_connections();
 
     // This commit finds an unresponsive connection in the pool, and must open a new one.

@@ -79,6 +79,7 @@ async fn audit_only_warns_about_an_action_stored_late() {
     let act = server.next_request();
     let mut client = server.client.clone();
 
+    // Delay the action for longer than the audit tolerates between a record's time and its storage.
     server.relay.stall();
     let stall = async {
         tokio::time::sleep(Duration::from_secs(7)).await;

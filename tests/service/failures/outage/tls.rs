@@ -157,6 +157,7 @@ async fn unusable_database_certificate_is_rejected_with_a_hint() {
         &[("dealer@localhost?sslmode=verify-ca&sslrootcert=ca.crt", ""), (FULL, CERTIFICATE_HINT)],
     );
 
+    // Some versions of openssl make this a version 1 certificate.
     let text =
         Command::new("openssl").args(["x509", "-text", "-in"]).arg(server.path("manual.crt")).output_with_timeout();
     if String::from_utf8_lossy(&text.expect("openssl").stdout).contains("Version: 1") {
@@ -168,6 +169,7 @@ async fn unusable_database_certificate_is_rejected_with_a_hint() {
     }
     server.check_cases(&[(FULL, CERTIFICATE_HINT)]);
 
+    // The command that the hint suggests makes a usable certificate.
     let recipe = server.connect(FULL).err.split('`').nth(1).expect("a command").replace("HOST", "localhost");
     let generated =
         Command::new("sh").args(["-c", &recipe]).current_dir(server.path("")).output_with_timeout().expect("a shell");
@@ -180,6 +182,7 @@ async fn unusable_database_certificate_is_rejected_with_a_hint() {
 async fn database_login_honours_authentication_settings_in_url() {
     let server = TlsPostgres::start().await;
     server.install_in_home("holder", &[("holder.crt", "postgresql.crt"), ("holder.key", "postgresql.key")]);
+    // Write a password file, and a copy of each file in UTF-16 with Windows line endings.
     std::fs::write(server.path("passwords"), "# none\nother:*:*:*:wrong\n127.0.0.1:*:*:secret:a+b\\#c\n")
         .expect("a file");
     std::fs::set_permissions(server.path("passwords"), PermissionsExt::from_mode(0o600)).expect("private");

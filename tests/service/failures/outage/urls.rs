@@ -76,6 +76,7 @@ async fn no_database_url_parameter_is_silently_ignored() {
 
     let harmless = "connect_timeout=10&channel_binding=prefer&gssencmode=disable&client_encoding=UTF8&sslcompression=0\
                     &load_balance_hosts=random&krbsrvname=postgres&replication=false&target_session_attrs=any";
+    // Each case has a URL, the exit code, and a part of the warning or error. An empty part means no warning.
     let cases = [
         (with(harmless), 0, ""),
         (with("keepalives=1&keepalives_idle=30&keepalives_interval=5&keepalives_count=3&tcp_user_timeout=9000"), 0, ""),
@@ -97,8 +98,11 @@ async fn no_database_url_parameter_is_silently_ignored() {
 
     for (url, code, words) in cases {
         let ended = run(&["reconcile", "--database", &url, "--database-wait-ms", "30000"]);
-        let is_right = ended.err.contains(words) && (code != 0 || ended.err.contains("warning") != words.is_empty());
-        assert!(ended.code == Some(code) && is_right, "{url}: {:?} {}", ended.code, ended.err);
+
+        assert!(ended.code == Some(code) && ended.err.contains(words), "{url}: {:?} {}", ended.code, ended.err);
+        if code == 0 {
+            assert_eq!(ended.err.contains("warning"), !words.is_empty(), "{url}: {}", ended.err);
+        }
     }
 
     // Without `connect_timeout`, `migrate` would wait forever for this unresponsive server.
@@ -106,6 +110,7 @@ async fn no_database_url_parameter_is_silently_ignored() {
     let ended = run(&["migrate", "--database", &silent]);
     assert!(ended.code == Some(3) && ended.err.contains("connect_timeout"), "{}", ended.err);
 
+    // `serve` also passes a parameter on, or logs that it is ignored.
     let serve = fleet.serve_with(&with("application_name=table%20one&sslkeylogfile=keys"), &[]);
     let named = "DO $$ BEGIN ASSERT EXISTS (SELECT FROM pg_stat_activity WHERE application_name = 'table one'); END $$";
     run_sql(cluster.url(), named).await;
@@ -131,6 +136,7 @@ fn new_sqlite_file_name_omits_the_query_string() {
     assert!(!start_and_stop_in(folder.path(), "sqlite://new.db?mode=rwc").contains("literally"));
     assert!(has("new.db") && has("new.db.key") && !has("new.db?mode=rwc"));
 
+    // An existing file whose name includes the query string is still used, with a warning.
     for name in ["", ".key"] {
         let [from, to] = [format!("new.db{name}"), format!("old.db?mode=rwc{name}")];
         std::fs::copy(folder.path().join(from), folder.path().join(to)).expect("a copy");
@@ -138,6 +144,7 @@ fn new_sqlite_file_name_omits_the_query_string() {
     assert!(start_and_stop_in(folder.path(), "sqlite://old.db?mode=rwc").contains("literally named"));
     assert!(!has("old.db") && !has("old.db.key"));
 
+    // Each case has a URL, the exit code, and a part of the warning or error.
     for (url, expected, words) in [
         ("sqlite://old.db?mode=rwc", 0, "literally named"),
         ("sqlite:new.db?mode=rw&cache=shared", 0, ""),

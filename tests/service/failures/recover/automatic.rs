@@ -37,14 +37,16 @@ async fn racing_settlements_settle_each_hand_once() {
     let fleet = Fleet::create().await;
     let members = fleet.start_members(3, 31).await;
     let mut client = clients(&members).remove(1);
-    let mut tables: Vec<BotTable> = (1..=12).map(|number| BotTable::new(number, 1)).collect();
+    let settle_after_ms = 1;
+    let mut tables: Vec<BotTable> = (1..=12).map(|number| BotTable::new(number, settle_after_ms)).collect();
     for table in &mut tables {
         table.seat_players(&mut client).await;
         table.play_out(&mut client).await;
     }
     tokio::time::sleep(Duration::from_millis(10)).await;
-    let before = stored_position(&members, &tables[11]).await;
+    let before = stored_position(&members, tables.last().expect("a table")).await;
 
+    // Callers request each settlement while all three dealers look for overdue hands.
     let requests: Vec<Request> = tables.iter_mut().map(BotTable::settle_request).collect();
     let callers = requests.iter().cloned().map(|request| {
         let mut client = client.clone();
@@ -75,7 +77,7 @@ async fn racing_settlements_settle_each_hand_once() {
     }
 
     assert_eq!(
-        stored_position(&members, &tables[11]).await.hand.seq,
+        stored_position(&members, tables.last().expect("a table")).await.hand.seq,
         before.hand.seq.next(),
         "one record, and no more"
     );
@@ -92,7 +94,8 @@ async fn running_dealers_settle_overdue_hand_exactly_once() {
     let fleet = Fleet::create().await;
     let serves = [fleet.serve(), fleet.serve(), fleet.serve()];
     let mut client = serves[0].client().await;
-    let mut soon = BotTable::new(1, 300);
+    let settle_after_ms = 300;
+    let mut soon = BotTable::new(1, settle_after_ms);
     let mut later = BotTable::new(2, HOUR_MS);
     for table in [&mut soon, &mut later] {
         table.seat_players(&mut client).await;
@@ -102,6 +105,7 @@ async fn running_dealers_settle_overdue_hand_exactly_once() {
     let store = fleet.database.store().await;
     let is_settled = async || !settlements(&*store, soon.id()).await.is_empty();
     eventually_within(Duration::from_secs(15), "the settlement of an overdue hand", is_settled).await;
+    // Give the other dealers time to settle it a second time.
     tokio::time::sleep(Duration::from_millis(2_500)).await;
 
     assert_eq!(settlements(&*store, soon.id()).await.len(), 1);
@@ -174,11 +178,12 @@ async fn caller_request_id_cannot_block_automatic_settlement() {
     let fleet = Fleet::create().await;
     let members = fleet.start_members(1, 33).await;
     let mut client = clients(&members).remove(0);
-    let mut table = BotTable::new(1, 1);
+    let settle_after_ms = 1;
+    let mut table = BotTable::new(1, settle_after_ms);
     table.seat_players(&mut client).await;
 
     let Request::Deal(mut deal) = table.six_max.deal(1) else { panic!("a deal") };
-    deal.request_id = dealer_origin().1;
+    (_, deal.request_id) = dealer_origin();
     table.last = Some(send_ok(&mut client, &Request::Deal(deal)).await);
     table.play_out(&mut client).await;
     tokio::time::sleep(Duration::from_millis(10)).await;

@@ -71,6 +71,7 @@ async fn damaged_tables_do_not_block_other_settlements() {
     );
     tamper(&path, &sql).await;
 
+    // A dry run lists both kinds of table.
     let address = path.display().to_string();
     let output = run(&["recover", "--dry-run", "--database", &address]);
     assert_eq!(output.code, Some(1), "{}{}", output.out, output.err);
@@ -82,6 +83,7 @@ async fn damaged_tables_do_not_block_other_settlements() {
         assert!(output.out.contains(&part), "{part:?} is not in: {}", output.out);
     }
 
+    // A dealer settles the intact table's hand.
     let test_dealer = open_dealer(&path).await;
     let mut idle = IdleHands::default();
     let round = test_dealer.dealer.settle_overdue(&mut idle).await.expect("looked at");

@@ -50,6 +50,7 @@ async fn recover_command_leaves_hands_open_until_they_are_due(db: &TestDb) {
         format!("{}  table {} hand 1: {words}", shown[number].hand_id, tables[number].six_max.id)
     };
     let waits = line(0, &format!("waits for seat {}\n", shown[0].turn.as_ref().expect("somebody's turn").seat));
+    // A little less than an hour is left, so the number of seconds begins with 35.
     let later = line(1, "played out: due for settlement in 35");
     let counts = "1 wait for a player, 1 are played out and wait for Settle, 0 are due\n0 settled";
 
@@ -59,6 +60,7 @@ async fn recover_command_leaves_hands_open_until_they_are_due(db: &TestDb) {
     assert_prints(&run_recover(db, &[]), &[&waits, &later, counts]);
     assert_eq!(positions(db, &tables).await, before, "no hand is settled before it is due");
 
+    // A new dealer also leaves the hands as they were.
     let serve = db.serve();
     let mut client = serve.client().await;
     tokio::time::sleep(Duration::from_millis(1_500)).await;
@@ -71,6 +73,7 @@ async fn recover_command_leaves_hands_open_until_they_are_due(db: &TestDb) {
         assert_eq!(&now, shown, "the hand has not changed");
     }
 
+    // The platform can still finish and settle them.
     tables[0].play_out(&mut client).await;
     for table in &mut tables[..2] {
         table.settle(&mut client).await;
@@ -87,10 +90,10 @@ async fn recover_command_leaves_hands_open_until_they_are_due(db: &TestDb) {
 
 /// After a crash, the `recover` command settles a hand exactly once, and not before it is due.
 async fn recover_command_settles_only_hands_that_are_due(db: &TestDb) {
-    const AFTER: u32 = 8_000;
+    const SETTLE_AFTER_MS: u32 = 8_000;
     let serve = db.serve();
     let mut client = serve.client().await;
-    let mut tables = [BotTable::new(1, AFTER), BotTable::new(2, HOUR_MS)];
+    let mut tables = [BotTable::new(1, SETTLE_AFTER_MS), BotTable::new(2, HOUR_MS)];
     // Play the hand with the short `settle_after` last, so that it is not yet due at the first check.
     for table in tables.iter_mut().rev() {
         table.seat_players(&mut client).await;
@@ -102,7 +105,7 @@ async fn recover_command_settles_only_hands_that_are_due(db: &TestDb) {
     assert_prints(&run_recover(db, &[]), &["played out: due for settlement in", "0 settled\n"]);
     assert_eq!(positions(db, &tables).await, before, "no hand is settled before it is due");
 
-    tokio::time::sleep(Duration::from_millis(u64::from(AFTER))).await;
+    tokio::time::sleep(Duration::from_millis(u64::from(SETTLE_AFTER_MS))).await;
     assert_prints(&run_recover(db, &["--dry-run"]), &["played out: due for settlement", "1 are due", "dry run"]);
     assert_eq!(positions(db, &tables).await, before, "a dry run changes nothing");
     assert_prints(&run_recover(db, &[]), &["1 are due", "1 settled\n"]);
@@ -160,6 +163,7 @@ async fn voiding_hand_after_crash_restores_all_stacks(db: &TestDb) {
             output.err
         );
 
+        // A later call, and its retry, keep the command's reason.
         let void = pb::VoidHandRequest { hand_id, reason, request_id: "void".to_owned() };
         let voided = client.dealer.void_hand(void.clone()).await.expect("voided").into_inner();
         assert_eq!(client.dealer.void_hand(void).await.expect("again").into_inner(), voided);

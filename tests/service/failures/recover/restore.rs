@@ -25,6 +25,7 @@ async fn recover_voids_only_unfinished_hands_dealt_before_the_time(db: &TestDb) 
     unfinished.last = Some(send_ok(&mut client, &unfinished.six_max.deal(1)).await);
     played_out.play_out(&mut client).await;
     newer.last = Some(send_ok(&mut client, &newer.six_max.deal(1)).await);
+    // The time is that of the newest deal, so only the first table has an unfinished hand from before it.
     let dealt_at = hand_id(&newer.latest_hand().hand_id).began_at().0;
     let time = prost_types::Timestamp::from(UNIX_EPOCH + Duration::from_micros(dealt_at.cast_unsigned())).to_string();
     serve.kill();
@@ -40,6 +41,7 @@ async fn recover_voids_only_unfinished_hands_dealt_before_the_time(db: &TestDb) 
         |key: &str, more: &[&str]| run_recover(db, &[&["--key-file", key, "--void-dealt-before"], more].concat());
     let before = positions(db, &tables).await;
 
+    // A wrong key, a dry run and an invalid time change nothing.
     let without_key = recover(&wrong_key, &[&time]);
     assert!(
         without_key.code == Some(1) && without_key.out.contains("1 cannot be voided without"),
@@ -50,6 +52,7 @@ async fn recover_voids_only_unfinished_hands_dealt_before_the_time(db: &TestDb) 
     assert!(recover(&key, &["soon"]).err.contains("expected a time such as"));
     assert_eq!(positions(db, &tables).await, before);
 
+    // The older hand is voided once. A later time voids the newer hand too.
     assert_prints(&recover(&key, &[&time]), &["1 were dealt at or after", "\n1 voided\n0 settled\n"]);
     assert_prints(&recover(&key, &[&time]), &["\n0 voided\n"]);
     assert_prints(&recover(&key, &["now"]), &["\n1 voided\n"]);
@@ -57,7 +60,7 @@ async fn recover_voids_only_unfinished_hands_dealt_before_the_time(db: &TestDb) 
     let serve = db.serve();
     let mut client = serve.client().await;
     for table in [&tables[0], &tables[2]] {
-        assert_eq!(table.chips(&mut client).await, [20_000; 6]);
+        assert_eq!(table.chips(&mut client).await, [20_000; 6], "all six players have their starting stacks");
 
         let id = table.latest_hand().hand_id.clone();
         let request = pb::GetHandHistoryRequest { hand_id: id.clone(), as_player: String::new() };

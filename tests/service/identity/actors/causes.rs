@@ -16,6 +16,8 @@ use super::{
 };
 use crate::log::feed::{blob_literal, play_raked_hands, tamper};
 
+const REPEATED_SIT_OUTS: i32 = 40;
+
 const DIRECT: &str = "caller \"desk\"";
 const INDIRECT: &str = "the dealer, after a request by caller \"desk\"";
 const ONE_SECOND: Option<Duration> = Some(Duration { seconds: 1, nanos: 0 });
@@ -45,6 +47,8 @@ fn has_hand_ended(table: &pb::Table) -> bool {
 #[ignore = "needs an optimised build: tests/run"]
 async fn fold_and_cash_out_show_who_caused_them() {
     let own_request = "the dealer, after a request by player ID";
+    // Each case has the steps, and who is shown for the fold and for the cash-out. `ID` stands for the player's ID.
+    // The player sends `fold` and `leave`, and the caller "desk" sends all other steps.
     for (steps, fold, cash_out) in [
         ("fold leave", "player ID", "player ID"),
         ("force-fold remove", DIRECT, DIRECT),
@@ -131,7 +135,7 @@ async fn check_sit_out_cause(db: TestDb) {
     // Add enough records that finding the original request takes several reads. These later requests must not be
     // reported as the cause.
     let mut other = staff_client(&server, "other").await;
-    for _ in 0..40 {
+    for _ in 0..REPEATED_SIT_OUTS {
         other.tables.sit_out(ask::sit_out(1)).await.expect("sat out");
     }
 
@@ -144,6 +148,7 @@ async fn check_sit_out_cause(db: TestDb) {
     assert_prints(&server, &show, &["player-1 is away", INDIRECT]);
     assert_prints(&server, &show, &["player-2 is away", "by caller \"other\""]);
 
+    // The table's history lists every change once across its pages, the newest first.
     let mut request = pb::ListTableChangesRequest { table_id: TABLE.into(), page_size: 9, ..Default::default() };
     let mut numbers = Vec::new();
     while numbers.is_empty() || !request.page_token.is_empty() {
@@ -151,9 +156,12 @@ async fn check_sit_out_cause(db: TestDb) {
         numbers.extend(page.changes.iter().map(|change| change.seq));
         request.page_token = page.next_page_token;
     }
-    assert_eq!(numbers, (1..=47).rev().collect::<Vec<_>>());
+    let (creation, seats_taken, other_sit_outs_and_ins) = (1, 2, 4);
+    let changes = creation + seats_taken + REPEATED_SIT_OUTS + other_sit_outs_and_ins;
+    assert_eq!(numbers, (1..=changes).rev().collect::<Vec<_>>());
     server.close().await;
 
+    // If a record is damaged, each command says what it could not show.
     let bytes = blob_literal(&db, b"x");
     tamper(&db, &format!("UPDATE table_records SET bytes = {bytes} WHERE seq = 10")).await;
     tamper(&db, &format!("UPDATE wallet_records SET bytes = {bytes} WHERE seq = 2")).await;

@@ -53,7 +53,7 @@ async fn only_auditors_and_operators_see_who_made_each_request() {
     }
 
     for (role, role_name) in Role::every() {
-        let sees = matches!(role, Auditor | Operator);
+        let sees_callers = matches!(role, Auditor | Operator);
         let mut client = server.client(&[role], &player(1)).await;
         let cli = |line: &str| {
             Some(run_as(&server, role, line)).filter(|output| output.code == Some(0)).map(|output| output.out)
@@ -69,16 +69,17 @@ async fn only_auditors_and_operators_see_who_made_each_request() {
             (cli(&format!("show {voided}")), role != Cashier, 1, 0),
             (cli("export --format json --out -"), role != Cashier, 2, 0),
             (cli("transfers --player player-1"), true, 1, 0),
-            (cli(&format!("table-history {TABLE}")), sees, 1, 2),
+            (cli(&format!("table-history {TABLE}")), sees_callers, 1, 2),
             (api(hands), role != Cashier, 1, 0),
             (api(read_feed(&server, &mut client).await), !matches!(role, Cashier | Player), 3, 2),
         ] {
             assert_eq!(text.is_some(), is_allowed, "{role_name}: {text:?}");
             let text = text.unwrap_or_default();
             let count = |part: &str| text.matches(part).count();
-            assert_eq!(count("desk"), if sees { acts } else { 0 }, "{role_name}: {text}");
+            assert_eq!(count("desk"), if sees_callers { acts } else { 0 }, "{role_name}: {text}");
             assert_eq!(count("inspector"), if role == Auditor { openings } else { 0 }, "{role_name}: {text}");
-            assert!(sees || ["lobby", "[by", "Actor", "ACTOR"].map(count) == [0; 4], "{role_name}: {text}");
+            assert!(sees_callers || ["lobby", "[by", "Actor", "ACTOR"].map(count) == [0; 4], "{role_name}: {text}");
+            // Only auditors learn of the quiet opening.
             assert!(role == Auditor || count("deck_opened") + count("DeckOpened") <= 1, "{role_name}: {text}");
         }
     }
@@ -108,6 +109,7 @@ async fn only_auditors_and_operators_see_who_made_each_request() {
 async fn caller_name_is_escaped_in_terminal_csv_and_json() {
     let server = AuthServer::start().await;
     seat_two_players(&server, cash_settings()).await;
+    // The name has a spreadsheet formula, closing punctuation, a right-to-left override and a line separator.
     let [folded, _] = make_staff_changes(&server, "=1;@a\"]\u{202e}\u{2028}").await;
 
     let in_terminal = r#"caller "=1;@a""]\u{202e}\u{2028}""#;

@@ -14,6 +14,8 @@ use tonic::{Status, Streaming};
 
 use super::{error_reason, private_settings};
 
+const OUTSIDER: i32 = 9;
+
 type Message = pb::WatchTableResponse;
 
 support::on_both_stores!(
@@ -86,7 +88,8 @@ async fn check_streams(
         let table = last.table.expect("a table");
         assert_eq!((position(&table), &table.players), (position(end), &end.players));
 
-        for (number, token) in [(1, last.resume_token.as_str()), (1, ""), (9, &token)] {
+        // The player can neither resume nor start a stream, and their token is useless to an outsider.
+        for (number, token) in [(1, last.resume_token.as_str()), (1, ""), (OUTSIDER, &token)] {
             assert_eq!(error_reason(watch_as(client, number, token).await), "TABLE_NOT_FOUND");
         }
         event_lists.push(events);
@@ -108,6 +111,7 @@ async fn private_table_stream_ends_when_its_player_is_eliminated(db: &TestDb) {
         seat_player(&mut server, number, chips).await;
     }
 
+    // Play until player 1 has lost their two chips.
     let stream = open_stream(&mut client).await;
     let mut hands = Vec::new();
     while server.table().await.players.iter().any(|seated| seated.seat == 1 && seated.chips > 0) {
@@ -117,6 +121,7 @@ async fn private_table_stream_ends_when_its_player_is_eliminated(db: &TestDb) {
     server.dealer.do_due().await;
     let end = server.table().await;
 
+    // The stream must show none of this.
     seat_player(&mut server, 4, 100).await;
     server.deal().await;
 
@@ -144,6 +149,7 @@ async fn private_table_stream_ends_when_its_player_leaves_while_others_play(db: 
     let hand = server.deal().await;
     let first = finish_hand(&mut server, hand).await;
 
+    // Players 3 and 4 begin a second hand, while player 2 sits out and player 5 arrives.
     for number in [1, 2] {
         server.client.tables.sit_out(sit_out(number)).await.expect("sits out");
     }
@@ -158,6 +164,7 @@ async fn private_table_stream_ends_when_its_player_leaves_while_others_play(db: 
     server.client.tables.leave_seat(leave_seat(1)).await.expect("leaves");
     let end = server.table().await;
 
+    // The stream must show none of this.
     let hands = [first, finish_hand(&mut server, hand).await];
     server.client.tables.add_chips(add_chips(2, 11)).await.expect("chips");
     server.deal().await;
@@ -170,20 +177,22 @@ async fn forged_cursor_reveals_no_hands_outside_the_players_session() {
     let db = TestDb::sqlite();
     let settings = TableSettings { guests: Some(Arc::default()), ..test_dealer::settings().into() };
     let mut club = TestDealer::with_table(&db, settings, 2).await;
-    let place =
+    let cursor_now =
         async |club: &TestDealer| club.watch(&Viewer::Public, None).await.next().await.expect("the table").place;
 
-    let before = place(&club).await;
+    // Player 3 sits down and leaves again between two hands.
+    let before = cursor_now(&club).await;
     club.play_hand().await;
     let player = test_dealer::player(3);
     let chips = test_dealer::chips(500);
     club.dealer.deposit(player.clone(), chips, &test_dealer::context()).await.expect("chips");
     club.change(TableCommand::TakeSeat { seat: None, player: player.clone(), chips }).await.expect("a seat");
-    let table = place(&club).await.table;
+    let table = cursor_now(&club).await.table;
     club.change(TableCommand::LeaveSeat { player, after_hand: false }).await.expect("leaves");
     club.play_hand().await;
 
-    let after = TableCursor { table, ..place(&club).await };
+    // Combine the table's position while they were seated with hands from before and after.
+    let after = TableCursor { table, ..cursor_now(&club).await };
     let without_hand = TableCursor { table, hands: after.hands, ..before };
 
     for cursor in [before, TableCursor { table, ..before }, after, without_hand] {

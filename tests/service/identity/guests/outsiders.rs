@@ -15,6 +15,10 @@ use super::{AuthServer, Host, TABLE_NAME, player_client, private_settings};
 use crate::identity::auth_server::{issue_token, signing_key};
 use crate::identity::roles::api_methods;
 
+const GUEST: i32 = 3;
+const OUTSIDER: i32 = 4;
+const PUBLIC_TABLE: &str = "0198c0de-0000-7000-8000-0000000000dd";
+
 on_both_stores!(private_table_looks_nonexistent_to_outsider: slow, lists_and_exports_hide_private_table_from_outsider);
 
 /// Builds a valid request, using only fields that a player may send.
@@ -92,7 +96,7 @@ async fn revealing_calls(server: &AuthServer, role: Role, number: i32, hand: &st
 
 async fn private_table_looks_nonexistent_to_outsider(db: &TestDb) {
     let server = AuthServer::with_store(db.store().await).await;
-    let mut host = Host::open_table(&server, private_settings(&[3])).await;
+    let mut host = Host::open_table(&server, private_settings(&[GUEST])).await;
     let past = host.deal_hand(1).await;
     host.void_hand(&past).await;
     let open = host.deal_hand(2).await;
@@ -100,7 +104,7 @@ async fn private_table_looks_nonexistent_to_outsider(db: &TestDb) {
     for hand in [&past, &open] {
         for role in [Role::Player, Role::Platform] {
             assert_eq!(
-                revealing_calls(&server, role, 4, &hand.hand_id).await,
+                revealing_calls(&server, role, OUTSIDER, &hand.hand_id).await,
                 "",
                 "{role:?}, hand {}",
                 hand.hand_number
@@ -109,11 +113,11 @@ async fn private_table_looks_nonexistent_to_outsider(db: &TestDb) {
     }
 
     // As a control, the same requests do reveal the table to a guest.
-    let own = "Act GetHand Cut GetCardProofs PledgeCut SetCardKey AddChips GetTable LeaveSeat SitIn SitOut \
+    let as_guest = "Act GetHand Cut GetCardProofs PledgeCut SetCardKey AddChips GetTable LeaveSeat SitIn SitOut \
                TakeSeat WatchHand WatchTable";
-    assert_eq!(revealing_calls(&server, Role::Player, 3, &open.hand_id).await, own);
-    let shown = "Act GetHand GetCardProofs ExportHands GetHandHistory GetEvidence GetTable WatchHand WatchTable";
-    assert_eq!(revealing_calls(&server, Role::Platform, 3, &past.hand_id).await, shown);
+    assert_eq!(revealing_calls(&server, Role::Player, GUEST, &open.hand_id).await, as_guest);
+    let for_guest = "Act GetHand GetCardProofs ExportHands GetHandHistory GetEvidence GetTable WatchHand WatchTable";
+    assert_eq!(revealing_calls(&server, Role::Platform, GUEST, &past.hand_id).await, for_guest);
 
     drop(host);
     server.stop().await;
@@ -122,12 +126,15 @@ async fn private_table_looks_nonexistent_to_outsider(db: &TestDb) {
 async fn lists_and_exports_hide_private_table_from_outsider(db: &TestDb) {
     let server = AuthServer::with_store(db.store().await).await;
     // The outsider's ID (player 4) is a prefix of a guest's ID (player 44).
-    let mut host = Host::open_table(&server, private_settings(&[44, 3])).await;
+    let mut host = Host::open_table(&server, private_settings(&[44, GUEST])).await;
     let hidden = host.deal_hand(1).await;
     host.void_hand(&hidden).await;
 
-    for (number, sitting, expected) in [(1, 0, 1), (3, 0, 1), (3, 1, 1), (4, 0, 0), (4, 1, 0)] {
-        let player_id = if sitting > 0 { player(sitting) } else { String::new() };
+    // Each case has the caller, the seated player to filter by, and the number of listed tables.
+    for (number, seated, expected) in
+        [(1, None, 1), (GUEST, None, 1), (GUEST, Some(1), 1), (OUTSIDER, None, 0), (OUTSIDER, Some(1), 0)]
+    {
+        let player_id = seated.map(player).unwrap_or_default();
         let list = pb::ListTablesRequest { page_size: 1, player_id, include_closed: true, ..Default::default() };
         let own =
             player_client(&server, number).await.tables.list_tables(list.clone()).await.expect("a page").into_inner();
@@ -138,18 +145,18 @@ async fn lists_and_exports_hide_private_table_from_outsider(db: &TestDb) {
     }
 
     // An export skips the hidden hand and continues with the next one.
-    host.0.tables.create_table(create(UNKNOWN_ID, settings(pb::RulesPreset::FullTilt))).await.expect("a table");
+    host.0.tables.create_table(create(PUBLIC_TABLE, settings(pb::RulesPreset::FullTilt))).await.expect("a table");
     for number in [1, 2] {
-        let sit = pb::TakeSeatRequest { table_id: UNKNOWN_ID.to_owned(), ..take_seat(number, 100) };
+        let sit = pb::TakeSeatRequest { table_id: PUBLIC_TABLE.to_owned(), ..take_seat(number, 100) };
         host.0.tables.take_seat(sit).await.expect("a seat");
     }
     let public =
-        host.0.dealer.deal(pb::DealRequest { table_id: UNKNOWN_ID.to_owned(), ..deal(1) }).await.expect("a deal");
+        host.0.dealer.deal(pb::DealRequest { table_id: PUBLIC_TABLE.to_owned(), ..deal(1) }).await.expect("a deal");
     let public = public.into_inner().hand.expect("a hand");
     host.void_hand(&public).await;
 
     let format = pb::ExportFormat::JsonLines.into();
-    let export = pb::ExportHandsRequest { format, as_player: player(4), ..Default::default() };
+    let export = pb::ExportHandsRequest { format, as_player: player(OUTSIDER), ..Default::default() };
     let mut stream = host.0.histories.export_hands(export).await.expect("begun").into_inner();
     let mut text = Vec::new();
     while let Some(part) = stream.message().await.expect("a part") {
@@ -161,8 +168,8 @@ async fn lists_and_exports_hide_private_table_from_outsider(db: &TestDb) {
 
     // If a table's record is damaged, the dealer cannot read its guest list, so the store must hide the table.
     db.tamper("UPDATE table_records SET bytes = hash").await;
-    let page = player_client(&server, 4).await.tables.list_tables(pb::ListTablesRequest::default()).await;
-    assert_eq!(page.expect("a page").into_inner().damaged_table_ids, [UNKNOWN_ID]);
+    let page = player_client(&server, OUTSIDER).await.tables.list_tables(pb::ListTablesRequest::default()).await;
+    assert_eq!(page.expect("a page").into_inner().damaged_table_ids, [PUBLIC_TABLE]);
 
     drop((host, stream));
     server.stop().await;

@@ -30,21 +30,23 @@ async fn check_guest_removal(host_server: &AuthServer, guest_server: &AuthServer
     let own = host.deal_hand(1).await;
     host.void_hand(&own).await;
 
+    // A removed guest can still leave their seat.
     host.set_guests(&[]).await;
     assert_eq!(guest.tables.leave_seat(leave.clone()).await.expect("the seat admits them").into_inner().amount, 100);
     let other = host.deal_hand(2).await;
 
-    for case in 0..5 {
+    // Before each request, the guest's dealer caches a list that still has the guest.
+    for case in ["act", "take a seat", "retry the seat", "retry leaving", "sit in"] {
         host.set_guests(&[3]).await;
         guest.dealer.get_hand(get_hand(&other.hand_id, "")).await.expect("a guest watches");
         host.set_guests(&[]).await;
         let stale = pb::ActRequest { expected_seq: 99, ..act(&other, 3, Action::Fold) };
 
         let (found, expected) = match case {
-            0 => (error_reason(guest.dealer.act(stale).await), "HAND_NOT_FOUND"),
-            1 => (error_reason(guest.tables.take_seat(take_seat(3, 100)).await), "TABLE_NOT_FOUND"),
-            2 => (error_reason(guest.tables.take_seat(sit.clone()).await), "TABLE_NOT_FOUND"),
-            3 => (error_reason(guest.tables.leave_seat(leave.clone()).await), "TABLE_NOT_FOUND"),
+            "act" => (error_reason(guest.dealer.act(stale).await), "HAND_NOT_FOUND"),
+            "take a seat" => (error_reason(guest.tables.take_seat(take_seat(3, 100)).await), "TABLE_NOT_FOUND"),
+            "retry the seat" => (error_reason(guest.tables.take_seat(sit.clone()).await), "TABLE_NOT_FOUND"),
+            "retry leaving" => (error_reason(guest.tables.leave_seat(leave.clone()).await), "TABLE_NOT_FOUND"),
             _ => (error_reason(guest.tables.sit_in(sit_in(3)).await), "TABLE_NOT_FOUND"),
         };
         assert_eq!(found, expected, "case {case}");

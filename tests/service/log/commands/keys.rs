@@ -31,6 +31,7 @@ fn new_log_key_is_private_and_never_overwritten() {
     assert_contains(&again.err, &["already exists"]);
     assert_eq!((again.out, files.read("a")), (String::new(), secret));
 
+    // An invalid name creates no second file.
     for name in ["", "two words", "a+b"] {
         assert_contains(
             &run_expecting(&["tlog", "new-key", &files.path_arg("b"), "--name", name], 2).err,
@@ -78,6 +79,7 @@ fn key_option_errors_never_print_secret_keys() {
     let print = ["config", "print"];
     let checkpoint = ["tlog", "checkpoint", "--connect", "127.0.0.1:1"];
 
+    // Each case has a command, its options, and a part of the error.
     let table: [(&[&str], &[&str], &str); 18] = [
         (&serve, &["--tlog-key-file", &secret], "not the key"),
         (&serve, &["--key-file", &secret], "not the key"),
@@ -104,7 +106,8 @@ fn key_option_errors_never_print_secret_keys() {
         let text = ended.out + &ended.err;
         assert_contains(&text, &[message]);
         for secret in [&secret, &deck_secret] {
-            assert!(!text.contains(&secret[secret.len() - 20..]), "{options:?}: {text}");
+            let end_of_secret = &secret[secret.len() - 20..];
+            assert!(!text.contains(end_of_secret), "{options:?}: {text}");
         }
     }
 
@@ -123,7 +126,10 @@ fn log_key_file_can_be_set_in_config_file() {
 
     let started = run_expecting(&["tlog", "start", "--config", &config], 0);
     assert_contains(&(started.out + &started.err), &["is started", "an empty database was created"]);
+}
 
+#[test]
+fn empty_log_key_variable_counts_as_unset() {
     let mut unset = command(&["config", "print", "--strict"]);
     unset.env("RAZZ_TLOG_KEY_FILE", "");
     assert_contains(&Process::spawn(unset).finish(TIMEOUT).out, &["\n# tlog-key-file =\n"]);
@@ -145,19 +151,22 @@ async fn log_keys_can_be_managed_while_dealers_run() {
     let checkpoint = ["tlog", "checkpoint", "--connect", &address];
     let first = fleet.serve_with(&url, &["--tlog-key-file", &files.path_arg("old")]);
 
+    // Nothing is signed until the log is started.
     add_leaves(&keyless, 3).await;
     wait_for_log_line(&first, "no checkpoint of this key").await;
     assert_contains(&run_expecting(&checkpoint, 2).err, &["not signed", "tlog start"]);
 
+    // After the start, the dealer with the key also signs what the other one writes.
     assert_contains(&start("old", 0).out, &["is started"]);
     assert_contains(&start("old", 0).out, &["already started"]);
     assert_contains(&start("new", 2).err, &["another key"]);
     add_leaves(&keyless, 1).await;
-    wait_until_signed(&keyless, 4).await;
+    wait_until_signed(&keyless, 3 + 1).await;
     let note = run_expecting(&[&checkpoint[..], &["--verifier-key", &old]].concat(), 0).out;
     assert_eq!(note.parse::<Checkpoint>().ok(), latest_checkpoint(&first).await);
     assert_eq!(run_expecting(&[&checkpoint[..], &["--verifier-key", &new]].concat(), 1).out, "");
 
+    // Rotate the key: first sign with both, and then with the new one alone.
     let both =
         fleet.serve_with(&url, &["--tlog-key-file", &format!("{}:{}", files.path_arg("old"), files.path_arg("new"))]);
     stop_dealer(first);
@@ -170,7 +179,7 @@ async fn log_keys_can_be_managed_while_dealers_run() {
     stop_dealer(both);
     let last = fleet.serve_with(&url, &["--tlog-key-file", &files.path_arg("new")]);
     add_leaves(&last, 1).await;
-    wait_until_signed(&keyless, 5).await;
+    wait_until_signed(&keyless, 3 + 1 + 1).await;
     run_expecting(&[&checkpoint[..], &["--verifier-key", &old]].concat(), 1);
     assert_eq!(keyless.log().matches("leaves the log unsigned").count(), 1, "{}", keyless.log());
 }

@@ -71,12 +71,14 @@ async fn sqlite_dealer_publishes_current_and_old_verifier_keys() {
         stop_dealer(serve);
     };
 
+    // A key that has never signed is not published. A rotation keeps the old key.
     start("x.db.tlog-key");
     assert_publishes(&[], &[first]).await;
     stop_dealer(serve_with_keys(&files, &["wrong"]));
     assert_publishes(&["x.db.tlog-key", "second"], &[first, second]).await;
     assert_publishes(&["second"], &[second, first]).await;
 
+    // A new log keeps the keys of the old one.
     assert_contains(&start("third").out, &["Older evidence needs the verifier key"]);
     assert_publishes(&["third"], &[third, first, second]).await;
 

@@ -8,6 +8,10 @@ use support::wait::{TIMEOUT, eventually};
 
 use super::{TestDir, add_leaves, assert_contains, latest_checkpoint, run_expecting, wait_until_signed};
 
+const EXIT_ERROR: i32 = 2;
+const EXIT_OK: i32 = 0;
+const EXIT_ALARM: i32 = 1;
+
 /// A log name with non-ASCII letters from both the Latin-1 range and the 0x80-0x9F range of Windows-1252.
 const LOG_NAME: &str = "café.example/œil/1";
 
@@ -113,10 +117,11 @@ impl AuditedDealer {
 async fn reformatting_a_checkpoint_does_not_change_the_verdict() {
     let dealer = AuditedDealer::with_leaves(2).await;
     let key = dealer.files.read("key");
-    let changed = |from, to| (dealer.notes[1].replacen(from, to, 1), 2);
+    // Each case has a checkpoint and the exit code of its check.
+    let changed = |from, to| (dealer.notes[1].replacen(from, to, 1), EXIT_ERROR);
     let notes = [
-        (dealer.notes[1].clone(), 0),
-        (dealer.forked_checkpoint(1), 1),
+        (dealer.notes[1].clone(), EXIT_OK),
+        (dealer.forked_checkpoint(1), EXIT_ALARM),
         changed("\n1\n", "\n2\n"),
         changed("café", "other.café"),
     ];
@@ -133,7 +138,7 @@ async fn reformatting_a_checkpoint_does_not_change_the_verdict() {
     }
 
     dealer.save_file("1.checkpoint", dealer.notes[1].replace("\n\n—", "\nan unsigned line\n\n-"));
-    dealer.reconcile_and_watch(2);
+    dealer.reconcile_and_watch(EXIT_ERROR);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -153,11 +158,11 @@ async fn forked_checkpoint_is_detected_under_any_file_name() {
     ];
     let mixed = [&dealer.notes[1][..], &dealer.forked_checkpoint(2), &dealer.notes[3]].concat();
     let contents = [
-        (dealer.notes[1].clone(), 0),
-        (dealer.forked_checkpoint(1), 1),
-        (dealer.forked_checkpoint(3), 1),
-        (dealer.forked_checkpoint(4), 1),
-        (mixed, 1),
+        (dealer.notes[1].clone(), EXIT_OK),
+        (dealer.forked_checkpoint(1), EXIT_ALARM),
+        (dealer.forked_checkpoint(3), EXIT_ALARM),
+        (dealer.forked_checkpoint(4), EXIT_ALARM),
+        (mixed, EXIT_ALARM),
     ];
 
     for name in names {
@@ -167,7 +172,8 @@ async fn forked_checkpoint_is_detected_under_any_file_name() {
             dealer.save_file(name, content);
 
             let [_, watched] = dealer.reconcile_and_watch(*code);
-            assert_eq!((watched.err.contains(name), watched.out.is_empty()), (*code == 1, *code == 1));
+            let is_alarm = *code == EXIT_ALARM;
+            assert_eq!((watched.err.contains(name), watched.out.is_empty()), (is_alarm, is_alarm));
             assert_eq!(&dealer.files.read(&format!("out/{name}")), content);
             dealer.remove_saved_files();
         }
@@ -177,11 +183,12 @@ async fn forked_checkpoint_is_detected_under_any_file_name() {
 #[tokio::test(flavor = "multi_thread")]
 async fn each_skipped_checkpoint_file_is_reported() {
     let dealer = AuditedDealer::with_leaves(1).await;
-    dealer.watch_once(0);
-    assert!(dealer.reconcile_and_watch(0).iter().all(|ended| !ended.err.contains("skipped")));
+    dealer.watch_once(EXIT_OK);
+    assert!(dealer.reconcile_and_watch(EXIT_OK).iter().all(|ended| !ended.err.contains("skipped")));
 
     let checkpoint_of =
         |name| Checkpoint::sign(Head::default(), &[Signer::new(name, &[1; 32]).expect("a key")]).expect("a note");
+    // Each case has a file's name and content, and the message about it.
     let table = [
         ("notes\u{1b}.txt", "Call Bob.".to_owned(), ".txt is skipped: expected a checkpoint"),
         ("._1.checkpoint", "\0\u{5}".to_owned(), "._1.checkpoint is skipped: expected a checkpoint"),
@@ -190,19 +197,20 @@ async fn each_skipped_checkpoint_file_is_reported() {
         ("unknown", checkpoint_of(LOG_NAME), "unknown is skipped: it is not signed with this key"),
         ("old/0.checkpoint", checkpoint_of("old"), "old/0.checkpoint is skipped: it is "),
         ("both", checkpoint_of(LOG_NAME) + &dealer.notes[1], "a part of file "),
-        ("large", "a".repeat(5 << 20), "large is skipped: the file is too large"),
+        ("large", "a".repeat(5 * 1024 * 1024), "large is skipped: the file is too large"),
     ];
     for (name, content, _) in &table {
         dealer.save_file(name, content);
     }
     std::os::unix::fs::symlink(".", dealer.files.path("out/circle")).expect("a link");
 
-    let both = dealer.reconcile_and_watch(0);
+    let outputs = dealer.reconcile_and_watch(EXIT_OK);
 
-    let summary: serde_json::Value = both[0].out.parse().expect("one object");
-    assert_contains(&summary["not_checked"].to_string(), &table.each_ref().map(|row| row.2));
-    for ended in both {
-        assert_contains(&ended.err, &table.each_ref().map(|row| row.2));
+    let messages = table.each_ref().map(|(_, _, message)| *message);
+    let summary: serde_json::Value = outputs[0].out.parse().expect("one object");
+    assert_contains(&summary["not_checked"].to_string(), &messages);
+    for ended in outputs {
+        assert_contains(&ended.err, &messages);
         assert_contains(&ended.err, &["circle is skipped: it is a link to a folder"]);
         assert!(!ended.err.contains('\u{1b}'));
     }
@@ -216,6 +224,7 @@ async fn running_log_watcher_reads_each_new_file_once() {
     let address = dealer.serve.addr().to_string();
     let watcher = Process::spawn(command(&["tlog", "watch", "--out", &out, "--connect", &address, "--interval", "1"]));
 
+    // The watcher sees `notes.txt` in several polls, and then a forked checkpoint arrives.
     for size in 1..=2 {
         eventually("a poll", async || dealer.files.path(&format!("out/{size:020}.checkpoint")).exists()).await;
         add_leaves(&dealer.serve, 1).await;
@@ -225,7 +234,8 @@ async fn running_log_watcher_reads_each_new_file_once() {
     fs::rename(dealer.files.path("mail"), dealer.files.path("out/mail")).expect("moved");
 
     let ended = watcher.finish(TIMEOUT);
-    assert_eq!((ended.code, ended.err.matches("is skipped").count()), (Some(1), 1), "{}", ended.err);
+    assert_eq!(ended.code, Some(EXIT_ALARM), "{}", ended.err);
+    assert_eq!(ended.err.matches("is skipped").count(), 1, "{}", ended.err);
     assert_eq!(dealer.files.read(&format!("out/alarms/{:020}-fork/kept.note", 1)), dealer.forked_checkpoint(1));
 }
 
@@ -234,22 +244,23 @@ async fn running_log_watcher_reads_each_new_file_once() {
 async fn log_watcher_detects_fork_in_an_already_compared_checkpoint() {
     let dealer = AuditedDealer::with_leaves(10).await;
     dealer.save_file("all", dealer.notes.concat());
-    dealer.watch_once(0);
-    assert_eq!(dealer.files.read("out/.compared").lines().count(), 11);
-    assert_eq!(dealer.watch_once(0).err, "");
+    dealer.watch_once(EXIT_OK);
+    assert_eq!(dealer.files.read("out/.compared").lines().count(), dealer.notes.len());
+    assert_eq!(dealer.watch_once(EXIT_OK).err, "");
 
     dealer.save_file("theirs", dealer.forked_checkpoint(5));
-    dealer.watch_once(1);
+    dealer.watch_once(EXIT_ALARM);
 
     // The fork must also be found if the other watcher's `.compared` list was copied with its checkpoint.
     dealer.save_file(".compared", format!("5:{}\n", TreeHash([7; 32])));
-    dealer.watch_once(1);
+    dealer.watch_once(EXIT_ALARM);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
 async fn reconcile_checks_a_new_checkpoint_among_many_old_ones() {
     let dealer = AuditedDealer::with_leaves(8).await;
+    // Each old checkpoint gets 100 signatures, which is the most that it may have.
     for (size, note) in dealer.notes.iter().enumerate() {
         let signature = note.split_once("\n\n").expect("a note").1;
         dealer.save_file(&format!("{size:020}.checkpoint"), note.clone() + &signature.repeat(99));
@@ -257,7 +268,7 @@ async fn reconcile_checks_a_new_checkpoint_among_many_old_ones() {
 
     for size in 1..=8 {
         dealer.save_file("theirs", dealer.forked_checkpoint(size));
-        dealer.run_check(&["reconcile", "--checkpoint"], 1);
+        dealer.run_check(&["reconcile", "--checkpoint"], EXIT_ALARM);
     }
 }
 
@@ -269,14 +280,14 @@ async fn commented_out_or_ambiguous_verifier_keys_are_not_trusted() {
     let other = dealer.files.new_key("other", LOG_NAME);
 
     let table = [
-        (format!("{other} {key}"), 0),
-        (format!("\"{other}\",\"{key}\""), 0),
-        (format!("# Our keys\n{other} # new\n{key}"), 0),
-        (format!("Verifier key: {key}."), 0),
-        (format!("{other}\n# {key}"), 1),
-        (format!("{other}\n#{key}"), 1),
-        (format!("Use {other}\nStolen:\n{key}"), 2),
-        (format!("{key}\n{}", &other[..50]), 2),
+        (format!("{other} {key}"), EXIT_OK),
+        (format!("\"{other}\",\"{key}\""), EXIT_OK),
+        (format!("# Our keys\n{other} # new\n{key}"), EXIT_OK),
+        (format!("Verifier key: {key}."), EXIT_OK),
+        (format!("{other}\n# {key}"), EXIT_ALARM),
+        (format!("{other}\n#{key}"), EXIT_ALARM),
+        (format!("Use {other}\nStolen:\n{key}"), EXIT_ERROR),
+        (format!("{key}\n{}", &other[..50]), EXIT_ERROR),
     ];
 
     let address = dealer.serve.addr().to_string();

@@ -38,6 +38,7 @@ async fn new_database_has_a_signed_checkpoint_from_the_start() {
     assert_contains(&serve.log(), &[&key.to_string()]);
     assert!(!other.read(PUBLIC_KEYS_FILE).contains(key.name()), "each house has its own name");
 
+    // The stored checkpoint covers all leaves after a shutdown. Its second line is its size.
     add_leaves(&serve, 3).await;
     assert!(!serve.log().contains("ERROR") && !files.path(PERMIT_FILE).exists(), "{}", serve.log());
     stop_dealer(serve);
@@ -52,15 +53,19 @@ async fn new_database_has_a_signed_checkpoint_from_the_start() {
 #[ignore = "needs an optimised build: tests/run"]
 async fn serve_starts_signed_log_only_with_a_key_that_has_never_signed() {
     type Change = fn(&TestDir);
+    let crash_before_key: Change = |files| {
+        files.copy(PUBLIC_KEYS_FILE, PERMIT_FILE);
+        files.remove(KEY_FILE);
+    };
+    let crash_after_key: Change = |files| {
+        files.copy(PUBLIC_KEYS_FILE, PERMIT_FILE);
+        files.remove(PUBLIC_KEYS_FILE);
+    };
     // Each case sets up the files next to a database that has no checkpoint, and says whether `serve` starts the log.
     let table: [(&str, Change, bool); 6] = [
         ("no key", |files| files.remove(KEY_FILE), true),
-        ("a crash before the key", |files| (files.copy(PUBLIC_KEYS_FILE, PERMIT_FILE), files.remove(KEY_FILE)).1, true),
-        (
-            "a crash after the key",
-            |files| (files.copy(PUBLIC_KEYS_FILE, PERMIT_FILE), files.remove(PUBLIC_KEYS_FILE)).1,
-            true,
-        ),
+        ("a crash before the key", crash_before_key, true),
+        ("a crash after the key", crash_after_key, true),
         ("a key that has signed", |_| {}, false),
         ("that key alone", |files| files.remove(PUBLIC_KEYS_FILE), false),
         (
@@ -84,7 +89,8 @@ async fn serve_starts_signed_log_only_with_a_key_that_has_never_signed() {
         add_leaves(&serve, 1).await;
 
         if starts {
-            wait_until_signed(&serve, 3).await;
+            // The database had two leaves.
+            wait_until_signed(&serve, 2 + 1).await;
             assert!(!files.path(PERMIT_FILE).exists(), "{what}");
         } else {
             wait_for_log_line(&serve, "the checkpoint was erased").await;
@@ -103,17 +109,18 @@ async fn play_continues_with_damaged_or_missing_log_key() {
     files.copy(KEY_FILE, "backup");
     fs::write(files.path(KEY_FILE), "PRIVATE+KEY+cut").expect("written");
 
-    for message in ["restore the key file", "is missing. Restore the file"] {
+    for (has_key_file, message) in [(true, "restore the key file"), (false, "is missing. Restore the file")] {
         let serve = files.serve();
         assert_contains(&serve.log(), &["does not sign the log", message]);
         add_leaves(&serve, 1).await;
         stop_dealer(serve);
         // `serve` must not create a new key to replace the missing one.
-        assert_eq!(fs::remove_file(files.path(KEY_FILE)).is_ok(), message.starts_with("restore"));
+        assert_eq!(fs::remove_file(files.path(KEY_FILE)).is_ok(), has_key_file);
     }
 
+    // The restored key signs the two original leaves and the two that were added since.
     files.copy("backup", KEY_FILE);
-    wait_until_signed(&files.serve(), 4).await;
+    wait_until_signed(&files.serve(), 2 + 2).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -4,6 +4,9 @@ use razz_dealer::evidence::tree::consistency_ranges;
 use razz_dealer::evidence::{Checkpoint, Frontier, Head, Signer};
 use razz_dealer::tlog::watcher::{CheckpointResponse, Verdict, verify_checkpoint_response};
 
+/// The size of the saved checkpoint "abc".
+const SAVED_SIZE: u64 = 3;
+
 /// Returns the head of a tree with one leaf for each letter.
 fn tree_head(letters: &str) -> Head {
     let mut tree = Frontier::default();
@@ -34,11 +37,11 @@ fn log_watcher_accepts_only_signed_consistent_checkpoints() {
 
     let signed_by = |letters, keys: &[&Signer]| CheckpointResponse::Signed {
         note: signed_note(letters, keys),
-        proof: consistency_proof(letters, 3),
+        proof: consistency_proof(letters, SAVED_SIZE),
     };
     let with_proof = |proof| CheckpointResponse::Signed { note: signed_note("abcde", &[&own]), proof };
-    let with_note = |note| CheckpointResponse::Signed { note, proof: consistency_proof("abcde", 3) };
-    let cut = consistency_proof("abcde", 3).into_iter().map(|hash| hash[1..].to_vec()).collect();
+    let with_note = |note| CheckpointResponse::Signed { note, proof: consistency_proof("abcde", SAVED_SIZE) };
+    let cut = consistency_proof("abcde", SAVED_SIZE).into_iter().map(|hash| hash[1..].to_vec()).collect();
 
     // Each row lists the leaves of the saved checkpoint, the dealer's response, the expected verdict, and whether the
     // watcher waits before it raises an alarm.

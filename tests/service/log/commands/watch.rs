@@ -41,11 +41,13 @@ async fn log_watcher_tolerates_outage_and_temporarily_older_checkpoint() {
     watch.stderr(File::create(files.path("err")).expect("a file"));
     let watcher = Process::spawn(watch);
 
+    // The watcher saves the checkpoint and the key, and locks its folder.
     eventually("the first checkpoint", async || files.path(&checkpoint_file(2)).exists()).await;
     assert_eq!(files.read(&checkpoint_file(2)).parse::<Checkpoint>().ok(), latest_checkpoint(&serve).await);
     assert_eq!(files.read("out/verifier-key"), files.read("x.db.tlog-key.pub"));
     assert_contains(&watch_once(&files, &serve, &[], 3).err, &["another watcher"]);
 
+    // The dealer is down, comes back with an older database, and then with the current one.
     stop_dealer(serve);
     eventually("the outage", async || files.read("err").contains("Trying again")).await;
 
@@ -74,6 +76,7 @@ async fn log_watcher_tolerates_outage_and_temporarily_older_checkpoint() {
     let again = watch_once(&files, &serve, &[], 0);
     assert_eq!((again.out.contains("unchanged, with 3 entries"), again.err.as_str()), (true, ""));
 
+    // With `--once`, an outage is an error.
     stop_dealer(serve);
     run_expecting(&[&args[..], &["--once"]].concat(), 3);
 }
@@ -86,6 +89,7 @@ async fn log_watcher_raises_an_alarm_after_a_restore() {
     files.copy("x.db", "backup.db");
     let serve = serve_with_leaves(&files, 2, 3).await;
 
+    // The watcher saves the checkpoint of three leaves only with the right key.
     let wrong = files.new_key("wrong", latest_checkpoint(&serve).await.expect("a checkpoint").origin());
     assert_contains(&watch_once(&files, &serve, &["--verifier-key", &wrong], 1).err, &["ALARM", "bad signature"]);
     assert!(!files.path("out/verifier-key").exists() && !files.path(&checkpoint_file(3)).exists());
@@ -94,6 +98,7 @@ async fn log_watcher_raises_an_alarm_after_a_restore() {
     assert!(!right.err.contains("WARNING") && right.err.contains("alarms from earlier runs"), "{}", right.err);
     stop_dealer(serve);
 
+    // The restored log has one leaf. It is first too short, and then grows differently.
     files.copy("backup.db", "x.db");
     let serve = files.serve();
     let assert_alarm = async |serve: &ServeProcess, kind: &str, message: &str| {
@@ -107,9 +112,9 @@ async fn log_watcher_raises_an_alarm_after_a_restore() {
     assert_alarm(&serve, "shrunk", "the log has shrunk").await;
 
     add_leaves(&serve, 3).await;
-    wait_until_signed(&serve, 4).await;
+    wait_until_signed(&serve, 1 + 3).await;
     assert_alarm(&serve, "fork", "the log has forked").await;
-    assert!(!files.path(&checkpoint_file(4)).exists());
+    assert!(!files.path(&checkpoint_file(1 + 3)).exists());
     stop_dealer(serve);
 
     // Follow the manual's steps for starting a new log after a restore.
@@ -133,6 +138,7 @@ async fn damaged_saved_checkpoint_causes_error_instead_of_alarm() {
     let serve = serve_with_leaves(&files, 1, 1).await;
     watch_once(&files, &serve, &[], 0);
 
+    // Reformatting is not damage.
     let note = files.read(&checkpoint_file(1));
     fs::write(files.path(&checkpoint_file(1)), format!("\u{feff}{}\r\n", note.replace('\n', " \r\n")))
         .expect("as by mail");
@@ -168,6 +174,8 @@ async fn old_checkpoints_are_pruned_to_one_per_hour() {
         watch_once(&files, &serve, &[], 0);
     }
 
+    // Each of the four runs looks at the one checkpoint that has just left the newest 100, which gives 4 to 7.
+    // Only 6 is at least an hour younger than the last one that was kept.
     let deleted: Vec<u64> = (0..108).filter(|size| !files.path(&checkpoint_file(*size)).exists()).collect();
     assert_eq!(deleted, [4, 5, 7]);
 }

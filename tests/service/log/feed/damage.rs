@@ -26,6 +26,7 @@ const HAND_CONDITION: &str = "hand = (SELECT hand FROM hands WHERE number = HAND
 /// An SQL statement, and the stream, number and reason of the entry that it makes unreadable, if any.
 type Damage = (&'static str, Option<(&'static str, i32, Reason)>);
 
+/// `OF_1` to `OF_5` stand for [`HAND_CONDITION`] with that hand number.
 #[rustfmt::skip]
 const DAMAGE: [Damage; 10] = [
     ("DELETE FROM wallet_records WHERE player = 'player-1' AND seq = 1", Some(("player-1", 1, Reason::Missing))),
@@ -61,9 +62,11 @@ async fn damaged_record_affects_only_its_own_feed_entry(db: &TestDb) {
     server.stop().await;
 
     let damage = if matches!(db, TestDb::Sqlite(_)) { &DAMAGE[..] } else { &DAMAGE[..DAMAGE.len() - 1] };
-    let sql = damage.iter().map(|(sql, _)| *sql).collect::<Vec<_>>().join("; ");
-    let of_hand = |number: u8| HAND_CONDITION.replace("HAND", &number.to_string());
-    tamper(db, &(1..=5).fold(sql, |sql, number| sql.replace(&format!("OF_{number}"), &of_hand(number)))).await;
+    let mut sql = damage.iter().map(|(sql, _)| *sql).collect::<Vec<_>>().join("; ");
+    for number in 1..=5 {
+        sql = sql.replace(&format!("OF_{number}"), &HAND_CONDITION.replace("HAND", &number.to_string()));
+    }
+    tamper(db, &sql).await;
 
     let server = TestServer::with_store(db.store().await).await;
     let entries = all_entries(&server).await;
@@ -73,6 +76,7 @@ async fn damaged_record_affects_only_its_own_feed_entry(db: &TestDb) {
     found.sort_unstable();
     expected.sort_unstable();
     assert_eq!((found, entries.len()), (expected, intact.len()));
+    // Everything else about each entry is unchanged.
     for (entry, intact) in entries.iter().zip(intact) {
         let kind = if unreadable_details(entry).is_some() { entry.kind.clone() } else { intact.kind };
         assert_eq!(*entry, pb::LogEntry { kind, ..intact });
@@ -85,7 +89,8 @@ async fn feed_does_not_mistake_a_tampered_record_for_a_newer_format(db: &TestDb)
 
     let newer = pb::record::WalletRecord { format: 99, ..Default::default() }.encode_to_vec();
     let mut sql = Vec::new();
-    let mut leaves = vec![b"W\x01x".to_vec()];
+    let truncated_leaf = b"W\x01x".to_vec();
+    let mut leaves = vec![truncated_leaf];
     leaves.extend(unknown_leaves(1));
     // Replace the record of each deposit, and append a second leaf that matches the new bytes.
     for (number, bytes) in [(1, &b"no record"[..]), (2, &newer)] {
@@ -103,10 +108,18 @@ async fn feed_does_not_mistake_a_tampered_record_for_a_newer_format(db: &TestDb)
     let server = TestServer::with_store(db.store().await).await;
     let (entries, end) = FeedReader::open(&server.client, "").await.expect("a stream").read_to_end().await;
 
-    let changed = |player| Some((player, 1, Reason::Changed));
-    let invalid = [Some(("", 0, Reason::Invalid)), None, Some(("player-1", 1, Reason::Invalid))];
+    let expected = [
+        // The deposits no longer match their original leaves.
+        Some(("player-1", 1, Reason::Changed)),
+        Some(("player-2", 1, Reason::Changed)),
+        // The truncated leaf, the leaf of an unknown kind, and the leaf of "no record" follow.
+        Some(("", 0, Reason::Invalid)),
+        None,
+        Some(("player-1", 1, Reason::Invalid)),
+    ];
     let found: Vec<_> = entries.iter().map(unreadable_details).collect();
-    assert_eq!(found, [&[changed("player-1"), changed("player-2")], &invalid[..]].concat());
+    assert_eq!(found, expected);
+    // Only the newer record that matches its leaf ends the stream.
     assert_eq!((end.code(), reason(&end).as_str()), (tonic::Code::Unavailable, "RECORD_TOO_NEW"));
     server.stop().await;
 }
@@ -136,6 +149,7 @@ async fn wallet_entries_include_their_currency(db: &TestDb) {
     };
     assert_eq!((&lost.player_id, &lost.currency, lost.number), (&owner, &currency, 1));
     assert_eq!((&intact.player_id, &intact.currency, intact.reference.as_str()), (&owner, &currency, "hand 7"));
+    // The leaf's second byte is the length of the wallet key: 0x69 is 64 + 1 + 40.
     assert!(entries[1].leaf.starts_with(format!("W\x69{owner} {currency}").as_bytes()));
     server.stop().await;
 }

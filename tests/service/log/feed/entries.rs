@@ -161,6 +161,7 @@ async fn feed_delivers_each_entry_once_and_resumes_anywhere(db: &TestDb) {
     ]);
     assert!(changes.iter().all(|change| change.seat == 0 || change.player_id == player(change.seat)));
 
+    // Resume after the padding, and after each later entry but the last.
     for (at, entry) in entries.iter().enumerate().take(entries.len() - 1).skip(PADDING - 1) {
         let mut resumed = FeedReader::open(&server.client, &entry.resume_token).await.expect("a stream");
         assert_eq!(resumed.read_until(size).await, entries[at + 1..], "after entry {at}");
@@ -209,11 +210,13 @@ async fn feed_reader_can_switch_dealers_at_any_entry() {
     play_raked_hands(&mut dealers[0], 4).await;
     let mut entries = all_entries(&dealers[1]).await;
 
+    // The turns cover each combination of reading and writing dealer twice.
     for turn in 0..8 {
+        let (reading, writing) = (turn % 2, turn / 2 % 2);
         let token = entries.last().expect("an entry").resume_token.clone();
-        let mut reader = FeedReader::open(&dealers[turn % 2].client, &token).await.expect("a valid token");
-        dealers[turn / 2 % 2].deposit(1, 5).await;
-        entries.extend(reader.read_until(log_size(&dealers[turn % 2]).await).await);
+        let mut reader = FeedReader::open(&dealers[reading].client, &token).await.expect("a valid token");
+        dealers[writing].deposit(1, 5).await;
+        entries.extend(reader.read_until(log_size(&dealers[reading]).await).await);
     }
 
     for dealer in &dealers {
@@ -240,6 +243,7 @@ async fn feed_shows_deck_opening_details_only_to_auditors() {
         FeedReader::open(&client, "").await.expect("a stream").read_until(size).await
     };
 
+    // An auditor sees both openings. `take` leaves the quiet one's entry empty, as the other roles must see it.
     let mut expected = read(Role::Auditor).await;
     let [.., open, quiet] = &mut expected[..] else { panic!("too few entries") };
     let (Some(Kind::TableChange(open)), Some(Kind::TableChange(hidden))) = (&mut open.kind, quiet.kind.take()) else {
@@ -251,6 +255,7 @@ async fn feed_shows_deck_opening_details_only_to_auditors() {
         assert_eq!((&*change.opened_by, &*change.reason), ("board", "a complaint"));
     }
 
+    // They get the public opening without its details.
     (open.opened_by, open.reason, open.request_id, open.actor) = Default::default();
     assert_eq!(read(Role::Operator).await, expected);
     assert_eq!(read(Role::Platform).await, without_actors(expected));

@@ -11,6 +11,9 @@ use support::test_server::TestServer;
 use super::{FeedReader, all_entries, append_leaves_sql, blob_literal, log_size, tamper, unknown_leaves};
 use crate::log::signed_db::SignedDb;
 
+/// A tile has 256 leaves.
+const LEAVES_OVER_ONE_TILE: u16 = 260;
+
 support::on_both_stores!(
     malformed_or_unknown_resume_tokens_are_rejected,
     after_restore_feed_rejects_resume_tokens_of_lost_entries,
@@ -57,6 +60,7 @@ async fn malformed_or_unknown_resume_tokens_are_rejected(db: &TestDb) {
 
     let malformed = "is not from WatchLog";
     let unknown = "Resume with an older token";
+    // A token has a version in byte 0, the size of the log in bytes 1 to 8, and the root in bytes 9 to 40.
     for (token, advice) in [
         ("2".to_owned(), malformed),
         (format!("{token} "), malformed),
@@ -143,10 +147,10 @@ async fn fork_ends_open_feed_stream() {
 /// Advancing the log never rereads a full tile, so only the feed's reader can detect the changed leaf.
 async fn feed_never_sends_tampered_leaf(db: &TestDb) {
     db.store().await.close().await;
-    let leaves = unknown_leaves(260);
+    let leaves = unknown_leaves(LEAVES_OVER_ONE_TILE.into());
     tamper(db, &append_leaves_sql(db, &leaves)).await;
     let server = TestServer::with_store(db.store().await).await;
-    assert_eq!(log_size(&server).await, 260);
+    assert_eq!(log_size(&server).await, i64::from(LEAVES_OVER_ONE_TILE));
     server.stop().await;
 
     tamper(db, &format!("UPDATE tlog_leaves SET leaf = {} WHERE n = 2", blob_literal(db, &leaves[0]))).await;

@@ -10,6 +10,10 @@ use support::wait::WithTimeout;
 
 use super::{FeedReader, all_entries, append_leaves_sql, log_size, play_raked_hands, tamper, unknown_leaves};
 
+const LEAVES_FOR_SEVERAL_PAGES: u64 = 300;
+const SMALL_WINDOW_BYTES: u32 = 100;
+const STALLED_READERS: usize = 8;
+
 support::on_both_stores!(
     feed_opened_with_from_now_skips_existing_entries,
     stalled_feed_readers_do_not_block_play_or_reads
@@ -53,13 +57,13 @@ async fn idle_feed_sends_heartbeats_and_closes_on_shutdown() {
 /// Opens more streams than there are read permits, and stalls each one while it still has pages to read.
 async fn stalled_feed_readers_do_not_block_play_or_reads(db: &TestDb) {
     db.store().await.close().await;
-    tamper(db, &append_leaves_sql(db, &unknown_leaves(300))).await;
+    tamper(db, &append_leaves_sql(db, &unknown_leaves(LEAVES_FOR_SEVERAL_PAGES))).await;
     let mut server = TestServer::with_store(db.store().await).await;
     log_size(&server).await;
 
-    let mut raw = RawClient::connect(server.address(), 100).await;
+    let mut raw = RawClient::connect(server.address(), SMALL_WINDOW_BYTES).await;
     let mut stalled = Vec::new();
-    for _ in 0..8 {
+    for _ in 0..STALLED_READERS {
         let mut call = raw.start_call("razz.dealer.v1.LogService/WatchLog", &[]).await.expect("a call");
         call.request.send_data(grpc_frame(&pb::WatchLogRequest::default()), true).expect("sent");
         let mut body = call.response.with_timeout("an answer").await.expect("an answer").into_body();

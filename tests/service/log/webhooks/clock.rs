@@ -22,6 +22,7 @@ type Case = (&'static str, fn(u64) -> bool);
 
 const CASES: [Case; 7] = [
     ("not_before = NOW + 3 * MINUTE", |_| true),
+    // The corrected times keep their distance, so the lag is about 10 minutes here, and starts from zero below.
     ("failures = 1, not_before = NOW + 60 * MINUTE, behind_since = NOW + 50 * MINUTE", |lag| (590..900).contains(&lag)),
     ("failures = 1, not_before = NOW + 5 * MINUTE, behind_since = NOW + 5 * MINUTE", |lag| (1..200).contains(&lag)),
     ("failures = 1, not_before = NEVER, behind_since = NEVER", |_| true),
@@ -67,15 +68,18 @@ async fn webhook_backoff_and_lag_are_unaffected_by_clock_jump() {
         tamper(&db, &sql).await;
     };
 
+    // The receiver asks for a pause of ten minutes.
     add_entries(&serve, 1).await;
     let first = receiver.reply_with("503 Later\r\nretry-after: 600\r\ncontent-length: 0").await;
     wait_for_metric(&serve, LAG_METRIC, |lag| lag >= 3).await;
 
+    // The lag keeps counting seconds after the clock is set back by an hour.
     set_back(60).await;
     eventually("a correction", async || serve.log().contains("clock has jumped")).await;
     wait_for_metric(&serve, LAG_METRIC, |lag| lag >= 6).await;
     assert!(receiver.is_idle(), "Retry-After still holds");
 
+    // Setting the clock forward again ends the pause, but adds no hour to the lag.
     set_back(-60).await;
     let (_, reply) = receiver.next_post().await;
     wait_for_metric(&serve, LAG_METRIC, |lag| (6..600).contains(&lag)).await;

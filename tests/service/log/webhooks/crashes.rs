@@ -11,6 +11,8 @@ use support::wait::WithTimeout;
 use super::receiver::{OK, Receiver};
 use super::{add_entries, webhook_secret};
 
+const ENTRIES_PER_ROUND: usize = 5;
+
 support::on_both_stores! {
     webhook_delivers_entries_in_order_despite_failures:
         ["needs openssl and Python: tests/run", "needs Postgres, openssl and Python: tests/run"],
@@ -53,8 +55,8 @@ async fn webhook_delivers_entries_in_order_despite_failures(db: &TestDb) {
 
     while !outcomes.is_empty() || booked.len() < total {
         if !outcomes.is_empty() {
-            add_entries(&dealers[paths[outcomes.len() % paths.len()]], 5).await;
-            total += 5;
+            add_entries(&dealers[paths[outcomes.len() % paths.len()]], ENTRIES_PER_ROUND).await;
+            total += ENTRIES_PER_ROUND;
         }
 
         let (post, reply) = receiver.next_post().await;
@@ -66,12 +68,11 @@ async fn webhook_delivers_entries_in_order_despite_failures(db: &TestDb) {
             None => assert!(is_next, "a new id has exactly the next entries"),
         }
 
-        if is_next
-            && matches!(
-                outcome,
-                PostOutcome::Accepted | PostOutcome::KilledBeforeResponse | PostOutcome::KilledAfterResponse
-            )
-        {
+        let is_booked = matches!(
+            outcome,
+            PostOutcome::Accepted | PostOutcome::KilledBeforeResponse | PostOutcome::KilledAfterResponse
+        );
+        if is_next && is_booked {
             booked.extend(entries);
         }
         match outcome {

@@ -87,6 +87,7 @@ async fn damaged_column_affects_only_its_own_entry(db: &TestDb) {
     let mut server = TestServer::with_store(db.store().await).await;
     let assignments = damaging_assignments(db);
     play_raked_hands(&mut server, 0).await;
+    // Each round adds one hand, two table records and two wallet records. The last round stays intact.
     for _ in 0..=assignments.len() {
         let hand = server.deal().await;
         server.play_out(hand).await;
@@ -121,7 +122,7 @@ async fn damaged_column_affects_only_its_own_entry(db: &TestDb) {
             expected.push(entry.index);
         }
     }
-    assert_eq!(sql.len(), 3 * assignments.len());
+    assert_eq!(sql.len(), 3 * assignments.len(), "each assignment damages a hand, a table and a wallet");
 
     drop_constraints(db).await;
     tamper(db, &sql.concat()).await;
@@ -140,6 +141,7 @@ async fn out_of_range_timestamp_makes_entry_unreadable(db: &TestDb) {
     let mut hands = Vec::new();
     for entry in all_entries(&server).await {
         match Leaf::decode(&entry.leaf).expect("a leaf").subject {
+            // Hand 1 begins too late, and hand 2 ends too early. Hand 3 stays intact.
             Subject::Hand { hand, number: number @ 1..=2, .. } => {
                 let stored = server.store.hand(hand).await.expect("a hand").records;
                 let mut records: Vec<_> = stored.into_iter().map(|record| record.bytes).collect();
@@ -158,6 +160,7 @@ async fn out_of_range_timestamp_makes_entry_unreadable(db: &TestDb) {
                 leaves.push(forger::encode_leaf(hand, &records));
                 hands.push(hand.to_string());
             }
+            // The table is created too early.
             subject @ Subject::Table { table, seq: Seq(1) } => {
                 let found =
                     server.store.log().expect("a log").load_subject_records(std::slice::from_ref(&subject)).await;
@@ -182,7 +185,27 @@ async fn out_of_range_timestamp_makes_entry_unreadable(db: &TestDb) {
     }
     server.stop().await;
 
-    assert_eq!(unreadable_indexes(db).await.len(), 6);
+    let (forged_hands, forged_table_records) = (2, 1);
+    assert_eq!(unreadable_indexes(db).await.len(), 2 * (forged_hands + forged_table_records));
+}
+
+/// Lists the first `count` transfers that match `request`, one page at a time. Returns the `seq` of each and whether it
+/// has a time, in the order of `seq`.
+async fn list_transfer_times(
+    server: &mut TestServer,
+    request: &pb::ListTransfersRequest,
+    count: usize,
+) -> Vec<(i32, bool)> {
+    let mut request = pb::ListTransfersRequest { page_size: 1, ..request.clone() };
+    let mut found = Vec::new();
+    for _ in 0..count {
+        let page = server.client.wallets.list_transfers(request.clone()).await.expect("a page").into_inner();
+        found.extend(page.transfers.iter().map(|transfer| (transfer.seq, transfer.time.is_some())));
+        request.page_token = page.next_page_token;
+    }
+
+    found.sort_unstable();
+    found
 }
 
 /// Asserts that `GetEvidence` can replay the hand. The log has no key, so the call must then fail at the inclusion
@@ -193,34 +216,33 @@ async fn assert_hand_replays(server: &mut TestServer, hand: &str) {
 }
 
 async fn lists_and_evidence_tolerate_damaged_stored_time(db: &TestDb) {
+    // Player 1 has three transfers. Only the last one keeps its stored time.
+    let (first_deposit, buy_in, last_deposit) = (1, 2, 3);
+    let expected = [(first_deposit, false), (buy_in, false), (last_deposit, true)];
+
+    // One hand has ended, and one is open.
     let mut server = TestServer::with_store(db.store().await).await;
     play_raked_hands(&mut server, 1).await;
     server.deposit(1, 5).await;
-    let ended = server.latest_hand().await.hand_id;
+    let ended_hand = server.latest_hand().await.hand_id;
     server.deal().await;
     server.stop().await;
 
     for time in bad_times(db) {
-        let sql = format!(
-            "UPDATE hand_records SET stored_at = {time}; UPDATE wallet_records SET stored_at = {time} WHERE seq < 3"
-        );
-        tamper(db, &sql).await;
+        let damage_hands = format!("UPDATE hand_records SET stored_at = {time}");
+        let damage_transfers = format!("UPDATE wallet_records SET stored_at = {time} WHERE seq < {last_deposit}");
+        tamper(db, &format!("{damage_hands}; {damage_transfers}")).await;
         let mut server = TestServer::with_store(db.store().await).await;
 
-        assert_hand_replays(&mut server, &ended).await;
-        assert_eq!(server.store.open_hands(None, 9).await.expect(time).len(), 1);
+        assert_hand_replays(&mut server, &ended_hand).await;
+        let page_size = 9;
+        assert_eq!(server.store.open_hands(None, page_size).await.expect(time).len(), 1);
 
         for (all_currencies, oldest_first) in [(false, false), (true, false), (true, true)] {
-            let usual = pb::ListTransfersRequest { player_id: player(1), page_size: 1, ..Default::default() };
-            let mut request = pb::ListTransfersRequest { all_currencies, oldest_first, ..usual };
-            let mut found = Vec::new();
-            for _ in 0..3 {
-                let page = server.client.wallets.list_transfers(request.clone()).await.expect(time).into_inner();
-                found.extend(page.transfers.iter().map(|transfer| (transfer.seq, transfer.time.is_some())));
-                request.page_token = page.next_page_token;
-            }
-            found.sort_unstable();
-            assert_eq!(found, [(1, false), (2, false), (3, true)], "{time}: {request:?}");
+            let request =
+                pb::ListTransfersRequest { player_id: player(1), all_currencies, oldest_first, ..Default::default() };
+            let found = list_transfer_times(&mut server, &request, expected.len()).await;
+            assert_eq!(found, expected, "{time}: {request:?}");
         }
         server.stop().await;
     }

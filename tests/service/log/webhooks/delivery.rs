@@ -16,6 +16,8 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use super::receiver::{OK, Post, Receiver};
 use super::{add_entries, webhook_secret};
 
+const ENTRIES_PER_POST: i64 = 100;
+
 async fn fetch_metrics(serve: &ServeProcess) -> String {
     let log = serve.log();
     let address = log.split_once("/metrics").and_then(|(before, _)| before.rsplit('/').next()).expect("an address");
@@ -57,7 +59,8 @@ async fn new_webhook_receives_every_entry() {
     let request = pb::PledgeCutRequest { table_id, player_id: player(1), pledge, request_id: fresh_id() };
     server.client.fairness.pledge_cut(request).await.expect("pledged");
 
-    for _ in 0..100 {
+    // Add enough entries for a second post.
+    for _ in 0..ENTRIES_PER_POST {
         server.deposit(1, 5).await;
     }
     server.dealer.log().catch_up().await.expect("hashed");
@@ -67,11 +70,11 @@ async fn new_webhook_receives_every_entry() {
     let _serve = receiver.start_dealer(&db, "/", &[]);
     let post = receiver.reply_with(OK).await;
 
-    assert_eq!(post.indexes(), (0..100).collect::<Vec<_>>());
-    assert_eq!(receiver.reply_with(OK).await.indexes(), (100..size).collect::<Vec<_>>());
+    assert_eq!(post.indexes(), (0..ENTRIES_PER_POST).collect::<Vec<_>>());
+    assert_eq!(receiver.reply_with(OK).await.indexes(), (ENTRIES_PER_POST..size).collect::<Vec<_>>());
     assert!(post.body.starts_with(r#"{"entries":[{"index":"0","#), "{}", post.body);
     assert!(post.entries().iter().any(|entry| matches!(entry.kind, Some(Kind::Hand(_)))));
-    assert_eq!(post.body.matches("DECK_OPENED").count(), 1);
+    assert_eq!(post.body.matches("DECK_OPENED").count(), 1, "the quiet opening is hidden");
     assert!(post.body.contains("CUT_PLEDGED") && post.body.contains(r#""cutTime":"1s""#), "{}", post.body);
     assert!(!post.body.contains("openedBy") && !post.body.contains("a complaint"), "{}", post.body);
 }
@@ -84,7 +87,10 @@ async fn webhook_secret_is_rotated_without_interruption() {
     let serve = receiver.start_dealer(&db, "/", &[]);
     let (old, new) = (webhook_secret(1), webhook_secret(2));
 
-    for text in [old.as_str(), &format!("\u{feff}{old} \r\n\r\n# new\r\n{new}\r\n"), &new[..20], &new] {
+    let both = format!("\u{feff}{old} \r\n\r\n# new\r\n{new}\r\n");
+    // The dealer ignores a file with this invalid secret, and keeps signing with both.
+    let truncated = &new[..20];
+    for text in [old.as_str(), &both, truncated, &new] {
         receiver.set_secrets(text);
         add_entries(&serve, 1).await;
         receiver.reply_with(OK).await;
@@ -94,7 +100,7 @@ async fn webhook_secret_is_rotated_without_interruption() {
     assert_eq!(receiver.verify_signatures(&new), [false, true, true, true]);
 
     eventually("a warning", async || serve.log().contains("the old secrets stay in use")).await;
-    assert!(!serve.log().contains(&new[6..20]));
+    assert!(!serve.log().contains(&truncated["whsec_".len()..]));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -116,7 +122,7 @@ async fn webhook_retries_until_2xx_without_leaking_credentials() {
         assert_eq!(post.headers["authorization"], format!("Basic {}", STANDARD.encode("user:hidden@+&=")));
     }
     let time = |post: &Post| post.headers["webhook-timestamp"].parse::<i64>().expect("seconds");
-    assert!(time(&third) >= time(&second) + 3);
+    assert!(time(&third) >= time(&second) + 3, "the dealer obeys Retry-After");
     assert_eq!(receiver.reply_with(OK).await.indexes(), [1]);
 
     wait_for_metric(&serve, r#"razz_webhook_posts_total{outcome="failed""#, |posts| posts == 2).await;
@@ -137,7 +143,7 @@ async fn hanging_webhook_receiver_blocks_no_command() {
     add_entries(&holder, 2).await;
 
     for serve in [&holder, &other] {
-        wait_for_metric(serve, "razz_webhook_backlog", |entries| entries == 3).await;
+        wait_for_metric(serve, "razz_webhook_backlog", |entries| entries == 1 + 2).await;
         wait_for_metric(serve, "razz_webhook_lag_seconds", |seconds| seconds >= 2).await;
     }
     assert!(receiver.is_idle(), "one dealer posts at a time");
@@ -162,6 +168,7 @@ async fn webhook_ids_are_not_reused_after_a_restore() {
     assert_eq!(receiver.start_dealer(&db, "/", &["--webhook-from-now"]).terminate(), Some(0));
     std::fs::copy(&file, &backup).expect("copied");
 
+    // Restore the backup twice. Each time, a different entry follows its two entries.
     let mut posts = Vec::new();
     for _ in 0..2 {
         std::fs::copy(&backup, &file).expect("restored");
@@ -175,6 +182,7 @@ async fn webhook_ids_are_not_reused_after_a_restore() {
     assert_eq!([posts[0].indexes(), posts[1].indexes()], [[2], [2]]);
     assert!(posts[0].id() != posts[1].id() && posts[0].entries()[0].leaf != posts[1].entries()[0].leaf);
 
+    // A webhook whose cursor is not in the log stops. One with a new name gets all entries.
     tamper(Path::new(&file), "UPDATE webhooks SET root = zeroblob(32)").await;
     let again = format!("again={}", receiver.url("/again"));
     let serve = receiver.start_dealer(&db, "/", &["--webhook-url", &again, "--webhook-secret-file", "again=secrets"]);

@@ -21,10 +21,12 @@ async fn stale_lease_holder_cannot_change_webhook_state() {
     };
     store.register_webhook("books", from).await.expect("registered");
 
+    // The old holder's lease for the first three entries expires at once, and the new holder takes over.
     assert!(claim(&old, from, 3, Duration::ZERO).await);
     assert!(!claim(&new, from, 4, HOUR).await, "a retry has the same entries");
     assert!(claim(&new, from, 3, HOUR).await, "the lease has expired");
 
+    // Nothing that the old holder does has an effect.
     store.register_webhook("books", to).await.expect("ignored");
     store.acknowledge_delivery(&old, to, true).await.expect("ignored");
     store.back_off(&old, Duration::ZERO).await.expect("ignored");
@@ -33,6 +35,7 @@ async fn stale_lease_holder_cannot_change_webhook_state() {
     let stored = store.load_webhook(&old).await.expect("read").expect("a row");
     assert_eq!((stored.cursor, stored.post_end, stored.failures), (from, Some(3), 0));
 
+    // The new holder's calls do.
     store.acknowledge_delivery(&new, to, false).await.expect("stored");
     assert!(store.load_webhook(&old).await.expect("read").expect("a row").behind_for.is_some(), "more entries wait");
     assert!(!claim(&new, from, 5, HOUR).await, "the cursor has moved");

@@ -15,6 +15,7 @@ fn webhook_option_errors_are_explained_without_leaking_credentials() {
     }
     let url = "http://hidden:hidden@127.0.0.1:9/hidden?key=hidden";
 
+    // Each case has the URLs, the secret files, the exit code, and a part of the output.
     for (urls, files, code, message) in [
         ("", "", 0, "# webhook-url =\n"),
         (url, "good", 0, r#"# webhook-url = ["default=http://127.0.0.1:9/..."]"#),
@@ -37,7 +38,7 @@ fn webhook_option_errors_are_explained_without_leaking_credentials() {
 
         let text = ended.out + &ended.err;
         assert!(ended.code == Some(code) && text.contains(message), "{urls} {files}: {text}");
-        assert!(!text.contains("hidden") && !text.contains(&secret[6..26]), "{text}");
+        assert!(!text.contains("hidden") && !text.contains(&secret["whsec_".len()..26]), "{text}");
     }
 }
 

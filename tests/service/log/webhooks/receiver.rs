@@ -149,7 +149,7 @@ async fn serve_connection(
     let mut socket = BufReader::new(tls.accept(socket).await.ok()?);
     loop {
         let mut head = String::new();
-        while socket.read_line(&mut head).await.ok()? > 2 {}
+        while socket.read_line(&mut head).await.ok()? > "\r\n".len() {}
         let path = head.split(' ').nth(1)?.to_owned();
         let headers = head.lines().filter_map(|line| line.split_once(": "));
         let headers: BTreeMap<_, _> = headers.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();

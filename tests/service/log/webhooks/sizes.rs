@@ -9,6 +9,9 @@ use super::delivery::wait_for_metric;
 use super::receiver::{OK, Receiver};
 use crate::log::feed::{append_leaves_sql, tamper, unknown_leaves};
 
+const BACKLOG: u8 = 150;
+const RECEIVER_LIMIT_BYTES: usize = 3_000;
+
 support::on_both_stores! {
     backlog_is_split_into_smaller_posts_after_413:
         ["needs openssl: tests/run", "needs Postgres and openssl: tests/run"],
@@ -24,7 +27,7 @@ async fn add_backlog(db: &TestDb, count: u64) {
 }
 
 async fn backlog_is_split_into_smaller_posts_after_413(db: &TestDb) {
-    add_backlog(db, 150).await;
+    add_backlog(db, BACKLOG.into()).await;
     let mut receiver = Receiver::start().await;
     let _serve = receiver.start_dealer(db, "/", &[]);
 
@@ -35,18 +38,20 @@ async fn backlog_is_split_into_smaller_posts_after_413(db: &TestDb) {
     let mut booked = Vec::new();
     let mut bodies = BTreeMap::new();
     let receive = async {
-        while booked.len() < 150 {
+        while booked.len() < usize::from(BACKLOG) {
             let (post, reply) = receiver.next_post().await;
             let earlier = bodies.insert(post.id().to_owned(), post.body.clone());
-            let fits = post.body.len() <= 3_000;
+            let fits = post.body.len() <= RECEIVER_LIMIT_BYTES;
             assert!(earlier.as_ref().is_none_or(|body| *body == post.body), "an id has one body");
-            booked.extend(post.indexes().into_iter().filter(|_| fits && earlier.is_none()));
+            if fits && earlier.is_none() {
+                booked.extend(post.indexes());
+            }
             _ = reply.send(if fits { OK } else { TOO_LARGE });
         }
     };
     receive.with_timeout("the backlog").await;
 
-    assert_eq!(booked, (0..150).collect::<Vec<i64>>());
+    assert_eq!(booked, (0..i64::from(BACKLOG)).collect::<Vec<i64>>());
 }
 
 async fn oversized_single_entry_is_retried_instead_of_skipped(db: &TestDb) {
