@@ -183,10 +183,11 @@ mod tests {
     #[test]
     fn distinct_texts_stay_distinct_after_escaping() {
         let pieces = ["", "\n", "\\", "u{a}", "u{5c}", "'", "\"", "=", ";", " "];
-        let longer = |texts: BTreeSet<String>, _| {
-            texts.iter().flat_map(|text| pieces.map(|piece| format!("{text}{piece}"))).collect()
-        };
-        let texts = (0..4).fold(BTreeSet::from([String::new()]), longer);
+        // Build every text of up to four pieces.
+        let mut texts = BTreeSet::from([String::new()]);
+        for _ in 0..4 {
+            texts = texts.iter().flat_map(|text| pieces.map(|piece| format!("{text}{piece}"))).collect();
+        }
 
         for write in [|text: &str| escape_for_terminal(text).into_owned(), escape_csv] {
             assert_eq!(texts.iter().map(|text| write(text)).collect::<BTreeSet<_>>().len(), texts.len());

@@ -78,15 +78,23 @@ mod tests {
 
     #[test]
     fn seed_reused_within_the_window_is_detected() {
-        for (count, distance) in (4..20).flat_map(|count| (1..=4).map(move |distance| (count, distance))) {
-            let mut seeds = RecentSeeds::default();
-            for number in 0..count {
-                assert_eq!(seeds.insert(&Seed::new([number; 32]), HandId([number; 16]), 4), None);
-                assert!(seeds.newer.len() + seeds.older.len() <= 8);
-            }
+        const WINDOW: u8 = 4;
+        let insert = |seeds: &mut RecentSeeds, seed, hand| {
+            seeds.insert(&Seed::new([seed; 32]), HandId([hand; 16]), WINDOW.into())
+        };
 
-            let earlier = count - distance;
-            assert_eq!(seeds.insert(&Seed::new([earlier; 32]), HandId([count; 16]), 4), Some(HandId([earlier; 16])));
+        for count in WINDOW..5 * WINDOW {
+            for earlier in count - WINDOW..count {
+                let mut seeds = RecentSeeds::default();
+                for number in 0..count {
+                    assert_eq!(insert(&mut seeds, number, number), None);
+                    assert!(seeds.newer.len() + seeds.older.len() <= usize::from(2 * WINDOW));
+                }
+
+                let first_use = insert(&mut seeds, earlier, count);
+
+                assert_eq!(first_use, Some(HandId([earlier; 16])));
+            }
         }
     }
 }

@@ -60,6 +60,7 @@ mod tests {
 
     #[test]
     fn player_id_is_appended_to_ambiguous_display_name() {
+        // Each case has the display names of the players `a`, `b` and `c`, and their expected labels.
         let cases = [
             (["", "", ""], ["a", "b", "c"]),
             (["Jürgen", "Big C", "c"], ["Jürgen", "Big C", "c"]),

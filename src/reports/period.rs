@@ -97,10 +97,16 @@ mod tests {
             let [Period(head), Period(tail)] = period.partial_quarter_hours();
             let bounds = period.rollup_bounds();
 
-            assert_eq!((head.start..tail.end, head.end, tail.start), (period.0, bounds[0], bounds[3]));
+            // The parts cover the period without a gap, and each edge is shorter than a quarter of an hour.
+            assert_eq!(head.start..tail.end, period.0);
+            assert_eq!((head.end, tail.start), (bounds[0], bounds[3]));
             assert!([head, tail].iter().all(|edge| (0..QUARTER_HOUR).contains(&(edge.end.0 - edge.start.0))));
+
+            // Between the edges are whole quarters of an hour, whole days, and whole quarters again.
             for (part, unit) in bounds.windows(2).zip([QUARTER_HOUR, DAY, QUARTER_HOUR]) {
-                assert!(part[0] == part[1] || (part[0] < part[1] && part.iter().all(|bound| bound.0 % unit == 0)));
+                let is_empty = part[0] == part[1];
+                let is_aligned = part.iter().all(|bound| bound.0 % unit == 0);
+                assert!(is_empty || (part[0] < part[1] && is_aligned));
             }
         }
     }

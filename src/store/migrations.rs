@@ -141,23 +141,38 @@ fn build_migrator(files: &[(i64, &'static str, &str)], stored: &[(Vec<u8>,)]) ->
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+    use std::path::Path;
+
     use super::{POSTGRES, SQLITE, build_migrator, postgres_migrator, reject_pre_release_schema, sqlite_migrator};
+
+    /// Returns the text of each SQL file in `migrations/STORE`, by file name.
+    fn read_migration_files(store: &str) -> BTreeMap<String, String> {
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("migrations").join(store);
+        let mut files = BTreeMap::new();
+
+        for entry in folder.read_dir().expect("the folder") {
+            let path = entry.expect("a file").path();
+            let name = path.file_name().expect("a name").to_string_lossy().into_owned();
+            // File managers leave other files behind, such as `.DS_Store` and `._0001_streams.sql`.
+            let is_migration = !name.starts_with('.') && path.extension().is_some_and(|end| end == "sql");
+            if is_migration {
+                files.insert(name, std::fs::read_to_string(&path).expect("SQL"));
+            }
+        }
+        files
+    }
 
     #[test]
     fn every_migration_file_is_listed() {
         for (store, listed) in [("postgres", POSTGRES), ("sqlite", SQLITE)] {
-            let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("migrations").join(store);
-            let files = folder.read_dir().expect("the folder").map(|file| file.expect("a file"));
-            // File managers leave other files behind, such as `.DS_Store` and `._0001_streams.sql`.
-            let files = files.filter(|file| !file.file_name().to_string_lossy().starts_with('.'));
-            let files = files.map(|file| file.path()).filter(|path| path.extension().is_some_and(|end| end == "sql"));
-            let mut files: Vec<_> = files.map(|path| (std::fs::read_to_string(&path).expect("SQL"), path)).collect();
-            files.sort_by(|one, other| one.1.cmp(&other.1));
+            let files = read_migration_files(store);
 
-            let file = |&(version, name, sql): &(i64, &str, &str)| {
-                (sql.to_owned(), folder.join(format!("{version:04}_{name}.sql")))
-            };
-            assert!(files == listed.iter().map(file).collect::<Vec<_>>(), "the list differs from migrations/{store}");
+            assert_eq!(files.len(), listed.len(), "the list differs from migrations/{store}");
+            for ((file_name, text), (version, name, sql)) in files.iter().zip(listed) {
+                assert_eq!(*file_name, format!("{version:04}_{name}.sql"), "in migrations/{store}");
+                assert_eq!(text, sql, "migrations/{store}/{file_name}");
+            }
         }
     }
 
@@ -176,10 +191,12 @@ mod tests {
         let check = |sums: [&str; 2]| reject_pre_release_schema(&sums.map(|sum| (hex::decode(sum).expect("hex"),)));
         let refusal = |sums| check(sums).expect_err("it is too old").to_string();
 
+        // These begin like the checksums of the first and the last migration of three builds from before 0.1.0.
         assert!(refusal(["d16f4fb36a7541cb00", "e00d2ac95f4653d100"]).ends_with("commit 603530c reads it"));
         assert!(refusal(["d16f4fb36a7541cb00", "f3da06fa76d1c9b000"]).ends_with("the build that wrote it"));
         assert!(refusal(["3fb83d255c41ce4f00"; 2]).ends_with("the build that wrote it"));
 
+        // Released, unknown and empty schemas pass.
         for migrator in [postgres_migrator(&[]), sqlite_migrator(&[])] {
             let released: Vec<_> = migrator.iter().map(|migration| (migration.checksum.to_vec(),)).collect();
             assert_eq!(reject_pre_release_schema(&released), Ok(()));

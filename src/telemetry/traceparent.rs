@@ -92,6 +92,7 @@ mod tests {
     #[test]
     fn tracestate_is_joined_or_discarded_as_a_whole() {
         let members = |count: usize| (0..count).map(|n| format!("k{n}=v")).collect::<Vec<_>>().join(",");
+        // Each case has the headers and the resulting state, which may have at most 32 members.
         let cases: [(&[&str], &str); 10] = [
             (&[], ""),
             (&["a=1 ,\tb@c=2 3", "", ",d=4"], "a=1,b@c=2 3,d=4"),
@@ -118,6 +119,7 @@ mod tests {
 
     #[test]
     fn traceparent_parsing_accepts_only_valid_headers() {
+        // Each header is followed by the flags that are kept: only the bit for sampling.
         let good = [
             (format!("00-{TRACE}-{SPAN}-01"), "01"),
             (format!("00-{TRACE}-{SPAN}-00"), "00"),

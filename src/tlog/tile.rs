@@ -69,13 +69,22 @@ mod tests {
 
     #[test]
     fn earlier_tile_never_changes_a_hash() {
-        let leaves = |count: u8, changed: u8| (0..count).map(|n| vec![n, u8::from(n == changed)]).collect::<Vec<_>>();
-        let pairs = (0..12).flat_map(|before| (0..12).map(move |after| (before, after)));
-        for ((before, after), changed) in pairs.flat_map(|pair| (0..12).map(move |changed| (pair, changed))) {
-            let earlier = Tile::from_leaves(leaves(before, u8::MAX), &Tile::default());
-            let [reused, fresh] = [earlier, Tile::default()].map(|it| Tile::from_leaves(leaves(after, changed), &it));
+        const MAX_LEAVES: u8 = 11;
+        let leaves = |count: u8, changed: Option<u8>| -> Vec<_> {
+            (0..count).map(|n| vec![n, u8::from(Some(n) == changed)]).collect()
+        };
 
-            assert_eq!(reused.rows, fresh.rows, "{before} and then {after} leaves, of which {changed} differs");
+        for before in 0..=MAX_LEAVES {
+            let earlier = Tile::from_leaves(leaves(before, None), &Tile::default());
+
+            for after in 0..=MAX_LEAVES {
+                for changed in 0..=MAX_LEAVES {
+                    let reused = Tile::from_leaves(leaves(after, Some(changed)), &earlier);
+                    let fresh = Tile::from_leaves(leaves(after, Some(changed)), &Tile::default());
+
+                    assert_eq!(reused.rows, fresh.rows, "{before} and then {after} leaves, of which {changed} differs");
+                }
+            }
         }
     }
 }

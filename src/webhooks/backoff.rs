@@ -32,6 +32,10 @@ mod tests {
 
     #[test]
     fn retry_delay_matches_the_backoff_policy() {
+        const NOW_SECONDS: i64 = 100;
+
+        // The delay doubles from 250 ms up to a minute, and jitter shortens it by so many 1024ths. A `Retry-After`
+        // header can lengthen it, up to ten minutes.
         for (failures, header, jitter, millis) in [
             (0, "", 0, 250),
             (3, "", 0, 2_000),
@@ -44,11 +48,9 @@ mod tests {
             (0, "Thu, 01 Jan 1970 00:02:00 GMT", 0, 20_000),
             (0, "Thu, 01 Jan 1970 00:01:00 GMT", 0, 250),
         ] {
-            assert_eq!(
-                retry_delay(failures, parse_retry_after(header, 100), jitter).as_millis(),
-                millis,
-                "{failures} {header}"
-            );
+            let delay = retry_delay(failures, parse_retry_after(header, NOW_SECONDS), jitter);
+
+            assert_eq!(delay.as_millis(), millis, "{failures} {header}");
         }
     }
 }

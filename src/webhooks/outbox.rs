@@ -185,9 +185,20 @@ pub(super) fn is_too_large(error: &HttpsError) -> bool {
 mod tests {
     #[test]
     fn webhook_batch_is_limited_by_entry_count_and_size() {
-        for (length, waiting, posted) in [(200, 0, 0), (200, 7, 7), (200, 101, 100), (2_000, 101, 49), (200_000, 2, 1)]
-        {
-            assert_eq!(super::count_entries_that_fit(std::iter::repeat_n(length, waiting), 99_000), posted);
+        const MAX_BYTES: usize = 99_000;
+        // Each case has the bytes of an entry, the entries that wait, and those that are posted.
+        let cases = [
+            (200, 0, 0),
+            (200, 7, 7),
+            // A post has at most 100 entries.
+            (200, 101, 100),
+            (2_000, 101, MAX_BYTES / 2_000),
+            // The first entry is posted even if it is too long.
+            (200_000, 2, 1),
+        ];
+
+        for (length, waiting, posted) in cases {
+            assert_eq!(super::count_entries_that_fit(std::iter::repeat_n(length, waiting), MAX_BYTES), posted);
         }
     }
 }

@@ -12,6 +12,10 @@ use support::wait::{TIMEOUT, eventually};
 
 use crate::folder::Folder;
 
+/// The buy-ins at the table.
+const SHORT_STACK: i64 = 11;
+const FULL_STACK: i64 = 21;
+
 const CONFIG: &str = "--config HERE/room/razz.toml";
 const KEY: &str = "--verifier-key HERE/room/tlog.key.pub";
 
@@ -42,7 +46,7 @@ impl Dealer {
     /// Seats three players, one of whom has a short stack.
     async fn set_up_table(&mut self, settings: pb::TableSettings) {
         self.client.tables.create_table(requests::create(TABLE, settings)).await.expect("a table");
-        for (seat, chips) in [(1, 11), (2, 21), (3, 21)] {
+        for (seat, chips) in [(1, SHORT_STACK), (2, FULL_STACK), (3, FULL_STACK)] {
             self.client.wallets.deposit(requests::deposit(seat, chips)).await.expect("a deposit");
             self.client.tables.take_seat(requests::take_seat(seat, chips)).await.expect("a seat");
         }
@@ -69,6 +73,7 @@ fn settings() -> pb::TableSettings {
     requests::settings(pb::RulesPreset::Pokerstars)
 }
 
+/// Each `drop(dealer)` kills the process: after the deal, after the play and after the settlement.
 #[tokio::test]
 async fn three_way_all_in_survives_kills() {
     let folder = init();
@@ -85,9 +90,11 @@ async fn three_way_all_in_survives_kills() {
     let mut dealer = Dealer::start(&folder).await;
     let hand = dealer.client.dealer.settle(requests::settle(&id)).await.expect("settled").into_inner().hand;
     let pots: Vec<i64> = hand.expect("a hand").pots.iter().map(|pot| pot.amount).collect();
-    assert_eq!(pots, [33, 20]);
-    assert_eq!(dealer.table().await.players.iter().map(|player| player.chips).sum::<i64>(), 53);
+    assert_eq!(pots, [3 * SHORT_STACK, 2 * (FULL_STACK - SHORT_STACK)]);
+    let chips_at_table: i64 = dealer.table().await.players.iter().map(|player| player.chips).sum();
+    assert_eq!(chips_at_table, SHORT_STACK + 2 * FULL_STACK);
 
+    // The evidence verifies. The command that `evidence` suggests quotes the path for this system's shell.
     let quoted = if cfg!(windows) { "hand.json\" --verifier-key" } else { "hand.json' --verifier-key" };
     folder.expect(&format!("evidence {id} --as-player player-1 --out HERE/hand.json {}", dealer.access()), 0, quoted);
     folder.expect(&format!("verify HERE/hand.json {KEY}"), 0, &id);
@@ -98,6 +105,7 @@ async fn three_way_all_in_survives_kills() {
     fs::remove_file(folder.path("room/razz.db-shm")).expect("the index");
     folder.expect(&format!("show {id} --database HERE/room/razz.db"), 0, "Side pot");
 
+    // Audits and backups work too, and no reader leaves its copy behind.
     folder.expect(&format!("reconcile --check-decks --state HERE/state --full {CONFIG}"), 0, "");
     folder.expect(&format!("reconcile --state HERE/state {CONFIG}"), 0, "");
     folder.expect(&format!("backup --out HERE/copy.db {CONFIG}"), 0, "");
@@ -112,6 +120,7 @@ async fn cut_is_saved_and_verified() {
     dealer.set_up_table(pb::TableSettings { cut_time, time_to_act, seat_count: 6, ..settings() }).await;
     let receipts = format!("--receipts HERE/receipts.jsonl {}", dealer.access());
 
+    // The cutter pledges, cuts one hand, and exits when the table closes.
     let cutter = Process::spawn(folder.command(&format!("cut {TABLE} --player player-1 {receipts}")));
     eventually("a pledge", async || !dealer.table().await.players[0].cut_pledge.is_empty()).await;
 
@@ -135,6 +144,7 @@ async fn locks_exclude_other_processes() {
     folder.expect("init HERE/room", 0, "Nothing was changed");
     let dealer = Dealer::start(&folder).await;
 
+    // A running dealer excludes a second dealer, but not a reader.
     folder.expect(&format!("serve {CONFIG}"), 3, "another process is using the database");
     folder.expect(&format!("reconcile {CONFIG}"), 0, "");
 
@@ -143,6 +153,7 @@ async fn locks_exclude_other_processes() {
     folder.expect("reconcile --database alias.db", 3, "another process is using the database");
     folder.expect("serve --listen 127.0.0.1:0 --database alias.db", 3, "another process is using the database");
 
+    // A watcher locks its output.
     let watch = format!("tlog watch --out HERE/checkpoints {KEY} {}", dealer.access());
     let mut child = folder.command(&watch).spawn().expect("a watcher");
     let mut lines = lines_with_timeout(child.stdout.take().expect("piped"));

@@ -91,28 +91,34 @@ fn play_and_collect_cards(seats: &[Seat], cut: Option<Cut>, percent: u64, dice: 
     PerSeat::from_fn(|seat| hand.dealt.iter().filter(|dealt| dealt.0 == seat).map(|dealt| dealt.1).collect())
 }
 
+/// Plays one deal to the showdown, and then again with more and more folds and departures. Returns whether any seat
+/// got other cards. `game` selects the seats and the cut.
+fn play_changes_cards(game: u8, is_cut: bool) -> bool {
+    let dice = &mut Dice::new(47, game.into());
+    let cut = is_cut.then_some(Cut([game; 32]));
+    let player_count = 2 + game % (Cut::MAX_SEATS - 1);
+    let mut seats: Vec<Seat> = Seat::all().take(Cut::MAX_SEATS.into()).collect();
+    dice.shuffle(&mut seats);
+    seats.truncate(player_count.into());
+
+    let baseline = play_and_collect_cards(&seats, cut, 0, dice);
+    assert!(seats.iter().all(|&seat| baseline[seat].len() == 7));
+
+    (4..=32).step_by(4).any(|fold_percent| {
+        let cards = play_and_collect_cards(&seats, cut, fold_percent, dice);
+        cards.iter().any(|(seat, got)| !baseline[seat].starts_with(got))
+    })
+}
+
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn r47_folding_or_leaving_after_cut_changes_no_cards() {
-    let changes_cards = |number: u8, is_cut: bool| {
-        let dice = &mut Dice::new(47, number.into());
-        let cut = is_cut.then_some(Cut([number; 32]));
-        let mut seats: Vec<Seat> = Seat::all().take(Cut::MAX_SEATS.into()).collect();
-        dice.shuffle(&mut seats);
-        seats.truncate(usize::from(2 + number % 6));
+    const GAMES: u8 = 240;
 
-        let baseline = play_and_collect_cards(&seats, cut, 0, dice);
-        assert!(seats.iter().all(|&seat| baseline[seat].len() == 7));
+    let changed_with_cut = (0..GAMES).find(|&game| play_changes_cards(game, true));
+    let changed_without_cut = (0..GAMES).filter(|&game| play_changes_cards(game, false)).count();
 
-        (1..=8).any(|run| {
-            play_and_collect_cards(&seats, cut, 4 * run, dice)
-                .iter()
-                .any(|(seat, got)| !baseline[seat].starts_with(got))
-        })
-    };
-
-    assert_eq!((0..240).find(|&number| changes_cards(number, true)), None);
-
-    // Control: without a cut, the same play does change the cards, unless there are only two players.
-    assert!((0..240).filter(|&number| changes_cards(number, false)).count() > 180);
+    assert_eq!(changed_with_cut, None);
+    // Control: without a cut, the same play does change the cards, except in the sixth of the games with two players.
+    assert!(changed_without_cut > usize::from(GAMES) * 3 / 4);
 }

@@ -87,10 +87,10 @@ const fn class_of(repeats: &[u8]) -> LowClass {
 }
 
 /// Asserts that the engine's class and ranks match the oracle's.
-fn assert_matches_oracle(low: Low, key: &OracleValue, cards: &[Card]) {
-    assert_eq!(low.class(), class_of(&key.0), "class of {cards:?}");
+fn assert_matches_oracle(low: Low, oracle: &OracleValue, cards: &[Card]) {
+    assert_eq!(low.class(), class_of(&oracle.0), "class of {cards:?}");
     let ranks: Vec<u8> = low.ranks().map(|rank| rank.index() + 1).collect();
-    assert_eq!(ranks, key.1, "ranks of {cards:?}");
+    assert_eq!(ranks, oracle.1, "ranks of {cards:?}");
 }
 
 fn card_set(cards: &[Card]) -> CardSet {
@@ -128,12 +128,12 @@ fn assert_all_combinations_match_oracle(size: usize, sets: usize, different_valu
     for_each_combination(size, &mut |cards| {
         count += 1;
         let low = Low::of(card_set(cards));
-        let key = oracle_value(cards);
+        let oracle = oracle_value(cards);
         let first = seen.entry(low).or_insert_with(|| {
-            assert_matches_oracle(low, &key, cards);
-            key.clone()
+            assert_matches_oracle(low, &oracle, cards);
+            oracle.clone()
         });
-        assert_eq!(*first, key, "{cards:?}");
+        assert_eq!(*first, oracle, "{cards:?}");
     });
 
     assert_eq!(count, sets);
@@ -157,6 +157,8 @@ fn r28_all_five_card_hands_match_oracle() {
 
 #[test]
 fn r25_all_board_values_match_oracle() {
+    // There are C(52, n) boards of n cards. The sums count the distinct values of each class that n cards can form:
+    // unpaired, one pair, two pair, trips and quads.
     assert_all_combinations_match_oracle(1, 52, 13);
     assert_all_combinations_match_oracle(2, 1326, 78 + 13);
     assert_all_combinations_match_oracle(3, 22_100, 286 + 156 + 13);
@@ -172,13 +174,13 @@ fn r28_random_seven_card_hands_use_best_five_cards() {
     for _ in 0..support::sample::size("RAZZ_LOW_HANDS", 10_000, 1_000_000) {
         let seven = draw_cards::<7>(&mut dice, &mut cards);
         let low = Low::of(card_set(&seven));
-        let key = best_of_seven(seven);
+        let oracle = best_of_seven(seven);
 
-        assert_matches_oracle(low, &key, &seven);
-        if let Some((other_low, other_key)) = before {
-            assert_eq!(low.cmp(&other_low), key.cmp(&other_key), "{seven:?} against the hand before");
+        assert_matches_oracle(low, &oracle, &seven);
+        if let Some((previous_low, previous_oracle)) = before {
+            assert_eq!(low.cmp(&previous_low), oracle.cmp(&previous_oracle), "{seven:?} against the hand before");
         }
-        before = Some((low, key));
+        before = Some((low, oracle));
     }
 }
 
@@ -188,6 +190,7 @@ fn r28_random_seven_card_hands_use_best_five_cards() {
 fn r28_heavily_paired_hands_use_best_five_cards() {
     let mut dice = Dice::new(28, 6);
     for round in 0..support::sample::size("RAZZ_PAIRED_HANDS", 3_000, 60_000u32) {
+        // The deck has 2 to 13 ranks.
         let ranks = 2 + round % 12;
         let mut cards: Vec<Card> = Card::all().filter(|card| u32::from(card.rank().index()) < ranks).collect();
         let seven = draw_cards::<7>(&mut dice, &mut cards);

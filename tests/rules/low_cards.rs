@@ -25,6 +25,7 @@ fn message_with_cards(mut view: View, cards: &[Option<Card>], common: Option<Car
 
 #[test]
 fn r33_low_cards_are_ordered_like_the_hand_description() {
+    // Each case has a name, the seat's cards in dealing order, the common card and the expected low.
     let cases = [
         ("before the deal", "", "", ""),
         ("third street", "As 7d 3c", "", "7d 3c As"),
@@ -60,9 +61,11 @@ fn r28_low_cards_form_best_hand_on_every_street() {
     let mut dice = Dice::new(28, 5);
 
     for round in 0..3_000 {
-        let mut deck: Vec<_> = Card::all().take(4 * (2 + round % 12)).map(Some).collect();
+        let ranks = 2 + round % 12;
+        let mut deck: Vec<_> = Card::all().take(4 * ranks).map(Some).collect();
         dice.shuffle(&mut deck);
 
+        // Each street has the number of the seat's own cards, and the common card.
         for (count, common) in [(3, None), (4, None), (5, None), (6, None), (7, None), (6, deck[6])] {
             assert_eq!(find_mismatch(&message_with_cards(view.clone(), &deck[..count], common)), None);
         }

@@ -150,7 +150,8 @@ fn chips_per_seat(amounts: &[i64]) -> PerSeat<Chips> {
     PerSeat::from_fn(|seat| amounts.get(usize::from(seat.number()) - 1).map_or(Chips::ZERO, |&units| chips(units)))
 }
 
-/// Asserts that both the engine and the reference build the expected pots.
+/// Asserts that both the engine and the reference build the expected pots. `amounts` holds what seats 1, 2 and so on
+/// have put in, and `live` the seats that have not folded. Each pot has its chips and the seats that can win it.
 fn assert_pots(amounts: &[i64], live: &[u8], expected: &[(i64, &[u8])]) {
     let pots = pots::layers(&chips_per_seat(amounts), seats(live));
     let wanted: Vec<Pot> =
@@ -212,6 +213,7 @@ fn r34_single_live_seat_gets_one_pot() {
 
 #[test]
 fn r21_only_unmatched_chips_are_returned() {
+    // Each case has the wagers of seats 1, 2 and so on, and then the seat that gets chips back, with their number.
     let cases = [
         (&[15, 14][..], Some((1, 1))),
         (&[10, 10], None),
@@ -231,6 +233,7 @@ fn r21_only_unmatched_chips_are_returned() {
     }
 }
 
+/// Asserts that both the engine and the reference take the `expected` parts of `rake` from pots of these `amounts`.
 fn assert_rake(amounts: &[i64], rake: i64, expected: &[i64]) {
     let pots: Vec<Pot> = amounts.iter().map(|&amount| Pot { amount: chips(amount), seats: SeatSet::EMPTY }).collect();
     let parts: Vec<i64> = pots::share_rake(&pots, chips(rake)).into_iter().map(Chips::units).collect();
@@ -253,18 +256,22 @@ fn r37_rake_is_taken_from_pots_proportionally() {
 
 #[test]
 fn r37_rake_can_empty_every_pot() {
-    assert_rake(&[61, 40, 7], 108, &[61, 40, 7]);
+    assert_rake(&[61, 40, 7], 61 + 40 + 7, &[61, 40, 7]);
     assert_rake(&[], 0, &[]);
 }
 
 #[test]
 fn r37_reference_implementation_charges_rake_only_on_full_increments() {
-    assert_eq!([19, 20, 39, 40].map(|called| total_rake(called, 1, 20, None)), [0, 1, 1, 2]);
-    assert_eq!(total_rake(100, 1, 20, Some(3)), 3);
-    assert_eq!(total_rake(7, 1, 1, None), 7);
+    let one_per_twenty = |pot, cap| total_rake(pot, 1, 20, cap);
+    let every_chip = |pot| total_rake(pot, 1, 1, None);
+
+    assert_eq!([19, 20, 39, 40].map(|pot| one_per_twenty(pot, None)), [0, 1, 1, 2]);
+    assert_eq!(one_per_twenty(100, Some(3)), 3);
+    assert_eq!(every_chip(7), 7);
 }
 
-/// Asserts that both the engine and the reference split a pot into the expected shares.
+/// Asserts that both the engine and the reference split a pot into the expected shares. Each winner is a seat with its
+/// cards, and each share is a seat with its chips.
 fn assert_split(amount: i64, winners: &[(u8, &str)], rules: (OddChip, SuitOrder), expected: &[(u8, i64)]) {
     let held = |cards: &str| -> Vec<Card> { cards.split(' ').map(|card| card.parse().expect("a card")).collect() };
 
@@ -307,6 +314,7 @@ fn r36_odd_chips_go_to_lowest_seat_or_high_card() {
     assert_split(32, &winners, SPADES_HIGH, &[(2, 11), (5, 10), (8, 11)]);
     assert_split(31, &winners, CLUBS_HIGH, &[(2, 10), (5, 11), (8, 10)]);
 
+    // The pot has fewer chips than winners.
     assert_split(2, &winners, LOWEST_SEAT, &[(2, 1), (5, 1), (8, 0)]);
 }
 

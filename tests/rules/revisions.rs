@@ -67,7 +67,8 @@ fn play_hand(opening: Arc<Opening>, first_folds: bool) -> (Hand, Vec<Seat>) {
     (hand, asked)
 }
 
-/// Every player puts 9 chips into every pot.
+/// Every player puts 9 chips into every pot, so a hand's rake is 1 with three players, and 2 with five or six. The
+/// table shows each seat's total rake.
 #[test]
 fn r37_revision_2_spreads_rake_evenly_over_time() {
     #[rustfmt::skip]
@@ -81,10 +82,15 @@ fn r37_revision_2_spreads_rake_evenly_over_time() {
     for (seats, hands, old, new) in cases {
         let stacks: Vec<_> = seats.iter().map(|&seat| (seat, 100)).collect();
         for (revision, expected) in [(1, old), (2, new)] {
-            let parts: Vec<_> =
-                (1..=hands).map(|hand| play_hand(opening(revision, hand, &stacks), false).0.rake_parts()).collect();
-            let paid = |&seat: &u8| parts.iter().map(|parts| parts[Seat::new(seat).expect("a seat")].units()).sum();
-            assert_eq!(seats.iter().map(paid).collect::<Vec<i64>>(), expected, "revision {revision}, seats {seats:?}");
+            let play = |number| play_hand(opening(revision, number, &stacks), false).0;
+            let rake_by_hand: Vec<_> = (1..=hands).map(|number| play(number).rake_parts()).collect();
+
+            let total_rake = |&number: &u8| -> i64 {
+                let seat = Seat::new(number).expect("a seat");
+                rake_by_hand.iter().map(|parts| parts[seat].units()).sum()
+            };
+            let paid: Vec<_> = seats.iter().map(total_rake).collect();
+            assert_eq!(paid, expected, "revision {revision}, seats {seats:?}");
         }
     }
 }
@@ -94,23 +100,31 @@ fn r37_revision_2_spreads_rake_evenly_over_time() {
 fn r37_revision_2_rounds_rake_by_largest_remainder() {
     let stacks = [(1, 100), (2, 100), (3, 100)];
     let hands = |revision| (1..=30).map(move |number| play_hand(opening(revision, number, &stacks), true).0);
+    // Three antes, the bring-in and one call make a pot whose rake is one chip.
+    let pot_after_fold = chips(3 * 4 + 2 * 5);
     let first = Seat::new(1).expect("a seat");
 
-    for (revision, expected) in [(1, Chips::ONE), (2, Chips::ZERO)] {
-        let folded: Vec<_> = hands(revision).filter(|hand| hand.total_pot() == chips(22)).collect();
-        assert!(folded.len() > 5);
+    for (revision, rake_of_first) in [(1, Chips::ONE), (2, Chips::ZERO)] {
+        let folded: Vec<_> = hands(revision).filter(|hand| hand.total_pot() == pot_after_fold).collect();
+
+        assert!(folded.len() > 5, "seat 1 folds too rarely to prove anything");
         for hand in folded {
             let parts = hand.rake_parts();
-            assert_eq!((parts[first], parts.iter().map(|(_, &part)| part).sum()), (expected, hand.rake_taken()));
+            assert_eq!(parts[first], rake_of_first);
+            assert_eq!(parts.iter().map(|(_, &part)| part).sum::<Chips>(), hand.rake_taken());
         }
     }
 }
 
 #[test]
 fn r38_timeout_at_showdown_counts_as_missed_turn_only_in_revision_1() {
-    for (revision, expected) in [(1, 1), (2, 0)] {
-        let (hand, asked) = play_hand(opening(revision, 1, &[(1, 100), (2, 100), (3, 100), (4, 100), (5, 100)]), false);
-        assert!(!asked.is_empty() && asked.iter().all(|&seat| hand.time_used(seat).missed_turns == expected));
+    let stacks = [1, 2, 3, 4, 5].map(|seat| (seat, 100));
+
+    for (revision, missed_turns) in [(1, 1), (2, 0)] {
+        let (hand, timed_out) = play_hand(opening(revision, 1, &stacks), false);
+
+        assert!(!timed_out.is_empty());
+        assert!(timed_out.iter().all(|&seat| hand.time_used(seat).missed_turns == missed_turns));
     }
 }
 
@@ -127,6 +141,7 @@ fn revision_2_hand_requires_record_format_2() {
         let written = pb::HandRecord::decode(&record(revision).encode()[..]).expect("a record");
         assert_eq!(written.format, revision.min(2));
 
+        // Relabel the record with the format of this case.
         let read = HandRecord::decode(&pb::HandRecord { format, ..written }.encode_to_vec());
         assert_eq!(read.ok(), is_valid.then(|| record(revision)), "revision {revision} in format {format}");
     }

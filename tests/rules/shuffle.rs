@@ -17,6 +17,9 @@ use razz_dealer::world::World;
 const TABLE: [u8; 16] = ascending_bytes(0x10);
 const HAND: u64 = 7;
 
+/// The position of the key's ID in a sealed deck. It follows the version byte.
+const KEY_ID: std::ops::Range<usize> = 1..17;
+
 const fn ascending_bytes<const N: usize>(from: u8) -> [u8; N] {
     let mut bytes = [from; N];
     let mut index = 1;
@@ -115,6 +118,7 @@ fn shuffle_is_uniform_at_every_position() {
     });
 
     for (position, statistic) in chi_squares.iter().enumerate() {
+        // Counts that are too even are suspect too. The lower limit is four standard deviations below the mean.
         assert!((10.0..CHI_SQUARE_LIMIT).contains(statistic), "position {position}: chi-square {statistic}");
     }
 }
@@ -194,9 +198,10 @@ fn tampered_sealed_deck_fails_to_open() {
         changed[at] ^= 1;
         let why = open_error(&sealing_key(), TABLE, HAND, &changed);
         match at {
+            // The flipped bit turns version 2 into 3.
             0 => assert_eq!(why, SealError::UnknownVersion(3)),
-            1..17 => {
-                let id = KeyId(changed[1..17].try_into().expect("16 bytes"));
+            _ if KEY_ID.contains(&at) => {
+                let id = KeyId(changed[KEY_ID].try_into().expect("16 bytes"));
                 assert_eq!(why, SealError::WrongKey { id, given: sealing_key().id() });
             }
             _ => assert_eq!(why, SealError::Damaged, "byte {at}"),
@@ -223,7 +228,7 @@ fn sealed_deck_rejects_wrong_table_hand_or_key() {
 
     // Forging the key ID does not let the other key open the deck.
     let mut forged = sealed_deck();
-    forged[1..17].copy_from_slice(&other_key.id().0);
+    forged[KEY_ID].copy_from_slice(&other_key.id().0);
     assert_eq!(open_error(&other_key, TABLE, HAND, &forged), SealError::Damaged);
 }
 
@@ -256,6 +261,7 @@ fn key_file_is_created_once_with_mode_0600() {
         "one line"
     );
 
+    // A second call loads the same key.
     let read = load_or_create(&path, &world).expect("reads");
     let sealed = seal(created.current(), [1; 24], TABLE, HAND, &deck_secret());
     assert_eq!(
@@ -304,6 +310,7 @@ fn damaged_key_file_is_rejected_and_not_overwritten() {
         original.replace("razz-dealer-key", "other-key"),
         format!("{original} more"),
         format!("razz-dealer-key {hex}"),
+        // This file is far too long.
         original.repeat(600),
     ];
 
@@ -315,6 +322,7 @@ fn damaged_key_file_is_rejected_and_not_overwritten() {
         assert_eq!(fs::read_to_string(&path).expect("reads"), text, "never overwritten");
     }
 
+    // A newer version is not reported as damage.
     fs::write(&path, original.replace("v1", "v2")).expect("writes");
     let why = load_or_create(&path, &world).expect_err("is refused");
     assert!(matches!(why, KeyFileError::UnknownVersion { found, .. } if found == "v2"));
@@ -336,18 +344,23 @@ fn key_file_creation_fails_without_entropy_or_directory() {
 
 #[test]
 fn scripted_clock_and_randomness_are_deterministic() {
+    const START: i64 = 1_000;
+    const STEP: i64 = 10;
     let sample = |seed| {
-        let world = World::scripted(1_000, 10, seed);
+        let world = World::scripted(START, STEP, seed);
         let shared = world.clone();
         let random = [world.random::<32>(), shared.random::<32>()].map(|bytes| bytes.expect("draws"));
         (world.now(), shared.now(), random, world.uuid_v7(1_000).expect("makes"))
     };
 
     assert_eq!(sample(1), sample(1));
+
+    // Clones share the clock and the random stream, and another seed gives another stream.
     let (first, second, random, _) = sample(1);
-    assert_eq!((first, second), (1_000, 1_010));
+    assert_eq!((first, second), (START, START + STEP));
     assert_ne!(random[0], random[1]);
-    assert_ne!(random, sample(2).2);
+    let (_, _, of_other_seed, _) = sample(2);
+    assert_ne!(random, of_other_seed);
 
     // The length of one draw does not affect the next.
     let world = World::scripted(0, 1, 1);
@@ -356,12 +369,25 @@ fn scripted_clock_and_randomness_are_deterministic() {
 }
 
 #[test]
-fn system_clock_is_plausible_and_system_randomness_varies() {
+fn system_clock_is_plausible() {
+    const YEAR_MICROS: i64 = 31_556_952_000_000;
+
+    let year = 1970 + World::system().now() / YEAR_MICROS;
+
+    assert!((2025..2470).contains(&year), "{year}");
+}
+
+#[test]
+fn system_randomness_varies() {
     let world = World::system();
-    let year = 31_556_952_000_000;
-    assert!((55 * year..500 * year).contains(&world.now()), "{}", world.now());
+
     assert_ne!(world.random::<32>().expect("draws"), world.random::<32>().expect("draws"));
-    assert!(World::without_entropy().random::<1>().is_err() && World::without_entropy().uuid_v7(0).is_err());
+}
+
+#[test]
+fn world_without_entropy_gives_no_bytes_and_no_ids() {
+    assert!(World::without_entropy().random::<1>().is_err());
+    assert!(World::without_entropy().uuid_v7(0).is_err());
 }
 
 #[test]
@@ -371,6 +397,7 @@ fn generated_ids_are_uuid_v7_and_sort_by_time() {
     let ids: Vec<[u8; 16]> = (0..100).map(|millis| id(millis * 1000)).collect();
 
     assert!(ids.is_sorted_by(|earlier, later| earlier < later));
+    // An ID begins with six bytes of milliseconds. The version is at the top of byte 6, and the variant of byte 8.
     assert_eq!(ids[0][..6], 1_700_000_000_000u64.to_be_bytes()[2..]);
     assert!(ids.iter().all(|id| id[6] >> 4 == 7 && id[8] >> 6 == 0b10));
     // Two IDs with the same timestamp still differ.

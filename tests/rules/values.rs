@@ -15,6 +15,7 @@ fn division_by_no_chips_gives_zero() {
 
 #[test]
 fn transfer_keeps_a_balance_in_range() {
+    // Each case has the kind of a transfer of one chip, and the balance before and after it.
     let cases = [
         (TransferKind::Withdrawal, Chips::ONE, Some(Chips::ZERO)),
         (TransferKind::Withdrawal, Chips::ZERO, None),

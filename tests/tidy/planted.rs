@@ -10,6 +10,7 @@ fn assert_detected(path: &str, text: &str, what: &str) {
 
 #[test]
 fn forbidden_module_import_is_detected() {
+    // Each case has a file's path, its text and a part of the expected message.
     let plants = [
         (
             "src/ledger.rs",
@@ -45,6 +46,7 @@ fn forbidden_module_import_is_detected() {
 
 #[test]
 fn import_from_higher_layer_is_detected() {
+    // Each case has a path in `src/dealer`, the file's text and a part of the expected message.
     let plants = [
         ("state/cache.rs", "\nuse crate::dealer::view::show;", "cache.rs:2: state may not use view"),
         ("state/cache.rs", "use super::super::watch::Hub;", "state may not use watch"),
@@ -72,6 +74,7 @@ fn import_from_higher_layer_is_detected() {
 fn method_call_into_higher_layer_is_detected() {
     let play =
         ("src/dealer/command/hands.rs".to_owned(), "impl Dealer {\n    pub async fn play(&self) {}\n}".to_owned());
+    // Each case has a path in `src/dealer`, the file's text and a part of the message, if it is a violation.
     let plants = [
         ("query/hands.rs", "impl Dealer {\n    fn f(&self) { self.play() }\n}", Some("2: query may not call play")),
         ("watch/hub.rs", "fn f(dealer: &Dealer) { dealer.play() }", Some("1: watch may not call play")),
@@ -82,12 +85,17 @@ fn method_call_into_higher_layer_is_detected() {
 
     for (path, text, what) in plants {
         let all = method_violations(&[play.clone(), (format!("src/dealer/{path}"), text.to_owned())]);
-        assert!(what.map_or(all.is_empty(), |what| all.iter().any(|it| it.contains(what))), "{path}: {text}\n{all:?}");
+
+        match what {
+            Some(what) => assert!(all.iter().any(|it| it.contains(what)), "{path}: {text}\n{all:?}"),
+            None => assert!(all.is_empty(), "{path}: {text}\n{all:?}"),
+        }
     }
 }
 
 #[test]
 fn banned_word_is_detected() {
+    // Each case has a file's path, its text and a part of the expected message.
     let plants = [
         ("src/engine/hand.rs", "\nlet share: f64 = pot;", "hand.rs:2: f64 is not allowed in engine"),
         ("src/engine/hand.rs", "let share = 1f32;", "f32 is not allowed in engine"),
@@ -112,16 +120,24 @@ fn banned_word_is_detected() {
 }
 
 #[test]
-fn oversized_or_machine_specific_file_is_detected() {
+fn oversized_file_or_line_is_detected() {
     assert_detected("src/main.rs", &"//\n\n".repeat(61), "61 lines, at most 60");
     assert_detected("tests/rules/low.rs", &"//\n\n".repeat(401), "401 lines, at most 400");
     assert_detected("proto/razz/dealer/v1/types.proto", &"//\n\n".repeat(401), "401 lines, at most 400");
     assert_detected(".ci/run", &"x".repeat(121), "121 characters, at most 120");
+}
+
+#[test]
+fn exemption_from_the_clock_lint_is_detected() {
     assert_detected(
         "src/cli/mod.rs",
         &format!("#![allow(clippy::{WORLD_LINT})]"),
         "only src/world.rs may read a clock",
     );
+}
+
+#[test]
+fn machine_specific_path_is_detected() {
     for folder in LOCAL_FOLDERS {
         assert_detected("README.md", &format!("Look into `{folder}dealer`."), "is specific to one machine");
     }

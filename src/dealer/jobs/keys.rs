@@ -84,9 +84,12 @@ mod tests {
     #[test]
     fn page_cursor_eventually_skips_to_the_newest_hand() {
         let at = |second: i64| HandId::first_at(Micros(second * 1_000_000));
-        for (left, expected) in [(5, 10), (4, 35), (2, 60), (1, 110)] {
-            assert_eq!(next_page_cursor(at(10), at(110), left, 4), at(expected), "{left} left");
+        let (last, newest, samples) = (at(10), at(110), 4);
+
+        // Each of the last four pages skips its share of the 100 seconds up to the newest hand.
+        for (left, skipped) in [(5, 0), (4, 25), (2, 50), (1, 100)] {
+            assert_eq!(next_page_cursor(last, newest, left, samples), at(10 + skipped), "{left} left");
         }
-        assert_eq!(next_page_cursor(at(120), at(110), 2, 4), at(120), "hands were dealt meanwhile");
+        assert_eq!(next_page_cursor(at(120), newest, 2, samples), at(120), "hands were dealt meanwhile");
     }
 }

@@ -97,14 +97,17 @@ mod tests {
         let scripts = Scripts::default();
         let deck = Deck::starting_with(&[]).expect("a deck");
         let script = Script { seats: SeatSet::EMPTY, deck };
-        let accepts = |id, hand| scripts.set(&new_cached_table(id, 0, false), hand, script.clone()).is_ok();
+        let accepts = |table, hand| scripts.set(&new_cached_table(table, 0, false), hand, script.clone()).is_ok();
 
+        // Table 1 takes all the room.
         assert!((1..).take(MAX_SCRIPTS).all(|hand| accepts(1, hand)));
         assert!(accepts(1, 1) && !accepts(2, 1), "at the limit, only a replacement is accepted");
 
+        // It deals its first hand.
         scripts.prune(&new_cached_table(1, 1, false));
         assert!(accepts(2, 1) && !accepts(2, 2), "a deal makes room for one more script");
 
+        // It closes, which leaves only the script of table 2.
         scripts.prune(&new_cached_table(1, 1, true));
         assert_eq!(scripts.0.lock().len(), 1);
     }

@@ -81,6 +81,7 @@ mod tests {
 
     #[test]
     fn r40_overload_restarts_the_clock_at_most_once() {
+        // Each case has the time of a refused action, whether the clock was already restarted, and the verdict.
         let cases = [(9_999, false, Fair), (15_000, false, Interrupted), (15_000, true, Fair), (20_001, false, Fair)];
 
         for (refused, was_restarted, expected) in cases {

@@ -145,6 +145,7 @@ mod tests {
             drop(hub.subscribe(TableId([number; 16]), TableCursor::default()));
         }
 
+        // Unused channels are dropped in batches, so a few may remain.
         assert!(hub.channels.lock().len() < 10);
         assert!(hub.is_watched(TableId([255; 16])));
     }

@@ -78,9 +78,13 @@ mod tests {
 
         assert_eq!(deck.root(), whole.root());
 
-        // These sets include every single card, the whole deck, no card, and a position beyond the deck.
-        for (first, step) in (0..=53).flat_map(|first| [1, 2, 3, 7, 53].map(|step| (first, step))) {
-            let positions: Vec<u8> = (first..52.max(first + u8::from(first == 53))).step_by(step).collect();
+        // These sets include a position beyond the deck, every single card, the whole deck and no card.
+        let mut sets: Vec<Vec<u8>> = vec![vec![53]];
+        for first in 0..=52 {
+            sets.extend([1, 2, 3, 7, 53].map(|step| (first..52).step_by(step).collect::<Vec<u8>>()));
+        }
+
+        for positions in sets {
             assert_eq!(deck.multiproof_nodes(&positions), whole.multiproof(&positions).map(|proof| proof.nodes));
         }
     }

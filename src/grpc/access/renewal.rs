@@ -142,6 +142,7 @@ mod tests {
 
     #[test]
     fn notice_depends_on_role_and_lifetime() {
+        // A token of a day or more gets notice for a quarter of its life, and at most a week. Players get none.
         for (role, length, notice) in [
             (Role::Player, 30 * DAY, None),
             (Role::Platform, DAY - 1, None),
@@ -159,7 +160,8 @@ mod tests {
         let new = issue("lobby", Role::Platform, 25 * DAY, 55 * DAY);
         let mut in_use = CredentialsInUse::default();
 
-        // Each row has a time, the token of a call at that time, its warning, and then the metrics.
+        // Each row has a time, the token of a call at that time, and the hours left according to its warning. The
+        // metrics are the day of the first expiry, and the number of tokens that expire soon.
         for (now, token, warning, metrics) in [
             (DAY, Some(&old), None, Some((30, 0))),
             (3 * DAY, None, None, None),
@@ -183,12 +185,15 @@ mod tests {
     #[test]
     fn many_callers_share_one_series_and_keep_the_first_expiry() {
         let mut in_use = CredentialsInUse::default();
+
+        // There are more callers than `MAX_TRACKED`, and each token expires a second after the previous one.
         for number in 0..1_100 {
             let (caller, lifetime) = issue(&format!("job-{number}"), Role::Cashier, 0, 2 * DAY + number);
             in_use.record_use(&caller, &lifetime.expect("long-lived"), at(1));
         }
 
         assert_eq!(in_use.0.len(), MAX_TRACKED);
-        assert_eq!(in_use.summarise(at(1)), [RoleCredentials { role: "cashier", first_expiry: 172_800, expiring: 0 }]);
+        let first_expiry = 2 * DAY.unsigned_abs();
+        assert_eq!(in_use.summarise(at(1)), [RoleCredentials { role: "cashier", first_expiry, expiring: 0 }]);
     }
 }

@@ -259,11 +259,13 @@ mod tests {
             SETTINGS_DESCRIPTOR.as_ref().expect("a descriptor").fields().map(|field| vec![field]).collect();
         let mut excluded = Vec::new();
 
+        // Visit every field at any depth. A list or a well-known type, such as a duration, counts as one field.
         while let Some(fields) = pending.pop() {
             let path = fields.iter().map(FieldDescriptor::name).collect::<Vec<_>>().join(".");
             let last = &fields[fields.len() - 1];
-            if let Some(nested) =
-                last.kind().as_message().filter(|it| it.package_name() != "google.protobuf" && !last.is_list())
+            if let Kind::Message(nested) = last.kind()
+                && nested.package_name() != "google.protobuf"
+                && !last.is_list()
             {
                 pending.extend(nested.fields().map(|field| [&fields[..], &[field]].concat()));
             }

@@ -87,7 +87,8 @@ mod tests {
             let (head, body) = service.clone().oneshot(request).await.expect("a response").into_parts();
             let body = body.collect().await.expect("a body");
 
-            assert_eq!(body.trailers().unwrap_or(&head.headers)["grpc-status"], "13", "{path}");
+            let status = &body.trailers().unwrap_or(&head.headers)["grpc-status"];
+            assert_eq!(tonic::Code::from_bytes(status.as_bytes()), tonic::Code::Internal, "{path}");
         }
     }
 }

@@ -227,6 +227,7 @@ mod tests {
         let platform = new_caller("ann", false);
         let home = |last: u16| Some(IpAddr::from([0x2001, 0xdb8, 0, 7, 0, 0, 0, last]));
         let other = Some(IpAddr::from(Ipv4Addr::LOCALHOST));
+        // Each row has a caller, an address and the limit on calls. An anonymous caller has a platform's allowance.
         let rows = [(Some(&ann), None, 2), (Some(&bob), None, 2), (Some(&platform), None, 3), (None, other, 3)];
 
         for (caller, address, most) in rows {
@@ -256,6 +257,7 @@ mod tests {
         let callers = caller_limits(many, many);
 
         let mut held = Vec::new();
+        // A platform may run three lists at once, and a player one. All earlier callers keep their permits.
         for (name, is_player, most) in [("lobby", false, 3), ("ann", true, 1), ("bob", true, 1)] {
             let call = |_| callers.try_begin_call(Some(&new_caller(name, is_player)), None, false).expect("a call");
             let calls: Vec<_> = (0..100).map(call).collect();
@@ -267,14 +269,15 @@ mod tests {
         }
     }
 
-    #[test]
-    fn rate_limit_allows_a_burst_after_idling() {
+    #[tokio::test(start_paused = true)]
+    async fn rate_limit_allows_a_burst_after_idling() {
         let slow = Allowance { rate: 1, calls: 100, streams: 100 };
         let callers = caller_limits(slow, Allowance { rate: 0, ..slow });
         let ann = new_caller("ann", true);
         let platform = new_caller("platform", false);
 
-        assert!((0..2).all(|_| callers.try_begin_call(Some(&ann), None, false).is_ok()));
+        // The rate is one call a second.
+        assert!((0..BURST.as_secs()).all(|_| callers.try_begin_call(Some(&ann), None, false).is_ok()));
         let exceeded = callers.try_begin_call(Some(&ann), None, false).err().expect("too fast");
         assert!(
             exceeded.retry_after > Duration::ZERO && exceeded.retry_after <= Duration::from_secs(1),

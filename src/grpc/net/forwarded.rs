@@ -55,6 +55,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn goaway_waits_up_to_a_second_for_the_burst_of_a_proxy() {
+        // Calls arrive every 9 ms. The wait ends after the first period of 50 ms without a call, which for ten calls
+        // is the third. A client without a proxy's header is not waited for.
         for (header, calls, expected_ms) in [("user-agent", 10, 0), ("x-forwarded-for", 10, 150), ("via", 500, 1_000)] {
             let headers = HeaderMap::from_iter([(HeaderName::from_static(header), HeaderValue::from_static("a"))]);
             let forwarded = ForwardedCalls::default();

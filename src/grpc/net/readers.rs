@@ -221,6 +221,8 @@ mod tests {
     #[test]
     fn call_is_cancelled_below_the_minimum_rate() {
         // Each row has the bytes that are read each second, and the seconds at which the call and the connection end.
+        // A slow call ends one second after the rate's period of 30 or 2 seconds. Its response is never freed here, so
+        // the connection follows one second after `FREE_TIMEOUT`. HTTP/1.1 can only close the connection.
         for (rate, is_http2, speed, expected) in [
             (MinimumRate::USUAL, true, 1_000, (None, None)),
             (MinimumRate::USUAL, true, 100, (Some(31), Some(37))),

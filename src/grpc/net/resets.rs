@@ -71,6 +71,7 @@ mod tests {
 
     #[test]
     fn resets_are_counted_wherever_a_write_ends() {
+        // A frame has three bytes of length, a type, flags, four bytes of stream ID, and then its payload.
         let reset = [0, 0, 4, RST_STREAM, 0, 0, 0, 0, 1, 0, 0, 0, 8];
         let empty_settings = [0, 0, 0, 4, 0, 0, 0, 0, 0];
         let data_of_256_bytes = [&[0, 1, 0, 0, 0, 0, 0, 0, 1][..], &[RST_STREAM; 256]].concat();

@@ -319,6 +319,7 @@ mod tests {
         limit.record_bytes_read(64 * 1024);
         assert!(limit.pause.is_none(), "a long request is normal");
 
+        // Twenty more are far above the burst allowance of about 400 KiB.
         (0..20).for_each(|_| limit.record_bytes_read(64 * 1024));
         assert!(limit.pause.is_some());
     }

@@ -80,6 +80,7 @@ mod tests {
         let new = |table| Pace::new(Duration::from_secs(10), Dice::new(1, table), start.clone());
         let mut tables: Vec<Pace> = (0..10_000).map(new).collect();
 
+        // The tables are spread over the pause at the start, and again when they resume an hour later.
         for clock in [start, later] {
             let mut due = 0;
             for table in &mut tables {

@@ -44,6 +44,7 @@ mod tests {
     fn tail_probability_matches_known_values() {
         for (hits, trials, odds, variance, expected) in [
             (0, 5, 1.0, 1.0, 1.0),
+            // Without variance, the distribution is binomial: 45 + 10 + 1 of 1024 outcomes, and then 0.1 to the 20th.
             (8, 10, 1.0, 0.0, 56.0 / 1024.0),
             (20, 20, 1.0 / 9.0, 0.0, 1e-20),
             // By symmetry, a majority of hits at even odds has probability 1/2.

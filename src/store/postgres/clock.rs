@@ -68,6 +68,7 @@ mod tests {
     #[test]
     fn slow_reading_is_used_only_if_the_clock_was_set() {
         let last = ClockReading { at: Micros(0), since: Stopwatch::start(), max_error: Duration::ZERO };
+        // The slow reading is off by these minutes. Only a difference beyond its error shows that the clock was set.
         for (minutes, is_used) in [(0, false), (1, false), (-1, false), (10, true), (-10, true)] {
             let slow = ClockReading { at: Micros(minutes * 60_000_000), max_error: Duration::from_mins(1), ..last };
             assert_eq!(slow.is_better_than(last), is_used, "{minutes} minutes");

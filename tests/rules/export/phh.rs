@@ -49,33 +49,44 @@ fn phh_export_writes_hidden_cards_as_question_marks() {
             let text = phh::write(&played.seen_by(&viewer)).expect("it was settled");
             let actions = text.split(['[', ']']).find(|part| part.contains("d dh")).expect("the actions");
 
-            let mut expected = String::new();
+            let mut wrong_cards = String::new();
             for position in 0..52 {
                 let card = played.deck.card(position).expect("52 cards").to_string();
                 let may_see = hand.visible(&viewer).contains(&position);
                 if actions.contains(&card) != may_see {
-                    writeln!(expected, "{card}: {may_see}").expect("a text");
+                    writeln!(wrong_cards, "{card}: {may_see}").expect("a text");
                 }
             }
-            assert!(expected.is_empty(), "{viewer:?} {expected} in\n{text}");
+            assert!(wrong_cards.is_empty(), "{viewer:?} {wrong_cards} in\n{text}");
 
             hidden += text.matches("??").count();
         }
     }
 
+    // The sample proves something only if it hides many cards.
     assert!(hidden > 500, "only {hidden} cards were hidden");
-    assert!(
-        random_hand(SEED, 0, true).is_none_or(|played| !phh::write(&played.ended).expect("settled").contains("??"))
-    );
+}
+
+#[test]
+fn phh_export_of_an_open_deck_hides_no_card() {
+    let open_decks = true;
+    let played = random_hand(SEED, 0, open_decks);
+
+    let text = played.map(|played| phh::write(&played.ended).expect("settled"));
+
+    assert!(text.is_none_or(|text| !text.contains("??")));
 }
 
 /// R37: each pot's rake is attributed to the players in proportion to what they put into that pot.
 #[test]
 fn r37_rake_of_each_pot_is_attributed_to_its_contributors() {
+    // All four players share the main pot's rake of 4. The last three share the first side pot's rake of 2.
     let three_pots = include_str!("../../fuzz/inputs/histories/r37-rake-over-three-pots.phh");
+    // Both players put 11 chips into the pot, whose rake of 1 cannot be divided.
     let heads_up = replace_once(SHOWDOWN, "'p2 pb', 'p1 cc'", "'p2 pb', 'p1 cbr 10', 'p2 cc'");
     let heads_up = heads_up + "_rake_amount = 1\n_rake_step = 20\n";
 
+    // Each case has a hand and the rake of each player.
     for (text, expected) in [(three_pots, &[1, 2, 2, 1][..]), (&heads_up, &[1, 0])] {
         let played = play_recorded(&parse_hand(text).expect("a hand"), Preset::Pokerstars);
         let parts: Vec<i64> = results(&played.ended.hand).iter().map(|result| result.rake.units()).collect();

@@ -133,10 +133,14 @@ fn pokerstars_amounts_add_up_for_random_hands() {
 }
 
 #[test]
-fn pokerstars_hand_numbers_increase_and_fit_63_bits() {
-    let last = HandId([0xff; 16]);
-    assert_eq!(pokerstars::hand_number(last), u64::MAX >> 1);
+fn largest_pokerstars_hand_number_fits_63_bits() {
+    assert_eq!(pokerstars::hand_number(HandId([0xff; 16])), u64::MAX >> 1);
+}
+
+#[test]
+fn pokerstars_hand_numbers_increase() {
     let numbers: Vec<u64> =
         random_hands(78, false, 100).map(|played| pokerstars::hand_number(played.ended.id)).collect();
+
     assert!(numbers.is_sorted_by(|one, next| one < next), "{numbers:?}");
 }

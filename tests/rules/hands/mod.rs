@@ -103,8 +103,11 @@ fn all_hand_scripts_pass() {
 
 #[test]
 fn every_rule_is_covered_by_a_script() {
+    const LAST_RULE: u8 = 47;
     let named: BTreeSet<u8> = load_scripts().into_iter().flat_map(|script| script.rules).collect();
-    let missing: Vec<u8> = (1..=47).filter(|rule| !named.contains(rule)).collect();
+
+    let missing: Vec<u8> = (1..=LAST_RULE).filter(|rule| !named.contains(rule)).collect();
+
     assert!(missing.is_empty(), "no script has these rules in its header: {missing:?}");
 }
 
@@ -116,11 +119,8 @@ fn every_rejection_is_covered_by_a_script() {
     assert!(missing.is_empty(), "no script meets these refusals: {missing:?}");
 }
 
-/// For each rule on which two presets differ, some script must end differently under the two values. See "Presets" in
-/// `docs/rules.md`.
-#[test]
-fn every_preset_difference_is_covered_by_a_script() {
-    let mut wanted: BTreeSet<(String, String, String)> = BTreeSet::new();
+/// Returns each rule on which two presets differ, with the two values in sorted order.
+fn preset_differences() -> BTreeSet<(String, String, String)> {
     let mut values: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
     for preset in Preset::ALL {
         for (field, value) in rules::fields(&preset.rules()) {
@@ -132,25 +132,35 @@ fn every_preset_difference_is_covered_by_a_script() {
         }
     }
 
+    let mut differences = BTreeSet::new();
     for (field, values) in values {
-        for (a, b) in all_pairs(&values.into_iter().collect::<Vec<_>>()) {
-            wanted.insert((field.to_owned(), a, b));
+        for (low, high) in all_pairs(&values.into_iter().collect::<Vec<_>>()) {
+            differences.insert((field.to_owned(), low, high));
         }
     }
-    assert!(wanted.len() > 10, "the presets of section 9 have more differences: {wanted:?}");
+    differences
+}
+
+/// For each rule on which two presets differ, some script must end differently under the two values. See "Presets" in
+/// `docs/rules.md`.
+#[test]
+fn every_preset_difference_is_covered_by_a_script() {
+    let mut uncovered = preset_differences();
+    assert!(uncovered.len() > 10, "the presets of section 9 have more differences: {uncovered:?}");
 
     for (script, runs) in play_all_scripts() {
         let Some(field) = &script.flip else { continue };
-        let others = all_pairs(&runs).into_iter().filter(|(a, b)| a.ending != b.ending);
-        let covered: Vec<_> =
-            others.map(|(a, b)| (a.value.clone().min(b.value.clone()), a.value.max(b.value))).collect();
-        assert!(!covered.is_empty(), "{} ends the same way under every value of {field}", script.name);
-        for (low, high) in covered {
-            wanted.remove(&(field.clone(), low, high));
+        let mut differing_runs = all_pairs(&runs);
+        differing_runs.retain(|(one, other)| one.ending != other.ending);
+        assert!(!differing_runs.is_empty(), "{} ends the same way under every value of {field}", script.name);
+
+        for (one, other) in differing_runs {
+            let (low, high) = if one.value < other.value { (one, other) } else { (other, one) };
+            uncovered.remove(&(field.clone(), low.value, high.value));
         }
     }
 
-    assert!(wanted.is_empty(), "no script ends differently under these values: {wanted:?}");
+    assert!(uncovered.is_empty(), "no script ends differently under these values: {uncovered:?}");
 }
 
 /// The presets, in the order of `docs/rules.md`. `FIELDS` has the value of each rule in each preset.
@@ -198,6 +208,7 @@ fn presets_match_documented_rules() {
         assert_eq!((Preset::named(preset.name()), preset.rules().preset), (Some(preset), preset));
     }
 
+    // The default ante and bring-in are the small bet divided by these numbers.
     assert_eq!(Preset::ALL.map(Preset::ante_divisor), [Some(5), Some(10), None, Some(3), None]);
     assert_eq!(Preset::ALL.map(Preset::bring_in_divisor), [Some(4), None, None, Some(3), None]);
 }
@@ -215,6 +226,7 @@ const SAMPLE_SCRIPT_START: &str =
 
 #[test]
 fn script_errors_report_file_and_line() {
+    // Each case has the statements that follow the five lines of the start, and the beginning of the error.
     let samples = [
         ("raise the roof", "sample:6: `raise` is no statement"),
         ("legal 2: bring_in 3, complete 8 all-in", "sample:6: the script says 2: bring_in 3"),

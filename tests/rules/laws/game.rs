@@ -21,7 +21,7 @@ const SEED: u64 = 20_260_101;
 pub struct Game {
     pub dice: Dice,
     pub table: Table,
-    temper: PlayStyle,
+    style: PlayStyle,
     /// The expected chips at each seat: those brought, minus those taken away, plus the results of settled hands.
     pub expected_chips: PerSeat<i64>,
     /// The expected uncollected rake at the table.
@@ -104,12 +104,12 @@ impl Game {
     /// Creates a game that takes its random choices from `dice`, and its decks from `index`.
     pub fn with_dice(mut dice: Dice, index: u64) -> Game {
         let table = cuts::maybe_enable_cuts(tournament::random_table(&mut dice, index), index);
-        let temper = random_tables::play_style(&mut dice);
+        let style = random_tables::play_style(&mut dice);
         let expected_chips = PerSeat::from_fn(|seat| units(table.chips().seats[seat]));
         Game {
             dice,
             table,
-            temper,
+            style,
             expected_chips,
             rake: 0,
             index,
@@ -188,14 +188,14 @@ impl Game {
 
     /// Makes one random decision: a player's action, a time-out or a void.
     fn make_random_decision(&mut self, play: &mut HandRun, seat: Seat, offers: &[Offer]) {
-        if self.dice.below(1000) < self.temper.voids {
+        if self.dice.below(1000) < self.style.voids {
             return self.void_hand(play);
         }
 
         let find = |action: Action| offers.iter().copied().find(|offer| offer.action == action);
         let away = self.is_away(seat);
         assert_eq!(self.table.is_absent(seat), away, "R42 and R45 for seat {seat}");
-        if away || self.dice.below(1000) < self.temper.time_outs {
+        if away || self.dice.below(1000) < self.style.time_outs {
             // R38: on a time-out, the dealer takes the first of these actions that is legal.
             let default_action =
                 [Action::Check, Action::BringIn, Action::Fold, Action::Muck].into_iter().find_map(find);
@@ -207,8 +207,8 @@ impl Game {
         let increase = [Action::Complete, Action::Bet, Action::Raise].into_iter().find_map(find);
         let drawn = self.dice.below(100);
         let offer = match (find(Action::Fold), increase) {
-            (Some(fold), _) if drawn < self.temper.folds => fold,
-            (_, Some(increase)) if drawn >= 100 - self.temper.raises => increase,
+            (Some(fold), _) if drawn < self.style.folds => fold,
+            (_, Some(increase)) if drawn >= 100 - self.style.raises => increase,
             _ => {
                 let stay: Vec<Offer> = offers.iter().copied().filter(|offer| offer.action != Action::Fold).collect();
                 let place = self.dice.below(stay.len().min(2) as u64);

@@ -45,17 +45,22 @@ const FULL_RUN_HANDS: u64 = 40_000;
 /// One game in this many gets the thorough checks.
 const THOROUGH_INTERVAL: u64 = 10;
 
+const HANDS_PER_GAME: usize = 3;
+
+/// How often each situation must occur in a full run.
+const MIN_OCCURRENCES: u64 = 100;
+
 #[test]
 fn engine_invariants_hold_over_random_hands() {
     let wanted = support::sample::size("RAZZ_LAW_HANDS", 200, FULL_RUN_HANDS);
     let next_game = AtomicU64::new(0);
     let hands = AtomicU64::new(0);
-    let work = || {
+    let play_games = || {
         let mut tally = Tally::default();
         while hands.load(Ordering::Relaxed) < wanted {
             let index = next_game.fetch_add(1, Ordering::Relaxed);
             let mut game = Game::new(index);
-            for _ in 0..3 {
+            for _ in 0..HANDS_PER_GAME {
                 let Some(hand) = game.play_hand(index.is_multiple_of(THOROUGH_INTERVAL)) else { break };
                 hands.fetch_add(1, Ordering::Relaxed);
                 tally = tally.merge(hand);
@@ -66,14 +71,14 @@ fn engine_invariants_hold_over_random_hands() {
 
     let threads = std::thread::available_parallelism().map_or(2, usize::from);
     let tally = std::thread::scope(|scope| {
-        let workers: Vec<_> = (0..threads).map(|_| scope.spawn(work)).collect();
+        let workers: Vec<_> = (0..threads).map(|_| scope.spawn(play_games)).collect();
         workers.into_iter().map(|worker| worker.join().expect("the laws hold")).fold(Tally::default(), Tally::merge)
     });
 
     println!("{tally:?}");
     assert!(tally.hands >= wanted);
     assert!(
-        wanted < FULL_RUN_HANDS || tally.lowest_count() >= 100,
+        wanted < FULL_RUN_HANDS || tally.lowest_count() >= MIN_OCCURRENCES,
         "something occurred too rarely to prove anything: {tally:?}"
     );
 }

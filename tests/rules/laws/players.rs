@@ -38,18 +38,14 @@ fn opening(count: u64, stack: u64, rules: Preset) -> Arc<Opening> {
 #[test]
 fn r3_eight_player_hands_never_repeat_a_card() {
     let hands = support::sample::size("RAZZ_DEALT_HANDS", 2_000, 100_000);
-    let threads = std::thread::available_parallelism().map_or(2, usize::from) as u64;
-    let deal = Command::Deal(opening(8, 1, Preset::Wsop));
-    let check_hands = |from: u64| {
-        (from..hands)
-            .step_by(usize::try_from(threads).expect("few"))
-            .for_each(|n| assert_no_card_dealt_twice(&deal, n));
-    };
+    let threads = std::thread::available_parallelism().map_or(2, usize::from);
+    let deal = &Command::Deal(opening(8, 1, Preset::Wsop));
 
     std::thread::scope(|scope| {
-        (0..threads).for_each(|from| {
-            scope.spawn(move || check_hands(from));
-        });
+        for first in 0..threads as u64 {
+            let numbers = (first..hands).step_by(threads);
+            scope.spawn(move || numbers.for_each(|number| assert_no_card_dealt_twice(deal, number)));
+        }
     });
 }
 
@@ -116,6 +112,8 @@ fn play_with_bots(bots: &mut Bots, deck: &Deck) -> (u32, Vec<Event>) {
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn seeded_bots_are_deterministic_and_use_varied_actions() {
+    const HANDS: u32 = 500;
+    const MIN_ACTS_PER_HAND: u32 = 15;
     let mut bots = Bots::new(7);
     let mut twins = Bots::new(7);
     let mut acts = 0;
@@ -123,7 +121,7 @@ fn seeded_bots_are_deterministic_and_use_varied_actions() {
     let mut raises = 0;
     let mut folds = 0;
 
-    for number in 0..500 {
+    for number in 0..u64::from(HANDS) {
         let deck = players::deck(7, number);
         let (more, log) = play_with_bots(&mut bots, &deck);
         assert_eq!(log, play_with_bots(&mut twins, &deck).1);
@@ -133,9 +131,10 @@ fn seeded_bots_are_deterministic_and_use_varied_actions() {
         folds += u32::from(log.iter().any(|event| matches!(event, Event::Folded { .. })));
     }
 
-    println!("{acts} acts, {shown} hands shown, {raises} raised, {folds} folded in 500 hands");
-    assert!(acts >= 15 * 500, "{acts} acts in 500 hands");
-    assert!(shown > 250 && raises > 250 && folds > 250, "{shown} shown, {raises} raised, {folds} folded");
+    println!("{acts} acts, {shown} hands shown, {raises} raised, {folds} folded in {HANDS} hands");
+    assert!(acts >= MIN_ACTS_PER_HAND * HANDS, "{acts} acts in {HANDS} hands");
+    let half = HANDS / 2;
+    assert!(shown > half && raises > half && folds > half, "{shown} shown, {raises} raised, {folds} folded");
 }
 
 /// A seed must always give the same game, so that old runs can be reproduced.
@@ -156,7 +155,11 @@ fn seeded_decks_and_random_numbers_match_pinned_values() {
 #[ignore = "needs an optimised build: tests/run"]
 fn top_card_of_seeded_decks_is_uniform() {
     let mut tops = [0u32; Card::COUNT];
-    (0..52_000).for_each(|number| tops[usize::from(players::deck(5, number).order()[0].index())] += 1);
+
+    for number in 0..52_000 {
+        let top_card = players::deck(5, number).order()[0];
+        tops[usize::from(top_card.index())] += 1;
+    }
 
     // Expect each card 1,000 times, within six standard deviations of 31.
     assert!(tops.iter().all(|count| count.abs_diff(1000) < 190), "{tops:?}");

@@ -185,40 +185,53 @@ fn malformed_proof_file_is_rejected_with_its_reason() {
     }
 }
 
-#[test]
-#[ignore = "needs Python: tests/run"]
-fn both_verifiers_accept_same_json_syntax() {
+/// Returns proof files with unusual or invalid syntax, each with whether it is readable.
+fn files_with_unusual_syntax() -> Vec<(Vec<u8>, bool)> {
     let [card, several] = sample_proofs();
     let mut files: Vec<(Vec<u8>, bool)> = Vec::new();
     for (whole, changes) in [(&card, CARD_PROOF_EDITS), (&several, HAND_PROOF_EDITS)] {
-        for (from, to, is_read) in changes {
+        for (from, to, is_readable) in changes {
             assert!(whole.contains(from), "{from} is not in {whole}");
-            files.push((whole.replacen(from, to, 1).into_bytes(), *is_read));
+            files.push((whole.replacen(from, to, 1).into_bytes(), *is_readable));
         }
     }
 
+    // Hexadecimal digits in upper case.
     let proof: Value = card.parse().expect("JSON");
     for digits in [str_field(&proof, "root"), str_field(&proof, "salt")] {
         files.push((card.replace(digits, &digits.to_uppercase()).into_bytes(), UNREADABLE));
     }
 
+    // Values that are very deep or very long.
     let with = |value: &str| card.replacen(r#""position":10"#, &format!(r#""position":{value}"#), 1).into_bytes();
     let deep = |depth: usize| "[".repeat(depth) + &"]".repeat(depth);
     files.extend([100, 200, 5_000, 200_000].map(|depth| (with(&deep(depth)), UNREADABLE)));
     files.push((deep(200_000).into_bytes(), UNREADABLE));
     files.push((with(&"1".repeat(5_000)), UNREADABLE));
 
+    // Bytes after the end of the proof.
     let bytes = card.as_bytes();
     files.extend([b"\n".as_slice(), b" \t\r\n"].map(|rest| ([bytes, rest].concat(), READABLE)));
     files.extend([b"{}".as_slice(), b",", b"\0", b"\xff", b"x"].map(|rest| ([bytes, rest].concat(), UNREADABLE)));
+
+    // Other encodings, a truncated file, and files that hold no proof.
     files.push((bytes.iter().map(|byte| if *byte == b'_' { 0xff } else { *byte }).collect(), UNREADABLE));
     files.push((card.encode_utf16().flat_map(u16::to_le_bytes).collect(), UNREADABLE));
     files.push((bytes[..bytes.len() - 1].to_vec(), UNREADABLE));
     files.extend(["", " ", "null", "{}", "[]", "0", "\"\""].map(|text| (text.into(), UNREADABLE)));
 
-    let (files, is_read): (Vec<Vec<u8>>, Vec<bool>) = files.into_iter().unzip();
-    for ((verdict, is_read), file) in agreed_verdicts(&files).iter().zip(is_read).zip(&files) {
-        assert_eq!(verdict != "UNREADABLE", is_read, "{verdict} of {}", preview(file));
+    files
+}
+
+#[test]
+#[ignore = "needs Python: tests/run"]
+fn both_verifiers_accept_same_json_syntax() {
+    let (files, expected): (Vec<Vec<u8>>, Vec<bool>) = files_with_unusual_syntax().into_iter().unzip();
+
+    let verdicts = agreed_verdicts(&files);
+
+    for ((verdict, is_readable), file) in verdicts.iter().zip(expected).zip(&files) {
+        assert_eq!(verdict != "UNREADABLE", is_readable, "{verdict} of {}", preview(file));
     }
 }
 
@@ -261,6 +274,21 @@ const FRAGMENTS: &[&[u8]] = &[
     b"\"kind\":\"card\",",
 ];
 
+/// Replaces up to two bytes of `proof` with a random fragment, or one time in four with nothing.
+fn mutate_file(rng: &mut ChaCha20Rng, proof: &str) -> Vec<u8> {
+    let mut file = proof.as_bytes().to_vec();
+
+    // Make half of the edits near the start of the file, where the numbers and field names are.
+    let reach = if random_below(rng, 2) == 0 { 120 } else { file.len() };
+    let at = random_below(rng, reach);
+    let until = at + random_below(rng, 3).min(file.len() - at);
+
+    let fragment = FRAGMENTS[random_below(rng, FRAGMENTS.len())];
+    let replacement = if random_below(rng, 4) == 0 { &[] } else { fragment };
+    file.splice(at..until, replacement.iter().copied());
+    file
+}
+
 /// Mutates files at random on every run, to cover cases that the tables above miss. Most of the files are invalid.
 #[test]
 #[ignore = "needs Python: tests/run"]
@@ -268,19 +296,15 @@ fn both_verifiers_agree_on_randomly_mutated_files() {
     let seed = World::system().random::<32>().expect("entropy");
     let mut rng = ChaCha20Rng::from_seed(seed);
     let proofs = sample_proofs();
-    let mutate = |_| {
-        let mut file = proofs[random_below(&mut rng, 2)].clone().into_bytes();
-        // Make half of the edits near the start of the file, where the numbers and field names are.
-        let reach = if random_below(&mut rng, 2) == 0 { 120 } else { file.len() };
-        let at = random_below(&mut rng, reach);
-        let until = at + random_below(&mut rng, 3).min(file.len() - at);
-        let fragment = FRAGMENTS[random_below(&mut rng, FRAGMENTS.len())];
-        file.splice(at..until, if random_below(&mut rng, 4) == 0 { &[] } else { fragment }.iter().copied());
-        file
-    };
+    let mut files = Vec::new();
+    for _ in 0..2_000 {
+        let proof = &proofs[random_below(&mut rng, proofs.len())];
+        files.push(mutate_file(&mut rng, proof));
+    }
 
-    let verdicts = agreed_verdicts(&(0..2_000).map(mutate).collect::<Vec<_>>());
+    let verdicts = agreed_verdicts(&files);
 
+    // Agreement proves something only if the files get various verdicts.
     let reasons: BTreeSet<&String> = verdicts.iter().collect();
     assert!(reasons.len() >= 3, "{reasons:?} of {}", hex(&seed));
 }

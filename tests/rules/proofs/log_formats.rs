@@ -75,6 +75,7 @@ fn malformed_inclusion_proof_is_rejected_with_its_reason() {
 fn malformed_key_is_rejected_with_its_reason() {
     let named = |bytes| Signer::new(&"x".repeat(bytes), &[1; 32]);
     let renamed_secret = signer(1).to_secret_text().replace("+log+", "+other+");
+    // A key is an algorithm byte, which is 1 for Ed25519, and 32 more bytes.
     let other_algorithm = format!("log+00000000+{}", STANDARD.encode([2; 33]));
 
     assert_outcome(named(MAX_NAME_BYTES), ACCEPTED);
@@ -87,6 +88,7 @@ fn malformed_key_is_rejected_with_its_reason() {
 fn false_signature_of_a_trusted_key_is_rejected_beside_a_true_one() {
     let trusted = [signer(1), signer(2)];
     let false_signature = |seed| signature_line(&sign(Head::default(), seed)).to_owned();
+    // Each line signs another tree. The last two are ignored, because their key or its name is not trusted.
     let cases = [
         (false_signature(1), Some(SignatureError::Invalid)),
         (false_signature(2), Some(SignatureError::Invalid)),
@@ -104,6 +106,7 @@ fn false_signature_of_a_trusted_key_is_rejected_beside_a_true_one() {
 fn empty_consistency_proof_cannot_hide_a_false_size_or_root() {
     let empty = Head::default();
     let empty_with_false_root = Head { size: 0, ..HEAD };
+    // Each case has the old tree, the new tree, and whether an empty proof links them.
     let cases = [
         (empty, empty, true),
         (empty, empty_with_false_root, false),
@@ -123,8 +126,10 @@ fn leaf_must_have_a_known_kind_and_its_exact_layout() {
     let leaf = |kind: u8, id: &[u8], rest: &[u8]| {
         [&[kind, id.len().try_into().expect("a short ID")], id, &number_and_hash, rest].concat()
     };
+    // The kinds are the end of a hand, a table's record and a wallet's record.
     let valid = [leaf(b'E', &uuid, &uuid), leaf(b'T', &uuid, &[]), leaf(b'W', b"ann", &[])];
     let mut malformed = vec![leaf(b'E', b"short", &uuid), leaf(b'T', b"short", &[]), leaf(b'W', b"\n", &[])];
+    // A valid leaf is also malformed once it is truncated or extended.
     for bytes in &valid {
         malformed.extend((0..bytes.len()).map(|length| bytes[..length].to_vec()));
         malformed.push([&bytes[..], &[0]].concat());

@@ -107,6 +107,7 @@ fn commitments_match_test_vectors() {
 
 #[test]
 fn generated_proofs_match_test_vectors() {
+    const REPRODUCIBLE_VECTORS: usize = 20;
     let vectors = vectors();
     let hands: Vec<CommittedDeck> = array_field(&vectors, "hands").iter().map(deck_from_vector).collect();
 
@@ -118,32 +119,40 @@ fn generated_proofs_match_test_vectors() {
         let Some(hand) = hands.iter().find(of_root) else { continue };
 
         let position = |value: &Value| u8::try_from(value["position"].as_u64().expect("a position")).expect("small");
-        let same = match str_field(proof, "kind") {
+        let generated = match str_field(proof, "kind") {
             "card" => hand.card_proof(position(proof)),
             "hand" => hand.hand_proof(&array_field(proof, "cards").iter().map(position).collect::<Vec<_>>()),
             _ => hand.deck_proof(),
         };
-        assert_eq!(&same, proof, "{}", vector["name"]);
+        assert_eq!(&generated, proof, "{}", vector["name"]);
         rebuilt += 1;
     }
 
-    assert_eq!(rebuilt, 20);
+    assert_eq!(rebuilt, REPRODUCIBLE_VECTORS);
 }
 
 #[test]
 fn proof_vectors_get_their_expected_verdicts() {
     let vectors = vectors();
-    let mut seen = BTreeSet::new();
+
     for vector in array_field(&vectors, "proofs") {
         assert_eq!(proof_verdict(&vector["proof"]), str_field(vector, "expect"), "{}", vector["name"]);
-        seen.insert(str_field(vector, "expect"));
     }
+}
+
+#[test]
+fn proof_vectors_cover_exactly_the_documented_verdicts() {
+    let vectors = vectors();
+    let seen: BTreeSet<&str> =
+        array_field(&vectors, "proofs").iter().map(|vector| str_field(vector, "expect")).collect();
 
     let spec = specification();
     // Skip the section on sealed cards, which has separate verdict names and vectors.
     let (_, spec) = spec.split_once("## Write your own verifier").expect("the specification");
     let (begin, rest) = spec.split_once("### Cards sealed to a player").expect("the section");
     let spec = begin.to_owned() + rest.split_once("\n### ").map_or("", |(_, rest)| rest);
+
+    // The specification writes the name of each error like `ROOT_MISMATCH`.
     let documented = spec.split('`').filter(|word| word.contains('_') && *word == word.to_uppercase());
     let mut documented: BTreeSet<&str> = documented.filter(|word| *word != "DECK_ROOT").collect();
     documented.insert("PROVED");
@@ -155,16 +164,23 @@ fn proof_vectors_get_their_expected_verdicts() {
 }
 
 #[test]
-fn card_proof_with_any_flipped_bit_is_rejected() {
+fn card_proof_of_every_position_verifies() {
     let hand = CommittedDeck::from_seed(HAND_REF, Seed::new([4; 32]));
     let root = hand.commitment.root();
+
     for position in 0..52 {
         let proof = hand.commitment.card_proof(position).expect("a position");
         assert_eq!(proof.verify(HAND_REF, root), Ok(()));
         assert_eq!(Some(proof.revealed.card), hand.deck.card(position));
     }
+}
 
-    let proof = hand.commitment.card_proof(37).expect("a position");
+#[test]
+fn card_proof_with_any_flipped_bit_is_rejected() {
+    const POSITION: u8 = 37;
+    let hand = CommittedDeck::from_seed(HAND_REF, Seed::new([4; 32]));
+    let root = hand.commitment.root();
+    let proof = hand.commitment.card_proof(POSITION).expect("a position");
     let flipped = |bytes: &[u8], bit: usize| {
         let mut bytes = bytes.to_vec();
         bytes[bit / 8] ^= 1 << (bit % 8);
@@ -172,6 +188,7 @@ fn card_proof_with_any_flipped_bit_is_rejected() {
     };
     let is_refused = |outcome| matches!(outcome, Err(ProofError::RootMismatch { .. }));
 
+    // The root and each node of the path have 256 bits.
     for bit in 0..256 {
         let other = Root(flipped(&root.0, bit).try_into().expect("32 bytes"));
         assert_eq!(proof.verify(HAND_REF, other), Err(ProofError::RootMismatch { computed: root, root: other }));
@@ -182,6 +199,7 @@ fn card_proof_with_any_flipped_bit_is_rejected() {
         }
     }
 
+    // The salt and the hand's ID have 128 bits.
     for bit in 0..128 {
         let mut changed = proof;
         changed.revealed.salt = flipped(&proof.revealed.salt, bit).try_into().expect("16 bytes");
@@ -190,7 +208,8 @@ fn card_proof_with_any_flipped_bit_is_rejected() {
         assert!(is_refused(proof.verify(hand_ref, root)), "bit {bit} of the hand");
     }
 
-    for other in (0..52).filter(|&other| other != 37) {
+    // The proof fits no other position, and no other card.
+    for other in (0..52).filter(|&other| other != POSITION) {
         let mut changed = proof;
         changed.revealed.position = other;
         assert!(is_refused(changed.verify(HAND_REF, root)), "position {other}");
@@ -214,11 +233,17 @@ fn creating_proof_for_invalid_positions_fails() {
     for (positions, error) in refused {
         assert_eq!(commitment.multiproof(positions), Err(error));
     }
+}
 
-    // A proof omits the nodes that anyone can compute. For the last four cards, the padding supplies the rest of their
-    // side of the tree.
-    let nodes = |positions: &[u8]| commitment.multiproof(positions).expect("positions").nodes.len();
-    assert_eq!((nodes(&[48, 49, 50, 51]), nodes(&[0])), (2, 7));
+#[test]
+fn multiproof_omits_the_nodes_that_anyone_can_compute() {
+    let commitment = CommittedDeck::from_seed(HAND_REF, Seed::new([6; 32])).commitment;
+    let node_count = |positions: &[u8]| commitment.multiproof(positions).expect("positions").nodes.len();
+
+    // The tree has 52 cards and 12 leaves of padding. The last four cards need only the nodes over 0..32 and 32..48.
+    assert_eq!(node_count(&[48, 49, 50, 51]), 2);
+    // The first card needs five nodes in its own half of the tree, and those over 32..48 and 48..52.
+    assert_eq!(node_count(&[0]), 5 + 2);
 }
 
 /// A leaf depends on both the hand and the salts. An attacker without the salt therefore cannot guess the card by
@@ -230,15 +255,16 @@ fn merkle_leaves_depend_on_both_hand_and_salts() {
     let key = SaltsKey::new([1; 32]);
     let other_key = SaltsKey::new([2; 32]);
 
-    let mut seen = BTreeSet::new();
+    let mut leaves = BTreeSet::new();
     let mut salts = BTreeSet::new();
     for (hand_ref, key) in [(HAND_REF, &key), (other_hand, &key), (HAND_REF, &other_key)] {
         let commitment = Commitment::new(hand_ref, &deck, key);
-        seen.extend(commitment.leaves()[..52].to_vec());
+        leaves.extend(commitment.leaves()[..52].to_vec());
         salts.extend((0..52).map(|position| commitment.reveal(position).expect("a position").salt));
     }
 
-    assert_eq!((seen.len(), salts.len()), (3 * 52, 2 * 52));
+    // The three commitments share no leaf, although they have only two sets of salts.
+    assert_eq!((leaves.len(), salts.len()), (3 * 52, 2 * 52));
 }
 
 /// Checks domain separation of hashes and keys: each tag or label is used once, and none is a prefix of another.
@@ -247,11 +273,12 @@ fn hash_tags_are_unique_and_prefix_free() {
     let mut tags = labels_in(&support::root().join("src"));
     tags.sort();
 
-    assert!(tags.len() >= 10, "{tags:?}");
+    assert!(tags.len() >= 10, "the search has missed some tags: {tags:?}");
     for pair in tags.windows(2) {
         assert!(!pair[1].starts_with(&pair[0]), "{pair:?}");
     }
 
+    // The search finds the tags of the specification.
     let spec = specification();
     for tag in ["card", "padding", "node", "order", "salts"] {
         let tag = format!("razz.{tag}.v1");

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use hkdf::Hkdf;
 use razz_dealer::engine::Card;
-use razz_dealer::fairness::{Commitment, HandRef, SaltsKey, Seed, order};
+use razz_dealer::fairness::{Commitment, HandRef, SALT_BYTES, SaltsKey, Seed, order};
 use sha2::{Digest, Sha256};
 
 const HAND_REF: HandRef = HandRef([5; 16]);
@@ -25,12 +25,54 @@ fn fairness_labels() -> Vec<String> {
 fn fairness_hash_labels_are_unique_and_prefix_free() {
     let labels = fairness_labels();
 
-    assert!(labels.len() >= 8, "{labels:?}");
+    assert!(labels.len() >= 8, "the search has missed some labels: {labels:?}");
     let different: BTreeSet<&String> = labels.iter().collect();
     assert_eq!(different.len(), labels.len(), "{labels:?}");
     for one in &labels {
         assert!(labels.iter().all(|other| one == other || !other.starts_with(one.as_str())), "{one} begins another");
     }
+}
+
+/// Returns everything that a record or a response contains once the `REVEALED` cards are shown, and some constants.
+fn public_values(commitment: &Commitment) -> Vec<Vec<u8>> {
+    let proof = commitment.multiproof(&REVEALED).expect("a proof");
+
+    let mut values = vec![vec![], vec![0; SALT_BYTES], vec![0xff; SALT_BYTES], HAND_REF.0.to_vec()];
+    values.push(commitment.root().0.to_vec());
+    values.extend(proof.cards.iter().map(|shown| shown.salt.to_vec()));
+    values.extend(proof.nodes.iter().map(|node| node.to_vec()));
+    values
+}
+
+/// Returns what HKDF and SHA-256 derive from `value`, with each label in use and with none.
+fn derive_from(value: &[u8]) -> Vec<[u8; 32]> {
+    let mut derived = Vec::new();
+    for label in fairness_labels().iter().map(String::as_bytes).chain([&b""[..]]) {
+        let mut expanded = [0; 32];
+        Hkdf::<Sha256>::new(None, value).expand(label, &mut expanded).expect("short");
+        derived.push(expanded);
+        derived.push(Sha256::digest([label, value].concat()).into());
+        derived.push(Sha256::digest([value, label].concat()).into());
+    }
+    derived
+}
+
+/// Guesses salts: the value itself, cut or padded to size, and both halves of everything derived from it.
+fn guess_salts(value: &[u8]) -> Vec<Vec<u8>> {
+    let mut resized = value.to_vec();
+    resized.resize(SALT_BYTES, 0);
+
+    let mut salts = vec![resized];
+    for derived in derive_from(value) {
+        salts.extend(derived.chunks(SALT_BYTES).map(<[u8]>::to_vec));
+    }
+    salts
+}
+
+/// Guesses the key of all salts from a value of a key's size: the value itself, and everything derived from it.
+fn guess_keys(value: &[u8]) -> Vec<SaltsKey> {
+    let Ok(itself) = <[u8; 32]>::try_from(value) else { return Vec::new() };
+    derive_from(value).into_iter().chain([itself]).map(SaltsKey::new).collect()
 }
 
 #[test]
@@ -41,50 +83,20 @@ fn hidden_leaves_cannot_be_derived_from_public_data() {
         let deck = order(&seed);
         let commitment = Commitment::new(HAND_REF, &deck, &SaltsKey::of(&seed));
         let leaves: Vec<[u8; 32]> = commitment.leaves().to_vec();
-        let hidden: Vec<u8> = (0..52).filter(|position| !REVEALED.contains(position)).collect();
+        let public = public_values(&commitment);
 
-        // Collect everything that the record or a response contains before the other cards are revealed.
-        let proof = commitment.multiproof(&REVEALED).expect("a proof");
-        let mut public: Vec<Vec<u8>> = vec![vec![], vec![0; 16], vec![0xff; 16], HAND_REF.0.to_vec()];
-        public.push(commitment.root().0.to_vec());
-        public.extend(proof.cards.iter().map(|shown| shown.salt.to_vec()));
-        public.extend(proof.nodes.iter().map(|node| node.to_vec()));
-
-        // Guess every salt that the hashes and labels in use can derive from the public values.
-        let mut guesses: BTreeSet<[u8; 16]> = BTreeSet::new();
-        for one in &public {
-            for label in fairness_labels().iter().map(String::as_bytes).chain([&b""[..]]) {
-                let mut derived = [0; 32];
-                Hkdf::<Sha256>::new(None, one).expand(label, &mut derived).expect("short");
-                let hashes: [[u8; 32]; 2] =
-                    [Sha256::digest([label, one].concat()).into(), Sha256::digest([one, label].concat()).into()];
-                for bytes in [derived, hashes[0], hashes[1]] {
-                    guesses.insert(bytes[..16].try_into().expect("16 bytes"));
-                    guesses.insert(bytes[16..].try_into().expect("16 bytes"));
-                }
-            }
-            let mut padded = one.clone();
-            padded.resize(16, 0);
-            guesses.insert(padded.try_into().expect("16 bytes"));
-        }
-
-        for position in hidden {
-            for salt in &guesses {
-                let made = Card::all().any(|card| leaves.contains(&leaf_hash(position, salt, card)));
-                assert!(!made, "position {position} is known from what is published");
+        // No guessed salt reproduces the leaf of a hidden position, with any card.
+        let salts: BTreeSet<_> = public.iter().flat_map(|value| guess_salts(value)).collect();
+        for position in (0..52).filter(|position| !REVEALED.contains(position)) {
+            for salt in &salts {
+                let is_reproduced = Card::all().any(|card| leaves.contains(&leaf_hash(position, salt, card)));
+                assert!(!is_reproduced, "position {position} is known from what is published");
             }
         }
 
-        // No public value is, or yields, the key from which all salts are derived.
-        for one in public.iter().filter(|one| one.len() == 32) {
-            for label in fairness_labels().iter().map(String::as_bytes).chain([&b""[..]]) {
-                let mut derived = [0; 32];
-                Hkdf::<Sha256>::new(None, one).expand(label, &mut derived).expect("short");
-                let plain: [u8; 32] = one[..].try_into().expect("32 bytes");
-                for key in [plain, derived, Sha256::digest([label, one].concat()).into()] {
-                    assert_ne!(Commitment::new(HAND_REF, &deck, &SaltsKey::new(key)).root(), commitment.root());
-                }
-            }
+        // No guessed key reproduces the root.
+        for key in public.iter().flat_map(|value| guess_keys(value)) {
+            assert_ne!(Commitment::new(HAND_REF, &deck, &key).root(), commitment.root());
         }
 
         // As a control, check that the real salt does reproduce the leaf.

@@ -12,7 +12,7 @@ use chacha20::ChaCha20Rng;
 use chacha20::rand_core::{Rng, SeedableRng};
 use razz_dealer::fairness::{HandRef, SaltsKey, Seed, order};
 use razz_dealer::world::World;
-use serde_json::json;
+use serde_json::{Value, json};
 use support::command::OutputWithTimeout;
 
 use super::proof_file::{CommittedDeck, hex};
@@ -39,8 +39,11 @@ fn assert_python_agrees(vectors: &Path) {
 #[ignore = "needs Python: tests/run"]
 fn python_verifier_agrees_on_test_vectors() {
     assert_python_agrees(&clients_dir().join("vectors.json"));
+}
 
-    // Corrupt one leaf and one verdict, to check that the verifier would report a disagreement.
+#[test]
+#[ignore = "needs Python: tests/run"]
+fn python_verifier_reports_a_wrong_leaf_and_a_wrong_verdict_in_test_vectors() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("wrong.json");
     let mut wrong = vectors();
@@ -65,27 +68,36 @@ fn random_hand(rng: &mut ChaCha20Rng, scripted: bool) -> CommittedDeck {
     CommittedDeck::from_seed(of, Seed::new(seed))
 }
 
+/// Returns proofs of a random card, of a random set of cards, and of the whole deck.
+fn random_proofs(rng: &mut ChaCha20Rng, hand: &CommittedDeck) -> [Value; 3] {
+    let position = u8::try_from(random_below(rng, 52)).expect("small");
+    let one_in = 1 + random_below(rng, 6);
+    let mut positions: Vec<u8> = (0..52).filter(|_| random_below(rng, one_in) == 0).collect();
+    if positions.is_empty() {
+        positions.push(position);
+    }
+
+    [hand.card_proof(position), hand.hand_proof(&positions), hand.deck_proof()]
+}
+
 /// Uses new random decks on every run. Both verifiers must agree on the genuine proofs and on the tampered ones.
 #[test]
 #[ignore = "needs Python: tests/run"]
 fn python_verifier_agrees_on_random_decks() {
+    const DECKS: u32 = 30;
+    const FORGERIES_PER_PROOF: u32 = 6;
     let seed = World::system().random::<32>().expect("entropy");
     let mut rng = ChaCha20Rng::from_seed(seed);
 
+    // Collect the verdicts of the Rust verifier as test vectors.
     let mut tried = Vec::new();
     let mut reasons = BTreeSet::new();
-    for number in 0..30 {
-        let hand = random_hand(&mut rng, number % 5 == 0);
-        let position = u8::try_from(random_below(&mut rng, 52)).expect("small");
-        let share = 1 + random_below(&mut rng, 6);
-        let mut positions: Vec<u8> = (0..52).filter(|_| random_below(&mut rng, share) == 0).collect();
-        if positions.is_empty() {
-            positions.push(position);
-        }
-
-        for proof in [hand.card_proof(position), hand.hand_proof(&positions), hand.deck_proof()] {
+    for number in 0..DECKS {
+        let is_scripted = number.is_multiple_of(5);
+        let hand = random_hand(&mut rng, is_scripted);
+        for proof in random_proofs(&mut rng, &hand) {
             assert_eq!(proof_verdict(&proof), "PROVED", "{} of {}", proof["kind"], hex(&seed));
-            for _ in 0..6 {
+            for _ in 0..FORGERIES_PER_PROOF {
                 let mut changed = proof.clone();
                 let place = tamper(&mut rng, &mut changed);
                 let expect = proof_verdict(&changed);
@@ -135,8 +147,10 @@ fn verifiers_warn_when_no_root_is_given() {
     let compared = run_cli(&["verify", "--proof", &path, "--root", &root]).out;
     assert!(compared.starts_with("PROVED\n") && !compared.contains("itself"), "{compared}");
 
-    for (files, warns) in [(&["--proof", &path][..], true), (&[&path], true), (&[&path, "--root", &root], false)] {
-        assert_eq!(run_python_verifier(files).1.contains("only checked against itself"), warns, "{files:?}");
+    // The Python verifier warns in the same cases.
+    for (args, warns) in [(&["--proof", &path][..], true), (&[&path], true), (&[&path, "--root", &root], false)] {
+        let (_, printed) = run_python_verifier(args);
+        assert_eq!(printed.contains("only checked against itself"), warns, "{args:?}");
     }
 }
 
@@ -155,22 +169,18 @@ fn both_verifiers_give_same_exit_code_and_verdict() {
     let card = hand.card_proof(4);
     let root = hand.commitment.root().to_string();
 
-    assert_result(&card.to_string(), &[], 0, &format!("position 4: {}", str_field(&card, "card")));
-    assert_result(
-        &hand.hand_proof(&[1, 4, 51]).to_string(),
-        &[],
-        0,
-        &format!("position 4: {}", str_field(&card, "card")),
-    );
+    // Each kind of genuine proof exits with 0.
+    let proved_card = format!("position 4: {}", str_field(&card, "card"));
+    assert_result(&card.to_string(), &[], 0, &proved_card);
+    assert_result(&hand.hand_proof(&[1, 4, 51]).to_string(), &[], 0, &proved_card);
     assert_result(&hand.deck_proof().to_string(), &[], 0, "which the house chose");
     assert_result(&card.to_string(), &["--root", &root], 0, &root);
 
     // Accept the root in base64 as JSON clients show it, with or without padding, and in other forms that people may
     // paste.
     let base64 = STANDARD.encode(hand.commitment.root().0);
-    for spelled in
-        [&base64, base64.trim_end_matches('='), &base64.replace('+', "-").replace('/', "_"), &root.to_uppercase()]
-    {
+    let url_safe = base64.replace('+', "-").replace('/', "_");
+    for spelled in [&base64, base64.trim_end_matches('='), &url_safe, &root.to_uppercase()] {
         assert_result(&card.to_string(), &["--root", spelled], 0, &root);
         assert_result(&card.to_string(), &["--root", &spelled[1..]], 2, "");
     }
@@ -182,10 +192,12 @@ fn both_verifiers_give_same_exit_code_and_verdict() {
     assert_result(&foreign.to_string(), &["--root", &root], 0, "PROVED");
     assert_result(&card.to_string(), &["--root", &"00".repeat(32)], 1, &root);
 
+    // A file without a proof exits with 2, and so does a root of fewer than 64 digits.
     assert_result("{}", &[], 2, "");
     assert_result("", &[], 2, "");
     assert_result(&card.to_string(), &["--root", "00"], 2, "64");
 
+    // So does a file that is not UTF-8, or is missing.
     fs::write(&path, [0xff, 0xfe]).expect("written");
     assert_eq!(run_both_verifiers(&["--proof", &path]).0, Some(2));
     assert_eq!(run_both_verifiers(&["--proof", &folder.path().join("none").display().to_string()]).0, Some(2));

@@ -73,6 +73,7 @@ fn sealed_cards_must_be_whole_and_within_the_deck() {
 /// A key is a little-endian number that must be below 2^255 - 19.
 #[test]
 fn card_key_is_canonical_only_below_the_prime() {
+    // Each case has the two lowest bytes and the highest byte of a key. All other bytes are 0xff.
     let cases = [
         ((0xff, 0xff, 0x7e), Ok(())),
         ((0xff, 0xfe, 0x7f), Ok(())),

@@ -27,6 +27,8 @@ enum Step {
     Lose(usize, i64, &'static str),
 }
 
+/// Builds the facts of a hand in which Ann loses `chips` to `other`. Most fields of `Facts` are private, so this
+/// encodes them by number: the players, their rake, the flow of chips, the small bet and the gains.
 fn heads_up_facts(small_bet: i64, chips: i64, other: &str) -> Facts {
     let mut bytes = Vec::new();
     encoding::string::encode(1, &format!("ann {other}"), &mut bytes);
@@ -67,10 +69,14 @@ fn find_losses_numbered(steps: impl IntoIterator<Item = (u8, Step)>) -> Vec<Quic
     finder.finish().losses
 }
 
+/// A loss is flagged if, within 100 hands of sitting down, it reaches 50 small bets and half of the buy-ins, has a
+/// steadiness of 3.5, and goes to at most three players by 80% or more. The steadiness of n equal losses is the square
+/// root of n. Stakes count together if they differ by a factor of at most 10.
 #[test]
 fn quick_loss_is_flagged_exactly_at_each_threshold() {
     const DUMP: Step = Lose(20, 25, "b");
     let (b, c, d) = (Lose(7, 50, "b"), Lose(5, 50, "c"), Lose(4, 50, "d"));
+    // Each case has a name, Ann's steps, and the finding, if any, as "CHIPS of BUY-INS in HANDS to RECEIVERS".
     let cases: &[(&str, &[Step], &str)] = &[
         ("50 bets, and half", &[Sit(1000), DUMP], "500 of 1000 in 20 to b"),
         ("50 bets in thirds", &[Sit(1), Stakes(3), Lose(75, 2, "b")], "150 of 1 in 75 to b"),
@@ -81,8 +87,8 @@ fn quick_loss_is_flagged_exactly_at_each_threshold() {
         ("no seating", &[Add(500), DUMP], ""),
         ("13 equal hands", &[Sit(900), Lose(13, 50, "b")], "650 of 900 in 13 to b"),
         ("12 equal hands", &[Sit(900), Lose(12, 50, "b")], ""),
-        ("3.5", &[Sit(900), Lose(1, 100, "b"), Lose(12, 50, "b")], "700 of 900 in 13 to b"),
-        ("below 3.5", &[Sit(900), Lose(1, 101, "b"), Lose(12, 50, "b")], ""),
+        ("steadiness 3.5", &[Sit(900), Lose(1, 100, "b"), Lose(12, 50, "b")], "700 of 900 in 13 to b"),
+        ("steadiness below 3.5", &[Sit(900), Lose(1, 101, "b"), Lose(12, 50, "b")], ""),
         ("hand 100", &[Sit(500), Lose(80, 0, "c"), DUMP, DUMP], "500 of 500 in 100 to b"),
         ("hand 101", &[Sit(500), Lose(81, 0, "c"), DUMP], ""),
         ("each seating begins anew", &[Sit(9), Lose(9, -99, "c"), Sit(600), DUMP], "500 of 600 in 20 to b"),
@@ -114,19 +120,26 @@ fn quick_loss_is_flagged_exactly_at_each_threshold() {
 #[test]
 fn quick_loss_examples_are_the_costliest_hands() {
     let steps = [Sit(9), Lose(40, 25, "b"), Lose(2, 40, "b"), Sit(9), Stakes(1), Lose(1, 5, "b"), Lose(1, 26, "b")];
-    assert_eq!(find_losses(&steps)[0].loss.examples, [2, 2, 6, 1, 1].map(|step| HandId([step; 16])));
+
+    let losses = find_losses(&steps);
+
+    // A hand's ID is the index of its step. The five costliest hands lost 40, 40, 26, 25 and 25 chips.
+    assert_eq!(losses[0].loss.examples, [2, 2, 6, 1, 1].map(|step| HandId([step; 16])));
 }
 
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn most_simulated_chip_dumpers_are_flagged() {
+    const SEATS: usize = 2;
+
+    // Each case has a strategy, and how many of 20 such players may be flagged. The last two strategies are honest.
     for (manner, expected) in [
         (NewcomerStrategy::DumpByFolding, 16..=20),
         (NewcomerStrategy::DumpByCalling, 16..=20),
         (NewcomerStrategy::Novice, 0..=1),
         (NewcomerStrategy::Chaser(8), 2..=14),
     ] {
-        let count = count_flagged(&newcomer(manner, 2), 0..20);
+        let count = count_flagged(&newcomer(manner, SEATS), 0..20);
         assert!(expected.contains(&count), "{manner:?}: {count}");
     }
 }

@@ -50,6 +50,7 @@ fn tiny_stakes_steps(random: &mut ChaCha8Rng) -> [Step; 4] {
 fn tiny_stakes_do_not_hide_a_large_loss() {
     let mut listed = 0;
     for seed in 0..300 {
+        // Build the same session twice: alone, and mixed with play at tiny stakes. A step has the same number in both.
         let random = &mut ChaCha8Rng::seed_from_u64(seed);
         let mut alone = Vec::new();
         let mut mixed = Vec::new();
@@ -67,7 +68,7 @@ fn tiny_stakes_do_not_hide_a_large_loss() {
         listed += expected.len();
 
         if expected.is_empty() {
-            // The play at tiny stakes may be flagged on its own, so ignore small losses.
+            // The play at tiny stakes may be flagged on its own, so ignore losses below the rule's 50 high bets.
             found.retain(|found| found.loss.chips >= i128::from(50 * HIGH_STAKES));
         }
         assert_eq!(found, expected, "seed {seed}");
@@ -80,8 +81,10 @@ fn tiny_stakes_do_not_hide_a_large_loss() {
 fn each_opponents_share_of_a_loss_is_measured_in_chips() {
     let dump = [Sit(200_000), Stakes(2000), Lose(20, 10_000, "partner")];
 
-    for (small_bet, each, chips, share) in [(2, 22, 200_000, 1.0), (200, 1000, 250_000, 0.8)] {
-        let other = [Table(1), Sit(50 * each), Stakes(small_bet), Lose(50, each, "stranger")];
+    // Ann also loses 50 hands to a stranger. At stakes a thousand times lower, they do not count. At stakes ten times
+    // lower, they add 50,000 chips to the loss, which leaves the partner a share of 80%.
+    for (small_bet, loss_per_hand, chips, share) in [(2, 22, 200_000, 1.0), (200, 1000, 250_000, 0.8)] {
+        let other = [Table(1), Sit(50 * loss_per_hand), Stakes(small_bet), Lose(50, loss_per_hand, "stranger")];
         let found = super::find_losses(&[&dump[..], &other].concat()).remove(0);
 
         assert_eq!((found.receivers, found.loss.chips), (vec!["partner".to_owned()], chips));

@@ -23,6 +23,7 @@ fn golden_records_keep_their_bytes_and_hashes() {
         assert_eq!(hex(&first.bytes), frozen.bytes);
         assert_eq!((first.seq, hex(&first.hash.0).as_str()), (Seq(1), frozen.hashes[0]));
 
+        // The second golden hash is that of the same record after this tip.
         let later = ChainedRecord::next(&stream, Tip { seq: Seq(257), hash: Hash([0x11; 32]) }, record.encode());
         assert_eq!((later.seq, hex(&later.hash.0).as_str()), (Seq(258), frozen.hashes[1]));
         assert_eq!(record.decode_same_kind(&first.bytes), Ok(record));
@@ -39,6 +40,7 @@ fn chain_hash_depends_on_every_input() {
     let streams =
         [&hand, &Stream::Table(razz_dealer::ledger::TableId([b'x'; 16])), &Stream::Wallet(player(&"x".repeat(16)))];
 
+    // Vary one input at a time: the kind of stream, the record, the previous hash, the ID and the sequence number.
     let mut hashes: Vec<Hash> = streams.iter().map(|stream| chain(previous, stream, seq, &bytes)).collect();
     for place in 0..bytes.len() {
         let mut changed = bytes.clone();
@@ -46,7 +48,7 @@ fn chain_hash_depends_on_every_input() {
         hashes.push(chain(previous, &hand, seq, &changed));
         hashes.push(chain(previous, &hand, seq, &bytes[..place]));
     }
-    for place in 0..32 {
+    for place in 0..previous.0.len() {
         let mut changed = previous;
         changed.0[place] ^= 0x80;
         hashes.push(chain(changed, &hand, seq, &bytes));
@@ -56,7 +58,7 @@ fn chain_hash_depends_on_every_input() {
         id[place] ^= 1;
         hashes.push(chain(previous, &Stream::Hand(HandId(id)), seq, &bytes));
     }
-    hashes.extend((0..64).map(|bit| chain(previous, &hand, Seq(seq.0 ^ (1 << bit)), &bytes)));
+    hashes.extend((0..u64::BITS).map(|bit| chain(previous, &hand, Seq(seq.0 ^ (1 << bit)), &bytes)));
 
     let different: BTreeSet<[u8; 32]> = hashes.iter().map(|hash| hash.0).collect();
     assert_eq!(different.len(), hashes.len());
@@ -97,6 +99,7 @@ fn replay_tells_a_newer_format_from_damage() {
     let history = TableHistory::generate(6);
     for stream in [Stream::Hand(HandId([1; 16])), Stream::Table(TABLE), Stream::Wallet(player("ann"))] {
         for (format, newer) in [(FORMAT, None), (FORMAT + 1, Some(FORMAT + 1))] {
+            // The byte 8 is the protobuf tag of the format. In a known format, a record with no other field is damaged.
             let only_the_format = vec![8, u8::try_from(format).expect("one byte")];
             let result = replay_stream(&history, &stream, &seal_stream(&stream, [only_the_format]));
 
@@ -109,6 +112,7 @@ fn replay_tells_a_newer_format_from_damage() {
 fn replay_detects_changed_removed_moved_and_added_records() {
     let history = TableHistory::generate(6);
     let (hand, records) = &history.hands[1];
+    // Each case has a stream, another stream of the same kind, and the records of the first.
     let streams = [
         (
             Stream::Hand(*hand),
@@ -134,10 +138,12 @@ fn replay_detects_changed_removed_moved_and_added_records() {
             replay_stream(&history, stream, records).expect_err("it is found").seq.0
         };
 
+        // The records are not valid in another stream.
         assert_eq!(first_invalid_seq(&other, &whole), 1, "in the place of {stream}");
 
         for place in 0..whole.len() - 1 {
             let seq = place as u64 + 1;
+            // Any byte of the record would do.
             let mut changed = whole.clone();
             changed[place].bytes[10] ^= 1;
             assert_eq!(first_invalid_seq(&stream, &changed), seq, "changed in {stream}");

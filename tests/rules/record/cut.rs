@@ -86,9 +86,8 @@ pub fn format_5_records() -> Vec<Record> {
 fn cut_records_match_golden_bytes() {
     let last_cut = hand_record(vec![cut_made(Some(pledge())), deck_cut()]);
 
-    for (record, frozen) in
-        [(opening_with_pledge(), OPENING), (last_cut, LAST_CUT), (with_pledge(with_cut_time()), PLEDGE)]
-    {
+    let cases = [(opening_with_pledge(), OPENING), (last_cut, LAST_CUT), (with_pledge(with_cut_time()), PLEDGE)];
+    for (record, frozen) in cases {
         assert_eq!(hex::encode(record.encode()), frozen);
         assert_eq!(record.decode_same_kind(&record.encode()), Ok(record));
     }

@@ -85,7 +85,7 @@ fn invalid_field_of_hand_record_is_named_in_error() {
     let dealt = |seat, position, card| event_error(Kind::CardDealt(pb::CardDealt { seat, position, card }));
     let raised = |to| event_error(Kind::Raised(pb::Wager { seat: 2, to, all_in: false }));
     let shown = pb::HandShown { seat: 2, cards: vec![pb::ShownCard { position: 0, card: None }] };
-    let unnamed = pb::DealtIn { seat: 1, player_id: "a\nb".to_owned(), stack: 1, ..pb::DealtIn::default() };
+    let with_invalid_id = pb::DealtIn { seat: 1, player_id: "a\nb".to_owned(), stack: 1, ..pb::DealtIn::default() };
 
     assert_errors_contain(&[
         (action_error(|message| message.origin = None), "origin must be set"),
@@ -123,7 +123,10 @@ fn invalid_field_of_hand_record_is_named_in_error() {
         (opening_error(|opening| opening.settings = None), "hand_opened.settings must be set"),
         (opening_error(|opening| opening.root.truncate(31)), "hand_opened.root must be 32 bytes"),
         (opening_error(|opening| opening.dealt_in[1].card_key = vec![1]), "dealt_in[1].card_key must be 32 bytes"),
-        (opening_error(|opening| opening.dealt_in.push(unnamed)), "hand_opened.dealt_in[2].player_id must be 1 to 64"),
+        (
+            opening_error(|opening| opening.dealt_in.push(with_invalid_id)),
+            "hand_opened.dealt_in[2].player_id must be 1 to 64",
+        ),
     ]);
 }
 
@@ -131,12 +134,12 @@ fn invalid_field_of_hand_record_is_named_in_error() {
 #[test]
 fn only_a_hands_first_record_has_a_start_field() {
     let link = |edit: fn(&mut pb::HandStart)| start_error(|message| edit(message.start.as_mut().expect("a start")));
-    let set = "start must be set if the record opens a hand, and only then";
+    let only_in_first = "start must be set if the record opens a hand, and only then";
 
     assert_errors_contain(&[
-        (start_error(|message| message.start = None), set),
-        (start_error(|message| message.events.clear()), set),
-        (action_error(|message| message.start = Some(pb::HandStart::default())), set),
+        (start_error(|message| message.start = None), only_in_first),
+        (start_error(|message| message.events.clear()), only_in_first),
+        (action_error(|message| message.start = Some(pb::HandStart::default())), only_in_first),
         (link(|start| start.table_id.truncate(15)), "start.table_id must be 16 bytes"),
         (link(|start| start.table_hash.clear()), "start.table_hash must be 32 bytes"),
         (link(|start| start.previous_hand_hash.truncate(31)), "start.previous_hand_hash must be 32 bytes"),
@@ -152,7 +155,7 @@ fn invalid_field_of_table_record_is_named_in_error() {
     let left = |player_id: &str| {
         SeatLeft(pb::SeatLeft { seat: 3, player_id: player_id.to_owned(), chips: 1, ..pb::SeatLeft::default() })
     };
-    let second = |seat| {
+    let second_occupant_in = |seat| {
         occupants_error(|all| {
             let another = pb::Occupant { seat, ..all[0].clone() };
             all.push(another);
@@ -173,7 +176,7 @@ fn invalid_field_of_table_record_is_named_in_error() {
         (occupants_error(|all| all[0].seat = 9), "state.occupants.seat must be from 1 to 8"),
         (occupants_error(|all| all[0].player_id = "x".repeat(65)), "state.occupants.player_id must be 1 to 64"),
         (occupants_error(|all| all[0].card_key.truncate(31)), "state.occupants.card_key must be 32 bytes"),
-        (second(1), "state.occupants must be in the order of their seats"),
+        (second_occupant_in(1), "state.occupants must be in the order of their seats"),
         (departure_error(|left| left.player_id.clear()), "state.departures.player_id must be 1 to 64"),
         (departure_error(|left| left.chips = -1), "state.departures.chips must be from 0 to 10^15"),
         (settings_error(|settings| settings.seat_count = 1), "state.settings.seat_count must be from 2 to 8"),
@@ -189,13 +192,14 @@ fn invalid_field_of_table_record_is_named_in_error() {
 
 #[test]
 fn invalid_field_of_cut_is_named_in_error() {
-    let made = |seat, cut, next| {
-        event_error(Kind::CutMade(pb::CutMade { seat, cut: vec![1; cut], next_pledge: vec![1; next] }))
+    // Each closure builds a record from its arguments, and returns the decoding error.
+    let made = |seat, cut_bytes, pledge_bytes| {
+        event_error(Kind::CutMade(pb::CutMade { seat, cut: vec![1; cut_bytes], next_pledge: vec![1; pledge_bytes] }))
     };
     let positions = |count| event_error(Kind::DeckCut(pb::DeckCut { positions: (0..count).collect() }));
-    let opened = |pledge, cut_time_ms, time_to_act_ms| {
+    let opened = |pledge_bytes, cut_time_ms, time_to_act_ms| {
         opening_error(|message| {
-            (message.dealt_in[0].cut_pledge, message.cut_time_ms) = (vec![1; pledge], cut_time_ms);
+            (message.dealt_in[0].cut_pledge, message.cut_time_ms) = (vec![1; pledge_bytes], cut_time_ms);
             message.settings.as_mut().expect("settings").time_to_act_ms = time_to_act_ms;
         })
     };
@@ -225,6 +229,7 @@ fn invalid_field_of_cut_is_named_in_error() {
         (pledge(31, 1), "occupants.cut_pledge must be 32 bytes"),
         (pledge(32, 0), "pledged_for_hand must be set if there is a cut_pledge"),
         (pledge(0, 1), "pledged_for_hand must be set if there is a cut_pledge"),
+        // In the golden record, seat 1 has no pledge and seat 3 is empty.
         (pledged(1), "cut_pledged.seat must be a seat with a pledge"),
         (pledged(3), "cut_pledged.seat must be a seat that is occupied"),
     ]);
@@ -258,7 +263,7 @@ fn invalid_field_of_wallet_record_is_named_in_error() {
 fn invalid_field_of_opened_deck_is_named_in_error() {
     use pb::deck_secret::{From, Script};
     let deck = |from| action_error(|message| message.deck = Some(pb::DeckSecret { from }));
-    let script = |order: Vec<u8>, key: usize| deck(Some(From::Script(Script { order, salts_key: vec![1; key] })));
+    let script = |order, key_bytes| deck(Some(From::Script(Script { order, salts_key: vec![1; key_bytes] })));
 
     assert_errors_contain(&[
         (deck(None), "deck.from must be set"),
@@ -271,30 +276,35 @@ fn invalid_field_of_opened_deck_is_named_in_error() {
     ]);
 }
 
-/// Hand records and table records must report the same error for the same invalid setting.
+/// Applies `edit` to the settings in a hand record and in a table record. Checks that both get the same error, and
+/// returns it without the path to the settings.
+fn hand_settings_error(edit: impl Fn(&mut pb::Settings)) -> String {
+    let of_hand = opening_error(|opening| edit(opening.settings.as_mut().expect("settings")));
+    let of_table = table_error(|message| {
+        let table = message.state.as_mut().and_then(|state| state.settings.as_mut());
+        edit(table.and_then(|table| table.hand.as_mut()).expect("settings"));
+    });
+
+    let error = of_hand.strip_prefix("events[0].hand_opened.settings.").expect(&of_hand).to_owned();
+    assert_eq!(of_table.strip_prefix("state.settings.hand."), Some(error.as_str()));
+    error
+}
+
 #[test]
 fn record_with_out_of_range_settings_is_rejected() {
-    let settings = |edit: &dyn Fn(&mut pb::Settings)| {
-        let of_hand = opening_error(|opening| edit(opening.settings.as_mut().expect("settings")));
-        let of_table = table_error(|message| {
-            let table = message.state.as_mut().and_then(|state| state.settings.as_mut());
-            edit(table.and_then(|table| table.hand.as_mut()).expect("settings"));
-        });
-        let error = of_hand.strip_prefix("events[0].hand_opened.settings.").expect(&of_hand).to_owned();
-        assert_eq!(of_table.strip_prefix("state.settings.hand."), Some(error.as_str()));
-        error
-    };
-    let rules = |edit: fn(&mut pb::HouseRules)| settings(&|settings| edit(settings.rules.as_mut().expect("rules")));
+    let rules =
+        |edit: fn(&mut pb::HouseRules)| hand_settings_error(|settings| edit(settings.rules.as_mut().expect("rules")));
     let caps = |players: &[i32]| {
         let caps: Vec<_> = players.iter().map(|&players| pb::RakeCap { players, cap: 5 }).collect();
         let rake = pb::Rake { amount: 1, step: 20, caps, none_on_third_street: false };
-        settings(&|settings| settings.rules.as_mut().expect("rules").rake = Some(rake.clone()))
+        hand_settings_error(|settings| settings.rules.as_mut().expect("rules").rake = Some(rake.clone()))
     };
-    let stakes = |stakes: pb::Stakes| settings(&|settings| settings.stakes = Some(stakes));
+    let stakes = |stakes: pb::Stakes| hand_settings_error(|settings| settings.stakes = Some(stakes));
 
+    // Each case has an error and the field that it must name. Caps must be for 2 to 8 players, in ascending order.
     let cases = [
-        (settings(&|settings| settings.rules = None), "rules"),
-        (settings(&|settings| settings.stakes = None), "stakes"),
+        (hand_settings_error(|settings| settings.rules = None), "rules"),
+        (hand_settings_error(|settings| settings.stakes = None), "stakes"),
         (rules(|rules| rules.preset = 0), "rules.preset"),
         (rules(|rules| rules.suit_order = 0), "rules.suit_order"),
         (rules(|rules| rules.max_raises = 0), "rules.max_raises"),
@@ -334,16 +344,21 @@ fn newer_format_is_reported_before_other_errors() {
 
 #[test]
 fn non_canonical_record_encoding_is_rejected() {
+    const FORMAT_TAG: u8 = 8;
+    const FIELD_111_SET_TO_1: [u8; 3] = [0xf8, 0x06, 1];
+    const FORMAT_1_AS_LONG_VARINT: [u8; 3] = [FORMAT_TAG, 0x81, 0];
+
     for (record, ..) in golden::all() {
         let bytes = record.encode();
-        let unknown_field = [bytes.as_slice(), &[0xf8, 0x06, 1]].concat();
-        let duplicate_field = [bytes.as_slice(), &bytes[..2]].concat();
-        let out_of_order = [&bytes[2..], &bytes[..2]].concat();
-        let longer_number = [&[8, 0x81, 0], &bytes[2..]].concat();
+        let (format_field, rest) = bytes.split_at(2);
+        let unknown_field = [format_field, rest, &FIELD_111_SET_TO_1].concat();
+        let duplicate_field = [format_field, rest, format_field].concat();
+        let out_of_order = [rest, format_field].concat();
+        let longer_number = [&FORMAT_1_AS_LONG_VARINT, rest].concat();
 
         for changed in [unknown_field, duplicate_field, out_of_order, longer_number] {
             assert_eq!(record.decode_same_kind(&changed), Err(RecordError::NotCanonical));
         }
-        assert!(matches!(record.decode_same_kind(b"\x08"), Err(RecordError::Malformed(_))));
+        assert!(matches!(record.decode_same_kind(&[FORMAT_TAG]), Err(RecordError::Malformed(_))));
     }
 }

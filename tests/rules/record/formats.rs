@@ -142,10 +142,13 @@ pub fn additions() -> impl Iterator<Item = (u8, Record)> {
     by_format.into_iter().flat_map(|(number, records)| records.into_iter().map(move |record| (number, record)))
 }
 
+/// The index of the format number in an encoded record.
+const FORMAT_BYTE: usize = 1;
+
 /// Returns a record's format number. Every kind of record begins with it, as a one-byte value in field 1.
 pub fn format_number(bytes: &[u8]) -> u8 {
     assert_eq!(bytes[0], 8);
-    bytes[1]
+    bytes[FORMAT_BYTE]
 }
 
 #[test]
@@ -155,7 +158,7 @@ fn record_with_new_fields_requires_the_newer_format() {
         assert_eq!((format_number(&bytes), record.decode_same_kind(&bytes).as_ref()), (number, Ok(&record)));
 
         for older in 1..number {
-            bytes[1] = older;
+            bytes[FORMAT_BYTE] = older;
             assert!(record.decode_same_kind(&bytes).is_err(), "{record:?} is read in format {older}");
         }
     }
@@ -163,14 +166,16 @@ fn record_with_new_fields_requires_the_newer_format() {
 
 #[test]
 fn record_without_new_fields_keeps_older_format() {
-    for record in
-        (0..10).flat_map(super::random_table_records).chain(super::wallet_records()).chain(super::golden_records())
-    {
+    // These records use nothing that formats 4 and 5 added.
+    let random_records = (0..10).flat_map(super::random_table_records);
+    let records = random_records.chain(super::wallet_records()).chain(super::golden_records());
+
+    for record in records {
         let mut bytes = record.encode();
         assert!(format_number(&bytes) < 4, "{record:?}");
 
         for newer in [4, 5] {
-            bytes[1] = newer;
+            bytes[FORMAT_BYTE] = newer;
             assert!(record.decode_same_kind(&bytes).is_err(), "{record:?} has a second encoding");
         }
     }
@@ -199,6 +204,7 @@ fn invalid_field_added_by_newer_format_is_named_in_error() {
             "settings.tournament",
         ),
         (refused(|state| levels(state).clear()), "tournament.levels"),
+        // This schedule would end with a break.
         (refused(|state| levels(state).truncate(2)), "tournament.levels"),
         (refused(|state| levels(state)[0].length_ms = 0), "tournament.levels"),
         (refused(|state| state.occupants[0].display_name = "a\nb".into()), "occupants.display_name"),

@@ -48,9 +48,9 @@ impl Record {
 
 /// Returns all records of one random table and of its hands, from creation to closing.
 fn random_table_records(seed: u64) -> Vec<Record> {
-    let life = TableHistory::generate(seed);
-    let hands = life.hands.into_iter().flat_map(|(_, records)| records);
-    life.records.into_iter().map(Box::new).map(Record::Table).chain(hands.map(Record::Hand)).collect()
+    let history = TableHistory::generate(seed);
+    let hands = history.hands.into_iter().flat_map(|(_, records)| records);
+    history.records.into_iter().map(Box::new).map(Record::Table).chain(hands.map(Record::Hand)).collect()
 }
 
 fn wallet_records() -> impl Iterator<Item = Record> {
@@ -102,13 +102,11 @@ fn encoded_kinds(record: &Record) -> Vec<String> {
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn every_event_kind_round_trips_through_encoding() {
+    let additions = formats::format_4_records().into_iter().chain(cut::format_5_records());
+    let records = (0..200).flat_map(random_table_records).chain(wallet_records()).chain(additions);
+
     let mut seen = BTreeSet::new();
-    for record in (0..200)
-        .flat_map(random_table_records)
-        .chain(wallet_records())
-        .chain(formats::format_4_records())
-        .chain(cut::format_5_records())
-    {
+    for record in records {
         assert_eq!(record.decode_same_kind(&record.encode()).as_ref(), Ok(&record));
 
         let names = event_names(&record);
@@ -133,14 +131,15 @@ fn record_bytes_do_not_depend_on_down_cards() {
     order.swap(0, 3);
 
     let bytes = [deck, Deck::new(order).expect("each card once")].map(|deck| {
-        let mut life = TableHistory::new(random_table_settings(&mut Dice(1)));
+        let mut history = TableHistory::new(random_table_settings(&mut Dice(1)));
         for number in [2, 6] {
             let seat = Some(seat(number));
             let player = player(&number.to_string());
-            life.apply_command(&TableCommand::TakeSeat { seat, player, chips: chips(50) });
+            history.apply_command(&TableCommand::TakeSeat { seat, player, chips: chips(50) });
         }
-        life.deal(&deck, DeckOrigin::Scripted);
-        life.hands[0].1[0].encode()
+        history.deal(&deck, DeckOrigin::Scripted);
+        let (_, records) = &history.hands[0];
+        records[0].encode()
     });
 
     assert_eq!(bytes[0], bytes[1]);
@@ -150,9 +149,9 @@ fn record_bytes_do_not_depend_on_down_cards() {
 #[ignore = "needs an optimised build: tests/run"]
 fn changed_bytes_never_decode_to_same_record() {
     let additions = formats::format_4_records().into_iter().chain(cut::format_5_records());
-    for record in
-        golden_records().chain(wallet_records()).chain(additions).chain(random_table_records(3).into_iter().step_by(7))
-    {
+    let random_sample = random_table_records(3).into_iter().step_by(7);
+
+    for record in golden_records().chain(wallet_records()).chain(additions).chain(random_sample) {
         let bytes = record.encode();
 
         for place in 0..bytes.len() {
@@ -166,11 +165,28 @@ fn changed_bytes_never_decode_to_same_record() {
     }
 }
 
+/// Makes one to three random edits. Each flips a bit, replaces or inserts a byte, or drops the last byte.
+fn mutate_bytes(bytes: &[u8], dice: &mut Dice) -> Vec<u8> {
+    let mut changed = bytes.to_vec();
+    for _ in 0..=dice.below(3) {
+        let at = dice.below(changed.len());
+        let byte = dice.roll().to_le_bytes()[0];
+        match dice.below(4) {
+            0 => changed[at] ^= 1 << (byte % 8),
+            1 => changed[at] = byte,
+            2 => changed.insert(at, byte),
+            _ => changed.truncate(changed.len().max(at + 2) - 1),
+        }
+    }
+    changed
+}
+
 /// Changes, inserts and truncates bytes of real records. The result must either be rejected or encode back to exactly
 /// the same bytes.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn mutated_records_are_rejected_or_round_trip() {
+    const MUTATIONS_PER_RECORD: usize = 300;
     let script = OpenDeck::Script { order: Dice(3).deck().order().to_vec(), salts_key: [4; 32] };
     let action = golden::action();
     let scripted = HandRecord { proof: Proof { deck: Some(script), ..action.proof.clone() }, ..action };
@@ -181,34 +197,24 @@ fn mutated_records_are_rejected_or_round_trip() {
         .chain([Record::Hand(scripted)]);
 
     let dice = &mut Dice(7);
-    let mut read = [0; 3];
+    let (mut hands, mut tables, mut wallets) = (0, 0, 0);
     for record in records.chain(cut::format_5_records()) {
         let bytes = record.encode();
-        for _ in 0..300 {
-            let mut changed = bytes.clone();
-            for _ in 0..=dice.below(3) {
-                let at = dice.below(changed.len());
-                let byte = dice.roll().to_le_bytes()[0];
-                match dice.below(4) {
-                    0 => changed[at] ^= 1 << (byte % 8),
-                    1 => changed[at] = byte,
-                    2 => changed.insert(at, byte),
-                    _ => changed.truncate(changed.len().max(at + 2) - 1),
+        for _ in 0..MUTATIONS_PER_RECORD {
+            let changed = mutate_bytes(&bytes, dice);
+            if let Ok(decoded) = record.decode_same_kind(&changed) {
+                assert_eq!(decoded.encode(), changed);
+                match record {
+                    Record::Hand(_) => hands += 1,
+                    Record::Table(_) => tables += 1,
+                    Record::Wallet(_) => wallets += 1,
                 }
-            }
-
-            if let Ok(other) = record.decode_same_kind(&changed) {
-                assert_eq!(other.encode(), changed);
-                read[match record {
-                    Record::Hand(_) => 0,
-                    Record::Table(_) => 1,
-                    Record::Wallet(_) => 2,
-                }] += 1;
             }
         }
     }
 
-    assert!(read.iter().all(|&read| read > 100), "changes that are no damage are met too: {read:?}");
+    let accepted = [hands, tables, wallets];
+    assert!(accepted.iter().all(|&count| count > 100), "too few mutations of some kind were valid: {accepted:?}");
 }
 
 #[test]
@@ -223,6 +229,7 @@ fn random_record_bytes_are_rejected_without_panic() {
             // Prefix the format number, so that some of the noise gets past the first check.
             assert!(record.decode_same_kind(&[&[8, 1], noise.as_slice()].concat()).is_err());
 
+            // Noise after the start of a real record can be valid by chance, and must then encode to the same bytes.
             let from = dice.below(bytes.len());
             let mixed = [&bytes[..from], noise.as_slice()].concat();
             if let Ok(other) = record.decode_same_kind(&mixed) {

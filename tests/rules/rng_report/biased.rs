@@ -115,7 +115,8 @@ fn shuffle_that_separates_pairs_is_rejected() {
     let apart = |hand| {
         let mut cards = fair_shuffle(7, hand);
         for at in 1..51 {
-            if cards[at] / 4 == cards[at - 1] / 4 {
+            let is_same_rank = cards[at] / 4 == cards[at - 1] / 4;
+            if is_same_rank {
                 cards.swap(at, at + 1);
             }
         }
@@ -140,11 +141,18 @@ fn shuffle_that_sorts_adjacent_cards_is_rejected() {
     assert_rejected(ordered, &["permutations of five", "adjacent pairs"]);
 }
 
+/// Returns the fair decks of the even-numbered and the odd-numbered hand of the pair that contains `hand`.
+fn pair_of_decks(seed: u64, hand: u64) -> [Cards; 2] {
+    let even = hand - hand % 2;
+    [fair_shuffle(seed, even), fair_shuffle(seed, even + 1)]
+}
+
+/// Of each pair of decks, the one that sorts lower is dealt first.
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn ordering_consecutive_decks_is_detected_as_bias() {
     let sorted = |hand: u64| {
-        let mut two = [fair_shuffle(10, hand & !1), fair_shuffle(10, hand | 1)];
+        let mut two = pair_of_decks(10, hand);
         two.sort_unstable();
         two[usize::from(hand % 2 == 1)]
     };
@@ -157,11 +165,14 @@ fn ordering_consecutive_decks_is_detected_as_bias() {
 #[ignore = "needs an optimised build: tests/run"]
 fn serially_correlated_first_card_is_detected() {
     let lingering = |hand: u64| {
-        let two = [fair_shuffle(11, hand & !1), fair_shuffle(11, hand | 1)];
-        let far = two[0][0].abs_diff(two[1][0]) > 26;
+        let [even, odd] = pair_of_decks(11, hand);
+        if hand.is_multiple_of(2) {
+            return even;
+        }
+
         // If the two first cards are far apart, mirror the second hand. That hand is still fair, but its first card is
         // closer.
-        if hand % 2 == 1 && far { two[1].map(|card| 51 - card) } else { two[usize::from(hand % 2 == 1)] }
+        if even[0].abs_diff(odd[0]) > 52 / 2 { odd.map(|card| 51 - card) } else { odd }
     };
 
     assert_rejected(lingering, &["first card, serial correlation", "first card against the next hand's first"]);
@@ -190,7 +201,8 @@ fn dependence_on_last_card_of_previous_deck_is_detected() {
 fn evenly_spaced_clubs_fail_the_gap_test() {
     let regular = |hand: u64| {
         let mut cards = fair_shuffle(13, hand);
-        let at = cards.iter().position(|card| (card % 4 == 0) == hand.is_multiple_of(4)).expect("there are both");
+        let is_club = |card: u8| card.is_multiple_of(4);
+        let at = cards.iter().position(|&card| is_club(card) == hand.is_multiple_of(4)).expect("there are both");
         cards.swap(0, at);
         cards
     };
@@ -203,14 +215,14 @@ fn evenly_spaced_clubs_fail_the_gap_test() {
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn cyclic_first_card_fails_the_coupon_collector_test() {
-    let first = |hand, first: u8| {
+    let cyclic = |hand: u64, cycle_length: u64| {
+        let first = u8::try_from(hand % cycle_length).expect("small");
         let mut cards = fair_shuffle(14, hand);
         let at = cards.iter().position(|&card| card == first).expect("all are there");
         cards.swap(0, at);
         cards
     };
-    let turn = |hand: u64, of: u64| u8::try_from(hand % of).expect("small");
 
-    assert_rejected(|hand| first(hand, turn(hand, 52)), &["first card, coupon collector"]);
-    assert_rejected(|hand| first(hand, turn(hand, 51)), &["first card, coupon collector"]);
+    assert_rejected(|hand| cyclic(hand, 52), &["first card, coupon collector"]);
+    assert_rejected(|hand| cyclic(hand, 51), &["first card, coupon collector"]);
 }

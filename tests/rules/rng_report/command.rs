@@ -79,11 +79,13 @@ fn rng_report_begins_with_verdict() {
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn each_rng_report_outcome_has_its_own_exit_code() {
-    assert_eq!(report_code(&run_report(100_000, |hand| cards(&numbered_seed(1, hand)))), 0);
-    assert_eq!(report_code(&run_report(100_000, |_| unshuffled())), 1);
+    let fair = run_report(100_000, |hand| cards(&numbered_seed(1, hand)));
+    let biased = run_report(100_000, |_| unshuffled());
+    let no_entropy = World::without_entropy().random::<1>().expect_err("it fails");
 
-    let failed = World::without_entropy().random::<1>().expect_err("it fails");
-    assert_eq!(exit_code(&failed.into()), 3);
+    assert_eq!(report_code(&fair), 0);
+    assert_eq!(report_code(&biased), 1);
+    assert_eq!(exit_code(&no_entropy.into()), 3);
 }
 
 #[test]
@@ -92,6 +94,7 @@ fn rng_report_rejects_invalid_arguments_before_shuffling() {
     let nowhere = folder.path().join("no-such-folder").join("picture.svg").display().to_string();
 
     for (args, code) in [
+        // The minimum is 100,000.
         (&["--shuffles", "99999"][..], 2),
         (&["--shuffles", "many"], 2),
         (&["--seed", "1", "--os"], 2),

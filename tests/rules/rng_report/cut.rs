@@ -27,13 +27,14 @@ fn random_cut_makes_an_unshuffled_deck_random() {
         std::array::from_fn(|place| hand.dealt.get(place).map_or(order[place], |(_, card)| card.index()))
     };
 
-    let with = run_report(HANDS, |hand| {
+    let random_cuts = run_report(HANDS, |hand| {
         let mut dice = Dice::new(46, hand);
         deal(Cut(std::array::from_fn(|_| dice.below(256).to_le_bytes()[0])))
     });
-    assert!(with.passes(), "{:?}: {:?}", finding_names(&with), with.kolmogorov_smirnov);
+    assert!(random_cuts.passes(), "{:?}: {:?}", finding_names(&random_cuts), random_cuts.kolmogorov_smirnov);
 
+    // Control: if that seat repeats its cut too, the report fails.
     let chosen = deal(Cut([0; 32]));
-    let without = run_report(HANDS, |_| chosen);
-    assert!(!without.passes() && finding_names(&without).contains(&"position by card"));
+    let fixed_cut = run_report(HANDS, |_| chosen);
+    assert!(!fixed_cut.passes() && finding_names(&fixed_cut).contains(&"position by card"));
 }

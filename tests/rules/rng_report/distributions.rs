@@ -57,6 +57,7 @@ fn kolmogorov_smirnov_tail_matches_reference_values() {
         (1.6276, 1.000_153_733_306e-2),
         (2.5, 7.453_306_344_157e-6),
     ] {
+        // The distance is scaled by the square root of the sample size.
         assert_close(distance_tail(scaled_distance / 1e6, many), p, 1e-5);
     }
 
@@ -70,6 +71,7 @@ fn kolmogorov_smirnov_tail_matches_reference_values() {
 
 #[test]
 fn kolmogorov_smirnov_distance_is_largest_deviation_in_either_direction() {
+    // The sample's distribution rises by 1/n at each value. The distance is its largest gap from the uniform one.
     assert_close(distance(vec![0.5]), 0.5, 1e-12);
     assert_close(distance(vec![0.9, 0.3, 0.6]), 0.3, 1e-12);
     assert_close(distance(vec![0.1, 0.2, 0.3, 0.4]), 0.6, 1e-12);

@@ -17,6 +17,9 @@ use razz_dealer::world::{NoEntropy, World};
 /// The sample size for these tests, which is smaller than in a normal run.
 const SHUFFLES: u64 = 200_000;
 
+/// The number of statistical tests in a report.
+const TESTS: u8 = 67;
+
 /// Runs the statistical tests on a shuffle that never returns an error.
 fn run_report(shuffles: u64, deal: impl Fn(u64) -> Cards + Sync) -> Report {
     let Ok(report) = examine(shuffles, |hand| Ok::<_, Infallible>(deal(hand)), |_| ());
@@ -50,7 +53,9 @@ fn real_shuffle_passes_all_statistical_tests() {
     let report = run_report(SHUFFLES, |hand| cards(&numbered_seed(1, hand)));
 
     assert!(report.passes(), "{:?}: {:?}", finding_names(&report), report.kolmogorov_smirnov);
-    assert_eq!((report.outcomes.len(), report.kolmogorov_smirnov.count), (67, 66));
+    assert_eq!(report.outcomes.len(), usize::from(TESTS));
+    // The count of identical hands is left out, because its p-value is not uniformly distributed.
+    assert_eq!(report.kolmogorov_smirnov.count, u64::from(TESTS - 1));
     assert!(report.positions.chunks(52).all(|cards| cards.iter().sum::<u64>() == SHUFFLES), "each hand is counted");
 }
 
@@ -59,19 +64,20 @@ fn real_shuffle_passes_all_statistical_tests() {
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn report_shuffles_each_hand_exactly_once() {
-    let calls = std::sync::Mutex::new(vec![0u8; 150_001]);
+    const HANDS: u64 = 150_001;
+    let calls = std::sync::Mutex::new(vec![0u8; usize::try_from(HANDS).expect("small")]);
     let counted = std::sync::atomic::AtomicU64::new(0);
     let deal = |hand: u64| {
         calls.lock().expect("whole")[usize::try_from(hand).expect("small")] += 1;
         Ok::<_, Infallible>(unshuffled())
     };
 
-    let Ok(_) = examine(150_001, deal, |hands| {
+    let Ok(_) = examine(HANDS, deal, |hands| {
         counted.fetch_add(hands, std::sync::atomic::Ordering::Relaxed);
     });
 
     assert!(calls.into_inner().expect("whole").iter().all(|&times| times == 1));
-    assert_eq!(counted.into_inner(), 150_001);
+    assert_eq!(counted.into_inner(), HANDS);
 }
 
 #[test]
@@ -88,14 +94,16 @@ fn report_fails_without_entropy() {
 #[ignore = "needs an optimised build: tests/run"]
 fn rng_report_fails_if_a_p_value_is_too_close_to_0_or_1() {
     let report = run_report(100_000, |hand| fair_shuffle(2, hand));
-    let with = |p: f64, evenness: f64| {
+    let verdict_with = |p: f64, evenness: f64| {
         let mut changed = report.clone();
         changed.outcomes[5].p = p;
         changed.kolmogorov_smirnov.p = evenness;
         (finding_names(&changed).len(), changed.passes())
     };
-    let rare = LIMIT / 67.0 / 2.0;
+    // The limit is shared among all tests, and between the two tails of each.
+    let rare = LIMIT / f64::from(TESTS) / 2.0;
 
+    // Each case has one test's p-value and that of Kolmogorov-Smirnov, then the number of findings and the verdict.
     for (p, evenness, expected) in [
         (0.5, 0.5, (0, true)),
         (rare * 1.01, 0.5, (0, true)),
@@ -105,6 +113,6 @@ fn rng_report_fails_if_a_p_value_is_too_close_to_0_or_1() {
         (0.5, KOLMOGOROV_SMIRNOV_LIMIT * 1.01, (0, true)),
         (0.5, KOLMOGOROV_SMIRNOV_LIMIT * 0.99, (0, false)),
     ] {
-        assert_eq!(with(p, evenness), expected, "{p:e} {evenness:e}");
+        assert_eq!(verdict_with(p, evenness), expected, "{p:e} {evenness:e}");
     }
 }

@@ -42,6 +42,17 @@ fn xml_element_names(text: &str) -> Vec<String> {
     all
 }
 
+/// Returns the colour of one cell of the heat map.
+fn cell_colour(picture: &str, position: usize, card: usize) -> String {
+    const LEFT: usize = 60;
+    const TOP: usize = 90;
+    const CELL_SIZE: usize = 14;
+
+    let place = format!("<rect x=\"{}\" y=\"{}\" ", LEFT + position * CELL_SIZE, TOP + card * CELL_SIZE);
+    let line = picture.lines().find(|line| line.starts_with(&place)).expect("a cell");
+    line.split('"').rev().nth(1).expect("a colour").to_owned()
+}
+
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn heat_map_highlights_a_card_that_never_moves() {
@@ -62,11 +73,8 @@ fn heat_map_highlights_a_card_that_never_moves() {
         assert!(picture.contains(word), "{word} is missing");
     }
 
-    let cell = |position: usize, card: usize| {
-        let place = format!("<rect x=\"{}\" y=\"{}\" ", 60 + position * 14, 90 + card * 14);
-        let line = picture.lines().find(|line| line.starts_with(&place)).expect("a cell");
-        line.split('"').rev().nth(1).expect("a colour").to_owned()
-    };
+    // Card 51 is always at position 51. That cell is red for too often, and the rest of its row and column are blue.
+    let cell = |position, card| cell_colour(&picture, position, card);
     let red = "#b2182b";
     let blue = "#2166ac";
     assert_eq!(cell(51, 51), red, "always there");

@@ -34,21 +34,23 @@ fn statistics_of_rotated_decks_match_formulas() {
     let none = even.powi(2);
     assert_close(statistic(&report, "adjacent pairs"), 2.0 * (52.0 * all + 1274.0 * none) / even);
 
-    // No card is at the same position in two consecutive hands.
-    let expected = [1.0, 1.0, 2.0, 6.0, 24.0, 120.0].map(|ways| (-1.0f64).exp() / ways * (hands - 1.0));
+    // No card is at the same position in two consecutive hands. In fair decks, k cards are, with probability 1/(e k!).
+    let expected = [1.0, 1.0, 2.0, 6.0, 24.0, 120.0].map(|factorial| (-1.0f64).exp() / factorial * (hands - 1.0));
     let rest = hands - 1.0 - expected.iter().sum::<f64>();
     let square = (hands - 1.0 - expected[0]).powi(2) / expected[0] + expected[1..].iter().sum::<f64>() + rest;
     assert_close(statistic(&report, "cards in the same position as before"), square);
 
+    // Every hand after the first 52 repeats an earlier one.
     assert_close(statistic(&report, "identical hands"), hands - 52.0);
 
     // The first card rises for 52 hands, falls once, and rises again. So each fall changes the direction twice.
     let turns = 2.0 * (hands / 52.0 - 1.0);
+    // For n random values, the number of turns has the mean 2(n - 2)/3 and the variance (16n - 29)/90.
     let deviation = ((16.0 * hands - 29.0) / 90.0).sqrt();
     assert_close(statistic(&report, "number of runs"), (turns - 2.0 * (hands - 2.0) / 3.0) / deviation);
 
     // Five adjacent cards are in ascending order, unless they wrap from the king of spades to the ace of clubs. In that
-    // case they fall once, after 1, 2, 3 or 4 cards.
+    // case they fall once, after 1, 2, 3 or 4 cards. A deck has 10 groups, and 115 of the 120 orders never occur.
     let fives = hands * 10.0;
     let wrapped = hands * 10.0 / 52.0;
     let even = fives / 120.0;
@@ -64,12 +66,14 @@ fn first_card_statistics_of_rotated_decks_match_formulas() {
     let report = run_report(u64::from(PAIRS) + 1, rotated_deck);
     let pairs = f64::from(PAIRS);
 
+    // The cards 0 to 51 have a mean of 25.5, and the cycle repeats 1000 times.
     let from_middle = |card: u32| f64::from(card % 52) - 25.5;
     let products: f64 = (0..52).map(|card| from_middle(card) * from_middle(card + 1)).sum();
     let variance: f64 = (0..52).map(|card| from_middle(card).powi(2)).sum::<f64>() / 52.0;
     assert_close(statistic(&report, "first card, serial correlation"), products * 1000.0 / variance / pairs.sqrt());
 
-    let even = pairs / 2704.0;
+    // Each card is followed by one card 1000 times, and by the other 51 never.
+    let even = pairs / (52.0 * 52.0);
     let square = 52.0 * ((1000.0 - even).powi(2) + 51.0 * even.powi(2)) / even;
     assert_close(statistic(&report, "first card against the next hand's first"), square);
     // The last card precedes the first card in the cycle, so the next hand begins two cards after the last card.
@@ -98,6 +102,7 @@ fn statistics_have_expected_mean_and_variance() {
         let off = found.iter().sum::<f64>() / times - mean;
         let spread = found.iter().map(|value| (value - mean).powi(2)).sum::<f64>() / times;
 
+        // The tolerances leave room for chance: 4.5 standard errors for the mean, and about a factor of 2 for variance.
         assert!(off.abs() <= 4.5 * (variance / times).sqrt(), "{}: the mean is {off} away from {mean}", outcome.name);
         let within = variance * 0.5..=variance * 1.9;
         assert!(within.contains(&spread), "{}: the variance is {spread}, expected {variance}", outcome.name);

@@ -42,21 +42,26 @@ async fn read_until_closed(mut stream: Streaming<pb::WatchTableResponse>) -> Vec
 
 #[tokio::test(flavor = "multi_thread")]
 async fn seat_left_event_has_display_name_and_reason() {
-    let mut s = TestServer::start().await;
-    s.create_table(settings(pb::RulesPreset::Pokerstars)).await;
+    let mut server = TestServer::start().await;
+    server.create_table(settings(pb::RulesPreset::Pokerstars)).await;
     for (number, name) in [(1, "Jürgen"), (2, "Big C")] {
-        s.deposit(number, 100).await;
+        server.deposit(number, 100).await;
         let sit = pb::TakeSeatRequest { display_name: name.to_owned(), ..take_seat(number, 100) };
-        s.client.tables.take_seat(sit).await.expect("a seat");
+        server.client.tables.take_seat(sit).await.expect("a seat");
     }
 
     let watch = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..pb::WatchTableRequest::default() };
-    let mut live = s.client.watch.watch_table(watch.clone()).await.expect("a stream").into_inner();
-    let resume_token =
-        live.message().with_timeout("a message").await.expect("an update").expect("the table").resume_token;
+    let mut live = server.client.watch.watch_table(watch.clone()).await.expect("a stream").into_inner();
+    let snapshot = live.message().with_timeout("a message").await.expect("an update").expect("the table");
+    let resume_token = snapshot.resume_token;
 
-    s.client.tables.leave_seat(leave_seat(1)).await.expect("a free seat");
-    s.client.tables.close_table(pb::CloseTableRequest { after_hand: true, ..close_table() }).await.expect("closing");
+    server.client.tables.leave_seat(leave_seat(1)).await.expect("a free seat");
+    server
+        .client
+        .tables
+        .close_table(pb::CloseTableRequest { after_hand: true, ..close_table() })
+        .await
+        .expect("closing");
 
     let live = read_until_closed(live).await;
     let found: Vec<_> =
@@ -69,8 +74,9 @@ async fn seat_left_event_has_display_name_and_reason() {
     ];
     assert_eq!(found, expected);
 
-    let resumed = s.client.watch.watch_table(pb::WatchTableRequest { resume_token, ..watch }).await;
+    // A stream that resumes from the snapshot gets the same events.
+    let resumed = server.client.watch.watch_table(pb::WatchTableRequest { resume_token, ..watch }).await;
     assert_eq!(read_until_closed(resumed.expect("a stream").into_inner()).await, live);
 
-    s.stop().await;
+    server.stop().await;
 }

@@ -49,6 +49,7 @@ async fn script_hand_requires_sandbox_and_platform_role() {
     let real = serve(folder.path(), &["--token-keys", "keys.json"]);
 
     for role in Role::every().map(|(role, _)| Some(role)).chain([None]) {
+        // Only the platform gets far enough to learn that the table does not exist.
         let expected = match role {
             None => Code::Unauthenticated,
             Some(Role::Platform) => Code::NotFound,
@@ -56,6 +57,7 @@ async fn script_hand_requires_sandbox_and_platform_role() {
         };
         assert_eq!(script_error(sandbox.address, SCRIPT_HAND, role).await.code(), expected, "{role:?}");
 
+        // A real dealer answers as it does for an unknown method.
         let found = script_error(real.addr(), SCRIPT_HAND, role).await;
         let unknown = script_error(real.addr(), UNKNOWN, role).await;
         assert_eq!((found.code(), found.details()), (unknown.code(), unknown.details()), "{role:?}");
@@ -79,6 +81,7 @@ async fn serve_does_not_expose_sandbox_service_even_without_access_control() {
     let real = serve(folder.path(), &[]);
     let sandbox = Sandbox::spawn(&mut command(&["sandbox"]));
 
+    // The method is unknown in gRPC and in JSON, even with a malformed request.
     assert_eq!(script_error(real.addr(), SCRIPT_HAND, None).await.code(), Code::Unimplemented);
     for json in ["{}", r#"{"seats": 1}"#] {
         let [found, unknown] = [SCRIPT_HAND, UNKNOWN].map(|path| {
@@ -88,6 +91,7 @@ async fn serve_does_not_expose_sandbox_service_even_without_access_control() {
         assert_eq!(found, unknown);
     }
 
+    // Only the sandbox offers it through reflection.
     for query in [
         MessageRequest::ListServices(String::new()),
         MessageRequest::FileContainingSymbol("razz.dealer.v1.ScriptHandRequest".to_owned()),

@@ -36,6 +36,7 @@ async fn sandbox_stops_despite_open_streams_and_leaves_no_files() {
     let _hangups = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::hangup()).expect("a handler");
     let hangup = cfg!(target_os = "linux").then_some(Some("HUP"));
 
+    // `None` stops the sandbox by closing its standard input.
     for signal in [None, Some("TERM"), Some("INT"), Some("KILL")].into_iter().chain(hangup) {
         let mut sandbox =
             Sandbox::spawn(sandbox_command_in(folder.path(), &["--until-stdin-closes"]).stdin(Stdio::piped()));
@@ -45,6 +46,7 @@ async fn sandbox_stops_despite_open_streams_and_leaves_no_files() {
             ["address", "verifier_key"]
         );
 
+        // Open a stream, and keep it open during the stop.
         sandbox.stdin.as_mut().expect("piped").write_all(b"input is ignored\n").expect("written");
         sandbox.client.tables.create_table(create(TABLE, club_settings())).await.expect("a table");
         let mut watches = pb::watch_service_client::WatchServiceClient::new(super::channel(sandbox.address));
@@ -64,6 +66,7 @@ fn failed_sandbox_start_reports_cause_and_leaves_no_files() {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let taken = listener.local_addr().expect("an address").to_string();
 
+    // Each case has the options, the exit code and a part of the error.
     for (args, code, text) in [
         (["--listen", &taken], 3, &*taken),
         (["--console", &taken], 3, "console address"),
@@ -111,6 +114,7 @@ async fn sandbox_ignores_environment_and_config_file() {
     let others = ["RAZZ_CONFIG", "RAZZ_KEYS", "OTEL_EXPORTER_OTLP_LOGS_ENDPOINT", "OTEL_SDK_DISABLED"].map(OsStr::new);
     let names: Vec<_> = options.filter_map(clap::Arg::get_env).chain(others).collect();
 
+    // The sandbox works even if every variable of every command is invalid, empty or not UTF-8.
     for value in [&b"not valid"[..], b"", b"\xff"] {
         let mut sandbox =
             Sandbox::spawn(command(&["sandbox"]).envs(names.iter().map(|name| (name, OsStr::from_bytes(value)))));
@@ -118,11 +122,13 @@ async fn sandbox_ignores_environment_and_config_file() {
         sandbox.stop(Some("TERM"));
     }
 
+    // `--config` only causes a warning, before or after the subcommand.
     for [first, second] in [["--config=missing.toml", "sandbox"], ["sandbox", "--config=missing.toml"]] {
         let ended = run(&[first, second, "--until-stdin-closes"]);
         assert_eq!((ended.code, &*ended.err), (Some(0), "razz-dealer: warning: the sandbox ignores --config\n"));
     }
 
+    // The help mentions neither.
     let help = run(&["sandbox", "--help"]).out;
     assert!(help.contains("--token-keys") && !help.contains("[env:") && !help.contains("--config"), "{help}");
 }

@@ -92,6 +92,7 @@ mod tests {
             ..pb::Table::default()
         };
 
+        // Level 1 begins at second 600, the break at 660, and level 2 at 720.
         let cases = [
             (599, "The tournament starts at 1970-01-01 00:10:00 UTC."),
             (600, "Level 1. A break begins at 1970-01-01 00:11:00 UTC."),

@@ -26,6 +26,8 @@ fn empty_request(path: &str, peer: &Peer) -> Request<Body> {
 #[tokio::test]
 async fn cancelled_call_counts_against_read_rate_limit() {
     let peer = Peer::default();
+
+    // `now_or_never` drops a call that has not finished, which cancels it.
     let silent = BudgetLayer::default().layer(service_fn(|_| pending::<Result<Response<Body>, Infallible>>()));
     assert!(silent.oneshot(empty_request("/any", &peer)).now_or_never().is_none());
     assert!(peer.budget.take_wasted_bytes() > 0);
@@ -71,14 +73,8 @@ async fn finished_list_call_releases_its_permit() {
 
     let _unread = service.oneshot(empty_request(LIST, &Peer::default())).await.expect("a response");
 
-    assert!(
-        callers
-            .try_begin_call(None, None, false)
-            .expect("a call")
-            .acquire_list_permit(Kind::Lobby)
-            .now_or_never()
-            .is_some()
-    );
+    let next_call = callers.try_begin_call(None, None, false).expect("a call");
+    assert!(next_call.acquire_list_permit(Kind::Lobby).now_or_never().is_some());
 }
 
 /// A connection that several callers share. Each may run one list of a kind, and no call ever finishes.

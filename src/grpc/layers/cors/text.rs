@@ -228,6 +228,7 @@ mod tests {
         let mut text = response.expect("a response").into_body();
         let mut next = || text.frame().now_or_never().map(|frame| frame?.ok()?.into_data().ok());
 
+        // In base64, three bytes of 7 are "BwcH", and one is "Bw==".
         let first = next().flatten().expect("a chunk");
         assert_eq!(first, "BwcH".repeat(CHUNK_BYTES / 3));
         assert_eq!(next(), None, "the next chunk waits for the transport");

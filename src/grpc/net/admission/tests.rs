@@ -36,6 +36,8 @@ fn only_heavier_users_are_evicted_at_the_connection_limit() {
     let total = Limit::Total(6);
     let address = Limit::Address(4);
     let player = Limit::Player(3);
+    // Each row has the open connections and a newcomer, in the notation of `connect_client`. The result is the limit
+    // that refuses the newcomer, or else the evicted connection, if any, counted from 1 and with the limit it exceeds.
     let rows = [
         ("a1 a1", "a1", Ok(None)),
         ("a1 a2 a3", "a4", Ok(Some((1, player)))),
@@ -89,6 +91,7 @@ fn only_heavier_users_are_evicted_at_the_connection_limit() {
 #[test]
 fn connection_counts_for_streams_until_its_last_one_ends() {
     let mut admission = Admission::new(LIMITS);
+    // Three connections with streams are the limit for an address. The first carries the streams of two players.
     let [shared, ..] = ["ab1s", "c1s", "d1s"].map(|word| connect_client(&mut admission, word).0);
 
     for expected in [Err(Limit::Streams(3)), Ok(None)] {
@@ -96,6 +99,7 @@ fn connection_counts_for_streams_until_its_last_one_ends() {
         assert_eq!(connect_client(&mut admission, "e1s").1, expected);
     }
 
+    // Closing all connections leaves nothing behind.
     (0..=admission.next).for_each(|id| _ = admission.remove(id));
     assert!(admission.all.owned.is_empty() && admission.all.streaming.is_empty());
 }
@@ -107,6 +111,7 @@ fn idle_connections_evict_only_each_other() {
     admission.record_use(probe);
     let (slow, _) = admission.accept(IpAddr::from([10, 0, 1, 2]));
 
+    // A flood of idle connections from three other addresses evicts neither of those two.
     for number in 0..200 {
         let (_, eviction) = admission.accept(IpAddr::from([10, 0, 0, number % 3]));
         assert!(eviction.is_none_or(|eviction| eviction.id > slow));
@@ -115,10 +120,12 @@ fn idle_connections_evict_only_each_other() {
 
     assert_eq!(admission.admit(slow, &QuotaOwner::Name("lobby".to_owned()), CallKind::Unary), Ok(None));
 
+    // After the timeout for a first call, the total is back at its limit, and the used connection is still open.
     (0..FIRST_CALL_TIMEOUT_TICKS).for_each(|_| _ = admission.evict_overdue_connections());
     assert_eq!(admission.all.len(), LIMITS.total as usize);
     assert!(admission.connections.contains_key(&probe));
 
+    // Closing all connections leaves nothing behind.
     (0..=admission.next).for_each(|id| _ = admission.remove(id));
     assert!(admission.by_network.is_empty() && admission.all.owned.is_empty());
 }

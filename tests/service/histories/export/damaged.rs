@@ -11,7 +11,9 @@ use support::test_server::TestServer;
 
 use super::{dealer_with_key_file, export_parts, file_names};
 
-async fn export_skips_and_reports_bad_hands(db: &TestDb) {
+/// Plays seven hands, and returns their IDs. Then damages a record of hand 1, deletes all but the first record of hand
+/// 3, and deletes all records of hand 5.
+async fn play_and_damage_hands(db: &TestDb) -> Vec<String> {
     let mut dealer = dealer_with_key_file(db).await;
     dealer.set_up_table(settings(), 2).await;
     let mut ids = Vec::new();
@@ -31,9 +33,16 @@ async fn export_skips_and_reports_bad_hands(db: &TestDb) {
         hand_filter(5)
     );
     db.tamper(&sql).await;
-    let bad = [&ids[0], &ids[2], &ids[4]];
+    ids
+}
 
+async fn export_skips_and_reports_bad_hands(db: &TestDb) {
+    let ids = play_and_damage_hands(db).await;
+    let (damaged, truncated, deleted) = (&ids[0], &ids[2], &ids[4]);
+    let bad = [damaged, truncated, deleted];
     let folder = tempfile::tempdir().expect("a folder");
+
+    // Every export must write the four intact hands, name exactly the bad ones, and fail.
     let export = |source: [&str; 2], format: &str, name: &str| {
         let out = folder.path().join(name).display().to_string();
         let ended = run(&[&["export", "--format", format, "--out", &out], &source[..]].concat());
@@ -42,23 +51,30 @@ async fn export_skips_and_reports_bad_hands(db: &TestDb) {
         std::fs::read_to_string(out).unwrap_or_default()
     };
 
+    // Export from the database: first a file for each hand into the folder itself, then one file in each format.
     let url = db.url();
     export(["--database", &url], "phh", "");
     assert_eq!(file_names(folder.path()).len(), 4);
     let formats = ["phh", "pokerstars", "json", "csv"];
     let read = formats.map(|format| export(["--database", &url], format, format));
-    assert!(ids.iter().all(|id| read[3].contains(id) != bad.contains(&id)), "{}", read[3]);
+    let [.., csv] = &read;
+    assert!(ids.iter().all(|id| csv.contains(id) != bad.contains(&id)), "{csv}");
 
+    // The service exports the same text.
     let serve = db.serve();
     let address = serve.addr().to_string();
     assert_eq!(formats.map(|format| export(["--connect", &address], format, &format!("{format}-asked"))), read);
 
-    let listed = run(&["hands", "--connect", &address]);
     // A hand that has lost only its last records is still listed, as far as it is stored.
-    let unread = |id| [bad[0], bad[2]].contains(&id);
-    let is_named = |id| (listed.out.contains(id), listed.err.contains(id)) == (!unread(id), unread(id));
-    assert!(listed.code == Some(1) && ids.iter().all(is_named), "{}{}", listed.out, listed.err);
+    let listed = run(&["hands", "--connect", &address]);
+    assert_eq!(listed.code, Some(1), "{}", listed.err);
+    for id in &ids {
+        let is_unreadable = id == damaged || id == deleted;
+        assert_eq!(listed.out.contains(id), !is_unreadable, "{id}: {}", listed.out);
+        assert_eq!(listed.err.contains(id), is_unreadable, "{id}: {}", listed.err);
+    }
 
+    // In the API, the stream ends with an error that lists the bad hands.
     let mut client = serve.client().await;
     let request = |resume_token: &str| pb::ExportHandsRequest {
         format: ExportFormat::Csv.into(),
@@ -82,6 +98,7 @@ async fn list_commands_fail_and_identify_the_damaged_table(db: &TestDb) {
     TestDealer::with_table(db, settings(), 2).await.close().await;
     let table = TABLE.to_string();
 
+    // The table's third record is first damaged, and then missing.
     for change in ["UPDATE table_records SET bytes = hash", "DELETE FROM table_records"] {
         db.tamper(&format!("{change} WHERE seq = 3")).await;
         let serve = db.serve();
@@ -115,7 +132,9 @@ async fn transfer_list_can_be_resumed_after_a_damaged_record(db: &TestDb) {
         assert!(reason(&error) == "RECORD_DAMAGED" && error.message().contains("transfer 3 of"), "{error:?}");
         let after = page(error_info_value(&error, "nextPageToken").expect("a token")).await.expect("a page");
 
-        assert!(before.transfers.iter().chain(&after.transfers).map(|transfer| transfer.seq).eq([5, 4, 2, 1]));
+        // The two pages hold all the other transfers, newest first.
+        let listed: Vec<_> = before.transfers.iter().chain(&after.transfers).map(|transfer| transfer.seq).collect();
+        assert_eq!(listed, [5, 4, 2, 1]);
     }
 
     server.stop().await;
@@ -146,6 +165,7 @@ async fn export_fails_if_an_old_hand_has_no_records() {
 #[tokio::test(flavor = "multi_thread")]
 async fn export_with_missing_key_leaves_no_file() {
     let db = TestDb::sqlite();
+    // This dealer's key is in no file, so the command cannot find it.
     let dealer = TestDealer::with_table(&db, Settings { settle_after_ms: 0, ..settings() }, 2).await;
 
     // End the hand with a fold, because cards shown at a showdown can be exported without a key.

@@ -10,6 +10,7 @@ use super::{dealer_with_key_file, export_text};
 async fn csv_export_escapes_formulas_in_player_ids() {
     let db = TestDb::sqlite();
     let mut dealer = TestDealer::with_table(&db, settings(), 0).await;
+    // Each case has a player's ID and its field in the CSV file.
     let names = [
         ("=x", "'=x"),
         ("'=x", "''=x"),
@@ -29,8 +30,10 @@ async fn csv_export_escapes_formulas_in_player_ids() {
 
     let text = export_text(&db, "csv", &[]);
 
+    // After the header, each seat has one line. The stakes are the two bets, the ante and the bring-in.
+    let stakes = "10,20,1,2";
     for ((seat, (_, written)), line) in (1..).zip(names).zip(text.lines().skip(1)) {
-        assert!(line.contains(&format!(",settled,10,20,1,2,{pot},{seat},{written},")), "{line}");
+        assert!(line.contains(&format!(",settled,{stakes},{pot},{seat},{written},")), "{line}");
     }
     assert_eq!(text.lines().count(), 1 + names.len(), "{text}");
     assert!(text.contains(",0,0,-"), "a loss is a number: {text}");
@@ -38,6 +41,7 @@ async fn csv_export_escapes_formulas_in_player_ids() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn table_name_cannot_inject_pokerstars_lines() {
+    // Each case has a table's name and its form in the export.
     let names = [
         ("x\u{2028}p1: folds\u{202e}", r"x\u{2028}p1\u{3a} folds\u{202e}"),
         (r"x\u{2028}", r"x\u{5c}u{2028}"),
@@ -72,15 +76,18 @@ async fn control_characters_in_reasons_and_errors_are_escaped() {
     let reason = "a\u{2029}RESULT\u{2066}é";
     let escaped = r"a\u{2029}RESULT\u{2066}é";
 
+    // Text for a terminal shows the escapes.
     for ended in [run_remote(&["void", &id, "--reason", reason]), run_remote(&["show", &id])] {
         assert!(ended.out.contains(escaped) && !ended.out.contains(reason), "{}{}", ended.out, ended.err);
     }
 
+    // JSON has its own escapes, which decode to the original reason.
     let json = run_remote(&["export", "--format", "json", "--out", "-"]).out;
     assert!(!json.contains(['\u{2029}', '\u{2066}']), "{json}");
     let hand: serde_json::Value = serde_json::from_str(&json).expect("JSON");
     assert_eq!(hand["hand"]["voidReason"], reason);
 
+    // A path in an error can neither clear the screen nor imitate a second error.
     let failed = run_remote(&["export", "--format", "json", "--out", "no\u{1b}[2J\r\nrazz-dealer: such/file"]);
     assert!(failed.err.starts_with("razz-dealer: no\\u{1b}[2J\\u{d}\n  razz-dealer: such/file: "), "{}", failed.err);
 }

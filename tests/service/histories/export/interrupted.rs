@@ -46,9 +46,11 @@ async fn interrupted_export_leaves_no_file() {
     let serve = db.serve();
     let whole = run(&["export", "--connect", &serve.addr().to_string(), "--format", "json", "--out", "-"]).out;
 
+    // Without a signal, the connection is cut. After a signal, the exit code is 128 plus its number.
     for (signal, code) in [(None, 3), (Some("INT"), 130), (Some("TERM"), 143)] {
         let folder = tempfile::tempdir().expect("a folder");
         let out = folder.path().join("hands.json");
+        // The response is longer than its text, so the relay stalls shortly before the end.
         let (address, relay) = start_stalling_relay(serve.addr(), whole.len()).await;
         let mut export =
             Process::start(&["export", "--connect", &address, "--format", "json", "--out", &out.to_string_lossy()]);
@@ -99,11 +101,11 @@ async fn commands_on_full_disk_leave_no_files() {
     let serve = db.serve();
     let address = serve.addr().to_string();
     let folder = tempfile::tempdir().expect("a folder");
-    let [new, all] = ["new", ""].map(|name| folder.path().join(name).display().to_string());
+    let [new_file, existing_folder] = ["new", ""].map(|name| folder.path().join(name).display().to_string());
     let commands: [&[&str]; 3] = [
-        &["export", "--connect", &address, "--format", "csv", "--out", &new],
-        &["proof", "--connect", &address, "--hand", &hand, "--out", &all],
-        &["cards", "new-key", &new],
+        &["export", "--connect", &address, "--format", "csv", "--out", &new_file],
+        &["proof", "--connect", &address, "--hand", &hand, "--out", &existing_folder],
+        &["cards", "new-key", &new_file],
     ];
 
     for args in commands {
@@ -115,13 +117,16 @@ async fn commands_on_full_disk_leave_no_files() {
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn killed_rng_report_does_not_overwrite_existing_svg() {
+    // After this much CPU time, the command has checked its arguments and is shuffling.
+    const STARTUP_TICKS: u64 = 30;
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("old.svg");
     fs::write(&path, "older").expect("written");
     let mut report = Process::start(&["rng-report", "--shuffles", "100000000", "--picture", &path.to_string_lossy()]);
-    eventually_blocking(TIMEOUT, "the first shuffles", || !report.is_running() || report.cpu_ticks() >= 30);
+    eventually_blocking(TIMEOUT, "the first shuffles", || !report.is_running() || report.cpu_ticks() >= STARTUP_TICKS);
     assert!(report.is_running(), "{}", report.finish(TIMEOUT).err);
 
+    // Dropping the process kills it.
     drop(report);
 
     assert_eq!(file_names(folder.path()), ["old.svg"]);
@@ -140,12 +145,14 @@ async fn export_preserves_symlinks_and_writes_to_pipes() {
     std::os::unix::fs::symlink("missing", &nowhere).expect("a link");
     let export = |out: &str| run(&["export", "--database", &url, "--format", "csv", "--out", out]);
 
+    // A file, a link to it and a dangling link are all refused, and stay as they were.
     for taken in [&old, &link, &nowhere] {
         assert_eq!(export(taken).code, Some(2), "{taken}");
     }
     assert_eq!(file_names(folder.path()), ["link", "nowhere", "old"]);
     assert_eq!(fs::read_to_string(&link).expect("the older file"), "older");
 
+    // A link to a pipe is written to.
     let text = export("-").out;
     assert!(text.contains(&hand), "{text}");
     for pipe in ["/dev/stdout", "/dev/fd/1"] {

@@ -109,6 +109,7 @@ async fn very_long_hand_can_be_exported_shown_and_proved() {
         parts
     };
 
+    // The export sends the hand's single line in several parts.
     let parts = export("").await;
     let text: String = parts.iter().map(|part| part.text.as_str()).collect();
     assert_eq!((text.lines().count(), parts.iter().map(|part| part.hand_count).sum()), (1, 1));
@@ -119,9 +120,11 @@ async fn very_long_hand_can_be_exported_shown_and_proved() {
     let resumed: String = export(&token).await.into_iter().map(|part| part.text).collect();
     assert!(resumed == rest, "a token of release 0.2.0 continues the text of that release");
 
+    // The same hand does not fit into one response for this client.
     let too_long = client.get_hand_history(pb::GetHandHistoryRequest { hand_id: id.clone(), as_player: String::new() });
     assert_eq!(too_long.await.err().map(|status| status.code()), Some(tonic::Code::OutOfRange));
 
+    // The commands accept the whole hand.
     let shown = run(&["show", &id, "--connect", &serve.addr().to_string()]);
     assert_eq!(i64::try_from(shown.out.matches("raises to").count()), Ok(RAISES), "{}", shown.err);
 

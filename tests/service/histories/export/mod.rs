@@ -7,6 +7,7 @@ mod interrupted;
 pub mod long_hands;
 mod names;
 mod trackers;
+mod voided;
 
 use std::path::{Path, PathBuf};
 
@@ -81,13 +82,15 @@ async fn exported_numbers(dealer: &TestDealer, export: &mut Export) -> Vec<u64> 
 }
 
 async fn each_hand_is_exported_exactly_once(db: &TestDb) {
+    const FINISHED: u64 = 25;
+    const OPEN_HAND: u64 = FINISHED + 1;
     let mut dealer = TestDealer::with_table(db, settings(), 3).await;
-    for _ in 0..25 {
+    for _ in 0..FINISHED {
         dealer.play_hand().await;
     }
     let open = dealer.deal().await;
 
-    let all: Vec<u64> = (1..=25).collect();
+    let all: Vec<u64> = (1..=FINISHED).collect();
     let mut export = dealer.dealer.begin_export(HandQuery::default(), Viewer::Public, HandEnd::default());
     assert_eq!(exported_numbers(&dealer, &mut export).await, all);
 
@@ -96,11 +99,12 @@ async fn each_hand_is_exported_exactly_once(db: &TestDb) {
     assert!(exported_numbers(&dealer, &mut next).await.is_empty());
 
     dealer.play_out(open).await;
-    dealer.play(TableRequest::Settle { hand: 26 }).await.expect("a settlement");
+    dealer.play(TableRequest::Settle { hand: OPEN_HAND }).await.expect("a settlement");
     let mut next = dealer.dealer.begin_export(HandQuery::default(), Viewer::Public, next.place());
-    assert_eq!(exported_numbers(&dealer, &mut next).await, [26]);
+    assert_eq!(exported_numbers(&dealer, &mut next).await, [OPEN_HAND]);
 
-    for (player, hands) in [(player(1), 26), (player(4), 0)] {
+    // Player 1 was in every hand, and player 4 in none.
+    for (player, hands) in [(player(1), all.len() + 1), (player(4), 0)] {
         let query = HandQuery { player: Some(player), ..HandQuery::default() };
         let mut whole = dealer.dealer.begin_export(query, Viewer::Public, HandEnd::default());
         assert_eq!(exported_numbers(&dealer, &mut whole).await.len(), hands);
@@ -117,9 +121,10 @@ async fn export_from_unknown_position_is_rejected(db: &TestDb) {
     assert_eq!(exported_numbers(&dealer, &mut export).await, [1]);
 
     let place = export.place();
-    let mut other = place;
-    other.hand.0[15] ^= 1;
-    for wrong in [other, HandEnd { number: place.number + 1, ..place }] {
+    let mut other_hand = place;
+    other_hand.hand.0[15] ^= 1;
+    let beyond_the_end = HandEnd { number: place.number + 1, ..place };
+    for wrong in [other_hand, beyond_the_end] {
         let mut export = dealer.dealer.begin_export(HandQuery::default(), Viewer::Public, wrong);
         let refused = dealer.dealer.export_page(&mut export).await.expect_err("no such end");
         assert!(matches!(refused, DealerError::PlaceUnknown), "{refused}");
@@ -141,28 +146,30 @@ async fn abandoned_hands_do_not_block_export() {
     let mut bots = Bots::new(5);
     let mut resume_token = String::new();
 
-    for number in 1..=70 {
+    // Each table deals one hand, but only the first and the last table finish theirs.
+    let last_table = 70;
+    for number in 1..=last_table {
         let mut table = SixMaxTable::new(number, 100, NO_DELAY);
         for request in table.setup_requests() {
             request.send(&mut client).await.expect("seated");
         }
 
         let mut hand = table.deal(1).send(&mut client).await.expect("dealt").hand.expect("a hand");
-        while number % 70 < 2
-            && let Some((_, action)) = bots.choose(&decode_view(&hand))
-        {
+        if number != 1 && number != last_table {
+            continue;
+        }
+        while let Some((_, action)) = bots.choose(&decode_view(&hand)) {
             hand = table.act(&hand, action, "").send(&mut client).await.expect("a legal action").hand.expect("a hand");
         }
 
-        if number % 70 < 2 {
-            let format = pb::ExportFormat::Csv.into();
-            let export = pb::ExportHandsRequest { format, resume_token, ..pb::ExportHandsRequest::default() };
-            let mut parts = client.histories.export_hands(export).await.expect("an export").into_inner();
-            let part = parts.message().with_timeout("a message").await.expect("a part").expect("the hand that is over");
-            assert!(part.hand_count == 1 && part.text.contains(&hand.hand_id), "{}", part.text);
-            assert_eq!(parts.message().with_timeout("a message").await.expect("the end"), None);
-            resume_token = part.resume_token;
-        }
+        // The export continues with exactly the hand that has just ended.
+        let format = pb::ExportFormat::Csv.into();
+        let export = pb::ExportHandsRequest { format, resume_token, ..pb::ExportHandsRequest::default() };
+        let mut parts = client.histories.export_hands(export).await.expect("an export").into_inner();
+        let part = parts.message().with_timeout("a message").await.expect("a part").expect("the hand that is over");
+        assert!(part.hand_count == 1 && part.text.contains(&hand.hand_id), "{}", part.text);
+        assert_eq!(parts.message().with_timeout("a message").await.expect("the end"), None);
+        resume_token = part.resume_token;
     }
 
     service.shut_down().await.expect("stopped");
@@ -181,20 +188,31 @@ async fn empty_csv_export_sends_header_once() {
     let (sent, _) = export_parts(&mut client, request.clone()).await;
     assert!(matches!(&sent[..], [part] if part.text == csv::HEADER && part.hand_count == 0), "{sent:?}");
 
-    let (again, status) =
-        export_parts(&mut client, pb::ExportHandsRequest { resume_token: sent[0].resume_token.clone(), ..request })
-            .await;
+    let resumed = pb::ExportHandsRequest { resume_token: sent[0].resume_token.clone(), ..request };
+    let (again, status) = export_parts(&mut client, resumed).await;
     assert!(again.is_empty() && status.is_none(), "the header comes once: {again:?} {status:?}");
+}
+
+/// Exports all hands through the library.
+async fn export_from_library(dealer: &TestDealer, format: ExportFormat, viewer: &Viewer) -> String {
+    let mut export = dealer.dealer.begin_export(HandQuery::default(), viewer.clone(), HandEnd::default());
+    let mut text = String::new();
+    while let Some(hands) = dealer.dealer.export_page(&mut export).await.expect("a page") {
+        text += &hands_in_format(format, viewer, hands).concat();
+    }
+    text
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
 async fn export_command_writes_each_format() {
+    const HANDS: usize = 6;
+    const MIN_BYTES_PER_HAND: usize = 50;
     let db = TestDb::sqlite();
     let keys = key_file(&db);
     let mut dealer = dealer_with_key_file(&db).await;
     dealer.set_up_table(settings(), 3).await;
-    for _ in 0..5 {
+    for _ in 0..HANDS - 1 {
         dealer.play_hand().await;
     }
 
@@ -205,18 +223,13 @@ async fn export_command_writes_each_format() {
     }
     dealer.play(TableRequest::Settle { hand: hand.view.number }).await.expect("a settlement");
 
-    let text = async |format: ExportFormat, viewer: &Viewer| {
-        let mut export = dealer.dealer.begin_export(HandQuery::default(), viewer.clone(), HandEnd::default());
-        let mut text = String::new();
-        while let Some(hands) = dealer.dealer.export_page(&mut export).await.expect("a page") {
-            text += &hands_in_format(format, viewer, hands).concat();
-        }
-        text
-    };
+    // The library supplies the expected text of each format, for the public and for player 2.
     let formats = [ExportFormat::Phh, ExportFormat::Pokerstars, ExportFormat::JsonLines, ExportFormat::Csv];
     let mut expected = Vec::new();
     for (name, format) in ["phh", "pokerstars", "json", "csv"].into_iter().zip(formats) {
-        expected.push((name, text(format, &Viewer::Public).await, text(format, &viewer(2)).await));
+        let public = export_from_library(&dealer, format, &Viewer::Public).await;
+        let own = export_from_library(&dealer, format, &viewer(2)).await;
+        expected.push((name, public, own));
     }
     dealer.close().await;
 
@@ -235,19 +248,22 @@ async fn export_command_writes_each_format() {
         assert_eq!(plain != ended.out, format == "json", "{format}");
         assert_eq!((ended.code, plain.ends_with(&public)), (Some(0), true), "{}{}", ended.out, ended.err);
 
+        // The player sees more in every format but CSV, which has no cards.
         let seen = export(format, "-", &["--as-player", "p2"]);
         assert!(seen.out.ends_with(&own), "{}{}", seen.out, seen.err);
         assert_eq!(own != public, format != "csv", "{format}");
-        assert!(public.len() > 6 * 50, "{public}");
+        assert!(public.len() > HANDS * MIN_BYTES_PER_HAND, "{public}");
     }
 
+    // A folder gets one file for each hand.
     let folder = tempfile::tempdir().expect("a folder");
     let out = folder.path().display().to_string();
     let ended = export("phh", &out, &["--player", "p1"]);
-    assert_eq!((ended.code, ended.out), (Some(0), format!("6 hands in {out}\n")), "{}", ended.err);
-    assert_eq!(std::fs::read_dir(folder.path()).expect("the folder").count(), 6);
+    assert_eq!((ended.code, ended.out), (Some(0), format!("{HANDS} hands in {out}\n")), "{}", ended.err);
+    assert_eq!(std::fs::read_dir(folder.path()).expect("the folder").count(), HANDS);
     assert_eq!(export("phh", &out, &[]).code, Some(2), "no file is overwritten");
 
+    // A period may be empty, but must be valid.
     let ended = export("csv", &folder.path().join("none.csv").display().to_string(), &["--until", "2020-01-01"]);
     assert!(ended.out.starts_with("0 hands in "), "{}{}", ended.out, ended.err);
     assert_eq!(export("phh", "-", &["--from", "soon"]).code, Some(2));

@@ -50,6 +50,7 @@ fn assert_replays(phh: &str) {
 #[tokio::test(flavor = "multi_thread")]
 async fn histories_show_display_names_and_disambiguate_duplicates() {
     let db = TestDb::sqlite();
+    // The names include a duplicate, another player's ID, none at all, other scripts, and the syntax of two formats.
     let names = ["Big C", "Big C", "p4", "", "李雷", "דן", "p4: folds", "'''\"] # \\"];
     let id = play_with_names(&db, settings().into(), &names).await;
 
@@ -76,6 +77,7 @@ async fn histories_show_display_names_and_disambiguate_duplicates() {
     assert_contains(&phh, &[players, r#"_player_ids = ["p1", "p2", "p3", "p4", "p5", "p6", "p7", "p8"]"#]);
     assert_replays(&phh);
 
+    // JSON has the unchanged name and the ID in every player and event that has a seat.
     let json: Value = serde_json::from_str(&export_text(&db, "json", &[])).expect("JSON");
     let all = [&json["hand"]["players"], &json["events"]].into_iter().flat_map(|list| list.as_array().expect("a list"));
     for (seat, about) in all.filter_map(|about| Some((about["seat"].as_u64()?, about))) {
@@ -87,8 +89,10 @@ async fn histories_show_display_names_and_disambiguate_duplicates() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn histories_show_custom_currency_instead_of_dollars() {
+    // The tournament began in 1970, so it has reached the last of its four levels.
     let level = Level { stakes: Some(settings().stakes), length_ms: 1000 };
     let cup = Arc::new(Tournament::new(Micros(1_000_000), vec![level; 4]).expect("a schedule"));
+    // Each case has a tournament, and then what is expected in `show`, PokerStars, PHH and JSON.
     let cases = [
         (None, "Currency: cup\n", ":  Razz Limit (10/20) - ", "'UTC'\n_currency = 'cup'\n", Value::Null),
         (Some(cup), "cup. Tournament level 4\n", ", Razz Limit - Level IV (10/20) - ", "\nlevel = 4\n_curr", json!(4)),
@@ -119,6 +123,7 @@ async fn histories_show_custom_currency_instead_of_dollars() {
 async fn displayed_tournament_level_does_not_count_breaks() {
     let db = TestDb::sqlite();
     let stakes = Some(settings().stakes);
+    // The tournament began in 1970, so it has reached its fifth entry, which is the second one that is not a break.
     let levels = [None, stakes, None, None, stakes].map(|stakes| Level { stakes, length_ms: 1000 });
     let tournament = Some(Arc::new(Tournament::new(Micros(1_000_000), levels.into()).expect("a schedule")));
     let currency = Currency::new("cup").expect("a currency");
@@ -128,6 +133,7 @@ async fn displayed_tournament_level_does_not_count_breaks() {
     let id = play_with_names(&db, settings, &["", ""]).await;
 
     assert_contains(&run(&["show", &id, "--database", &db.url()]).out, &["Tournament level 2\n"]);
+    // Only JSON gives the position in the schedule, as the API does.
     let cases = [("pokerstars", "Level II (10/20)"), ("phh", "\nlevel = 2\n"), ("json", "\"tournamentLevel\":5")];
     for (format, expected) in cases {
         assert_contains(&export_text(&db, format, &["--currency", "cup"]), &[expected]);

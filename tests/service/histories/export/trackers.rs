@@ -15,6 +15,7 @@ async fn export_uses_table_settings_at_time_of_deal(db: &TestDb) {
     let named = |name: &str, seat_count| TableSettings { display_name: name.into(), seat_count, ..settings().into() };
     let mut dealer = TestDealer::with_table(db, named("Alpha", 6), 2).await;
 
+    // The settings change during the second of three hands.
     dealer.play_hand().await;
     let second = dealer.deal().await;
     let update = SettingsUpdate { bytes: Vec::new(), apply: Arc::new(move |_| Ok(named("Beta", 3))) };
@@ -37,6 +38,7 @@ async fn pokerstars_export_puts_common_card_on_board() {
     let dealer = super::dealer_with_key_file(&db).await;
     dealer.set_up_table(settings(), 8).await;
 
+    // Nobody folds, so the deck runs out (R27). Each player tries these actions until one is accepted.
     let mut hand = dealer.deal().await;
     while let Some(seat) = hand.view.legal.seat {
         let mut next = None;
@@ -54,7 +56,7 @@ async fn pokerstars_export_puts_common_card_on_board() {
 
     assert!(text.contains(&format!("\n*** RIVER *** [{card}]\np")), "{text}");
     assert!(text.contains(&format!("| Rake $0\nBoard [{card}]\nSeat 1: ")), "{text}");
-    // The common card is not listed among any player's cards.
+    // The common card is only in those two lines, so a shown hand has six cards.
     assert_eq!(text.matches(&format!("{card}]")).count(), 2, "{text}");
     let shown = text.split_once(": shows [").and_then(|(_, rest)| rest.split_once(']')).expect("a shown hand").0;
     assert_eq!(shown.split(' ').count(), 6, "{text}");
@@ -76,8 +78,8 @@ async fn pokerstars_export_has_line_for_timeout() {
     dealer.close().await;
 
     let text = export_text(&db, "pokerstars", &[]);
-    let folder = text.lines().find_map(|line| line.strip_suffix(": folds")).expect("a fold");
-    assert!(text.contains(&format!("\n{folder} has timed out\n{folder}: folds\n")), "{text}");
+    let absent = text.lines().find_map(|line| line.strip_suffix(": folds")).expect("a fold");
+    assert!(text.contains(&format!("\n{absent} has timed out\n{absent}: folds\n")), "{text}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -89,11 +91,13 @@ async fn r42_tournament_export_marks_players_sitting_out() {
         dealer.change(TableCommand::SetSittingOut { player: player(seat), sitting_out }).await.expect("changed");
     };
 
+    // In each of two hands, the opener sits in and brings in. The opponent sits out, so the dealer folds for them.
     let mut turns = Vec::new();
     for number in 1..=2 {
         let hand = dealer.deal().await;
         let opener = hand.view.legal.seat.expect("a turn");
-        let (first, second) = (opener.number(), 3 - opener.number());
+        let first = opener.number();
+        let second = if first == 1 { 2 } else { 1 };
         sit_out(first, false).await;
         sit_out(second, true).await;
         dealer.play(act(&hand, opener, Action::BringIn)).await.expect("brought in");
@@ -108,6 +112,7 @@ async fn r42_tournament_export_marks_players_sitting_out() {
     let text = export_text(&db, "pokerstars", &["--table", &TABLE.to_string()]);
 
     let ([_, leaves], [returns, stays_out]) = (turns[0], turns[1]);
+    // For each hand, these are the number of players who sit out at the deal, and the lines of its play.
     let expected = [
         (0, format!(" for 2\np{leaves} is sitting out\np{leaves}: folds\n")),
         (2, format!("]\np{returns} has returned\np{returns}: brings in for 2\np{stays_out}: folds\n")),
@@ -121,12 +126,22 @@ async fn r42_tournament_export_marks_players_sitting_out() {
 #[tokio::test(flavor = "multi_thread")]
 async fn exported_player_names_stay_unique_when_truncated_to_32_characters() {
     let long = "x".repeat(32);
+    // With the suffix " <c>", this name has exactly 32 characters.
     let fits = "é".repeat(28);
     let (one, other) = (format!("{long}1"), format!("{long}2"));
-    let counted = "00000000-0000-4000-8000-000000000001";
-    let uuid = "9f1c2b7e-55a0-4c3d-8e21-7b6a5d4c3f10";
-    let players =
-        [("a", &*long), ("b", &long), (&one, ""), (&other, ""), (&long, ""), ("c", &fits), (uuid, ""), (counted, "")];
+    let sequential_uuid = "00000000-0000-4000-8000-000000000001";
+    let random_uuid = "9f1c2b7e-55a0-4c3d-8e21-7b6a5d4c3f10";
+    // Each player has an ID and a display name.
+    let players = [
+        ("a", &*long),
+        ("b", &long),
+        (&one, ""),
+        (&other, ""),
+        (&long, ""),
+        ("c", &fits),
+        (random_uuid, ""),
+        (sequential_uuid, ""),
+    ];
 
     let db = TestDb::sqlite();
     let mut dealer = TestDealer::with_table(&db, settings(), 0).await;
@@ -150,6 +165,12 @@ async fn exported_player_names_stay_unique_when_truncated_to_32_characters() {
     let names: Vec<&str> = text.lines().filter_map(|line| line.strip_suffix(": posts the ante $0.01")).collect();
     let truncated: BTreeSet<String> = names.iter().map(|name| name.chars().take(32).collect()).collect();
     assert_eq!(truncated.len(), players.len(), "{text}");
-    assert!(names[6] == uuid && names[7] != counted, "{names:?}");
-    assert_eq!([names[0], names[4], names[5]], [format!("ca978112ca1b {long} <a>"), long, format!("{fits} <c>")]);
+
+    // A random UUID is unique even when truncated, but a sequential one is not.
+    assert!(names[6] == random_uuid && names[7] != sequential_uuid, "{names:?}");
+
+    // A name that is too long gets a prefix, here from the SHA-256 of the ID "a". A name that just fits gets none.
+    assert_eq!(names[0], format!("ca978112ca1b {long} <a>"));
+    assert_eq!(names[4], long);
+    assert_eq!(names[5], format!("{fits} <c>"));
 }

@@ -16,6 +16,7 @@ fn export_phhs(played: &[FinishedHand], viewer: impl Fn(usize, &FinishedHand) ->
 #[ignore = "needs an optimised build: tests/run"]
 fn public_and_player_exports_replay_successfully() {
     let count = export_sample_size(1_000);
+    // The indexes of the hands with a departure are far above those of the others, so that no hand comes twice.
     let departures = (1_000_000..).filter_map(|index| hand_with_departure(SEED, index)).take(count / 10);
     let played: Vec<FinishedHand> = random_hands(SEED, false, count).chain(departures).collect();
     let public = export_phhs(&played, |_, _| Viewer::Public);
@@ -23,6 +24,8 @@ fn public_and_player_exports_replay_successfully() {
         let (_, id) = played.ended.players().cycle().nth(index % 8).expect("a player");
         Viewer::Player(id.clone())
     });
+
+    // The sample must have a muck, a timeout, an absent player, a common card and a rake.
     for kind in [" sm',", " # time is up", " # away", "d db ", "_rake = 1"] {
         assert!(public.contains(kind), "no hand has {kind:?}");
     }
@@ -32,8 +35,8 @@ fn public_and_player_exports_replay_successfully() {
     files.add("own.phhs", &own);
     let run = replay(&files, &[]);
 
-    let others: Vec<&String> = run.lines.iter().filter(|line| !line.ends_with(": ok")).collect();
-    assert_eq!(others, [&format!("{0} hands: {0} ok", 2 * played.len())]);
+    let failures_and_summary: Vec<&String> = run.lines.iter().filter(|line| !line.ends_with(": ok")).collect();
+    assert_eq!(failures_and_summary, [&format!("{0} hands: {0} ok", 2 * played.len())]);
 
     // The service evaluates every player's cards, so it needs a deck in which the mucked hands lose.
     let mucks = public.split_inclusive("\n\n").filter(|hand| hand.contains(" sm',")).take(5);
@@ -66,7 +69,9 @@ fn export_never_says_that_a_side_pot_winner_mucked() {
     let mut cases = Cases::default();
     for (ended, cards) in [(&played.ended, "9h9sKdQdJdTd8d"), (&public, "????KdQdJdTd??")] {
         let text = phh::write(ended).expect("it was settled");
-        assert!(text.contains(&format!("'p2 sm {cards} # not shown'")) && text.contains("[9, 105, 89]"), "{text}");
+        assert!(text.contains(&format!("'p2 sm {cards} # not shown'")), "{text}");
+        // The main pot is 3 x 3. The others put in 11 each, which leaves 2 x 8 for the side pot.
+        assert!(text.contains("[9, 105, 89]"), "{text}");
         cases.add(&text, "ok");
     }
 

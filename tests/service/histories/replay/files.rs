@@ -18,13 +18,14 @@ fn text_variants(text: &str) -> [String; 4] {
 
 #[test]
 fn crlf_and_bom_do_not_change_line_numbers() {
-    let first = replace_once(ANTE_STEAL, "'FR'", "'razz'");
+    let wrong_variant = replace_once(ANTE_STEAL, "'FR'", "'razz'");
+    // Each case has a text, its file extension and the start of its error. `ANTE_STEAL` has 15 lines.
     let cases = [
-        (first.clone(), "phh", "hand 1: line 1: variant is"),
+        (wrong_variant.clone(), "phh", "hand 1: line 1: variant is"),
         (replace_once(ANTE_STEAL, "'p2 pb'", "'p2 bets'"), "phh", "hand 1: line 12: 'p2 bets' is not an action"),
         (format!("{ANTE_STEAL}_rake = \n"), "phh", "line 16: the text is not valid TOML: "),
-        (format!("[1]\n{first}"), "phhs", "hand 1: line 2: variant is"),
-        (format!("[1]\n{ANTE_STEAL}\n[2]\n{first}"), "phhs", "hand 2: line 19: variant is"),
+        (format!("[1]\n{wrong_variant}"), "phhs", "hand 1: line 2: variant is"),
+        (format!("[1]\n{ANTE_STEAL}\n[2]\n{wrong_variant}"), "phhs", "hand 2: line 19: variant is"),
         (
             format!("[1]\n{ANTE_STEAL}\n[2]\n{ANTE_STEAL}_rake = \n\n\n"),
             "phhs",
@@ -88,9 +89,9 @@ fn malformed_hand_does_not_affect_replay_of_others_in_same_file() {
 
         let expected = [&["hand 1: ok"], *expected, &["hand 3: ok"]].concat();
         let actual = lines.iter().map(|line| line.trim_start_matches("night.phhs: "));
-        if lines.len() != expected.len() + 1
-            || !actual.zip(&expected).all(|(actual, expected)| actual.starts_with(expected))
-        {
+        let has_results_and_summary = lines.len() == expected.len() + 1;
+        let results_match = actual.zip(&expected).all(|(actual, expected)| actual.starts_with(expected));
+        if !(has_results_and_summary && results_match) {
             writeln!(wrong, "{broken}expected {expected:#?}\nsaid {lines:#?}").expect("a text can be written to");
         }
     }
@@ -107,6 +108,7 @@ fn long_phh_files_report_correct_error_line() {
         replace_once(ANTE_STEAL, "actions = [\n", &format!("actions = [\n{comments}")) + "_rules = 'vegas'\n";
     let many_hands = (1..=50_000).map(|number| format!("[{number}]\nvariant = 'NT'\n")).collect::<Vec<_>>().concat();
 
+    // Each file has an error in its last line.
     for (file, text, hands) in [("long.phh", long_hand, 1), ("many.phhs", many_hands, 50_000)] {
         let last = text.lines().count();
         let entries: Vec<phh::Entry> = phh::read(file, &text).collect();
@@ -136,7 +138,9 @@ fn replay_accepts_common_encodings_and_any_extension() {
 
     let run = replay(&files, &[]);
 
-    assert_eq!(run.lines.last().map(String::as_str), Some("81 hands: 81 ok"), "{:#?}", run.lines);
+    // The contents have 1, 2 and 2 hands. Each has 4 variants in 4 files, and the Latin-1 file adds one hand.
+    let hands = (1 + 2 + 2) * 4 * 4 + 1;
+    assert_eq!(run.lines.last(), Some(&format!("{hands} hands: {hands} ok")), "{:#?}", run.lines);
 }
 
 #[test]
@@ -151,6 +155,7 @@ fn replay_skips_other_variants_in_a_mixed_file() {
     assert_eq!(run.lines[..3], expected);
     assert_eq!((run.lines[3].as_str(), run.code), ("3 hands: 1 ok, 2 skipped", 0));
 
+    // A file without any Razz is an error, and so is an unknown variant. Each new file adds two lines.
     files.add("no-razz", &(other(1) + &other(2)));
     files.add("misspelt", &format!("[1]\n{ANTE_STEAL}[2]\nvariant = 'fr'\n"));
     let run = replay(&files, &[]);
@@ -173,6 +178,7 @@ fn poker_site_history_is_rejected_with_hint() {
     let error = ": line 1: this is the text of a poker site; expected PHH (Poker Hand History): replay reads PHH only, \
                 as from `export --format phh`";
     assert!(lines[..3].iter().all(|line| line.ends_with(error)), "{lines:#?}");
+    // A comment that resembles a site's header does not get the hint.
     assert!(lines[3].starts_with("broken.phh: line 17: the text is not valid TOML"), "{lines:#?}");
 }
 
@@ -194,7 +200,9 @@ fn replay_output_escapes_control_characters() {
     }
     files.add_missing("missing\n\u{9b}");
 
-    for (options, count) in [(&[][..], 10), (&["--json"], 9)] {
+    // Each hand gets one line, as do the stray top-level key and the missing file. Only the text has a summary.
+    let results = hands.len() + 2;
+    for (options, count) in [(&[][..], results + 1), (&["--json"], results)] {
         let lines = replay(&files, options).lines;
         let is_unsafe = |letter: char| letter.is_control() || ('\u{2028}'..='\u{202e}').contains(&letter);
         assert!(lines.iter().all(|line| !line.contains(is_unsafe) && line.len() < 1_000), "{lines:#?}");

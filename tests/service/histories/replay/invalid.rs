@@ -8,7 +8,7 @@ use support::phh::{ANTE_STEAL, SHOWDOWN, replace_once};
 use super::run::{Files, replay};
 
 /// Edits to the `ANTE_STEAL` hand: the old text, the new text, and the start of the expected message.
-const STOLEN_EDITS: &[(&str, &str, &str)] = &[
+const ANTE_STEAL_EDITS: &[(&str, &str, &str)] = &[
     ("'FR'", "'NT'", "line 1: variant is \"NT\"; expected 'FR' (fixed-limit Razz)"),
     ("variant = 'FR'\n", "", "line 1: variant is missing; expected 'FR' (fixed-limit Razz)"),
     ("bring_in = 2\n", "", "line 1: bring_in is missing; expected an amount"),
@@ -108,7 +108,7 @@ const APPENDED_LINES: &[(&str, &str)] = &[
 fn invalid_hands_are_reported_with_line_and_reason() {
     let mut files = Files::new();
     let mut expected: Vec<String> = Vec::new();
-    let stolen = STOLEN_EDITS.iter().map(|(from, to, error)| (replace_once(ANTE_STEAL, from, to), error));
+    let stolen = ANTE_STEAL_EDITS.iter().map(|(from, to, error)| (replace_once(ANTE_STEAL, from, to), error));
     let showdown = SHOWDOWN_EDITS.iter().map(|(from, to, error)| (replace_once(SHOWDOWN, from, to), error));
     let added = APPENDED_LINES.iter().map(|(line, error)| (format!("{ANTE_STEAL}{line}\n"), error));
     for (number, (text, error)) in (1..).zip(stolen.chain(showdown).chain(added)) {
@@ -146,8 +146,6 @@ fn replay_reports_files_without_valid_hands() {
 
     let run = replay(&files, &[]);
 
-    assert!(run.lines[3].starts_with("inline.phh: line 1: a hand is in the inline table 1; "), "{}", run.lines[3]);
-    assert!(run.lines[5].starts_with("below.phh: line 17: a hand is in the sub-table more.2; "), "{}", run.lines[5]);
     assert!(run.lines[0].starts_with("none.phh: line 1: the file cannot be read: "), "{}", run.lines[0]);
     assert_eq!(
         run.lines[1],
@@ -157,6 +155,9 @@ fn replay_reports_files_without_valid_hands() {
         run.lines[2],
         "flat.phhs: line 1: the top-level key title is not a hand; start each hand with a TOML header, such as [1]"
     );
+    assert!(run.lines[3].starts_with("inline.phh: line 1: a hand is in the inline table 1; "), "{}", run.lines[3]);
+    // The line in between is about the valid hand at the top of the last file.
+    assert!(run.lines[5].starts_with("below.phh: line 17: a hand is in the sub-table more.2; "), "{}", run.lines[5]);
     assert_eq!(run.code, 2);
 }
 

@@ -14,6 +14,7 @@ use super::run::{Files, replay};
 fn oversized_hand_is_rejected_and_others_are_replayed() {
     let large = "too large; expected at most";
     let deep = "nested too deeply; expected at most 32 levels";
+    // Each case has a text to append to a valid hand, and the limit that it exceeds.
     let cases = [
         (format!("_x = '{}'", "a".repeat(1_100_000)), format!("{large} 1 MiB")),
         (format!("_x = [{}]", "1,".repeat(110_000)), format!("{large} 150000 TOML tokens")),
@@ -46,6 +47,8 @@ fn oversized_hand_is_rejected_and_others_are_replayed() {
 
 #[test]
 fn hand_with_twenty_thousand_raises_is_accepted() {
+    // After the completion to 10, the players take turns to raise by 10. The second folds after putting in 200,000 and
+    // the ante, which leaves 799,999 of a million. The WSOP rules have no cap for two players.
     let raises = (2..20_002).map(|level| format!("  'p{} cbr {}',\n", 2 - level % 2, level * 10));
     let hand =
         ANTE_STEAL.replace("'p2 f'", &(raises.collect::<String>() + "'p2 f'")).replace("[100, 100]", "[inf, 1e6]");
@@ -57,6 +60,7 @@ fn hand_with_twenty_thousand_raises_is_accepted() {
 
 #[test]
 fn replay_rejects_endless_input() {
+    // Each case has the start of the input, the text that then repeats, and the error.
     let cases = [
         ("", "\0", "line 1: the file cannot be read: it contains binary data"),
         ("", "a", "line 1: the hand is too large"),
@@ -69,6 +73,7 @@ fn replay_rejects_endless_input() {
         let mut input = child.stdin.take().expect("a pipe");
         let chunk = repeated.repeat(64 * 1024);
 
+        // The command must close its input long before 512 chunks, which are at least 32 MiB.
         input.write_all(start.as_bytes()).expect("written");
         let is_closed = (0..512).any(|_| input.write_all(chunk.as_bytes()).is_err());
         drop(input);
@@ -84,6 +89,7 @@ fn replay_prints_results_before_input_ends() {
     let mut input = child.stdin.take().expect("a pipe");
     let mut output = lines_with_timeout(child.stdout.take().expect("a pipe"));
 
+    // The second header ends the first hand.
     writeln!(input, "[1]\n{ANTE_STEAL}[2]").expect("written");
     assert_eq!(output.next().as_deref(), Some("/dev/stdin: hand 1: ok"));
 

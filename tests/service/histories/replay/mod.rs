@@ -8,6 +8,7 @@ mod limits;
 pub mod run;
 mod valid;
 
+use serde_json::{Value, json};
 use support::phh::{ALL_IN_SHOWN, ANTE_STEAL, SHOWDOWN, eight_player_hand, replace_once};
 
 use run::{Cases, Files, replay};
@@ -26,11 +27,11 @@ fn replay_accepts_hands_that_end_as_recorded() {
 
 #[test]
 fn order_of_players_is_their_position_and_seats_only_number_them() {
-    let across = format!("{SHOWDOWN}seats = [6, 3]\n_rules = 'pokerstars'\n");
+    let descending_seats = format!("{SHOWDOWN}seats = [6, 3]\n_rules = 'pokerstars'\n");
     let mut cases = Cases::default();
 
     // The first player shows first, although the second has the lower seat (R29).
-    cases.add(&format!("{across}_show_order = 'p1 p2'\n"), "ok");
+    cases.add(&format!("{descending_seats}_show_order = 'p1 p2'\n"), "ok");
 
     // Equal boards on fourth street leave the turn with the first player (R26).
     let equal_boards = "variant = 'FR'\nantes = [1, 1, 1]\nbring_in = 2\nsmall_bet = 10\nbig_bet = 20\n\
@@ -45,12 +46,16 @@ fn order_of_players_is_their_position_and_seats_only_number_them() {
         "line 9: 'p3 f' is not legal: the hand is waiting for p2 (seat 8)",
     );
     cases.add(&replace_once(equal_boards, "47, 47", "47, 48"), "seat 1 ends with 47, the file says 48");
-    cases.add(&replace_once(&across, "'p1 sm Ac2c3c4c5dTcJs'", "'p1 sm'"), "seat 6 shows, the file says it mucks");
+    cases.add(
+        &replace_once(&descending_seats, "'p1 sm Ac2c3c4c5dTcJs'", "'p1 sm'"),
+        "seat 6 shows, the file says it mucks",
+    );
 
     cases.check_engine_and_service();
 
+    // JSON lists the stacks by the file's seats too.
     let mut files = Files::new();
-    files.add("across.phh", &across);
+    files.add("across.phh", &descending_seats);
     let json = replay(&files, &["--json"]).lines.remove(0);
     assert!(json.contains(r#"[{"seat":3,"stack":97},{"seat":6,"stack":103}]"#), "{json}");
 }
@@ -184,39 +189,54 @@ fn replay_json_prints_one_object_per_hand() {
 
     let run = replay(&files, &["--json"]);
 
-    let objects: Vec<serde_json::Value> =
+    let objects: Vec<Value> =
         run.lines.iter().map(|line| serde_json::from_str(line).expect("a line of JSON")).collect();
-    let seats = serde_json::json!([{ "seat": 2, "stack": 103 }, { "seat": 5, "stack": 97 }]);
-    let fine = serde_json::json!({
-        "file": "fine.phh", "hand": 1, "ok": true, "difference": null, "error": null, "seats": seats
-    });
-    assert_eq!(objects[0], fine);
+    let [fine, different, unreadable] = &objects[..] else { panic!("{objects:?}") };
+    assert_eq!(run.code, 2);
 
-    assert_eq!((&objects[1]["ok"], &objects[1]["seats"]), (&serde_json::json!(false), &seats));
-    assert_eq!(objects[1]["difference"], "seat 2 ends with 103, the file says 102 (1 more)");
+    let seats = json!([{ "seat": 2, "stack": 103 }, { "seat": 5, "stack": 97 }]);
+    let expected =
+        json!({ "file": "fine.phh", "hand": 1, "ok": true, "difference": null, "error": null, "seats": seats });
+    assert_eq!(*fine, expected);
 
-    assert_eq!((&objects[2]["ok"], &objects[2]["hand"]), (&serde_json::json!(false), &serde_json::Value::Null));
-    let error = objects[2]["error"].as_str().unwrap_or_default();
+    assert_eq!((&different["ok"], &different["seats"]), (&json!(false), &seats));
+    assert_eq!(different["difference"], "seat 2 ends with 103, the file says 102 (1 more)");
+
+    assert_eq!((&unreadable["ok"], &unreadable["hand"]), (&json!(false), &Value::Null));
+    let error = unreadable["error"].as_str().unwrap_or_default();
     assert!(error.starts_with("bad.phh: line 1: the text is not valid TOML: "), "{error}");
-    assert_eq!((objects.len(), run.code), (3, 2));
+}
+
+/// Replays three hands with `--json`, checks that none fails, and returns the object of each.
+fn replay_as_json([first, second, third]: [&str; 3]) -> [Value; 3] {
+    let mut files = Files::new();
+    files.add("night", &format!("[1]\n{first}[2]\n{second}[3]\n{third}"));
+
+    let run = replay(&files, &["--json"]);
+
+    assert_eq!(run.code, 0);
+    std::array::from_fn(|hand| run.lines[hand].parse().expect("a line of JSON"))
 }
 
 #[test]
 fn json_output_of_replay_describes_each_hand_as_recorded() {
+    // The first player puts 3 chips into a pot of 6, and wins only 5.5. The second player's stack is unknown.
     let raked = replace_once(ANTE_STEAL, "[100, 100]", "[100.25, inf]")
         .replace("finishing_stacks = [103, 97]", "winnings = [5.5, 0]");
+    // Without the fold, the first player's ante and bet of 10 are still in the pot.
     let unfinished = replace_once(&replace_once(ANTE_STEAL, "'p2 f'", ""), "[103, 97]", "[89, 97]");
-    let mut files = Files::new();
-    files.add("night", &format!("[1]\n{raked}[2]\n{unfinished}[3]\nvariant = 'FT'\n"));
+    let holdem = "variant = 'FT'\n";
 
-    let run = replay(&files, &["--json"]);
+    let [raked, unfinished, holdem] = replay_as_json([&raked, &unfinished, holdem]);
 
-    let objects: Vec<serde_json::Value> = run.lines.iter().map(|line| line.parse().expect("a line of JSON")).collect();
-    let fields = |hand: usize, names: [&str; 2]| names.map(|name| objects[hand][name].to_string()).join(" ");
-    assert_eq!(fields(0, ["rake", "seats"]), r#"0.5 [{"seat":2,"stack":102.75},{"seat":5,"stack":null}]"#);
-    assert_eq!(fields(1, ["ok", "unfinished"]), "true true");
-    assert_eq!(fields(2, ["ok", "skipped"]), r#"null "FT""#);
-    assert_eq!(run.code, 0);
+    assert_eq!(raked["rake"], json!(6.0 - 5.5));
+    assert_eq!(raked["seats"], json!([{ "seat": 2, "stack": 100.25 - 3.0 + 5.5 }, { "seat": 5, "stack": null }]));
+
+    assert_eq!(unfinished["ok"], json!(true));
+    assert_eq!(unfinished["unfinished"], json!(true));
+
+    assert_eq!(holdem["ok"], Value::Null);
+    assert_eq!(holdem["skipped"], "FT");
 }
 
 #[test]
@@ -260,7 +280,7 @@ fn replayed_loser_shows_cards_when_required() {
     files.add("silent.phh", &replace_once(&shown, ", 'p2 sm 9h9sKdQdJdTd8d'", ""));
     assert_eq!(replay(&files, &[]).lines.last().map(String::as_str), Some("2 hands: 2 ok"));
 
-    // Under Romanian rules every hand is shown, so no player can muck.
+    // Under Romanian rules every hand is shown, so no player can muck. A file's own rules override the option.
     files.add("mucked.phh", SHOWDOWN);
     files.add("own.phh", &format!("{SHOWDOWN}_rules = 'pokerstars'\n"));
     let run = replay(&files, &["--rules", "romanian"]);
@@ -270,6 +290,7 @@ fn replayed_loser_shows_cards_when_required() {
 
 #[test]
 fn replay_computes_rake_and_compares_it_with_the_file() {
+    // The rake takes 1 chip in 3 from the pot of 6.
     let raked = replace_once(SHOWDOWN, "[103, 97]", "[101, 97]") + "_rake_amount = 1\n_rake_step = 3\n_rake = 2\n";
     let mut files = Files::new();
     files.add("raked.phh", &raked);

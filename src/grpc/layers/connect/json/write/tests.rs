@@ -57,8 +57,9 @@ fn every_response_type_is_written_as_prost_reflect_writes_it() {
     let mut rng = ChaCha8Rng::seed_from_u64(1);
     let outputs: Vec<_> =
         DESCRIPTORS.services().flat_map(|it| it.methods().map(|it| it.output()).collect::<Vec<_>>()).collect();
-    assert!(outputs.len() > 50);
+    assert!(outputs.len() > 50, "some services are missing");
 
+    // Write 20 random messages of each type, in pieces of various sizes.
     for descriptor in outputs.iter().cycle().take(20 * outputs.len()) {
         let message = random_message(&mut rng, descriptor);
         let mut writer = JsonWriter::new(Layout::of(descriptor).expect("a layout"), message.encode_to_vec().into());
@@ -68,6 +69,7 @@ fn every_response_type_is_written_as_prost_reflect_writes_it() {
         while !writer.is_finished() {
             let mut piece = Vec::new();
             writer.write_piece(&mut piece, size).expect("JSON");
+            // Memory stays bounded. A piece may overrun by one step, whose bytes grow up to sixfold when escaped.
             assert!(piece.len() < size + 7 * STEP_BYTES && writer.steps.len() < 200);
             text += str::from_utf8(&piece).expect("whole characters");
         }
@@ -77,6 +79,7 @@ fn every_response_type_is_written_as_prost_reflect_writes_it() {
         message
             .serialize_with_options(&mut serde_json::Serializer::new(&mut expected), &WITH_ZERO_VALUES)
             .expect("JSON");
+        // The only difference is how line breaks are escaped.
         let text = text.replace("\\u000d", "\\r").replace("\\u0085", "\u{85}").replace("\\u2028", "\u{2028}");
         assert_eq!(text, String::from_utf8_lossy(&expected), "{}", descriptor.full_name());
     }
@@ -95,5 +98,5 @@ fn damaged_message_never_panics() {
         errors += u32::from(writer.write_piece(&mut Vec::new(), usize::MAX).is_err());
     }
 
-    assert!(errors > 100, "{errors}");
+    assert!(errors > 100, "only {errors} of the 300 inserted bytes did any damage");
 }
