@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use razz_dealer::dealer::{DealerError, TableUpdate};
 use razz_dealer::engine::{TableCommand, Viewer};
-use support::test_dealer::{TestDb, TestDealer, player, sealing_key, settings, viewer};
+use support::test_dealer::{TestDb, TestDealer, player, sealing_key, seeded_decks, settings, viewer};
 use support::wait::WithTimeout;
 
 use super::{drain_updates, event_texts, seated_dealer};
@@ -16,7 +16,10 @@ fn update_texts(updates: &[Arc<TableUpdate>]) -> Vec<String> {
 }
 
 async fn resuming_from_any_update_delivers_exactly_the_remaining_events(db: &TestDb) {
-    let mut dealer = seated_dealer(db, 4).await;
+    // The bots play by their cards, so only seeded decks give a known number of updates.
+    let dealer = TestDealer::with_store(db.store().await, sealing_key(1), seeded_decks(1));
+    dealer.set_up_table(settings(), 4).await;
+    let mut dealer = dealer.with_live_updates();
     let mut watch = dealer.watch(&viewer(2), None).await;
     for round in 0..4 {
         let hand = dealer.deal().await;

@@ -319,7 +319,7 @@ async fn bots_refuse_to_start_if_table_is_full_or_closed() {
         let settings = Some(pb::TableSettings { seat_count, ..pb::TableSettings::default() });
         let update_mask = Some(prost_types::FieldMask { paths: vec!["seat_count".to_owned()] });
         let table_id = six_max.id.clone();
-        let request_id = format!("{seat_count} set_seat_count");
+        let request_id = format!("{seat_count} seats");
         let update = pb::UpdateTableRequest { table_id, settings, update_mask, request_id, sit_players_out: false };
         client.tables.update_table(update).await.expect("updated");
     };
@@ -327,12 +327,7 @@ async fn bots_refuse_to_start_if_table_is_full_or_closed() {
 
     set_seat_count(&mut client, 6).await;
     let full = run(&args);
-    assert!(
-        full.code == Some(2) && full.err.contains("is full: all 6 set_seat_count are taken"),
-        "{}{}",
-        full.out,
-        full.err
-    );
+    assert!(full.code == Some(2) && full.err.contains("is full: all 6 seats are taken"), "{}{}", full.out, full.err);
 
     // With eight seats, two of the three bots fit in.
     set_seat_count(&mut client, 8).await;
