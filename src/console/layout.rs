@@ -6,6 +6,7 @@ use maud::{DOCTYPE, Markup, html};
 use super::context::PageContext;
 use super::html::{alerts, format, links, widgets};
 use super::http::{self, Response};
+use super::verify;
 use crate::client::{Problem, ProblemKind};
 use crate::identity::Role;
 use crate::text;
@@ -79,20 +80,10 @@ pub(super) fn render_document(page: Option<&PageContext>, title: &str, content: 
                         a href="/verify" { "Check a hand yourself" }
                     }
                 }
-                (render_script_warning())
+                (verify::script_warning())
             }
         }
     })
-}
-
-/// Renders the warning that appears if one of the page's scripts fails or does not arrive.
-pub(super) fn render_script_warning() -> Markup {
-    html! {
-        p.bad id="not-loaded" aria-live="assertive" {
-            "Part of this page did not load, so it may not update. Reload the page."
-        }
-        script type="module" src="/assets/loaded.js" {}
-    }
 }
 
 fn render_navigation(page: &PageContext) -> Markup {

@@ -7,6 +7,7 @@ use std::sync::LazyLock;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use maud::{Markup, html};
 use sha2::{Digest, Sha256};
 
 pub(super) const HTML: &str = "text/html; charset=utf-8";
@@ -58,7 +59,7 @@ static SERVED_PAGE: LazyLock<String> = LazyLock::new(|| {
     let head =
         r#"<link rel="stylesheet" href="/verify/page.css"><script type="module" src="/verify/page.js"></script>"#;
     let about_copy = r#"<a href="/check-a-hand.html" download>Download this page</a> to keep it and use it offline."#;
-    build_page(head, about_copy).replace("</body>", &format!("{}</body>", super::layout::render_script_warning().0))
+    build_page(head, about_copy).replace("</body>", &format!("{}</body>", script_warning().0))
 });
 
 static OFFLINE_PAGE: LazyLock<String> = LazyLock::new(|| {
@@ -85,6 +86,16 @@ fn build_page(head: &str, about_copy: &str) -> String {
     let head = format!("{head}\n<link rel=\"icon\" href=\"data:image/svg+xml;base64,{}\">", STANDARD.encode(ICON));
     let page = include_str!("page.html").replace("<!-- icon -->", ICON).replace("<!-- copy -->", about_copy);
     page.replace("<!-- head -->", &head)
+}
+
+/// Renders the warning that appears if a script fails or does not arrive. The console's pages use it too.
+pub(super) fn script_warning() -> Markup {
+    html! {
+        p.bad id="not-loaded" aria-live="assertive" {
+            "Part of this page did not load, so it may not update. Reload the page."
+        }
+        script type="module" src="/assets/loaded.js" {}
+    }
 }
 
 /// Returns the served page with `more` appended to its footer.

@@ -7,8 +7,7 @@ use super::event::{Action, Street};
 use super::{Due, Hand};
 use crate::engine::rules::HeadsUpCap;
 use crate::engine::values::chips::Chips;
-use crate::engine::values::seat::{Seat, SeatSet};
-use crate::engine::view::details::ViewDetails;
+use crate::engine::values::seat::{PerSeat, Seat, SeatSet};
 
 /// A legal action and its amount. In fixed limit, each action has exactly one valid amount.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -29,6 +28,14 @@ pub struct Legal {
     offers: [Option<Offer>; 3],
     /// Set only in a view, and neither compared nor printed.
     pub(in crate::engine) view_details: ViewDetails,
+}
+
+/// The private part of a view. `src/engine/view/details.rs` explains why [`Legal`] holds it.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+pub(in crate::engine) struct ViewDetails {
+    pub last_actions: PerSeat<Option<Action>>,
+    pub has_missed_turns: PerSeat<bool>,
+    pub have_terms_changed: bool,
 }
 
 impl PartialEq for Legal {

@@ -4,14 +4,11 @@
 //! crates. The details are therefore stored in `View::legal`, whose type has private fields.
 
 use super::View;
-use crate::engine::{Action, Due, Hand, PerSeat, Seat, Settings};
-
-#[derive(Clone, Copy, PartialEq, Eq, Default)]
-pub(in crate::engine) struct ViewDetails {
-    last_actions: PerSeat<Option<Action>>,
-    has_missed_turns: PerSeat<bool>,
-    have_terms_changed: bool,
-}
+use crate::engine::hand::betting::ViewDetails;
+use crate::engine::hand::event::Action;
+use crate::engine::hand::opening::Settings;
+use crate::engine::hand::{Due, Hand};
+use crate::engine::values::seat::Seat;
 
 impl ViewDetails {
     pub(super) fn of(hand: &Hand) -> ViewDetails {

@@ -1,10 +1,10 @@
 //! Builds the view of a hand for one viewer (promise 3 in `docs/guarantees.md`). Cards that the viewer may not see are
 //! left out, so code that handles the view cannot leak them.
 
-pub(super) mod details;
+mod details;
 pub(super) mod viewer;
 
-use super::hand::betting::Legal;
+use super::hand::betting::{Legal, ViewDetails};
 use super::hand::event::{Award, Street};
 use super::hand::opening::DealtIn;
 use super::hand::player::{Player, ShowdownStatus};
@@ -18,7 +18,6 @@ use super::values::low::{Low, low_in_words};
 use super::values::player_id::PlayerId;
 use super::values::player_name::PlayerName;
 use super::values::seat::Seat;
-use details::ViewDetails;
 use viewer::{CardVisibility, Viewer};
 
 /// How far a hand has progressed: playing, played out, settled or voided.
