@@ -1,4 +1,4 @@
-"""Gives the answer for each file: alone, and together with those that are proved already."""
+"""Verifies evidence files (a whole hand) and proof files (cards or a deck), alone and against each other."""
 
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -40,7 +40,7 @@ class Trusted(NamedTuple):
 
 
 class Deal(NamedTuple):
-    """What proved evidence says to the proof files of its hand. `seats` has the seat that got each position."""
+    """The facts from a hand's evidence that its proof files must match. `seats` maps each position to its seat."""
 
     root: bytes
     seats: dict[int, int | None]
@@ -100,7 +100,7 @@ class Batch:
             self.report.unreadable(path, str(error))
 
     def evidence(self, path: Path, file: Evidence) -> None:
-        """Verifies an evidence file, and counts its hand as false if that fails."""
+        """Runs `prove` on an evidence file, and counts its hand as false if that fails."""
         try:
             self.prove(path, file)
         except (Refused, Contradiction):

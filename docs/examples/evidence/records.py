@@ -1,4 +1,4 @@
-"""The records of a hand: their chain, their leaf in the log, and checks 3 to 5."""
+"""The records of a hand: their chain, their leaf in the log, and checks 3 to 5 of docs/audit/evidence-format.md."""
 
 import re
 from dataclasses import dataclass
@@ -180,7 +180,10 @@ def read_record(seq: int, stored: bytes) -> Message:
 
 
 def last_of_play(hand: Hand) -> Message | None:
-    """The record that ends the play. Without antes, all can fold before there is a pot: then it has no award."""
+    """Returns the first record that awards a pot, voids the hand, or leaves only one player.
+
+    Folds are counted because a hand without antes can end before there is a pot to award.
+    """
     live = len(hand.opened.dealt_in)
     for record in hand.records:
         live -= sum(event.kind == "folded" for event in events_of(record))

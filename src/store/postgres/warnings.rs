@@ -97,8 +97,10 @@ mod tests {
     #[tokio::test]
     async fn warning_outside_commit_does_not_hide_later_warnings() {
         let warn = || tracing::warn!(target: NOTICE_TARGET, "not replicated");
+        // The first capture creates `DISPATCHERS`.
         assert_eq!(capture_warning(async { Ok(()) }).await.expect("done").1, None);
 
+        // Nothing captures this warning, but `tracing` must not cache its callsite as disabled.
         warn();
         let warned = capture_warning(async {
             warn();

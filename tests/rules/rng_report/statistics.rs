@@ -73,11 +73,11 @@ fn first_card_statistics_of_rotated_decks_match_formulas() {
     assert_close(statistic(&report, "first card, serial correlation"), products * 1000.0 / variance / pairs.sqrt());
 
     // Each card is followed by one card 1000 times, and by the other 51 never.
-    let even = pairs / (52.0 * 52.0);
-    let square = 52.0 * ((1000.0 - even).powi(2) + 51.0 * even.powi(2)) / even;
-    assert_close(statistic(&report, "first card against the next hand's first"), square);
+    let fair_count = pairs / (52.0 * 52.0);
+    let chi_square = 52.0 * ((1000.0 - fair_count).powi(2) + 51.0 * fair_count.powi(2)) / fair_count;
+    assert_close(statistic(&report, "first card against the next hand's first"), chi_square);
     // The last card precedes the first card in the cycle, so the next hand begins two cards after the last card.
-    assert_close(statistic(&report, "last card against the next hand's first"), square);
+    assert_close(statistic(&report, "last card against the next hand's first"), chi_square);
 }
 
 /// Over many small reports on fair shuffles, each statistic must have the mean and the variance of its distribution.

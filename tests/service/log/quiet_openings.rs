@@ -168,6 +168,7 @@ async fn public_deck_opening_cannot_reuse_a_quiet_openings_request_id() {
 #[ignore = "needs Postgres: tests/run"]
 async fn quiet_deck_opening_is_rejected_until_upgrade_is_finished() {
     let db = TestDb::postgres().await;
+    // Dealers as old as schema 2 may use the database, until `migrate --finish` raises this number.
     let as_after_an_upgrade = "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 2";
     run(&db.url(), as_after_an_upgrade).await;
     let dealer = TestDealer::with_table(&db, settings(), 2).await;

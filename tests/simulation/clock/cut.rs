@@ -31,16 +31,18 @@ async fn room_awaiting_cuts(dealers: usize) -> Room {
 
 #[tokio::test]
 async fn cut_and_first_action_have_separate_timers() {
+    let (dealer, other_dealer, hand) = (0, 1, 1);
     for both_cut in [false, true] {
         let mut room = room_awaiting_cuts(TWO_DEALERS).await;
 
+        // Seat 1 cuts. A millisecond before the cut time ends, the hand still waits for seat 2.
         room.wait(3_000).await;
-        room.cut(1, 1, 1).await.expect("in time");
+        room.cut(other_dealer, 1, hand).await.expect("in time");
         room.wait(CUT_MS - 3_000 - 1).await;
         assert_eq!(room.hand_events(1), ["1 cuts"]);
 
         if both_cut {
-            room.cut(0, 2, 1).await.expect("in time");
+            room.cut(dealer, 2, hand).await.expect("in time");
         } else {
             room.wait(1).await;
         }
@@ -48,6 +50,7 @@ async fn cut_and_first_action_have_separate_timers() {
         let cut_count = if both_cut { 2 } else { 1 };
         assert_eq!(events[cut_count..], ["deck cut"]);
 
+        // Either way, the first player gets the whole time to act.
         room.wait(ACT_MS - 1).await;
         assert_eq!(room.hand_events(1), events);
         room.wait(1).await;

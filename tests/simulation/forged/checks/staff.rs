@@ -98,6 +98,8 @@ async fn record_inside_a_suspension_is_a_finding_if_no_clock_explains_it() {
     assert_cases(&[Staff(Suspend)], CASES).await;
 }
 
+/// A deal is a finding only while the suspension lasts and the player is still at the table. Otherwise it is a warning,
+/// however late it came, because the removal of a player can stall for any length of time.
 #[tokio::test]
 async fn deals_are_reported_once_for_each_suspension_and_table() {
     const HAND: Step = Steps(&[Clock(TOLERANCE + 1), Deal, Void]);
