@@ -60,7 +60,7 @@ test("new terms, added chips and sitting out are shown as part of the next hand"
 
   await showsWhole(ann, ".rake", "Next hand: 2,000/4,000 · No rake");
   await showsWhole(ann, ".stakes", /^20\/40$/);
-  await shows(ann, ".own", "Out next hand");
+  await shows(ann, ".own", "Next hand out");
   await shows(ann, "#actions", /^Waiting for the others.\s+Check\/fold/);
   assert.equal(await ann.innerText(".own .stack"), stack);
   while (await ann.isVisible("#accept-terms")) await ann.click("#accept-terms");

@@ -124,7 +124,7 @@ impl SeatView<'_> {
             _ if !low.is_empty() => low,
             (_, Some(dealt)) if dealt.stack == 0 && is_playing => "All-in",
             (Some(seated), _) if seated.leaving => "Leaving",
-            (Some(seated), Some(_)) if seated.sitting_out && is_playing && !self.is_away => "Out next hand",
+            (Some(seated), Some(_)) if seated.sitting_out && is_playing && !self.is_away => "Next hand out",
             (Some(seated), _) if seated.sitting_out => "Sitting out",
             (Some(seated), _) if seated.disconnected => "Disconnected",
             (Some(seated), None) if seated.chips == 0 => "No chips",

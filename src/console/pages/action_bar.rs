@@ -126,6 +126,8 @@ fn turn_buttons(table: &pb::Table, hand: &pb::Hand, turn: &pb::Turn) -> Markup {
         ": you must open the betting"
     } else if felt::has_showdown(hand) && are_mucked_cards_seen(table) {
         ": the replay shows mucked cards"
+    } else if felt::has_showdown(hand) && table.terms_changed {
+        ": others may see mucked cards"
     } else if felt::has_showdown(hand) {
         ": show or muck your losing hand"
     } else {

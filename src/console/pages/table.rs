@@ -207,7 +207,13 @@ fn render_seats(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
                 @if is_own && !player.sitting_out {
                     (play::render_action_form(page, table, &html! { button name="move" value="sit-out" { "Sit out" } }))
                 } @else if is_own && action_bar::has_live_cards(table, player) && !felt::is_away(table, player) {
-                    @let sit_in = html! { button name="move" value="sit-in" { "Play the next hand" } };
+                    @let next_stakes = table_heading::changed_stakes(table);
+                    @let sit_in = html! {
+                        button name="move" value="sit-in" {
+                            "Play the next hand"
+                            @if next_stakes.is_some() { " at " (format::stakes(next_stakes)) }
+                        }
+                    };
                     (play::render_action_form(page, table, &sit_in))
                 }
                 @if is_open(table) && (is_staff || is_own && buy_in::can_buy_in_without_staff(page, settings)) {
