@@ -6,6 +6,7 @@ from pathlib import Path
 from .arguments import check_path
 
 _PEM_OR_JWT = re.compile(r"-----BEGIN |^\s*eyJ[\w-]+\.eyJ[\w-]+\.[\w-]+\s*$")
+_ENCRYPTED_KEY = re.compile(rb"-----BEGIN ENCRYPTED PRIVATE KEY|Proc-Type: 4,ENCRYPTED")
 # A file in UTF-16 starts with a byte order mark, or with an ASCII character that has a zero byte beside it.
 _UTF_16_LE_START = re.compile(rb"\xff\xfe|[\x01-\x7f]\0")
 _UTF_16_BE_START = re.compile(rb"\xfe\xff|\0[\x01-\x7f]")
@@ -20,10 +21,12 @@ def read_text(path: str | Path) -> str:
 
 
 def read_pem(path: str | Path) -> bytes:
-    """Reads certificates or a key for `grpc.ssl_channel_credentials`. Raises ValueError if the file is not PEM."""
+    """Reads certificates or a key for `grpc.ssl_channel_credentials`. Raises ValueError if gRPC cannot use it."""
     pem = _read_as_utf8(path)
     if b"-----BEGIN " not in pem:
         raise ValueError(f"{path} must be a PEM file")
+    if _ENCRYPTED_KEY.search(pem) and b"-----BEGIN CERTIFICATE" not in pem:
+        raise ValueError(f"{path} has a passphrase: remove it with `openssl pkey -in FILE -out NEW_FILE`")
     return pem
 
 

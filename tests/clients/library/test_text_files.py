@@ -21,6 +21,13 @@ class TextFiles(unittest.TestCase):
             self.assertEqual(razz.read_pem(file), file.read_bytes())
             self.assertRaisesRegex(ValueError, "UTF-8 or UTF-16", razz.read_text, file)
 
+    def test_encrypted_key_is_explained(self) -> None:
+        with tempfile.TemporaryDirectory() as folder:
+            file = Path(folder, "key")
+            file.write_text(PEM.replace("CERTIFICATE", "ENCRYPTED PRIVATE KEY"))
+
+            self.assertRaisesRegex(ValueError, "has a passphrase", razz.read_pem, file)
+
 
 if __name__ == "__main__":
     unittest.main()
