@@ -77,6 +77,7 @@ fn not_razz_error(line: usize, code: &str) -> (usize, Problem) {
 }
 
 /// An iterator over the hands of a file, each with its name as in [`Entry`].
+#[expect(clippy::struct_excessive_bools, reason = "the facts about the file are independent")]
 pub struct HandReader<R> {
     parts: Parts<R>,
     /// Whether the file has the extension `.phhs`, which indicates several hands. This only affects how errors are

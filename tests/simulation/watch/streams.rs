@@ -148,8 +148,8 @@ async fn check_streams(delay: Delay, kinds: &[Kind]) {
     game.play_until(END).await;
 
     for (case, recorder) in streams {
-        let end = recorder.end.try_recv().ok().map(|(_, result)| result);
-        assert!(matches!((case.subject, &end), (Table, None) | (Hand(_), Some(Ok(())))), "{end:?}: {case:?}");
+        let end = recorder.end.try_recv().ok();
+        assert!(matches!((case.subject, &end), (Table, None) | (Hand(_), Some((_, Ok(()))))), "{end:?}: {case:?}");
 
         let messages: Vec<_> = recorder.messages.try_iter().collect();
         case.assert_steps(&game, &messages);
