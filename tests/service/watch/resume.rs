@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use razz_dealer::dealer::{DealerError, TableUpdate};
 use razz_dealer::engine::{TableCommand, Viewer};
-use support::test_dealer::{TestDb, TestDealer, player, sealing_key, seeded_decks, settings, viewer};
+use support::test_dealer::{TestDb, TestDealer, player, sealing_key, settings, viewer};
+use support::test_server::seeded_decks;
 use support::wait::WithTimeout;
 
 use super::{drain_updates, event_texts, seated_dealer};

@@ -98,7 +98,7 @@ async fn commits_never_build_on_records_lost_in_failover() {
     // Give the writers time to notice the restart, so that it does not make the commits below fail.
     tokio::time::sleep(Duration::from_millis(2_500)).await;
 
-    let (lost_rebuy, replacing_rebuy, last_rebuy) = (5, 7, 11);
+    let (lost_rebuy, replacing_rebuy, final_rebuy) = (5, 7, 11);
     let lost = write_diverging_records(&ahead.dealer, &opened, Action::Call, "lost", lost_rebuy).await;
     assert_eq!(lost[0].tip.seq.0, 3, "the deal, the bring-in and the call");
     let retry_context = context();
@@ -135,7 +135,7 @@ async fn commits_never_build_on_records_lost_in_failover() {
     void(&ahead.dealer, END, "after").await;
     let dealt = ahead.dealer.play(table_id(DEAL), &context(), &TableRequest::Deal { hand: 2 }, &Viewer::Public).await;
     assert_eq!(dealt.expect("dealt").view.number, 2);
-    add_chips(&ahead.dealer, last_rebuy).await;
+    add_chips(&ahead.dealer, final_rebuy).await;
 
     // A request for the lost hand must not reach the new hand with the same number.
     let named = RequestContext { hand: Some(lost[2].id), ..context() };
@@ -144,7 +144,7 @@ async fn commits_never_build_on_records_lost_in_failover() {
     assert!(matches!(result, Err(DealerError::HandUnknown(id)) if id == lost[2].id), "{result:?}");
 
     let wallet = other.dealer.wallet(&player(CHANGE, 1)).await.expect("a wallet");
-    assert_eq!(wallet.balance, 500 - replacing_rebuy - last_rebuy, "the lost rebuy is not charged");
+    assert_eq!(wallet.balance, 500 - replacing_rebuy - final_rebuy, "the lost rebuy is not charged");
     // Reconciling would detect any record that is chained to a lost one.
     let reconciled = audit::reconcile(&*other.store, None, &mut |_| {}).await.expect("reconciled");
     assert_eq!(reconciled.findings, []);
