@@ -30,11 +30,12 @@ pub struct Legal {
     pub(in crate::engine) view_details: ViewDetails,
 }
 
-/// The private part of a view. `src/engine/view/details.rs` explains why [`Legal`] holds it.
+/// The private part of a view. `src/engine/view/details.rs` explains why [`Legal`] holds it. Keep it small,
+/// because errors contain a `Legal` too.
 #[derive(Clone, Copy, PartialEq, Eq, Default)]
 pub(in crate::engine) struct ViewDetails {
     pub last_actions: PerSeat<Option<Action>>,
-    pub has_missed_turns: PerSeat<bool>,
+    pub missed_turns: SeatSet,
     pub have_terms_changed: bool,
 }
 

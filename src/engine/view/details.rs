@@ -16,7 +16,9 @@ impl ViewDetails {
         let mut details = ViewDetails::default();
         for (seat, player) in hand.players() {
             details.last_actions[seat] = if is_betting { player.last_action } else { None };
-            details.has_missed_turns[seat] = hand.is_open() && hand.has_missed_turns(seat);
+            if hand.is_open() && hand.has_missed_turns(seat) {
+                details.missed_turns.insert(seat);
+            }
         }
         details
     }
@@ -29,8 +31,8 @@ impl View {
     }
 
     /// Whether the hand is open, and the seat has missed enough consecutive turns to count as absent (R38).
-    pub(crate) fn has_missed_turns(&self, seat: Seat) -> bool {
-        self.legal.view_details.has_missed_turns[seat]
+    pub(crate) const fn has_missed_turns(&self, seat: Seat) -> bool {
+        self.legal.view_details.missed_turns.contains(seat)
     }
 
     /// Returns the result of [`View::compare_terms`].

@@ -36,7 +36,7 @@ async fn spend(dealer: &Dealer, spending: Spending) -> Result<(), DealerError> {
 async fn undo(dealer: &Dealer, spending: Spending) {
     match spending {
         Spending::Withdrawal => {
-            _ = dealer.deposit(player(1), chips(WHOLE_BALANCE), &context()).await.expect("a deposit")
+            dealer.deposit(player(1), chips(WHOLE_BALANCE), &context()).await.expect("a deposit");
         }
         Spending::Seat(number) => {
             let leave = TableCommand::LeaveSeat { player: player(1), after_hand: false };
