@@ -84,7 +84,7 @@ test("check/fold does not outlive a check on another device", async () => {
 
 test("a losing hand is mucked", async () => {
   const { ann, act, own } = await start();
-  await choose(ann, "Muck losing hands");
+  await choose(ann, "Muck losing hands (seen in replay)");
   let { turn } = await act();
   while (turn?.playerId !== "ann" || turn.legalActions.every(({ action }) => action !== ActionType.MUCK)) {
     ({ turn } = await act());

@@ -10,6 +10,7 @@ import { present, Room } from "./support/room.js";
 
 /** Seat 1 brings in, acts last on later streets, and loses. */
 const CARDS = ["Ks Qs Js Ts 9s 8s 7s", "Ah 2h 3h 4h 5h 6h 7h"];
+const MUCK_IN_ADVANCE = '[data-advance="muck"]';
 const HIGHER_STAKES = { settings: { stakes: { smallBet: 2000n } }, updateMask: { paths: ["stakes"] } };
 
 async function newPhone(room: Room, name: string): Promise<Tab> {
@@ -62,6 +63,7 @@ test("new terms, added chips and sitting out are shown as part of the next hand"
   await showsWhole(ann, ".stakes", /^20\/40$/);
   await shows(ann, ".own", "Next hand out");
   await shows(ann, "#actions", /^Waiting for the others.\s+Check\/fold/);
+  await showsWhole(ann, MUCK_IN_ADVANCE, "(may be seen)");
   assert.equal(await ann.innerText(".own .stack"), stack);
   while (await ann.isVisible("#accept-terms")) await ann.click("#accept-terms");
   await screenshot(ann, "new-stakes");
@@ -121,17 +123,21 @@ test("a loser is told if the replay will show mucked cards", async () => {
   const room = await Room.sandbox();
   const ann = await newPhone(room, "ann");
   const cases = [
-    [MuckedHands.OWNER, "show or muck your losing hand"],
-    [MuckedHands.PLAYERS_OF_THE_HAND, "the replay shows mucked cards"],
+    [MuckedHands.OWNER, /^Muck losing hands$/, "show or muck your losing hand"],
+    [MuckedHands.PLAYERS_OF_THE_HAND, "(seen in replay)", "the replay shows mucked cards"],
   ] as const;
 
-  for (const [muckedHands, prompt] of cases) {
+  for (const [muckedHands, advanceLabel, prompt] of cases) {
     const tableId = await room.table(undefined, { rules: { preset: RulesPreset.FULL_TILT, muckedHands } });
-    let hand = await room.script(tableId, CARDS);
+    let hand = await room.act(await room.script(tableId, CARDS));
+    await watch(ann, tableId);
+
+    await showsWhole(ann, MUCK_IN_ADVANCE, advanceLabel);
+    await screenshot(ann, "muck-in-advance");
+
     while (!present(hand.turn).legalActions.some(({ action }) => action === ActionType.MUCK)) {
       hand = await room.act(hand, [ActionType.BET, ActionType.BRING_IN, ActionType.CALL]);
     }
-    await watch(ann, tableId);
 
     await showsWhole(ann, ".prompt", prompt);
   }

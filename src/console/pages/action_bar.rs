@@ -28,7 +28,7 @@ pub fn render(page: &PageContext, table: &pb::Table, settings: &pb::TableSetting
         && dealt.status() == pb::HandPlayerStatus::In
         && own.is_some_and(|own| !felt::is_away(table, own))
     {
-        return pre_action_buttons(hand, dealt);
+        return pre_action_buttons(table, hand, dealt);
     }
 
     play::render_action_form(page, table, &status_and_table_buttons(page, table, settings, offer))
@@ -150,8 +150,9 @@ fn turn_buttons(table: &pb::Table, hand: &pb::Hand, turn: &pb::Turn) -> Markup {
 
 /// Renders the buttons for choosing an action ahead of one's turn. They submit nothing themselves, and are handled by
 /// `advance.js`. The fold and call buttons are in the same positions as during the turn.
-fn pre_action_buttons(hand: &pb::Hand, own: &pb::HandPlayer) -> Markup {
+fn pre_action_buttons(table: &pb::Table, hand: &pb::Hand, own: &pb::HandPlayer) -> Markup {
     let to_call = (bet_to_match(hand) - own.bet).min(own.stack);
+
     html! {
         span.prompt { "Waiting for the others." }
         div.moves.three data-round=(betting_round_key(hand, own.seat)) data-price=(bet_to_match(hand)) {
@@ -163,7 +164,11 @@ fn pre_action_buttons(hand: &pb::Hand, own: &pb::HandPlayer) -> Markup {
                     }
                 }
             }
-            button.raise type="button" data-advance="muck" { "Muck losing hands" }
+            button.raise type="button" data-advance="muck" {
+                "Muck losing hands"
+                @if are_mucked_cards_seen(table) { " (seen in replay)" }
+                @else if table.terms_changed { " (may be seen)" }
+            }
         }
     }
 }
