@@ -235,3 +235,26 @@ impl Snapshot<'_> {
         Ok(())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn day_is_open_until_five_minutes_after_its_end() {
+        const FIVE_MINUTES: i64 = 300_000_000;
+        let two_days = Period::new(Some(Micros(DAY)), Some(Micros(3 * DAY)));
+        let cases = [
+            (2 * DAY + FIVE_MINUTES - 1, [true, true]),
+            (2 * DAY + FIVE_MINUTES, [false, true]),
+            (3 * DAY + FIVE_MINUTES, [false, false]),
+        ];
+
+        for (now, are_days_open) in cases {
+            let books = PeriodBooks::new(two_days.clone(), Some(TimeZone::UTC), Micros(now));
+
+            assert_eq!(books.rows().iter().map(|row| row.is_open).collect::<Vec<_>>(), are_days_open, "at {now}");
+            assert_eq!(books.total().is_open, are_days_open.contains(&true), "at {now}");
+        }
+    }
+}
