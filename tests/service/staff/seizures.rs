@@ -16,6 +16,7 @@ use tokio::task::JoinSet;
 use super::races::change_schema;
 use super::{error_reason, records, reinstate, suspend};
 use crate::api::calls::{change, check_all, invalid_field, read, refusal};
+use crate::log::feed::all_entries;
 
 support::on_both_stores!(
     retry_returns_the_seizure_after_its_case_has_ended,
@@ -100,6 +101,23 @@ async fn only_the_specified_request_hash_marks_a_seizure() {
     let key = razz_dealer::store::RequestKey { actor: "platform".to_owned(), id: seizure.request_id };
     let row = server.store.wallet_request(&wallet, &key).await.expect("read").expect("a row");
     assert_eq!(WalletRecord::decode(&row.bytes).expect("a record").origin.request_hash[..], expected.finalize()[..]);
+    server.stop().await;
+}
+
+/// A platform that pays out each withdrawal of the feed must be able to skip a seizure.
+#[tokio::test]
+async fn feed_marks_a_seizure_but_not_its_imitation() {
+    let mut server = TestServer::with_table(pb::RulesPreset::Club, false).await;
+    imitate_seizure(&mut server.client).await;
+    fund_and_freeze(&mut server.client).await;
+
+    server.client.staff.seize_chips(seize(BALANCE)).await.expect("seized");
+
+    let marks = all_entries(&server).await.into_iter().filter_map(|entry| match entry.kind {
+        Some(pb::log_entry::Kind::Transfer(it)) if it.reference == "seizure" => Some((it.amount, it.seized)),
+        _ => None,
+    });
+    assert_eq!(marks.collect::<Vec<_>>(), [(-1, false), (-BALANCE, true)]);
     server.stop().await;
 }
 
