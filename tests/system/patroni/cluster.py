@@ -165,9 +165,16 @@ class Cluster:
         def find_roles():
             roles = ("primary", "synchronous", "asynchronous")
             found = [next((node for node in self.nodes if node.has_role(role)), None) for role in roles]
-            return set(found) == set(self.nodes) and found
+            if set(found) != set(self.nodes):
+                return None
 
-        self.leader, self.standby, _ = wait_until("the leader has two standbys", find_roles)
+            # A standby reports the role that it last read, which is outdated just after a freeze. /cluster reads etcd.
+            leader, standby, _ = found
+            members = json.loads(send_request(leader.api_port, "/cluster")[1])["members"]
+            synchronous = [member["name"] for member in members if member["role"] == "sync_standby"]
+            return (leader, standby) if synchronous == [standby.name] else None
+
+        self.leader, self.standby = wait_until("the leader has two standbys", find_roles)
 
     def run_sql(self, statement):
         run_program("psql", "-X", f"postgres://admin@{self.leader.address}/postgres", "-c", statement)
