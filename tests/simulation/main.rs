@@ -5,7 +5,7 @@
 //! exactly once. At the end, the audit must have no findings, the signed log must be complete (promise 5), each hand's
 //! evidence must verify, and the tournament table must have followed R42 to R45. At some tables the players cut (R46).
 //! The runs in `staff` add suspensions, pauses, stops and outages, and the runs in `catch_up` lose records. The
-//! runs in `payments` delay first attempts until after their retries.
+//! runs in `payments` delay first attempts until after their retries, and those in `unconfirmed` cut off the standby.
 //!
 //! `RAZZ_SIMULATION_SEED` sets the first seed. `RAZZ_SIMULATION_ACTIONS` sets the total number of records that the
 //! dealers write across all runs. Set it to 1 for a single run.
@@ -26,6 +26,7 @@ mod seats;
 mod staff;
 mod tables;
 mod toggles;
+mod unconfirmed;
 mod watch;
 
 use std::collections::{BTreeMap, BTreeSet};

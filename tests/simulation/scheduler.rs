@@ -201,6 +201,9 @@ impl Store for SimulatedStore {
     async fn confirm(&self, epoch: Epoch) -> Result<(), StoreError> {
         self.read(async {
             let mut data = self.store.data();
+            if data.unconfirmed.is_some() {
+                return Err(StoreError::OutcomeUnknown);
+            }
             data.log.confirm();
             if data.epoch == epoch { Ok(()) } else { Err(StoreError::Conflict) }
         })

@@ -103,6 +103,8 @@ pub struct Data {
     pub requests: BTreeSet<(HandId, String, String)>,
     /// All commits with their times. Only runs that use [`Data::fail_over`] keep this journal.
     pub journal: Option<Vec<(i64, Commit)>>,
+    /// While the standby is cut off, the number of commits that it lacks. They are visible, but not acknowledged.
+    pub unconfirmed: Option<usize>,
 }
 
 type CommitResult = Result<(), StoreError>;

@@ -257,7 +257,14 @@ impl Store for MemoryStore {
             released.notified().await;
             return Err(StoreError::Busy);
         }
-        self.data().commit(epoch, &commit)
+
+        let mut data = self.data();
+        data.commit(epoch, &commit)?;
+        if let Some(unconfirmed) = &mut data.unconfirmed {
+            *unconfirmed += 1;
+            return Err(StoreError::OutcomeUnknown);
+        }
+        Ok(())
     }
 
     async fn oldest_dealer_schema(&self) -> Result<i64, StoreError> {
