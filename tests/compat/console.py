@@ -12,7 +12,7 @@ FORMS = {
         *("revoke-tokens", "restore-tokens", "stop-play", "resume-play"),
     ],
     "player_id=ann": ["suspend", "reinstate"],
-    "player_id=xia&case_id=card-17": ["suspend", "reinstate"],
+    "player_id=xia&case_id=card-17": ["suspend", "reinstate", "seize"],
     "table_id={table}": ["change-table", "close-table", "seat", "collect-rake", "pause", "resume"],
     "table_id={table}&player_id=dan": ["add-chips", "remove"],
     "hand_id={hand}": ["void", "open-deck"],
@@ -25,7 +25,9 @@ LISTS = {
     "with_cases=1": ["staff-records"],
     "table={table}": ["table-history"],
     "a=ann&b=bob": ["pair"],
-    "from=2020-01-01": ["results", "suspicious", "quick-losses"],
+    "from=2020-01-01": ["results", "suspicious", "quick-losses", "payments"],
+    "from=2020-01-01&to=2020-01-31": ["books"],
+    "id=ann&from=2020-01-01&to=2020-01-31": ["statement"],
 }
 PAGES = [
     *("/", "/healthz", "/favicon.ico", "/sign-in", "/verify", "/check-a-hand.html", "/search?q={hand}", "/audit"),
@@ -33,6 +35,7 @@ PAGES = [
     *("/players", "/player?id=ann", "/pair?a=ann&b=bob", "/suspicious?from=2020-01-01", "/no-such-page"),
     *(f"/hands/{{hand}}/{file}" for file in FILES),
     *("/events", "/staff-records", "/results?from=2020-01-01", "/results?table={table}", "/tables/{table}/history"),
+    *("/books?from=2020-01-01", "/statement?id=ann&from=2020-01-01", "/payments?from=2020-01-01"),
     *(f"/{name}.csv?{query}" for query, names in LISTS.items() for name in names),
 ]
 POSTS = ["/sign-in", "/sign-out", "/audit/reconcile", "/tables/{table}/play?move=sit-in&script=1"]

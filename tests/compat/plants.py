@@ -12,6 +12,8 @@ import sqlite3
 from contextlib import closing
 from dataclasses import replace
 
+FIRST_TRANSFER_TIME = "SELECT min(stored_at) FROM wallet_records"
+
 
 def wrapper(script):
     """Runs this shell code in place of the binary, which is "$real"."""
@@ -61,7 +63,8 @@ def update(table, assignment, database="database.*.gz"):
         content = gzip.decompress(file.read_bytes())
         if name.startswith("postgres"):
             triggers = f"ALTER TABLE public.{table} {{}} TRIGGER USER;"
-            statement = f"UPDATE public.{table} SET {assignment};"
+            # The dump clears the search path, and a deferred check would block ALTER TABLE.
+            statement = f"SET search_path = public; SET CONSTRAINTS ALL IMMEDIATE; UPDATE {table} SET {assignment};"
             content += (triggers.format("DISABLE") + statement + triggers.format("ENABLE")).encode()
         else:
             content = update_sqlite(file.with_suffix(""), content, table, assignment)
@@ -124,6 +127,8 @@ PLANTS = {
     "webhook": (wrapper('exec "$real" "${@/#books=/other=}"'), "answer.first was"),
     "checkpoint": (fork_log, "answer.code was 0, and is 1"),
     "reports": (edit("{name}.jsonl", '"currency":"play"', '"currency":""'), "answer.hand_count was"),
+    # The transfers move out of the period, as if a migration had rewritten their rows.
+    "books": (update("wallet_records", f"stored_at = ({FIRST_TRANSFER_TIME})"), "opening.in_wallets was"),
     "office": (wrapper('exec "$real" "${@/#play/cup}"'), "answer.object.currency was"),
     "receipts": (edit("{store}/cut/receipts", r'(?<="opening":")\w+', "0" * 64), "NOT_YOUR_CUT"),
     "audit-state": (
@@ -137,6 +142,7 @@ PLANTS = {
     ),
     "cases": (update("staff_records", "case_id = upper(case_id)"), "answer.open_cases is missing"),
     "suspensions": (update("staff_records", "subject = upper(subject)"), "'PLAYER_SUSPENDED'], and is None"),
+    "seizures": (update("staff_records", "request_id = upper(request_id)"), "answer.refused was None"),
     "revocations": (update("staff_records", "subject = upper(subject)"), "'NOT_AUTHENTICATED'], and is None"),
     "private": (edit("{name}.jsonl", '"sub":"eve"', '"sub":"cat"'), "answer.tables was"),
     "pause": (update("tournament_clocks", "paused_for = paused_for + 600000"), "answer.keeps_time was True"),

@@ -5,12 +5,14 @@ import re
 import shutil
 import sys
 import tomllib
+from datetime import UTC, datetime
 from pathlib import Path
 
 import acknowledgements
 import console
 import init_folder
 import libraries
+import scene_books
 import scene_cut
 import scene_formats
 import scene_json
@@ -53,6 +55,10 @@ EXIT_CODES = [
     ["code", "init new --trust-callers"],
     ["code", "stop-play --connect {closed} --reason test"],
     ["code", "resume-play --connect {closed}"],
+    ["code", "seize ann 1 --connect {closed} --reason test"],
+    ["code", "payments --connect {closed}"],
+    ["code", "report statement ann --connect {closed}"],
+    ["text", "rng-report --decks 2 --seed 1"],
 ]
 # The record formats that each database must have.
 FORMATS = {"hand": {1, 2, 4, 5}, "table": {1, 2, 3, 4, 5}, "wallet": {1, 4}}
@@ -137,16 +143,21 @@ def play_scene(sandbox):
         scene_formats.wallets(scene)
         scene_recovery.payments(scene)
         scene_cut.hands(sandbox, scene)
+        scene_staff.changes_during_hand(scene)
+        period_start = scene_books.open_period(scene)
         questions = {
             "private": scene_staff.private_table(scene),
             "suspensions": scene_staff.suspensions(scene),
             "cases": scene_staff.cases(scene),
             "revocations": scene_staff.revocations(scene),
             "pause": scene_staff.paused_tournament(scene),
+            "seizures": scene_books.seizures(scene),
         }
+        scene_books.payments(scene)
         signed(client, counted_size(client))
         evidence = scene_log.evidence(sandbox, scene)
         size = int(signed(client, counted_size(client))["size"])
+        period = period_start, datetime.now(UTC)
         questions |= {
             "evidence": evidence,
             "receipts": scene_cut.receipts(sandbox),
@@ -155,7 +166,8 @@ def play_scene(sandbox):
             "feed": [[posted, {}], [size, {"resume_token": token}]],
             "webhook": [size],
             "reports": scene_log.reports(),
-            "office": [*scene_log.office(), *scene_staff.commands()],
+            "books": scene_books.books(*period),
+            "office": [*scene_log.office(), *scene_staff.commands(), *scene_books.commands(*period)],
         }
         scene.json = {
             "json-calls": scene_json.calls(scene),
@@ -202,6 +214,13 @@ def promised(value):
     return list(map(promised, value)) if isinstance(value, list) else value
 
 
+def write_answers(product, release, files):
+    for name, questions in files.items():
+        pairs = zip(questions, promised(answers(product, release, name, questions)), strict=True)
+        lines = [json.dumps(pair, separators=(",", ":")) + "\n" for pair in pairs]
+        (release / f"{name}.jsonl").write_text("".join(lines))
+
+
 def record(product, release):
     (release / "verifier-key").write_text(log_key_line(LOG_PUBLIC))
     with Sandbox(product, release, "sqlite") as sandbox:
@@ -223,10 +242,12 @@ def record(product, release):
             files[f"{store}/init-serve"] = init_folder.record(sandbox)
         with Sandbox(product, release, store) as sandbox:
             files[f"{store}/stopped"] = stopped_play.record(sandbox)
-    for name, questions in files.items():
-        pairs = zip(questions, promised(answers(product, release, name, questions)), strict=True)
-        lines = [json.dumps(pair, separators=(",", ":")) + "\n" for pair in pairs]
-        (release / f"{name}.jsonl").write_text("".join(lines))
+    scenes_ended = datetime.now(UTC)
+
+    with_books = {name: files.pop(name) for name in list(files) if name.endswith(scene_books.PROBES)}
+    write_answers(product, release, files)
+    scene_books.wait_until_final(scenes_ended)
+    write_answers(product, release, with_books)
 
 
 if __name__ == "__main__":

@@ -168,6 +168,7 @@ class Scene:
         self.calls += [["ListTables", {"include_closed": True}], ["ListDeckKeys", {}]]
         self.commands += [
             ["json", "reconcile --database {database} --json"],
+            ["code", "reconcile --database {database} --key-file deck.key --require-all-decks"],
             ["json", "keys list --database {database} --key-file deck.key --json"],
             ["code", "recover --database {database} --dry-run"],
             ["code", f"show {uuid.UUID(int=1)} --database {{database}}"],

@@ -103,6 +103,16 @@ def ended_stop(scene):
     scene.read_table(table_id)
 
 
+def changes_during_hand(scene):
+    """In the middle of a betting round, the table loses its rake and a player sits out."""
+    with scene.unrepeated():
+        table_id = scene.table("Next terms", ["ann", "bob"], currency=CURRENCY)
+        scene.act(scene.deal(table_id), "COMPLETE")
+        scene.write("UpdateTable", table_id=table_id, settings={"rake": {"none": True}}, update_mask="rake")
+        scene.write("SitOut", table_id=table_id, player_id="ann")
+    scene.calls.append(["GetTable", {"table_id": table_id}])
+
+
 def running_tournament(currency):
     """The settings of a tournament that has half an hour left of its second level."""
     plan = {

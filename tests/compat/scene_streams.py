@@ -25,6 +25,10 @@ def streams(scene, log_token):
         requests.append(stream(scene, SSE, name, body | {"resume_token": ""}, header))
     requests.append(stream(scene, SSE, "WatchHand", resumed["WatchHand"], {"last-event-id": "nonsense"}))
 
+    # PHH omits this table's voided hand, and the stream counts it.
+    export = {"format": "EXPORT_FORMAT_PHH", "filter": {"table_id": scene.raked["table_id"]}}
+    requests.append(stream(scene, SSE, "ExportHands", export))
+
     return [*requests, stream(scene, SSE, "WatchHand", {"hand_id": scene.play[0]}, stops_dealer=True)]
 
 

@@ -1,4 +1,4 @@
-"""Probes of what staff have decided: suspensions, revocations, private tables and pauses."""
+"""Probes of what staff have decided: suspensions, seizures, revocations, private tables and pauses."""
 
 import json
 import time

@@ -71,7 +71,7 @@ def decode(method, response):
 
 def join(earlier, message):
     """Joins two messages, because the service may divide a stream anywhere."""
-    additive = earlier.keys() & message.keys() & {"events", "text", "handCount"}
+    additive = earlier.keys() & message.keys() & {"events", "text", "handCount", "omittedVoidedCount"}
     return earlier | message | {name: earlier[name] + message[name] for name in additive}
 
 
