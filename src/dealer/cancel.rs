@@ -3,7 +3,7 @@
 use tokio::sync::oneshot;
 
 use super::error::DealerError;
-use crate::store::StoreError;
+use crate::store::{CallReads, StoreError};
 use crate::telemetry;
 
 tokio::task_local! {
@@ -20,7 +20,7 @@ pub async fn run_to_completion<T: Send + 'static>(
     command: impl Future<Output = Result<T, DealerError>> + Send + 'static,
 ) -> Result<T, DealerError> {
     let (sender, _caller) = oneshot::channel();
-    let task = tokio::spawn(telemetry::in_current_call(CALLER.scope(sender, command)));
+    let task = tokio::spawn(CallReads::current().track(telemetry::in_current_call(CALLER.scope(sender, command))));
     task.await.unwrap_or(Err(DealerError::Store(StoreError::OutcomeUnknown)))
 }
 

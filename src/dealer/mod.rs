@@ -57,7 +57,7 @@ use crate::engine::Micros;
 use crate::evidence::Signer;
 use crate::fairness::SealingKeys;
 use crate::reports::Reports;
-use crate::store::{Store, StoredHand, StoredTable};
+use crate::store::{CallReads, Store, StoredHand, StoredTable};
 use crate::tlog::Log;
 use crate::world::World;
 
@@ -131,6 +131,16 @@ impl Dealer {
     #[doc(hidden)]
     pub async fn table_from_rows(&self, table: &StoredTable, hand: &StoredHand) -> Option<TableCopy> {
         self.state.restore_table(table, hand).await.ok().flatten().map(TableCopy)
+    }
+
+    /// Runs `work`, and returns its result only when no failover can undo what it has read. The server does the same
+    /// for every call.
+    #[doc(hidden)]
+    pub async fn run_confirmed<T>(&self, work: impl Future<Output = Result<T, DealerError>>) -> Result<T, DealerError> {
+        let reads = CallReads::default();
+        let result = reads.track(work).await;
+        reads.confirm(self.store()).await?;
+        result
     }
 
     /// The signed log.

@@ -14,6 +14,7 @@ use tower::util::{MapResponseLayer, option_layer};
 use super::access::{AccessLayer, Callers, KeyRefreshLayer, RevocationPoller};
 use super::layers::budget::BudgetLayer;
 use super::layers::catch_panic::CatchPanic;
+use super::layers::confirm::Confirm;
 use super::layers::decode::Decode;
 use super::layers::limits::{Allowances, CallerLimits};
 use super::layers::probes::Probes;
@@ -153,8 +154,8 @@ fn serve_with_feed(incoming: Incoming, dealer: Arc<Dealer>, stop: BoxFuture<()>)
     })
 }
 
-/// Like [`serve`], but does no background work, so `Dealer::run` must run alongside it. If `writable` is set, the
-/// dealer reports that it is ready only while its store accepts writes.
+/// Like [`serve`], but does no background work, so `Dealer::run` must run alongside it. `writable` lets the health
+/// checks test the writes of a store without a heartbeat.
 pub(crate) async fn serve_calls(
     incoming: Incoming,
     dealer: Arc<Dealer>,
@@ -167,7 +168,7 @@ pub(crate) async fn serve_calls(
     let startup = futures_util::future::join3(
         revocations.load_revocations(),
         dealer.load_clocks_and_play_status(),
-        services::health::check_readiness_at_startup(writable.as_deref()),
+        services::health::check_readiness_at_startup(&dealer, writable.as_deref()),
     );
     let is_ready = tokio::select! {
         biased;
@@ -178,7 +179,7 @@ pub(crate) async fn serve_calls(
     let (reporter, health) = tonic_health::server::health_reporter();
     services::health::set_initial_health(&reporter, &dealer, is_ready).await;
     let routes = services::build_routes(&dealer, Arc::clone(&revocations), health)?;
-    let stop = services::health::report_health(stop, reporter.clone(), dealer, writable, is_ready);
+    let stop = services::health::report_health(stop, reporter.clone(), Arc::clone(&dealer), writable, is_ready);
 
     let origins = Arc::clone(&incoming.web_origins);
     let callers = Arc::clone(&incoming.callers);
@@ -186,6 +187,7 @@ pub(crate) async fn serve_calls(
     let limits = incoming.settings.allowances.map(|allowances| Arc::new(CallerLimits::new(allowances)));
     let web = !origins.is_empty();
     let json = incoming.accepts_json;
+    let can_fail_over = dealer.store().parts().link().is_some();
 
     let service = ServiceBuilder::new()
         .layer_fn(|inner| Probes { inner, health: reporter.clone() })
@@ -200,6 +202,7 @@ pub(crate) async fn serve_calls(
         .layer(KeyRefreshLayer(Arc::clone(&callers)))
         .layer(AccessLayer(Arc::clone(&callers)))
         .layer(BudgetLayer(limits))
+        .layer(option_layer(can_fail_over.then(|| layer_fn(|inner| Confirm { inner, dealer: Arc::clone(&dealer) }))))
         .layer(MapResponseLayer::new(status::add_error_reason))
         .layer_fn(Decode)
         .service(routes.prepare());

@@ -7,10 +7,12 @@ mod audit_reads;
 mod batch;
 mod catch_up;
 mod commit;
+mod confirmations;
 mod deck_keys;
 mod error;
 mod hand_lists;
 mod hand_search;
+mod link;
 mod lists;
 mod log;
 mod log_audit;
@@ -47,9 +49,15 @@ pub use catch_up::{CatchUp, Progress};
 pub(crate) use commit::encode_guests;
 pub use commit::{Act, Commit, Deal, End, NewTransfer, RequestKey, TableChange};
 pub(crate) use commit::{idle_check_delay_ms, turn_check_delay_ms};
+#[doc(hidden)]
+pub use confirmations::Confirmations;
+pub(crate) use confirmations::{CallReads, ReadNumber};
 pub use deck_keys::{DeckKeys, SealedDeck, StoredDeck};
 pub use error::StoreError;
 pub use hand_lists::{HandEnd, HandLists, HandQuery, HandWithRecords};
+pub(crate) use link::LinkFault;
+#[doc(hidden)]
+pub use link::{Heartbeat, Link};
 pub use lists::{ListedTable, LobbyFilter, TransferQuery, TransferScope};
 #[doc(hidden)]
 pub use log::{HeadUpdate, LinkedRecord, LogStore, StoredLeaf, StoredLog};
@@ -61,13 +69,11 @@ pub use log_audit::{KnownLeaf, LogAudit};
 pub use parts::Parts;
 #[doc(hidden)]
 pub use wallet_lists::{PaymentQuery, PlayerTransferQuery, TransferCursor, WalletFilter, WalletLists};
-#[doc(hidden)]
-pub use writable::CommitProbe;
 pub(crate) use writable::Writable;
 
 /// Identifies one run of the database server. A restart or a failover starts a new epoch, and may lose the latest
 /// commits. The store therefore rejects a commit that is based on data read in another epoch.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub struct Epoch(pub i64);
 
 /// The stored state of a table.

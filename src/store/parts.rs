@@ -6,7 +6,7 @@ use super::reports::audit::ReportAudit;
 use super::staff::StaffStore;
 use super::tournaments::ClockStore;
 use super::webhooks::WebhookStore;
-use super::{CatchUp, CommitProbe, LogAudit, WalletLists};
+use super::{CatchUp, Heartbeat, Link, LogAudit, WalletLists};
 
 /// The optional parts of a store. Each kind of data other than records and the signed log has its own small trait. Add
 /// a new kind as a field here, not as a method of `Store`, because a wrapper could forget to forward a method.
@@ -29,14 +29,18 @@ pub struct Parts<'a> {
     pub clocks: Option<&'a dyn ClockStore>,
     /// Reads the newest records of an open hand. If `None`, a dealer reloads a stale table in full.
     pub catch_up: Option<&'a dyn CatchUp>,
-    /// Checks that commits work. Only a store that several dealers write to needs it.
+    /// Checks the link to the database. Only a store that several dealers write to needs it.
     #[doc(hidden)]
-    pub commit_probe: Option<&'a dyn CommitProbe>,
+    pub heartbeat: Option<&'a dyn Heartbeat>,
     /// The monthly partitions. Only Postgres has them.
     pub(crate) months: Option<&'a dyn MonthlyPartitions>,
 }
 
 impl<'a> Parts<'a> {
+    pub(crate) fn link(self) -> Option<&'a Link> {
+        self.heartbeat.map(Heartbeat::link)
+    }
+
     /// Returns the parts that SQLite and Postgres have in common. Both stores call this, so neither can omit one.
     pub(super) fn for_sql_store(
         store: &'a (impl LogAudit + ReportStore + ReportAudit + WebhookStore + WalletLists + StaffStore + ClockStore),
@@ -50,7 +54,7 @@ impl<'a> Parts<'a> {
             staff: Some(store),
             clocks: Some(store),
             catch_up: None,
-            commit_probe: None,
+            heartbeat: None,
             months: None,
         }
     }

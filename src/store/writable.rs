@@ -8,18 +8,10 @@ use super::StoreError;
 /// The size of a trial write. It is larger than a typical commit, so that an almost full disk fails the check.
 pub(super) const TRIAL_WRITE_BYTES: i32 = 256 * 1024;
 
-/// The write probe that the health check uses.
+/// The write probe that the health check uses for SQLite, which has no heartbeat.
 #[async_trait]
 pub(crate) trait Writable: Send + Sync {
     /// Checks cheaply that the database is not read-only. After a failed commit, each call also attempts a trial write,
     /// until a trial write succeeds. A trial write changes no data.
     async fn check_writable(&self) -> Result<(), StoreError>;
-}
-
-/// The write probe that protects players' clocks from an outage that only another dealer has seen.
-#[doc(hidden)]
-#[async_trait]
-pub trait CommitProbe: Send + Sync {
-    /// Makes a commit that stores nothing, but that fails or waits while the database cannot commit actions.
-    async fn probe_commit(&self) -> Result<(), StoreError>;
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use razz_dealer::dealer::{Dealer, DealerError, Decks, IdleHands};
 use razz_dealer::fairness::SealingKey;
 use razz_dealer::lab::players::Dice;
-use razz_dealer::store::{Epoch, StoreError};
+use razz_dealer::store::{Epoch, Link, StoreError};
 use razz_dealer::tlog::LogError;
 use razz_dealer::world::World;
 use tokio::sync::{Notify, oneshot};
@@ -76,7 +76,7 @@ impl Fleet {
     pub fn new_dealer(&self, number: u64) -> Arc<Dealer> {
         let store = Arc::clone(&self.store);
         let scheduler = Arc::clone(&self.scheduler);
-        let connected = SimulatedStore { store, scheduler, checker: Arc::clone(&self.checker) };
+        let connected = SimulatedStore { store, scheduler, checker: Arc::clone(&self.checker), link: Link::default() };
         // Derive the dealer's random numbers from the seed, and make them differ from those of all earlier dealers.
         let world = World::scripted(0, 1, Dice::new(self.seed, 100 + number).below(u64::MAX));
         let dealer = Dealer::new(Arc::new(connected), world, SealingKey::new([1; 32]), Decks::OsEntropy);

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use razz_dealer::store::Link;
 use razz_dealer::tlog::{Log, LogError, Progress};
 
 use crate::memory::{Data, MemoryStore};
@@ -19,7 +20,12 @@ async fn run_turn(queued: usize, changes: &[(u32, Change)]) -> Result<Progress, 
     let store = Arc::new(MemoryStore::default());
     store.data().log.queue = vec![Vec::new(); queued];
     let scheduler = Arc::new(Scheduler::new(SEED));
-    let connection = SimulatedStore { store: store.clone(), scheduler: scheduler.clone(), checker: Arc::default() };
+    let connection = SimulatedStore {
+        link: Link::default(),
+        store: store.clone(),
+        scheduler: scheduler.clone(),
+        checker: Arc::default(),
+    };
     let turn = tokio::spawn(async { Log::new(Arc::new(connection), Vec::new()).run_once().await });
 
     let mut released = 0;

@@ -11,10 +11,10 @@ use razz_dealer::lab::players::Dice;
 use razz_dealer::ledger::{HandId, Seq, TableId};
 use razz_dealer::record::{ChainedRecord, Micros};
 use razz_dealer::store::{
-    AuditReads, AuditedHand, Commit, DeckKeys, Epoch, HandEnd, HandLists, HandQuery, HandWithRecords, ListedTable,
-    LobbyFilter, LogStore, OpenHand, OpenHandTotals, Orphan, Parts, Position, RequestKey, Row, SealedDeck, SeenTable,
-    Store, StoreError, StoredDeck, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet, Total,
-    TransferQuery, WalletLists,
+    AuditReads, AuditedHand, Commit, DeckKeys, Epoch, HandEnd, HandLists, HandQuery, HandWithRecords, Heartbeat, Link,
+    ListedTable, LobbyFilter, LogStore, OpenHand, OpenHandTotals, Orphan, Parts, Position, RequestKey, Row, SealedDeck,
+    SeenTable, Store, StoreError, StoredDeck, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet,
+    Total, TransferQuery, WalletLists,
 };
 use tokio::sync::oneshot;
 
@@ -85,11 +85,20 @@ pub struct SimulatedStore {
     pub store: Arc<MemoryStore>,
     pub scheduler: Arc<Scheduler>,
     pub checker: Arc<CatchUpChecker>,
+    pub link: Link,
 }
 
 impl SimulatedStore {
     /// Runs a read when the scheduler releases it. The response may be delayed, and thus be stale when it arrives.
     pub async fn read<T>(&self, read: impl Future<Output = Result<T, StoreError>>) -> Result<T, StoreError> {
+        let read = async {
+            let response = read.await;
+            let (epoch, is_synchronous) = (self.store.data().epoch, true);
+            self.link.confirmations.observe_primary(epoch, is_synchronous);
+            self.link.confirmations.record_read(epoch);
+            response
+        };
+
         match self.scheduler.wait_for_turn().await {
             CallOutcome::Success => read.await,
             CallOutcome::ResponseLost => {
@@ -195,19 +204,19 @@ impl Store for SimulatedStore {
     }
 
     async fn commit(&self, epoch: Epoch, commit: Commit) -> Result<(), StoreError> {
-        self.write(self.store.commit(epoch, commit)).await
+        self.link.confirmations.confirm_by(epoch, self.write(self.store.commit(epoch, commit))).await
     }
 
     async fn confirm(&self, epoch: Epoch) -> Result<(), StoreError> {
-        self.read(async {
+        let commit = self.read(async {
             let mut data = self.store.data();
             if data.unconfirmed.is_some() {
                 return Err(StoreError::OutcomeUnknown);
             }
             data.log.confirm();
             if data.epoch == epoch { Ok(()) } else { Err(StoreError::Conflict) }
-        })
-        .await
+        });
+        self.link.confirmations.confirm_by(epoch, commit).await
     }
 
     async fn oldest_dealer_schema(&self) -> Result<i64, StoreError> {
@@ -239,6 +248,7 @@ impl Store for SimulatedStore {
         parts.staff = Some(self);
         parts.clocks = Some(self);
         parts.catch_up = Some(self);
+        parts.heartbeat = Some(self);
         parts
     }
 
@@ -251,6 +261,17 @@ impl Store for SimulatedStore {
     }
 
     async fn close(&self) {}
+}
+
+#[async_trait]
+impl Heartbeat for SimulatedStore {
+    fn link(&self) -> &Link {
+        &self.link
+    }
+
+    async fn wait_for_beat(&self) -> Result<(), StoreError> {
+        self.store.wait_for_beat().await
+    }
 }
 
 #[async_trait]

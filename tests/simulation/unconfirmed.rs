@@ -90,11 +90,19 @@ impl Fact {
     }
 }
 
+/// Whether results wait for the confirmation of their reads, as they do in the server.
+#[derive(Clone, Copy)]
+enum Gate {
+    Enforced,
+    Bypassed,
+}
+
 struct Observer {
+    gate: Gate,
     source: Source,
     table: TableId,
     player: PlayerId,
-    seen: Rc<RefCell<Vec<(Source, Fact)>>>,
+    facts: Rc<RefCell<Vec<(Source, Fact)>>>,
 }
 
 impl Observer {
@@ -166,10 +174,13 @@ impl Observer {
     /// Returns what a client receives for a call, or for the next message of a stream.
     async fn receive<T>(
         &self,
-        _dealer: &Dealer,
+        dealer: &Dealer,
         call: impl Future<Output = Result<T, DealerError>>,
     ) -> Result<T, DealerError> {
-        call.await
+        match self.gate {
+            Gate::Enforced => dealer.run_confirmed(call).await,
+            Gate::Bypassed => call.await,
+        }
     }
 
     fn see_table(&self, table: &TableResponse) {
@@ -184,7 +195,7 @@ impl Observer {
     }
 
     fn see(&self, fact: Fact) {
-        self.seen.borrow_mut().push((self.source, fact));
+        self.facts.borrow_mut().push((self.source, fact));
     }
 }
 
@@ -217,7 +228,7 @@ fn inject_fault(fleet: &Fleet, dice: &mut Dice) -> usize {
 }
 
 /// Plays at two tables through failovers, and returns the sources that showed something which was then undone.
-fn find_leaks(seed: u64) -> BTreeSet<Source> {
+fn find_leaks(seed: u64, gate: Gate) -> BTreeSet<Source> {
     let runtime =
         tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().expect("a runtime");
     LocalSet::new().block_on(&runtime, async {
@@ -225,14 +236,15 @@ fn find_leaks(seed: u64) -> BTreeSet<Source> {
         let mut dice = Dice::new(seed, 0);
         fleet.store.data().journal = Some(Vec::new());
 
-        let seen = Rc::default();
+        let facts = Rc::default();
         let mut tasks = JoinSet::new();
         for (number, kind) in (1..).zip(&TABLES[..2]) {
             let mut caller = Caller::new(&fleet, seed, number, *kind);
             tasks.spawn_local(async move { caller.play_with_data_loss(u32::MAX).await });
             for source in SOURCES {
                 let player = kind.player(Seat::new(1).expect("a seat"));
-                let observer = Observer { source, table: TableId([number; 16]), player, seen: Rc::clone(&seen) };
+                let observer =
+                    Observer { gate, source, table: TableId([number; 16]), player, facts: Rc::clone(&facts) };
                 tasks.spawn_local(observer.run(Rc::clone(&fleet)));
             }
         }
@@ -256,7 +268,7 @@ fn find_leaks(seed: u64) -> BTreeSet<Source> {
 
             // What survives this failover is confirmed, and so is in the final history.
             undone += lost;
-            for (source, fact) in seen.take() {
+            for (source, fact) in facts.take() {
                 shown.insert(source);
                 if !fact.is_in_history(&fleet.store.data()) {
                     leaks.insert(source);
@@ -270,9 +282,18 @@ fn find_leaks(seed: u64) -> BTreeSet<Source> {
 }
 
 #[test]
-#[should_panic = "Table, Hand, History, StaleAction, Wallet, Payments, Overdraft, TableStream, HandStream"]
+#[ignore = "needs an optimised build: tests/run"]
 fn failover_undoes_nothing_that_was_shown() {
     for seed in 1..=support::sample::size("RAZZ_SIMULATION_FAILOVER_RUNS", 1, 5) {
-        assert_eq!(find_leaks(seed), BTreeSet::new(), "seed {seed}");
+        assert_eq!(find_leaks(seed, Gate::Enforced), BTreeSet::new(), "seed {seed}");
     }
+}
+
+#[test]
+#[ignore = "needs an optimised build: tests/run"]
+fn observers_detect_results_that_bypass_the_confirmation() {
+    let leaks = find_leaks(1, Gate::Bypassed);
+
+    // An acknowledged withdrawal has waited for the standby itself.
+    assert_eq!(leaks, SOURCES.into_iter().filter(|source| *source != Source::Withdrawal).collect());
 }

@@ -1,4 +1,5 @@
-//! A TCP proxy between a dealer and its database. It can refuse or cut connections, stall traffic and drop responses.
+//! A TCP proxy between a dealer and its database. It can refuse, cut or redirect connections, stall or delay traffic,
+//! and drop responses.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -17,6 +18,10 @@ struct Faults {
     refuses: bool,
     /// Whether all traffic is held back while the connections stay open.
     stalls: bool,
+    /// How long traffic is held back in each direction.
+    delay: Duration,
+    /// The address to which new connections lead instead.
+    redirect: Option<String>,
     /// Connections numbered below this value are cut.
     cut_before: u64,
     /// Connections numbered below this value stay open, but forward nothing.
@@ -46,7 +51,8 @@ impl Relay {
                 let connection = count.borrow().to_owned();
                 count.send_replace(connection + 1);
                 if !watched.borrow().refuses {
-                    tokio::spawn(relay_connection(connection, client, server.clone(), watched.clone()));
+                    let server = watched.borrow().redirect.clone().unwrap_or_else(|| server.clone());
+                    tokio::spawn(relay_connection(connection, client, server, watched.clone()));
                 }
             }
         });
@@ -69,6 +75,16 @@ impl Relay {
     /// Stops forwarding traffic, but keeps the connections open.
     pub fn stall(&self) {
         self.state.send_modify(|state| state.stalls = true);
+    }
+
+    /// Delays the traffic in each direction, as a distant server does.
+    pub fn delay(&self, delay: Duration) {
+        self.state.send_modify(|state| state.delay = delay);
+    }
+
+    /// Leads new connections to another server, as a changed DNS name does. Open connections stay where they are.
+    pub fn redirect(&self, server: String) {
+        self.state.send_modify(|state| state.redirect = Some(server));
     }
 
     /// Drops the response to any message that contains `bytes`, and cuts that connection.
@@ -169,6 +185,9 @@ async fn pump(
                 return;
             }
             _ => {}
+        }
+        if !state.delay.is_zero() {
+            tokio::time::sleep(state.delay).await;
         }
         if to.write_all(&buffer[..length]).await.is_err() {
             return;

@@ -45,6 +45,11 @@ fn forbidden_module_import_is_detected() {
 }
 
 #[test]
+fn task_whose_reads_would_not_be_confirmed_is_detected() {
+    assert_detected("src/grpc/services/export/mod.rs", "fn f() { tokio::spawn(read()); }", "needs CallReads");
+}
+
+#[test]
 fn import_from_higher_layer_is_detected() {
     // Each case has a path in `src/dealer`, the file's text and a part of the expected message.
     let plants = [

@@ -109,6 +109,9 @@ const ALL: &[&str] = &["all"];
 /// The only file in which the dealer may create a record.
 const RECORD_CREATOR: &str = "src/dealer/state/upgrade.rs";
 
+/// The folders whose code reads for a caller.
+const CALL_HANDLERS: [&str; 3] = ["src/grpc/services/", "src/dealer/query/", "src/dealer/view/"];
+
 const ARCHITECTURE: &str = "docs/architecture.md";
 
 /// Words that must not occur in the listed modules. A word is an identifier, or a prefix followed by `*`. `std::x`
@@ -216,6 +219,12 @@ fn dependency_violations(path: &str, text: &str) -> Vec<(usize, String)> {
         && path != RECORD_CREATOR
     {
         violations.push((at + 1, "create records with State::chain, which checks their format".to_owned()));
+    }
+
+    // The reads of another task are confirmed only if they are added to those of the call.
+    if CALL_HANDLERS.iter().any(|folder| path.starts_with(folder)) {
+        let untracked = (1..).zip(text.lines()).filter(|(_, it)| it.contains("spawn(") && !it.contains("CallReads"));
+        violations.extend(untracked.map(|(line, _)| (line, "a call's task needs CallReads::current()".to_owned())));
     }
 
     let banned = BANNED_WORDS.iter().filter(|(modules, _)| modules.contains(&module));

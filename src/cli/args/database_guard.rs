@@ -47,11 +47,11 @@ pub(in crate::cli) fn check_database_not_lost(url: &DatabaseUrl, has_configured_
     )
 }
 
-/// Opens the database, creating a missing SQLite file.
+/// Opens the database, creating a missing SQLite file. Also returns the write probe of a store without a heartbeat.
 pub(in crate::cli) async fn open(
     url: &DatabaseUrl,
     config: &PostgresConfig,
-) -> anyhow::Result<(Arc<dyn Store>, Arc<dyn Writable>)> {
+) -> anyhow::Result<(Arc<dyn Store>, Option<Arc<dyn Writable>>)> {
     let context = || format!("database {url}");
     database::warn_about_url(url);
 
@@ -60,7 +60,7 @@ pub(in crate::cli) async fn open(
         DatabaseUrl::Postgres(url) => {
             let settings = database::postgres_settings(url, config);
             let store = Arc::new(PostgresStore::open(settings).await.with_context(context)?);
-            return Ok((store.clone(), store));
+            return Ok((store, None));
         }
     };
 
@@ -79,5 +79,5 @@ pub(in crate::cli) async fn open(
     {
         tracing::warn!(%error, marker = %marker.display(), "cannot write the database's marker file");
     }
-    Ok((store.clone(), store))
+    Ok((store.clone(), Some(store)))
 }

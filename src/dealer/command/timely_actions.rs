@@ -23,8 +23,8 @@ const COMMIT_MARGIN: Duration = Duration::from_millis(300);
 /// The minimum time that an action waits for the table's lock. Most commands release the lock sooner.
 const MIN_LOCK_WAIT: Duration = Duration::from_millis(50);
 
-/// The maximum duration of the commit that starts a turn, in microseconds. After a slower commit, the turn counts as
-/// delayed.
+/// The maximum duration of the commit that starts a turn, in microseconds, apart from the network's delay. After a
+/// slower commit, the turn counts as delayed.
 const MAX_TURN_START_DELAY: i64 = 500_000;
 
 /// Returns the current time if `request` is an action and the table may have a clock.
@@ -69,7 +69,7 @@ pub(super) fn record_slow_turn_start(state: &State, before: &CachedTable, after:
     if is_new
         && let Some(seat) = hand.waits_for()
         && let Some(player) = hand.player_id(seat)
-        && state.now().0.saturating_sub(hand.moved_at.0) > MAX_TURN_START_DELAY
+        && state.now().0.saturating_sub(hand.moved_at.0) > MAX_TURN_START_DELAY + state.network_delay()
     {
         state.outages.record_delay(after.id, player, hand.moved_at);
     }

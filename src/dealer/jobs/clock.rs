@@ -26,7 +26,7 @@ const MAX_CONCURRENT_TIMERS: usize = 64;
 pub(super) const RECHECK_DELAY: i64 = 10_000_000;
 
 const PLAY_POLL_INTERVAL: Duration = Duration::from_secs(1);
-const COMMIT_POLL_INTERVAL: Duration = Duration::from_secs(1);
+const HEARTBEAT_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 impl Dealer {
     /// Runs the tables' scheduled tasks as they become due, for as long as the dealer is serving.
@@ -36,17 +36,17 @@ impl Dealer {
             self.run_follow_loop(),
             run_heartbeats(&self),
             run_clock_repairs(&self),
-            self.run_commit_poll(),
+            self.run_heartbeat_poll(),
             self.run_play_poll()
         );
     }
 
     /// Polls whether the database confirms commits, for as long as other dealers can write to it.
-    async fn run_commit_poll(&self) {
+    async fn run_heartbeat_poll(&self) {
         let mut has_failed = false;
         while self.state.store.is_shared() {
-            tokio::time::sleep(COMMIT_POLL_INTERVAL).await;
-            let result = self.state.poll_commits().await;
+            tokio::time::sleep(HEARTBEAT_POLL_INTERVAL).await;
+            let result = self.state.poll_heartbeat().await;
             if !has_failed && let Err(error) = &result {
                 tracing::warn!(%error, "a trial commit failed, so no player is timed out for the current turn");
             }
@@ -78,7 +78,7 @@ impl Dealer {
         while let Ok(permit) = Arc::clone(&permits).acquire_owned().await {
             // Tick once per table, so that a long queue of timers is not mistaken for a stalled process.
             let now = self.record_clock_tick();
-            if let Some((table, timer)) = timers.take_due(now) {
+            if let Some((table, timer)) = timers.take_due(now, self.state.network_delay()) {
                 let dealer = Arc::clone(self);
                 tokio::spawn(async move {
                     dealer.fire_timer(table, timer).await;
@@ -104,10 +104,10 @@ impl Dealer {
         }
         Box::pin(self.poll_followed_hands()).await;
         // A failure is recorded as an outage.
-        let _ = Box::pin(self.state.poll_commits()).await;
+        let _ = Box::pin(self.state.poll_heartbeat()).await;
 
         let now = self.record_clock_tick();
-        let due: Vec<_> = std::iter::from_fn(|| self.state.timers.take_due(now)).collect();
+        let due: Vec<_> = std::iter::from_fn(|| self.state.timers.take_due(now, self.state.network_delay())).collect();
         for (table, timer) in &due {
             self.fire_timer(*table, *timer).await;
         }
@@ -122,7 +122,10 @@ impl Dealer {
 
     /// Runs the tasks that are due at a table, and schedules a retry on failure.
     async fn fire_timer(&self, table: TableId, timer: Timer) {
-        let Err(error) = catch_panic(self.run_due_tasks(table, timer)).await else { return };
+        let result = catch_panic(self.run_due_tasks(table, timer)).await;
+        self.state.timers.finish_firing(table);
+
+        let Err(error) = result else { return };
         self.state.record_if_outage(&error);
         if error.is_transient() {
             tracing::debug!(%table, %error, "a table's scheduled task was postponed");

@@ -155,7 +155,10 @@ impl Drop for Presence {
             if token_expires.is_some_and(|expires| expires.0 <= dealer.state.world.now()) {
                 tokio::time::sleep(RENEWAL_GRACE.saturating_sub(RECONNECT_GRACE)).await;
             }
-            if dealer.player_streams.remove_stream(&key) && !is_closed_by_dealer() {
+
+            // A client may give up on a dealer that has lost its database, and cannot return until the outage is over.
+            let has_outage = dealer.store().parts().link().is_some_and(|link| link.health().is_err());
+            if dealer.player_streams.remove_stream(&key) && !is_closed_by_dealer() && !has_outage {
                 dealer.report_connection(&key, None).await;
             }
         });

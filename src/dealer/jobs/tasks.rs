@@ -27,8 +27,14 @@ pub(super) async fn perform_task(
     let state = &dealer.state;
     let mut restarts_clock = false;
     if task == Task::TimeOut {
-        state.confirm_commits_at_deadline(table).await?;
-        restarts_clock = state.turn_fairness(table, state.now(), queued) != TurnFairness::Fair;
+        // Measure the dealer's lateness before the wait, which has its own limit.
+        let noticed_at = state.now();
+        // If the database cannot commit at the deadline, a timely action may be waiting at another dealer.
+        if let Some(clock) = state.turn_clock(table) {
+            state.wait_for_beat_since(clock.deadline).await?;
+        }
+
+        restarts_clock = state.turn_fairness(table, noticed_at, queued) != TurnFairness::Fair;
         // Leave the turn to the dealer that began it, which knows of any outage. If that dealer has died, a later
         // attempt is too late to be fair, and restarts the clock.
         if !restarts_clock && !state.has_watched_turn(table) {

@@ -3,7 +3,7 @@
 use super::State;
 use super::table::{CachedHand, CachedTable};
 use crate::engine::Table;
-use crate::store::{Position, Progress, StoreError, StoredHand};
+use crate::store::{Position, Progress, ReadNumber, StoreError, StoredHand};
 
 /// A copy of a dealer's cached table, which the simulation test uses for comparisons.
 #[derive(PartialEq, Debug)]
@@ -52,6 +52,7 @@ impl State {
         let caught_up = CachedTable {
             table: Table::restore(table.state().clone(), *table.chips(), table.next_number() - 1, hand),
             latest: Some(CachedHand { log, moved_at, deck: latest.deck.clone() }),
+            read: ReadNumber::default(),
             ..*cached
         };
 

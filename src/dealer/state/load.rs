@@ -12,7 +12,7 @@ use crate::engine::{Hand, Table};
 use crate::ledger::{HandId, TableId};
 use crate::record::{ChainedRecord, Micros};
 use crate::replay::{HandLog, PlayedHand, PlayedTable};
-use crate::store::{LatestHand, StoredHand, StoredTable, months};
+use crate::store::{CallReads, LatestHand, ReadNumber, StoredHand, StoredTable, months};
 use crate::telemetry;
 
 /// The maximum number of attempts to load a table that keeps changing between reads.
@@ -35,6 +35,14 @@ impl State {
             return Ok(latest);
         }
 
+        let snapshot = self.compare_with_store(table, slot).await?;
+        if let Some(link) = self.store.parts().link() {
+            link.confirmations.add_to_call(snapshot.epoch, snapshot.read);
+        }
+        Ok(snapshot)
+    }
+
+    async fn compare_with_store(&self, table: TableId, slot: &Slot) -> Result<Arc<CachedTable>, DealerError> {
         let checks_at_arrival = slot.freshness_check_count();
         let mut last_check = lock_with_timeout(&slot.checking).await?;
         // A check that began after this call arrived is recent enough, so share its result.
@@ -70,7 +78,9 @@ impl State {
     async fn refresh_snapshot(&self, table: TableId, slot: &Slot) -> Result<Arc<CachedTable>, DealerError> {
         let generation = slot.generation();
         let Some(cached) = slot.latest() else { return self.load_into_slot(table, slot).await };
-        let progress = self.read_progress(&cached).await?;
+        // This read does not count for the call, so an unchanged table needs no further confirmation. A changed table
+        // gets a new `read` when it is cached.
+        let progress = CallReads::default().track(self.read_progress(&cached)).await?;
         if progress.as_ref().is_some_and(|progress| progress.position == cached.position()) {
             return Ok(cached);
         }
@@ -105,7 +115,11 @@ impl State {
     }
 
     /// Caches a table. `generation` is the slot's generation from before the store was read.
-    fn cache_table(&self, table: CachedTable, slot: &Slot, generation: u64) -> Arc<CachedTable> {
+    fn cache_table(&self, mut table: CachedTable, slot: &Slot, generation: u64) -> Arc<CachedTable> {
+        if let Some(link) = self.store.parts().link() {
+            table.read = link.confirmations.number_read();
+        }
+
         let cached = Arc::new(table);
         slot.publish_loaded_table(Arc::clone(&cached), generation);
         self.cache.update_entry(&cached);
@@ -183,6 +197,7 @@ impl State {
             changed_at: record.origin.at,
             public_tip,
             epoch: stored.epoch,
+            read: ReadNumber::default(),
             latest: cached_hand,
             stored: stored.latest,
             last_hand: stored.last_hand,

@@ -4,7 +4,6 @@ mod backlog;
 mod cache;
 mod catch_up;
 mod clocks;
-mod commit_watch;
 mod cursor;
 mod decks;
 mod load;
@@ -60,7 +59,6 @@ pub(super) struct State {
     pub catch_up_observer: OnceLock<catch_up::CatchUpObserver>,
     decks: Decks,
     clock_readings: time::ClockReadings,
-    commit_watch: commit_watch::CommitWatch,
     upgrade: upgrade::Upgrade,
 }
 
@@ -80,7 +78,6 @@ impl State {
             catch_up_observer: OnceLock::new(),
             decks,
             clock_readings: time::ClockReadings::default(),
-            commit_watch: commit_watch::CommitWatch::default(),
             upgrade: upgrade::Upgrade::default(),
         }
     }

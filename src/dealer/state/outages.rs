@@ -1,6 +1,10 @@
 //! Tracks when this dealer or its database was unreachable, so that no player is timed out because of an outage (R40).
+//!
+//! The dealer that holds a turn's timer may write nothing during that turn, while another dealer fails the player's
+//! call. So it waits for a beat of the store's heartbeat each second, and for one more before it ends the turn.
 
 use std::sync::atomic::{AtomicI64, Ordering};
+use std::time::Duration;
 
 use lru::LruCache;
 use parking_lot::Mutex;
@@ -12,8 +16,16 @@ use crate::dealer::error::DealerError;
 use crate::engine::{Hand, PlayerId};
 use crate::ledger::TableId;
 use crate::record::Micros;
+use crate::store::StoreError;
 
 const MAX_TRACKED_DELAYS: usize = 100_000;
+
+/// A longer wait for a beat counts as an outage. With one beat a second, that detects every stall of two seconds, which
+/// is how long an action waits in the store's queue before it fails.
+const MAX_BEAT_WAIT: Duration = Duration::from_secs(1);
+
+/// The round trips that do not count as waiting: a status and a commit, for the beat in progress and for the next.
+const BEAT_ROUND_TRIPS: u32 = 4;
 
 #[derive(Debug)]
 pub(crate) struct Outages {
@@ -22,12 +34,33 @@ pub(crate) struct Outages {
     /// When each player was last delayed by the dealer. A player is delayed if the dealer is too busy to accept their
     /// action, or is slow to start their turn.
     delays: Mutex<LruCache<(TableId, PlayerId), Micros>>,
+    polls: Mutex<Polls>,
+}
+
+#[derive(Debug, Default)]
+struct Polls {
+    /// When this dealer asked for the latest beat that succeeded.
+    last_beat: Option<Micros>,
+    /// The time of the previous poll, if it asked for no beat because this dealer held no turn's timer.
+    skipped_at: Option<Micros>,
+    /// The time of the latest skipped poll after which the next one was skipped too. A single one does not count,
+    /// because a turn has no timer until its first commit returns.
+    unwatched_at: Option<Micros>,
+}
+
+fn to_micros(duration: Duration) -> i64 {
+    i64::try_from(duration.as_micros()).unwrap_or(i64::MAX)
 }
 
 impl Default for Outages {
     fn default() -> Outages {
         let delays = Mutex::new(LruCache::unbounded());
-        Outages { latest: AtomicI64::new(i64::MIN), last_tick: AtomicI64::new(i64::MIN), delays }
+        Outages {
+            latest: AtomicI64::new(i64::MIN),
+            last_tick: AtomicI64::new(i64::MIN),
+            delays,
+            polls: Mutex::default(),
+        }
     }
 }
 
@@ -70,6 +103,58 @@ impl State {
         }
     }
 
+    /// Returns how many microseconds the distance to a healthy database can add to one read or commit.
+    pub fn network_delay(&self) -> i64 {
+        self.store.parts().link().map_or(0, |link| to_micros(link.network_delay()))
+    }
+
+    /// Waits for a beat if this dealer holds the timer of a turn.
+    pub async fn poll_heartbeat(&self) -> Result<(), StoreError> {
+        if self.store.parts().heartbeat.is_none() {
+            return Ok(());
+        }
+
+        let now = self.now();
+        let holds_turn = self.timers.any(|table| self.cache.peek(table).is_none_or(|cached| cached.is_clock_running()));
+        if !holds_turn {
+            let mut polls = self.outages.polls.lock();
+            polls.unwatched_at = polls.skipped_at.replace(now).or(polls.unwatched_at);
+            return Ok(());
+        }
+
+        self.outages.polls.lock().skipped_at = None;
+        self.wait_for_beat_since(now).await
+    }
+
+    /// Waits for a beat, unless one that began at `since` or later has succeeded. Records an outage if it fails or is
+    /// slow.
+    pub async fn wait_for_beat_since(&self, since: Micros) -> Result<(), StoreError> {
+        let Some(heartbeat) = self.store.parts().heartbeat else { return Ok(()) };
+        let began = self.now();
+        if self.outages.polls.lock().last_beat.is_some_and(|at| (since..=began).contains(&at)) {
+            return Ok(());
+        }
+
+        let max_wait = MAX_BEAT_WAIT + heartbeat.link().round_trip() * BEAT_ROUND_TRIPS;
+        let result = heartbeat.wait_for_beat().await;
+
+        let now = self.now();
+        if result.is_err() || now.0.saturating_sub(began.0) > to_micros(max_wait) {
+            self.outages.record_outage(now);
+        }
+        self.outages.polls.lock().last_beat = result.is_ok().then_some(began);
+        result
+    }
+
+    /// Whether this dealer has waited for beats throughout the current turn. It may not have, if it got the timer by
+    /// changing the table during the turn.
+    pub fn has_watched_turn(&self, table: &CachedTable) -> bool {
+        let unwatched_at = self.outages.polls.lock().unwatched_at;
+        let (Some(hand), Some(unwatched_at)) = (table.latest_hand(), unwatched_at) else { return true };
+        // A time in the future means that the clock was set back.
+        unwatched_at.0 <= hand.moved_at.0.saturating_add(self.network_delay()) || unwatched_at > self.now()
+    }
+
     /// Decides whether the current player has had a fair chance to act before `now`. A turn without a clock is always
     /// fair.
     pub fn turn_fairness(&self, table: &CachedTable, now: Micros, queued: QueueWait) -> TurnFairness {
@@ -82,6 +167,7 @@ impl State {
             last_delay: self.outages.last_delay(table.id, &hand).unwrap_or(Micros(i64::MIN)),
             database_started: Micros(table.epoch.0),
             queued,
+            network_delay: self.network_delay(),
             now,
         })
     }

@@ -7,8 +7,8 @@ use tokio::sync::watch;
 
 use super::State;
 use crate::engine::{Micros, PlayStatus};
-use crate::store::StoreError;
 use crate::store::staff::{StaffKind, StaffQuery};
+use crate::store::{CallReads, StoreError};
 
 /// The maximum age of a reading on which a command may rely, in microseconds. This limit, not the poll, guarantees that
 /// a dealer obeys a stop within 3 seconds.
@@ -65,11 +65,20 @@ impl State {
         let Some(staff) = self.store.parts().staff else { return Ok(PlayStatus::NeverStopped) };
         let number = self.play.reads_begun.fetch_add(1, Ordering::Relaxed);
 
-        let status = match staff.staff_records(StaffQuery::PlayStatus, 1).await?.pop() {
+        let reads = CallReads::default();
+        let status = match reads.track(staff.staff_records(StaffQuery::PlayStatus, 1)).await?.pop() {
             None => PlayStatus::NeverStopped,
             Some(record) if record.request.kind == StaffKind::Stop => PlayStatus::Stopped(record.at),
             Some(record) => PlayStatus::Resumed(record.at),
         };
+
+        // Views show the cached status, so confirm a change first. The first status must not hold up the dealer's
+        // start. It is confirmed together with the first table that is shown.
+        let has_changed = self.play.latest.lock().is_some_and(|latest| latest.status != status);
+        if has_changed {
+            reads.confirm(&*self.store).await?;
+        }
+
         self.play.update(Reading { status, number, began_at: now });
         Ok(status)
     }

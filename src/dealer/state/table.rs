@@ -9,7 +9,7 @@ use crate::fairness::CommittedDeck;
 use crate::ledger::{HandId, TableId};
 use crate::record::{Hash, Micros, Tip};
 use crate::replay::HandLog;
-use crate::store::{Epoch, LatestHand, Position};
+use crate::store::{Epoch, LatestHand, Position, ReadNumber};
 
 /// The approximate memory used by the cuts and pledges of a full table.
 const CUT_BYTES: usize = 1500;
@@ -28,6 +28,8 @@ pub(crate) struct CachedTable {
     pub public_tip: Tip,
     /// The start time of the database server from which the table was read.
     pub epoch: Epoch,
+    /// The read that last changed this copy. The table may be shown once that read is confirmed.
+    pub read: ReadNumber,
     /// The latest hand. `None` if no hand has been dealt, or if the latest hand is missing.
     pub latest: Option<CachedHand>,
     /// The ID and status of the latest hand, according to the store.
@@ -143,6 +145,7 @@ impl CachedTable {
             changed_at: Micros(0),
             public_tip: tip,
             epoch,
+            read: ReadNumber::default(),
             latest: None,
             stored: None,
             last_hand,

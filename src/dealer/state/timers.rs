@@ -44,6 +44,8 @@ pub(crate) struct Timers {
 struct Queue {
     by_table: HashMap<TableId, Timer>,
     by_time: BTreeSet<(Micros, TableId)>,
+    /// The tables whose due timer is being handled. With a distant database, that can take seconds.
+    firing: BTreeSet<TableId>,
     /// The tables that this dealer changed during an open hand, each with its last known position.
     followed: BTreeMap<TableId, TableCursor>,
     /// The tables that have no task while play is stopped, each with its last known position.
@@ -76,9 +78,9 @@ impl Queue {
 
     /// Detects a long pause since the last poll, and makes all timers due if the clock was set back. Small backward
     /// steps are normal, because the dealer regularly resynchronises with the database's clock.
-    fn detect_stall_or_rewind(&mut self, now: Micros) {
+    fn detect_stall_or_rewind(&mut self, now: Micros, network_delay: i64) {
         let pause = now.0.saturating_sub(mem::replace(&mut self.polled_at, now).0);
-        if !(-MAX_LAG..=MAX_STALL).contains(&pause) {
+        if !(-MAX_LAG..=MAX_STALL + network_delay).contains(&pause) {
             self.moving_since = now;
         }
         if pause < -MAX_LAG {
@@ -150,18 +152,25 @@ impl Timers {
         timer.cursor.is_none_or(|cursor| cursor == TableCursor::at_end_of(table))
     }
 
-    /// Whether any table that has a timer satisfies `predicate`.
+    /// Whether any table whose timer is queued or firing satisfies `predicate`.
     pub fn any(&self, predicate: impl FnMut(TableId) -> bool) -> bool {
-        self.queue.lock().by_table.keys().copied().any(predicate)
+        let queue = self.queue.lock();
+        queue.by_table.keys().chain(&queue.firing).copied().any(predicate)
+    }
+
+    /// Records that the work for a timer from [`Timers::take_due`] has ended.
+    pub fn finish_firing(&self, table: TableId) {
+        self.queue.lock().firing.remove(&table);
     }
 
     /// Removes and returns the earliest timer, if it is due. Other due timers stay queued, so that their tables do not
-    /// appear to lack a timer.
-    pub fn take_due(&self, now: Micros) -> Option<(TableId, Timer)> {
+    /// appear to lack a timer. A pause of `network_delay` is no stall, because the queue waits for the database.
+    pub fn take_due(&self, now: Micros, network_delay: i64) -> Option<(TableId, Timer)> {
         let mut queue = self.queue.lock();
-        queue.detect_stall_or_rewind(now);
+        queue.detect_stall_or_rewind(now, network_delay);
         let &(_, table) = queue.by_time.first().filter(|(at, _)| *at <= now)?;
         let timer = queue.remove(table)?;
+        queue.firing.insert(table);
         Some((table, Timer { queued: queue.queue_wait(&timer), ..timer }))
     }
 

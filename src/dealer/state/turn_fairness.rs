@@ -43,11 +43,13 @@ pub(super) struct FairnessInputs {
     pub last_delay: Micros,
     pub database_started: Micros,
     pub queued: QueueWait,
+    /// The microseconds that reading the table can take because the database is far away. They are not a stall.
+    pub network_delay: i64,
     pub now: Micros,
 }
 
 pub(super) fn assess_fairness(inputs: &FairnessInputs) -> TurnFairness {
-    let FairnessInputs { turn_began, deadline, was_restarted, last_outage, last_delay, database_started, queued, now } =
+    let FairnessInputs { turn_began, deadline, was_restarted, last_outage, last_delay, database_started, now, .. } =
         *inputs;
 
     // If the database server's clock was set back, its start time can be in the future. Ignore it in that case.
@@ -61,7 +63,8 @@ pub(super) fn assess_fairness(inputs: &FairnessInputs) -> TurnFairness {
         return TurnFairness::Interrupted;
     }
 
-    let allowed = if was_restarted { MAX_LAG } else { MAX_STALL };
+    let queued = inputs.queued;
+    let allowed = inputs.network_delay + if was_restarted { MAX_LAG } else { MAX_STALL };
     let in_queue = queued.until.0.saturating_sub(queued.from.max(deadline).0).max(0);
     if now.0.saturating_sub(deadline.0) <= allowed.saturating_add(in_queue) {
         TurnFairness::Fair
@@ -93,6 +96,7 @@ mod tests {
                 last_delay: from_millis(refused),
                 database_started: from_millis(0),
                 queued: QueueWait::default(),
+                network_delay: 0,
                 now: from_millis(20_100),
             };
 
@@ -134,6 +138,7 @@ mod tests {
                 last_delay: from_millis(0),
                 database_started: from_millis(database),
                 queued: QueueWait { from: from_millis(from), until: from_millis(until) },
+                network_delay: 0,
                 now: from_millis(now),
             };
             assert_eq!(assess_fairness(&inputs), expected, "{what}");

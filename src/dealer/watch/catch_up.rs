@@ -79,7 +79,8 @@ impl Dealer {
         // `return` and `?` leave only this block. The match below handles its result.
         let publish_all = async {
             let mut sent_up_to = channel.cursor();
-            let current = self.state.snapshot(table).await?;
+            // Watchers show the hub's changes without a confirmation of their own. No change goes beyond this snapshot.
+            let current = self.run_confirmed(self.state.snapshot(table)).await?;
             while let Some(change) = read_next_change(&self.state, sent_up_to, &current).await? {
                 sent_up_to = change.to;
                 if !channel.send(change) {

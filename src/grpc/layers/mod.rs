@@ -1,8 +1,9 @@
-//! The middleware that runs before a call reaches its service: CORS, translation to gRPC, telemetry, and per-caller and
-//! per-connection limits.
+//! The middleware that runs before a call reaches its service: CORS, translation to gRPC, telemetry, per-caller and
+//! per-connection limits, and the confirmation of reads.
 
 pub(super) mod budget;
 pub(super) mod catch_panic;
+pub(super) mod confirm;
 pub(super) mod connect;
 pub(super) mod cors;
 mod deadline;

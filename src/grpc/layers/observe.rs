@@ -72,7 +72,7 @@ pub(super) fn record_rejection<B>(request: &Request<B>, error: impl FnOnce() -> 
 }
 
 /// Returns the gRPC status code in these headers or trailers, if any.
-fn grpc_status(headers: &HeaderMap) -> Option<Code> {
+pub(super) fn grpc_status(headers: &HeaderMap) -> Option<Code> {
     headers.get("grpc-status").map(|status| Code::from_bytes(status.as_bytes()))
 }
 

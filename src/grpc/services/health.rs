@@ -1,6 +1,6 @@
 //! Reports health through `grpc.health.v1`. A check with an empty service name tests liveness: if it fails, the process
 //! needs a restart. A check of a named service tests readiness, which requires the database to respond and accept
-//! writes.
+//! writes. With Postgres, the checks only look at the results of the heartbeat.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,7 +12,7 @@ use tonic_health::server::HealthReporter;
 use crate::dealer::Dealer;
 use crate::ledger::TableId;
 use crate::pb;
-use crate::store::{StoreError, Writable};
+use crate::store::{LinkFault, StoreError, Writable};
 use crate::telemetry::Gauges;
 
 /// The interval between database checks.
@@ -42,13 +42,25 @@ const REJECTS_WRITES: &str = "does not accept writes";
 
 /// Returns whether the dealer is ready when it starts to serve. Only the store's own timeouts apply, because a start
 /// can be slow.
-pub(in crate::grpc) async fn check_readiness_at_startup(writable: Option<&dyn Writable>) -> bool {
-    let Some(writable) = writable else { return true };
-    writable.check_writable().await.inspect_err(|error| log_not_ready(REJECTS_WRITES, &error.to_string())).is_ok()
+pub(in crate::grpc) async fn check_readiness_at_startup(dealer: &Dealer, writable: Option<&dyn Writable>) -> bool {
+    let health = match (dealer.store().parts().link(), writable) {
+        (Some(link), _) => link.health(),
+        (None, Some(store)) => store.check_writable().await.map_err(|why| LinkFault::RejectsWrites(why.to_string())),
+        (None, None) => Ok(()),
+    };
+    health.map_err(log_not_ready).is_ok()
 }
 
-fn log_not_ready(problem: &str, error: &str) {
-    tracing::warn!(error, "the database {problem}, so this dealer is not ready");
+const fn describe_problem(fault: &LinkFault) -> &'static str {
+    match fault {
+        LinkFault::NotResponding(_) => "is not responding",
+        LinkFault::RejectsWrites(_) => REJECTS_WRITES,
+    }
+}
+
+fn log_not_ready(fault: LinkFault) {
+    let problem = describe_problem(&fault);
+    tracing::warn!(error = fault.into_cause(), "the database {problem}, so this dealer is not ready");
 }
 
 /// Sets the status of every service. Call this before accepting connections, or the first probe may find no status.
@@ -91,7 +103,7 @@ async fn monitor_database(reporter: &HealthReporter, dealer: &Dealer, writable: 
 
     loop {
         sleep(INTERVAL).await;
-        let Err((problem, error)) = check_database(dealer, writable).await else {
+        let Err(fault) = check_database(dealer, writable).await else {
             if logged.take().is_some() {
                 tracing::info!("the database has recovered, and this dealer is ready");
                 set_readiness(reporter, ServingStatus::Serving).await;
@@ -101,22 +113,32 @@ async fn monitor_database(reporter: &HealthReporter, dealer: &Dealer, writable: 
         };
 
         failures = failures.saturating_add(1);
-        if failures >= FAILURE_THRESHOLD && logged.replace(problem) != Some(problem) {
+        if failures < FAILURE_THRESHOLD {
+            continue;
+        }
+
+        let problem = describe_problem(&fault);
+        if logged.replace(problem) != Some(problem) {
             set_readiness(reporter, ServingStatus::NotServing).await;
-            log_not_ready(problem, &error);
+            log_not_ready(fault);
+        }
+        // A dealer on a standby is never ready, but its streams work.
+        if let Some(link) = dealer.store().parts().link().filter(|link| link.has_seen_writable_server()) {
+            link.interrupt_streams();
         }
     }
 }
 
-/// Checks that the database responds and, if `writable` is set, that it accepts writes. On failure, returns a
-/// description of the problem and its cause.
-async fn check_database(dealer: &Dealer, writable: Option<&dyn Writable>) -> Result<(), (&'static str, String)> {
+/// Checks that the database responds and accepts writes. Without a heartbeat, the latter needs `writable`.
+async fn check_database(dealer: &Dealer, writable: Option<&dyn Writable>) -> Result<(), LinkFault> {
+    if let Some(link) = dealer.store().parts().link() {
+        return link.health();
+    }
+
     // No poker table has this ID. The lookup only serves to force a database query.
-    run_probe_with_timeout(dealer.store().position(TableId([0; 16]), None))
-        .await
-        .map_err(|error| ("is not responding", error))?;
+    run_probe_with_timeout(dealer.store().position(TableId([0; 16]), None)).await.map_err(LinkFault::NotResponding)?;
     let Some(writable) = writable else { return Ok(()) };
-    run_probe_with_timeout(writable.check_writable()).await.map_err(|error| (REJECTS_WRITES, error))
+    run_probe_with_timeout(writable.check_writable()).await.map_err(LinkFault::RejectsWrites)
 }
 
 async fn run_probe_with_timeout<T>(check: impl Future<Output = Result<T, StoreError>>) -> Result<(), String> {

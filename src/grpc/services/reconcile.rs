@@ -12,6 +12,7 @@ use crate::dealer::{Dealer, DealerError};
 use crate::grpc::convert::audit_coverage::AuditInputs;
 use crate::grpc::{convert, status};
 use crate::pb;
+use crate::store::CallReads;
 use crate::world::World;
 use crate::world::panics::catch_panics;
 
@@ -47,7 +48,7 @@ pub(in crate::grpc) fn start_reconciliation(
 
     let permit = dealer.begin_reconciliation()?;
     let (sender, receiver) = mpsc::channel(QUEUE_CAPACITY);
-    tokio::spawn(async move {
+    tokio::spawn(CallReads::current().track(async move {
         let _permit = permit;
         tokio::select! {
             result = catch_panics(Box::pin(stream_audit(&dealer, &scope, &sender))) => if result.is_none() {
@@ -55,7 +56,7 @@ pub(in crate::grpc) fn start_reconciliation(
             },
             () = sender.closed() => {}
         }
-    });
+    }));
     Ok(ReceiverStream::new(receiver))
 }
 

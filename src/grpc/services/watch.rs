@@ -23,6 +23,7 @@ use tonic_prost::ProstDecoder;
 use crate::dealer::{Dealer, HandUpdate, Presence, TableUpdate};
 use crate::engine::TableSettings;
 use crate::grpc::convert::{self, ValidateAll};
+use crate::grpc::layers::confirm::EndedByOutage;
 use crate::grpc::layers::connect::frame_header;
 use crate::grpc::net::BoxFuture;
 use crate::grpc::net::admission::CallKind;
@@ -113,6 +114,7 @@ async fn admit_if_seated(
 
 async fn watch_table(dealer: Arc<Dealer>, request: Request<pb::WatchTableRequest>) -> Result<Frames, Status> {
     let peer: Peer = request.extensions().get().cloned().unwrap_or_default();
+    let ended_by_outage: EndedByOutage = request.extensions().get().cloned().unwrap_or_default();
     let needs_seat = request.extensions().get::<NeedsSeat>().cloned();
     let (requester, request) = access::authorise(request)?;
     let (table, viewer) =
@@ -129,7 +131,7 @@ async fn watch_table(dealer: Arc<Dealer>, request: Request<pb::WatchTableRequest
     let watch = dealer.watch_table(table, &viewer, from).await?;
     let player = requester.caller.player.clone();
     let presence = player.map(|player| {
-        Presence::new(dealer, table, player, move || peer.is_closed_by_dealer())
+        Presence::new(dealer, table, player, move || peer.is_closed_by_dealer() || ended_by_outage.is_set())
             .with_token_expiry(requester.caller.expires)
     });
 

@@ -189,6 +189,13 @@ pub(super) fn stream_closed(evicted_for: Option<Limit>) -> Status {
     parts.retry_after(RETRY_DELAY).into_status(message)
 }
 
+/// Returns the final status of a watch stream that may be out of date.
+pub(super) fn link_interrupted() -> Status {
+    let message = "this dealer's database is unavailable, or has restarted or failed over: resume the stream, at \
+                   another dealer if possible";
+    StatusParts::new(Code::Unavailable, ErrorReason::StreamClosed).into_status(message.to_owned())
+}
+
 /// Returns the final status of a watch stream whose next message does not fit into its connection's memory budget.
 pub(super) fn no_room_for_message() -> Status {
     let message =

@@ -47,7 +47,6 @@ use clock::Clock;
 use error::Failure;
 use link::endpoint::Endpoint;
 use link::pool::{DecodeRow, Pool, TypedQuery};
-use link::servers::Servers;
 use link::shares::PoolShares;
 use notify::Notifier;
 use write::Writers;
@@ -93,8 +92,7 @@ impl PostgresStore {
     /// `NotMigrated` or `NewerFormat` if the schema version is incompatible. `Unreachable` or `Unusable` if the
     /// connection fails. `Unusable` if the schema predates 0.1.0.
     pub async fn open(settings: PostgresSettings) -> Result<PostgresStore, StoreError> {
-        let servers = Arc::new(Servers::new(settings)?);
-        servers.find_primary().await?;
+        let (servers, heartbeats) = link::heartbeat::find_server(settings).await?;
 
         let pool = Arc::new(Pool::new(Arc::clone(&servers)));
         let writers = Writers::start(&servers);
@@ -103,10 +101,8 @@ impl PostgresStore {
         let (shares, progress_queue) = (PoolShares::new(&pool), ProgressQueue::new());
         let mut store = PostgresStore { pool, shares, writers, progress_queue, clock, notifier, tasks: Vec::new() };
 
-        let monitored = if servers.settings.needs_primary { servers.settings.urls.len() } else { 1 };
-        for index in 0..monitored {
-            store.tasks.push(tokio::spawn(Arc::clone(&servers).monitor_server(index)).abort_handle());
-        }
+        store.tasks.extend(heartbeats.into_iter().map(|heartbeat| tokio::spawn(heartbeat.run()).abort_handle()));
+        store.tasks.push(tokio::spawn(Arc::clone(&store.pool).watch_address()).abort_handle());
 
         store.pool.open_first_connection().await.map_err(Failure::into_read_error)?;
         migrate::check_database_at_startup(&store.pool).await?;

@@ -151,6 +151,9 @@ impl Notifier {
         loop {
             let server = servers.wait_for_primary().await;
             tokio::select! {
+                biased;
+                // Nothing changes during a stall. Free this session, because the heartbeat may leave one waiting.
+                () = servers.wait_for_stall() => {}
                 Err(error) = self.run_listener_session(&servers, server) => {
                     tracing::debug!(%error, "notification listener failed");
                 }
@@ -165,7 +168,7 @@ impl Notifier {
         let time_limit = servers.settings.statement_timeout;
         let opened_in_time = tokio::time::timeout(
             time_limit,
-            servers.endpoint(server).open_connection(Workload::Reads, connect_listener),
+            servers.endpoint(server.index).open_connection(Workload::Reads, connect_listener),
         )
         .await;
         let opened =

@@ -7,8 +7,6 @@ use sqlx::types::Uuid;
 use tokio::task::AbortHandle;
 
 use super::PostgresStore;
-use super::error::Failure;
-use super::link::servers::confirm_commits;
 use super::migrate::{check_schema_version, oldest_dealer_query};
 use super::read::scope::HandScope;
 use super::read::{audit, hand_lists, lists, state};
@@ -21,10 +19,10 @@ use crate::store::hand_lists::group_by_hand;
 use crate::store::hand_search;
 use crate::store::months::MonthlyPartitions;
 use crate::store::{
-    AuditReads, AuditedHand, Commit, CommitProbe, Epoch, HandEnd, HandLists, HandQuery, HandWithRecords, ListedTable,
-    LobbyFilter, LogStore, OpenHand, OpenHandTotals, Orphan, Parts, Position, RequestKey, Row, SealedDeck, SeenTable,
-    Store, StoreError, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet, Total, TransferQuery,
-    WalletLists, Writable,
+    AuditReads, AuditedHand, Commit, Epoch, HandEnd, HandLists, HandQuery, HandWithRecords, Heartbeat, Link,
+    ListedTable, LobbyFilter, LogStore, OpenHand, OpenHandTotals, Orphan, Parts, Position, RequestKey, Row, SealedDeck,
+    SeenTable, Store, StoreError, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet, Total,
+    TransferQuery, WalletLists,
 };
 
 /// How many months ahead partitions are created.
@@ -161,22 +159,11 @@ impl Store for PostgresStore {
 
     async fn commit(&self, epoch: Epoch, commit: Commit) -> Result<(), StoreError> {
         validate_commit(&commit)?;
-        self.writers.commit(&self.pool, epoch, commit).await
+        self.link().confirmations.confirm_by(epoch, self.writers.commit(&self.pool, epoch, commit)).await
     }
 
     async fn confirm(&self, epoch: Epoch) -> Result<(), StoreError> {
-        let mut borrowed = self.pool.borrow_pinged_connection().await.map_err(Failure::into_read_error)?;
-        let session = &mut borrowed.session;
-        let limit = self.pool.servers.settings.statement_timeout;
-        let confirmed = self.pool.servers.with_timeout(session.server, limit, confirm_commits(&mut session.conn)).await;
-        self.pool.return_connection(borrowed, &confirmed);
-        match confirmed {
-            Ok(start) if Epoch(start) == epoch => Ok(()),
-            Ok(_) => Err(StoreError::Conflict),
-            // The server rejected the commit, for example because its disk is full or it is read-only.
-            Err(Failure::NotExecuted(error) | Failure::Rejected(error)) => Err(error),
-            Err(failure) => Err(Failure::Lost(failure.to_string()).into_commit_error()),
-        }
+        self.link().confirmations.confirm_by(epoch, self.pool.servers.confirm(epoch)).await
     }
 
     fn announce(&self, table: TableId) {
@@ -205,7 +192,7 @@ impl Store for PostgresStore {
     }
 
     fn parts(&self) -> Parts<'_> {
-        Parts { catch_up: Some(self), commit_probe: Some(self), months: Some(self), ..Parts::for_sql_store(self) }
+        Parts { catch_up: Some(self), heartbeat: Some(self), months: Some(self), ..Parts::for_sql_store(self) }
     }
 
     fn wallet_lists(&self) -> Option<&dyn WalletLists> {
@@ -225,23 +212,21 @@ impl Store for PostgresStore {
     }
 
     async fn close(&self) {
-        self.tasks.iter().for_each(AbortHandle::abort);
+        // The last commits may need the heartbeat.
         self.writers.close().await;
+        self.tasks.iter().for_each(AbortHandle::abort);
         self.pool.close().await;
     }
 }
 
 #[async_trait]
-impl Writable for PostgresStore {
-    async fn check_writable(&self) -> Result<(), StoreError> {
-        self.writers.check_writable(&self.pool).await
+impl Heartbeat for PostgresStore {
+    fn link(&self) -> &Link {
+        &self.pool.servers.link
     }
-}
 
-#[async_trait]
-impl CommitProbe for PostgresStore {
-    async fn probe_commit(&self) -> Result<(), StoreError> {
-        super::write::trial::probe_commit(&self.pool).await
+    async fn wait_for_beat(&self) -> Result<(), StoreError> {
+        self.pool.servers.check_play().await
     }
 }
 

@@ -1,14 +1,17 @@
 //! Tests that a player counts as connected while their own stream is open. A disconnected player gets `reconnect_time`
 //! (R38).
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use razz_dealer::client::Client;
+use razz_dealer::client::{Client, reason};
 use razz_dealer::dealer::RequestContext;
 use razz_dealer::engine::{TableCommand, Viewer};
 use razz_dealer::identity::Role;
 use razz_dealer::pb;
-use support::relay::Relay;
+use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
+use support::database::Database;
+use support::relay::{Relay, host_and_port};
 use support::six_max::{duration_ms, player_id, table_id};
 use support::test_dealer::{HOUR_MS, context, seat};
 use support::wait::{WithTimeout, eventually};
@@ -134,4 +137,26 @@ async fn r38_player_has_time_to_renew_an_expired_token() {
 
     expect_events(&mut table, &["Seat 2 has disconnected"]).await;
     assert!(timeout(Duration::from_secs(1), table.message()).await.is_err(), "Ann has stayed connected");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and spare CPU time: tests/run"]
+async fn r38_stream_that_an_outage_ended_is_no_disconnect() {
+    let database = Database::create().await;
+    let relay = Relay::start(host_and_port(&database.dealer_url())).await;
+    let settings = PostgresSettings { urls: vec![relay.proxied_url(&database.dealer_url())], ..database.settings() };
+    let server = AuthServer::with_store(Arc::new(PostgresStore::open(settings).await.expect("a store"))).await;
+    deal_with_reconnect_time(&server).await;
+    let mut stream = open_stream(&mut server.client(&[Role::Player], "ann").await, "").await;
+
+    relay.stall();
+    let end = eventually("the end of the stream", async || stream.message().await.err()).await;
+    relay.restore();
+    // A disconnect would be recorded after one second.
+    tokio::time::sleep(Duration::from_secs(3)).await;
+
+    let seats = server.dealer.table(table_id(TABLE), &Viewer::Public).await.expect("the table").state.seats;
+    assert_eq!(reason(&end), "STREAM_CLOSED");
+    assert!(!seats[seat(1)].as_ref().expect("ann").disconnected);
+    server.close().await;
 }

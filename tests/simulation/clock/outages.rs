@@ -1,6 +1,9 @@
 //! Tests of outages in which the player calls another dealer than the one with the turn's timer (R40).
 
+use std::time::Duration;
+
 use razz_dealer::engine::{Action, TableCommand};
+use razz_dealer::store::Heartbeat;
 
 use super::room::{ONE_DEALER, Room, TABLE, THREE_DEALERS, THREE_PLAYERS, TURN_MS, TWO_DEALERS, player, settings};
 use super::turn_order;
@@ -43,6 +46,24 @@ async fn r40_only_a_commit_of_over_a_second_counts_as_an_outage() {
         room.wait(TURN_MS - commit_ms).await;
 
         assert_eq!(room.hand_events(1)[0], format!("{first} {event}"));
+    }
+}
+
+#[tokio::test]
+async fn r40_distance_to_the_database_is_no_stall() {
+    // Each case has the round trip, the time that the read of the table takes at the deadline, and the result.
+    let cases = [(0, 600, "restarted"), (300, 600, "timed out"), (300, 5_000, "restarted")];
+
+    for (round_trip_ms, read_ms, event) in cases {
+        let mut room = Room::new(settings(), ONE_DEALER, THREE_PLAYERS).await;
+        room.deal().await;
+        let [first, ..] = turn_order(&room).await;
+
+        room.store.link().record_round_trip(Duration::from_millis(round_trip_ms));
+        room.store.data().position_millis.insert(TABLE, read_ms);
+        room.wait(TURN_MS).await;
+
+        assert_eq!(room.hand_events(1)[0], format!("{first} {event}"), "{round_trip_ms} ms away, read in {read_ms} ms");
     }
 }
 

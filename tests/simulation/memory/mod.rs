@@ -16,9 +16,9 @@ use razz_dealer::engine::PlayerId;
 use razz_dealer::ledger::{HandId, TableId};
 use razz_dealer::record::{ChainedRecord, Micros, Seq, Tip};
 use razz_dealer::store::{
-    CatchUp, Commit, CommitProbe, Epoch, ListedTable, LobbyFilter, LogStore, OpenHand, OpenHandTotals, Parts, Position,
-    Progress, RequestKey, Row, SealedDeck, Store, StoreError, StoredHand, StoredTable, StoredTransfer, StoredWallet,
-    TransferQuery,
+    CatchUp, Commit, Epoch, Heartbeat, Link, ListedTable, LobbyFilter, LogStore, OpenHand, OpenHandTotals, Parts,
+    Position, Progress, RequestKey, Row, SealedDeck, Store, StoreError, StoredHand, StoredTable, StoredTransfer,
+    StoredWallet, TransferQuery,
 };
 
 pub use audited_log::AuditedLog;
@@ -27,18 +27,25 @@ use data::{HandRow, TableRow};
 
 /// An in-memory implementation of `Store`.
 #[derive(Default)]
-pub struct MemoryStore(Mutex<Data>);
+pub struct MemoryStore {
+    data: Mutex<Data>,
+    link: Link,
+}
 
 impl MemoryStore {
     /// Locks and returns the stored data.
     pub fn data(&self) -> MutexGuard<'_, Data> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.data.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 #[async_trait]
-impl CommitProbe for MemoryStore {
-    async fn probe_commit(&self) -> Result<(), StoreError> {
+impl Heartbeat for MemoryStore {
+    fn link(&self) -> &Link {
+        &self.link
+    }
+
+    async fn wait_for_beat(&self) -> Result<(), StoreError> {
         let mut data = self.data();
         data.clock += std::mem::take(&mut data.next_probe_ms) * 1_000;
         data.check_writable()
@@ -107,7 +114,7 @@ impl Store for MemoryStore {
         let mut parts = Parts::default();
         parts.log_audit = self.log().and_then(LogStore::as_log_audit);
         parts.catch_up = Some(self);
-        parts.commit_probe = Some(self);
+        parts.heartbeat = Some(self);
         parts.staff = Some(self);
         parts
     }

@@ -15,6 +15,7 @@ use crate::grpc::convert::{self, SkippedHands, ValidateAll};
 use crate::grpc::status::{DOMAIN, internal_error, invalid_export_token};
 use crate::ledger::HandId;
 use crate::pb::{self, ExportFormat};
+use crate::store::CallReads;
 use crate::world::panics::catch_panics;
 
 type ExportItem = Result<pb::ExportHandsResponse, Status>;
@@ -58,7 +59,7 @@ pub(in crate::grpc) fn start_export(
     let output = PartSender { filter, sender };
     let splitter = PartSplitter::new(&head, cursor);
 
-    tokio::spawn(async move {
+    tokio::spawn(CallReads::current().track(async move {
         let result = tokio::select! {
             result = catch_panics(stream_exported_hands(&dealer, export, format, splitter, &output)) => result,
             () = output.sender.closed() => return,
@@ -68,7 +69,7 @@ pub(in crate::grpc) fn start_export(
             // Sending fails only if the caller has disconnected.
             let _ = output.sender.send(Err(status)).await;
         }
-    });
+    }));
     Ok(ReceiverStream::new(receiver))
 }
 

@@ -15,7 +15,7 @@ use crate::world::Stopwatch;
 
 /// A snapshot of the writes that all dealers have in progress on a server.
 #[derive(Clone, Copy)]
-pub(super) struct WriteActivity {
+pub(crate) struct WriteActivity {
     /// Measures the time since the activity query was sent.
     pub since_query: Stopwatch,
     /// The age of the oldest write, or zero if there is none.
@@ -27,7 +27,7 @@ pub(super) struct WriteActivity {
 impl WriteActivity {
     /// Returns whether this snapshot may include an abandoned write. `abandoned` measures the time since that write's
     /// connection was dropped.
-    pub fn may_include_abandoned_write(&self, abandoned: Stopwatch) -> bool {
+    fn may_include_abandoned_write(&self, abandoned: Stopwatch) -> bool {
         abandoned.elapsed() <= self.since_query.elapsed() + self.oldest_write
     }
 }
@@ -38,7 +38,7 @@ pub(super) struct SessionBudget {
     abandoned: Mutex<Vec<(Stopwatch, OwnedSemaphorePermit)>>,
     /// Whether commits have been waiting for a standby for longer than the statement timeout.
     stalled: watch::Sender<bool>,
-    check_needed: Notify,
+    on_abandoned: Notify,
 }
 
 /// A permit to keep one session open.
@@ -55,7 +55,7 @@ impl Drop for SessionPermit {
             && self.is_committing
         {
             self.budget.abandoned.lock().push((Stopwatch::start(), held));
-            self.budget.check_needed.notify_one();
+            self.budget.on_abandoned.notify_one();
         }
     }
 }
@@ -66,7 +66,7 @@ impl SessionBudget {
             permits: Arc::new(Semaphore::new(sessions)),
             abandoned: Mutex::default(),
             stalled: watch::Sender::new(false),
-            check_needed: Notify::new(),
+            on_abandoned: Notify::new(),
         })
     }
 
@@ -75,6 +75,10 @@ impl SessionBudget {
         // This cannot fail: the semaphore is never closed.
         let held = Arc::clone(&self.permits).acquire_owned().await.ok();
         SessionPermit { budget: Arc::clone(self), held, is_committing: false }
+    }
+
+    pub fn free_permits(&self) -> usize {
+        self.permits.available_permits()
     }
 
     /// Releases the permits of abandoned sessions that have ended.
@@ -92,22 +96,15 @@ impl SessionBudget {
 
     /// Records whether the server is stalled, and returns whether that state changed.
     pub fn set_stalled(&self, is_stalled: bool) -> bool {
-        if is_stalled {
-            self.check_needed.notify_one();
-        }
         self.stalled.send_if_modified(|stalled| std::mem::replace(stalled, is_stalled) != is_stalled)
     }
 
-    pub async fn wait_while_stalled(&self) {
+    pub async fn wait_until_stalled_is(&self, wanted: bool) {
         // This cannot fail: `self` holds the sender.
-        let _ = self.stalled.subscribe().wait_for(|stalled| !stalled).await;
+        let _ = self.stalled.subscribe().wait_for(|stalled| *stalled == wanted).await;
     }
 
-    /// Waits until a session is abandoned or the server is stalled. In both cases, the caller must poll the server's
-    /// [`WriteActivity`].
-    pub async fn wait_until_polling_is_needed(&self) {
-        while !self.has_abandoned_sessions() && !self.is_stalled() {
-            self.check_needed.notified().await;
-        }
+    pub async fn wait_for_abandoned_session(&self) {
+        self.on_abandoned.notified().await;
     }
 }

@@ -27,7 +27,7 @@ impl WriterConnection {
     /// Returns the open session, connecting first if necessary.
     pub async fn session(&mut self) -> Result<&mut Session, Failure> {
         self.servers.wait_until_ready_to_commit().await?;
-        let limit = self.servers.settings.acquire_timeout;
+        let limit = self.servers.acquire_timeout();
         let Ok(found) = tokio::time::timeout(limit, self.take_or_connect()).await else {
             return Err(self.servers.connect_timeout_error("the database does not accept connections"));
         };

@@ -21,6 +21,15 @@ const SESSION_SETTINGS: [(&str, &str); 8] = [
     ("jit", "off"),
 ];
 
+/// Makes the server end a session 45 seconds after its packets begin to get lost. By default that takes two hours, in
+/// which a dealer's dead sessions can use up the connections that it needs. A pooler has its own settings for this.
+const KEEPALIVE_SETTINGS: [(&str, &str); 4] = [
+    ("tcp_keepalives_idle", "30"),
+    ("tcp_keepalives_interval", "5"),
+    ("tcp_keepalives_count", "3"),
+    ("tcp_user_timeout", "45000"),
+];
+
 /// How many milliseconds a session may be idle in a transaction before the server ends it. This keeps a frozen dealer
 /// from holding its locks for long.
 const IDLE_TRANSACTION_MS: u16 = 1_000;
@@ -60,7 +69,7 @@ pub(super) fn with_session_settings(
         ("idle_in_transaction_session_timeout", IDLE_TRANSACTION_MS.to_string()),
     ];
     let plans = [("plan_cache_mode", workload.plan_cache_mode())];
-    options.options(SESSION_SETTINGS).options(timeouts).options(plans)
+    options.options(SESSION_SETTINGS).options(KEEPALIVE_SETTINGS).options(timeouts).options(plans)
 }
 
 /// Returns the SQL that begins a transaction. Behind a pooler, it also applies the session settings.

@@ -1,7 +1,6 @@
 //! The connection pool for reads, and for the few commands that need their own transaction.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -13,6 +12,7 @@ use tokio::time::{sleep, timeout};
 
 use super::options::{CLIENT_CHECK_INTERVAL, ReadMode, Workload, begin_sql, disconnect_check_sql};
 use super::servers::{Servers, Session};
+use super::status_queries::identity_check_sql;
 use crate::store::StoreError;
 use crate::store::postgres::error::Failure;
 use crate::store::postgres::warnings::capture_warning;
@@ -29,6 +29,10 @@ const SHARE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a read that is limited by `PoolShares` keeps running after its caller stops waiting. Most reads finish in
 /// this time, so their connections can be reused.
 const ABANDONED_READ_GRACE: Duration = Duration::from_millis(250);
+
+/// The times between two checks of where the address leads. See [`Pool::watch_address`].
+const FAST_ADDRESS_CHECK: Duration = Duration::from_secs(5);
+const SLOW_ADDRESS_CHECK: Duration = Duration::from_secs(30);
 
 /// A query with bound parameters, whose rows are decoded as `T`.
 pub(crate) type TypedQuery<T> = QueryAs<'static, Postgres, T, PgArguments>;
@@ -64,8 +68,6 @@ pub(crate) struct Pool {
     pub servers: Arc<Servers>,
     /// The idle sessions, each with the time since its last use.
     idle: Arc<Mutex<Vec<(Session, Stopwatch)>>>,
-    /// Counts the calls of `retire_connections`.
-    generation: Arc<AtomicU64>,
     permits: Arc<Semaphore>,
     /// The extra concurrency limits set by `Pool::new_limited_handle`. Empty for the main pool.
     limits: Vec<Arc<Semaphore>>,
@@ -75,15 +77,13 @@ pub(crate) struct Pool {
 /// `return_connection`.
 pub(crate) struct PooledConnection {
     pub session: Session,
-    /// The pool's generation when the connection was borrowed.
-    generation: u64,
     _permit: OwnedSemaphorePermit,
 }
 
 impl Pool {
     pub fn new(servers: Arc<Servers>) -> Pool {
         let permits = Arc::new(Semaphore::new(servers.settings.connections.max(1) as usize));
-        Pool { servers, idle: Arc::default(), generation: Arc::default(), permits, limits: Vec::new() }
+        Pool { servers, idle: Arc::default(), permits, limits: Vec::new() }
     }
 
     /// Creates a share of this pool, which is a handle to the same connections with extra concurrency limits. Each
@@ -106,8 +106,7 @@ impl Pool {
     /// Opens the first connection.
     pub async fn open_first_connection(&self) -> Result<(), Failure> {
         let opened = timeout(self.servers.startup_timeout(), self.servers.connect(Workload::Reads)).await;
-        let mut session = opened.map_err(|_| self.servers.connect_timeout_error("the server does not respond"))??;
-        self.servers.detect_stall_at_startup(&mut session).await?;
+        let session = opened.map_err(|_| self.servers.connect_timeout_error("the server does not respond"))??;
         self.idle.lock().push((session, Stopwatch::start()));
         Ok(())
     }
@@ -165,6 +164,7 @@ impl Pool {
         let share = self.acquire_share_permits().await?;
         let pool = Arc::clone(self);
         let borrowed = self.borrow_connection(false).await?;
+        let epoch = borrowed.session.server.identity.start;
 
         let (_caller, caller_gone) = oneshot::channel::<()>();
         let read = async move {
@@ -184,7 +184,10 @@ impl Pool {
             Err(unreachable_failure("the caller cancelled the read"))
         };
 
-        tokio::spawn(in_current_call(read)).await.unwrap_or_else(|error| Err(Failure::Lost(error.to_string())))
+        let rows = tokio::spawn(in_current_call(read)).await.map_err(|error| Failure::Lost(error.to_string()))??;
+        // Every read passes here, so no call can show one without a confirmation.
+        self.servers.link.confirmations.record_read(epoch);
+        Ok(rows)
     }
 
     /// Runs a write that adds no record to the event log, in its own transaction.
@@ -219,7 +222,9 @@ impl Pool {
         });
 
         let result = self.servers.with_timeout(session.server, settings.statement_timeout, write).await;
-        let result = self.servers.confirm_commit_after_warning(session, result).await;
+        let result = self.servers.confirm_commit_after_warning(session.server, result).await;
+        // A write that is rejected or changes no row does not wait for the standby, so it counts as a read.
+        self.servers.link.confirmations.record_read(session.server.identity.start);
         self.return_connection(borrowed, &result);
         result.map_err(Failure::into_commit_error)
     }
@@ -242,9 +247,13 @@ impl Pool {
                 session.checks_client = true;
                 sqlx::raw_sql(AssertSqlSafe(disconnect_check_sql(settings))).execute(&mut session.conn).await?;
             }
-            let Some(begin) = mode.begin_sql(settings, aborts_on_disconnect) else {
+            let Some(mut begin) = mode.begin_sql(settings, aborts_on_disconnect) else {
                 return query.fetch_all(&mut session.conn).await;
             };
+            // A pooler can send each transaction to another server.
+            if settings.pooler {
+                begin = format!("{begin}; {}", identity_check_sql(session.server.identity));
+            }
 
             let mut transaction = session.conn.begin_with(AssertSqlSafe(begin)).await?;
             let rows = query.persistent(!settings.pooler).fetch_all(&mut *transaction).await?;
@@ -268,7 +277,7 @@ impl Pool {
 
     /// Borrows a connection. Unless `checked` is set, the connection may have broken while it was idle.
     async fn borrow_connection(&self, checked: bool) -> Result<PooledConnection, Failure> {
-        let limit = self.servers.settings.acquire_timeout;
+        let limit = self.servers.acquire_timeout();
         if let Ok(found) = timeout(limit, self.take_or_connect(checked)).await {
             return found;
         }
@@ -279,15 +288,14 @@ impl Pool {
     async fn take_or_connect(&self, checked: bool) -> Result<PooledConnection, Failure> {
         let permit =
             Arc::clone(&self.permits).acquire_owned().await.map_err(|_| unreachable_failure("the store is closed"))?;
-        let generation = self.generation.load(Ordering::Acquire);
         while let Some((mut session, idle)) = self.pop_idle() {
             let is_trusted = !checked && idle.elapsed() < PING_AFTER_IDLE;
-            if self.servers.is_in_use(session.server) && (is_trusted || self.responds_to_ping(&mut session).await) {
-                return Ok(PooledConnection { session, generation, _permit: permit });
+            if self.servers.is_current(&session) && (is_trusted || self.responds_to_ping(&mut session).await) {
+                return Ok(PooledConnection { session, _permit: permit });
             }
             self.drop_idle_connections();
         }
-        Ok(PooledConnection { session: self.servers.connect(Workload::Reads).await?, generation, _permit: permit })
+        Ok(PooledConnection { session: self.servers.connect(Workload::Reads).await?, _permit: permit })
     }
 
     /// Returns whether the session responds to a ping soon enough to leave time for opening another connection.
@@ -307,7 +315,7 @@ impl Pool {
         borrowed.session.permit.is_committing &= matches!(outcome, Err(Failure::Lost(_)));
 
         let mut idle = self.idle.lock();
-        let is_retired = self.permits.is_closed() || borrowed.generation != self.generation.load(Ordering::Acquire);
+        let is_retired = self.permits.is_closed() || !self.servers.is_current(&borrowed.session);
         match outcome {
             Ok(_) if !is_retired => idle.push((borrowed.session, Stopwatch::start())),
             // Whatever broke this connection has probably broken the idle ones too.
@@ -317,11 +325,22 @@ impl Pool {
         }
     }
 
-    /// Drops the idle connections now, and the borrowed ones when they are returned.
-    pub fn retire_connections(&self) {
-        let mut idle = self.idle.lock();
-        idle.clear();
-        self.generation.fetch_add(1, Ordering::Release);
+    /// Regularly opens a new connection, for as long as the store is open. An address can move while its old server
+    /// keeps responding on the open connections.
+    pub async fn watch_address(self: Arc<Pool>) {
+        let servers = &self.servers;
+        loop {
+            let server = servers.wait_for_primary().await;
+            // If a primary is required, each beat commits, which a synchronous server cannot do after a failover.
+            let can_miss_failover =
+                !servers.settings.needs_primary && servers.link.confirmations.is_synchronous(server.identity.start);
+            sleep(if can_miss_failover { FAST_ADDRESS_CHECK } else { SLOW_ADDRESS_CHECK }).await;
+
+            let has_room = servers.budget(server.index).free_permits() > 0 || self.pop_idle().is_some();
+            if has_room && let Err(error) = servers.test_new_connection().await {
+                tracing::debug!(%error, "cannot check where the database's address leads");
+            }
+        }
     }
 
     fn drop_idle_connections(&self) {

@@ -12,9 +12,9 @@ use sqlx::migrate::{MigrateError, Migrator};
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 
 use super::error::Failure;
-use super::link::options::Workload;
+use super::link::heartbeat::connect_to_primary;
 use super::link::pool::{Pool, TypedQuery};
-use super::link::servers::Servers;
+use super::link::status_queries::{RIGHTS, Rights};
 use super::link::waits::warn_if_slow;
 use super::settings::PostgresSettings;
 use crate::store::{StoreError, migrations};
@@ -72,7 +72,7 @@ pub(crate) async fn upgrade_database_schema(
     settings: &PostgresSettings,
     finish: bool,
 ) -> Result<UpgradeOutcome, StoreError> {
-    let mut conn = connect(settings).await?;
+    let mut conn = connect_to_primary(settings).await?;
     let mut upgraded = run_migration_with_retry(&mut conn, finish).await?;
     let from = upgraded.schema.from;
     while upgraded.schema.to < migrations::newest_version(&MIGRATIONS) {
@@ -88,7 +88,7 @@ pub(crate) async fn upgrade_database_schema(
 
 /// Rejects a database in which a new installation cannot work. This changes nothing, and needs no privileges.
 pub(crate) async fn check_database_is_suitable(settings: &PostgresSettings) -> Result<(), StoreError> {
-    let mut conn = connect(settings).await?;
+    let mut conn = connect_to_primary(settings).await?;
     let mut transaction = conn.begin().await.map_err(migration_error)?;
     let facts = DatabaseFacts::read(&mut transaction).await?;
     // A schema from before 0.1.0 would be mistaken for another application's. Without that table, or the right to read
@@ -98,13 +98,6 @@ pub(crate) async fn check_database_is_suitable(settings: &PostgresSettings) -> R
     conn.close().await.map_err(migration_error)?;
     migrations::reject_pre_release_schema(&checksums)?;
     facts.check().map(drop)
-}
-
-async fn connect(settings: &PostgresSettings) -> Result<PgConnection, StoreError> {
-    // Pooler mode sets no session timeouts, which suits a migration that may take a long time.
-    let servers = Servers::new(PostgresSettings { pooler: true, ..settings.clone() })?;
-    servers.find_primary().await?;
-    Ok(servers.connect(Workload::Writes).await.map_err(Failure::into_read_error)?.conn)
 }
 
 /// Runs a migration step, and retries while a table is locked. Each attempt waits only briefly for a lock, because the
@@ -279,6 +272,7 @@ pub(super) async fn check_database_at_startup(pool: &Arc<Pool>) -> Result<(), St
     }
 
     warn_of_unfinished_migration(pool).await?;
+    pool.read(|| sqlx::query_as(RIGHTS)).await?.into_iter().for_each(Rights::warn_if_missing);
     if pool.servers.settings.connections < 4 {
         tracing::warn!("--database-connections is below 4, so a slow report can delay other calls");
     }

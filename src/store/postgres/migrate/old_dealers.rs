@@ -8,17 +8,14 @@ use sqlx::{Connection as _, Row as _};
 
 use crate::store::StoreError;
 use crate::store::postgres::error::Failure;
-use crate::store::postgres::link::options::Workload;
-use crate::store::postgres::link::servers::Servers;
+use crate::store::postgres::link::heartbeat::connect_to_primary;
 use crate::store::postgres::settings::PostgresSettings;
 
 /// Waits until `seconds` have passed without any old dealer being connected. A single check could miss a dealer that is
 /// reconnecting, or one that is behind a pooler.
 pub(crate) async fn wait_for_old_dealers(settings: &PostgresSettings, seconds: u32) -> Result<(), StoreError> {
     let store_error = |error: sqlx::Error| Failure::from(error).into_read_error();
-    let servers = Servers::new(PostgresSettings { pooler: true, ..settings.clone() })?;
-    servers.find_primary().await?;
-    let mut conn = servers.connect(Workload::Writes).await.map_err(Failure::into_read_error)?.conn;
+    let mut conn = connect_to_primary(settings).await?;
 
     let mut remaining = seconds;
     let mut reported = Vec::new();

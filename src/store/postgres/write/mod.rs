@@ -4,11 +4,9 @@
 mod statements;
 pub(super) mod suspension;
 pub(super) mod transaction;
-pub(super) mod trial;
 mod writer;
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::RwLock;
 use tokio::sync::{Mutex, mpsc};
@@ -32,8 +30,6 @@ pub(super) struct Writers {
     /// The writers' queues, or `None` once the store is closed. The writers stop after draining their queues.
     queues: RwLock<Option<Queues>>,
     tasks: Mutex<Vec<JoinHandle<()>>>,
-    /// Whether a commit has failed because of an outage, and no trial write has succeeded since.
-    has_failed: AtomicBool,
 }
 
 impl Writers {
@@ -51,7 +47,7 @@ impl Writers {
         };
         let acts = start(WriterKind::Acts, servers.settings.writers);
         let queues = Queues { acts, deals: start(WriterKind::Deals, 1), ends: start(WriterKind::Ends, 1) };
-        Writers { queues: RwLock::new(Some(queues)), tasks: Mutex::new(tasks), has_failed: AtomicBool::default() }
+        Writers { queues: RwLock::new(Some(queues)), tasks: Mutex::new(tasks) }
     }
 
     /// Commits a command, either in a batch or in its own transaction on a pooled connection.
@@ -61,20 +57,14 @@ impl Writers {
             // Box this large future, so that it does not increase the size of every action's future.
             None => Box::pin(transaction::commit_in_transaction(pool, epoch, &commit)).await,
         };
-        if outcome.as_ref().is_err_and(StoreError::is_outage) {
-            self.has_failed.store(true, Ordering::Relaxed);
+
+        match &outcome {
+            Err(error) if error.is_outage() => pool.servers.request_trial(),
+            // These rejections reveal stored data. After the others, the dealer reads again.
+            Err(StoreError::Suspended | StoreError::ChipLimit) => pool.servers.link.confirmations.record_read(epoch),
+            _ => {}
         }
         outcome
-    }
-
-    /// Checks that the database accepts writes. See [`crate::store::Writable`].
-    pub async fn check_writable(&self, pool: &Arc<Pool>) -> Result<(), StoreError> {
-        if !self.has_failed.load(Ordering::Relaxed) {
-            return trial::check_server_accepts_writes(pool).await;
-        }
-        trial::run_trial_write(pool).await?;
-        self.has_failed.store(false, Ordering::Relaxed);
-        Ok(())
     }
 
     /// Returns the queue for a command, or `None` if the command cannot be batched.

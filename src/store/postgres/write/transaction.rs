@@ -74,7 +74,7 @@ async fn try_commit(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<Commit
     });
 
     let result = servers.with_timeout(session.server, settings.statement_timeout, write).await;
-    let result = servers.confirm_commit_after_warning(session, result).await;
+    let result = servers.confirm_commit_after_warning(session.server, result).await;
     pool.return_connection(borrowed, &result);
     result
 }

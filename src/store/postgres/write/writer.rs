@@ -150,7 +150,7 @@ async fn try_write_commits(
         Ok(written)
     }));
     let write_result = servers.with_timeout(server, settings.statement_timeout, write).await;
-    let written = servers.confirm_commit_after_warning(session, write_result).await?;
+    let written = servers.confirm_commit_after_warning(server, write_result).await?;
 
     let skipped: Vec<(Epoch, &Commit)> =
         commits.iter().filter(|(_, commit)| !commit.is_among(&written)).copied().collect();

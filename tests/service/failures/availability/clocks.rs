@@ -1,12 +1,16 @@
-//! Tests that an outage which only another dealer saw times nobody out (R40).
+//! Tests that an outage which only another dealer saw times nobody out, and that a healthy database lets clocks
+//! expire (R40).
+
+use std::time::Duration;
 
 use razz_dealer::client::Client;
 use razz_dealer::engine::{Action, Event};
 use razz_dealer::pb;
 use razz_dealer::record::HandRecord;
-use sqlx::{Connection, PgConnection};
+use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use support::database::{Database, run, url};
 use support::fleet::Fleet;
+use support::relay::{Relay, host_and_port};
 use support::requests::deposit;
 use support::six_max::{Request, SixMaxTable, duration_ms, send_ok};
 use support::test_dealer::HOUR_MS;
@@ -61,17 +65,17 @@ async fn r40_lost_standby_restarts_the_clock_that_an_idle_dealer_holds() {
     assert!(matches!(events[..], [Event::ClockRestarted { .. }]), "{events:?}");
 }
 
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Postgres and spare CPU time: tests/run"]
-async fn r40_locked_partition_restarts_the_clock_that_an_idle_dealer_holds() {
+/// Holds the locks of `command` while a player acts. `%s` in the command is the current partition of the hand records.
+async fn check_lock_restarts_the_clock(command: &str) {
     let fleet = Fleet::create().await;
     let mut owner = PgConnection::connect(&fleet.database.owner_url()).await.expect("the server");
     let [idle, called] = [fleet.serve(), fleet.serve()];
     let bring_in = deal_with_clock(&mut idle.client().await, 10_000).await;
 
-    let lock = "BEGIN; DO $$ BEGIN \
-                EXECUTE format('LOCK %s IN SHARE MODE', (SELECT tableoid::regclass FROM hand_records)); END $$";
-    sqlx::raw_sql(lock).execute(&mut owner).await.expect("locked");
+    let lock = format!(
+        "BEGIN; DO $$ BEGIN EXECUTE format('{command}', (SELECT tableoid::regclass FROM hand_records)); END $$"
+    );
+    sqlx::raw_sql(AssertSqlSafe(lock)).execute(&mut owner).await.expect("locked");
     let failed = bring_in.send(&mut called.client().await).await.expect_err("no record can be added");
     called.kill();
     sqlx::raw_sql("ROLLBACK").execute(&mut owner).await.expect("unlocked");
@@ -82,12 +86,45 @@ async fn r40_locked_partition_restarts_the_clock_that_an_idle_dealer_holds() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and spare CPU time: tests/run"]
+async fn r40_locked_partition_restarts_the_clock_that_an_idle_dealer_holds() {
+    check_lock_restarts_the_clock("LOCK %s IN SHARE MODE").await;
+}
+
+/// The called dealer must load the hand first, and it is that read which waits.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and spare CPU time: tests/run"]
+async fn r40_reindex_restarts_the_clock_that_an_idle_dealer_holds() {
+    check_lock_restarts_the_clock("REINDEX TABLE %s").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and an idle machine: tests/run"]
+async fn r38_clock_expires_without_a_restart_if_the_database_is_far_away() {
+    let end_turn = async |round_trip_ms: u64| {
+        let fleet = Fleet::create().await;
+        let url = fleet.database.dealer_url();
+        let relay = Relay::start(host_and_port(&url)).await;
+        let serve = fleet.serve_with(&relay.proxied_url(&url), &[]);
+        deal_with_clock(&mut serve.client().await, 8_000).await;
+
+        relay.delay(Duration::from_millis(round_trip_ms / 2));
+        wait_for_end_of_turn(&mut PgConnection::connect(&url).await.expect("the server")).await
+    };
+
+    let (near, far) = tokio::join!(end_turn(40), end_turn(300));
+
+    assert!(matches!((&near[0], &far[0]), (Event::TimedOut { .. }, Event::TimedOut { .. })), "{near:?}, {far:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn turn_ends_although_the_role_may_not_write_log_messages() {
+async fn turn_ends_although_the_role_has_lost_the_heartbeats_rights() {
     let fleet = Fleet::create().await;
     let admin = url(&Database::server_url(), None, fleet.database.name());
     let serve = fleet.serve();
     run(&admin, "UPDATE pg_proc SET proacl = '{owner=X/owner}' WHERE proname = 'pg_logical_emit_message'").await;
+    run(&admin, "REVOKE SELECT ON pg_locks, pg_stat_activity FROM PUBLIC").await;
 
     deal_with_clock(&mut serve.client().await, 1_000).await;
 

@@ -3,22 +3,27 @@
 
 mod clocks;
 mod failover;
+mod link;
 mod moves;
 mod pooled;
 mod recovery;
 mod sessions;
 mod split;
 mod standby;
+mod unconfirmed;
 mod upgrade;
 
+use std::time::Duration;
+
 use razz_dealer::client::Client;
+use razz_dealer::pb;
 use razz_dealer::world::World;
-use sqlx::{Connection, PgConnection};
+use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use support::database::{Cluster, url};
 use support::fleet::Fleet;
 use support::six_max::{Reply, Request};
-use support::wait::TIMEOUT;
-use tonic::Code;
+use support::wait::{TIMEOUT, eventually};
+use tonic::{Code, Status, Streaming};
 
 /// A primary and its standby. `fleet` is the first field because its database must be dropped before the servers.
 struct ReplicatedPair {
@@ -79,4 +84,37 @@ async fn send_with_retries(client: &mut Client, request: &Request) -> (Reply, i6
             }
         }
     }
+}
+
+/// Cancels, in an endless loop, every commit that is waiting for a standby.
+async fn cancel_standby_waits(server: String) {
+    let mut conn = PgConnection::connect(&server).await.expect("the server");
+    loop {
+        let sql = "SELECT count(pg_cancel_backend(pid)) FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
+        sqlx::query(sql).execute(&mut conn).await.expect("cancelled");
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
+}
+
+async fn wait_until(url: &str, condition: &str) {
+    let mut conn = PgConnection::connect(url).await.expect("the server");
+    eventually(condition, async || {
+        let query = sqlx::query_scalar::<_, bool>(AssertSqlSafe(format!("SELECT {condition}")));
+        query.fetch_one(&mut conn).await.expect(condition)
+    })
+    .await;
+}
+
+/// Waits until the signed log and the reports have all records, so that their jobs commit nothing more.
+async fn wait_for_idle_jobs(url: &str) {
+    wait_until(url, "size = (SELECT count(*) FROM tlog_leaves) + (SELECT count(*) FROM tlog_queue) FROM report_cursor")
+        .await;
+}
+
+/// Opens a stream, and reads its first message.
+async fn watch_table(client: &mut Client, table_id: &str) -> Result<Streaming<pb::WatchTableResponse>, Status> {
+    let request = pb::WatchTableRequest { table_id: table_id.to_owned(), ..Default::default() };
+    let mut stream = client.watch.watch_table(request).await?.into_inner();
+    stream.message().await?;
+    Ok(stream)
 }

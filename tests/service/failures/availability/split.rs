@@ -5,24 +5,13 @@ use std::time::Duration;
 use razz_dealer::client::reason;
 use razz_dealer::lab::players::Bots;
 use razz_dealer::world::Stopwatch;
-use sqlx::{Connection, PgConnection};
 use support::database::run;
 use support::six_max::{SixMaxTable, next_request, send_ok, set_up_table};
 use support::test_dealer::HOUR_MS;
 use support::wait::eventually_within;
 use tonic::Code;
 
-use super::{ReplicatedPair, send_with_retries};
-
-/// Cancels, in an endless loop, every commit that is waiting for a standby.
-async fn cancel_standby_waits(server: String) {
-    let mut conn = PgConnection::connect(&server).await.expect("the server");
-    loop {
-        let sql = "SELECT count(pg_cancel_backend(pid)) FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
-        sqlx::query(sql).execute(&mut conn).await.expect("cancelled");
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-}
+use super::{ReplicatedPair, cancel_standby_waits, send_with_retries};
 
 /// Without its standby, Postgres blocks a commit. If that wait is cancelled, Postgres reports success.
 #[tokio::test(flavor = "multi_thread")]

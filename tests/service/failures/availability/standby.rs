@@ -4,14 +4,14 @@ use razz_dealer::client::Client;
 use razz_dealer::pb;
 use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
 use razz_dealer::store::{Store, StoreError};
-use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
+use sqlx::{Connection as _, PgConnection};
 use support::command::run;
 use support::model::player;
 use support::six_max::{SixMaxTable, send_ok, set_up_table, void_latest_hand};
 use support::test_dealer::HOUR_MS;
 use support::wait::{WithTimeout, eventually};
 
-use super::ReplicatedPair;
+use super::{ReplicatedPair, wait_until};
 
 /// Makes the end of a hand wait for advisory locks. Table 1 waits for lock 1 before it takes its end number, and table
 /// 2 waits for lock 2 after that.
@@ -26,15 +26,6 @@ const HOLD_ENDS: &str = "
     SELECT pg_advisory_lock(1), pg_advisory_lock(2)";
 
 const PATIENT: [&str; 4] = ["--database-timeout-ms", "60000", "--database-wait-ms", "30000"];
-
-async fn wait_until(url: &str, condition: &str) {
-    let mut conn = PgConnection::connect(url).await.expect("the server");
-    eventually(condition, async || {
-        let query = sqlx::query_scalar::<_, bool>(AssertSqlSafe(format!("SELECT {condition}")));
-        query.fetch_one(&mut conn).await.expect(condition)
-    })
-    .await;
-}
 
 async fn table_with_open_hand(client: &mut Client, number: u8) -> SixMaxTable {
     let mut table = SixMaxTable::new(number, 1_000, HOUR_MS);

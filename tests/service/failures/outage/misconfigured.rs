@@ -99,7 +99,8 @@ async fn store_error_includes_cause_from_postgres() {
     assert!(why.contains("too many connections") && !why.contains("127.0.0.1"), "{why}");
     store.close().await;
 
-    // Postgres denies the function with which the store confirms a commit.
+    // Postgres denies both the function and the row lock with which the store can confirm a commit.
+    run(&admin, "REVOKE UPDATE ON tlog_head FROM razz_dealer").await;
     run(&admin, &format!("ALTER DATABASE {name} CONNECTION LIMIT -1")).await;
     let revoke = "SELECT format('REVOKE ALL ON FUNCTION %s FROM PUBLIC', oid::regprocedure) FROM pg_proc \
                   WHERE proname = 'pg_logical_emit_message'";

@@ -1,0 +1,126 @@
+//! Tests how a dealer judges its link to the database, and what that means for its readiness and its streams.
+
+use std::time::Duration;
+
+use razz_dealer::client::reason;
+use razz_dealer::engine::Action;
+use razz_dealer::pb;
+use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
+use sqlx::{Connection, PgConnection};
+use support::command::ServeProcess;
+use support::database::{Database, run};
+use support::fleet::Fleet;
+use support::relay::{Relay, host_and_port};
+use support::six_max::{SixMaxTable, send_ok, set_up_table};
+use support::test_dealer::HOUR_MS;
+use support::wait::{WithTimeout, eventually};
+use tokio::time::sleep;
+use tonic::{Status, Streaming};
+
+use super::{send_with_retries, wait_for_idle_jobs, watch_table};
+
+/// Long enough for three failed checks, and for the two seconds over which streams end.
+const TIME_TO_END_STREAMS: Duration = Duration::from_secs(6);
+
+/// A dealer that reaches its database through a relay, and a dealt hand.
+struct Room {
+    dealer: ServeProcess,
+    fleet: Fleet,
+    relay: Relay,
+    table: SixMaxTable,
+    hand: pb::Hand,
+}
+
+impl Room {
+    async fn start() -> Room {
+        let fleet = Fleet::create().await;
+        let url = fleet.database.dealer_url();
+        let relay = Relay::start(host_and_port(&url)).await;
+        let dealer = fleet.serve_with(&relay.proxied_url(&url), &[]);
+        let mut client = dealer.client().await;
+        let mut table = SixMaxTable::new(1, 1_000, HOUR_MS);
+        set_up_table(&mut client, &mut table).await;
+        let hand = send_ok(&mut client, &table.deal(1)).await.hand.expect("a hand");
+        Room { dealer, fleet, relay, table, hand }
+    }
+
+    async fn is_ready(&self) -> bool {
+        crate::json::HttpClient::new(self.dealer.addr(), false).probe("GET", "/readyz").await == 200
+    }
+}
+
+async fn read_to_error<T>(mut stream: Streaming<T>) -> Status {
+    eventually("the end of the stream", async || stream.message().await.err()).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and spare CPU time: tests/run"]
+async fn dealer_without_its_database_ends_all_watch_streams() {
+    let room = Room::start().await;
+    let mut client = room.dealer.client().await;
+    let table = watch_table(&mut client, &room.table.id).await.expect("a stream");
+    let request = pb::WatchHandRequest { hand_id: room.hand.hand_id.clone(), ..Default::default() };
+    let hand = client.watch.watch_hand(request).await.expect("a stream").into_inner();
+    let log = client.log.watch_log(pb::WatchLogRequest::default()).await.expect("a stream").into_inner();
+    wait_for_idle_jobs(&room.fleet.database.dealer_url()).await;
+
+    room.relay.stall();
+
+    let ends = [read_to_error(table).await, read_to_error(hand).await, read_to_error(log).await];
+    assert_eq!(ends.each_ref().map(reason), ["STREAM_CLOSED"; 3]);
+    assert!(!room.is_ready().await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and spare CPU time: tests/run"]
+async fn short_stall_and_locked_table_affect_neither_streams_nor_readiness() {
+    let mut room = Room::start().await;
+    let mut client = room.dealer.client().await;
+    let mut stream = watch_table(&mut client, &room.table.id).await.expect("a stream");
+    let mut owner = PgConnection::connect(&room.fleet.database.owner_url()).await.expect("the server");
+    let act = room.table.act(&room.hand, Action::BringIn, "");
+
+    room.relay.stall();
+    sleep(Duration::from_secs(1)).await;
+    room.relay.restore();
+
+    sqlx::raw_sql("BEGIN; LOCK hand_records").execute(&mut owner).await.expect("locked");
+    act.send(&mut client).await.expect_err("the table is locked");
+    sleep(TIME_TO_END_STREAMS).await;
+    owner.close().await.expect("unlocked");
+    send_with_retries(&mut client, &act).await;
+
+    while stream.message().with_timeout("the action").await.expect("no end").expect("no end").events.is_empty() {}
+    assert!(!room.dealer.log().contains("not ready"), "{}", room.dealer.log());
+}
+
+/// The dealer's open connections work, but its first action needs a new one.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and spare CPU time: tests/run"]
+async fn dealer_whose_writers_cannot_connect_is_not_ready() {
+    let mut room = Room::start().await;
+    let mut client = room.dealer.client().await;
+    let act = room.table.act(&room.hand, Action::BringIn, "");
+    let limit = format!("ALTER DATABASE {} CONNECTION LIMIT", room.fleet.database.name());
+
+    run(&Database::server_url(), &format!("{limit} 1")).await;
+    act.send(&mut client).await.expect_err("no connection");
+    eventually("the dealer to be unready", async || !room.is_ready().await).await;
+
+    run(&Database::server_url(), &format!("{limit} -1")).await;
+    eventually("the dealer to be ready", async || room.is_ready().await).await;
+    send_ok(&mut client, &act).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn addresses_of_two_databases_on_one_server_are_refused() {
+    let live = Database::create().await;
+    let copy = live.copy().await;
+    let urls = vec![live.dealer_url(), copy.dealer_url()];
+
+    let opened = PostgresStore::open(PostgresSettings { urls, needs_primary: true, ..live.settings() }).await;
+
+    let why = opened.err().expect("no primary").to_string();
+    assert!(why.contains("leads to a different database"), "{why}");
+}
