@@ -1,99 +1,47 @@
 """Runs etcd, three Patroni nodes and HAProxy on loopback, in the working directory, with the manual's settings."""
 
 import json
-import os
 import re
 import shutil
 import signal
-import socket
-import subprocess
-import time
-from contextlib import closing, suppress
-from http.client import HTTPConnection
+from contextlib import ExitStack, suppress
 from pathlib import Path
 
 import psutil
 import yaml
+from network import HOSTS, NODES
+from programs import run_program, send_request, send_signal, start_program, wait_until
 
 PAGE = (Path(__file__).resolve().parents[3] / "docs/operate/patroni.md").read_text()
-PATIENCE = 240
 CERTIFICATE, KEY = Path("tls.pem").absolute(), Path("tls.key").absolute()
+ETCD, HAPROXY = f"{HOSTS['etcd'].ip}:2379", f"{HOSTS['haproxy'].ip}:5432"
 # Postgres refuses to run as root.
-OWNER = {"user": "postgres", "group": "postgres"} if os.getuid() == 0 else {}
+OWNER = "postgres"
 
 
-def code_block(language):
+def code_block(language: str) -> str:
     (code,) = re.findall(rf"(?ms)^```{language}\n(.*?)^```", PAGE)
-    return code
+    return str(code)
 
 
-def replace_once(text, old, new):
+def replace_once(text: str, old: str, new: str) -> str:
     assert text.count(old) == 1, f"expected {old!r} once in the manual's {text!r}"
     return text.replace(old, new)
 
 
-def wait_until(what, condition):
-    deadline = time.monotonic() + PATIENCE
-    while not (result := condition()):
-        assert time.monotonic() < deadline, f"timed out waiting until {what}"
-        time.sleep(0.5)
-    return result
-
-
-def run_program(*command):
-    result = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE)
-    assert result.returncode == 0, f"{command}: {result.stdout}{result.stderr}"
-    return result.stdout.strip()
-
-
-def start_program(stack, name, *command, **options):
-    """Runs a program until the stack closes."""
-    with Path(f"logs/{name}.log").open("a") as log:
-        process = subprocess.Popen(command, stdout=log, stderr=log, **options)
-    stack.callback(process.wait)
-    stack.callback(process.kill)
-    return process
-
-
-def reserve_port(stack):
-    """Keeps a port bound, so that it stays free while its server is down. Linux still lets the server listen on it."""
-    holder = stack.enter_context(socket.socket())
-    holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    holder.bind(("127.0.0.1", 0))
-    return holder.getsockname()[1]
-
-
-def send_request(port, path, body=None, headers=None):
-    """Returns the status and the text of the response."""
-    with closing(HTTPConnection("127.0.0.1", port, timeout=PATIENCE)) as connection:
-        headers = {"Content-Type": "application/json"} | (headers or {})
-        connection.request("POST" if body else "GET", path, body and json.dumps(body), headers)
-        response = connection.getresponse()
-        return response.status, response.read().decode()
-
-
-def send_signal(processes, number):
-    for process in processes:
-        with suppress(psutil.NoSuchProcess):
-            process.send_signal(number)
-
-
 class Node:
-    def __init__(self, stack, name, etcd):
+    def __init__(self, stack: ExitStack, name: str) -> None:
         self.stack, self.name, self.folder = stack, name, Path(name).absolute()
-        self.address, self.api_port = f"127.0.0.1:{reserve_port(stack)}", reserve_port(stack)
+        self.address, self.api = f"{HOSTS[name].ip}:5432", f"{HOSTS[name].ip}:8008"
         self.folder.mkdir()
-        if OWNER:
-            shutil.chown(self.folder, **OWNER)
-            shutil.chown(KEY, **OWNER)
+        shutil.chown(self.folder, OWNER)
 
-        api = f"127.0.0.1:{self.api_port}"
         tls = {"ssl": "on", "ssl_cert_file": str(CERTIFICATE), "ssl_key_file": str(KEY)}
         local_settings = {
             "scope": "razz",
             "name": name,
-            "etcd3": {"host": etcd},
-            "restapi": {"listen": api, "connect_address": api},
+            "etcd3": {"host": ETCD},
+            "restapi": {"listen": self.api, "connect_address": self.api},
             # A watchdog would reboot this machine when the test kills the leader.
             "watchdog": {"mode": "off"},
             "postgresql": {
@@ -109,11 +57,12 @@ class Node:
         }
         (self.folder / "patroni.yml").write_text(code_block("yaml") + yaml.safe_dump(local_settings))
 
-    def start(self):
-        self.patroni = start_program(self.stack, self.name, "patroni", "patroni.yml", cwd=self.folder, **OWNER)
+    def start(self) -> None:
+        options = {"cwd": self.folder, "user": OWNER, "group": HOSTS[self.name].group}
+        self.patroni = start_program(self.stack, self.name, "patroni", "patroni.yml", **options)
         self.stack.callback(self.stop)
 
-    def find_postmasters(self):
+    def find_postmasters(self) -> list[psutil.Process]:
         """Returns at most one process. Patroni detaches it, so it is not among Patroni's children."""
         with suppress(FileNotFoundError, ValueError, psutil.NoSuchProcess):
             process = psutil.Process(int((self.folder / "data/postmaster.pid").read_text().split("\n")[0]))
@@ -121,7 +70,7 @@ class Node:
                 return [process]
         return []
 
-    def freeze(self):
+    def freeze(self) -> list[psutil.Process]:
         """Suspends all of the node's processes, and returns them. Parents come first, so that they start no more."""
         parents = self.find_postmasters()
         if self.patroni.poll() is None:
@@ -132,7 +81,7 @@ class Node:
         send_signal(children, signal.SIGSTOP)
         return parents + children
 
-    def stop(self):
+    def stop(self) -> None:
         postmasters = self.find_postmasters()
         send_signal(set(self.freeze()) - set(postmasters), signal.SIGKILL)
 
@@ -141,70 +90,86 @@ class Node:
         send_signal(postmasters, signal.SIGCONT)
         wait_until(f"{self.name} has stopped", lambda: not self.find_postmasters())
 
-    def has_role(self, role):
+    def has_role(self, role: str) -> bool:
         assert self.patroni.poll() is None, f"Patroni has exited on {self.name}"
         with suppress(ConnectionError):
-            status, text = send_request(self.api_port, f"/{role}")
+            status, text = send_request(self.api, f"/{role}")
             return status == 200 and (role == "primary" or json.loads(text).get("replication_state") == "streaming")
         return False
 
+    def run_sql(self, statement: str) -> str:
+        return run_program("psql", "-XAt", f"postgres://admin@{self.address}/postgres", "-c", statement)
+
+    def list_confirming_standbys(self) -> set[str]:
+        query = "SELECT application_name FROM pg_stat_replication WHERE sync_state IN ('sync', 'quorum')"
+        return set(self.run_sql(query).split())
+
 
 class Cluster:
-    def __init__(self, stack):
-        etcd = start_etcd(stack)
-        self.nodes = [Node(stack, name, etcd) for name in ("db1", "db2", "db3")]
+    def __init__(self, stack: ExitStack) -> None:
+        create_certificate()
+        start_etcd(stack)
+        self.nodes = [Node(stack, name) for name in NODES]
         for node in self.nodes:
             node.start()
+        start_haproxy(stack, self.nodes)
 
-        self.hosts = {"haproxy": start_haproxy(stack, self.nodes), "hosts": ",".join(it.address for it in self.nodes)}
+        self.hosts = {"haproxy": HAPROXY, "hosts": ",".join(node.address for node in self.nodes)}
         self.wait_until_healthy()
 
-    def wait_until_healthy(self):
-        """Waits for a leader with two streaming standbys, and sets `leader` and the synchronous `standby`."""
+    def wait_until_healthy(self) -> None:
+        """Sets `leader` and its two streaming `standbys`. The first is synchronous, and in quorum mode both are."""
+        self.leader, self.standbys = wait_until("the leader has two standbys", self.find_roles)
 
-        def find_roles():
-            roles = ("primary", "synchronous", "asynchronous")
-            found = [next((node for node in self.nodes if node.has_role(role)), None) for role in roles]
-            if set(found) != set(self.nodes):
-                return None
+    def find_roles(self) -> tuple[Node, list[Node]] | None:
+        leaders = [node for node in self.nodes if node.has_role("primary")]
+        standbys = [node for node in self.nodes if node.has_role("replica")]
+        if (len(leaders), len(standbys)) != (1, 2):
+            return None
 
-            # A standby reports the role that it last read, which is outdated just after a freeze. /cluster reads etcd.
-            leader, standby, _ = found
-            members = json.loads(send_request(leader.api_port, "/cluster")[1])["members"]
-            synchronous = [member["name"] for member in members if member["role"] == "sync_standby"]
-            return (leader, standby) if synchronous == [standby.name] else None
+        # A standby reports the role that it last read, which is outdated just after a freeze. /cluster reads etcd.
+        (leader,) = leaders
+        members = json.loads(send_request(leader.api, "/cluster")[1])["members"]
+        synchronous = {it["name"] for it in members if it["role"] in ("sync_standby", "quorum_standby")}
+        mode = yaml.safe_load(code_block("yaml"))["bootstrap"]["dcs"]["synchronous_mode"]
+        if len(synchronous) != (2 if mode == "quorum" else 1) or synchronous != leader.list_confirming_standbys():
+            return None
+        return leader, sorted(standbys, key=lambda node: node.name not in synchronous)
 
-        self.leader, self.standby = wait_until("the leader has two standbys", find_roles)
+    def has_failed_over(self) -> bool:
+        return any(node.has_role("primary") for node in self.standbys)
 
-    def run_sql(self, statement):
-        run_program("psql", "-X", f"postgres://admin@{self.leader.address}/postgres", "-c", statement)
+    def create_database(self, name: str) -> None:
+        self.leader.run_sql(f"CREATE DATABASE {name} OWNER owner")
 
-    def url(self, role, route):
+        # `init` can fail if a standby in its URL lacks the database.
+        query = f"SELECT 1 FROM pg_database WHERE datname = '{name}'"
+        wait_until("the standbys have the database", lambda: all(node.run_sql(query) for node in self.standbys))
+
+    def url(self, role: str, route: str) -> str:
         """Each route has a database with its name."""
         target = f"{role}@{self.hosts[route]}/{route}"
         url = replace_once(code_block("text").strip(), "dealer@db1,db2,db3/razz", target)
         return replace_once(url, "/etc/razz-dealer/ca.pem", str(CERTIFICATE))
 
 
-def start_etcd(stack):
-    address, peer_url = f"127.0.0.1:{reserve_port(stack)}", f"http://127.0.0.1:{reserve_port(stack)}"
-    options = [
-        f"--listen-client-urls=http://{address}",
-        f"--advertise-client-urls=http://{address}",
-        f"--listen-peer-urls={peer_url}",
-        f"--initial-advertise-peer-urls={peer_url}",
-        f"--initial-cluster=default={peer_url}",
-    ]
-    start_program(stack, "etcd", "etcd", *options)
-    return address
+def create_certificate() -> None:
+    names = ",".join(f"IP:{HOSTS[name].ip}" for name in (*NODES, "haproxy"))
+    key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-keyout", str(KEY)]
+    subject = ["-subj", "/CN=db", "-addext", f"subjectAltName={names}"]
+    run_program("openssl", "req", "-x509", "-days", "2", "-out", str(CERTIFICATE), *key, *subject)
+    shutil.chown(KEY, OWNER)
 
 
-def start_haproxy(stack, nodes):
-    address = f"127.0.0.1:{reserve_port(stack)}"
-    text = replace_once(code_block("haproxy"), "bind :5432", f"bind {address}")
+def start_etcd(stack: ExitStack) -> None:
+    options = [f"--listen-client-urls=http://{ETCD}", f"--advertise-client-urls=http://{ETCD}"]
+    start_program(stack, "etcd", "etcd", *options, group=HOSTS["etcd"].group)
+
+
+def start_haproxy(stack: ExitStack, nodes: list[Node]) -> None:
+    text = replace_once(code_block("haproxy"), "bind :5432", f"bind {HAPROXY}")
     for node in nodes:
-        text = replace_once(text, f"{node.name}:5432 check port 8008", f"{node.address} check port {node.api_port}")
+        text = replace_once(text, f"{node.name}:5432", node.address)
 
     Path("haproxy.cfg").write_text(text)
-    start_program(stack, "haproxy", "haproxy", "-db", "-f", "haproxy.cfg")
-    return address
+    start_program(stack, "haproxy", "haproxy", "-db", "-f", "haproxy.cfg", group=HOSTS["haproxy"].group)

@@ -1,127 +1,107 @@
-"""Players and a cashier who retry every call, and later compare what was acknowledged with what is stored."""
+"""Runs all clients during one fault, and later checks what they experienced."""
 
-import json
-import re
 import time
-from pathlib import Path
-from uuid import uuid4
+from collections.abc import Iterator
+from concurrent.futures import Future, ThreadPoolExecutor, wait
+from contextlib import contextmanager
+from datetime import UTC, datetime
+from threading import Event
 
-from cluster import PATIENCE, send_request, start_program, wait_until
+from callers import Caller, Cashier, Table
+from client import Answer, Client, Stream
+from dealer import Dealer
+from invariant import find_undone_facts, load_history
+from programs import wait_until
+from readers import READS, keep_reading
 
-SECONDS_TO_ACT = 4
-SECONDS_BETWEEN_COMMANDS = 0.25
-SECONDS_BETWEEN_ATTEMPTS = 0.1
-RETRIED_STATUSES = (429, 503, 504)
-CHIPS = 100_000
-
-
-class Rejected(Exception):
-    pass
-
-
-class Dealer:
-    def __init__(self, stack, binary, folder, name):
-        name = f"{folder}-{name}-dealer"
-        options = ["--config", f"{folder}/razz.toml", "--listen", "127.0.0.1:0"]
-        process = start_program(stack, name, binary, "serve", *options)
-
-        def find_port():
-            log = Path(f"logs/{name}.log").read_text()
-            assert process.poll() is None, log
-            return re.search(r"serving address=127\.0\.0\.1:(\d+)\s", log)
-
-        self.port = int(wait_until("the dealer listens", find_port)[1])
-        self.headers = {"Authorization": f"Bearer {Path(folder, 'platform.token').read_text().strip()}"}
-
-    def call(self, method, **request):
-        deadline = time.monotonic() + PATIENCE
-        while True:
-            status, text = send_request(self.port, f"/razz.dealer.v1.{method}", request, self.headers)
-            if status == 200:
-                return json.loads(text)
-            if status not in RETRIED_STATUSES or time.monotonic() > deadline:
-                raise Rejected(f"{method} failed: {json.loads(text)['message']}")
-            time.sleep(SECONDS_BETWEEN_ATTEMPTS)
+BUSY_TABLES = 4
+SECONDS_OF_NORMAL_PLAY = 5
+# More than there are tasks, so that a stalled call delays no other.
+THREADS = 50
 
 
-class Caller:
-    def __init__(self, name):
-        self.name, self.id = name, str(uuid4())
-        self.longest_wait = 0
-        # When the latest acknowledged command was first sent.
-        self.last_sent = 0
+class Room:
+    def __init__(self, seconds_to_act: int, *dealers: Dealer) -> None:
+        """Each client starts at the first dealer."""
+        self.dealers = dealers
+        self.journal: list[Answer] = []
+        self.problems: list[str] = []
+        self.cashier = Cashier(self.connect())
+        self.tables = [Table(self.connect(), seconds_to_act) for _ in range(BUSY_TABLES)]
 
-    def command(self, dealer, method, **request):
-        sent = time.monotonic()
-        response = dealer.call(method, requestId=str(uuid4()), **request)
-        self.last_sent, self.longest_wait = sent, max(self.longest_wait, time.monotonic() - sent)
-        return response
+        self.pool = ThreadPoolExecutor(THREADS)
+        self.callers: dict[Caller, Future[None]] = {}
+        self.streams: dict[Stream, Future[None]] = {}
+        self.readers: list[Future[None]] = []
 
+    def connect(self, token: str | None = None) -> Client:
+        return Client(self.journal, *self.dealers, token=token)
 
-class Table(Caller):
-    def __init__(self, name, dealer):
-        super().__init__(name)
-        self.hand = {"handNumber": 0}
-        # The acknowledged actions of each hand.
-        self.actions = {}
+    def watch(self, method: str, token: str | None = None, **request: object) -> Stream:
+        stream = Stream(self.connect(token), method, **request)
+        self.streams[stream] = self.pool.submit(stream.follow)
+        return stream
 
-        settings = {"stakes": {"smallBet": 20}, "rake": {"none": True}, "rules": {"preset": "RULES_PRESET_FULL_TILT"}}
-        settings["timeToAct"] = f"{SECONDS_TO_ACT}s"
-        self.command(dealer, "TableService/CreateTable", tableId=self.id, settings=settings)
-        for player in (f"ann-{self.id}", f"bob-{self.id}"):
-            self.command(dealer, "WalletService/Deposit", playerId=player, amount=CHIPS)
-            self.command(dealer, "TableService/TakeSeat", tableId=self.id, playerId=player, buyIn=CHIPS)
+    def wait_until_streams_begin(self) -> None:
+        wait_until("the streams begin", lambda: all(stream.latest for stream in self.streams))
 
-    def deal(self, dealer):
-        number = self.hand["handNumber"] + 1
-        self.hand = self.command(dealer, "DealerService/Deal", tableId=self.id, handNumber=number)["hand"]
-        self.actions[self.hand["handId"]] = []
+    def deal_at_new_table(self, dealer: Dealer, seconds_to_act: int) -> Table:
+        table = Table(Client(self.journal, dealer), seconds_to_act)
+        table.deal()
+        self.tables.append(table)
+        return table
 
-    def finish_hand(self, dealer, delay=0):
-        time.sleep(delay)
-        while turn := self.hand.get("turn"):
-            action = next(it["action"] for it in turn["legalActions"] if it["action"] != "ACTION_TYPE_FOLD")
-            request = {"handId": self.hand["handId"], "playerId": turn["playerId"], "expectedSeq": self.hand["seq"]}
-            self.hand = self.command(dealer, "DealerService/Act", action=action, **request)["hand"]
-            self.actions[self.hand["handId"]].append((turn["playerId"], action))
-            time.sleep(SECONDS_BETWEEN_COMMANDS)
+    def start(self, stop: Event, waits_for_streams: bool) -> None:
+        self.watch("LogService/WatchLog", fromNow=True)
+        for table in self.tables:
+            # Only a stream with the player's own token counts as their connection.
+            tokens = [self.dealers[0].issue_token("player", player) for player in table.players]
+            table.streams = [self.watch("WatchService/WatchTable", token, tableId=table.id) for token in tokens]
+        self.wait_until_streams_begin()
 
-    def run(self, dealer, stop):
-        while not stop.is_set():
-            self.deal(dealer)
-            self.finish_hand(dealer)
+        self.callers[self.cashier] = self.pool.submit(self.cashier.run, stop)
+        self.callers |= {table: self.pool.submit(table.run, stop, waits_for_streams) for table in self.tables}
+        wait_until("play begins", lambda: self.cashier.transfers and all(table.actions for table in self.tables))
 
-    def find_problems(self, dealer):
-        for hand_id, acknowledged in self.actions.items():
-            # This call fails if the whole hand is lost.
-            events = dealer.call("HistoryService/GetHandHistory", handId=hand_id)["events"]
-            actions = [it for it in events if it["type"] == "GAME_EVENT_TYPE_ACTED"]
-            forced = [it for it in actions if it["timedOut"] or it["away"]]
-            if forced:
-                yield f"a player was timed out at {forced[0]['time']} (R40)"
+        subjects = (self.tables.copy(), self.cashier)
+        self.readers = [self.pool.submit(keep_reading, self.connect(), method, *subjects, stop) for method in READS]
 
-            stored = [(it["playerId"], it["action"]) for it in actions if it not in forced]
-            if stored != acknowledged:
-                yield f"hand {hand_id} has the actions {stored}, but {acknowledged} were acknowledged"
+    @contextmanager
+    def playing(self, waits_for_streams: bool = False) -> Iterator[None]:
+        stop = Event()
+        try:
+            self.start(stop, waits_for_streams)
+            time.sleep(SECONDS_OF_NORMAL_PLAY)
+            yield
+        finally:
+            stop.set()
+            wait(self.callers.values())
+            self.closing_time = datetime.now(UTC)
+            for stream in self.streams:
+                stream.close()
+            self.pool.shutdown()
 
+    def wait_until_play_continues(self) -> None:
+        now = time.monotonic()
+        wait_until("play continues", lambda: all(it.last_sent > now or self.callers[it].done() for it in self.callers))
 
-class Cashier(Caller):
-    def __init__(self, name):
-        super().__init__(name)
-        self.transfers = []
+    @property
+    def pause(self) -> float:
+        return max(caller.longest_wait for caller in self.callers)
 
-    def run(self, dealer, stop):
-        while not stop.is_set():
-            for method, amount in (("WalletService/Deposit", 100), ("WalletService/Withdraw", 30)):
-                self.transfers.append(self.command(dealer, method, playerId=self.id, amount=amount)["transfer"])
-                time.sleep(SECONDS_BETWEEN_COMMANDS)
+    def find_disconnects(self, auditor: Client, table: Table) -> Iterator[str]:
+        for change in auditor.list_all("AuditService/ListTableChanges", "changes", tableId=table.id):
+            was_watching = datetime.fromisoformat(change["time"]) < self.closing_time
+            if change["type"] == "TABLE_CHANGE_TYPE_DISCONNECTED" and was_watching:
+                yield f"{change['playerId']} was recorded as disconnected at {change['time']}"
 
-    def find_problems(self, dealer):
-        stored, token = [], None
-        while token != "":
-            page = dealer.call("WalletService/ListTransfers", playerId=self.id, oldestFirst=True, pageToken=token)
-            stored += page["transfers"]
-            token = page["nextPageToken"]
+    def find_problems(self, platform: Client, auditor: Client) -> Iterator[str]:
+        yield from self.problems
+        tasks = (*self.callers.values(), *self.streams.values(), *self.readers)
+        yield from (repr(task.exception()) for task in tasks if task.exception())
 
-        yield from (f"an acknowledged payment is lost: {it}" for it in self.transfers if it not in stored)
-        yield from (f"a stored payment was never acknowledged: {it}" for it in stored if it not in self.transfers)
+        yield from self.cashier.find_problems(platform)
+        for table in self.tables:
+            yield from table.find_problems(platform)
+            yield from self.find_disconnects(auditor, table)
+        yield from find_undone_facts(self.journal, load_history(platform, auditor, self.tables, self.cashier))
