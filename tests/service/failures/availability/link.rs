@@ -11,6 +11,7 @@ use support::command::ServeProcess;
 use support::database::{Database, run};
 use support::fleet::Fleet;
 use support::relay::{Relay, host_and_port};
+use support::requests::deposit;
 use support::six_max::{SixMaxTable, send_ok, set_up_table};
 use support::test_dealer::HOUR_MS;
 use support::wait::{WithTimeout, eventually};
@@ -123,4 +124,17 @@ async fn addresses_of_two_databases_on_one_server_are_refused() {
 
     let why = opened.err().expect("no primary").to_string();
     assert!(why.contains("leads to a different database"), "{why}");
+}
+
+/// Only root can drop packets, so a constraint checks the settings of the dealer's session instead.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn sessions_ask_postgres_to_detect_a_vanished_dealer_within_a_minute() {
+    let fleet = Fleet::create().await;
+    let constraint = "ALTER TABLE wallet_records ADD CHECK (60 >= current_setting('tcp_keepalives_idle')::int \
+        + current_setting('tcp_keepalives_interval')::int * current_setting('tcp_keepalives_count')::int)";
+    run(&fleet.database.owner_url(), constraint).await;
+    let dealer = fleet.serve();
+
+    dealer.client().await.wallets.deposit(deposit(1, 100)).await.expect("the constraint holds");
 }

@@ -35,6 +35,8 @@ struct Room {
 impl Room {
     async fn start() -> Room {
         let pair = ReplicatedPair::start().await;
+        // After a failed assertion, the superuser must be able to clean up without a standby.
+        run(pair.first.url(), "ALTER ROLE admin SET synchronous_commit = local").await;
         let dealer = pair.fleet.serve_with(&pair.url_on(&pair.first, "dealer"), &PATIENT);
         let mut client = dealer.client().await;
         let mut table = SixMaxTable::new(1, 1_000, HOUR_MS);
