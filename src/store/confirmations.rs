@@ -132,7 +132,9 @@ impl CallReads {
 fn explain_unconfirmed_read(error: StoreError) -> StoreError {
     StoreError::Unreachable(match error {
         StoreError::Conflict => "it restarted or failed over during the call".to_owned(),
-        StoreError::OutcomeUnknown => "no standby has confirmed the data, so a failover could undo it".to_owned(),
+        StoreError::OutcomeUnknown => {
+            "it has not confirmed that the data would survive a failover: is its standby running?".to_owned()
+        }
         outage if outage.is_outage() => return outage,
         other => other.to_string(),
     })

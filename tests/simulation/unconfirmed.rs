@@ -9,6 +9,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use futures_util::future::LocalBoxFuture;
 use razz_dealer::dealer::{Dealer, DealerError, HandResponse, RequestContext, TableRequest, TableResponse};
 use razz_dealer::engine::{Action, PlayerId, Seat, Viewer};
 use razz_dealer::lab::players::Dice;
@@ -172,14 +173,14 @@ impl Observer {
     }
 
     /// Returns what a client receives for a call, or for the next message of a stream.
-    async fn receive<T>(
+    fn receive<'a, T: 'a>(
         &self,
-        dealer: &Dealer,
-        call: impl Future<Output = Result<T, DealerError>>,
-    ) -> Result<T, DealerError> {
+        dealer: &'a Dealer,
+        call: impl Future<Output = Result<T, DealerError>> + 'a,
+    ) -> LocalBoxFuture<'a, Result<T, DealerError>> {
         match self.gate {
-            Gate::Enforced => dealer.run_confirmed(call).await,
-            Gate::Bypassed => call.await,
+            Gate::Enforced => Box::pin(dealer.run_confirmed(call)),
+            Gate::Bypassed => Box::pin(call),
         }
     }
 

@@ -4,12 +4,13 @@ use std::process::Command;
 
 use razz_dealer::store::postgres::PostgresSettings;
 use sqlx::postgres::PgConnectOptions;
-use sqlx::{Connection, PgConnection};
+use sqlx::{Connection, PgConnection, Row};
 use tempfile::TempDir;
 
 use crate::command::OutputWithTimeout;
 use crate::database::{Database, url};
 use crate::relay::host_and_port;
+use crate::wait::eventually;
 
 /// A pgbouncer for one test, in front of the tests' Postgres server.
 pub struct Pooler {
@@ -56,6 +57,24 @@ impl Pooler {
         for mut conn in open {
             sqlx::raw_sql("COMMIT").execute(&mut conn).await.expect("committed");
         }
+    }
+
+    /// Makes the name of `database` lead to `target` on the same server. Open client connections follow.
+    pub async fn redirect(&self, database: &Database, target: &Database) {
+        let [settings, pid] = ["pgbouncer.ini", "pid"].map(|name| self.folder.path().join("pooler").join(name));
+        let text = std::fs::read_to_string(&settings).expect("the settings");
+        let entry = format!("\n{} = dbname={} host=", database.name(), target.name());
+        std::fs::write(&settings, text.replace("\n* = host=", &entry)).expect("written");
+        let pid = std::fs::read_to_string(pid).expect("the process ID");
+        Command::new("kill").args(["-HUP", pid.trim()]).output_with_timeout().expect("a signal");
+
+        let options = self.proxied_url(&database.dealer_url()).parse::<PgConnectOptions>().expect("a URL");
+        let mut conn = PgConnection::connect_with(&options.extra_float_digits(None)).await.expect("the pooler");
+        eventually("the pooler to reload", async || {
+            let rows = sqlx::raw_sql("SELECT current_database()::text").fetch_all(&mut conn).await.expect("a name");
+            rows[0].get::<&str, _>(0) == target.name()
+        })
+        .await;
     }
 
     /// Returns the store settings for connecting to `database` through the pooler.

@@ -151,6 +151,7 @@ impl State {
     pub fn has_watched_turn(&self, table: &CachedTable) -> bool {
         let unwatched_at = self.outages.polls.lock().unwatched_at;
         let (Some(hand), Some(unwatched_at)) = (table.latest_hand(), unwatched_at) else { return true };
+        // The turn gets its timer only after its first commit, which the network delays.
         // A time in the future means that the clock was set back.
         unwatched_at.0 <= hand.moved_at.0.saturating_add(self.network_delay()) || unwatched_at > self.now()
     }

@@ -8,6 +8,9 @@ use crate::store::StoreError;
 const POOLER_ADVICE: &str =
     "if a pooler such as pgbouncer shares connections between transactions, use --database-pooler";
 
+/// The text with which a transaction fails if it has reached another server or database than its connection did.
+pub(super) const POOLER_MOVED: &str = "the pooler now leads to another server or database";
+
 /// Advice for when the database role lacks a privilege.
 const ROLE_ADVICE: &str = "for `migrate`, `keys rewrap`, `keys retire` and `tlog start --repair`, the role must own \
                      the schema. For all else, it must be a member of razz_dealer. After a restore without rights, run \
@@ -71,6 +74,14 @@ impl From<sqlx::Error> for Failure {
 }
 
 impl Failure {
+    /// Whether a new connection may work, although the other open ones probably do not.
+    pub fn needs_new_connection(&self) -> bool {
+        match self {
+            Failure::NotExecuted(StoreError::Unreachable(why)) => why == POOLER_MOVED,
+            other => matches!(other, Failure::Lost(_)),
+        }
+    }
+
     /// Converts the failure of a read. A read changes nothing, so a lost connection is just `Unreachable`.
     pub fn into_read_error(self) -> StoreError {
         match self {
@@ -111,6 +122,9 @@ fn classify_server_error(database: &PgDatabaseError) -> Failure {
 
     let message = || database.message().to_owned();
     match (database.code(), database.constraint().unwrap_or_default()) {
+        ("22P02", _) if database.message().contains(POOLER_MOVED) => {
+            Failure::NotExecuted(StoreError::Unreachable(POOLER_MOVED.to_owned()))
+        }
         ("23514", "balance_too_low") => Failure::Rejected(StoreError::BalanceTooLow),
         ("23514", "chip_limit") => Failure::Rejected(StoreError::ChipLimit),
         ("42501", _) if database.message().contains("razz_cashier") => Failure::Rejected(StoreError::NotCashier),

@@ -103,6 +103,7 @@ impl PostgresStore {
 
         store.tasks.extend(heartbeats.into_iter().map(|heartbeat| tokio::spawn(heartbeat.run()).abort_handle()));
         store.tasks.push(tokio::spawn(Arc::clone(&store.pool).watch_address()).abort_handle());
+        store.tasks.push(tokio::spawn(Arc::clone(&store.pool).close_retired_sessions()).abort_handle());
 
         store.pool.open_first_connection().await.map_err(Failure::into_read_error)?;
         migrate::check_database_at_startup(&store.pool).await?;

@@ -12,7 +12,6 @@ use tokio::time::{sleep, timeout};
 
 use super::options::{CLIENT_CHECK_INTERVAL, ReadMode, Workload, begin_sql, disconnect_check_sql};
 use super::servers::{Servers, Session};
-use super::status_queries::identity_check_sql;
 use crate::store::StoreError;
 use crate::store::postgres::error::Failure;
 use crate::store::postgres::warnings::capture_warning;
@@ -145,7 +144,7 @@ impl Pool {
         mode: ReadMode,
     ) -> Result<Vec<PgRow>, Failure> {
         let first = self.try_read(query()?, mode).await;
-        if matches!(first, Err(Failure::Lost(_) | Failure::Raced(_))) {
+        if first.as_ref().is_err_and(|failure| failure.needs_new_connection() || matches!(failure, Failure::Raced(_))) {
             self.try_read(query()?, mode).await
         } else {
             first
@@ -207,8 +206,9 @@ impl Pool {
 
         let settings = &self.servers.settings;
         let session = &mut borrowed.session;
+        let begin = session.check_identity_after(begin_sql(settings), settings);
         let write = capture_warning(async {
-            let mut transaction = session.conn.begin_with(AssertSqlSafe(begin_sql(settings))).await?;
+            let mut transaction = session.conn.begin_with(AssertSqlSafe(begin)).await?;
             for statement in first {
                 if statement.persistent(!settings.pooler).execute(&mut *transaction).await?.rows_affected() == 0 {
                     transaction.rollback().await?;
@@ -247,14 +247,11 @@ impl Pool {
                 session.checks_client = true;
                 sqlx::raw_sql(AssertSqlSafe(disconnect_check_sql(settings))).execute(&mut session.conn).await?;
             }
-            let Some(mut begin) = mode.begin_sql(settings, aborts_on_disconnect) else {
+            let Some(begin) = mode.begin_sql(settings, aborts_on_disconnect) else {
                 return query.fetch_all(&mut session.conn).await;
             };
-            // A pooler can send each transaction to another server.
-            if settings.pooler {
-                begin = format!("{begin}; {}", identity_check_sql(session.server.identity));
-            }
 
+            let begin = session.check_identity_after(begin, settings);
             let mut transaction = session.conn.begin_with(AssertSqlSafe(begin)).await?;
             let rows = query.persistent(!settings.pooler).fetch_all(&mut *transaction).await?;
             transaction.rollback().await?;
@@ -318,8 +315,7 @@ impl Pool {
         let is_retired = self.permits.is_closed() || !self.servers.is_current(&borrowed.session);
         match outcome {
             Ok(_) if !is_retired => idle.push((borrowed.session, Stopwatch::start())),
-            // Whatever broke this connection has probably broken the idle ones too.
-            Err(Failure::Lost(_)) => idle.clear(),
+            Err(failure) if failure.needs_new_connection() => idle.clear(),
             // Drop the connection, because its transaction has failed or it is retired.
             _ => {}
         }
@@ -340,6 +336,14 @@ impl Pool {
             if has_room && let Err(error) = servers.test_new_connection().await {
                 tracing::debug!(%error, "cannot check where the database's address leads");
             }
+        }
+    }
+
+    /// Closes idle sessions as soon as they are retired, for as long as the store is open.
+    pub async fn close_retired_sessions(self: Arc<Pool>) {
+        let mut generation = self.servers.generation.subscribe();
+        while generation.changed().await.is_ok() {
+            self.drop_idle_connections();
         }
     }
 

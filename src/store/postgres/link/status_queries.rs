@@ -12,6 +12,7 @@ use super::budget::WriteActivity;
 use super::options::begin_sql;
 use super::primary::Identity;
 use crate::store::Epoch;
+use crate::store::postgres::error::POOLER_MOVED;
 use crate::store::postgres::settings::PostgresSettings;
 use crate::store::postgres::warnings::capture_warning;
 use crate::store::writable::TRIAL_WRITE_BYTES;
@@ -77,12 +78,10 @@ pub(super) async fn query_identity(conn: &mut PgConnection) -> Result<Identity, 
     decode_identity(&query_row(conn, IDENTITY).await?)
 }
 
-/// Returns a statement that fails like a lost connection if it runs on another server or database.
+/// Returns a statement that fails if it runs on another server or database. Plain SQL can raise an error only
+/// indirectly, so it casts the message to a number.
 pub(super) fn identity_check_sql(Identity { start: Epoch(start), database }: Identity) -> String {
-    format!(
-        "DO $$ BEGIN IF ({start}, {database}) <> ({IDENTITY}) THEN \
-         RAISE connection_failure USING MESSAGE = 'the pooler now leads to another server or database'; END IF; END $$"
-    )
+    format!("SELECT (CASE WHEN ({start}, {database}) <> ({IDENTITY}) THEN '{POOLER_MOVED}' END)::integer")
 }
 
 pub(super) async fn query_rights(conn: &mut PgConnection) -> Result<Rights, sqlx::Error> {

@@ -32,9 +32,10 @@ async fn fetch_hand_ids(
     Ok(rows.into_iter().map(|(hand,)| HandId(hand.into_bytes())).collect())
 }
 
-/// Appends the record of each action to its hand.
+/// Appends the record of each action to its hand. `database` is the hash of the expected database's name.
 pub(super) async fn write_actions(
     conn: &mut PgConnection,
+    database: i32,
     commits: &[(Epoch, &Commit)],
     prepared: bool,
 ) -> Result<WrittenHands, sqlx::Error> {
@@ -46,7 +47,8 @@ pub(super) async fn write_actions(
         .bind(collect_column(&rows, |(_, act)| uuid(act.hand.0)))
         .bind(collect_column(&rows, |(_, act)| record_seq(&act.record)))
         .bind(collect_column(&rows, |(_, act)| &act.record.hash.0[..]))
-        .bind(collect_column(&rows, |(_, act)| &act.record.bytes[..]));
+        .bind(collect_column(&rows, |(_, act)| &act.record.bytes[..]))
+        .bind(database);
     fetch_hand_ids(conn, query.persistent(prepared)).await
 }
 

@@ -43,9 +43,11 @@ async fn try_commit(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<Commit
 
     let prepared = !settings.pooler;
     let session = &mut borrowed.session;
+    let database = session.server.identity.database;
+    let begin = format!("{}; SET LOCAL lock_timeout = {}", begin_sql(settings), settings.lock_timeout().as_millis());
+    let begin = session.check_identity_after(begin, settings);
+
     let write = capture_warning(async {
-        let begin =
-            format!("{}; SET LOCAL lock_timeout = {}", begin_sql(settings), settings.lock_timeout().as_millis());
         let mut transaction = session.conn.begin_with(AssertSqlSafe(begin)).await?;
         if !suspension::is_commit_allowed(&mut transaction, commit, prepared).await? {
             transaction.rollback().await?;
@@ -57,7 +59,7 @@ async fn try_commit(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<Commit
             Commit::Transfer(new_transfer) => write_transfer(&mut transaction, epoch, new_transfer, prepared).await?,
             Commit::Deal(deal) => write_deal_and_end(&mut transaction, epoch, deal, prepared).await?,
             Commit::Act(_) => {
-                !statements::write_actions(&mut transaction, &[(epoch, commit)], prepared).await?.is_empty()
+                !statements::write_actions(&mut transaction, database, &[(epoch, commit)], prepared).await?.is_empty()
             }
             Commit::End(_) => {
                 !statements::write_hand_ends(&mut transaction, &[(epoch, commit)], prepared).await?.is_empty()

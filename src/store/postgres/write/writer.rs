@@ -137,15 +137,21 @@ async fn try_write_commits(
     let settings = &servers.settings;
     let session = connection.session().await?;
     let server = session.server;
-    let conn = &mut session.conn;
+    let database = server.identity.database;
 
     // Behind a pooler, each statement needs an explicit transaction, which applies the session settings.
     let write = capture_warning(Box::pin(async {
         if !settings.pooler {
-            return run_batch_statement(kind, conn, commits, PREPARED).await;
+            return run_batch_statement(kind, &mut session.conn, database, commits, PREPARED).await;
         }
-        let mut transaction = conn.begin_with(AssertSqlSafe(begin_sql(settings))).await?;
-        let written = run_batch_statement(kind, &mut transaction, commits, UNPREPARED).await?;
+
+        // The statement for actions checks its server and database itself.
+        let mut begin = begin_sql(settings);
+        if kind != WriterKind::Acts {
+            begin = session.check_identity_after(begin, settings);
+        }
+        let mut transaction = session.conn.begin_with(AssertSqlSafe(begin)).await?;
+        let written = run_batch_statement(kind, &mut transaction, database, commits, UNPREPARED).await?;
         transaction.commit().await?;
         Ok(written)
     }));
@@ -198,11 +204,12 @@ fn commit_outcome(commit: &Commit, written: &WrittenHands, reasons: &SkipReasons
 async fn run_batch_statement(
     kind: WriterKind,
     conn: &mut PgConnection,
+    database: i32,
     commits: &[(Epoch, &Commit)],
     prepared: bool,
 ) -> Result<WrittenHands, sqlx::Error> {
     match kind {
-        WriterKind::Acts => statements::write_actions(conn, commits, prepared).await,
+        WriterKind::Acts => statements::write_actions(conn, database, commits, prepared).await,
         WriterKind::Deals => statements::write_deals(conn, commits, prepared).await,
         WriterKind::Ends => statements::write_hand_ends(conn, commits, prepared).await,
     }

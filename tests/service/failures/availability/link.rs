@@ -18,7 +18,7 @@ use support::wait::{WithTimeout, eventually};
 use tokio::time::sleep;
 use tonic::{Status, Streaming};
 
-use super::{send_with_retries, wait_for_idle_jobs, watch_table};
+use super::{send_with_retries, wait_for_idle_jobs, wait_until, watch_table};
 
 /// Long enough for three failed checks, and for the two seconds over which streams end.
 const TIME_TO_END_STREAMS: Duration = Duration::from_secs(6);
@@ -111,6 +111,30 @@ async fn dealer_whose_writers_cannot_connect_is_not_ready() {
     run(&Database::server_url(), &format!("{limit} -1")).await;
     eventually("the dealer to be ready", async || room.is_ready().await).await;
     send_ok(&mut client, &act).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and spare CPU time: tests/run"]
+async fn idle_sessions_make_room_for_a_writer() {
+    let mut room = Room::start().await;
+    let mut client = room.dealer.client().await;
+    let database = &room.fleet.database;
+
+    // Blocked reads make the pool open connections, which then stay idle.
+    let mut owner = PgConnection::connect(&database.owner_url()).await.expect("the server");
+    sqlx::raw_sql("BEGIN; LOCK wallets").execute(&mut owner).await.expect("locked");
+    for mut client in vec![client.clone(); 8] {
+        let read = pb::GetWalletRequest { player_id: "ann".to_owned(), ..Default::default() };
+        tokio::spawn(async move { client.wallets.get_wallet(read).await });
+    }
+    let are_open = "count(*) >= 8 FROM pg_stat_activity WHERE datname = current_database() AND usename = 'dealer'";
+    wait_until(&database.owner_url(), are_open).await;
+    owner.close().await.expect("unlocked");
+    run(&Database::server_url(), &format!("ALTER DATABASE {} CONNECTION LIMIT 8", database.name())).await;
+
+    send_with_retries(&mut client, &room.table.act(&room.hand, Action::BringIn, "")).await;
+
+    eventually("the dealer to be ready", async || room.is_ready().await).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -1,13 +1,14 @@
-//! Tests failover with a pgbouncer in front of each server and both poolers in the dealer's URL.
+//! Tests dealers whose poolers lead to a failed server, to one server, or to the wrong database.
 
 use razz_dealer::lab::players::Bots;
+use razz_dealer::store::postgres::PostgresSettings;
 use support::fleet::Fleet;
 use support::pooler::Pooler;
 use support::relay::Relay;
 use support::requests::deposit;
 use support::six_max::{NO_DELAY, Request, SixMaxTable, next_request, send_ok, set_up_table};
 
-use super::{ReplicatedPair, host_and_port, send_with_retries};
+use super::{ReplicatedPair, count_records, host_and_port, send_with_retries};
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and pgbouncer: tests/run"]
@@ -58,4 +59,31 @@ async fn dealer_uses_either_of_two_addresses_of_one_server() {
 
     assert_eq!(second.seq, 2, "each deposit is recorded once");
     assert!(!serve.log().contains("also claims to be the primary"), "{}", serve.log());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and pgbouncer: tests/run"]
+async fn nothing_is_written_to_a_copy_at_which_the_pooler_is_pointed() {
+    let fleet = Fleet::create().await;
+    let copy = fleet.database.copy().await;
+    let pooler = Pooler::start();
+    let urls = vec![pooler.proxied_url(&fleet.database.dealer_url())];
+    let acquire_timeout = std::time::Duration::from_secs(10);
+    let settings = PostgresSettings { urls, pooler: true, writers: 1, acquire_timeout, ..fleet.database.settings() };
+    let member = fleet.start_member_with(settings, 3).await;
+    let (mut client, mut manager) = (member.client.clone(), member.client.clone());
+    let mut table = SixMaxTable::new(1, 20_000, NO_DELAY);
+    let mut bots = Bots::new(3);
+    set_up_table(&mut client, &mut table).await;
+    let dealt = send_ok(&mut client, &table.deal(1)).await;
+    let acted = send_ok(&mut client, &next_request(&mut table, &mut bots, &dealt)).await;
+
+    // Neither of these commands reads before it writes.
+    let act = next_request(&mut table, &mut bots, &acted);
+    let create = SixMaxTable::new(2, 20_000, NO_DELAY).setup_requests().remove(0);
+    pooler.redirect(&fleet.database, &copy).await;
+    let (acted, created) = tokio::join!(act.send(&mut client), create.send(&mut manager));
+
+    assert!(acted.is_err() && created.is_err(), "{acted:?}, {created:?}");
+    assert_eq!(count_records(&copy.dealer_url()).await, 0);
 }

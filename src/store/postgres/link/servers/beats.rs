@@ -85,7 +85,8 @@ impl Servers {
 
     pub fn record_successful_trial(&self) {
         self.needs_trial.store(false, Ordering::Relaxed);
-        self.trials.fetch_add(1, Ordering::Release);
+        // Sessions that started while the role was read-only would stay read-only.
+        self.retire_pooled_sessions();
     }
 
     /// Applies a server's status. This must not wait for the beat's commit, which can be stuck for seconds.

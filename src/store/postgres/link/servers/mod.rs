@@ -8,7 +8,7 @@
 mod beats;
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -63,8 +63,8 @@ pub(crate) struct Servers {
     is_locked_out: AtomicBool,
     /// Whether writes have failed or were impossible, and no trial write has succeeded since.
     needs_trial: AtomicBool,
-    /// The number of successful trials.
-    trials: AtomicU64,
+    /// Counts the calls of `retire_pooled_sessions`.
+    pub(super) generation: watch::Sender<u64>,
 }
 
 /// An open connection, with its server and its session permit.
@@ -74,8 +74,19 @@ pub(crate) struct Session {
     pub permit: SessionPermit,
     /// Whether [`super::options::disconnect_check_sql`] has run on this session.
     pub checks_client: bool,
-    /// The number of successful trials before this session was opened.
-    trials: u64,
+    /// The generation in which this session was opened.
+    generation: u64,
+}
+
+impl Session {
+    /// Extends the SQL that begins a transaction. Behind a pooler, which can send each transaction elsewhere, it then
+    /// fails unless it reaches this session's server and database.
+    pub fn check_identity_after(&self, begin: String, settings: &PostgresSettings) -> String {
+        if !settings.pooler {
+            return begin;
+        }
+        format!("{begin}; {}", status_queries::identity_check_sql(self.server.identity))
+    }
 }
 
 impl Servers {
@@ -102,7 +113,7 @@ impl Servers {
             last_connect_error: Mutex::default(),
             is_locked_out: AtomicBool::default(),
             needs_trial: AtomicBool::default(),
-            trials: AtomicU64::default(),
+            generation: watch::Sender::default(),
             endpoints,
             settings,
         };
@@ -142,9 +153,9 @@ impl Servers {
                 () = self.wait_while_in_use(server) => continue,
             };
 
-            let trials = self.trials.load(Ordering::Acquire);
+            let generation = *self.generation.borrow();
             match self.open_connection(server, workload).await {
-                Ok(Some(conn)) => return Ok(Session { conn, server, permit, checks_client: false, trials }),
+                Ok(Some(conn)) => return Ok(Session { conn, server, permit, checks_client: false, generation }),
                 Ok(None) => _ = self.heartbeats[server.index].send(BeatRequest::Reconnect),
                 // A failover may be under way.
                 Err(StoreError::Unreachable(_)) if self.settings.needs_primary => self.check_all_servers(),
@@ -173,6 +184,8 @@ impl Servers {
         } else if workload == Workload::Writes || is_only_session {
             self.is_locked_out.store(true, Ordering::Relaxed);
             self.request_trial();
+            // This dealer's own idle sessions may be using up the server's limit.
+            self.retire_pooled_sessions();
         }
         opened
     }
@@ -208,7 +221,9 @@ impl Servers {
             match cluster.status(index, None)? {
                 ServerStatus::Unusable(why) => Some(format!("; {name}{}", why.reason())),
                 ServerStatus::RivalPrimary => Some(format!("; {name}another server also claims to be the primary")),
-                ServerStatus::OtherDatabase => Some(format!("; {name}the address leads to a different database")),
+                ServerStatus::OtherDatabase => {
+                    Some(format!("; {name}the address leads to a different database, so check the poolers"))
+                }
                 _ => None,
             }
         });
@@ -244,10 +259,14 @@ impl Servers {
         self.in_use() == Some(server)
     }
 
-    /// Whether a pooled session may be used again. One from before the last trial may have started while the role was
-    /// read-only, and would stay read-only.
+    /// Makes the pool close its idle sessions now, and the borrowed ones when they are returned.
+    fn retire_pooled_sessions(&self) {
+        self.generation.send_modify(|generation| *generation += 1);
+    }
+
+    /// Whether a pooled session may be used again.
     pub fn is_current(&self, session: &Session) -> bool {
-        self.is_in_use(session.server) && session.trials == self.trials.load(Ordering::Acquire)
+        self.is_in_use(session.server) && session.generation == *self.generation.borrow()
     }
 
     /// Waits until a single server is stalled.
