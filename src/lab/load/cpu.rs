@@ -43,6 +43,9 @@ impl CpuTime {
             let Some(process_name) = read_task_name(&path) else { continue };
             if process_name == "postgres" {
                 cpu.add_threads(&path, ProcessKind::Postgres);
+                // A session that ends during a run would otherwise take its time out of the sum.
+                let stat = fs::read_to_string(path.join("stat")).unwrap_or_default();
+                cpu.database += parse_ended_children_nanos(&stat).unwrap_or(0);
             } else if id.to_str() == Some(&own_id) {
                 cpu.add_threads(&path, ProcessKind::Own);
             } else if process_name == own_name && is_dealer_process(&path) {
@@ -88,4 +91,24 @@ fn is_dealer_process(path: &Path) -> bool {
 /// Reads the CPU time of a thread, in nanoseconds.
 fn read_cpu_nanos(path: &Path) -> Option<u64> {
     fs::read_to_string(path.join("schedstat")).ok()?.split(' ').next()?.parse().ok()
+}
+
+/// Returns the CPU time of a process's ended children, from the text of its `stat` file.
+fn parse_ended_children_nanos(stat: &str) -> Option<u64> {
+    const NANOS_PER_TICK: u64 = 10_000_000;
+
+    // The name in parentheses is field 2. Fields 16 and 17 are the children's user and system time.
+    let times = stat.rsplit_once(')')?.1.split_whitespace().skip(13).take(2);
+    times.map(|ticks| Some(ticks.parse::<u64>().ok()? * NANOS_PER_TICK)).sum()
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn time_of_ended_children_is_their_user_and_system_time() {
+        let stat = "7 (postgres) S 1 7 7 0 -1 4194304 900 800 0 0 11 22 300 40 20 0 1";
+
+        // 300 and 40 ticks of 10 ms.
+        assert_eq!(super::parse_ended_children_nanos(stat), Some(3_400_000_000));
+    }
 }

@@ -332,11 +332,16 @@ impl Pool {
                 !servers.settings.needs_primary && servers.link.confirmations.is_synchronous(server.identity.start);
             sleep(if can_miss_failover { FAST_ADDRESS_CHECK } else { SLOW_ADDRESS_CHECK }).await;
 
-            let has_room = servers.budget(server.index).free_permits() > 0 || self.pop_idle().is_some();
+            let has_room = servers.budget(server.index).free_permits() > 0 || self.take_longest_idle().is_some();
             if has_room && let Err(error) = servers.test_new_connection().await {
                 tracing::debug!(%error, "cannot check where the database's address leads");
             }
         }
+    }
+
+    fn take_longest_idle(&self) -> Option<(Session, Stopwatch)> {
+        let mut idle = self.idle.lock();
+        if idle.is_empty() { None } else { Some(idle.remove(0)) }
     }
 
     /// Closes idle sessions as soon as they are retired, for as long as the store is open.
