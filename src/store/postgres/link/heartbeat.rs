@@ -54,7 +54,14 @@ pub(crate) async fn find_server(settings: PostgresSettings) -> Result<(Arc<Serve
 /// Opens one connection to the primary, for a migration. It has no timeouts, because a migration can take long.
 pub(crate) async fn connect_to_primary(settings: &PostgresSettings) -> Result<PgConnection, StoreError> {
     // Pooler mode applies no session settings.
-    let (servers, mut heartbeats) = find_server(PostgresSettings { pooler: true, ..settings.clone() }).await?;
+    let settings = PostgresSettings { pooler: true, ..settings.clone() };
+    // A single server may have to wake up first, so only its URL's `connect_timeout` limits the wait.
+    if !settings.needs_primary {
+        let (servers, _) = Servers::new(settings)?;
+        return servers.endpoint(0).connect(Workload::Writes).await;
+    }
+
+    let (servers, mut heartbeats) = find_server(settings).await?;
     let primary = servers.wait_for_primary().await;
     let connection = heartbeats.swap_remove(primary.index).connection;
     connection.map(|connection| connection.conn).ok_or_else(no_response_error)
