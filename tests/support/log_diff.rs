@@ -12,8 +12,13 @@ const COMPARED_CRATES: [&str; 2] = [" razz_dealer", " sqlx"];
 /// their number and row counts may differ. Timing determines how often the signed log advances and by how many leaves,
 /// and each of its statements mentions a `tlog_` table. Timing also determines how many sessions the pool opens, and
 /// each session sets the check interval once. Whether play is stopped is read again when the last reading is old.
-const TIMING_DEPENDENT_SQL: [&str; 3] =
-    [" FROM tlog_", "kind IN ('stop', 'reopen')", "set_config('client_connection_check_interval'"];
+/// Each beat of the heartbeat and each new session reads the server's identity.
+const TIMING_DEPENDENT_SQL: [&str; 4] = [
+    " FROM tlog_",
+    "kind IN ('stop', 'reopen')",
+    "set_config('client_connection_check_interval'",
+    "-- Identifies the server by its start time",
+];
 
 /// Returns up to five lines that occur more often in one log than in the other.
 pub fn differences(one: &Path, other: &Path) -> Vec<String> {
