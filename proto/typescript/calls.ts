@@ -6,6 +6,7 @@ import { Code } from "@connectrpc/connect";
 import { createAsyncIterable } from "@connectrpc/connect/protocol";
 import { failure, RazzError } from "./errors.js";
 import { FieldBehavior, field_behavior } from "./gen/google/api/field_behavior_pb.js";
+import { checkHeaderSource, type HeaderSource, readHeaders } from "./headers.js";
 import { milliseconds } from "./input.js";
 import { type Connect, Link, type Token } from "./link.js";
 import type { Remedies } from "./remedies.js";
@@ -23,6 +24,8 @@ export interface ClientOptions {
   silenceMs?: number;
   /** Called with the error before each retry. Throw from it to abort the call. */
   onRetry?: (error: RazzError) => void;
+  /** Headers to add, or a function that returns them. It runs before each attempt, in the caller's context. */
+  headers?: HeaderSource;
 }
 
 export interface CallOptions {
@@ -95,6 +98,8 @@ export class Caller {
     private readonly remedies: Remedies,
     private readonly options: ClientOptions,
   ) {
+    checkHeaderSource(options.headers);
+
     this.link = new Link(connect, remedies, options.token);
     this.timeoutMs = milliseconds("timeoutMs", options.timeoutMs ?? 30_000);
     this.silenceMs = milliseconds("silenceMs", options.silenceMs ?? 45_000);
@@ -192,10 +197,11 @@ export class Caller {
     // Pass at least 1 ms, because the transport treats 0 as no deadline.
     const leftMs = () => Math.max(1, Math.ceil(deadline - performance.now()));
     const late = () => Promise.reject(failure(Code.DeadlineExceeded, "the answer did not come in time"));
+    const added = readHeaders(this.options.headers);
     const { transport, headers, signal, fail, end } = await this.link.attempt(scope, leftMs());
 
     try {
-      const metadata = { ...headers, ...this.routes.headers(request) };
+      const metadata = { ...added, ...headers, ...this.routes.headers(request) };
       const ask = () => transport.unary(method, signal, leftMs(), metadata, request);
       const { message } = await scope.wait(ask, leftMs(), late);
       this.received(message);
@@ -212,10 +218,11 @@ export class Caller {
     // Only resumable streams have a heartbeat, so the silence limit applies only to them.
     const limitMs = request.resumeToken === undefined ? Infinity : this.silenceMs;
     const late = () => Promise.reject(failure(Code.Unavailable, `the stream was silent for ${limitMs} ms`));
+    const added = readHeaders(this.options.headers);
     const { transport, headers, signal, fail, end } = await this.link.attempt(scope, this.timeoutMs);
 
     try {
-      const metadata = { ...headers, ...this.routes.headers(request) };
+      const metadata = { ...added, ...headers, ...this.routes.headers(request) };
       const open = () => transport.stream(method, signal, undefined, metadata, createAsyncIterable([request]));
       const response = await scope.wait(open, limitMs, late);
       const messages = response.message[Symbol.asyncIterator]();

@@ -71,7 +71,7 @@ export function checkSignal(signal: unknown): void {
 }
 
 export function checkClientOptions(options: { token?: unknown; onRetry?: unknown }, ...more: string[]): void {
-  checkFields("options", options, ["token", "timeoutMs", "silenceMs", "onRetry", ...more]);
+  checkFields("options", options, ["token", "timeoutMs", "silenceMs", "onRetry", "headers", ...more]);
   checkToken(options.token);
   // A caller may write `onRetry: isVerbose && log`, so false counts as unset.
   checkCallback("onRetry", options.onRetry || undefined);

@@ -14,6 +14,7 @@ from google.protobuf.message import Message
 
 from .arguments import check_callback, check_token, lists_parameters
 from .errors import RazzError, cancelled, silent
+from .headers import HeaderSource, read_headers
 from .link import Headers, Lease, Link
 from .options import Options, log_retry
 from .routing import Routes
@@ -81,6 +82,7 @@ class AsyncCaller:
         timeout: float = 30,
         silence: float = 45,
         on_retry: Callable[[RazzError], object] | None = log_retry,
+        headers: HeaderSource | None = None,
     ) -> None:
         """Creates a client, which connects at its first call and is then bound to that call's event loop.
 
@@ -90,6 +92,7 @@ class AsyncCaller:
         timeout: The time limit for each call in seconds, including retries.
         silence: The number of seconds without a message after which a stream resumes on a new connection.
         on_retry: Called with the error before each retry. Raise an exception in it to abort the call.
+        headers: Headers to add, or a function that returns them. It runs before each attempt, in the caller's context.
 
         `token` and `on_retry` may be async functions. They run in the event loop, so they must not block.
         """
@@ -97,7 +100,7 @@ class AsyncCaller:
         check_callback("on_retry", on_retry, can_await=True)
 
         self._link = Link(address, tls, grpc.aio.insecure_channel, grpc.aio.secure_channel)
-        self._options = Options(timeout, silence, callable(token))
+        self._options = Options(timeout, silence, callable(token), headers)
         self._token, self._token_lock = token, asyncio.Lock()
         self._on_retry = on_retry or log_retry
         self._routes = Routes()
@@ -178,10 +181,11 @@ class AsyncCaller:
 
     async def _send(self, path: str, request: Message, response: type[M], deadline: float, scope: Scope) -> M:
         """Sends a unary call once, without retrying."""
+        added = read_headers(self._options.headers)
         lease = await self._acquire(scope, deadline - monotonic())
         try:
             send: Any = lease.channel.unary_unary(path, type(request).SerializeToString, response.FromString)
-            headers = lease.headers + self._routes.headers(request)
+            headers = lease.headers + self._routes.headers(request) + added
             call = scope.call = send(request, timeout=deadline - monotonic(), metadata=headers)
             answer: M | None = await scope.wait(lambda: call)
             return self._received(answer)
@@ -230,11 +234,12 @@ class AsyncCaller:
         self, state: StreamState, response: type[M], token_limit: float, scope: Scope
     ) -> AsyncGenerator[M, None]:
         """Opens the stream once and yields its messages. Time spent in the reader does not count as silence."""
+        added = read_headers(self._options.headers)
         lease = await self._acquire(scope, token_limit)
         request = state.request
         try:
             send: Any = lease.channel.unary_stream(state.path, type(request).SerializeToString, response.FromString)
-            headers = lease.headers + self._routes.headers(request)
+            headers = lease.headers + self._routes.headers(request) + added
             call = scope.call = send(request, metadata=headers)
 
             while True:

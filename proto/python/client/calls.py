@@ -11,6 +11,7 @@ from google.protobuf.message import Message
 
 from .arguments import check_callback, check_token, lists_parameters
 from .errors import RazzError, cancelled, silent
+from .headers import HeaderSource, read_headers
 from .link import Headers, Link
 from .options import Options, log_retry
 from .routing import Routes
@@ -71,6 +72,7 @@ class Caller:
         timeout: float = 30,
         silence: float = 45,
         on_retry: Callable[[RazzError], object] | None = log_retry,
+        headers: HeaderSource | None = None,
     ) -> None:
         """Creates a client, which connects at its first call.
 
@@ -80,12 +82,13 @@ class Caller:
         timeout: The time limit for each call in seconds, including retries.
         silence: The number of seconds without a message after which a stream resumes on a new connection.
         on_retry: Called with the error before each retry. Raise an exception in it to abort the call.
+        headers: Headers to add, or a function that returns them. It runs before each attempt, in the caller's context.
         """
         check_token(token, can_await=False)
         check_callback("on_retry", on_retry, can_await=False)
 
         self._link = Link(address, tls, grpc.insecure_channel, grpc.secure_channel)
-        self._options = Options(timeout, silence, callable(token))
+        self._options = Options(timeout, silence, callable(token), headers)
         self._token, self._token_lock = token, Lock()
         self._on_retry = on_retry or log_retry
         self._routes = Routes()
@@ -122,9 +125,10 @@ class Caller:
     @contextmanager
     def _attempt(self, request: Message) -> Iterator[tuple[grpc.Channel, Headers]]:
         """Provides the channel and headers for one attempt, and converts its gRPC errors to `RazzError`."""
+        added = read_headers(self._options.headers)
         lease = self._link.acquire(self._authorize())
         try:
-            yield lease.channel, lease.headers + self._routes.headers(request)
+            yield lease.channel, lease.headers + self._routes.headers(request) + added
         except (grpc.RpcError, RazzError) as cause:
             error = self._link.fail(lease, cause)
             raise error from error.__cause__

@@ -3,6 +3,7 @@
 from collections.abc import Callable, Generator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
+from contextvars import copy_context
 from functools import partial
 from os import PathLike
 from pathlib import Path
@@ -87,7 +88,8 @@ class CuttingCaller(Caller):
         reports: SimpleQueue[Report] = SimpleQueue()
         reporter = Reporter(reports.put, on_receipt, on_miss)
         ending = Cancellation()
-        watcher = Thread(target=self._cut_all, args=(cutter, path, reporter, ending), daemon=True)
+        # Each thread gets the caller's context, which has the current trace.
+        watcher = Thread(target=copy_context().run, args=(self._cut_all, cutter, path, reporter, ending), daemon=True)
         watcher.start()
 
         try:
@@ -123,7 +125,7 @@ class CuttingCaller(Caller):
                     if step.error:
                         raise step.error
                     if step.call:
-                        senders.submit(self._send_for, cutter, step.call, reporter, ending)
+                        senders.submit(copy_context().run, self._send_for, cutter, step.call, reporter, ending)
                     if step.is_last:
                         break
 

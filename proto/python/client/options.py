@@ -6,6 +6,7 @@ from google.protobuf.message import Message
 
 from .arguments import seconds
 from .errors import RazzError
+from .headers import HeaderSource, check_header_source
 from .state import CallState, StreamState
 
 
@@ -14,7 +15,12 @@ def log_retry(error: RazzError) -> None:
 
 
 class Options:
-    def __init__(self, timeout: float, silence: float, can_renew_token: bool) -> None:
+    def __init__(
+        self, timeout: float, silence: float, can_renew_token: bool, headers: HeaderSource | None = None
+    ) -> None:
+        check_header_source(headers)
+
+        self.headers = headers
         self._timeout = seconds("timeout", timeout)
         self._silence = seconds("silence", silence)
         self._can_renew_token = can_renew_token

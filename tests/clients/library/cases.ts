@@ -114,6 +114,16 @@ const cases: Cases = {
     same(lines.map((line): razz.Receipt => JSON.parse(line)).map((line) => line.opening && line.hand_id), hands);
   },
 
+  async "the dealer allows trace headers, also from a page"({ connect, retries, table }) {
+    const headers = { traceparent: `00-${"a".repeat(32)}-${"b".repeat(16)}-01`, tracestate: "a=b", baggage: "c=d" };
+    const [client, tableId] = [connect("direct", { headers }), await table()];
+
+    await client.getTable({ tableId });
+    await client.watchTable({ tableId }).next();
+
+    same(retries, []);
+  },
+
   async "a stop is not retried, and the same request works after it"({ connect, retries, table }) {
     const [client, request] = [connect("direct"), { tableId: await table(), handNumber: 1, requestId: "deal" }];
 
