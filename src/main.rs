@@ -16,7 +16,7 @@ async fn main() -> ExitCode {
     let code = match cli::run(command).await {
         Ok(code) => code,
         Err(error) => {
-            eprintln!("razz-dealer: {}", cli::format_error_chain(&error));
+            cli::print_final_error(&error);
             cli::exit_code(&error)
         }
     };

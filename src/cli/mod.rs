@@ -33,13 +33,13 @@ use std::sync::atomic::Ordering;
 use anyhow::Context;
 use clap::{Parser, Subcommand};
 
-use crate::os;
+use crate::{os, telemetry};
 
 pub use admin::{config, health, keys, recover, tokens, void};
 pub use audit::{cards, export, proof, reconcile, show, verify};
 pub use exit::{CLEAN, FINDING, UNAVAILABLE, UNUSABLE, exit_code};
 pub use lab::{load, replay, rng_report};
-pub use output::format_error_chain;
+pub use output::{format_error_chain, print_final_error};
 pub use parse::parse;
 pub use play::{bots, demo, watch};
 
@@ -216,7 +216,11 @@ pub async fn run(cli: Cli) -> anyhow::Result<u8> {
 /// crate that polls it.
 fn run_boxed(cli: Cli) -> Pin<Box<dyn Future<Output = anyhow::Result<u8>>>> {
     let Cli { command, inputs, .. } = cli;
-    Box::pin(async move { inputs.add_hints(args::error_hints::with_error_hints(Box::pin(dispatch(command))).await) })
+    Box::pin(async move {
+        let result = inputs.add_hints(args::error_hints::with_error_hints(Box::pin(dispatch(command))).await);
+        telemetry::flush_stderr();
+        result
+    })
 }
 
 async fn dispatch(command: Command) -> anyhow::Result<u8> {

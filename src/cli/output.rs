@@ -9,6 +9,7 @@ use tracing_subscriber::fmt::format::debug_fn;
 
 use super::exit::{RewordedError, exit_code};
 use crate::client::status_message;
+use crate::telemetry::{flush_stderr, write_to_stderr};
 use crate::text::escape_line;
 
 /// Whether a write to standard output has failed for a reason other than a closed pipe.
@@ -24,15 +25,21 @@ pub(super) fn print(line: fmt::Arguments<'_>) {
 pub(super) fn write(text: fmt::Arguments<'_>) -> bool {
     let Err(error) = std::io::stdout().write_fmt(text) else { return true };
     if error.kind() != ErrorKind::BrokenPipe && !OUTPUT_FAILED.swap(true, Ordering::Relaxed) {
-        eprintln!("razz-dealer: the output cannot be written: {error}");
+        warn(&format!("the output cannot be written: {error}"));
     }
     false
 }
 
 /// Prints a line to standard error. The line is escaped, so it may contain untrusted text.
 pub(super) fn warn(line: &str) {
-    // Ignore a write error, because there is nowhere left to report it.
-    let _ = writeln!(std::io::stderr(), "razz-dealer: {}", escape_line(line));
+    write_to_stderr(&format!("razz-dealer: {}\n", escape_line(line)));
+}
+
+/// Prints the error that has ended a command. After a server, this waits only briefly for a full pipe.
+#[doc(hidden)]
+pub fn print_final_error(error: &anyhow::Error) {
+    write_to_stderr(&format!("razz-dealer: {}\n", format_error_chain(error)));
+    flush_stderr();
 }
 
 /// Formats an error and its causes for the user. For a gRPC status, only the message is shown.

@@ -1,7 +1,7 @@
 //! Sets up logging to standard error, and to the collector if there is one. Standard output is reserved for the output
 //! of commands.
 
-use std::io::stderr;
+use std::io::{self, Write, stderr};
 use std::time::Duration;
 
 use opentelemetry_appender_tracing::layer::OpenTelemetryTracingBridge;
@@ -16,7 +16,9 @@ use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
 
 use super::TelemetryError;
+use super::stderr::write_to_stderr;
 use crate::os;
+use crate::text::escape_json;
 use crate::world::Stopwatch;
 
 /// The minimum interval between repeats of an exporter's warning, for example about an unreachable collector.
@@ -55,7 +57,7 @@ pub(super) fn start_logging(
 ) -> Result<(), TelemetryError> {
     let filter = self::parse_filter(filter)?;
 
-    let lines = tracing_subscriber::fmt::layer().with_writer(stderr);
+    let lines = tracing_subscriber::fmt::layer().with_writer(move || LineWriter { is_json: json });
     let lines = if json { lines.json().boxed() } else { lines.with_ansi(os::enable_ansi(&stderr())).boxed() };
     let lines = lines.with_filter(collector.map(|_| {
         let limit = WarningThrottle::default();
@@ -69,6 +71,28 @@ pub(super) fn start_logging(
 
     let started = tracing_subscriber::registry().with(filter).with(lines).with(sent).try_init();
     started.map_err(|_| TelemetryError::SetUpBefore)
+}
+
+/// Receives each formatted line in one write.
+struct LineWriter {
+    is_json: bool,
+}
+
+impl Write for LineWriter {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        let line = String::from_utf8_lossy(bytes);
+        // The text format escapes string fields fully, but JSON allows some characters that control a terminal.
+        if self.is_json {
+            write_to_stderr(&escape_json(&line));
+        } else {
+            write_to_stderr(&line);
+        }
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
 }
 
 /// Whether this is a warning or an error from an exporter, for example about an unreachable collector.

@@ -9,7 +9,7 @@ use opentelemetry::{KeyValue, Value};
 use parking_lot::Mutex;
 
 use super::names::{RpcSystem, attribute, metric};
-use super::{credentials, signed_log, webhooks};
+use super::{credentials, signed_log, stderr, webhooks};
 
 /// Histogram bounds for durations, in seconds. A typical call takes 0.1 to 10 ms.
 const DURATION_BUCKETS: [f64; 17] = [
@@ -158,6 +158,7 @@ pub(super) fn init_metrics(meter: &Meter) {
 
     let gauges = Arc::<Mutex<Gauges>>::default();
     register_gauges(meter, &gauges);
+    register_dropped_lines(meter);
     credentials::register_gauges(meter);
     signed_log::register_gauges(meter);
     webhooks::register_metrics(meter);
@@ -239,6 +240,17 @@ fn register_gauges(meter: &Meter, gauges: &Arc<Mutex<Gauges>>) {
     gauge(metric::CERTIFICATE_EXPIRY, "s", about, |_| {
         Some(CERTIFICATE_EXPIRY.load(Ordering::Relaxed)).filter(|expiry| *expiry > 0)
     });
+}
+
+fn register_dropped_lines(meter: &Meter) {
+    let about = "Log lines that were dropped, because standard error did not accept them in time.";
+    let counter = meter.u64_observable_counter(metric::DROPPED_LINES).with_description(about).with_unit("{line}");
+    let observe = |observer: &dyn AsyncInstrument<u64>| {
+        if let Some(lines) = stderr::dropped_lines() {
+            observer.observe(lines, &[]);
+        }
+    };
+    let _ = counter.with_callback(observe).build();
 }
 
 fn refusal_attributes(reason: &'static str, method: &'static str) -> [KeyValue; 2] {

@@ -14,6 +14,7 @@ mod otlp;
 mod prometheus;
 mod signed_log;
 mod spans;
+mod stderr;
 mod traceparent;
 mod transport;
 mod webhooks;
@@ -39,6 +40,7 @@ pub use metrics::{
 pub(crate) use names::RpcSystem;
 pub(crate) use signed_log::{LogGauges, set_log_source};
 pub use spans::{Batch, Step};
+pub(crate) use stderr::{flush_stderr, queue_stderr, write_to_stderr};
 pub use traceparent::Caller;
 pub(crate) use webhooks::{WebhookStats, set_webhook_source};
 

@@ -39,6 +39,7 @@ pub(super) mod metric {
     pub const CERTIFICATE_EXPIRY: &str = "razz.certificate.expiry";
     pub const CREDENTIAL_EXPIRY: &str = "razz.credential.expiry";
     pub const CREDENTIALS_EXPIRING: &str = "razz.credentials.expiring";
+    pub const DROPPED_LINES: &str = "razz.stderr.dropped_lines";
     pub const LOG_SIZE: &str = "razz.log.size";
     pub const LOG_SIGNED_SIZE: &str = "razz.log.signed_size";
     pub const LOG_LAG: &str = "razz.log.lag";

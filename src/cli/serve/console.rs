@@ -95,6 +95,7 @@ pub(in crate::cli) async fn run(args: ConsoleArgs) -> anyhow::Result<u8> {
     let log = args.log.clone();
     let log_json = args.log_json;
     let settings = telemetry::Settings { log, log_json, otlp_endpoint: None, metrics_listen: None };
+    telemetry::queue_stderr()?;
     let telemetry = Telemetry::start(&settings, &World::system()).await?;
     process::exit_on_panic();
 

@@ -46,6 +46,7 @@ fn telemetry_settings(config: &ServeConfig) -> telemetry::Settings {
 pub(super) async fn run(config: &ServeConfig) -> anyhow::Result<u8> {
     let settings = telemetry_settings(config);
     let checked = checks::validate_config(config)?;
+    telemetry::queue_stderr()?;
     let telemetry = Telemetry::start(&settings, &World::system()).await?;
     process::exit_on_panic();
     let result = serve(config, checked).await;

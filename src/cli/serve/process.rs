@@ -1,7 +1,6 @@
 //! Process-wide settings and checks that are applied at start-up.
 
 use std::backtrace::{Backtrace, BacktraceStatus};
-use std::io::Write;
 use std::net::SocketAddr;
 
 use anyhow::ensure;
@@ -10,7 +9,7 @@ use crate::cli::exit::UNAVAILABLE;
 use crate::client::Pool;
 use crate::config::ServeConfig;
 use crate::world::panics;
-use crate::{grpc, os};
+use crate::{grpc, os, telemetry};
 
 /// The number of file descriptors reserved for things other than client connections: the database file and its
 /// write-ahead log, the standard streams, and the runtime.
@@ -35,9 +34,9 @@ pub(super) fn exit_on_panic() {
 
         tracing::error!(panic, location, backtrace, "a background task panicked, so the dealer is exiting");
         if !tracing::enabled!(tracing::Level::ERROR) {
-            // `eprintln!` would panic if standard error is a closed pipe.
-            _ = writeln!(std::io::stderr(), "razz-dealer: {info}");
+            telemetry::write_to_stderr(&format!("razz-dealer: {info}\n"));
         }
+        telemetry::flush_stderr();
         std::process::exit(UNAVAILABLE.into());
     }));
 }

@@ -104,6 +104,7 @@ pub(in crate::cli) async fn run(args: &SandboxArgs) -> anyhow::Result<u8> {
     let receivers = webhooks::build_receivers(&args.webhooks, Some(&secret), None)?;
     let uses_secret = args.webhooks.webhooks(false).iter().flatten().any(|(_, _, file)| file.is_none());
 
+    telemetry::queue_stderr()?;
     telemetry::start_local_log(&args.log)?;
     process::exit_on_panic();
     // Install the signal handlers first, so that a signal cannot leave the database's temporary folder behind.

@@ -6,7 +6,7 @@ use std::fs::{File, read_to_string};
 use razz_dealer::client::Client;
 use serde_json::Value;
 use support::command::{Process, command, run};
-use support::wait::eventually;
+use support::wait::{TIMEOUT, eventually};
 
 use super::{play_out, seat_and_deal};
 
@@ -33,7 +33,8 @@ async fn log_lines_after_hand(filter: &str) -> Vec<Value> {
     table.deal(3).send(&mut client).await.expect_err("one hand at a time");
 
     drop(client);
-    drop(serve);
+    serve.signal("TERM");
+    assert_eq!(serve.finish(TIMEOUT).code, Some(0));
     lines()
 }
 

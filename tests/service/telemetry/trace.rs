@@ -17,7 +17,7 @@ const TRACE: &str = "0af7651916cd43dd8448eb211c80319c";
 const SPAN: &str = "b7ad6b7169203331";
 
 /// The documented metrics and their units.
-const METRICS: [(&str, &str); 16] = [
+const METRICS: [(&str, &str); 17] = [
     ("rpc.server.call.duration", "s"),
     ("razz.refusals", "{refusal}"),
     ("razz.commit.batch.size", "{command}"),
@@ -29,6 +29,7 @@ const METRICS: [(&str, &str); 16] = [
     ("razz.chips.in_play", "{chip}"),
     ("razz.cache.size", "By"),
     ("razz.cache.tables", "{table}"),
+    ("razz.stderr.dropped_lines", "{line}"),
     ("razz.rake", "{chip}"),
     ("razz.play.stopped", "{stop}"),
     ("razz.ready", "{dealer}"),
