@@ -247,6 +247,9 @@ class AsyncCaller:
                 if message is grpc.aio.EOF:
                     return
                 yield self._received(message)
+        except StopAsyncIteration:
+            # With an interceptor, `read` of an older grpcio raises this instead of returning EOF.
+            return
         except (grpc.RpcError, RazzError) as cause:
             # Raise a cancellation before `fail` can retire the connection, which is still usable.
             scope.check()

@@ -2,7 +2,8 @@
 
 from collections.abc import Callable, Generator, Iterator
 from contextlib import closing, contextmanager, suppress
-from threading import Event, Lock, Timer
+from sys import is_finalizing
+from threading import Event, Lock
 from time import monotonic
 from typing import Any, TypeVar
 
@@ -10,10 +11,11 @@ import grpc
 from google.protobuf.message import Message
 
 from .arguments import check_callback, check_token, lists_parameters
-from .errors import RazzError, cancelled, silent
+from .errors import RazzError, cancelled
 from .headers import HeaderSource, read_headers
 from .link import Headers, Link
 from .options import Options, log_retry
+from .reading import Reader
 from .routing import Routes
 from .state import StreamState, turn_page
 
@@ -24,12 +26,12 @@ C = TypeVar("C", bound="Caller")
 class Cancellation(Event):
     """An event that cancels a stream, whether the stream is waiting for a message or for a retry."""
 
-    call: grpc.RpcContext | None = None
+    reader: Reader | None = None
 
     def set(self) -> None:
         super().set()
-        if self.call:
-            self.call.cancel()
+        if self.reader:
+            self.reader.cancel()
 
 
 class Stream(Iterator[M]):
@@ -123,12 +125,11 @@ class Caller:
             return self._link.use_token(token)
 
     @contextmanager
-    def _attempt(self, request: Message) -> Iterator[tuple[grpc.Channel, Headers]]:
+    def _attempt(self, request: Message, *, is_exclusive: bool = False) -> Iterator[tuple[grpc.Channel, Headers]]:
         """Provides the channel and headers for one attempt, and converts its gRPC errors to `RazzError`."""
-        added = read_headers(self._options.headers)
-        lease = self._link.acquire(self._authorize())
+        lease = self._link.acquire(self._authorize(), is_exclusive=is_exclusive)
         try:
-            yield lease.channel, lease.headers + self._routes.headers(request) + added
+            yield lease.channel, lease.headers + self._routes.headers(request)
         except (grpc.RpcError, RazzError) as cause:
             error = self._link.fail(lease, cause)
             raise error from error.__cause__
@@ -139,7 +140,7 @@ class Caller:
             raise
         finally:
             if self._link.release(lease):
-                lease.channel.close()
+                close_channel(lease.channel)
 
     def _pause(self, error: RazzError, delay: float | None, stop: Event) -> None:
         """Waits `delay` seconds before a retry, or raises `error` if `delay` is None."""
@@ -160,9 +161,10 @@ class Caller:
         with state.reporting_outcome():
             while True:
                 try:
+                    added = read_headers(self._options.headers)
                     with self._attempt(request) as (channel, headers):
                         send = channel.unary_unary(path, type(request).SerializeToString, response.FromString)
-                        answer = send(request, timeout=state.deadline - monotonic(), metadata=headers)
+                        answer = send(request, timeout=state.deadline - monotonic(), metadata=headers + added)
                         return self._received(answer)
                 except RazzError as error:
                     self._pause(error, state.delay_after(error, monotonic()), stop or self._link.closed)
@@ -195,23 +197,42 @@ class Caller:
 
     def _read(self, state: StreamState, response: type[M], stop: Cancellation) -> Generator[M, None, None]:
         """Opens the stream once and yields its messages, without retrying."""
-        with self._attempt(state.request) as (channel, headers):
-            send = channel.unary_stream(state.path, type(state.request).SerializeToString, response.FromString)
-            call = stop.call = send(state.request, metadata=headers)
+        with self._open_reader(state, response) as reader, closing(reader):
+            stop.reader = reader
 
             try:
                 while not stop.is_set():
-                    if (message := receive(call, state.silence)) is None:
+                    if (message := reader.receive(state.silence)) is None:
                         return
                     yield self._received(message)
-            except grpc.RpcError:
+            except (grpc.RpcError, ValueError):
+                # gRPC raises ValueError if `stop` closed the channel before the call began.
                 if not stop.is_set():
                     raise
-            finally:
-                call.cancel()
 
         # Raise outside `_attempt`, so that the connection is not retired: it is still usable.
         raise cancelled()
+
+    @contextmanager
+    def _open_reader(self, state: StreamState, response: type[M]) -> Iterator[Reader]:
+        """Starts one attempt of a stream in such a way that another thread can cancel it."""
+        added = read_headers(self._options.headers)
+
+        def start(channel: grpc.Channel, headers: Headers) -> Any:
+            send = channel.unary_stream(state.path, type(state.request).SerializeToString, response.FromString)
+            return send(state.request, metadata=headers + added)
+
+        with self._attempt(state.request) as (channel, headers):
+            call = start(channel, headers)
+            if hasattr(call, "cancel"):
+                yield Reader(call, call.cancel)
+                return
+            del call
+
+        # OpenTelemetry returns a generator instead of the call, and sends nothing before the first read. Only closing
+        # the channel can interrupt such a read, so the stream needs a channel of its own.
+        with self._attempt(state.request, is_exclusive=True) as (channel, headers):
+            yield Reader(start(channel, headers), lambda: close_channel(channel))
 
     def _received(self, message: M) -> M:
         self._link.remedies.on_response()
@@ -219,24 +240,7 @@ class Caller:
         return message
 
 
-def receive(call: Any, silence: float | None) -> Any:
-    """Returns the next message, or None at the end of the stream.
-
-    Only this wait counts towards `silence`. The time that the reader spends between messages does not.
-    """
-    if silence is None:
-        return next(call, None)
-
-    began = monotonic()
-    timer = Timer(silence, call.cancel)
-    timer.daemon = True
-    timer.start()
-
-    try:
-        return next(call, None)
-    except grpc.RpcError:
-        if monotonic() - began >= silence:
-            raise silent(silence) from None
-        raise
-    finally:
-        timer.cancel()
+def close_channel(channel: grpc.Channel) -> None:
+    # `close` waits for a thread of gRPC, which no longer runs when Python closes an abandoned stream at its exit.
+    if not is_finalizing():
+        channel.close()

@@ -120,15 +120,16 @@ class Link(Generic[Channel]):
         headers = self.headers = (("authorization", f"Bearer {token}"),)
         return headers
 
-    def acquire(self, headers: Headers) -> Lease[Channel]:
+    def acquire(self, headers: Headers, *, is_exclusive: bool = False) -> Lease[Channel]:
+        """Leases a connection. An exclusive one is new, and gets no other calls."""
         with self._lock:
             if self.closed.is_set():
                 raise cancelled()
 
             usable = (each for each in self._connections if not each.is_retired and each.calls < CALLS_PER_CONNECTION)
             connection = next(usable, None)
-            if connection is None:
-                connection = Connection(self._open())
+            if connection is None or is_exclusive:
+                connection = Connection(self._open(), is_retired=is_exclusive)
                 self._connections.append(connection)
 
             connection.calls += 1

@@ -1,7 +1,7 @@
 """`stage.py COMMAND...` runs a test of a library beside a dealer with tokens, and a network that fails on demand.
 
 The command gets a URL in STAGE. A page from there may call the dealer. These paths control the stage:
-  /setup       the addresses and tokens, as JSON
+  /setup       the addresses, the tokens and the dealer's folder, as JSON
   /restart     kills the dealer, and starts it again
   /lose/TEXT   breaks the next answer that has this text, just before the text
   /mute        drops all further answers on the open connections, without closing them
@@ -90,6 +90,7 @@ class Stage:
             "faulty": self.network.address,
             "lossy": self.start(sys.executable, str(Path(__file__).resolve().parents[1] / "lossy.py"), self.address)[1],
             "tls": "https://" + self.serve("127.0.0.1:0", *tls, "--platform-streams=1")[1],
+            "folder": str(self.folder),
             "ca": (self.folder / "server.pem").read_text(),
             "staff": self.token("staff", "platform", "cashier", "operator"),
             "auditor": self.token("auditor", "auditor"),

@@ -4,11 +4,14 @@ import asyncio
 import gc
 import unittest
 from collections.abc import Awaitable, Callable
+from functools import partial
 from itertools import product
 from time import monotonic
 from typing import Any
+from unittest.mock import patch
 from uuid import uuid4
 
+import grpc.aio
 import razz.dealer.v1 as razz
 import test_library
 from blocking import Blocking
@@ -145,6 +148,19 @@ class OneLoop(unittest.IsolatedAsyncioTestCase):
                     # The next round needs this to end the stream.
                     break
                 await self.no_task_is_left()
+
+    async def test_an_intercepted_stream_ends_normally(self) -> None:
+        class Interceptor(grpc.aio.UnaryStreamClientInterceptor):
+            async def intercept_unary_stream(self, continuation: Any, client_call_details: Any, request: Any) -> Any:
+                return await continuation(client_call_details, request)
+
+        with patch("grpc.aio.insecure_channel", partial(grpc.aio.insecure_channel, interceptors=[Interceptor()])):
+            client = self.client("direct")
+        no_hands = razz.HandFilter(player_id=str(uuid4()))
+
+        await drain(client.export_hands(format=razz.EXPORT_FORMAT_JSON_LINES, filter=no_hands))
+
+        self.assertEqual(self.retries, [])
 
     async def test_each_wait_can_be_cancelled(self) -> None:
         waits = asyncio.Event()
