@@ -113,6 +113,7 @@ export class Remedies {
     for (const [pattern, remedy] of remediesByCode(this.platform)) {
       if (pattern.test(causes)) return remedy;
     }
+    if (message === "HTTP 431") return "the headers are too large. Keep them under 8 KiB in total, including the token";
     if (this.hasResponse) return undefined;
 
     const text = `${message} ${causes}`;

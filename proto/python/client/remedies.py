@@ -45,6 +45,7 @@ REMEDIES = (
         "DNS resolution failed|errors resolving|(?i:address lookup failed)",
         "the host name could not be resolved. Check the address",
     ),
+    ("with status: 431", "the headers are too large. Keep them under 8 KiB in total, including the token"),
 )
 # The next three patterns apply only until a dealer has responded. After that, a restart is the more likely cause.
 OTHER_SERVER = r"Failed parsing HTTP/2|http1\.x server|ALPN|with status: (200|30\d|40[0345]|415)"

@@ -2,7 +2,7 @@
 
 import { mock } from "node:test";
 import { setTimeout } from "node:timers/promises";
-import { eventually, failure, run, same } from "./cases.js";
+import { eventually, failure, rethrow, run, same } from "./cases.js";
 
 await run(String(process.env.STAGE), {
   async "TLS needs the right authority"({ connect, setup }) {
@@ -10,6 +10,14 @@ await run(String(process.env.STAGE), {
     const stranger = connect("tls", { timeoutMs: 200 });
     same((await failure(stranger.getServerInfo())).reason, undefined);
     same((await failure(stranger.watchLog().next())).reason, undefined);
+  },
+
+  async "oversized headers name the limit"({ connect }) {
+    const client = connect("direct", { headers: { baggage: "a".repeat(8192) }, onRetry: rethrow });
+
+    const error = await failure(client.getServerInfo());
+
+    same(error.message.includes("under 8 KiB"), true);
   },
 
   async "pings find a dead connection"({ connect, stage, retries, playerId }) {

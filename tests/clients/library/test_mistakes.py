@@ -89,6 +89,11 @@ class Mistakes(unittest.TestCase):
                     self.assertTrue(error.message.endswith(f". Cause: {cause.details()}"))
                     self.assertNotIn(TOKEN, "".join(traceback.format_exception(error)))
 
+    def test_oversized_headers_name_the_limit(self) -> None:
+        client = self.client(headers={"baggage": "a" * 8192})
+
+        self.assertIn("under 8 KiB", self.failure(client.get_server_info).message)
+
     def test_the_remedies_work(self) -> None:
         for server, files in (("tls", "ca.pem"), ("mutual", "ca.pem client.key client.pem")):
             self.client(f"https://{ADDRESSES[server]}", tls=credentials(files)).get_server_info()
