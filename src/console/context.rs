@@ -4,6 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use hyper::http::request::Parts;
 use jiff::Timestamp;
 use jiff::civil::Date;
 use tokio::time::{sleep, timeout};
@@ -13,6 +14,7 @@ use super::{Access, Console};
 use crate::client::{Client, Lease, Problem, ProblemKind};
 use crate::identity::Role;
 use crate::pb::{self, CallerRole};
+use crate::telemetry;
 
 const CALL_TIMEOUT: Duration = Duration::from_secs(20);
 /// The methods that get `SLOW_CALL_TIMEOUT`, because they read many hands or transfers.
@@ -37,11 +39,12 @@ pub(super) struct PageContext {
 impl PageContext {
     pub async fn new(
         console: Arc<Console>,
+        request: &Parts,
         token: Option<&str>,
-        path: &str,
         params: Params,
     ) -> PageResult<PageContext> {
-        let caller = identify_token_holder(&console, token).await?;
+        let path = request.uri.path();
+        let caller = identify_token_holder(&console, request, token).await?;
         let random = console.world.random().map_err(|why| Problem::new(ProblemKind::Failed, why.to_string()))?;
         let id = uuid::Builder::from_random_bytes(random).into_uuid().to_string();
         let lease = console.pool.lease(token)?;
@@ -151,6 +154,7 @@ impl PageContext {
 /// Calls the dealer to identify the holder of `token`.
 pub(super) async fn identify_token_holder(
     console: &Console,
+    request: &Parts,
     token: Option<&str>,
 ) -> PageResult<pb::GetServerInfoResponse> {
     let needs_token = console.access == Access::Tokens;
@@ -163,6 +167,10 @@ pub(super) async fn identify_token_holder(
     let caller = loop {
         match with_timeout("get_server_info", Box::pin(console.pool.identify_token_holder(token))).await {
             Err(problem) if retries.wait_for_retry(&problem).await => {}
+            Err(problem) if problem.kind == ProblemKind::NotAuthenticated => {
+                log_failed_sign_in(request, &problem.message);
+                return Err(problem);
+            }
             result => break result?,
         }
     };
@@ -179,6 +187,10 @@ pub(super) async fn identify_token_holder(
         return sign_in_error();
     }
     Ok(caller)
+}
+
+pub(super) fn log_failed_sign_in(request: &Parts, error: &str) {
+    telemetry::log_failed_sign_in(request.extensions.get().copied(), error);
 }
 
 pub(super) async fn with_timeout<T, E: Into<Problem>>(

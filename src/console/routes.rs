@@ -47,8 +47,8 @@ async fn authenticate_and_route(console: Arc<Console>, request: &Parts, body: Bo
         (true, "/sign-in", _) => Ok(sign_in::submit(&console, request, &params).await),
         (true, "/sign-out", _) => Ok(sign_in::sign_out(request)),
         _ => {
-            let page =
-                Arc::new(PageContext::new(console, guard::token_from_cookie(request).as_deref(), path, params).await?);
+            let token = guard::token_from_cookie(request);
+            let page = Arc::new(PageContext::new(console, request, token.as_deref(), params).await?);
             Ok(route(&page, is_post).await.unwrap_or_else(|problem| error_response(Some(&page), request, &problem)))
         }
     }

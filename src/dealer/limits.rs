@@ -10,6 +10,7 @@ use super::cancel::check_cancelled;
 use super::error::{DealerError, LimitKind};
 use crate::ledger::HandId;
 use crate::record::Micros;
+use crate::telemetry::Wait;
 use crate::world::test_timeouts::queue_timeout;
 
 /// The resources that a dealer may use.
@@ -61,6 +62,7 @@ pub(super) async fn lock_with_timeout<T>(mutex: &Mutex<T>) -> Result<MutexGuard<
     if let Ok(guard) = mutex.try_lock() {
         return Ok(guard);
     }
+    let _wait = Wait::Queue.begin();
     tokio::time::timeout(queue_timeout(LOCK_TIMEOUT), mutex.lock()).await.map_err(|_| DealerError::Busy)
 }
 
@@ -79,6 +81,7 @@ impl ReadQueue {
     /// Waits for a permit. Fails if the caller has given up in the meantime, so that the read is skipped.
     async fn acquire(&self) -> Result<SemaphorePermit<'_>, DealerError> {
         let _waiting = self.waiting.try_acquire()?;
+        let _wait = Wait::Queue.begin();
         // The semaphore is never closed.
         let permit = self.running.acquire().await.map_err(|_| DealerError::Busy)?;
         check_cancelled()?;

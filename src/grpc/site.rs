@@ -61,6 +61,9 @@ async fn handle_request(pages: PageHandler, mut request: Request<Body>) -> Respo
         return too_many_visitors(&peer);
     }
 
+    if let Some(address) = peer.address_for_log() {
+        request.extensions_mut().insert(address);
+    }
     let Some(response) = panics::catch_panics(async move { pages(request).await }).await else {
         return error_response(
             StatusCode::INTERNAL_SERVER_ERROR,

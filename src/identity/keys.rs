@@ -40,6 +40,8 @@ pub(super) struct TokenKey {
     id: Option<String>,
     algorithm: Algorithm,
     pub key: DecodingKey,
+    /// The ID and the public members, for comparing keys.
+    jwk: [Value; 5],
 }
 
 /// A key in the set that cannot be used to verify tokens.
@@ -106,7 +108,10 @@ impl TokenKeys {
         for jwk in &set.keys {
             let id = jwk["kid"].as_str().map(str::to_owned);
             match read_key(jwk) {
-                Ok((algorithm, key)) => keys.usable.push(TokenKey { id, algorithm, key }),
+                Ok((algorithm, key)) => {
+                    let jwk = ["kid", "x", "y", "n", "e"].map(|member| jwk[member].clone());
+                    keys.usable.push(TokenKey { id, algorithm, key, jwk });
+                }
                 Err(why) => keys.skipped.push(SkippedKey { id, why }),
             }
         }
@@ -116,6 +121,13 @@ impl TokenKeys {
     /// Returns a description of each skipped key, with the reason.
     pub(crate) fn skipped(&self) -> impl Iterator<Item = impl fmt::Display> {
         self.skipped.iter()
+    }
+
+    /// Lists the IDs of the usable keys that `other` does not have. A key that was replaced under its ID is included.
+    pub(crate) fn ids_missing_from(&self, other: &TokenKeys) -> String {
+        let is_kept = |key: &TokenKey| other.usable.iter().any(|kept| kept.jwk == key.jwk);
+        let missing = self.usable.iter().filter(|key| !is_kept(key));
+        missing.map(|key| key.id.as_deref().unwrap_or("(no ID)")).collect::<Vec<_>>().join(",")
     }
 
     /// Whether the token specifies a key ID that is not in the set.

@@ -6,10 +6,9 @@ use std::time::Duration;
 
 use tokio::sync::{mpsc, oneshot};
 
+use super::locks::Subject;
 use super::{Commit, Epoch, StoreError};
-use crate::engine::PlayerId;
-use crate::ledger::{HandId, TableId};
-use crate::telemetry::Step;
+use crate::telemetry::{Step, Wait};
 use crate::world::Stopwatch;
 use crate::world::test_timeouts::queue_timeout;
 
@@ -26,8 +25,20 @@ pub(super) const QUEUE_CAPACITY: usize = 1_024;
 /// the command is queued, and must be close to the time of the commit.
 const MAX_QUEUE_TIME: Duration = Duration::from_secs(2);
 
+/// The pause before a command tries a locked row again. It doubles with each attempt. Other dealers hold a row for
+/// about a millisecond.
+const MIN_LOCK_BACKOFF: Duration = Duration::from_millis(1);
+const MAX_LOCK_BACKOFF: Duration = Duration::from_millis(250);
+
 /// The result that a writer sends back to the caller of a queued command.
 pub(super) type CommitResult = Result<(), StoreError>;
+
+/// What a writer sends to the caller of a queued command.
+enum Reply {
+    Done(CommitResult),
+    /// The table's row is locked. The caller gets its command back, so that its pause delays no other command.
+    Locked(Box<(Commit, Step)>),
+}
 
 /// A queued command, with the channel on which its caller awaits the result.
 pub(super) struct PendingCommit {
@@ -35,7 +46,7 @@ pub(super) struct PendingCommit {
     pub commit: Commit,
     /// Measures the time since the command was submitted.
     queued_for: Stopwatch,
-    responder: oneshot::Sender<CommitResult>,
+    responder: oneshot::Sender<Reply>,
     /// The caller's tracing span.
     pub step: Step,
 }
@@ -44,26 +55,12 @@ impl PendingCommit {
     /// Sends the result to the caller. A caller that has stopped waiting can learn the result from the store.
     pub fn respond(self, outcome: CommitResult) {
         drop(self.step);
-        let _ = self.responder.send(outcome);
+        let _ = self.responder.send(Reply::Done(outcome));
     }
-}
 
-/// The hand, table or wallet that a command applies to. For a deal or the end of a hand, this is the table. Two
-/// commands with the same subject never share a transaction.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-enum Subject {
-    Hand(HandId),
-    Table(TableId),
-    Wallet(PlayerId),
-}
-
-fn subject_of_commit(commit: &Commit) -> Subject {
-    match commit {
-        Commit::Act(act) => Subject::Hand(act.hand),
-        Commit::Deal(deal) => Subject::Table(deal.table),
-        Commit::End(end) => Subject::Table(end.table),
-        Commit::Table(change) => Subject::Table(change.table),
-        Commit::Transfer(moved) => Subject::Wallet(moved.transfer.wallet()),
+    /// Returns the command to its caller, who queues it again after a pause.
+    pub fn return_as_locked(self) {
+        let _ = self.responder.send(Reply::Locked(Box::new((self.commit, self.step))));
     }
 }
 
@@ -86,7 +83,7 @@ pub(super) fn take_next_batch(waiting: &mut VecDeque<PendingCommit>) -> Vec<Pend
     for member in std::mem::take(waiting).into_iter().filter(|member| !member.responder.is_closed()) {
         if member.queued_for.elapsed() > queue_timeout(MAX_QUEUE_TIME) {
             member.respond(Err(StoreError::Busy));
-        } else if subjects.insert(subject_of_commit(&member.commit)) {
+        } else if subjects.insert(Subject::of_commit(&member.commit)) {
             batch.push(member);
         } else {
             waiting.push_back(member);
@@ -96,12 +93,36 @@ pub(super) fn take_next_batch(waiting: &mut VecDeque<PendingCommit>) -> Vec<Pend
 }
 
 /// Queues a command, and waits for its outcome.
-pub(super) async fn submit_commit(queue: &mpsc::Sender<PendingCommit>, epoch: Epoch, commit: Commit) -> CommitResult {
-    let (responder, outcome) = oneshot::channel();
-    let waiting = PendingCommit { epoch, commit, queued_for: Stopwatch::start(), responder, step: Step::commit() };
-    queue.send(waiting).await.map_err(|_| StoreError::Unreachable("the store is closed".to_owned()))?;
-    // If the writer has stopped, there is no way to know whether the command was committed.
-    outcome.await.unwrap_or(Err(StoreError::OutcomeUnknown))
+pub(super) async fn submit_commit(
+    queue: &mpsc::Sender<PendingCommit>,
+    epoch: Epoch,
+    mut commit: Commit,
+) -> CommitResult {
+    let _wait = Wait::Commit.begin();
+    let queued_for = Stopwatch::start();
+    let mut step = Step::commit();
+    let mut backoff = MIN_LOCK_BACKOFF;
+
+    loop {
+        let (responder, reply) = oneshot::channel();
+        let waiting = PendingCommit { epoch, commit, queued_for, responder, step };
+        queue.send(waiting).await.map_err(|_| StoreError::Unreachable("the store is closed".to_owned()))?;
+        (commit, step) = match reply.await {
+            Ok(Reply::Done(result)) => return result,
+            Ok(Reply::Locked(returned)) => *returned,
+            // If the writer has stopped, there is no way to know whether the command was committed.
+            Err(_) => return Err(StoreError::OutcomeUnknown),
+        };
+
+        let subject = Subject::of_commit(&commit);
+        if queued_for.elapsed() + backoff >= queue_timeout(MAX_QUEUE_TIME) {
+            subject.report_lock_timeout();
+            return Err(StoreError::Busy);
+        }
+        subject.note_lock();
+        tokio::time::sleep(backoff).await;
+        backoff = MAX_LOCK_BACKOFF.min(backoff * 2);
+    }
 }
 
 /// Rejects a command that neither SQLite nor Postgres could store.
@@ -128,9 +149,9 @@ mod tests {
     use std::collections::VecDeque;
     use std::time::Duration;
 
-    use tokio::sync::oneshot;
+    use tokio::sync::{mpsc, oneshot};
 
-    use super::{CommitResult, PendingCommit, take_next_batch};
+    use super::{PendingCommit, Reply, submit_commit, take_next_batch};
     use crate::ledger::{HandId, Seq};
     use crate::record::{ChainedRecord, Hash};
     use crate::store::{Act, Commit, Epoch, StoreError};
@@ -138,7 +159,7 @@ mod tests {
     use crate::world::Stopwatch;
 
     /// Creates a queued action in hand `hand`, with `name` as the bytes of its record.
-    fn pending_action(name: &str, hand: u8) -> (PendingCommit, oneshot::Receiver<CommitResult>) {
+    fn pending_action(name: &str, hand: u8) -> (PendingCommit, oneshot::Receiver<Reply>) {
         let record = ChainedRecord { seq: Seq(1), hash: Hash([0; 32]), bytes: name.into() };
         let (responder, outcome) = oneshot::channel();
         let commit = Commit::Act(Act { hand: HandId([hand; 16]), record });
@@ -189,6 +210,24 @@ mod tests {
         let batch = take_next_batch(&mut VecDeque::from([late, timely]));
 
         assert_eq!(command_names(&batch), "b");
-        assert_eq!(late_caller.try_recv(), Ok(Err(StoreError::Busy)));
+        assert!(matches!(late_caller.try_recv(), Ok(Reply::Done(Err(StoreError::Busy)))));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn command_backs_off_from_a_locked_row() {
+        let (queue, mut received) = mpsc::channel::<PendingCommit>(1);
+        let caller = async move { submit_commit(&queue, Epoch(0), pending_action("a", 1).0.commit).await };
+        let mut attempts = 0;
+        let writer = async {
+            while let Some(command) = received.recv().await {
+                attempts += 1;
+                command.return_as_locked();
+            }
+        };
+
+        let (result, ()) = tokio::join!(caller, writer);
+
+        // Eight doubling pauses take 255 ms, and six more of 250 ms fit into the two seconds.
+        assert_eq!((result, attempts), (Err(StoreError::Busy), 1 + 8 + 6));
     }
 }

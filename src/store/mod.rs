@@ -14,6 +14,7 @@ mod hand_lists;
 mod hand_search;
 mod link;
 mod lists;
+mod locks;
 mod log;
 mod log_audit;
 mod migrations;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use opentelemetry::context::FutureExt;
-use opentelemetry::trace::{Span as _, SpanBuilder, SpanKind, Status, Tracer};
+use opentelemetry::trace::{Span as _, SpanBuilder, SpanContext, SpanKind, Status, TraceId, Tracer};
 use opentelemetry::{Context, KeyValue};
 use opentelemetry_sdk::trace::Span;
 use parking_lot::Mutex;
@@ -12,6 +12,8 @@ use tonic::codegen::http::uri::Authority;
 use tracing::Level;
 use uuid::Uuid;
 
+use super::call_line::{CallKind, EndedCall, to_micros};
+use super::details::{CallDetails, PeerAddress, Wait};
 use super::names::{self, RpcSystem, attribute};
 use super::{Caller, environment, metrics, spans};
 use crate::world::{Stopwatch, panics};
@@ -30,32 +32,6 @@ const DEADLINE_EXCEEDED: i32 = 4;
 
 tokio::task_local! {
     static CURRENT: Arc<CallState>;
-}
-
-/// Details of a call, for its span and its log line. The code that handles the call fills them in.
-#[derive(Default, Debug)]
-pub struct CallDetails {
-    /// The ID of the table.
-    pub table: Option<[u8; 16]>,
-    /// The hand's number.
-    pub hand: Option<u64>,
-    /// The name of the player's action.
-    pub action: Option<&'static str>,
-    /// Why the call failed, as the name of an `ErrorReason`.
-    pub reason: Option<&'static str>,
-    /// The request ID, if the call is a command.
-    request_id: Option<String>,
-    /// Whether logging of commands is switched off.
-    is_silent: bool,
-}
-
-impl CallDetails {
-    /// Marks the call as a command with this request ID.
-    pub fn is_command(&mut self, request_id: &str) {
-        if !self.is_silent {
-            self.request_id = Some(request_id.to_owned());
-        }
-    }
 }
 
 /// A gRPC method.
@@ -78,6 +54,12 @@ impl Method {
 pub struct Call {
     system: RpcSystem,
     method: &'static str,
+    pub(crate) kind: CallKind,
+    pub(crate) peer: Option<PeerAddress>,
+    /// Whether the response's body has begun.
+    pub(crate) has_responded: bool,
+    /// The trace of the call's span if that is sampled, and otherwise the caller's.
+    trace_id: Option<TraceId>,
     stopwatch: Stopwatch,
     /// The timeout that the caller has set.
     timeout: Option<Duration>,
@@ -93,11 +75,35 @@ struct CallState {
     details: Mutex<CallDetails>,
 }
 
-/// Adds details to the current call. Does nothing outside a call, or if traces, metrics and logging of calls are all
-/// switched off.
+/// Adds details to the current call. Does nothing outside a call.
 pub fn describe_call(about: impl FnOnce(&mut CallDetails)) {
     // `try_with` fails outside a call, where there is nothing to describe.
     let _ = CURRENT.try_with(|call| about(&mut call.details.lock()));
+}
+
+impl Wait {
+    /// Counts the time as a wait of the current call, until the returned value is dropped.
+    pub(crate) fn begin(self) -> WaitGuard {
+        let call = CURRENT.try_with(Arc::clone).ok();
+        if let Some(call) = &call {
+            call.details.lock().waits[self as usize].begin();
+        }
+        WaitGuard { wait: self, call }
+    }
+}
+
+#[must_use]
+pub(crate) struct WaitGuard {
+    wait: Wait,
+    call: Option<Arc<CallState>>,
+}
+
+impl Drop for WaitGuard {
+    fn drop(&mut self) {
+        if let Some(call) = &self.call {
+            call.details.lock().waits[self.wait as usize].end();
+        }
+    }
 }
 
 /// Runs `work` with the context of the current call, if the call is traced.
@@ -120,17 +126,11 @@ pub fn in_current_call<T>(work: impl Future<Output = T>) -> impl Future<Output =
 }
 
 impl Call {
-    /// Begins a call. Returns `None` if traces, metrics and logging of calls are all switched off.
+    /// Begins a call. The result is always `Some`, because any call may need a log line.
     pub fn begin(method: Method, caller: Option<&Caller>, timeout: Option<Duration>) -> Option<Call> {
-        let is_silent = !tracing::enabled!(Level::DEBUG);
-        let tracer = spans::tracer();
-        if is_silent && tracer.is_none() && !metrics::has_metrics() {
-            return None;
-        }
-
         let stopwatch = Stopwatch::start();
         let span = if method.is_traced
-            && let Some(tracer) = tracer
+            && let Some(tracer) = spans::tracer()
         {
             let parent = match caller {
                 Some(caller) if environment::propagates_trace_context() => spans::context_with_span(caller.context()),
@@ -143,9 +143,20 @@ impl Call {
         };
 
         let context = span.as_ref().map(|span| spans::context_with_span(span.span_context().clone()));
-        let details = Mutex::new(CallDetails { is_silent, ..CallDetails::default() });
-        let shared = Arc::new(CallState { context, details });
-        Some(Call { system: RpcSystem::Grpc, method: method.name, stopwatch, timeout, span, shared, has_ended: false })
+        let sampled = span.as_ref().map(|span| span.span_context()).filter(|span| span.is_sampled());
+        Some(Call {
+            system: RpcSystem::Grpc,
+            method: method.name,
+            kind: CallKind::Read,
+            peer: None,
+            has_responded: false,
+            trace_id: sampled.map(SpanContext::trace_id).or_else(|| caller.map(Caller::trace_id)),
+            stopwatch,
+            timeout,
+            span,
+            shared: Arc::new(CallState { context, details: Mutex::default() }),
+            has_ended: false,
+        })
     }
 
     /// Records how the call arrived. `authority` returns the host and port that the caller has addressed.
@@ -179,18 +190,30 @@ impl Call {
         let known_status = usize::try_from(status_code).ok().and_then(|index| names::STATUSES.get(index));
         let status = *known_status.unwrap_or(&names::STATUSES[UNKNOWN as usize]);
         let is_error = names::SERVER_ERRORS.contains(&status);
-        let details = std::mem::take(&mut *self.shared.details.lock());
-        let outcome = details.reason.unwrap_or(status);
+
+        let mut details = self.shared.details.lock();
+        if status == "OK" {
+            // A rejection can turn out to be the retry of a command that had succeeded.
+            details.cause = None;
+        }
+        let Call { method, kind, has_responded, timeout, peer, trace_id, .. } = *self;
+        let ended = EndedCall { method, kind, has_responded, status, took, timeout, peer, trace_id, details: &details };
+        let outcome = ended.outcome();
 
         metrics::count_call(self.method, status, is_error, took);
         if !is_error && let Some(reason) = details.reason {
             metrics::count_refusal(reason, self.method);
         }
 
-        if let Some(request_id) = &details.request_id {
+        if tracing::enabled!(Level::DEBUG)
+            && let Some(request_id) = &details.request_id
+        {
             let table = details.table.map(|table| tracing::field::display(Uuid::from_bytes(table)));
-            let micros = u64::try_from(took.as_micros()).unwrap_or(u64::MAX);
+            let micros = to_micros(took);
             self.enter(|| tracing::debug!(rpc = self.method, table, request_id, outcome, micros, "command"));
+        }
+        if ended.needs_line() {
+            self.enter(|| ended.log());
         }
 
         if let Some(mut span) = self.span.take().filter(|span| span.is_recording()) {
@@ -216,13 +239,25 @@ fn span_attributes(
         (attribute::OLD_STATUS, Some(status)),
         (attribute::CALL_OUTCOME, Some(outcome)),
         (attribute::ACTION, details.action),
+        (attribute::CAUSE, details.cause),
     ];
     let named = named.into_iter().filter_map(|(name, value)| Some(KeyValue::new(name, value?)));
 
-    let table = details.table.map(|table| KeyValue::new(attribute::TABLE, Uuid::from_bytes(table).to_string()));
-    let hand = details.hand.and_then(|hand| i64::try_from(hand).ok());
-    let status = KeyValue::new(attribute::STATUS, system.status_code(status));
-    named.chain([status]).chain(table).chain(hand.map(|hand| KeyValue::new(attribute::HAND, hand)))
+    let to_text = |id| Uuid::from_bytes(id).to_string();
+    let ids = [
+        (attribute::TABLE, details.table.map(to_text)),
+        (attribute::HAND_ID, details.hand_id.map(to_text)),
+        (attribute::CALLER, details.caller.clone()),
+        (attribute::PLAYER, details.player.clone()),
+        (attribute::REQUEST_ID, details.request_id.clone()),
+    ];
+    let ids = ids.into_iter().filter_map(|(name, value)| Some(KeyValue::new(name, value?)));
+
+    let numbers = [(attribute::HAND, details.hand), (attribute::EXPECTED_SEQ, details.expected_seq)];
+    let numbers =
+        numbers.into_iter().filter_map(|(name, value)| Some(KeyValue::new(name, i64::try_from(value?).ok()?)));
+
+    named.chain([KeyValue::new(attribute::STATUS, system.status_code(status))]).chain(ids).chain(numbers)
 }
 
 impl Drop for Call {

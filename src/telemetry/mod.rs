@@ -5,7 +5,9 @@
 //! telemetry is off.
 
 mod call;
+mod call_line;
 mod credentials;
+mod details;
 mod environment;
 mod log;
 mod metrics;
@@ -15,6 +17,7 @@ mod prometheus;
 mod signed_log;
 mod spans;
 mod stderr;
+mod throttle;
 mod traceparent;
 mod transport;
 mod webhooks;
@@ -31,8 +34,11 @@ use opentelemetry_sdk::trace::SdkTracerProvider;
 use tokio::task::spawn_blocking;
 use tracing_subscriber::filter::ParseError;
 
-pub use call::{Call, CallDetails, Method, describe_call, in_current_call};
+pub use call::{Call, Method, describe_call, in_current_call};
+pub(crate) use call_line::{CallKind, log_failed_sign_in};
 pub(crate) use credentials::{RoleCredentials, set_credential_source};
+pub use details::CallDetails;
+pub(crate) use details::{PeerAddress, Wait};
 pub use metrics::{
     ConnectionFault, Ending, Expiry, Gauges, count_closed, count_conflict, count_expired_clock,
     count_failed_settlement, count_hand, has_metrics, set_certificate_expiry, set_gauges,
@@ -41,6 +47,7 @@ pub(crate) use names::RpcSystem;
 pub(crate) use signed_log::{LogGauges, set_log_source};
 pub use spans::{Batch, Step};
 pub(crate) use stderr::{flush_stderr, queue_stderr, write_to_stderr};
+pub(crate) use throttle::{LineClass, report_all_left_out_lines, report_left_out_lines};
 pub use traceparent::Caller;
 pub(crate) use webhooks::{WebhookStats, set_webhook_source};
 
@@ -173,6 +180,8 @@ impl Telemetry {
 
     /// Flushes the remaining data. Gives up after a few seconds if the collector does not respond.
     pub async fn end(self) {
+        report_all_left_out_lines();
+
         let Telemetry { metrics, sends_metrics, traces, logs } = self;
         // Each shutdown blocks, so run all three concurrently on separate threads.
         let ends = [

@@ -10,6 +10,8 @@ pub(super) const SERVICE: &str = "razz-dealer";
 
 /// Span names. A call's span is named after its method.
 pub(super) mod span {
+    /// The span in which a command waits for earlier commands to its table.
+    pub const QUEUE: &str = "queue";
     /// The span in which a command is evaluated against the cached table to produce a new record.
     pub const DECIDE: &str = "decide";
     /// The span that covers committing a record, including the wait for the previous batch.
@@ -74,6 +76,12 @@ pub(super) mod attribute {
 
     pub const TABLE: &str = "razz.table";
     pub const HAND: &str = "razz.hand";
+    pub const HAND_ID: &str = "razz.hand_id";
+    pub const CALLER: &str = "razz.caller";
+    pub const PLAYER: &str = "razz.player";
+    pub const REQUEST_ID: &str = "razz.request_id";
+    pub const EXPECTED_SEQ: &str = "razz.expected_seq";
+    pub const CAUSE: &str = "razz.cause";
     pub const ACTION: &str = "razz.action";
     /// How a call ended: `OK`, the reason for its rejection, or its status code.
     pub const CALL_OUTCOME: &str = "razz.outcome";

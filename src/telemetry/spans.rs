@@ -38,6 +38,10 @@ pub(super) fn is_sampled(context: &Context) -> bool {
 pub struct Step(Option<Box<Span>>);
 
 impl Step {
+    pub(crate) fn queue() -> Step {
+        Step::start_span(span::QUEUE)
+    }
+
     /// Starts the span in which a command is evaluated against the cached table to produce a new record.
     pub fn decide() -> Step {
         Step::start_span(span::DECIDE)

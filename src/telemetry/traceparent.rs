@@ -41,6 +41,10 @@ impl Caller {
         Caller(SpanContext::new(self.0.trace_id(), self.0.span_id(), self.0.trace_flags(), true, state))
     }
 
+    pub(super) fn trace_id(&self) -> TraceId {
+        self.0.trace_id()
+    }
+
     pub(super) fn context(&self) -> SpanContext {
         self.0.clone()
     }

@@ -38,7 +38,7 @@ fn count_lines(log: &Path) -> BTreeMap<String, i64> {
     let mut counts = BTreeMap::new();
     for line in BufReader::new(std::fs::File::open(log).expect("a log")).lines() {
         let line = line.expect("a line");
-        if !COMPARED_CRATES.iter().any(|name| line.contains(name)) || is_health_check(&line) {
+        if !COMPARED_CRATES.iter().any(|name| line.contains(name)) || is_health_check(&line) || is_about_delay(&line) {
             continue;
         }
         if TIMING_DEPENDENT_SQL.iter().any(|words| line.contains(words)) {
@@ -51,26 +51,34 @@ fn count_lines(log: &Path) -> BTreeMap<String, i64> {
     counts
 }
 
-/// Whether `line` comes from a health check, whose frequency depends on timing. The dealer queries a nonexistent table
-/// every second, and checks its idle listener with a bare `LISTEN`.
+/// Whether `line` exists only because something had to wait, which can happen in either run. Such a line has the same
+/// fields as that of a rejected command, which is compared. It is still searched for secrets.
+fn is_about_delay(line: &str) -> bool {
+    [" slow call ", "- span razz_dealer queue "].iter().any(|words| line.contains(words))
+}
+
+/// Whether `line` comes from a health check, whose frequency depends on timing. Such a check queries a nonexistent
+/// table, or tests the idle listener with a bare `LISTEN`.
 fn is_health_check(line: &str) -> bool {
     let is_listen = line.contains(r#"summary="LISTEN razz_dealer" db.statement="" "#)
         || line.ends_with("summary=LISTEN razz_dealer");
     (is_listen || line.contains("-- Returns the position of a table")) && line.contains("rows_returned=0")
 }
 
-/// Slow-statement warnings, each paired with the normal text that replaces it, because any statement can be slow on a
-/// busy machine. The first pair is for the log file, and the second for the collector.
-const SLOW_WARNINGS: [(&str, &str); 2] = [
+/// Warnings about slow work, each paired with the normal text that replaces it, because anything can be slow on a busy
+/// machine. Each has one form for the log file, and one for the collector.
+const SLOW_WARNINGS: [(&str, &str); 4] = [
+    ("WARN razz_dealer::telemetry::call_line: command", "INFO razz_dealer::telemetry::call_line: command"),
+    ("WARN razz_dealer command rejected", "INFO razz_dealer command rejected"),
     (" WARN sqlx::query: slow statement: execution time exceeded alert threshold", "DEBUG sqlx::query:"),
     ("WARN razz_dealer slow statement: execution time exceeded alert threshold", "DEBUG razz_dealer None"),
 ];
 
-/// Removes the timestamp, durations and local addresses from a log line.
+/// Removes the timestamp, durations, random trace IDs and local addresses from a log line.
 fn normalise_line(line: &str) -> String {
     let line = SLOW_WARNINGS.iter().fold(line.to_owned(), |line, (slow, usual)| line.replace(slow, usual));
     let words = line.split(' ').skip(1);
-    let is_time = |word: &str| ["elapsed", "micros", "slow_threshold"].iter().any(|name| word.starts_with(name));
-    let kept = words.filter(|word| !is_time(word) && !word.contains("127.0.0.1:"));
+    let varying = ["elapsed", "micros", "queue_micros", "read_micros", "commit_micros", "slow_threshold", "trace_id"];
+    let kept = words.filter(|word| !varying.iter().any(|name| word.starts_with(name)) && !word.contains("127.0.0.1:"));
     kept.collect::<Vec<_>>().join(" ")
 }

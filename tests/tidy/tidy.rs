@@ -92,7 +92,7 @@ const ALLOWED_IMPORTS: &[(&str, &[&str])] = &[
     ("client", &["engine", "input", "pb", "trust"]),
     ("cutter", &["client", "engine", "evidence", "fairness", "ledger", "pb", "record", "world"]),
     ("lists", &["pb", "text"]),
-    ("console", &["client", "engine", "evidence", "identity", "ledger", "lists", "pb", "text", "world"]),
+    ("console", &["client", "engine", "evidence", "identity", "ledger", "lists", "pb", "telemetry", "text", "world"]),
     (
         "lab",
         &[

@@ -135,6 +135,7 @@ pub(in crate::cli) async fn run(args: &SandboxArgs) -> anyhow::Result<u8> {
         () = dealer.run(pending()) => UNAVAILABLE,
         () = serve_console_until(console, vec![key], pending()) => UNAVAILABLE,
     };
+    telemetry::report_all_left_out_lines();
     if code != CLEAN {
         tracing::error!("a server task stopped unexpectedly, so the sandbox is exiting");
     }

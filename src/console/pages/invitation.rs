@@ -27,10 +27,11 @@ async fn sign_in(console: &Console, request: &Parts, params: &Params) -> PageRes
         return Ok(StatusCode::NO_CONTENT.into_response());
     }
     if !guard::is_token(token) {
+        context::log_failed_sign_in(request, "the invitation link has no valid token");
         return Ok(panel_response(&broken_link_notice()));
     }
 
-    let invited = context::identify_token_holder(console, Some(token)).await?;
+    let invited = context::identify_token_holder(console, request, Some(token)).await?;
     if let Some(current) = current
         && (current.caller_name != invited.caller_name || current.player_id != invited.player_id)
         && !params.has("switch")
@@ -46,7 +47,7 @@ async fn sign_in(console: &Console, request: &Parts, params: &Params) -> PageRes
 /// Returns the caller identified by the request's cookie, or `None` if there is no valid cookie.
 async fn current_caller(console: &Console, request: &Parts) -> PageResult<Option<pb::GetServerInfoResponse>> {
     let Some(token) = guard::token_from_cookie(request) else { return Ok(None) };
-    match context::identify_token_holder(console, Some(&token)).await {
+    match context::identify_token_holder(console, request, Some(&token)).await {
         Err(problem) if problem.kind == ProblemKind::Failed => Err(problem),
         result => Ok(result.ok()),
     }

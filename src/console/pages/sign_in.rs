@@ -70,13 +70,11 @@ pub async fn submit(console: &Console, request: &Parts, params: &Params) -> Resp
 
     let token = params.get("token").trim_start_matches("Bearer ");
     if !guard::is_token(token) {
-        return render_page(
-            request,
-            params,
-            Some("expected a token: one line of up to 4,000 characters that begins with eyJ"),
-        );
+        let error = "expected a token: one line of up to 4,000 characters that begins with eyJ";
+        context::log_failed_sign_in(request, error);
+        return render_page(request, params, Some(error));
     }
-    if let Err(problem) = context::identify_token_holder(console, Some(token)).await {
+    if let Err(problem) = context::identify_token_holder(console, request, Some(token)).await {
         return render_page(request, params, Some(&problem.message));
     }
 

@@ -143,6 +143,7 @@ pub(super) fn report_finished_hand(table: &CachedTable) {
     tracing::info!(
         table = %table.id,
         hand = hand.number(),
+        hand_id = table.stored.map(|hand| tracing::field::display(hand.id)),
         players = hand.players().count(),
         pot = hand.total_pot().units(),
         rake,

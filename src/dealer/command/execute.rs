@@ -11,7 +11,7 @@ use super::prepare::{prepare_deal, prepare_hand_commit, prepare_table_commit, tr
 use super::request::TableRequest;
 use super::retry::{self, RequestIdScope};
 use super::rights::Rights;
-use super::timely_actions;
+use super::timely_actions::{self, SettlementPlan};
 use crate::dealer::Dealer;
 use crate::dealer::cancel::check_cancelled;
 use crate::dealer::error::DealerError;
@@ -155,13 +155,17 @@ impl Command<'_> {
             return Ok(None);
         }
 
-        // An action that ends the hand either loses its settlement here, or first tries to commit with it.
-        let can_retry_without_settlement =
-            timely_actions::defer_settlement(self.state, &cached, self.request, &mut effect, *must_defer_settlement);
+        let plan = timely_actions::plan_settlement(self.state, &cached, self.request, &effect, *must_defer_settlement);
+        if plan == SettlementPlan::Defer
+            && let Effect::Hand(events) = &mut effect
+        {
+            events.pop();
+        }
+
         let event = if let Effect::Table(event) = &effect { Some(event.clone()) } else { None };
         match self.commit_effect(&cached, effect, at, span).await {
             Ok(table) => Ok(Some(CommandResult { table, is_new: true, event })),
-            Err(DealerError::Store(StoreError::Busy)) if can_retry_without_settlement => {
+            Err(DealerError::Store(StoreError::Busy)) if plan == SettlementPlan::TryWithAction => {
                 // The table's row is locked. The next attempt commits the action without its settlement.
                 *must_defer_settlement = true;
                 Ok(None)
@@ -260,6 +264,9 @@ impl Command<'_> {
             return Ok(Some(done));
         }
 
+        if matches!(refusal, Some(DealerError::Rejected { .. } | DealerError::HandChanged { .. })) {
+            timely_actions::note_earlier_time_out(&cached, self.request);
+        }
         match refusal {
             Some(DealerError::Rejected { why, .. }) => {
                 let latest = if self.request.hand().is_some() { cached.latest_hand() } else { None };

@@ -13,6 +13,7 @@ use crate::dealer::state::{CachedTable, MAX_STALL, Slot, State};
 use crate::engine::Event;
 use crate::ledger::TableId;
 use crate::record::Micros;
+use crate::telemetry::{self, Step};
 
 /// The longest time that a commit waits for a locked row before it fails.
 const ROW_LOCK_TIMEOUT: Duration = Duration::from_secs(3);
@@ -44,11 +45,13 @@ pub(super) async fn lock_table<'a>(
     slot: &'a Slot,
     arrived: Option<Micros>,
 ) -> Result<Option<MutexGuard<'a, ()>>, DealerError> {
-    if arrived.is_none() || !state.store.is_shared() {
-        return lock_with_timeout(&slot.writer).await.map(Some);
-    }
     if let Ok(guard) = slot.writer.try_lock() {
         return Ok(Some(guard));
+    }
+
+    let _span = Step::queue();
+    if arrived.is_none() || !state.store.is_shared() {
+        return lock_with_timeout(&slot.writer).await.map(Some);
     }
     // A missing snapshot means that a command has just failed. The deadline is then unknown, so assume that no time is
     // left.
@@ -90,31 +93,44 @@ pub(super) fn record_overload_delay(
     }
 }
 
-/// Removes the settlement from an action's effect if the player has no time to wait for a locked row, or if an earlier
-/// attempt found the row locked (`was_locked`). Applies only on a shared store while the player's clock is running.
-/// Returns `true` if the store is shared and the clock is running, but the action keeps its settlement.
+/// Notes in the log line of a rejected action if its player's previous turn ended with a time-out. A late action and
+/// a stale one get the same error.
+pub(super) fn note_earlier_time_out(table: &CachedTable, request: &TableRequest) {
+    let (TableRequest::Act { player, .. }, Some(hand)) = (request, table.latest_hand()) else { return };
+    if hand.seat_of(player).is_some_and(|seat| hand.time_used(seat).missed_turns > 0) {
+        telemetry::describe_call(|call| call.cause = Some("AFTER_TIME_OUT"));
+    }
+}
+
+/// How to commit the settlement that follows a hand's last action.
 ///
 /// An action only inserts a row, but a settlement updates the table's row, which another database session can lock.
-/// While the action waits for that row, any dealer could time the player out. A deferred settlement gets a separate
-/// commit.
-pub(super) fn defer_settlement(
+/// While the action waits for that row, any dealer could time the player out.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum SettlementPlan {
+    /// The effect has no settlement that could delay an action.
+    NothingToDefer,
+    /// Commit both together. If the row stays locked, try again with `Defer`.
+    TryWithAction,
+    /// Commit the action alone. The settlement gets a separate commit.
+    Defer,
+}
+
+/// Plans the settlement in `effect`. `was_locked` says whether an earlier attempt found the table's row locked.
+pub(super) fn plan_settlement(
     state: &State,
     table: &CachedTable,
     request: &TableRequest,
-    effect: &mut Effect,
+    effect: &Effect,
     was_locked: bool,
-) -> bool {
-    let (TableRequest::Act { .. }, Effect::Hand(events)) = (request, effect) else { return false };
-    if !matches!(events.last(), Some(Event::HandSettled { .. })) || !state.store.is_shared() {
-        return false;
+) -> SettlementPlan {
+    let settles = matches!(effect, Effect::Hand(events) if matches!(events.last(), Some(Event::HandSettled { .. })));
+    if !settles || !matches!(request, TableRequest::Act { .. }) || !state.store.is_shared() {
+        return SettlementPlan::NothingToDefer;
     }
-    let Some(clock) = state.turn_clock(table) else { return false };
 
-    let defers = was_locked || clock.left < ROW_LOCK_TIMEOUT;
-    if defers {
-        events.pop();
-    }
-    !defers
+    let has_time_to_wait = state.turn_clock(table).is_none_or(|clock| clock.left >= ROW_LOCK_TIMEOUT);
+    if has_time_to_wait && !was_locked { SettlementPlan::TryWithAction } else { SettlementPlan::Defer }
 }
 
 /// Returns the number of the latest hand, if its settlement was deferred and is still outstanding.

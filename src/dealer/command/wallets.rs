@@ -60,6 +60,7 @@ impl Dealer {
         let state = &*self.state;
         let wallet_key = &transfer.wallet();
         let hash = payment_hash(transfer);
+        telemetry::describe_call(|call| call.expected_seq = expected_seq.map(|seq| seq.0));
         let _permit = state.permits.try_acquire_command()?;
         let _guard = self.wallet_locks.lock(wallet_key).await?;
 

@@ -48,6 +48,8 @@ impl Dealer {
             tokio::time::sleep(HEARTBEAT_POLL_INTERVAL).await;
             let result = self.state.poll_heartbeat().await;
             if !has_failed && let Err(error) = &result {
+                let is_locked = *error == StoreError::Busy;
+                let error = if is_locked { "an SQL table or index is locked".to_owned() } else { error.to_string() };
                 tracing::warn!(%error, "a trial commit failed, so no player is timed out for the current turn");
             }
             has_failed = result.is_err();

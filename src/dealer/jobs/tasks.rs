@@ -3,8 +3,8 @@
 use crate::dealer::Dealer;
 use crate::dealer::command::{RequestContext, TableRequest, auto_command_request, execute};
 use crate::dealer::error::DealerError;
-use crate::dealer::state::{CachedTable, QueueWait, Task, TurnFairness};
-use crate::telemetry::{self, Expiry};
+use crate::dealer::state::{CachedTable, QueueWait, Task};
+use crate::telemetry::{self, Expiry, LineClass};
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum TaskOutcome {
@@ -25,7 +25,7 @@ pub(super) async fn perform_task(
     queued: QueueWait,
 ) -> Result<TaskOutcome, DealerError> {
     let state = &dealer.state;
-    let mut restarts_clock = false;
+    let mut restart_cause = None;
     if task == Task::TimeOut {
         // Measure the dealer's lateness before the wait, which has its own limit.
         let noticed_at = state.now();
@@ -34,20 +34,22 @@ pub(super) async fn perform_task(
             state.wait_for_beat_since(clock.deadline).await?;
         }
 
-        restarts_clock = state.turn_fairness(table, noticed_at, queued) != TurnFairness::Fair;
+        restart_cause = state.restart_cause(table, noticed_at, queued);
         // Leave the turn to the dealer that began it, which knows of any outage. If that dealer has died, a later
         // attempt is too late to be fair, and restarts the clock.
-        if !restarts_clock && !state.has_watched_turn(table) {
+        if restart_cause.is_none() && !state.has_watched_turn(table) {
             return Ok(TaskOutcome::NotDue);
         }
     }
 
+    let restarts_clock = restart_cause.is_some();
     let Some((context, request)) = build_request(table, task, restarts_clock) else { return Ok(TaskOutcome::Obsolete) };
 
     match execute(dealer, table.id, &context, &request).await {
         Ok(done) if done.is_new => {
             if task == Task::TimeOut {
                 telemetry::count_expired_clock(if restarts_clock { Expiry::Restarted } else { Expiry::TimedOut });
+                log_expired_clock(table, restart_cause);
             }
             Ok(TaskOutcome::Done)
         }
@@ -59,6 +61,24 @@ pub(super) async fn perform_task(
             | DealerError::RequestIdReused,
         ) => Ok(TaskOutcome::Obsolete),
         Err(error) => Err(error),
+    }
+}
+
+/// Logs what the dealer did when the clock of the turn in `before` expired.
+fn log_expired_clock(before: &CachedTable, restart_cause: Option<&'static str>) {
+    let Some(latest) = before.latest_hand() else { return };
+    let Some(player) = latest.waits_for().and_then(|seat| latest.player_id(seat)) else { return };
+    let player = player.as_str();
+    let (table, hand, hand_id, seq) = (before.id, latest.number(), latest.log.id, latest.log.tip.seq.0);
+
+    match restart_cause {
+        Some(cause) if LineClass::Clocks.admit(cause, player) => {
+            tracing::warn!(cause, player, %table, hand, %hand_id, seq, "clock restarted");
+        }
+        None if tracing::enabled!(tracing::Level::INFO) && LineClass::Clocks.admit("TIMED_OUT", player) => {
+            tracing::info!(player, %table, hand, %hand_id, seq, "player timed out");
+        }
+        _ => {}
     }
 }
 

@@ -10,6 +10,7 @@ use crate::dealer::Dealer;
 use crate::dealer::cancel::run_to_completion;
 use crate::dealer::error::DealerError;
 use crate::evidence::Head;
+use crate::telemetry::LineClass;
 use crate::tlog::feed::{Content, Entry, Feed, Start};
 
 /// The maximum time between two messages.
@@ -71,7 +72,9 @@ impl LogWatch {
 
 /// Logs an error if the entry is unreadable, because the operator needs to know about damaged data.
 fn log_if_unreadable(entry: &Entry) {
-    if let Content::Unreadable { subject, fault } = &entry.content {
+    if let Content::Unreadable { subject, fault } = &entry.content
+        && LineClass::Storage.admit("ENTRY_UNREADABLE", &entry.index().to_string())
+    {
         let subject = subject.as_ref().map(tracing::field::display);
         tracing::error!(index = entry.index(), subject, "an entry of the log cannot be read: {fault}");
     }

@@ -16,6 +16,7 @@ use crate::ledger::{HandId, PlayerResult, results};
 use crate::record::ChainedRecord;
 use crate::replay::PlayedHand;
 use crate::store::{HandQuery, StoreError};
+use crate::telemetry::LineClass;
 
 /// A hand with its full list of events.
 #[derive(Clone, Debug)]
@@ -123,7 +124,9 @@ impl Dealer {
                 match records.and_then(|records| self.build_list_entry(id, &records)) {
                     Ok(listed) => hands.push(listed),
                     Err(error) => {
-                        tracing::error!(hand = %id, %error, "omitting an unreadable hand from the list");
+                        if LineClass::Storage.admit("HAND_UNREADABLE", &id.to_string()) {
+                            tracing::error!(hand = %id, %error, "omitting an unreadable hand from the list");
+                        }
                         damaged.push(id);
                     }
                 }

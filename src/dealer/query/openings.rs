@@ -18,6 +18,7 @@ use crate::evidence::{Leaf, Subject};
 use crate::ledger::{HandId, Seq, TableId};
 use crate::record::{ChainedRecord, Origin, TableRecord};
 use crate::replay::PlayedHand;
+use crate::telemetry::LineClass;
 
 /// The number of records or leaves read per batch. Other calls get to run between batches.
 const BATCH: u32 = 1000;
@@ -202,9 +203,11 @@ fn take_newest_batch(unread: &mut Range<u64>) -> Option<Range<u64>> {
 fn decode_table_record(table: TableId, chained: &ChainedRecord) -> Option<TableRecord> {
     let seq = chained.seq.0;
     TableRecord::decode(&chained.bytes)
-        .inspect_err(
-            |error| tracing::error!(%table, seq, %error, "skipping an unreadable record while listing openings"),
-        )
+        .inspect_err(|error| {
+            if LineClass::Storage.admit("TABLE_UNREADABLE", &table.to_string()) {
+                tracing::error!(%table, seq, %error, "skipping an unreadable record while listing openings");
+            }
+        })
         .ok()
 }
 

@@ -11,6 +11,7 @@ use crate::ledger::TableId;
 use crate::record::TableRecord;
 use crate::reports::Results;
 use crate::store::reports::Selection;
+use crate::telemetry::LineClass;
 
 /// The number of player names read per query. It is small because reading one name loads a record with a table's whole
 /// state.
@@ -66,11 +67,11 @@ impl Dealer {
                     Ok(TableEvent::SeatTaken { player, name: Some(name), .. }) => {
                         names.insert(player.to_string(), name.as_str().to_owned());
                     }
-                    Ok(_) => {}
                     // A missing name does not affect the totals, so only log a warning.
-                    Err(why) => tracing::warn!(
+                    Err(why) if LineClass::Storage.admit("NAME_UNREADABLE", "") => tracing::warn!(
                         "omitting a player's name from the results, because a record cannot be read: {why}"
                     ),
+                    _ => {}
                 }
             }
         }

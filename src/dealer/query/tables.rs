@@ -10,6 +10,7 @@ use crate::ledger::TableId;
 use crate::record::Micros;
 use crate::replay::PlayedTable;
 use crate::store::{ListedTable, LobbyFilter, Row};
+use crate::telemetry::LineClass;
 
 /// The number of tables read per batch when listing. Other calls get to run between batches.
 const BATCH: u32 = 25;
@@ -90,7 +91,9 @@ impl Dealer {
                     }
                     Ok(_) => skipped += 1,
                     Err(error) => {
-                        tracing::error!(table = %id, %error, "omitting an unreadable table from the list");
+                        if LineClass::Storage.admit("TABLE_UNREADABLE", &id.to_string()) {
+                            tracing::error!(table = %id, %error, "omitting an unreadable table from the list");
+                        }
                         damaged.push(id);
                         room_left -= 1;
                     }

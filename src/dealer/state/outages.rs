@@ -3,6 +3,7 @@
 //! The dealer that holds a turn's timer may write nothing during that turn, while another dealer fails the player's
 //! call. So it waits for a beat of the store's heartbeat each second, and for one more before it ends the turn.
 
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Duration;
 
@@ -11,7 +12,7 @@ use parking_lot::Mutex;
 
 use super::State;
 use super::table::CachedTable;
-use super::turn_fairness::{FairnessInputs, MAX_LAG, QueueWait, TurnFairness, assess_fairness};
+use super::turn_fairness::{FairnessInputs, MAX_LAG, QueueWait, TurnFairness, assess_fairness, name_unfairness};
 use crate::dealer::error::DealerError;
 use crate::engine::{Hand, PlayerId};
 use crate::ledger::TableId;
@@ -30,7 +31,9 @@ const BEAT_ROUND_TRIPS: u32 = 4;
 #[derive(Debug)]
 pub(crate) struct Outages {
     latest: AtomicI64,
+    first_tick: OnceLock<Micros>,
     last_tick: AtomicI64,
+    last_jump: AtomicI64,
     /// When each player was last delayed by the dealer. A player is delayed if the dealer is too busy to accept their
     /// action, or is slow to start their turn.
     delays: Mutex<LruCache<(TableId, PlayerId), Micros>>,
@@ -58,6 +61,8 @@ impl Default for Outages {
         Outages {
             latest: AtomicI64::new(i64::MIN),
             last_tick: AtomicI64::new(i64::MIN),
+            first_tick: OnceLock::new(),
+            last_jump: AtomicI64::new(i64::MIN),
             delays,
             polls: Mutex::default(),
         }
@@ -90,6 +95,8 @@ impl Outages {
     pub fn detect_clock_jump(&self, now: Micros) {
         let since = now.0.saturating_sub(self.last_tick.swap(now.0, Ordering::Relaxed));
         if !(-MAX_LAG..=Outages::TICK + MAX_LAG).contains(&since) {
+            self.first_tick.get_or_init(|| now);
+            self.last_jump.store(now.0, Ordering::Relaxed);
             self.latest.store(now.0, Ordering::Relaxed);
         }
     }
@@ -159,8 +166,20 @@ impl State {
     /// Decides whether the current player has had a fair chance to act before `now`. A turn without a clock is always
     /// fair.
     pub fn turn_fairness(&self, table: &CachedTable, now: Micros, queued: QueueWait) -> TurnFairness {
-        let (Some(hand), Some(clock)) = (table.latest_hand(), table.turn_clock(now)) else { return TurnFairness::Fair };
-        assess_fairness(&FairnessInputs {
+        self.fairness_inputs(table, now, queued).map_or(TurnFairness::Fair, |inputs| assess_fairness(&inputs))
+    }
+
+    /// Returns why an expired clock must restart, or `None` if the turn was fair.
+    pub fn restart_cause(&self, table: &CachedTable, now: Micros, queued: QueueWait) -> Option<&'static str> {
+        let inputs = self.fairness_inputs(table, now, queued).filter(|it| assess_fairness(it) != TurnFairness::Fair)?;
+        let started = self.outages.first_tick.get().copied().unwrap_or(now);
+        Some(name_unfairness(&inputs, started, Micros(self.outages.last_jump.load(Ordering::Relaxed))))
+    }
+
+    fn fairness_inputs(&self, table: &CachedTable, now: Micros, queued: QueueWait) -> Option<FairnessInputs> {
+        let hand = table.latest_hand()?;
+        let clock = table.turn_clock(now)?;
+        Some(FairnessInputs {
             turn_began: hand.moved_at,
             deadline: clock.deadline,
             was_restarted: hand.log.acted < hand.log.tip.seq,

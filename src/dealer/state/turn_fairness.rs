@@ -73,6 +73,28 @@ pub(super) fn assess_fairness(inputs: &FairnessInputs) -> TurnFairness {
     }
 }
 
+/// Returns the cause that the log gives for a turn that was not fair. `started` is when this dealer started, and
+/// `last_jump` is when it last noticed a pause or a change of its clock.
+pub(super) fn name_unfairness(inputs: &FairnessInputs, started: Micros, last_jump: Micros) -> &'static str {
+    let FairnessInputs { turn_began, now, .. } = *inputs;
+    // A pause also makes the database look slow, so the dealer's own causes come first.
+    if now < turn_began {
+        "SYSTEM_CLOCK_SET_BACK"
+    } else if started > turn_began {
+        "DEALER_STARTED"
+    } else if last_jump > turn_began {
+        "DEALER_PAUSED"
+    } else if assess_fairness(inputs) == TurnFairness::Stalled {
+        "DEALER_LATE"
+    } else if (turn_began..=now).contains(&inputs.database_started) {
+        "DATABASE_RESTARTED"
+    } else if inputs.last_outage > turn_began {
+        "DATABASE_UNAVAILABLE"
+    } else {
+        "PLAYER_DELAYED"
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::TurnFairness::{Fair, Interrupted, Stalled};
@@ -101,6 +123,40 @@ mod tests {
             };
 
             assert_eq!(assess_fairness(&inputs), expected, "refused at {refused}");
+        }
+    }
+
+    #[test]
+    fn restart_is_logged_with_its_first_cause() {
+        // The turn begins at second 10, and its deadline is second 20.
+        #[rustfmt::skip]
+        let cases = [
+            // now started jump outage database delay
+            (9,    0,      9,   9,     0,       0,  "SYSTEM_CLOCK_SET_BACK"),
+            (20,   15,     15,  15,    0,       0,  "DEALER_STARTED"),
+            (25,   0,      25,  25,    0,       0,  "DEALER_PAUSED"),
+            (21,   0,      0,   0,     0,       0,  "DEALER_LATE"),
+            (20,   0,      0,   14,    15,      0,  "DATABASE_RESTARTED"),
+            (25,   0,      0,   24,    0,       0,  "DATABASE_UNAVAILABLE"),
+            (20,   0,      0,   0,     0,       15, "PLAYER_DELAYED"),
+        ];
+
+        for (now, started, jump, outage, database, delay, expected) in cases {
+            let at = |second: i64| from_millis(second * 1000);
+            let inputs = FairnessInputs {
+                turn_began: at(10),
+                deadline: at(20),
+                was_restarted: false,
+                last_outage: at(outage),
+                last_delay: at(delay),
+                database_started: at(database),
+                queued: QueueWait::default(),
+                network_delay: 0,
+                now: at(now),
+            };
+
+            assert_ne!(assess_fairness(&inputs), Fair, "{expected}");
+            assert_eq!(name_unfairness(&inputs, at(started), at(jump)), expected);
         }
     }
 

@@ -20,6 +20,7 @@ use crate::dealer::view::guests;
 use crate::engine::Viewer;
 use crate::history::Events;
 use crate::ledger::{HandId, TableId};
+use crate::telemetry;
 use crate::world::Stopwatch;
 use crate::world::test_timeouts::heartbeat_interval;
 
@@ -264,7 +265,10 @@ impl Follower {
             Ok(change) if self.cursor.covers(&change.to) => {}
             Ok(_) => self.goal = Some(Box::pin(self.state.snapshot(self.table)).await?),
             Err(RecvError::Lagged(_)) => return Err(DealerError::TooSlow),
-            Err(RecvError::Closed) => return Err(DealerError::Closed),
+            Err(RecvError::Closed) => {
+                telemetry::describe_call(|call| call.cause = Some("CHANGES_UNREADABLE"));
+                return Err(DealerError::Closed);
+            }
         }
         Ok(())
     }

@@ -170,6 +170,12 @@ impl Callers {
         let changes = auth.changes.subscribe();
         let now = auth.world.now();
         let accepted = auth.verify_with_cache(credential)?;
+        telemetry::describe_call(|call| {
+            let Caller { name, player, .. } = &*accepted.verified.caller;
+            call.caller = Some(name.clone());
+            call.player = player.as_ref().map(|player| player.as_str().to_owned());
+        });
+
         let revocation_check = auth.revocations.read().check(&accepted.verified);
         if revocation_check.is_ok() {
             auth.record_use(&accepted, Micros(now));
@@ -182,6 +188,13 @@ impl Callers {
         revocation_check?;
 
         Ok((caller, Some(CallPermit { expires_in, auth: Arc::clone(auth), accepted, changes })))
+    }
+
+    /// Adds to the current call's log line why [`Callers::identify_caller`] has failed.
+    pub(super) fn describe_failure(&self, why: &NotAuthenticated, headers: &HeaderMap) {
+        if let AuthMode::Required(auth) = &self.mode {
+            why.add_to_call_details(bearer_token(headers), &auth.current_keys());
+        }
     }
 
     /// Makes these callers' credentials the source of the metrics about expiry.
@@ -270,6 +283,10 @@ impl AuthMode {
 }
 
 impl Authenticator {
+    fn current_keys(&self) -> Arc<TokenKeys> {
+        Arc::clone(&self.state.lock().keys)
+    }
+
     fn record_use(&self, credential: &ValidCredential, now: Micros) {
         let Some(lifetime) = credential.lifetime.as_ref().filter(|it| it.is_first_use_in_second(now)) else { return };
         let caller = &credential.verified.caller;
@@ -339,13 +356,15 @@ impl CallPermit {
             // `changed` cannot fail, because `self` keeps the sender alive.
             _ = self.changes.changed().await;
             if let Err(why) = self.revalidate() {
+                let token = self.accepted.token.as_ref().map(|(token, _)| &**token);
+                why.add_to_call_details(token, &self.auth.current_keys());
                 return why;
             }
         }
     }
 
     fn revalidate(&mut self) -> Result<(), NotAuthenticated> {
-        let current = Arc::clone(&self.auth.state.lock().keys);
+        let current = self.auth.current_keys();
         if let Some((token, keys)) = &self.accepted.token
             && !Arc::ptr_eq(keys, &current)
         {
@@ -370,10 +389,12 @@ impl KeyCache {
         match keys {
             Ok(keys) => {
                 log_skipped_keys(source, &keys);
+                let added = keys.ids_missing_from(&self.keys);
+                let removed = self.keys.ids_missing_from(&keys);
                 self.keys = Arc::new(keys);
                 self.callers.clear();
                 self.forged.clear();
-                tracing::info!(path = %source, "the token keys have changed");
+                tracing::info!(path = %source, added, removed, "the token keys have changed");
             }
             Err(error) => {
                 tracing::error!(path = %source, error, "the new token keys are unusable; keeping the old ones");

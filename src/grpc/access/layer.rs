@@ -86,6 +86,7 @@ impl<S> AccessService<S> {
         let identity =
             self.callers.identify_caller(request.headers(), peer.and_then(|peer| peer.certificate.as_deref()));
         let (caller, permit) = identity.map_err(|why| {
+            self.callers.describe_failure(&why, request.headers());
             // Count a bad token against the connection's read rate, because verifying a token costs more than sending
             // it.
             if let (NotAuthenticated::Token(_), Some(peer)) = (&why, peer) {

@@ -1,4 +1,6 @@
 //! Validates simple request fields, such as IDs, names, amounts and viewers.
+//!
+//! The IDs that a ticket would quote are added to the call's details here, so that only valid ones reach the log.
 
 use std::sync::Arc;
 
@@ -37,15 +39,24 @@ pub(super) fn parse_uuid(field: &str, text: &str) -> Result<[u8; 16], BadRequest
 }
 
 pub fn parse_table_id(text: &str) -> Result<TableId, BadRequest> {
-    parse_uuid("table_id", text).map(TableId)
+    let id = parse_uuid("table_id", text)?;
+    telemetry::describe_call(|call| call.table = Some(id));
+    Ok(TableId(id))
 }
 
 pub fn parse_hand_id(text: &str) -> Result<HandId, BadRequest> {
-    parse_uuid("hand_id", text).map(HandId)
+    let id = parse_uuid("hand_id", text)?;
+    telemetry::describe_call(|call| call.hand_id = Some(id));
+    Ok(HandId(id))
 }
 
 pub fn parse_player_id(field: &str, text: &str) -> Result<PlayerId, BadRequest> {
-    PlayerId::new(text).ok_or_else(|| invalid_field(field, "1 to 64 printable ASCII characters without spaces"))
+    let expected = "1 to 64 printable ASCII characters without spaces";
+    let player = PlayerId::new(text).ok_or_else(|| invalid_field(field, expected))?;
+    if matches!(field, "player_id" | "filter.player_id" | "as_player") {
+        telemetry::describe_call(|call| _ = call.player.get_or_insert_with(|| text.to_owned()));
+    }
+    Ok(player)
 }
 
 /// Parses a currency. An empty string means the default currency.
@@ -93,6 +104,7 @@ pub fn parse_hand_number(number: i32) -> Result<u64, BadRequest> {
 
 pub fn parse_expected_seq(number: i32) -> Result<u64, BadRequest> {
     let seq = u64::try_from(number).ok().filter(|seq| *seq > 0);
+    telemetry::describe_call(|call| call.expected_seq = seq);
     seq.ok_or_else(|| invalid_field("expected_seq", "the seq of the hand that the player saw"))
 }
 

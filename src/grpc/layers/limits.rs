@@ -12,6 +12,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use crate::grpc::methods::Kind;
 use crate::grpc::net::admission::QuotaOwner;
 use crate::identity::Caller;
+use crate::telemetry::Wait;
 use crate::world::Stopwatch;
 
 /// The burst allowance. An idle caller may make at once as many calls as its rate allows in this period.
@@ -103,6 +104,7 @@ impl CallGuard {
             Kind::SlowReport => reports,
             _ => others,
         };
+        let _wait = Wait::Queue.begin();
         // The semaphore is never closed.
         let permit = Arc::clone(limit).acquire_owned().await.ok();
         ListPermit { _permit: permit, _usage: Arc::clone(&self.usage) }

@@ -1,4 +1,4 @@
-//! Counts and traces calls, including those that fail or are cancelled.
+//! Counts, traces and logs calls, including those that fail or are cancelled.
 
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
@@ -12,8 +12,9 @@ use tower::Layer;
 
 use super::deadline;
 use crate::grpc::convert::parse_traceparent;
-use crate::grpc::methods::{self, AllowedCallers};
-use crate::telemetry::{Call, Method, RpcSystem};
+use crate::grpc::methods::{self, AllowedCallers, Kind};
+use crate::grpc::net::peer::Peer;
+use crate::telemetry::{Call, CallKind, Method, RpcSystem};
 
 /// Wraps a service in [`ObserveService`].
 #[derive(Clone, Copy)]
@@ -44,19 +45,43 @@ where
     }
 
     fn call(&mut self, request: Request<A>) -> ObservedFuture<S::Future> {
-        ObservedFuture { call: begin_call(&request), inner: self.0.call(request) }
+        let call = begin_call(&request);
+        // The inner layers authenticate the caller here, before the first poll.
+        let inner = run_in_call(call.as_ref(), || self.0.call(request));
+        ObservedFuture { call, inner }
+    }
+}
+
+fn run_in_call<T>(call: Option<&Call>, work: impl FnOnce() -> T) -> T {
+    match call {
+        Some(call) => call.enter(work),
+        None => work(),
+    }
+}
+
+const fn to_call_kind(kind: Kind) -> CallKind {
+    match kind {
+        Kind::Unary => CallKind::Command,
+        Kind::Read | Kind::History | Kind::Lobby | Kind::List | Kind::SlowReport => CallKind::Read,
+        Kind::Export | Kind::ReportStream => CallKind::FiniteStream,
+        Kind::Watch | Kind::Reflection => CallKind::EndlessStream,
+        Kind::Health | Kind::HealthWatch => CallKind::Probe,
     }
 }
 
 fn begin_call<B>(request: &Request<B>) -> Option<Call> {
     let headers = request.headers();
     let method = methods::lookup_method(request.uri().path());
+    let kind = to_call_kind(method.kind);
     // Health checks and reflection are not traced.
     let is_traced = matches!(method.allowed, AllowedCallers::Roles(_));
     let method = method.name.map_or(Method::OTHER, |name| Method { name, is_traced });
     let caller = parse_traceparent(headers)
         .map(|caller| caller.with_state(headers.get_all("tracestate").iter().map(HeaderValue::as_bytes)));
+
     let mut call = Call::begin(method, caller.as_ref(), deadline::parse_timeout(headers))?;
+    call.kind = kind;
+    call.peer = request.extensions().get().and_then(Peer::address_for_log);
     let authority = || request.uri().authority().cloned().or_else(|| headers.get(HOST)?.as_bytes().try_into().ok());
     call.set_transport(request.extensions().get().copied().unwrap_or(RpcSystem::Grpc), authority);
     Some(call)
@@ -99,14 +124,14 @@ where
 
     fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         let this = self.project();
-        let polled = match this.call {
-            Some(call) => call.enter(|| this.inner.poll(context)),
-            None => this.inner.poll(context),
-        };
+        let polled = run_in_call(this.call.as_ref(), || this.inner.poll(context));
         let response = ready!(polled).inspect_err(|_| end_call(this.call, Code::Unknown))?;
         // An error without a body has its status in the headers. Other responses have it in the trailers.
         if let Some(status) = grpc_status(response.headers()) {
             end_call(this.call, status);
+        }
+        if let Some(call) = this.call {
+            call.has_responded = true;
         }
         let call = this.call.take();
         Poll::Ready(Ok(response.map(|inner| ObservedBody { call, inner })))
@@ -132,11 +157,7 @@ impl<B: Body> Body for ObservedBody<B> {
     ) -> Poll<Option<Result<http_body::Frame<B::Data>, B::Error>>> {
         let this = self.project();
         // Poll within the call's telemetry context, so that a failing stream can record the reason for its error.
-        let polled = match this.call {
-            Some(call) => call.enter(|| this.inner.poll_frame(context)),
-            None => this.inner.poll_frame(context),
-        };
-        let frame = ready!(polled);
+        let frame = ready!(run_in_call(this.call.as_ref(), || this.inner.poll_frame(context)));
 
         match &frame {
             Some(Ok(frame)) => {

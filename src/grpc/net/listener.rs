@@ -18,10 +18,10 @@ use super::admission::{Limit, Limits};
 use super::http::Transport;
 use super::memory::Budget;
 use super::peer::Peer;
-use super::socket::{CloseCounts, Connection, FailureCounter, Socket};
+use super::socket::{CloseCounts, Connection, FailureCounter, Failures, Socket};
 use super::ticket::{Ticket, TicketIssuer};
 use super::tls::Tls;
-use crate::telemetry::{ConnectionFault, count_closed};
+use crate::telemetry::{ConnectionFault, count_closed, report_left_out_lines};
 use crate::world::Stopwatch;
 use crate::world::panics::catch_panics;
 use crate::world::test_timeouts::shutdown_timeout;
@@ -116,7 +116,7 @@ impl ListenerState {
             Some(tls) => tokio::select! {
                 accepted = tls.accept(socket) => match accepted {
                     Ok((stream, certificate)) => (Box::new(stream), certificate),
-                    Err(error) => return self.closed.no_tls.record_failure(error),
+                    Err(error) => return self.closed.no_tls.record_failure(&error, Some(address.to_canonical())),
                 },
                 () = &mut end => return,
             },
@@ -138,7 +138,7 @@ struct Acceptor {
     stopped: watch::Receiver<()>,
     /// A counter that staggers the maximum ages of connections.
     spread: u32,
-    /// Counts the connections that could not be accepted, and keeps the latest error.
+    /// Counts the connections that could not be accepted.
     failed: FailureCounter,
     /// What remains of `MAX_PAUSE`.
     pause_left: Duration,
@@ -170,6 +170,7 @@ impl Acceptor {
                 accepted = listener.accept() => accepted,
                 _ = every_second.tick() => {
                     self.tickets.evict_overdue_connections();
+                    report_left_out_lines();
                     continue;
                 }
                 _ = log_timer.tick() => {
@@ -187,7 +188,7 @@ impl Acceptor {
                 // The client closed the connection before it was accepted.
                 Err(error) if matches!(error.kind(), ErrorKind::ConnectionAborted | ErrorKind::ConnectionReset) => {}
                 Err(error) => {
-                    self.failed.record_failure(error);
+                    self.failed.record_failure(&error, None);
                     sleep(RETRY_DELAY).await;
                 }
             }
@@ -258,9 +259,10 @@ impl Acceptor {
         }
 
         let closed = &self.shared.closed;
-        if let Some((error, count)) = closed.no_tls.take_failures() {
+        for (error, Failures { count, peer }) in closed.no_tls.take_failures() {
             count_closed(ConnectionFault::Tls, count);
-            tracing::warn!(error = error.to_string(), count, "connections were closed: the TLS handshake failed");
+            let peer = peer.map(tracing::field::display);
+            tracing::warn!(error, count, peer, "connections were closed: the TLS handshake failed");
         }
 
         let faults = [
@@ -280,7 +282,7 @@ impl Acceptor {
             tracing::warn!(count, "calls were cancelled: their clients did not read their responses");
         }
 
-        if let Some((error, count)) = self.failed.take_failures() {
+        for (error, Failures { count, .. }) in self.failed.take_failures() {
             tracing::error!(%error, count, "connections could not be accepted");
         }
     }

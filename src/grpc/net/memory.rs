@@ -11,6 +11,7 @@ use tonic::codegen::Bytes;
 
 use super::forwarded::ForwardedCalls;
 use crate::grpc::methods::Kind;
+use crate::telemetry::Wait;
 
 /// The maximum number of concurrent calls per connection. HTTP/2 advertises it, so clients queue further calls.
 pub(super) const MAX_CALLS: u32 = 128;
@@ -96,6 +97,7 @@ impl Default for Budget {
 pub(in crate::grpc) type Permit = Option<Arc<[OwnedSemaphorePermit]>>;
 
 async fn acquire_all_permits(limits: &[Arc<Semaphore>]) -> Permit {
+    let _wait = Wait::Queue.begin();
     let mut permits = Vec::new();
     for limit in limits {
         // The semaphore is never closed.

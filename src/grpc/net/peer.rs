@@ -12,6 +12,7 @@ use super::admission::{CallKind, Limit};
 use super::memory::Budget;
 use super::ticket::{StreamSlot, Ticket};
 use crate::identity::Caller;
+use crate::telemetry::PeerAddress;
 use crate::world::Stopwatch;
 
 /// Information about the client's connection, which every request carries in its extensions.
@@ -47,6 +48,10 @@ impl Peer {
         // Count a rejection against the connection's read rate, because searching for a connection to evict costs more
         // than sending a call.
         ticket.admit(caller, kind).inspect_err(|_| self.budget.charge_wasted_call())
+    }
+
+    pub fn address_for_log(&self) -> Option<PeerAddress> {
+        self.address.map(|address| PeerAddress { address: address.to_canonical(), network: client_network(address) })
     }
 
     /// Whether the dealer closed the connection while the client was still responsive.

@@ -1,6 +1,8 @@
 //! A socket wrapper that throttles reads, and closes the connection if the client stalls.
 
+use std::collections::BTreeMap;
 use std::io::{self, ErrorKind, IoSlice};
+use std::net::IpAddr;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -81,19 +83,31 @@ pub(in crate::grpc) struct CloseCounts {
     pub reset_calls: AtomicU64,
 }
 
-/// The latest error, and the number of errors since they were last logged.
+/// The most causes that are counted separately. A client can choose some of an error's text.
+const MAX_CAUSES: usize = 20;
+
+/// The failures since they were last logged, by the text of their error.
 #[derive(Default)]
-pub(super) struct FailureCounter(Mutex<Option<(io::Error, u64)>>);
+pub(super) struct FailureCounter(Mutex<BTreeMap<String, Failures>>);
+
+pub(super) struct Failures {
+    pub count: u64,
+    /// The address of the first client.
+    pub peer: Option<IpAddr>,
+}
 
 impl FailureCounter {
-    pub fn record_failure(&self, error: io::Error) {
+    pub fn record_failure(&self, error: &io::Error, peer: Option<IpAddr>) {
         let mut failures = self.0.lock();
-        let count = failures.as_ref().map_or(0, |(_, count)| *count);
-        *failures = Some((error, count + 1));
+        let mut cause = error.to_string();
+        if failures.len() >= MAX_CAUSES && !failures.contains_key(&cause) {
+            "other errors".clone_into(&mut cause);
+        }
+        failures.entry(cause).or_insert(Failures { count: 0, peer }).count += 1;
     }
 
-    pub fn take_failures(&self) -> Option<(io::Error, u64)> {
-        self.0.lock().take()
+    pub fn take_failures(&self) -> BTreeMap<String, Failures> {
+        std::mem::take(&mut self.0.lock())
     }
 }
 

@@ -6,28 +6,32 @@ use super::{INTERNAL_ERROR_MESSAGE, RETRY_DELAY, StatusParts, access, invalid_fi
 use crate::dealer::{DealerError, LimitKind, WalletResponse};
 use crate::pb::ErrorReason;
 use crate::store::StoreError;
+use crate::telemetry;
 use crate::tlog::LogError;
 
 impl From<DealerError> for Status {
     fn from(error: DealerError) -> Status {
         let mut parts = dealer_error_parts(&error);
+        let mut message = error.to_string();
+        telemetry::describe_call(|call| {
+            // A hand takes a moment to reach the signed log.
+            call.is_routine |= matches!(error, DealerError::Log(LogError::NotLoggedYet));
+            // `StoreError::Busy` has no field for the lock, and adding one would break callers that match on it.
+            if let Some(lock) = &call.lock {
+                let cause = format!("another database session has locked {lock}");
+                message = message.replace(&StoreError::Busy.to_string(), &cause);
+            }
+        });
+
         let is_fault = matches!(parts.code, Code::Internal | Code::DataLoss | Code::Unavailable);
-        // These errors are routine: streams end when the dealer stops, and a hand takes a moment to reach the signed
-        // log.
-        let is_routine = matches!(error, DealerError::Closed | DealerError::Log(LogError::NotLoggedYet));
-        if parts.code == Code::Unavailable && !is_routine {
-            // Rate-limit the log line, because clients keep retrying such calls.
-            outages::log_error_throttled(parts.reason, &error.to_string());
-        } else if is_fault && !is_routine {
-            // Log server errors once, here. Rejected requests are not server errors.
-            tracing::error!(reason = parts.reason.as_str_name(), "{error}");
+        if is_fault && !matches!(error, DealerError::Closed | DealerError::Log(LogError::NotLoggedYet)) {
+            outages::log_error_throttled(parts.reason, &message);
         }
 
-        let message = match &error {
+        if matches!(error, DealerError::Broken(_)) {
             // Hide the details from the caller. The operator finds them in the log.
-            DealerError::Broken(_) => INTERNAL_ERROR_MESSAGE.to_owned(),
-            _ => error.to_string(),
-        };
+            INTERNAL_ERROR_MESSAGE.clone_into(&mut message);
+        }
         if parts.code == Code::DataLoss
             && let Some(month) = StoreError::parse_missing_month(&message)
         {

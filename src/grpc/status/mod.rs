@@ -23,7 +23,7 @@ use super::net::admission::Limit;
 use super::net::memory::MAX_REQUEST_BYTES;
 use crate::dealer::{DealerError, Turn};
 use crate::pb::ErrorReason;
-use crate::telemetry;
+use crate::telemetry::{self, CallDetails};
 
 /// The `domain` of every `google.rpc.ErrorInfo` that the dealer sends.
 pub const DOMAIN: &str = "razz.dealer.v1";
@@ -41,13 +41,15 @@ const RETRY_DELAY: Duration = Duration::from_millis(500);
 struct StatusParts {
     code: Code,
     reason: ErrorReason,
+    /// The cause in the log.
+    cause: Option<&'static str>,
     metadata: Vec<(&'static str, String)>,
     details: Vec<Any>,
 }
 
 impl StatusParts {
     const fn new(code: Code, reason: ErrorReason) -> StatusParts {
-        StatusParts { code, reason, metadata: Vec::new(), details: Vec::new() }
+        StatusParts { code, reason, cause: None, metadata: Vec::new(), details: Vec::new() }
     }
 
     const fn failed_precondition(reason: ErrorReason) -> StatusParts {
@@ -62,7 +64,25 @@ impl StatusParts {
     /// Adds a `cause` to the metadata, to distinguish errors that share a reason. `error_reason.proto` lists the
     /// causes.
     fn with_cause(self, cause: &'static str) -> StatusParts {
-        self.with_metadata("cause", &cause)
+        self.with_metadata("cause", &cause).with_logged_cause(cause)
+    }
+
+    /// Adds a cause that only the log shows.
+    const fn with_logged_cause(mut self, cause: &'static str) -> StatusParts {
+        self.cause = Some(cause);
+        self
+    }
+
+    fn add_to_call_details(&self, message: &str, call: &mut CallDetails) {
+        // Other messages can quote the request, or reveal the rejected action.
+        let is_about_service = matches!(
+            self.code,
+            Code::Unauthenticated | Code::ResourceExhausted | Code::Unavailable | Code::Internal | Code::DataLoss
+        );
+        call.error = (is_about_service || self.cause == Some("ROLE_MISSING")).then(|| message.to_owned());
+        // The code that found the error may know a more exact cause than the API has.
+        call.cause = call.cause.or(self.cause);
+        call.seq = self.metadata.iter().find(|(name, _)| *name == "seq").and_then(|(_, seq)| seq.parse().ok());
     }
 
     fn retry_after(mut self, delay: Duration) -> StatusParts {
@@ -77,7 +97,11 @@ impl StatusParts {
 
     fn into_status(mut self, message: String) -> Status {
         let name = self.reason.as_str_name().trim_start_matches("ERROR_REASON_");
-        telemetry::describe_call(|call| call.reason = Some(name));
+        telemetry::describe_call(|call| {
+            call.reason = Some(name);
+            self.add_to_call_details(&message, call);
+        });
+
         let metadata = self.metadata.into_iter().map(|(name, value)| (name.to_owned(), value)).collect();
         let info = ErrorInfo { reason: name.to_owned(), domain: DOMAIN.to_owned(), metadata };
         self.details.insert(0, pack_any("google.rpc.ErrorInfo", &info));
@@ -102,7 +126,8 @@ pub(super) fn deadline_exceeded() -> Status {
 /// Returns the status for a request that did not arrive completely within `limit`. The request was not executed.
 pub(super) fn request_timed_out(limit: Duration) -> Status {
     let message = format!("the request did not arrive within {} seconds", limit.as_secs());
-    StatusParts::new(Code::DeadlineExceeded, ErrorReason::OutcomeUnknown).into_status(message)
+    let parts = StatusParts::new(Code::DeadlineExceeded, ErrorReason::OutcomeUnknown);
+    parts.with_logged_cause("REQUEST_INCOMPLETE").into_status(message)
 }
 
 /// Returns the status for a request that the server cannot decode.
@@ -180,20 +205,26 @@ pub(super) fn too_many_connections(limit: Limit) -> Status {
 /// Returns the final status of a stream whose connection is closing. If the connection was evicted, `evicted_for` is
 /// the limit that caused the eviction.
 pub(super) fn stream_closed(evicted_for: Option<Limit>) -> Status {
-    let Some((count, scope)) = evicted_for.map(describe_limit) else { return DealerError::Closed.into() };
+    let Some((count, scope)) = evicted_for.map(describe_limit) else {
+        // The dealer is stopping, or the connection has reached its maximum age.
+        telemetry::describe_call(|call| call.is_routine = true);
+        return DealerError::Closed.into();
+    };
+
     let message = format!(
         "this connection was closed for a newer one, because there are too many connections {scope} \
          (the limit is {count}): resume the stream, and share connections between calls"
     );
     let parts = StatusParts::new(Code::Unavailable, ErrorReason::StreamClosed).with_metadata("limit", &count);
-    parts.retry_after(RETRY_DELAY).into_status(message)
+    parts.with_logged_cause("CONNECTION_LIMIT").retry_after(RETRY_DELAY).into_status(message)
 }
 
 /// Returns the final status of a watch stream that may be out of date.
 pub(super) fn link_interrupted() -> Status {
     let message = "this dealer's database is unavailable, or has restarted or failed over: resume the stream, at \
                    another dealer if possible";
-    StatusParts::new(Code::Unavailable, ErrorReason::StreamClosed).into_status(message.to_owned())
+    let parts = StatusParts::new(Code::Unavailable, ErrorReason::StreamClosed);
+    parts.with_logged_cause("DATABASE_INTERRUPTED").into_status(message.to_owned())
 }
 
 /// Returns the final status of a watch stream whose next message does not fit into its connection's memory budget.
@@ -201,7 +232,7 @@ pub(super) fn no_room_for_message() -> Status {
     let message =
         "this connection has too many large responses that are still unread: read them, and resume the stream";
     let parts = StatusParts::new(Code::Unavailable, ErrorReason::StreamClosed).retry_after(RETRY_DELAY);
-    parts.into_status(message.to_owned())
+    parts.with_logged_cause("RESPONSES_UNREAD").into_status(message.to_owned())
 }
 
 const fn describe_limit(limit: Limit) -> (u32, &'static str) {

@@ -1,4 +1,5 @@
-//! Logs why the service is unavailable. The lines are rate-limited, because every call fails during an outage.
+//! Logs each distinct fault of the service as an error, however many calls it fails. Operators alert on these lines.
+//! The calls have warnings of their own, which name their callers.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -6,6 +7,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 
 use crate::pb::ErrorReason;
+use crate::text::escape_line;
 use crate::world::Stopwatch;
 
 /// The minimum interval between two identical log lines.
@@ -33,6 +35,6 @@ pub(super) fn log_error_throttled(reason: ErrorReason, error: &str) {
     if logged.len() < MAX_DISTINCT_ERRORS {
         logged.insert(error.to_owned(), (Stopwatch::start(), 0));
         drop(logged);
-        tracing::error!(reason = reason.as_str_name(), left_out, "{error}");
+        tracing::error!(reason = reason.as_str_name(), left_out, "{}", escape_line(error));
     }
 }

@@ -1,5 +1,7 @@
 //! Stores staff records. These statements use the gameplay connections, so that a slow list cannot delay a revocation.
 
+use std::time::Duration;
+
 use async_trait::async_trait;
 use sqlx::{query, query_as};
 
@@ -8,6 +10,7 @@ use super::write::suspension::LOCK_PLAYER;
 use super::write::transaction::insert_transfer_query;
 use super::{PostgresStore, values};
 use crate::engine::PlayerId;
+use crate::store::locks::Subject;
 use crate::store::staff::{self, PendingSuspension, StaffQuery, StaffRecord, StaffRequest, StaffStore};
 use crate::store::{Epoch, NewTransfer, StoreError};
 
@@ -16,6 +19,10 @@ const STORED_AT_MICROS: &str = "(least(greatest(extract(epoch FROM stored_at), -
 
 /// Until the transaction commits, this lock keeps other sessions from numbering a staff record or changing a case.
 const LOCK_STAFF_RECORDS: &str = "SELECT pg_advisory_xact_lock(hashtext('razz_staff_records'))";
+
+fn set_lock_timeout(timeout: Duration) -> Statement {
+    query("SELECT set_config('lock_timeout', $1, true)").bind(timeout.as_millis().to_string())
+}
 
 impl PostgresStore {
     /// Runs the statements in `first` and then adds a staff record, in one transaction. If the request is a duplicate,
@@ -49,12 +56,20 @@ impl StaffStore for PostgresStore {
         request: &StaffRequest,
     ) -> Result<StaffRecord, StoreError> {
         // Write the withdrawal before taking the lock, so that a wait for the wallet does not delay a revocation.
+        let settings = &self.pool.servers.settings;
         let first = vec![
+            set_lock_timeout(settings.lock_timeout()),
             insert_transfer_query(epoch, withdrawal),
+            set_lock_timeout(settings.statement_timeout),
             query(LOCK_STAFF_RECORDS),
             query(staff::SELECT_OPEN_CASE).bind(request.subject.clone()).bind(request.case_id.clone()),
         ];
-        self.write_with_staff_record(first, request).await
+
+        let result = self.write_with_staff_record(first, request).await;
+        if result == Err(StoreError::Busy) {
+            Subject::Wallet(withdrawal.transfer.wallet()).report_lock_timeout();
+        }
+        result
     }
 
     async fn staff_records(&self, query: StaffQuery<'_>, limit: u32) -> Result<Vec<StaffRecord>, StoreError> {

@@ -14,6 +14,7 @@ use super::read_only::{self, FileStats, PrivateCopy};
 use crate::os;
 use crate::record::Micros;
 use crate::store::StoreError;
+use crate::telemetry::Wait;
 use crate::world::World;
 
 /// How long the writer waits for an SQLite lock. All commands are blocked during the wait.
@@ -317,6 +318,7 @@ impl Connection {
     where
         R: for<'r> FromRow<'r, SqliteRow> + Send + Unpin,
     {
+        let _wait = Wait::Read.begin();
         let rows = if self.must_not_modify {
             Box::pin(self.fetch_rows_with_retry(query)).await
         } else {

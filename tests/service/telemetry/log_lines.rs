@@ -59,6 +59,7 @@ async fn info_level_logs_each_hand_but_no_commands() {
     let [ended] = lines_with_message(&info, "hand settled")[..] else { panic!("one line for the hand: {info:#?}") };
     assert_eq!((&ended["hand"], &ended["players"]), (&1.into(), &6.into()), "{ended}");
     assert!(ended["pot"].as_i64() > Some(0) && ended["winners"] != "" && ended["rake"].is_i64(), "{ended}");
+    assert!(ended["hand_id"].is_string(), "{ended}");
     assert!(lines_with_message(&info, "command").is_empty(), "{info:#?}");
 }
 

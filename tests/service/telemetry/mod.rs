@@ -2,8 +2,10 @@
 
 mod collector_down;
 mod currencies;
+mod full_pipe;
 mod http;
 mod log_lines;
+mod on_call;
 pub mod prometheus;
 mod signed_log;
 mod tls;

@@ -88,6 +88,8 @@ async fn traces_metrics_and_logs_of_an_action_are_flushed_on_shutdown() {
     let named = |name| attribute_text(&call.attributes, name);
     assert_eq!((named("razz.table"), named("razz.hand")), (table.id.clone(), "1".to_owned()));
     assert_eq!((named("razz.action"), named("razz.outcome")), ("bring_in".to_owned(), "OK".to_owned()));
+    assert_eq!(named("razz.expected_seq"), "1");
+    assert!(["razz.hand_id", "razz.player", "razz.request_id"].iter().all(|name| !named(name).is_empty()), "{call:#?}");
     assert_eq!((named("rpc.system.name"), named("rpc.response.status_code")), ("grpc".to_owned(), "OK".to_owned()));
     assert_eq!((named("rpc.status_code"), named("server.address")), ("OK".to_owned(), "127.0.0.1".to_owned()));
     assert!(spans.iter().all(|span| span.trace_state == "ours=1,theirs=2"), "{spans:#?}");

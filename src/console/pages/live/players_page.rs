@@ -19,7 +19,7 @@ const IDENTIFY_TIMEOUT: Duration = Duration::from_secs(3);
 /// player in time.
 pub async fn page(console: Arc<Console>, request: &Parts) -> Option<Response> {
     let token = guard::token_from_cookie(request);
-    let begin = PageContext::new(console, token.as_deref(), "/verify", Params::default());
+    let begin = PageContext::new(console, request, token.as_deref(), Params::default());
     let page = timeout(IDENTIFY_TIMEOUT, Box::pin(begin)).await.ok()?.ok()?;
     (!page.player().is_empty())
         .then(|| http::file_response(verify::HTML, verify::page_with_footer(&alerts::render(&page).0)))

@@ -16,6 +16,7 @@ use crate::grpc::status::{DOMAIN, internal_error, invalid_export_token};
 use crate::ledger::HandId;
 use crate::pb::{self, ExportFormat};
 use crate::store::CallReads;
+use crate::telemetry::LineClass;
 use crate::world::panics::catch_panics;
 
 type ExportItem = Result<pb::ExportHandsResponse, Status>;
@@ -112,7 +113,9 @@ async fn stream_exported_hands(
                     if text.is_some() { splitter.add_hand(end, text) } else { splitter.skip_voided_hand(end) }
                 }
                 Err(error) => {
-                    tracing::error!(hand = %end.hand, %error, "skipping a hand that cannot be exported");
+                    if LineClass::Storage.admit("HAND_UNREADABLE", &end.hand.to_string()) {
+                        tracing::error!(hand = %end.hand, %error, "skipping a hand that cannot be exported");
+                    }
                     if skipped_ids.len() < MAX_HANDS_IN_METADATA {
                         skipped_ids.push(end.hand);
                     }

@@ -15,7 +15,7 @@ use super::servers::{Servers, Session};
 use crate::store::StoreError;
 use crate::store::postgres::error::Failure;
 use crate::store::postgres::warnings::capture_warning;
-use crate::telemetry::in_current_call;
+use crate::telemetry::{Wait, in_current_call};
 use crate::world::Stopwatch;
 
 /// A connection that has been idle for this long is pinged before a read, because a firewall may have dropped it
@@ -95,6 +95,7 @@ impl Pool {
     async fn acquire_share_permits(&self) -> Result<Vec<OwnedSemaphorePermit>, Failure> {
         let mut permits = Vec::new();
         for limit in &self.limits {
+            let _wait = Wait::Queue.begin();
             let permit = timeout(SHARE_TIMEOUT, Arc::clone(limit).acquire_owned()).await;
             // The only possible error is a timeout, because the semaphore is never closed.
             permits.extend(permit.map_err(|_| Failure::NotExecuted(StoreError::Busy))?);
@@ -161,6 +162,7 @@ impl Pool {
     /// read.
     async fn try_read(self: &Arc<Pool>, query: Statement, mode: ReadMode) -> Result<Vec<PgRow>, Failure> {
         let share = self.acquire_share_permits().await?;
+        let _wait = Wait::Read.begin();
         let pool = Arc::clone(self);
         let borrowed = self.borrow_connection(false).await?;
         let epoch = borrowed.session.server.identity.start;
@@ -202,6 +204,7 @@ impl Pool {
         query: TypedQuery<T>,
     ) -> Result<Vec<T>, StoreError> {
         let _share = self.acquire_share_permits().await.map_err(Failure::into_read_error)?;
+        let _wait = Wait::Commit.begin();
         let mut borrowed = self.borrow_pinged_connection().await.map_err(Failure::into_read_error)?;
 
         let settings = &self.servers.settings;

@@ -129,7 +129,7 @@ impl ServerStatus {
                  same one. To change the database, restart the dealers"
             ),
             ServerStatus::Unusable(UnusableServer::Standby) => {
-                tracing::info!(server, "this database server is a standby");
+                tracing::info!(server, "this database server is a standby, or is read-only");
             }
             ServerStatus::Unusable(why) => tracing::warn!(server, %why, "this database server cannot be used"),
         }

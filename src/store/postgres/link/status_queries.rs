@@ -62,6 +62,8 @@ pub(crate) struct Status {
     pub activity: WriteActivity,
     /// Whether a lock on a table or index blocks actions. False if locks were not checked.
     pub is_locked: bool,
+    /// The process ID of a session of this role that is waiting for a lock.
+    pub blocked_pid: Option<i32>,
 }
 
 /// Runs a statement that returns one row.
@@ -98,7 +100,7 @@ pub(super) async fn query_status(
     let timeline =
         if settings.needs_primary { include_str!("sql/timeline.sql") } else { "SELECT 0::bigint AS timeline" };
     // Without the right, report no writes, or the permits of abandoned sessions would never be released.
-    let no_activity = "SELECT 0::bigint AS oldest_write, 0::bigint AS oldest_wait";
+    let no_activity = "SELECT 0::bigint AS oldest_write, 0::bigint AS oldest_wait, NULL::integer AS blocked_pid";
     let activity = if rights.reads_activity { include_str!("sql/activity.sql") } else { no_activity };
     let locks =
         if checks_locks && rights.reads_locks { include_str!("sql/locks.sql") } else { "SELECT false AS is_locked" };
@@ -118,6 +120,7 @@ pub(super) async fn query_status(
         timeline: row.try_get("timeline")?,
         activity: WriteActivity { since_query, oldest_write: age("oldest_write")?, oldest_wait: age("oldest_wait")? },
         is_locked: row.try_get("is_locked")?,
+        blocked_pid: row.try_get("blocked_pid")?,
     })
 }
 

@@ -9,7 +9,7 @@ use crate::engine::{PerSeat, Seat};
 use crate::ledger::{HandId, PlayerResult, TableId};
 use crate::record::ChainedRecord;
 use crate::store::postgres::values::{to_i32, uuid};
-use crate::store::{Act, Commit, Deal, End, Epoch, StoreError};
+use crate::store::{Act, Commit, Deal, End, Epoch};
 
 /// The IDs of the hands whose commands a statement wrote.
 pub(super) type WrittenHands = BTreeSet<HandId>;
@@ -143,8 +143,15 @@ impl<'a> SkippedCommit<'a> {
     }
 }
 
-/// The error for each hand whose command was skipped, or `None` if another session had merely locked the table.
-pub(super) type SkipReasons = BTreeMap<HandId, Option<StoreError>>;
+/// Why a deal or the end of a hand was not written.
+pub(super) enum SkipReason {
+    /// Another session had locked the table's row, but has not changed it.
+    Locked,
+    KeyRetired,
+    Conflict,
+}
+
+pub(super) type SkipReasons = BTreeMap<HandId, SkipReason>;
 
 /// Finds out why each skipped deal or hand end was not written.
 pub(super) async fn find_skip_reasons(
@@ -171,9 +178,9 @@ pub(super) async fn find_skip_reasons(
     let mut reasons = BTreeMap::new();
     for (hand, was_locked, key_is_retired) in rows {
         let why = match (key_is_retired, was_locked) {
-            (true, _) => Some(StoreError::KeyRetired),
-            (false, Some(true)) => None,
-            (false, _) => Some(StoreError::Conflict),
+            (true, _) => SkipReason::KeyRetired,
+            (false, Some(true)) => SkipReason::Locked,
+            (false, _) => SkipReason::Conflict,
         };
         reasons.insert(HandId(hand.into_bytes()), why);
     }

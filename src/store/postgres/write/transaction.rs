@@ -6,19 +6,21 @@ use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 use super::{statements, suspension};
 use crate::engine::PlayerId;
 use crate::store::batch::CommitResult;
+use crate::store::locks::Subject;
 use crate::store::postgres::error::Failure;
 use crate::store::postgres::link::options::begin_sql;
 use crate::store::postgres::link::pool::{Pool, Statement};
 use crate::store::postgres::values::{to_i32, uuid};
 use crate::store::postgres::warnings::capture_warning;
 use crate::store::{Commit, Deal, Epoch, NewTransfer, StoreError, TableChange, encode_guests};
-use crate::telemetry::{Batch, Step};
+use crate::telemetry::{Batch, Step, Wait};
 
 /// The maximum number of attempts for a transaction that keeps losing races with other sessions.
 const MAX_ATTEMPTS: u32 = 8;
 
 /// Commits one command in its own transaction, and retries if it loses a race.
 pub(super) async fn commit_in_transaction(pool: &Pool, epoch: Epoch, commit: &Commit) -> CommitResult {
+    let _wait = Wait::Commit.begin();
     let mut step = Step::commit();
     for _ in 0..MAX_ATTEMPTS {
         let measured = Batch::begin(std::iter::once(&mut step));
@@ -47,6 +49,8 @@ async fn try_commit(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<Commit
     let begin = format!("{}; SET LOCAL lock_timeout = {}", begin_sql(settings), settings.lock_timeout().as_millis());
     let begin = session.check_identity_after(begin, settings);
 
+    // The row that the transaction is waiting for, if it fails on a lock.
+    let mut needed_row = Subject::of_commit(commit);
     let write = capture_warning(async {
         let mut transaction = session.conn.begin_with(AssertSqlSafe(begin)).await?;
         if !suspension::is_commit_allowed(&mut transaction, commit, prepared).await? {
@@ -55,7 +59,9 @@ async fn try_commit(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<Commit
         }
 
         let is_written = match commit {
-            Commit::Table(change) => write_table_change(&mut transaction, epoch, change, prepared).await?,
+            Commit::Table(change) => {
+                write_table_change(&mut transaction, epoch, change, prepared, &mut needed_row).await?
+            }
             Commit::Transfer(new_transfer) => write_transfer(&mut transaction, epoch, new_transfer, prepared).await?,
             Commit::Deal(deal) => write_deal_and_end(&mut transaction, epoch, deal, prepared).await?,
             Commit::Act(_) => {
@@ -78,6 +84,9 @@ async fn try_commit(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<Commit
     let result = servers.with_timeout(session.server, settings.statement_timeout, write).await;
     let result = servers.confirm_commit_after_warning(session.server, result).await;
     pool.return_connection(borrowed, &result);
+    if matches!(result, Err(Failure::Locked)) {
+        needed_row.report_lock_timeout();
+    }
     result
 }
 
@@ -104,6 +113,7 @@ async fn write_table_change(
     epoch: Epoch,
     change: &TableChange,
     prepared: bool,
+    needed_row: &mut Subject,
 ) -> Result<bool, sqlx::Error> {
     let is_new = change.record.seq.0 == 1;
     let guests = change.guests.as_deref().map(encode_guests);
@@ -115,6 +125,9 @@ async fn write_table_change(
         return Ok(false);
     }
 
+    if let Some(moved) = &change.transfer {
+        *needed_row = Subject::Wallet(moved.transfer.wallet());
+    }
     if let Some(to_wallet) = &change.transfer
         && to_wallet.transfer.kind.is_gain()
         && !write_transfer(conn, epoch, to_wallet, prepared).await?

@@ -7,7 +7,7 @@ use std::time::Duration;
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 use tokio::sync::{Mutex, mpsc};
 
-use super::statements::{self, SkipReasons, WrittenHands};
+use super::statements::{self, SkipReason, SkipReasons, WrittenHands};
 use crate::store::batch::{CommitResult, PendingCommit, drain_queue, take_next_batch};
 use crate::store::postgres::error::Failure;
 use crate::store::postgres::link::connection::WriterConnection;
@@ -21,7 +21,7 @@ use crate::telemetry::Batch;
 /// commit does not fail with an unknown outcome.
 const PING_AFTER_IDLE: Duration = Duration::from_secs(1);
 
-/// The delay before retrying a batch in which every command must be retried, usually because its table was locked.
+/// The delay before retrying a batch in which every command must be retried.
 const RETRY_INTERVAL: Duration = Duration::from_millis(1);
 
 /// Values for the `prepared` argument of a statement. A prepared statement does not work through a pooler.
@@ -39,9 +39,15 @@ pub(super) enum WriterKind {
     Ends,
 }
 
-/// The outcome of each command in a batch. `None` means that the command must be retried, for example because another
-/// session had locked its table.
-type Outcomes = Vec<Option<CommitResult>>;
+/// What happened to one command of a batch.
+#[derive(Clone, PartialEq, Eq)]
+enum Outcome {
+    Done(CommitResult),
+    /// Nothing was written, for example because the statement lost a race. The command joins the next batch.
+    Retry,
+    /// Another session has locked the table's row.
+    Locked,
+}
 
 /// Writes batches from the queue until the store is closed. Several writers can share a queue.
 pub(super) async fn run_writer(
@@ -78,12 +84,13 @@ pub(super) async fn run_writer(
         let outcomes = write_batch(kind, &mut connection, &batch).await;
         drop(measured);
 
-        let retries_all = outcomes.iter().all(Option::is_none);
+        let retries_all = outcomes.iter().all(|outcome| *outcome == Outcome::Retry);
         // Requeue at the front in reverse order, so that retried commands keep their order.
         for (member, outcome) in batch.into_iter().zip(outcomes).rev() {
             match outcome {
-                Some(outcome) => member.respond(outcome),
-                None => waiting.push_front(member),
+                Outcome::Done(result) => member.respond(result),
+                Outcome::Retry => waiting.push_front(member),
+                Outcome::Locked => member.return_as_locked(),
             }
         }
         if retries_all {
@@ -95,35 +102,35 @@ pub(super) async fn run_writer(
 }
 
 /// Writes a batch. If the database rejects it because of one command, the commands are written one by one.
-async fn write_batch(kind: WriterKind, connection: &mut WriterConnection, batch: &[PendingCommit]) -> Outcomes {
+async fn write_batch(kind: WriterKind, connection: &mut WriterConnection, batch: &[PendingCommit]) -> Vec<Outcome> {
     let commits: Vec<(Epoch, &Commit)> = batch.iter().map(|member| (member.epoch, &member.commit)).collect();
     match try_write_commits(kind, connection, &commits).await {
         Ok(outcomes) => return outcomes,
-        Err(Failure::Rejected(error)) if commits.len() == 1 => return vec![Some(Err(error))],
+        Err(Failure::Rejected(error)) if commits.len() == 1 => return vec![Outcome::Done(Err(error))],
         Err(Failure::Rejected(_)) => {}
         Err(failure) => return vec![handle_failure(connection, failure); commits.len()],
     }
     let mut outcomes = Vec::with_capacity(commits.len());
     for commit in &commits {
-        outcomes.push(match try_write_commits(kind, connection, std::slice::from_ref(commit)).await {
-            Ok(mut outcomes) => outcomes.pop().flatten(),
-            Err(failure) => handle_failure(connection, failure),
-        });
+        match try_write_commits(kind, connection, std::slice::from_ref(commit)).await {
+            Ok(outcome) => outcomes.extend(outcome),
+            Err(failure) => outcomes.push(handle_failure(connection, failure)),
+        }
     }
     outcomes
 }
 
 /// Converts a batch's failure to the outcome that all of its commands get, and drops the connection if it may be
-/// broken. `None` means that the commands should be retried.
-fn handle_failure(connection: &mut WriterConnection, failure: Failure) -> Option<CommitResult> {
+/// broken.
+fn handle_failure(connection: &mut WriterConnection, failure: Failure) -> Outcome {
     match &failure {
         Failure::Rejected(_) => {}
-        Failure::Raced(_) | Failure::Locked => return None,
+        Failure::Raced(_) | Failure::Locked => return Outcome::Retry,
         // Reconnect, because the problem may be specific to this session. For example, it may be read-only.
         Failure::NotExecuted(_) => connection.discard(),
         Failure::Lost(_) => connection.report_lost_connection(),
     }
-    Some(Err(failure.into_commit_error()))
+    Outcome::Done(Err(failure.into_commit_error()))
 }
 
 /// Writes the commands with one statement. If any are skipped, a second query finds out why, because a command whose
@@ -132,7 +139,7 @@ async fn try_write_commits(
     kind: WriterKind,
     connection: &mut WriterConnection,
     commits: &[(Epoch, &Commit)],
-) -> Result<Outcomes, Failure> {
+) -> Result<Vec<Outcome>, Failure> {
     let servers = Arc::clone(&connection.servers);
     let settings = &servers.settings;
     let session = connection.session().await?;
@@ -161,14 +168,15 @@ async fn try_write_commits(
     let skipped: Vec<(Epoch, &Commit)> =
         commits.iter().filter(|(_, commit)| !commit.is_among(&written)).copied().collect();
     if skipped.is_empty() {
-        return Ok(commits.iter().map(|_| Some(Ok(()))).collect());
+        return Ok(vec![Outcome::Done(Ok(())); commits.len()]);
     }
 
     let read_reasons = read_skip_reasons(&mut session.conn, settings, &skipped);
     let Ok(reasons) = servers.with_timeout(server, settings.statement_timeout, read_reasons).await else {
         // The written commands are still committed, and the others are retried.
         connection.discard();
-        return Ok(commits.iter().map(|(_, commit)| commit.is_among(&written).then_some(Ok(()))).collect());
+        let outcome = |commit: &Commit| if commit.is_among(&written) { Outcome::Done(Ok(())) } else { Outcome::Retry };
+        return Ok(commits.iter().map(|(_, commit)| outcome(commit)).collect());
     };
     Ok(commits.iter().map(|(_, commit)| commit_outcome(commit, &written, &reasons)).collect())
 }
@@ -188,17 +196,17 @@ async fn read_skip_reasons(
     Ok(reasons)
 }
 
-/// Returns the outcome of one command in a batch, or `None` if the command must be retried.
-fn commit_outcome(commit: &Commit, written: &WrittenHands, reasons: &SkipReasons) -> Option<CommitResult> {
+fn commit_outcome(commit: &Commit, written: &WrittenHands, reasons: &SkipReasons) -> Outcome {
     if commit.is_among(written) {
-        return Some(Ok(()));
+        return Outcome::Done(Ok(()));
     }
 
-    let Some(error_unless_locked) = reasons.get(&commit.hand()?) else {
+    match commit.hand().and_then(|hand| reasons.get(&hand)) {
+        Some(SkipReason::Locked) => Outcome::Locked,
+        Some(SkipReason::KeyRetired) => Outcome::Done(Err(StoreError::KeyRetired)),
         // No reason is looked up for an action, because only a conflict causes one to be skipped.
-        return Some(Err(StoreError::Conflict));
-    };
-    error_unless_locked.clone().map(Err)
+        Some(SkipReason::Conflict) | None => Outcome::Done(Err(StoreError::Conflict)),
+    }
 }
 
 async fn run_batch_statement(

@@ -82,7 +82,12 @@ fn assert_no_leaks(pair: &RunPair, (hands, log): (u64, &str)) {
     let logged = std::fs::metadata(&pair.runs[0].log).expect("a log").len();
     assert!(log == APP_LOG || logged > 100_000, "only {logged} bytes were logged");
     let telemetry = std::fs::read_to_string(pair.runs[0].telemetry.join("lines")).expect("what the collector was told");
-    for kind in ["- span razz_dealer commit", "- metric razz_dealer razz.rake", "- INFO razz_dealer hand settled"] {
+    for kind in [
+        "- span razz_dealer commit",
+        "- metric razz_dealer razz.rake",
+        "- INFO razz_dealer hand settled",
+        "razz_dealer command rejected",
+    ] {
         assert!(telemetry.contains(kind), "{kind} is not among {} bytes that the collector was told", telemetry.len());
     }
 

@@ -10,6 +10,7 @@ use crate::store::postgres::error::Failure;
 use crate::store::postgres::link::primary::{ConfirmedServer, Primary, ServerStatus, UnusableServer};
 use crate::store::postgres::link::status_queries::Status;
 use crate::store::{Epoch, StoreError};
+use crate::telemetry::{LineClass, Wait};
 
 /// Requests to the heartbeats.
 impl Servers {
@@ -44,6 +45,7 @@ impl Servers {
         &self,
         request: fn(oneshot::Sender<Result<T, StoreError>>) -> BeatRequest,
     ) -> Result<T, StoreError> {
+        let _wait = Wait::Commit.begin();
         self.wait_until_ready_to_commit().await.map_err(Failure::into_read_error)?;
         let server = timeout(self.settings.acquire_timeout, self.wait_for_primary()).await;
         let server = server.map_err(|_| StoreError::Unreachable(self.no_primary_message(false)))?;
@@ -93,6 +95,12 @@ impl Servers {
     pub fn record_status(&self, index: usize, status: &Status) {
         let Status { identity, is_synchronous, is_read_only, activity, .. } = *status;
         self.budgets[index].release_ended_sessions(&activity);
+        if let Some(pid) = status.blocked_pid
+            && LineClass::Storage.admit("WAITING_FOR_LOCK", "")
+        {
+            let holder = format!("SELECT * FROM pg_stat_activity WHERE pid = ANY (pg_blocking_pids({pid}))");
+            tracing::warn!(pid, "a statement is waiting for a database lock. To see who holds it, run: {holder}");
+        }
         if !identity.is_standby() {
             self.link.confirmations.observe_primary(identity.start, is_synchronous);
         }
