@@ -13,6 +13,7 @@ tests:
       - {series: 'razz_ready{job="razz-dealer", instance="a"}', values: 1x120}
       - {series: 'razz_hands_finished_total{job="razz-dealer", instance="a"}', values: 0x55 1x65}
       - {series: 'razz_refusals_total{job="razz-dealer", instance="a", reason="OVERLOADED"}', values: 7x120}
+      - {series: 'razz_refusals_total{job="razz-dealer", instance="a", reason="NOT_AUTHENTICATED"}', values: 0+29x120}
       - {series: 'razz_settlements_failed_total{job="razz-dealer", instance="a"}', values: 3x120}
       # 2 hours and more than 3 days.
       - {series: 'razz_certificate_expiry_seconds{job="razz-dealer", instance="a"}', values: 266460x120}
@@ -75,6 +76,7 @@ tests:
       - {series: 'razz_ready{job="razz-dealer", instance="c"}', values: 0x120}
       - {series: 'razz_hands_finished_total{job="razz-dealer", instance="c"}', values: 1x120}
       - {series: 'razz_refusals_total{job="razz-dealer", instance="a", reason="OVERLOADED"}', values: 0+1x120}
+      - {series: 'razz_refusals_total{job="razz-dealer", instance="a", reason="NOT_AUTHENTICATED"}', values: 0+31x120}
       - {series: 'razz_settlements_failed_total{job="razz-dealer", instance="a"}', values: 0x100 2x20}
       - {series: 'razz_certificate_expiry_seconds{job="razz-dealer", instance="a"}', values: 259200x120}
       - {series: 'razz_credentials_expiring{job="razz-dealer", instance="a", role="platform"}', values: 1x120}
@@ -110,6 +112,7 @@ tests:
           - {labels: '{alertname="RazzCallsSlow"}', value: 1}
           - {labels: '{alertname="RazzCommitsSlow"}', value: 1}
           - {labels: '{alertname="RazzOverloaded"}', value: 1}
+          - {labels: '{alertname="RazzAuthenticationFails"}', value: 1}
           - {labels: '{alertname="RazzHandsStuck"}', value: 1}
           - {labels: '{alertname="RazzSettlementFails"}', value: 1}
           - {labels: '{alertname="RazzCertificateExpires"}', value: 1}
@@ -263,3 +266,16 @@ tests:
         eval_time: 20m
         exp_samples:
           - {labels: '{namespace="stuck"}', value: 1}
+
+  - name: authentication fails once a second in two large rooms, and then four times as often in one
+    interval: 1m
+    input_series:
+      - series: 'razz_refusals_total{job="razz-dealer", namespace="steady", reason="NOT_AUTHENTICATED"}'
+        values: 0+60x1560
+      - series: 'razz_refusals_total{job="razz-dealer", namespace="surge", reason="NOT_AUTHENTICATED"}'
+        values: 0+60x1530 92040+240x30
+    promql_expr_test:
+      - expr: count by (namespace) (ALERTS{alertstate="firing", alertname="RazzAuthenticationFails"})
+        eval_time: 26h
+        exp_samples:
+          - {labels: '{namespace="surge"}', value: 1}

@@ -86,6 +86,20 @@ groups:
           summary: The dealer {{ $labels.instance }} refuses calls because it has too many.
           runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzoverloaded
 
+      # In a large room, some tokens are always expiring, so a steady rate does not count.
+      - alert: RazzAuthenticationFails
+        expr: |
+          sum by (namespace) (rate(razz_refusals_total{job="razz-dealer", reason="NOT_AUTHENTICATED"}[5m])) > 0.5
+          unless sum by (namespace) (rate(razz_refusals_total{job="razz-dealer", reason="NOT_AUTHENTICATED"}[5m]))
+            < 3 * sum by (namespace) (
+              rate(razz_refusals_total{job="razz-dealer", reason="NOT_AUTHENTICATED"}[1h] offset 1d)
+            )
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Unusually many calls fail authentication.
+          runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzauthenticationfails
+
       # During a stop, one hand that waits for an absent player would be enough, because no other hand ends.
       - alert: RazzHandsStuck
         expr: |
