@@ -113,6 +113,10 @@ impl EndedCall<'_> {
             return details.cause;
         }
 
+        if incident == Incident::Failed && details.lock.is_some() {
+            return Some("ROW_LOCKED");
+        }
+
         let commit = if details.lock.is_some() { "ROW_LOCKED" } else { "SLOW_COMMIT" };
         let causes = [(Wait::Queue, "QUEUED"), (Wait::Read, "SLOW_READ"), (Wait::Commit, commit)];
         let (wait, cause) = causes.into_iter().max_by_key(|(wait, _)| details.time_in(*wait))?;
@@ -156,6 +160,7 @@ impl EndedCall<'_> {
                     outcome = self.outcome(),
                     cause,
                     error = details.error,
+                    field = details.field,
                     lock = details.lock,
                     caller = details.caller,
                     peer = peer.map(|peer| display(peer.address)),

@@ -20,6 +20,8 @@ pub struct CallDetails {
     pub(crate) cause: Option<&'static str>,
     /// The error's message, if it cannot quote the request.
     pub(crate) error: Option<String>,
+    /// The first invalid field of the request.
+    pub(crate) field: Option<String>,
     /// The name in a token or certificate whose signature is valid.
     pub(crate) caller: Option<String>,
     /// The start of the key ID in a rejected token.
@@ -34,7 +36,7 @@ pub struct CallDetails {
     /// Whether the call's error is part of normal operation.
     pub(crate) is_routine: bool,
     /// The request ID, if the call is a command.
-    pub(super) request_id: Option<String>,
+    pub(crate) request_id: Option<String>,
     pub(super) waits: [WaitTime; 3],
 }
 

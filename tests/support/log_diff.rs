@@ -80,5 +80,10 @@ fn normalise_line(line: &str) -> String {
     let words = line.split(' ').skip(1);
     let varying = ["elapsed", "micros", "queue_micros", "read_micros", "commit_micros", "slow_threshold", "trace_id"];
     let kept = words.filter(|word| !varying.iter().any(|name| word.starts_with(name)) && !word.contains("127.0.0.1:"));
-    kept.collect::<Vec<_>>().join(" ")
+    kept.map(remove_time_from_hand_id).collect::<Vec<_>>().join(" ")
+}
+
+/// A hand's ID begins with the time of its deal, which on Postgres comes from the server's clock.
+fn remove_time_from_hand_id(word: &str) -> &str {
+    word.split_once("hand_id=").and_then(|(_, id)| id.splitn(3, '-').last()).unwrap_or(word)
 }

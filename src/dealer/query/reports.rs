@@ -14,6 +14,7 @@ use crate::reports::suspicion::{Detector, Verdict};
 use crate::reports::{Coverage, Grouping, PairReport, Period, PeriodBooks, RakeReport, Session, Snapshot};
 use crate::store::reports::{Books, damaged_row_error};
 use crate::world::panics::run_catching_panics;
+use crate::telemetry::Wait;
 
 /// The parameters common to all reports.
 #[derive(Clone)]
@@ -162,7 +163,11 @@ impl Dealer {
     pub(super) async fn report_snapshot(&self, query: &ReportQuery) -> Result<Snapshot<'_>, DealerError> {
         let wanted = match query.page {
             Some(page) => Some(page.coverage.entries),
-            None => self.reports.catch_up().await,
+            None => {
+                // The update runs in a task of its own, whose reads belong to no call.
+                let _wait = Wait::Read.begin();
+                self.reports.catch_up().await
+            }
         };
         let _permit = self.state.permits.acquire_report().await?;
         let snapshot = self.reports.take_snapshot(wanted).await?;

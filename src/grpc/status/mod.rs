@@ -284,6 +284,13 @@ impl From<BadRequest> for Status {
 
 /// Builds a `FIELD_INVALID` status that lists each invalid field and what was expected there.
 fn invalid_field_parts(error: &BadRequest) -> StatusParts {
+    telemetry::describe_call(|call| {
+        // Until a command has reached its handler, the name can be any text from a JSON request.
+        if call.request_id.is_some() {
+            call.field = error.fields.first().map(|(name, _)| name.clone());
+        }
+    });
+
     let violations = error.fields.iter().map(|(field, expected)| FieldViolation {
         field: field.clone(),
         description: format!("expected {expected}"),

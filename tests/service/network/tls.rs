@@ -76,7 +76,7 @@ async fn only_valid_client_certificates_are_accepted() {
         let path = client.map(|client| client.certificate.display().to_string());
         assert_eq!(is_served(own.client(serve.addr(), client).await).await, is_accepted, "{path:?}");
     }
-    for cause in ["UnknownIssuer", "certificate expired", "no certificates"] {
+    for cause in ["UnknownIssuer", "Expired", "no certificates"] {
         let parts = ["the TLS handshake failed", cause, r#""peer":"127.0.0.1""#];
         let is_logged = |log: &str| log.lines().any(|line| parts.iter().all(|part| line.contains(part)));
         eventually(cause, async || is_logged(&serve.log()).then_some(()).ok_or_else(|| serve.log())).await;

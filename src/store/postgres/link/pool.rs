@@ -282,7 +282,11 @@ impl Pool {
             return found;
         }
         self.drop_idle_connections();
-        Err(self.servers.connect_timeout_error("timed out waiting for a free connection"))
+        Err(self.servers.connect_timeout_error(if self.permits.available_permits() == 0 {
+            "timed out waiting for a free connection: all are in use, so look for locks or slow statements"
+        } else {
+            "timed out waiting for a free connection"
+        }))
     }
 
     async fn take_or_connect(&self, checked: bool) -> Result<PooledConnection, Failure> {

@@ -81,7 +81,8 @@ async fn callers_text_is_escaped_or_left_out() {
     }
 
     room.wait_for_line(json!({ "outcome": "BALANCE_TOO_LOW", "caller": name, "player": player(1) })).await;
-    assert_eq!(room.lines(&json!({ "outcome": "FIELD_INVALID" })).len(), 2);
+    let invalid = room.lines(&json!({ "outcome": "FIELD_INVALID" }));
+    assert_eq!(invalid.iter().map(|line| &line["field"]).collect::<Vec<_>>(), ["player_id", "request_id"]);
     let log = room.serve.log();
     assert!(!log.contains("SECRET") && !log.contains(['\u{202e}', '\u{2028}']), "{log}");
 }
