@@ -13,8 +13,8 @@ use crate::reports::quick_losses::QuickLosses;
 use crate::reports::suspicion::{Detector, Verdict};
 use crate::reports::{Coverage, Grouping, PairReport, Period, PeriodBooks, RakeReport, Session, Snapshot};
 use crate::store::reports::{Books, damaged_row_error};
-use crate::world::panics::run_catching_panics;
 use crate::telemetry::Wait;
+use crate::world::panics::run_catching_panics;
 
 /// The parameters common to all reports.
 #[derive(Clone)]
