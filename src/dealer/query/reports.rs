@@ -161,13 +161,12 @@ impl Dealer {
     }
 
     pub(super) async fn report_snapshot(&self, query: &ReportQuery) -> Result<Snapshot<'_>, DealerError> {
-        let wanted = match query.page {
-            Some(page) => Some(page.coverage.entries),
-            None => {
-                // The update runs in a task of its own, whose reads belong to no call.
-                let _wait = Wait::Read.begin();
-                self.reports.catch_up().await
-            }
+        let wanted = if let Some(page) = query.page {
+            Some(page.coverage.entries)
+        } else {
+            // The update runs in a task of its own, whose reads belong to no call.
+            let _wait = Wait::Read.begin();
+            self.reports.catch_up().await
         };
         let _permit = self.state.permits.acquire_report().await?;
         let snapshot = self.reports.take_snapshot(wanted).await?;
