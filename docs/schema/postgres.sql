@@ -1,6 +1,7 @@
 -- The schema of a new database, written by docs/generate-schema. This file is for reading: do not edit or run it.
 -- The comments in migrations/postgres/ give the reasons.
 -- The monthly partitions are left out. razz_make_months creates them.
+-- Plain queries of these tables can mislead. For an audit, use the views of docs/audit/sql.md.
 
 CREATE TABLE _sqlx_migrations (
     version bigint NOT NULL,
@@ -30,6 +31,7 @@ CREATE SEQUENCE hand_ends
     CACHE 1;
 GRANT SELECT,USAGE ON SEQUENCE hand_ends TO razz_dealer;
 
+-- Warning: A count includes voided hands, and a plain sum mixes currencies.
 CREATE TABLE hand_players (
     hand uuid NOT NULL,
     put_in bigint NOT NULL,
@@ -49,6 +51,7 @@ CREATE TRIGGER kept BEFORE TRUNCATE ON hand_players FOR EACH STATEMENT EXECUTE F
 GRANT SELECT ON TABLE hand_players TO razz_dealer;
 GRANT INSERT (hand, put_in, won, rake, ended, seat, player) ON TABLE hand_players TO razz_dealer;
 
+-- Warning: bytes is protobuf, and can contain a seed. Reports do not use stored_at.
 CREATE TABLE hand_records (
     hand uuid NOT NULL,
     stored_at timestamp with time zone DEFAULT now() NOT NULL,
@@ -125,6 +128,8 @@ CREATE INDEX report_hands_by_table ON report_hands USING btree (table_id, table_
 CREATE INDEX report_hands_by_time ON report_hands USING btree (currency, at, n);
 GRANT SELECT,INSERT ON TABLE report_hands TO razz_dealer;
 
+-- Warning: A plain sum is six times the rake, which is stored for the room, each table and each player, both by day and
+-- by quarter of an hour.
 CREATE TABLE report_rake (
     currency text NOT NULL COLLATE pg_catalog."C",
     kind bigint NOT NULL,
@@ -202,6 +207,7 @@ ALTER TABLE ONLY table_records
 GRANT SELECT ON TABLE table_records TO razz_dealer;
 GRANT INSERT (table_id, seq, actor, request_id, hash, bytes) ON TABLE table_records TO razz_dealer;
 
+-- Warning: The stacks exclude the result of an open hand. rake is only the uncollected rake.
 CREATE TABLE tables (
     id uuid NOT NULL,
     created_at timestamp with time zone DEFAULT now() NOT NULL,
@@ -345,6 +351,8 @@ CREATE INDEX active_clocks ON tournament_clocks USING btree (currency) WHERE ((a
 CREATE INDEX active_or_stopped_clocks ON tournament_clocks USING btree (currency) WHERE ((alive_at IS NOT NULL) OR (copied < version) OR (play_stop <> 0));
 GRANT SELECT,INSERT,UPDATE ON TABLE tournament_clocks TO razz_dealer;
 
+-- Warning: A space and the currency can follow the id in player. A plain sum of amount mixes currencies, and mixes
+-- payments with buy-ins and cash-outs.
 CREATE TABLE wallet_records (
     player text NOT NULL,
     stored_at timestamp with time zone DEFAULT now() NOT NULL,
@@ -383,6 +391,8 @@ ALTER TABLE ONLY wallet_records
 GRANT SELECT ON TABLE wallet_records TO razz_dealer;
 GRANT INSERT (player, amount, seq, seat, table_id, table_seq, actor, request_id, hash, bytes) ON TABLE wallet_records TO razz_dealer;
 
+-- Warning: A space and the currency can follow the id in player. A plain sum of balance mixes currencies, includes the
+-- house, and omits chips at seats.
 CREATE TABLE wallets (
     player text NOT NULL,
     seq integer NOT NULL,
