@@ -7,7 +7,7 @@ use prost::Message;
 use razz_dealer::identity::Role;
 use support::codec::RawCodec;
 use support::command::{ServeProcess, command};
-use support::wait::WithTimeout;
+use support::wait::{TIMEOUT, WithTimeout};
 use tonic::codegen::tokio_stream;
 use tonic::{Code, Request, Status};
 use tonic_reflection::pb::v1::ServerReflectionRequest;
@@ -63,7 +63,12 @@ async fn script_hand_requires_sandbox_and_platform_role() {
         assert_eq!((found.code(), found.details()), (unknown.code(), unknown.details()), "{role:?}");
     }
 
-    sandbox.stop(Some("TERM"));
+    // The log has one line for each role but the platform, and one for the call without a token.
+    sandbox.process.signal("TERM");
+    let ended = sandbox.process.finish(TIMEOUT);
+    let denials = ["PERMISSION_DENIED", "UNAUTHENTICATED"]
+        .map(|status| ended.err.matches(&format!("status=\"{status}\"")).count());
+    assert_eq!((ended.code, denials, ended.err.lines().count()), (Some(0), [5, 1], 6), "{}", ended.err);
 }
 
 async fn query_reflection(address: SocketAddr, query: MessageRequest) -> Option<String> {
