@@ -10,7 +10,7 @@ use super::checkpoint::{Checkpoint, parse_decimal};
 use super::note::Malformed;
 use super::tree::{Head, MAX_PROOF_HASHES, TreeHash, inclusion_ranges};
 
-const HEADER: &str = "c2sp.org/tlog-proof@v1";
+pub(super) const HEADER: &str = "c2sp.org/tlog-proof@v1";
 
 /// A Merkle path from a leaf to a checkpoint. `Display` writes it in the `tlog-proof` format.
 #[derive(Clone, PartialEq, Eq, Debug)]

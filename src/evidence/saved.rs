@@ -8,6 +8,7 @@ use base64::engine::general_purpose::STANDARD;
 use zeroize::Zeroizing;
 
 use super::checkpoint::Checkpoint;
+use super::inclusion::HEADER as PROOF_HEADER;
 use super::note::{Malformed, SECRET_PREFIX, SIGNATURE_PREFIX, Verifier};
 use super::tree::TreeHash;
 
@@ -17,6 +18,9 @@ const WINDOWS_1252: &str = "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8d}Ž\u{8f}
 const MISREAD_BYTE_ORDER_MARKS: [&str; 3] = ["ï»¿", "ÿþ", "þÿ"];
 /// The length of a key ID plus an Ed25519 signature.
 const SIGNATURE_BYTES: usize = 68;
+/// How deeply JSON strings may be nested. In a saved response, the evidence is a string that contains strings.
+const JSON_DEPTH: u8 = 3;
+const NO_CHECKPOINT: Malformed = Malformed("a checkpoint: the name of a log, a size, a root and a signature");
 
 /// Decodes UTF-8, UTF-16 or Windows-1252 text. Converts line endings to line feeds, and drops invisible characters such
 /// as byte order marks.
@@ -126,7 +130,49 @@ struct Word<'a> {
 ///
 /// A checkpoint may stand among other text, and may be indented, quoted with `>` or wrapped between words. Blank lines
 /// may be added or missing, and any text may replace the em dash before a signature.
+/// It may also be part of an inclusion proof or a JSON string, as in evidence and in the API's responses.
 pub(crate) fn find_checkpoints(text: &str) -> Vec<Result<RecoveredCheckpoint, Malformed>> {
+    let found = find_in_text_and_json(text, JSON_DEPTH);
+    if found.is_empty() { vec![Err(NO_CHECKPOINT)] } else { found }
+}
+
+fn find_in_text_and_json(text: &str, depth: u8) -> Vec<Result<RecoveredCheckpoint, Malformed>> {
+    if depth == 0 {
+        return find_in_plain_text(text);
+    }
+
+    let (strings, rest) = extract_json_strings(text);
+    let mut found: Vec<_> = strings.iter().flat_map(|string| find_in_text_and_json(string, depth - 1)).collect();
+    // If no string has a checkpoint, the quotation marks may belong to a checkpoint in the text itself.
+    found.extend(find_in_plain_text(if found.is_empty() { text } else { &rest }));
+    found
+}
+
+/// Returns the decoded JSON strings that have several lines or contain JSON, and the remaining text. A string of one
+/// word is dropped, because the records in evidence would be mistaken for signatures.
+fn extract_json_strings(text: &str) -> (Vec<String>, String) {
+    let mut strings = Vec::new();
+    let mut rest = String::new();
+
+    for mut line in text.split_inclusive('\n') {
+        while let Some(start) = line.find('"') {
+            let mut parser = serde_json::Deserializer::from_str(&line[start..]).into_iter::<String>();
+            let Some(Ok(string)) = parser.next() else { break };
+
+            rest.push_str(&line[..start]);
+            if string.contains(['\n', '"']) {
+                strings.push(string);
+            } else if string.contains(' ') {
+                rest.extend([" ", &string, " "]);
+            }
+            line = &line[start + parser.byte_offset()..];
+        }
+        rest.push_str(line);
+    }
+    (strings, rest)
+}
+
+fn find_in_plain_text(text: &str) -> Vec<Result<RecoveredCheckpoint, Malformed>> {
     if let Some(intact) = parse_intact_note(text) {
         return vec![Ok(intact)];
     }
@@ -134,7 +180,13 @@ pub(crate) fn find_checkpoints(text: &str) -> Vec<Result<RecoveredCheckpoint, Ma
     let lines: Vec<&str> = text.lines().map(strip_quoting).collect();
     let mut words = Vec::new();
     for (line, text) in lines.iter().enumerate() {
-        words.extend(text.split_whitespace().map(|text| Word { text, line }));
+        for text in text.split_whitespace() {
+            words.push(Word { text, line });
+            // Drop the start of a proof, because `index`, its number and the next hash look like a checkpoint.
+            if matches!(words[..], [.., Word { text: PROOF_HEADER, .. }, Word { text: "index", .. }, _]) {
+                words.truncate(words.len() - 3);
+            }
+        }
     }
 
     let mut found = Vec::new();
@@ -144,8 +196,8 @@ pub(crate) fn find_checkpoints(text: &str) -> Vec<Result<RecoveredCheckpoint, Ma
         rest = &rest[..start];
     }
 
-    if found.is_empty() || rest.iter().any(is_signature) {
-        found.push(Err(Malformed("a checkpoint: the name of a log, a size, a root and a signature")));
+    if rest.iter().any(is_signature) {
+        found.push(Err(NO_CHECKPOINT));
     }
     found.reverse();
     found

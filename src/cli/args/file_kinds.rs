@@ -24,7 +24,7 @@ struct FileKind {
     /// Advice on how to use a file of this kind.
     usage: &'static str,
     /// The options and commands that accept this kind of file. If an option or command accepts several kinds, hints say
-    /// that it expects the first of them.
+    /// that it expects the kind that lists it earliest.
     readers: &'static [&'static str],
     matches: fn(&str) -> bool,
 }
@@ -69,7 +69,7 @@ const FILE_KINDS: &[FileKind] = &[
     FileKind {
         name: "evidence from `razz-dealer evidence`",
         usage: "check it with `razz-dealer verify FILE --verifier-key KEY`",
-        readers: &["verify"],
+        readers: &["verify", "--checkpoint"],
         matches: |text| text.contains(EVIDENCE_FORMAT),
     },
     FileKind {
@@ -250,7 +250,8 @@ impl InputFiles {
 
             let FileKind { name, usage, .. } = kinds.next()?;
             let path = path.to_string_lossy();
-            let expected = FILE_KINDS.iter().find(|kind| kind.readers.contains(reader))?.name;
+            let accepted = FILE_KINDS.iter().filter(|kind| kind.readers.contains(reader));
+            let expected = accepted.min_by_key(|kind| kind.readers.iter().position(|name| name == reader))?.name;
             Some(format!("`{reader}` expects {expected}. {} is {name}: {usage}", escape_for_terminal(&path)))
         })
     }

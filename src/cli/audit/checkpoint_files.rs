@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use anyhow::anyhow;
 
 use crate::cli::output::format_error_chain;
-use crate::evidence::Checkpoint;
 use crate::evidence::saved::{self, RecoveredCheckpoint};
+use crate::evidence::{Checkpoint, MAX_FILE_KIB};
 use crate::input;
 use crate::text::escape_for_terminal;
 
@@ -74,7 +74,7 @@ pub(super) fn list_files(folder: &Path) -> io::Result<Vec<PathBuf>> {
 
 /// Reads a file, and returns a result for each checkpoint in it. The list is never empty. Signatures are not verified.
 pub(super) fn read_checkpoints(path: &Path) -> Vec<anyhow::Result<SavedCheckpoint>> {
-    match input::read_raw_file(path) {
+    match input::read_file_with_limit(path, MAX_FILE_KIB) {
         Ok(bytes) => saved::find_checkpoints(&saved::decode_leniently(&bytes))
             .into_iter()
             .map(|found| {

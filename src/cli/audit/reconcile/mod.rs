@@ -97,8 +97,9 @@ pub(in crate::cli) struct Options {
     connect: Option<Address>,
     #[command(flatten)]
     access: AccessArgs,
-    /// Compare the log with a checkpoint that was saved outside the database. If PATH is a folder, such as one written
-    /// by `tlog watch`, all files in it are read. Can be repeated. Requires --verifier-key.
+    /// Compare the log with a checkpoint that was saved outside the database, or with the one in a hand's evidence. If
+    /// PATH is a folder, such as one written by `tlog watch`, all files in it are read. Can be repeated. Requires
+    /// --verifier-key.
     #[arg(long, value_name = "PATH")]
     checkpoint: Vec<PathBuf>,
     #[command(flatten)]

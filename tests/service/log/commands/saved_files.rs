@@ -3,6 +3,7 @@
 use std::fs;
 
 use razz_dealer::evidence::{Checkpoint, Head, Signer, TreeHash};
+use serde_json::{Value, json};
 use support::command::{Process, RunOutput, ServeProcess, command};
 use support::wait::{TIMEOUT, eventually};
 
@@ -47,6 +48,27 @@ const MAIL_FORMATS: [Reformatting; 11] = [
     ("misread as code page 437", |text| text.replace('—', "ΓÇö").into()),
     ("twice", |text| text.repeat(2).into()),
 ];
+
+/// The files and responses that contain a checkpoint.
+const CONTAINERS: [Reformatting; 8] = [
+    ("evidence", |note| evidence_with(note).to_string().into()),
+    ("evidence in UTF-16", |note| encode_utf16(&format!("{:#}", evidence_with(note)), u16::to_le_bytes)),
+    ("evidence in a letter", |note| wrap_lines(&format!("Dear Ann,\n{:#}\nBob", evidence_with(note)), "> ", "\n")),
+    ("evidence of 5 MiB", |note| format!("{}{}", " ".repeat(5 << 20), evidence_with(note)).into()),
+    ("GetEvidence", |note| json!({ "evidence": evidence_with(note).to_string() }).to_string().into()),
+    ("GetCheckpoint", |note| json!({ "checkpoint": note }).to_string().replace('—', "\\u2014").into()),
+    ("an inclusion proof", |note| evidence_with(note)["ended"].as_str().expect("a proof").into()),
+    ("text beside other JSON", |note| format!("{}\n{note}", json!({ "text": "one\ntwo" })).into()),
+];
+
+/// Returns a player's released evidence, with `note` in place of its checkpoint.
+fn evidence_with(note: &str) -> Value {
+    let file = include_str!("../../../compat/d99cfb1/sqlite/evidence/player.json");
+    let mut evidence: Value = serde_json::from_str(file).expect("JSON");
+    let (path, _) = evidence["ended"].as_str().and_then(|proof| proof.split_once("\n\n")).expect("a proof");
+    evidence["ended"] = format!("{path}\n\n{note}").into();
+    evidence
+}
 
 fn encode_utf16(text: &str, bytes: fn(u16) -> [u8; 2]) -> Vec<u8> {
     text.encode_utf16().flat_map(bytes).collect()
@@ -197,7 +219,7 @@ async fn each_skipped_checkpoint_file_is_reported() {
         ("unknown", checkpoint_of(LOG_NAME), "unknown is skipped: it is not signed with this key"),
         ("old/0.checkpoint", checkpoint_of("old"), "old/0.checkpoint is skipped: it is "),
         ("both", checkpoint_of(LOG_NAME) + &dealer.notes[1], "a part of file "),
-        ("large", "a".repeat(5 * 1024 * 1024), "large is skipped: the file is too large"),
+        ("large", "a".repeat(17 * 1024 * 1024), "large is skipped: the file is too large"),
     ];
     for (name, content, _) in &table {
         dealer.save_file(name, content);
@@ -317,6 +339,25 @@ fn secret_keys_load_after_editor_reformats_them() {
         for (name, reformat) in EDITOR_FORMATS {
             fs::write(files.path(file), reformat(&text)).expect("written");
             assert_eq!(run_expecting(args, 0).out, expected, "{name}");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
+async fn checkpoint_inside_another_file_is_compared() {
+    let dealer = AuditedDealer::with_leaves(2).await;
+
+    for (name, wrap) in CONTAINERS {
+        for (note, code) in [(dealer.notes[1].clone(), EXIT_OK), (dealer.forked_checkpoint(1), EXIT_ALARM)] {
+            println!("{name}");
+            dealer.save_file("2.checkpoint", &dealer.notes[2]);
+            dealer.save_file("from-ann.json", wrap(&note));
+
+            for ended in dealer.reconcile_and_watch(code) {
+                assert!(!ended.err.contains("skipped"), "{}", ended.err);
+            }
+            dealer.remove_saved_files();
         }
     }
 }
