@@ -26,6 +26,7 @@ const ADDED_CALLS: &[&str] = &[
     "get_statement",
     "list_payments",
     "seize_chips",
+    "list_balances",
 ];
 
 fn main() -> Result<(), Box<dyn Error>> {

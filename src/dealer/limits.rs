@@ -73,8 +73,8 @@ struct ReadQueue {
 }
 
 impl ReadQueue {
-    fn new(limits: &Limits) -> ReadQueue {
-        let running = Semaphore::new(limits.reads.max(1) as usize);
+    fn new(permits: u32) -> ReadQueue {
+        let running = Semaphore::new(permits.max(1) as usize);
         ReadQueue { waiting: Quota::new(LimitKind::Reads, MAX_WAITING_READS), running }
     }
 
@@ -96,6 +96,7 @@ pub(super) struct Permits {
     reads: ReadQueue,
     lists: ReadQueue,
     reports: ReadQueue,
+    books: ReadQueue,
     reconciliations: Arc<Semaphore>,
     search: Mutex<()>,
 }
@@ -104,9 +105,10 @@ impl Permits {
     pub fn new(limits: &Limits) -> Permits {
         Permits {
             commands: Quota::new(LimitKind::Commands, limits.commands),
-            reads: ReadQueue::new(limits),
-            lists: ReadQueue::new(limits),
-            reports: ReadQueue::new(limits),
+            reads: ReadQueue::new(limits.reads),
+            lists: ReadQueue::new(limits.reads),
+            reports: ReadQueue::new(limits.reads),
+            books: ReadQueue::new(1),
             reconciliations: Arc::new(Semaphore::new(1)),
             search: Mutex::default(),
         }
@@ -141,6 +143,12 @@ impl Permits {
 
     pub async fn acquire_report(&self) -> Result<SemaphorePermit<'_>, DealerError> {
         self.reports.acquire().await
+    }
+
+    /// Waits for the permit to sum all transfers. That keeps one of the reports' few connections busy for a long time,
+    /// so only one such call runs at a time. Acquire it first, so that a waiting call holds no report permit.
+    pub async fn acquire_books(&self) -> Result<SemaphorePermit<'_>, DealerError> {
+        self.books.acquire().await
     }
 
     /// Waits for the permit to search for cheaters. A search keeps a core busy, so only one runs at a time.

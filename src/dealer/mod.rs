@@ -37,7 +37,7 @@ pub use command::{PLAYER, REQUEST_ID_MAX_BYTES, RequestContext, RequestId, Setti
 pub use error::{DealerError, InvalidFields, LimitKind};
 pub use jobs::{IdleHands, Presence, SettlementRound};
 pub use limits::Limits;
-pub(crate) use query::{Attribution, ChangePage, HandActors, ResultsWithNames};
+pub(crate) use query::{Attribution, BalancesPage, BalancesQuery, ChangePage, HandActors, ResultsWithNames};
 pub use query::{
     CardProofs, DeckKey, Export, HandHistory, HandPage, ListedHand, Lobby, LobbyCursor, OpenHand, PendingStep,
     TransferPage,

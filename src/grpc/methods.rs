@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::LazyLock;
 
 use Kind::{
-    Export, Health, HealthWatch, History, List, Lobby, Read, Reflection, ReportStream, SlowReport, Unary, Watch,
+    Books, Export, Health, HealthWatch, History, List, Lobby, Read, Reflection, ReportStream, SlowReport, Unary, Watch,
 };
 
 use crate::identity::Role;
@@ -37,12 +37,13 @@ const METHODS: &[(&str, Kind, &[Role])] = &[
     ("LogService/GetCheckpoint", Read, ALL_ROLES),
     ("LogService/GetEvidence", List, READERS),
     ("LogService/WatchLog", Watch, STAFF),
-    ("ReportService/GetBooks", SlowReport, &[Platform, Cashier, Auditor, Operator, TableManager]),
+    ("ReportService/GetBooks", Books, &[Platform, Cashier, Auditor, Operator, TableManager]),
     ("ReportService/GetPairReport", SlowReport, STAFF),
     // Unlike `GetBooks`, this shows the rake of any period, which a cashier may not see.
-    ("ReportService/GetPeriodBooks", SlowReport, STAFF),
+    ("ReportService/GetPeriodBooks", Books, STAFF),
     ("ReportService/GetRakeReport", SlowReport, STAFF),
     ("ReportService/GetStatement", SlowReport, READERS),
+    ("ReportService/ListBalances", Books, STAFF),
     ("ReportService/ListQuickLosses", SlowReport, STAFF),
     ("ReportService/ListResults", SlowReport, STAFF),
     ("ReportService/ListSessions", SlowReport, READERS),
@@ -120,6 +121,9 @@ pub(super) enum Kind {
     List,
     /// Like `List`, but for reports, which can take minutes.
     SlowReport,
+    /// A report that sums all transfers. The dealer runs one at a time, so further ones wait before they take the
+    /// permits of a `SlowReport`.
+    Books,
     /// An endless stream of messages that are usually small.
     Watch,
     /// A finite stream of large messages.
@@ -147,7 +151,7 @@ impl Kind {
 
     /// Whether the call is unary and its response can be large. Such a call must be safe to run twice.
     pub const fn has_large_response(self) -> bool {
-        matches!(self, History | Lobby | List | SlowReport)
+        matches!(self, History | Lobby | List | SlowReport | Books)
     }
 
     pub const fn is_health(self) -> bool {

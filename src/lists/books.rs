@@ -1,8 +1,21 @@
-//! The columns of the books, of statements and of payments.
+//! The columns and notes of the books, statements, balances and payments.
 
 use super::Cell::{self, Absent, Currency, Integer};
 use super::{Column, export_column, visible_column};
 use crate::pb;
+
+/// What the chips owed to players leave out.
+pub(crate) const OWED_NOTE: &str = "\
+Only chips that the dealer holds are counted. You may also owe unpaid prize pools, and balances in seamless wallets.
+Chips in a currency without value, such as tournament chips or play money, are not a debt.";
+
+/// What a statement's result leaves out.
+pub(crate) const STATEMENT_NOTE: &str = "\
+The result covers only hands in this currency. Payments into and out of prize pools and seamless wallets count as
+withdrawals and deposits. Tournament chips and play money are currencies without value.";
+
+pub(crate) const STANDBY_NOTE: &str = "These figures come from a standby database. They are provisional until it has \
+    replayed a commit from 5 minutes after their end. If it lags, or the primary is idle, ask a dealer on the primary.";
 
 pub(crate) const BOOKS: &[Column<pb::BooksRow>] = &[
     export_column("currency", |row| Currency(row.currency.clone())),
@@ -43,6 +56,16 @@ pub(crate) const STATEMENT: &[Column<pb::StatementRow>] = &[
     visible_column("closing_total", "Closing", |row| Integer(row.closing.unwrap_or_default().total)),
     visible_column("closing_in_wallets", "In wallet", |row| Integer(row.closing.unwrap_or_default().in_wallets)),
     visible_column("closing_at_seats", "At seats", |row| Integer(row.closing.unwrap_or_default().at_seats)),
+];
+
+pub(crate) const BALANCES: &[Column<pb::PlayerBalance>] = &[
+    visible_column("player_id", "Player", |row| Cell::text(&row.player_id)),
+    export_column("currency", |row| Currency(row.currency.clone())),
+    export_column("status", |row| status_cell(row.provisional)),
+    export_column("time", |row| Cell::time(row.time)),
+    visible_column("in_wallet", "In wallet", |row| Integer(row.in_wallet)),
+    visible_column("at_seats", "At seats", |row| Integer(row.at_seats)),
+    visible_column("total", "Total", |row| Integer(row.total)),
 ];
 
 pub(crate) const PAYMENTS: &[Column<pb::Transfer>] = &[

@@ -12,13 +12,11 @@ use jiff::tz::TimeZone;
 
 use super::period::{DAY, QUARTER_HOUR, local_date};
 use super::snapshot::RANGES_PER_READ;
-use super::{Grouping, Period, Snapshot};
+use super::{Finality, Grouping, Period, ReadTime, Snapshot};
 use crate::engine::{Currency, Micros, PlayerId};
 use crate::store::StoreError;
 use crate::store::reports::{Counterpart, TransferSum, TransferSumQuery};
 
-/// How long after its end a period is provisional, in microseconds. A commit becomes visible later than its timestamp.
-const COMMIT_MARGIN: i64 = 5 * 60 * 1_000_000;
 /// The maximum number of a player's hands per read. It limits the memory that very long sessions need.
 const PLAYER_HANDS_PER_READ: u32 = 10_000;
 
@@ -90,8 +88,7 @@ impl Movements {
 pub(crate) struct BooksRow {
     pub day: Option<Date>,
     pub period: Period,
-    /// Whether more transfers or hands may still be committed with a time in the period.
-    pub is_open: bool,
+    pub finality: Finality,
     pub opening: Balances,
     pub movements: Movements,
 }
@@ -109,23 +106,26 @@ pub struct PeriodBooks {
     period: Period,
     /// The time zone that defines the days, or `None` if only the total is wanted.
     zone: Option<TimeZone>,
-    /// A time before the first read.
-    read_at: Micros,
+    read_at: ReadTime,
     before: Movements,
     during: Movements,
     by_day: BTreeMap<Date, Movements>,
 }
 
 impl PeriodBooks {
-    /// Creates empty books, for [`Snapshot::fill_in_books`].
+    /// Creates empty books, for [`Snapshot::fill_in_books`] on a primary.
     pub fn new(period: Period, zone: Option<TimeZone>, read_at: Micros) -> PeriodBooks {
+        PeriodBooks::with_read_time(period, zone, ReadTime { now: read_at, replayed: None })
+    }
+
+    pub(crate) fn with_read_time(period: Period, zone: Option<TimeZone>, read_at: ReadTime) -> PeriodBooks {
         let empty = Movements::default();
         PeriodBooks { period, zone, read_at, before: empty, during: empty, by_day: BTreeMap::new() }
     }
 
     fn build_row(&self, day: Option<Date>, period: Period, opening: Balances, movements: Movements) -> BooksRow {
-        let is_open = self.read_at.0 < period.0.end.0 + COMMIT_MARGIN;
-        BooksRow { day, period, is_open, opening, movements }
+        let finality = self.read_at.finality_until(period.0.end);
+        BooksRow { day, period, finality, opening, movements }
     }
 
     pub(crate) fn total(&self) -> BooksRow {
@@ -153,7 +153,7 @@ impl PeriodBooks {
     fn days_until_today(&self, zone: &TimeZone) -> impl Iterator<Item = Date> {
         let [start, _] = self.period.bounds();
         let first = start.map(|start| local_date(start, zone)).or_else(|| self.by_day.keys().next().copied());
-        let last = local_date(self.read_at.min(Micros(self.period.0.end.0 - 1)), zone);
+        let last = local_date(self.read_at.now.min(Micros(self.period.0.end.0 - 1)), zone);
         std::iter::successors(first, |day| day.tomorrow().ok()).take_while(move |day| *day <= last)
     }
 
@@ -238,23 +238,29 @@ impl Snapshot<'_> {
 
 #[cfg(test)]
 mod tests {
+    use super::Finality::{Final, StandbyBehind, TooRecent};
     use super::*;
 
     #[test]
-    fn day_is_open_until_five_minutes_after_its_end() {
+    fn day_is_final_if_the_read_covers_five_minutes_after_its_end() {
         const FIVE_MINUTES: i64 = 300_000_000;
         let two_days = Period::new(Some(Micros(DAY)), Some(Micros(3 * DAY)));
+        // Each case has the current time, a standby's last replayed commit, and the state of each day.
         let cases = [
-            (2 * DAY + FIVE_MINUTES - 1, [true, true]),
-            (2 * DAY + FIVE_MINUTES, [false, true]),
-            (3 * DAY + FIVE_MINUTES, [false, false]),
+            (2 * DAY + FIVE_MINUTES - 1, None, [TooRecent, TooRecent]),
+            (2 * DAY + FIVE_MINUTES, None, [Final, TooRecent]),
+            (3 * DAY + FIVE_MINUTES, None, [Final, Final]),
+            (9 * DAY, Some(0), [StandbyBehind, StandbyBehind]),
+            (9 * DAY, Some(3 * DAY + FIVE_MINUTES - 1), [Final, StandbyBehind]),
+            (9 * DAY, Some(3 * DAY + FIVE_MINUTES), [Final, Final]),
         ];
 
-        for (now, are_days_open) in cases {
-            let books = PeriodBooks::new(two_days.clone(), Some(TimeZone::UTC), Micros(now));
+        for (now, replayed, days) in cases {
+            let read_at = ReadTime { now: Micros(now), replayed: replayed.map(Micros) };
+            let books = PeriodBooks::with_read_time(two_days.clone(), Some(TimeZone::UTC), read_at);
 
-            assert_eq!(books.rows().iter().map(|row| row.is_open).collect::<Vec<_>>(), are_days_open, "at {now}");
-            assert_eq!(books.total().is_open, are_days_open.contains(&true), "at {now}");
+            assert_eq!(books.rows().iter().map(|row| row.finality).collect::<Vec<_>>(), days, "{now}, {replayed:?}");
+            assert_eq!(books.total().finality, days[1], "{now}, {replayed:?}");
         }
     }
 }

@@ -1,12 +1,14 @@
-//! The back-office reports: books, rake, results, sessions, pairs of players, suspicious pairs and quick losses.
+//! The back-office reports: books, balances, rake, results, sessions, pairs, suspicious pairs and quick losses.
 //!
 //! Reports are derived data. `Reports` reads the feed, and stores the rows that [`count`] derives from each entry. A
 //! [`Snapshot`] runs queries over the log's entries up to a fixed point. Commands never wait for these updates or
 //! queries.
 
+mod balances;
 mod books;
 pub mod count;
 pub mod facts;
+mod finality;
 mod pair;
 mod period;
 pub mod quick_losses;
@@ -17,8 +19,10 @@ mod snapshot;
 pub mod suspicion;
 mod update;
 
+pub(crate) use balances::BalancesReport;
 pub use books::PeriodBooks;
 pub(crate) use books::{Balances, BooksRow};
+pub(crate) use finality::{Finality, ReadTime};
 pub use pair::{PairReport, SharedHand};
 pub use period::Period;
 pub use rake::{Grouping, RakeReport, RakeRow};

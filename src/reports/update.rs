@@ -7,6 +7,7 @@ use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::time::{sleep, timeout};
 
+use super::balances::BalancesCache;
 use super::results::ResultsCache;
 use super::{Snapshot, VERSION, count};
 use crate::store::StoreError;
@@ -31,6 +32,7 @@ pub(crate) struct Reports {
     updating: Arc<Mutex<()>>,
     freshness: Arc<parking_lot::Mutex<Freshness>>,
     pub results: Arc<ResultsCache>,
+    pub balances: Arc<BalancesCache>,
 }
 
 /// Tracks how far the reports lag behind the log.
@@ -62,7 +64,13 @@ enum UpdateOutcome {
 impl Reports {
     pub fn new(log: Arc<Log>) -> Reports {
         let freshness = Freshness { complete_at: Stopwatch::start(), goal: None };
-        Reports { log, updating: Arc::default(), freshness: Arc::new(freshness.into()), results: Arc::default() }
+        Reports {
+            log,
+            updating: Arc::default(),
+            freshness: Arc::new(freshness.into()),
+            results: Arc::default(),
+            balances: Arc::default(),
+        }
     }
 
     /// Returns how long ago the reports were last complete. This does not query the store, so the lag also grows while

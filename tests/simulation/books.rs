@@ -1,8 +1,9 @@
-//! Compares the books and statements of random periods with an independent sum of a simulation's records.
+//! Compares the books, statements and balances of random periods with an independent sum of a simulation's records.
 //!
 //! The in-memory store has no reports. The run's commits are therefore repeated in a real database, with their times.
 
 use std::cell::OnceCell;
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -63,6 +64,7 @@ async fn books_of_random_periods_equal_the_sum_of_the_records(db: &TestDb) {
             let [one, other] = [(); 2].map(|()| dice.pick(&times).expect("a time") + dice.below(2).cast_signed());
             let player = format!("a{}", 1 + dice.below(4));
             check_period(&mut server.client, &entries, &player, one.min(other)..one.max(other) + 1, zone).await;
+            check_balances(&mut server.client, &entries, one).await;
         }
         check_current_books(&mut server.client, currency).await;
     }
@@ -202,6 +204,7 @@ fn expected_books(entries: &[Entry], (day, period): &(String, Range<i64>)) -> pb
         closing: Some(balances_at(entries, period.end)),
         currency: entries.first().map(|entry| entry.currency.clone()).unwrap_or_default(),
         provisional: false,
+        standby_behind: false,
     }
 }
 
@@ -224,6 +227,7 @@ fn expected_statement(entries: &[Entry], player: &str, row: &(String, Range<i64>
         closing,
         currency: entries[0].currency.clone(),
         provisional: false,
+        standby_behind: false,
         player_id: player.to_owned(),
     }
 }
@@ -262,6 +266,38 @@ async fn check_period(client: &mut Client, entries: &[Entry], player: &str, peri
         assert_eq!(statement.rows, rows.iter().map(expected).collect::<Vec<_>>(), "{ask:?}");
         assert_eq!(statement.total, Some(expected(&whole)), "{ask:?}");
     }
+}
+
+/// Checks each player's chips at the time `at`, in pages of three players, and that their total is that of the books.
+async fn check_balances(client: &mut Client, entries: &[Entry], at: i64) {
+    let (currency, time) = (entries[0].currency.clone(), Some(timestamp(at)));
+    let expected = |player: &str, chips: pb::ChipBalances| pb::PlayerBalance {
+        player_id: player.to_owned(),
+        currency: currency.clone(),
+        time,
+        in_wallet: chips.in_wallets,
+        at_seats: chips.at_seats,
+        total: chips.in_wallets + chips.at_seats,
+        provisional: false,
+        standby_behind: false,
+    };
+    let moves = entries.iter().filter(|entry| entry.at < at && (entry.wallet, entry.result) != (0, 0));
+    let players: BTreeSet<_> = moves.map(|entry| entry.player.as_str()).filter(|player| *player != "house").collect();
+
+    let mut rows = Vec::new();
+    let mut ask = pb::ListBalancesRequest { time, currency: currency.clone(), page_size: 3, ..Default::default() };
+    loop {
+        let page = client.reports.list_balances(ask.clone()).await.expect("the balances").into_inner();
+        assert_eq!(page.total, Some(expected("", balances_at(entries, at))), "{ask:?}");
+        rows.extend(page.balances);
+        ask.page_token = page.next_page_token;
+        if ask.page_token.is_empty() {
+            break;
+        }
+    }
+
+    let own = |player: &str| entries.iter().filter(|entry| entry.player == player).cloned().collect::<Vec<_>>();
+    assert_eq!(rows, players.iter().map(|player| expected(player, balances_at(&own(player), at))).collect::<Vec<_>>());
 }
 
 /// Checks that the books of a period that ends now equal the stored balances.

@@ -18,9 +18,8 @@ pub(super) struct PeriodArgs {
     /// Select one whole day: 2027-01-31, today or yesterday. Any other time, such as 7d, selects the day it falls on.
     #[arg(long, value_name = "DAY", conflicts_with_all = ["from", "until"])]
     day: Option<Time>,
-    /// The time zone for all times and dates, such as Europe/Berlin. The default is this machine's time zone.
-    #[arg(long, value_name = "ZONE", value_parser = zone::parse)]
-    time_zone: Option<TimeZone>,
+    #[command(flatten)]
+    zone: ZoneArgs,
 }
 
 impl PeriodArgs {
@@ -31,16 +30,29 @@ impl PeriodArgs {
 
     /// Resolves the options to a period, relative to the current time.
     pub fn resolve(&self, format: Format) -> anyhow::Result<Period> {
+        let now = now_in(self.zone.resolve(format))?;
+        match self.day {
+            Some(day) => Period::day_containing(day, &now),
+            None => Period::between(self.from, self.until, &now),
+        }
+    }
+}
+
+#[derive(Clone, Debug, clap::Args)]
+pub(super) struct ZoneArgs {
+    /// The time zone for all times and dates, such as Europe/Berlin. The default is this machine's time zone.
+    #[arg(long, value_name = "ZONE", value_parser = zone::parse)]
+    time_zone: Option<TimeZone>,
+}
+
+impl ZoneArgs {
+    pub fn resolve(&self, format: Format) -> TimeZone {
         let time_zone = self.time_zone.clone().unwrap_or_else(zone::system_zone);
         // Unlike text and JSON, CSV output does not state its time zone, so report the zone on standard error.
         if format == Format::Csv && self.time_zone.is_none() {
             warn(&format!("times and days are in {}", zone::name(&time_zone)));
         }
-        let now = now_in(time_zone)?;
-        match self.day {
-            Some(day) => Period::day_containing(day, &now),
-            None => Period::between(self.from, self.until, &now),
-        }
+        time_zone
     }
 }
 
@@ -55,6 +67,14 @@ impl CurrencyArgs {
     /// Returns the currency's name, which is empty for the default currency.
     pub fn name(&self) -> &str {
         self.currency.as_ref().map_or("", Currency::as_str)
+    }
+
+    /// Warns if CSV output covers only the default currency. Unlike the title of text output, an empty cell does not
+    /// tell the reader that other currencies are missing.
+    pub fn warn_if_default_in_csv(&self, format: Format) {
+        if format == Format::Csv && self.name().is_empty() {
+            warn("this covers only the default currency: repeat it with --currency for each other one");
+        }
     }
 }
 

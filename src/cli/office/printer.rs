@@ -1,5 +1,6 @@
 //! Prints a list as text, CSV or JSON. CSV and JSON are written page by page, so even a long list needs little memory.
 
+use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use serde_json::Value;
 
@@ -59,6 +60,14 @@ impl ListLayout {
             .with_json_field("time_zone", zone::name(&period.zone))
             .with_json_field("from", from)
             .with_json_field("until", until)
+    }
+
+    /// Sets the time of a list that describes one moment.
+    pub fn with_time(self, time: Timestamp, zone: TimeZone) -> ListLayout {
+        let title = format!("{}, at {} ({})", self.title, format_local_time(time, &zone), zone::name(&zone));
+        let time = Cell::Time(time).to_json(&zone, &self.names.by_id);
+        let layout = self.with_json_field("time_zone", zone::name(&zone)).with_json_field("time", time);
+        ListLayout { title, zone, ..layout }
     }
 
     /// Sets the time zone of a list that shows times but has no period.
@@ -124,6 +133,15 @@ impl ListLayout {
                 let (keys, values): (Vec<_>, Vec<_>) = numbers.map(|(key, value)| (*key, value.to_string())).unzip();
                 write(format_args!("{}{}", csv_line(&keys), csv_line(&values)));
             }
+        }
+        self.print_note(format);
+    }
+
+    fn print_note(&self, format: Format) {
+        match self.note {
+            Some(note) if format == Format::Text => say!("\n{note}"),
+            Some(note) => warn(&note.replace('\n', " ")),
+            None => {}
         }
     }
 
@@ -222,10 +240,8 @@ impl<'a, R> Printer<'a, R> {
             Format::Json => say!("\n],\"has_more\":{has_more}}}"),
         }
 
-        match self.layout.note.filter(|_| !self.is_empty) {
-            Some(note) if self.format == Format::Text => say!("\n{note}"),
-            Some(note) => warn(note),
-            None => {}
+        if !self.is_empty {
+            self.layout.print_note(self.format);
         }
         if self.is_empty && !self.layout.hints.is_empty() {
             warn(&format!("if you expected rows, check {}", self.layout.hints.join(" and ")));

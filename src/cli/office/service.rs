@@ -22,8 +22,8 @@ pub(in crate::cli) struct ServiceArgs {
     /// The address of the service.
     #[arg(long, value_name = "HOST:PORT", default_value = "127.0.0.1:50051")]
     connect: Address,
-    /// How many seconds to wait for each response. The default is 60, or 900 for `report results`, `report suspicious`
-    /// and `report quick-losses`.
+    /// How many seconds to wait for each response. The default is 60, or 900 for the reports `results`,
+    /// `suspicious`, `quick-losses`, `books`, `statement` and `balances`.
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=86_400))]
     timeout: Option<u64>,
     #[command(flatten)]
@@ -240,6 +240,7 @@ calls! {
     GetBooksRequest => GetBooksResponse, reports.get_books;
     GetPeriodBooksRequest => GetPeriodBooksResponse [rows: BooksRow], reports.get_period_books;
     GetStatementRequest => GetStatementResponse [rows: StatementRow], reports.get_statement;
+    ListBalancesRequest => ListBalancesResponse [balances: PlayerBalance], reports.list_balances;
     ListPaymentsRequest => ListPaymentsResponse [payments: Transfer, damaged_records], wallets.list_payments;
     RebuildReportsRequest => RebuildReportsResponse, reports.rebuild_reports;
 }

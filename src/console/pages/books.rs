@@ -8,6 +8,7 @@ use crate::console::html::widgets::{self, amount};
 use crate::console::html::{format, links};
 use crate::console::http::{self, PageResult};
 use crate::console::layout;
+use crate::lists::books::{OWED_NOTE, STANDBY_NOTE, STATEMENT_NOTE};
 use crate::pb;
 
 const FILTER: [(&str, &str); 3] = [("from", "First day"), ("to", "Last day"), ("currency", "Currency")];
@@ -106,11 +107,12 @@ async fn render_books(page: &PageContext) -> PageResult<Markup> {
     });
 
     Ok(html! {
-        (render_notices(report.coverage, total.provisional))
+        (render_notices(report.coverage, total.provisional, total.standby_behind))
         @if opening.total == 0 && total.deposits == 0 { p.notice { "This currency had no chips in the period." } }
         (widgets::render_key_figures(&flows.map(|(name, chips)| (name, amount(chips)))))
         (widgets::data_table(["Chips", "#Opening", "#Closing"], places.into_iter(), ""))
         p.muted { "The room owes its players the chips in their wallets and at seats. Withdrawals include seizures." }
+        p.muted { (OWED_NOTE) }
         (widgets::data_table(headings, days, NO_DAYS))
         (links::pager(page, "days", &report.next_page_token))
         (links::csv_button_with_params(page, "books", &["from", "to", "currency"]))
@@ -137,8 +139,9 @@ async fn render_statement(page: &PageContext) -> PageResult<Markup> {
     });
 
     Ok(html! {
-        (render_notices(report.coverage, total.provisional))
+        (render_notices(report.coverage, total.provisional, total.standby_behind))
         (widgets::render_key_figures(&figures(&total)))
+        p.muted { (STATEMENT_NOTE) }
         (widgets::data_table(headings, days, NO_DAYS))
         (links::pager(page, "days", &report.next_page_token))
         p.muted { "Chips at seats are included. The result is after the rake, and withdrawals include any seizure." }
@@ -146,10 +149,11 @@ async fn render_statement(page: &PageContext) -> PageResult<Markup> {
     })
 }
 
-fn render_notices(coverage: Option<pb::ReportCoverage>, is_provisional: bool) -> Markup {
+fn render_notices(coverage: Option<pb::ReportCoverage>, is_provisional: bool, is_standby_behind: bool) -> Markup {
     html! {
         (widgets::coverage_warning(coverage))
-        @if is_provisional {
+        @if is_standby_behind { p.notice.warn { (STANDBY_NOTE) } }
+        @else if is_provisional {
             p.notice { "These figures are provisional. A day is final 5 minutes after its end, if it is complete." }
         }
     }

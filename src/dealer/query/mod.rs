@@ -1,6 +1,7 @@
 //! Read-only requests. They never wait for a command.
 
 mod attribution;
+mod books;
 mod deck_keys;
 mod export;
 mod feed;
@@ -18,6 +19,7 @@ mod tables;
 mod wallets;
 
 pub(crate) use attribution::{Attribution, HandActors};
+pub(crate) use books::{BalancesPage, BalancesQuery};
 pub use deck_keys::DeckKey;
 pub use export::Export;
 pub(crate) use export::ExportedHand;

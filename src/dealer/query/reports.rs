@@ -2,7 +2,6 @@
 
 use std::ops::Range;
 
-use jiff::tz::TimeZone;
 use tokio::task::spawn_blocking;
 
 use crate::dealer::Dealer;
@@ -11,8 +10,8 @@ use crate::engine::{Currency, PlayerId};
 use crate::ledger::TableId;
 use crate::reports::quick_losses::QuickLosses;
 use crate::reports::suspicion::{Detector, Verdict};
-use crate::reports::{Coverage, Grouping, PairReport, Period, PeriodBooks, RakeReport, Session, Snapshot};
-use crate::store::reports::{Books, damaged_row_error};
+use crate::reports::{Coverage, Grouping, PairReport, Period, RakeReport, Session, Snapshot};
+use crate::store::reports::damaged_row_error;
 use crate::telemetry::Wait;
 use crate::world::panics::run_catching_panics;
 
@@ -26,8 +25,8 @@ pub(crate) struct ReportQuery {
     pub size: usize,
 }
 
-/// The position of a report's second or later page. All pages are computed from the same log entries, so a row derived
-/// from those entries has the same offset in every request.
+/// The position of a report's second or later page. Except in the books, all pages are computed from the same log
+/// entries, so a row derived from those entries has the same offset in every request.
 #[derive(Clone, Copy)]
 pub(crate) struct ReportPage {
     pub coverage: Coverage,
@@ -117,25 +116,6 @@ impl Dealer {
         Ok((snapshot.quick_losses(&query.currency, &query.period).await?, self.finish_report(snapshot).await?))
     }
 
-    pub(crate) async fn books(&self, currency: &Currency) -> Result<Books, DealerError> {
-        let _permit = self.state.permits.acquire_report().await?;
-        Ok(self.reports.store()?.books(currency).await?)
-    }
-
-    /// Returns the books of the room, or the statement of `player`. With `zone`, they have a row for each day.
-    pub(crate) async fn period_books(
-        &self,
-        query: &ReportQuery,
-        player: Option<&PlayerId>,
-        zone: Option<TimeZone>,
-    ) -> WithCoverage<PeriodBooks> {
-        let mut books = PeriodBooks::new(query.period.clone(), zone, self.state.now());
-        let snapshot = self.report_snapshot(query).await?;
-        let _permit = self.state.permits.acquire_report().await?;
-        snapshot.fill_in_books(&mut books, &query.currency, player).await?;
-        Ok((books, self.finish_report(snapshot).await?))
-    }
-
     /// Waits until the reports include everything committed so far. Returns `false` if that fails or takes minutes.
     pub(crate) async fn wait_for_reports(&self) -> bool {
         const ATTEMPTS: u32 = 100;
@@ -160,17 +140,24 @@ impl Dealer {
         Ok(if is_known { coverage } else { Coverage { generation: None, ..coverage } })
     }
 
-    pub(super) async fn report_snapshot(&self, query: &ReportQuery) -> Result<Snapshot<'_>, DealerError> {
-        let wanted = if let Some(page) = query.page {
-            Some(page.coverage.entries)
-        } else {
+    /// Brings the reports up to date, and takes a snapshot.
+    pub(super) async fn current_report_snapshot(&self) -> Result<Snapshot<'_>, DealerError> {
+        let wanted = {
             // The update runs in a task of its own, whose reads belong to no call.
             let _wait = Wait::Read.begin();
             self.reports.catch_up().await
         };
+
         let _permit = self.state.permits.acquire_report().await?;
-        let snapshot = self.reports.take_snapshot(wanted).await?;
-        let Some(page) = query.page else { return Ok(snapshot) };
+        Ok(self.reports.take_snapshot(wanted).await?)
+    }
+
+    /// Takes a snapshot that covers the same entries as the query's first page.
+    pub(super) async fn report_snapshot(&self, query: &ReportQuery) -> Result<Snapshot<'_>, DealerError> {
+        let Some(page) = query.page else { return self.current_report_snapshot().await };
+
+        let _permit = self.state.permits.acquire_report().await?;
+        let snapshot = self.reports.take_snapshot(Some(page.coverage.entries)).await?;
         snapshot.rewind(page.coverage).ok_or_else(|| {
             let expected = "no token: the reports were discarded after it was issued, so start from the first page";
             DealerError::Invalid(InvalidFields { fields: vec![("page_token".to_owned(), expected.to_owned())] })

@@ -170,6 +170,7 @@ fields! {
     GetStatementRequest { only_player: [player_id] }
     GetTableRequest { as_player: [as_player] }
     GetWalletRequest { player: [player_id] }
+    ListBalancesRequest {}
     ListDeckKeysRequest {}
     ListDeckOpeningsRequest {}
     ListHandsRequest { only_player: [filter.get_or_insert_default().player_id] }

@@ -8,7 +8,7 @@ use crate::dealer::ReportQuery;
 use crate::engine::PlayerId;
 use crate::ledger::HOUSE;
 use crate::pb;
-use crate::reports::{Balances, BooksRow, Coverage, PeriodBooks};
+use crate::reports::{Balances, BooksRow, Coverage, Finality, PeriodBooks};
 use crate::store::reports::{Books, saturating_i64};
 
 pub fn parse_statement_player(id: &str) -> Result<PlayerId, BadRequest> {
@@ -71,7 +71,8 @@ fn books_row(query: &ReportQuery, row: &BooksRow, counted: Coverage) -> pb::Book
         rake: saturating_i64(row.movements.rake),
         closing: Some(balances_to_proto(&row.closing())),
         currency: query.currency.to_string(),
-        provisional: row.is_open || counted.pending > 0 || counted.unreadable > 0,
+        provisional: row.finality.is_provisional(counted),
+        standby_behind: row.finality == Finality::StandbyBehind,
     }
 }
 
@@ -88,6 +89,7 @@ fn statement_row(query: &ReportQuery, player: &PlayerId, row: &BooksRow, counted
         closing: books.closing,
         currency: books.currency,
         provisional: books.provisional,
+        standby_behind: books.standby_behind,
         player_id: player.to_string(),
     }
 }

@@ -3,6 +3,7 @@
 
 mod audit;
 pub(crate) mod audit_coverage;
+pub(super) mod balances;
 pub(super) mod books;
 mod clock;
 mod event;

@@ -96,6 +96,7 @@ lists! {
     GetPeriodBooksRequest => GetPeriodBooksResponse [start_time] [end_time],
     GetRakeReportRequest => GetRakeReportResponse [start_time] [end_time],
     GetStatementRequest => GetStatementResponse [start_time] [end_time],
+    ListBalancesRequest => ListBalancesResponse [time],
     ListDeckKeysRequest => ListDeckKeysResponse,
     ListDeckOpeningsRequest => ListDeckOpeningsResponse,
     ListHandsRequest => ListHandsResponse

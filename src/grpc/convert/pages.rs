@@ -111,9 +111,12 @@ pub(super) fn encode_token(kind: char, bytes: &[u8]) -> String {
 }
 
 pub(super) fn decode_token<const N: usize>(token: &str, kind: char) -> Result<[u8; N], BadRequest> {
-    let invalid =
-        || invalid_field("page_token", "the next_page_token of the previous page, or no value for the first page");
     let mut bytes = [0; N];
-    hex::decode_to_slice(token.strip_prefix(kind).ok_or_else(invalid)?, &mut bytes).map_err(|_| invalid())?;
+    hex::decode_to_slice(token.strip_prefix(kind).ok_or_else(invalid_token)?, &mut bytes)
+        .map_err(|_| invalid_token())?;
     Ok(bytes)
+}
+
+pub(super) fn invalid_token() -> BadRequest {
+    invalid_field("page_token", "the next_page_token of the previous page, or no value for the first page")
 }

@@ -50,8 +50,8 @@ pub struct Allowances {
 struct Usage {
     calls: AtomicU32,
     streams: AtomicU32,
-    /// One semaphore each for lobby calls, reports and other list calls, so that one kind never waits for another.
-    lists: [Arc<Semaphore>; 3],
+    /// One semaphore each for books, lobby calls, reports and other list calls, so that no kind waits for another.
+    lists: [Arc<Semaphore>; 4],
     /// When the calls so far would have been made if the caller had made them at its maximum rate, in microseconds on
     /// `CallerLimits::clock`.
     spent_until: AtomicU64,
@@ -62,7 +62,7 @@ impl Usage {
         Usage {
             calls: AtomicU32::new(0),
             streams: AtomicU32::new(0),
-            lists: std::array::from_fn(|_| Arc::new(Semaphore::new(lists as usize))),
+            lists: [1, lists, lists, lists].map(|most| Arc::new(Semaphore::new(most as usize))),
             spent_until: AtomicU64::new(0),
         }
     }
@@ -98,8 +98,9 @@ pub(super) struct ListPermit {
 impl CallGuard {
     /// Waits until the caller may start another list call of this kind.
     pub async fn acquire_list_permit(&self, kind: Kind) -> ListPermit {
-        let [lobby, reports, others] = &self.usage.lists;
+        let [books, lobby, reports, others] = &self.usage.lists;
         let limit = match kind {
+            Kind::Books => books,
             Kind::Lobby => lobby,
             Kind::SlowReport => reports,
             _ => others,

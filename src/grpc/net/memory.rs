@@ -75,9 +75,9 @@ pub(in crate::grpc) struct Budget {
     wasted: AtomicUsize,
     /// The bytes of unread responses on all connections.
     total_unread: Arc<AtomicUsize>,
-    /// The semaphores that limit list calls. A report needs a permit from all three. A lobby call needs only the last,
-    /// and any other list call needs the last two.
-    lists: [Arc<Semaphore>; 3],
+    /// The semaphores that limit list calls. Books need a permit from all four, other reports from the last three, a
+    /// lobby call from only the last, and any other list call from the last two.
+    lists: [Arc<Semaphore>; 4],
     histories: [Arc<Semaphore>; 1],
     streams: Arc<Semaphore>,
     long_streams: Arc<Semaphore>,
@@ -145,7 +145,7 @@ impl Budget {
             partial_requests: AtomicUsize::new(0),
             wasted: AtomicUsize::new(0),
             total_unread,
-            lists: [MAX_SLOW_LISTS.1, MAX_SLOW_LISTS.0, MAX_LISTS].map(|most| Arc::new(Semaphore::new(most))),
+            lists: [1, MAX_SLOW_LISTS.1, MAX_SLOW_LISTS.0, MAX_LISTS].map(|most| Arc::new(Semaphore::new(most))),
             histories: [Arc::new(Semaphore::new(MAX_HISTORIES))],
             reservable: Arc::new(Semaphore::new(RESERVABLE_BYTES)),
             streams: Arc::new(Semaphore::new(MAX_CALLS as usize)),
@@ -162,9 +162,10 @@ impl Budget {
     /// opening another connection. `MAX_CALLS` limits those that arrive before the client learns that it is full.
     pub async fn begin_call(&self, kind: Kind) -> Permit {
         let permit = match kind {
-            Kind::SlowReport => return acquire_all_permits(&self.lists).await,
-            Kind::List => return acquire_all_permits(&self.lists[1..]).await,
-            Kind::Lobby => return acquire_all_permits(&self.lists[2..]).await,
+            Kind::Books => return acquire_all_permits(&self.lists).await,
+            Kind::SlowReport => return acquire_all_permits(&self.lists[1..]).await,
+            Kind::List => return acquire_all_permits(&self.lists[2..]).await,
+            Kind::Lobby => return acquire_all_permits(&self.lists[3..]).await,
             Kind::History => return acquire_all_permits(&self.histories).await,
             Kind::Watch | Kind::HealthWatch => Arc::clone(&self.streams).try_acquire_owned().ok(),
             Kind::Export | Kind::Reflection => Box::pin(self.begin_long_stream()).await,

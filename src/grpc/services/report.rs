@@ -7,7 +7,7 @@ use tonic::{Request, Response, Status};
 use super::lists::{authorise_list, build_size_limited_page};
 use crate::dealer::{Dealer, ReportQuery};
 use crate::grpc::access;
-use crate::grpc::convert::{self, ValidateAll, books, reports};
+use crate::grpc::convert::{self, ValidateAll, balances, books, reports};
 use crate::pb;
 use crate::pb::report_service_server::ReportService;
 
@@ -121,6 +121,17 @@ impl ReportService for ReportApi {
 
         let (report, coverage) = self.0.period_books(&query, Some(&player), request.by_day.then_some(zone)).await?;
         Ok(tokens.issue_in(Response::new(books::statement_response(&query, &player, &report, coverage))))
+    }
+
+    async fn list_balances(
+        &self,
+        request: Request<pb::ListBalancesRequest>,
+    ) -> Result<Response<pb::ListBalancesResponse>, Status> {
+        let (_, request, tokens) = authorise_list(&self.0, request).await?;
+        let query = balances::parse_query(&request)?;
+
+        let report = self.0.player_balances(&query).await?;
+        Ok(tokens.issue_in(Response::new(balances::build_response(&query, &report))))
     }
 
     async fn rebuild_reports(

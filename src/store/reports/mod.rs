@@ -198,8 +198,18 @@ pub struct TransferSum {
     pub(crate) start: Option<Micros>,
     pub(crate) counterpart: Counterpart,
     pub(crate) is_house: bool,
-    /// The chips that the wallets gained. Gains and losses are in separate sums.
+    /// The chips that the wallets gained. Within the period, gains and losses are in separate sums.
     pub(crate) gain: i128,
+}
+
+/// The sums of one wallet's transfers.
+#[derive(Clone, Debug)]
+pub struct WalletSum {
+    pub(crate) player: String,
+    /// The chips that the wallet gained from all transfers.
+    pub(crate) gain: i128,
+    /// The cash-outs minus the buy-ins.
+    pub(crate) gain_from_seats: i128,
 }
 
 /// The side of a transfer that is not the wallet.
@@ -273,6 +283,13 @@ pub trait ReportStore: Send + Sync {
 
     /// Sums the stored transfers.
     async fn sum_transfers(&self, query: &TransferSumQuery) -> Result<Vec<TransferSum>, StoreError>;
+
+    /// Sums each wallet's transfers that were stored before `end`.
+    async fn sum_transfers_by_wallet(&self, currency: &Currency, end: Micros) -> Result<Vec<WalletSum>, StoreError>;
+
+    /// On a standby, returns the time of its last replayed commit, or time 0 if it knows none. Returns `None` on a
+    /// primary.
+    async fn last_replayed_commit(&self) -> Result<Option<Micros>, StoreError>;
 }
 
 /// Converts a sum to `i64`, saturating if it is out of range.

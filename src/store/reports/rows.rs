@@ -1,6 +1,6 @@
 //! The report queries that both stores share, and the decoding of their rows.
 
-use super::{Books, Counterpart, Cursor, HandRow, SeatChange, SeatRow, Stamp, Sum, Sums, TransferSum};
+use super::{Books, Counterpart, Cursor, HandRow, SeatChange, SeatRow, Stamp, Sum, Sums, TransferSum, WalletSum};
 use crate::engine::Micros;
 use crate::evidence::{Head, TreeHash};
 use crate::ledger::{HandId, Seq, TableId};
@@ -24,6 +24,7 @@ type CursorColumns = (i64, i64, i64, Vec<u8>, i64);
 type HandColumns = (i64, i64, Vec<u8>, i64, Vec<u8>, i64, Vec<u8>);
 type SeatColumns = (i64, i64, Vec<u8>, i64, i64, i64);
 type TransferSumColumns = (Option<i64>, Option<bool>, bool, i64, i64);
+type WalletSumColumns = (String, i64, i64, i64, i64);
 
 pub fn decode_cursor(mut rows: Vec<CursorColumns>) -> Result<Cursor, StoreError> {
     let missing = || StoreError::Corrupt("the row of report_cursor is missing".to_owned());
@@ -83,6 +84,10 @@ pub fn decode_transfer_sum((start, is_seat, is_house, high, low): TransferSumCol
         Some(false) => Counterpart::UncollectedRake,
     };
     TransferSum { start: start.map(Micros), counterpart, is_house, gain: combine_split_sum(high, low) }
+}
+
+pub fn decode_wallet_sum((player, high, low, seats_high, seats_low): WalletSumColumns) -> WalletSum {
+    WalletSum { player, gain: combine_split_sum(high, low), gain_from_seats: combine_split_sum(seats_high, seats_low) }
 }
 
 /// Recombines a split sum. A sum can exceed 2^63, so the queries divide each amount by 10^9 and sum the quotients and

@@ -25,6 +25,7 @@ CONSTANTS = {
     "reason": "a test",
     "seats": [{"seat": 1, "cards": ["As", "2s", "3s"]}, {"seat": 2, "cards": ["??", "??", "Kc"]}],
     "settings": CASH,
+    "time": "2100-01-01T00:00:00Z",
     "updateMask": "rake,rules.maxRaises",
 }
 

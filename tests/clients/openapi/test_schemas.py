@@ -80,6 +80,7 @@ class Calls(SandboxTest):
             ("GetPeriodBooks", {"byDay": True}, "rows"),
             ("GetRakeReport", {"groupBy": "RAKE_GROUPING_DAY"}, "rows"),
             ("GetStatement", {"playerId": winner}, "rows"),
+            ("ListBalances", {}, "balances"),
             ("ListDeckOpenings", {}, "openings"),
             ("ListHands", {}, "hands"),
             ("ListPayments", {}, "payments"),

@@ -67,6 +67,7 @@ async fn every_list_rejects_the_token_of_another_list() {
         reports.get_period_books(GetPeriodBooksRequest)
         reports.get_rake_report(GetRakeReportRequest)
         reports.get_statement(GetStatementRequest)
+        reports.list_balances(ListBalancesRequest)
         reports.list_quick_losses(ListQuickLossesRequest)
         reports.list_results(ListResultsRequest)
         reports.list_sessions(ListSessionsRequest)

@@ -1,6 +1,7 @@
 //! Tests of `ReportService`.
 
 mod audit;
+pub mod books;
 pub mod compare;
 mod days;
 mod expected;

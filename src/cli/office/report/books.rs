@@ -1,7 +1,7 @@
 //! `razz-dealer report books` and `report statement`.
 
-use super::scope::ScopeArgs;
-use crate::cli::args::times::Period;
+use super::finality::{check_finality, page_check};
+use super::scope::{SCAN_TIMEOUT, ScopeArgs};
 use crate::cli::args::{parse_player, zone};
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::office::options::Format;
@@ -38,36 +38,22 @@ pub(in crate::cli) struct StatementArgs {
 }
 
 impl BooksArgs {
-    fn build_layout(
-        &self,
-        subject: &str,
-        period: &Period,
-        coverage: Option<pb::ReportCoverage>,
-        is_provisional: bool,
-    ) -> ListLayout {
-        // Unlike the title of text output, an empty cell does not tell the reader that other currencies are missing.
-        if self.scope.list.format() == Format::Csv && self.scope.currency.name().is_empty() {
-            warn("this covers only the default currency: repeat it with --currency for each other one");
-        }
-
-        let mark = if is_provisional { " (provisional)" } else { "" };
-        let layout = self.scope.list_layout(&format!("{subject}{mark}"), period, coverage);
-        layout.with_json_field("provisional", is_provisional)
-    }
-
     async fn print<L: ListCall>(
         &self,
         layout: ListLayout,
         columns: &[Column<L::Row>],
         pages: Pages<'_, L>,
+        check_page: impl Fn(Vec<L::Row>) -> anyhow::Result<Vec<L::Row>>,
     ) -> anyhow::Result<u8> {
         let format = self.scope.list.format();
+        self.scope.currency.warn_if_default_in_csv(format);
+
         // In text, a single row would only repeat the totals.
         if format == Format::Text && self.by.is_none() {
             layout.print_totals(format);
             return Ok(CLEAN);
         }
-        layout.print(format, columns, pages, Ok).await
+        layout.print(format, columns, pages, check_page).await
     }
 }
 
@@ -78,7 +64,7 @@ pub(super) async fn report_books(args: &BooksArgs) -> anyhow::Result<u8> {
     }
 
     let period = scope.period()?;
-    let service = scope.service.connect().await?;
+    let service = scope.service.connect_with_timeout(SCAN_TIMEOUT).await?;
     let [start_time, end_time] = period.bounds();
     let request = pb::GetPeriodBooksRequest {
         start_time,
@@ -96,8 +82,11 @@ pub(super) async fn report_books(args: &BooksArgs) -> anyhow::Result<u8> {
         warn("this currency had no chips in the period: `razz-dealer wallets --all-currencies` shows those in use");
     }
 
-    let layout = args
-        .build_layout("Books", &period, report.coverage, total.provisional)
+    let mark = check_finality(total.provisional, total.standby_behind);
+    let layout = scope
+        .list_layout(&format!("Books{mark}"), &period, report.coverage)
+        .with_note(Some(books::OWED_NOTE))
+        .with_json_field("provisional", total.provisional)
         .with_total("opening_total", "Opening chips", opening.total)
         .with_total("opening_in_wallets", "  in wallets of players", opening.in_wallets)
         .with_total("opening_at_seats", "  at seats and in pots", opening.at_seats)
@@ -116,13 +105,13 @@ pub(super) async fn report_books(args: &BooksArgs) -> anyhow::Result<u8> {
             "Owed to players at the end",
             closing.in_wallets.saturating_add(closing.at_seats),
         );
-    args.print(layout, books::BOOKS, pages).await
+    args.print(layout, books::BOOKS, pages, page_check(&total, |row| row.provisional)).await
 }
 
 pub(super) async fn report_statement(StatementArgs { player, args }: &StatementArgs) -> anyhow::Result<u8> {
     let scope = &args.scope;
     let period = scope.period()?;
-    let service = scope.service.connect().await?;
+    let service = scope.service.connect_with_timeout(SCAN_TIMEOUT).await?;
     let [start_time, end_time] = period.bounds();
     let request = pb::GetStatementRequest {
         player_id: player.to_string(),
@@ -141,8 +130,11 @@ pub(super) async fn report_statement(StatementArgs { player, args }: &StatementA
         warn("this player had no chips in the period: check the spelling of the ID (case matters), and --currency");
     }
 
-    let layout = args
-        .build_layout(&format!("Statement of {player}"), &period, report.coverage, total.provisional)
+    let mark = check_finality(total.provisional, total.standby_behind);
+    let layout = scope
+        .list_layout(&format!("Statement of {player}{mark}"), &period, report.coverage)
+        .with_note(Some(books::STATEMENT_NOTE))
+        .with_json_field("provisional", total.provisional)
         .with_json_field("player_id", player.as_str())
         .with_total("opening_total", "Opening chips", opening.total)
         .with_total("opening_in_wallets", "  in the wallet", opening.in_wallets)
@@ -153,12 +145,13 @@ pub(super) async fn report_statement(StatementArgs { player, args }: &StatementA
         .with_total("closing_total", "Closing chips", closing.total)
         .with_total("closing_in_wallets", "  in the wallet", closing.in_wallets)
         .with_total("closing_at_seats", "  at seats and in pots", closing.at_seats);
-    args.print(layout, books::STATEMENT, pages).await
+    args.print(layout, books::STATEMENT, pages, page_check(&total, |row| row.provisional)).await
 }
 
 async fn report_current_books(args: &ScopeArgs) -> anyhow::Result<u8> {
     let currency = args.currency.name();
-    let books = args.service.connect().await?.call(pb::GetBooksRequest { currency: currency.to_owned() }).await?;
+    let service = args.service.connect_with_timeout(SCAN_TIMEOUT).await?;
+    let books = service.call(pb::GetBooksRequest { currency: currency.to_owned() }).await?;
 
     let subject = match (books.difference, books.deposits) {
         (0, 0) => {

@@ -1,6 +1,8 @@
 //! `razz-dealer report`: one subcommand for each `ReportService` method.
 
+mod balances;
 mod books;
+mod finality;
 mod players;
 mod quick_losses;
 mod rake;
@@ -75,10 +77,13 @@ The report does not detect losses over 12 hands or fewer, or losses that look li
 Without a period or --by, this compares deposits minus withdrawals with the stored balances, and exits with 1 if they
 differ. Otherwise it sums the transfers and hands, which always balance. The columns after Closing are its parts.
 
-Figures are provisional until 5 minutes after their period ends, and while the report is incomplete.")]
+Figures are provisional until 5 minutes after their period ends, while the report is incomplete, and while a standby
+database is behind.")]
     Books(books::BooksArgs),
     /// Show a player's opening chips, deposits, withdrawals, result and closing chips.
     Statement(books::StatementArgs),
+    /// List every player's chips at a past time. They add up to what the books owe the players.
+    Balances(balances::BalancesArgs),
     /// Discard the stored reports, so that the service rebuilds them from the signed log.
     #[command(after_help = "\
 Requires the role operator. Records and balances are not changed, and play continues.
@@ -99,6 +104,7 @@ pub(in crate::cli) async fn run(report: &Report) -> anyhow::Result<u8> {
         Report::QuickLosses(args) => quick_losses::run(args).await,
         Report::Books(args) => books::report_books(args).await,
         Report::Statement(args) => books::report_statement(args).await,
+        Report::Balances(args) => balances::report_balances(args).await,
         Report::Rebuild(service) => rebuild(service).await,
     }
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::cli::args::times::Period;
 use crate::cli::office::options::{CurrencyArgs, ListArgs, PeriodArgs};
@@ -11,7 +11,7 @@ use crate::cli::office::service::ServiceArgs;
 use crate::cli::output::warn;
 use crate::pb;
 
-/// The default timeout for reports that read every hand in the period.
+/// The default timeout for reports that read many hands or transfers.
 pub(super) const SCAN_TIMEOUT: Duration = Duration::from_mins(15);
 
 #[derive(Clone, Debug, clap::Args)]
@@ -49,21 +49,27 @@ impl ScopeArgs {
         period: &Period,
         coverage: Option<pb::ReportCoverage>,
     ) -> ListLayout {
-        let pb::ReportCoverage { entry_count, pending_count, unreadable_count } = coverage.unwrap_or_default();
-        let gaps = [
-            (pending_count, "are not counted yet", "Try again later"),
-            (unreadable_count, "cannot be read", "Run `razz-dealer reconcile`, repair them, then run `report rebuild`"),
-        ];
-        let mut mark = "";
-        for (count, why, advice) in gaps.into_iter().filter(|(count, ..)| *count > 0) {
-            warn(&format!("warning: the report is incomplete. Entries of the log that {why}: {count}. {advice}"));
-            mark = " (incomplete)";
-        }
-
-        let coverage =
-            json!({"entry_count": entry_count, "pending_count": pending_count, "unreadable_count": unreadable_count});
+        let (mark, coverage) = check_coverage(coverage);
         ListLayout::new(&format!("{subject}{mark}"), Some(currency))
             .with_period(period)
             .with_json_field("coverage", coverage)
     }
+}
+
+/// Warns if a report is incomplete. Returns the mark for its title, and the coverage as JSON.
+pub(super) fn check_coverage(coverage: Option<pb::ReportCoverage>) -> (&'static str, Value) {
+    let pb::ReportCoverage { entry_count, pending_count, unreadable_count } = coverage.unwrap_or_default();
+    let gaps = [
+        (pending_count, "are not counted yet", "Try again later"),
+        (unreadable_count, "cannot be read", "Run `razz-dealer reconcile`, repair them, then run `report rebuild`"),
+    ];
+    let mut mark = "";
+    for (count, why, advice) in gaps.into_iter().filter(|(count, ..)| *count > 0) {
+        warn(&format!("warning: the report is incomplete. Entries of the log that {why}: {count}. {advice}"));
+        mark = " (incomplete)";
+    }
+
+    let coverage =
+        json!({"entry_count": entry_count, "pending_count": pending_count, "unreadable_count": unreadable_count});
+    (mark, coverage)
 }

@@ -109,11 +109,18 @@ pub(super) enum ReadMode {
     InOrder,
     UnlessLocked,
     Slow,
+    /// A slow read that sums most of a table. It reads the table sequentially and groups by hashing. Otherwise, the
+    /// planner would follow an index through all rows, or sort them on disk.
+    Scan,
 }
 
 impl ReadMode {
     pub fn timeout(self, settings: &PostgresSettings) -> Duration {
-        if self == ReadMode::Slow { Duration::from_hours(1) } else { settings.statement_timeout }
+        if matches!(self, ReadMode::Slow | ReadMode::Scan) {
+            Duration::from_hours(1)
+        } else {
+            settings.statement_timeout
+        }
     }
 
     /// Returns the SQL that begins the read's transaction, or `None` if the session settings are sufficient.
@@ -129,6 +136,12 @@ impl ReadMode {
             ),
             ReadMode::UnlessLocked => "SET LOCAL lock_timeout = 20".to_owned(),
             ReadMode::Slow => format!("SET LOCAL statement_timeout = {timeout}; SET LOCAL lock_timeout = {timeout}"),
+            ReadMode::Scan => format!(
+                "SET LOCAL statement_timeout = {timeout}; SET LOCAL lock_timeout = {timeout}; \
+                 SET LOCAL enable_seqscan = on; SET LOCAL enable_indexscan = off; SET LOCAL enable_sort = off; \
+                 SET LOCAL idle_in_transaction_session_timeout = {}",
+                settings.statement_timeout.as_millis()
+            ),
         };
         let check = if checks_client && settings.pooler { disconnect_check_sql(settings) } else { String::new() };
         Some(format!("{}; {mode_settings}; {check}", begin_sql(settings)))

@@ -157,6 +157,11 @@ impl Pool {
         decode_rows(async { self.try_read(erase_row_type(query)?, ReadMode::Slow).await }.await)
     }
 
+    /// Like [`Pool::run_slow_read`], for a query that sums most of a table.
+    pub async fn scan_table<T: DecodeRow>(self: &Arc<Pool>, query: TypedQuery<T>) -> Result<Vec<T>, StoreError> {
+        decode_rows(async { self.try_read(erase_row_type(query)?, ReadMode::Scan).await }.await)
+    }
+
     /// Runs one attempt of a read in a separate task, so that the read can finish even if the caller stops waiting.
     /// Cancelling the read would close the connection, and reconnecting costs the server more than finishing a quick
     /// read.

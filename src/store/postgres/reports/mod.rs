@@ -17,7 +17,7 @@ use crate::store::StoreError;
 use crate::store::log::to_bigint;
 use crate::store::reports::{
     Batch, Books, Cursor, HandRow, ReportStore, Scope, SeatRow, Selection, Slice, Stamp, Sums, TableRange, TransferSum,
-    TransferSumQuery, rows, saturating_i64,
+    TransferSumQuery, WalletSum, rows, saturating_i64,
 };
 
 #[async_trait]
@@ -162,12 +162,27 @@ impl ReportStore for PostgresStore {
             .bind(query.period.start.0)
             .bind(query.period.end.0)
             .bind(query.interval);
-        Ok(self.shares.reports.run_slow_read(sums).await?.into_iter().map(rows::decode_transfer_sum).collect())
+
+        let pool = &self.shares.reports;
+        let sums = if query.wallet.is_some() { pool.run_slow_read(sums).await } else { pool.scan_table(sums).await };
+        Ok(sums?.into_iter().map(rows::decode_transfer_sum).collect())
+    }
+
+    async fn sum_transfers_by_wallet(&self, currency: &Currency, end: Micros) -> Result<Vec<WalletSum>, StoreError> {
+        let sums = query_as(include_str!("wallet_sums.sql")).bind(currency.to_string()).bind(end.0);
+        Ok(self.shares.reports.scan_table(sums).await?.into_iter().map(rows::decode_wallet_sum).collect())
+    }
+
+    async fn last_replayed_commit(&self) -> Result<Option<Micros>, StoreError> {
+        let sql = "SELECT coalesce(extract(epoch FROM pg_last_xact_replay_timestamp()) * 1000000, 0)::bigint \
+                   WHERE pg_is_in_recovery()";
+        let times: Vec<(i64,)> = self.shares.reports.read(|| query_as(sql)).await?;
+        Ok(times.first().map(|&(time,)| Micros(time)))
     }
 
     async fn books(&self, currency: &Currency) -> Result<Books, StoreError> {
         let query = query_as(include_str!("books.sql")).bind(currency.to_string());
-        Ok(rows::decode_books(&self.shares.reports.run_slow_read(query).await?))
+        Ok(rows::decode_books(&self.shares.reports.scan_table(query).await?))
     }
 }
 

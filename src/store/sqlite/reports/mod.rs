@@ -18,7 +18,7 @@ use crate::store::StoreError;
 use crate::store::log::to_bigint;
 use crate::store::reports::{
     Batch, Books, Cursor, HandRow, ReportStore, Scope, SeatRow, Selection, Slice, Stamp, Sums, TableRange, TransferSum,
-    TransferSumQuery, rows, saturating_i64,
+    TransferSumQuery, WalletSum, rows, saturating_i64,
 };
 
 const ADD_HANDS: &str = "INSERT INTO report_hands (n, at, table_id, table_seq, currency, hand, number, facts) \
@@ -143,8 +143,7 @@ impl ReportStore for SqliteStore {
     }
 
     async fn sum_transfers(&self, query: &TransferSumQuery) -> Result<Vec<TransferSum>, StoreError> {
-        let wallets =
-            if query.wallet.is_some() { "player = $2" } else { "substr(player, instr(player || ' ', ' ') + 1) = $1" };
+        let wallets = if query.wallet.is_some() { "player = $2" } else { currency_condition(&query.currency) };
         let sums = query_as(AssertSqlSafe(format!(include_str!("transfer_sums.sql"), wallets = wallets)))
             .bind(query.currency.to_string())
             .bind(query.wallet.as_ref().map(|key| key.as_str().to_owned()))
@@ -154,9 +153,25 @@ impl ReportStore for SqliteStore {
         Ok(self.run_slow_read(sums).await?.into_iter().map(rows::decode_transfer_sum).collect())
     }
 
-    async fn books(&self, currency: &Currency) -> Result<Books, StoreError> {
-        Ok(rows::decode_books(&self.run_slow_read(query_as(include_str!("books.sql")).bind(currency.as_str())).await?))
+    async fn sum_transfers_by_wallet(&self, currency: &Currency, end: Micros) -> Result<Vec<WalletSum>, StoreError> {
+        let sql = format!(include_str!("wallet_sums.sql"), wallets = currency_condition(currency));
+        let sums = query_as(AssertSqlSafe(sql)).bind(currency.as_str()).bind(end.0);
+        Ok(self.run_slow_read(sums).await?.into_iter().map(rows::decode_wallet_sum).collect())
     }
+
+    async fn last_replayed_commit(&self) -> Result<Option<Micros>, StoreError> {
+        Ok(None)
+    }
+
+    async fn books(&self, currency: &Currency) -> Result<Books, StoreError> {
+        let sql = format!(include_str!("books.sql"), wallets = currency_condition(currency));
+        Ok(rows::decode_books(&self.run_slow_read(query_as(AssertSqlSafe(sql)).bind(currency.as_str())).await?))
+    }
+}
+
+/// Returns the SQL condition that the wallet key `player` has `currency`, which must be bound as `$1`.
+fn currency_condition(currency: &Currency) -> &'static str {
+    if currency.is_default() { "instr(player, ' ') = 0" } else { "substr(player, -1 - length($1)) = ' ' || $1" }
 }
 
 /// The insert statements for a batch, each with its rows as JSON.

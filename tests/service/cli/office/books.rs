@@ -1,4 +1,4 @@
-//! Tests of `report books`, `report statement` and `payments`. The simulation checks their sums for real play.
+//! Tests of `report books`, `statement` and `balances`, and of `payments`. The simulation checks real play.
 
 use razz_dealer::dealer::RequestContext;
 use razz_dealer::engine::PlayerId;
@@ -11,6 +11,7 @@ use crate::reports::compare::wait_for_reports;
 
 support::on_both_stores!(
     days_end_at_local_midnight_when_summer_time_begins,
+    balances_count_only_earlier_transfers_of_players,
     payments_are_listed_by_period_currency_and_caller,
     search_for_a_caller_continues_after_an_empty_page,
     unreadable_payment_is_reported,
@@ -86,12 +87,40 @@ async fn books_and_statements_say_what_they_cover() {
         ("books --day 2025-03-31 --currency eru", 0, "had no chips in the period"),
         ("statement Ann", 0, "check the spelling"),
         ("statement house", 2, "The books show the chips of the house"),
+        ("books --day 2025-03-30", 0, "You may also owe unpaid prize pools"),
+        ("books --day 2025-03-30 --csv", 0, "You may also owe unpaid prize pools"),
+        ("statement ann", 0, "prize pools and seamless wallets"),
+        ("balances --at 2025-03-31", 0, "Balances, default currency, at 2025-03-31 00:00 (Europe/Berlin)"),
+        ("balances --at 2025-03-31 --limit 1", 0, "1,230\n\nOnly chips that the dealer holds"),
+        ("balances --at now", 0, "Balances (provisional), "),
+        ("balances --at now --csv", 0, "only the default currency"),
+        ("balances --at now --currency eru", 0, "the spelling of the currency"),
+        ("balances", 2, "--at <TIME>"),
     ];
 
     for (line, code, expected) in cases {
         let ended = OfficeCli(server.address()).run(&format!("report {line}"), code);
         assert_contains(&(ended.out + &ended.err), &[expected]);
     }
+}
+
+async fn balances_count_only_earlier_transfers_of_players(db: &TestDb) {
+    let server = serve_payments(db, "").await;
+    let office = OfficeCli(server.address());
+
+    let csv = office.run("report balances --at 2025-03-31 --csv", 0).out;
+
+    assert_eq!(
+        csv.lines().collect::<Vec<_>>(),
+        [
+            "player_id,currency,status,time,in_wallet,at_seats,total",
+            "ann,,final,2025-03-31T00:00:00+02:00,1200,0,1200",
+            "bob,,final,2025-03-31T00:00:00+02:00,30,0,30",
+        ]
+    );
+    assert_eq!(office.column("report balances --at 2025-04-01", "total"), [1196, 30]);
+    assert_eq!(office.column("report balances --at 2025-04-01 --currency eur", "total"), [7]);
+    assert!(office.column("report balances --at 2025-04-01 --currency ur", "total").is_empty());
 }
 
 async fn payments_are_listed_by_period_currency_and_caller(db: &TestDb) {

@@ -4,14 +4,16 @@ use razz_dealer::client::Client;
 use razz_dealer::pb;
 use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
 use razz_dealer::store::{Store, StoreError};
+use razz_dealer::world::World;
 use sqlx::{Connection as _, PgConnection};
 use support::command::run;
 use support::model::player;
+use support::requests::deposit;
 use support::six_max::{SixMaxTable, send_ok, set_up_table, void_latest_hand};
 use support::test_dealer::HOUR_MS;
 use support::wait::{WithTimeout, eventually};
 
-use super::{ReplicatedPair, wait_until};
+use super::{ReplicatedPair, wait_for_idle_jobs, wait_until};
 
 /// Makes the end of a hand wait for advisory locks. Table 1 waits for lock 1 before it takes its end number, and table
 /// 2 waits for lock 2 after that.
@@ -141,4 +143,35 @@ async fn back_office_reads_from_a_standby_without_reporting_damage() {
     let (epoch, _) = store.wallet(&player("ann")).await.expect("a wallet");
     let error = store.confirm(epoch).await;
     assert!(matches!(&error, Err(StoreError::Unusable(why)) if why.contains("standby")), "{error:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn books_from_a_standby_are_final_only_if_it_has_replayed_their_period() {
+    const FIVE_MINUTES: i64 = 300_000_000;
+    let pair = ReplicatedPair::start().await;
+    let [primary, standby] = [&pair.first, &pair.second].map(|server| pair.url_on(server, "dealer"));
+    let [writer, reader] = [&primary, &standby].map(|url| pair.fleet.serve_with(url, &PATIENT));
+    wait_for_idle_jobs(&standby).await;
+    support::database::run(pair.second.url(), "SELECT pg_wal_replay_pause()").await;
+    wait_until(pair.second.url(), "pg_get_wal_replay_pause_state() = 'paused'").await;
+
+    // By the clock, the period becomes final now, which is after the standby's last commit.
+    let end = crate::reports::compare::timestamp(World::system().now() - FIVE_MINUTES);
+    writer.client().await.wallets.deposit(deposit(1, 100)).await.expect("a deposit");
+    wait_for_idle_jobs(&primary).await;
+    let check_reports = |address: std::net::SocketAddr, is_behind: bool| {
+        for report in ["books --until", "statement ann --until", "balances --at"] {
+            let line = format!("report {report} {end} --connect {address}");
+            let ended = run(&line.split(' ').collect::<Vec<_>>());
+            let found = (ended.code, ended.out.contains("(provisional)"), ended.err.contains("a standby database"));
+            assert_eq!(found, (Some(0), is_behind, is_behind), "{line}: {}{}", ended.out, ended.err);
+        }
+    };
+    check_reports(writer.addr(), false);
+    check_reports(reader.addr(), true);
+
+    support::database::run(pair.second.url(), "SELECT pg_wal_replay_resume()").await;
+    wait_until(&standby, "size = 1 FROM report_cursor").await;
+    check_reports(reader.addr(), false);
 }
