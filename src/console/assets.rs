@@ -30,6 +30,7 @@ pub(super) fn response_for(path: &str) -> Option<Response> {
         "/assets/taps.js" => (SCRIPT, include_str!("assets/taps.js")),
         "/assets/terms.js" => (SCRIPT, include_str!("assets/terms.js")),
         "/assets/replay.js" => (SCRIPT, include_str!("assets/replay.js")),
+        "/assets/reports.js" => (SCRIPT, include_str!("assets/reports.js")),
         "/assets/sign-in.js" => (SCRIPT, include_str!("assets/sign-in.js")),
         "/check-a-hand.html" => {
             return verify::find_file(path).map(|(kind, body)| http::download_response(&path[1..], kind, body));

@@ -18,8 +18,8 @@ use crate::telemetry;
 
 const CALL_TIMEOUT: Duration = Duration::from_secs(20);
 /// The methods that get `SLOW_CALL_TIMEOUT`, because they read many hands or transfers.
-const SLOW_METHODS: [&str; 5] =
-    ["get_period_books", "get_statement", "list_quick_losses", "list_results", "list_suspicious_pairs"];
+const SLOW_METHODS: [&str; 6] =
+    ["get_books", "get_period_books", "get_statement", "list_quick_losses", "list_results", "list_suspicious_pairs"];
 const SLOW_CALL_TIMEOUT: Duration = Duration::from_mins(5);
 /// The maximum total time to wait between the retries of one call.
 const RETRY_BUDGET: Duration = Duration::from_secs(2);
@@ -82,6 +82,8 @@ impl PageContext {
     pub fn url_with(&self, name: &str, value: &str) -> String {
         let mut params = self.params.clone();
         params.set("done", "");
+        // A link must not inherit the wait for slow reports.
+        params.set("wait", "");
         params.set(name, value);
         http::url(&self.path, &params.pairs())
     }

@@ -147,7 +147,7 @@ test("300 live views get an update while a page loads", async () => {
   const room = await Room.open();
   const [tableId, auditor] = [await room.table(), await room.visitor("auditor")];
   const views = await Promise.all(Array.from({ length: 300 }, () => auditor.watch(tableId)));
-  const [page] = await Promise.all([auditor.page("/"), room.deal(tableId)]);
+  const [page] = await Promise.all([auditor.page("/?wait=1"), room.deal(tableId)]);
   assert.match(words(page), /Friday night.*Every chip is accounted for/);
   const updated = () => views.filter((updates) => updates.some(({ regions }) => regions.felt?.includes("Hand 1")));
   await eventually(() => assert.equal(updated().length, 300));

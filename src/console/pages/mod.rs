@@ -7,6 +7,7 @@ pub(super) mod books;
 mod buy_in;
 pub(super) mod csv;
 mod days;
+mod deferred;
 pub(super) mod downloads;
 mod evidence;
 mod filter;

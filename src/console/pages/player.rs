@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 
 use super::lobby::TableNames;
-use super::{hands, room, staff, wallets};
+use super::{deferred, hands, room, staff, wallets};
 use crate::console::context::PageContext;
 use crate::console::html::widgets::{self, amount, panel};
 use crate::console::html::{charts, format, links};
@@ -34,6 +34,7 @@ pub async fn page(page: &PageContext) -> PageResult {
     let names = TableNames::load(page).await;
     let filter = pb::HandFilter { player_id: id.into(), currency: currency.into(), ..Default::default() };
     let wallet = [("player_id", id), ("currency", currency)];
+    let sessions = async { panel("Sessions", render_sessions(page, &names).await) };
 
     let content = html! {
         div.heading {
@@ -57,7 +58,7 @@ pub async fn page(page: &PageContext) -> PageResult {
             (panel("Status", staff::render_suspension_status(page, id).await))
         }
         (panel("Wallets", Ok(wallets)))
-        @if page.may_call("ListSessions") && !is_house { (panel("Sessions", render_sessions(page, &names).await)) }
+        @if page.may_call("ListSessions") && !is_house { (deferred::render_reports(page, sessions).await) }
         (panel("Transfers", render_transfers(page, &names).await))
         @if page.may_call("ListHands") && !is_house {
             (panel("Hands", hands::render_list(page, &names, filter, PAGE_SIZE).await))

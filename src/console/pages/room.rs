@@ -4,7 +4,7 @@
 use jiff::civil::Date;
 use maud::{Markup, html};
 
-use super::{buy_in, days, filter, home, lobby, staff};
+use super::{buy_in, days, deferred, filter, home, lobby, staff};
 use crate::console::context::PageContext;
 use crate::console::html::widgets::{self, amount, panel};
 use crate::console::html::{charts, format, links};
@@ -35,10 +35,7 @@ pub async fn page(page: &PageContext) -> PageResult {
         @if page.caller.play_stopped { (staff::stop_notice(page)) }
         @if page.may_call("ListTables") { (render_tables(page).await?) }
         @if page.may_call("GetBooks") { (filter::render(page, &[("currency", "Currency of the figures")], &[]).await) }
-        div.columns {
-            @if page.may_call("GetRakeReport") { (panel("Rake", render_rake(page).await)) }
-            @if page.may_call("GetBooks") { (panel("Books", render_books(page).await)) }
-        }
+        (deferred::render_reports(page, render_figures(page)).await)
         (panel("Newest checkpoint", render_checkpoint(page).await))
     };
     Ok(layout::render_page(page, "The room", &content))
@@ -106,6 +103,15 @@ pub fn rake_request(page: &PageContext) -> pb::GetRakeReportRequest {
         currency: page.param("currency"),
         time_zone: page.console.time_zone.iana_name().unwrap_or_default().to_owned(),
         ..Default::default()
+    }
+}
+
+async fn render_figures(page: &PageContext) -> Markup {
+    html! {
+        div.columns {
+            @if page.may_call("GetRakeReport") { (panel("Rake", render_rake(page).await)) }
+            @if page.may_call("GetBooks") { (panel("Books", render_books(page).await)) }
+        }
     }
 }
 

@@ -2,6 +2,7 @@
 
 mod connections;
 mod home;
+mod slow_reports;
 mod start;
 mod upgrade;
 
