@@ -22,7 +22,7 @@ test("only auditors and operators see the caller's name, and it stays text", asy
   await desk.updateTable({ tableId, settings: { rake: { amount: 2n, step: 10n } }, updateMask: { paths: ["rake"] } });
   await desk.withdraw({ playerId: "ann", amount: 1000n });
 
-  const pages = [`/hands/${handId}`, `/hands/${voided}`, `/tables/${tableId}/history`, "/player?id=ann"];
+  const pages = [`/hands/${handId}`, `/hands/${voided}`, `/tables/${tableId}/history`, "/player?id=ann&wait=1"];
   const files = ["/transfers.csv?id=ann&actors=1", `/table-history.csv?table=${tableId}`];
   for (const name of EVERYBODY) {
     const visitor = await room.visitor(name);

@@ -179,7 +179,7 @@ base = sqlite3.connect("razz.db")
 base.executescript("DROP TRIGGER wallets_follow; UPDATE wallets SET balance = 1077 WHERE player = 'bob';" + guard)`;
   execFileSync("python3", ["-c", script], { cwd: room.folder });
   await room.startDealer();
-  assert.match(await eventually(() => operator.page("/")), /The books differ by .?77/);
+  assert.match(await eventually(() => operator.page("/?wait=1")), /The books differ by .?77/);
   const tab = await newTab(operator);
   await tab.goto("/audit");
   await click(tab, "Run the check");

@@ -125,7 +125,7 @@ test("names and reasons with HTML, quotes and right-to-left marks stay text", as
   await shows(tab, ".middle", "voided");
   for (const region of ["#frame", ".notice.warn"]) await staysText(region);
   const pair = withQuery("/pair", { a: playerId, b: "ann" });
-  for (const path of ["/", "/audit", "/hands", pair, withQuery("/search", { q: `${reversed}!` })]) {
+  for (const path of ["/?wait=1", "/audit", "/hands", pair, withQuery("/search", { q: `${reversed}!` })]) {
     await tab.goto(path);
     await staysText("main");
   }
@@ -142,7 +142,7 @@ test("names and reasons with HTML, quotes and right-to-left marks stay text", as
   // The same text in each parameter that a page can repeat.
   const names = "q id a b from currency player table hands next done player_id reason before".split(" ");
   for (const path of ["/sign-in", ...Object.keys(pages(hand))].filter((path) => !path.includes("."))) {
-    for (const url of [path, ...names.map((name) => withQuery(path.split("?")[0], { [name]: reversed }))]) {
+    for (const url of [path, ...names.map((name) => withQuery(path.split("?")[0], { [name]: reversed, wait: "1" }))]) {
       const { status, body } = await owner.get(url);
       assert(status < 500 && !body.includes("<x-y"), `${url}: ${status}`);
     }

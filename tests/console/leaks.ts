@@ -30,7 +30,7 @@ function hunt(seen: Values, cards: string[]): string[] {
 /** Every page, frame, download and stream about a hand, refusals too. Each request claims to be from this player. */
 async function gather(visitor: Visitor, hand: Hand, as_player: string): Promise<Values> {
   const seen: Values = {};
-  const more = [`/search?q=${hand.handId}`, "/search?q=bob", `/hands?table=${hand.tableId}`, "/player"];
+  const more = [`/search?q=${hand.handId}`, "/search?q=bob", `/hands?table=${hand.tableId}`, "/player?wait=1"];
   for (const path of [...Object.keys(pages(hand)), ...more, "/do/withdraw?player_id=bob"]) {
     const { status, body } = await visitor.get(withQuery(path, { as_player, player_id: as_player }));
     assert(status < 500, `${path}: ${status}`);
@@ -97,7 +97,7 @@ test("nobody gets a hidden card or a foreign wallet, and the hunt finds planted 
   }
   assert(found.some((place) => place.startsWith("/events?watch")), "the hunt is blind for the shared stream");
   await room.api.updateTable({ tableId, settings: { displayName: card }, updateMask: { paths: ["display_name"] } });
-  assert(hunt(await gather(await room.visitor("eve"), hand, ""), [card]).includes("/"));
+  assert(hunt(await gather(await room.visitor("eve"), hand, ""), [card]).includes("/?wait=1"));
 });
 
 test("a delayed spectator sees nothing early", async () => {

@@ -30,7 +30,7 @@ test("a player's first page has their balance, and finds their tables by itself"
 test("no page speaks of currencies until there is a second one, and none offers players to a player", async () => {
   const room = await Room.open({ builtIn: true });
   const [owner, ann] = [await room.visitor("owner"), await room.visitor("ann")];
-  assert.doesNotMatch(await owner.page("/"), /currenc/i);
+  assert.doesNotMatch(await owner.page("/?wait=1"), /currenc/i);
   const hand = await room.play(await room.table(undefined, { selfService: true }));
   for (const path of Object.keys(pages(hand)).filter((it) => !it.includes("."))) {
     assert.doesNotMatch((await owner.get(path)).body, /currenc|\(default\)/i, path);
@@ -58,11 +58,11 @@ test("each list links to a CSV file with all its rows, as the command line print
   const options = `--csv --connect ${room.address} --token-file token`;
   const cases: [page: string, list: string, content: RegExp, command?: string][] = [
     ["/", "tables", /,'=1\+1,open,/, "tables"],
-    ["/", "rake", /\n[\d-]+,1,/, "report rake"],
+    ["/?wait=1", "rake", /\n[\d-]+,1,/, "report rake"],
     ["/hands?player=bob", "hands", /,'=1\+1,1,settled,/, "hands --player bob"],
     ["/players", "wallets", /^(.*\r\n){1003}$/, "wallets"],
     ["/player?id=ann", "transfers", /,buy_in,-500,1000,.*,deposit,1500,1500,/s],
-    ["/player?id=ann", "sessions", /\nann,/, "report sessions ann"],
+    ["/player?id=ann&wait=1", "sessions", /\nann,/, "report sessions ann"],
     ["/pair?a=ann&b=bob", "pair", /,'=1\+1,1,/, "report pair ann bob"],
     ["/staff-records", "staff-records", /,'-lost,/, "staff-records --with-cases"],
     ["/audit", "opened-decks", /,ida,owner,'@why,false/],

@@ -32,10 +32,10 @@ test("the pages of a full room pass axe, are small, and fit a phone", async () =
   await room.api.suspendPlayer({ playerId: "ann", reason: "W".repeat(200) });
   await tour(tab, "full", {
     "staff-records": "/staff-records",
-    room: "/",
+    room: "/?wait=1",
     hands: "/hands",
     players: "/players",
-    player: "/player?id=ann",
+    player: "/player?id=ann&wait=1",
     pair: `/pair?a=ann&b=${"W".repeat(64)}`,
     hand: `/hands/${handId}?step=999`,
   });
@@ -69,7 +69,7 @@ test("the pages of a full room pass axe, are small, and fit a phone", async () =
 test("so do the pages of an empty room", async () => {
   const room = await Room.open();
   const tab = await newTab(await room.visitor("owner"));
-  await tour(tab, "empty", { room: "/", suspicious: "/suspicious", "sign-in": "/sign-in" });
+  await tour(tab, "empty", { room: "/?wait=1", suspicious: "/suspicious", "sign-in": "/sign-in" });
   await tab.goto("/");
   // The header has two rows, of which the second is the menu.
   for (const [width, most] of [[375, 90], [1280, 100]]) {

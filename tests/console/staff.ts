@@ -93,7 +93,7 @@ test("staff seize chips once, and the player sees neither the case nor the reaso
   assert.match(words(await owner.page("/staff-records")), /Chips seized.*secret-reason\s*secret-case/);
   assert.match(words(await owner.page("/player?id=ann")), /Suspended, withdrawals blocked/);
   assert.match(await ann.page("/player"), /Seizure/);
-  assert.doesNotMatch(await ann.page("/player"), /secret-/);
+  assert.doesNotMatch(await ann.page("/player?wait=1"), /secret-/);
 });
 
 test("the live table shows a pause, and ends when its viewer is revoked", async () => {

@@ -1,17 +1,48 @@
 // Stopping and resuming play in the whole room.
 
 import assert from "node:assert/strict";
-import { follow, newTab, shows, submit, watch } from "./support/browser.js";
+import { once } from "node:events";
+import { connect, createServer } from "node:http2";
+import type { AddressInfo } from "node:net";
+import { expectFault, follow, newTab, shows, submit, watch } from "./support/browser.js";
 import { measure, OTHERS } from "./support/fit.js";
 import { all, words } from "./support/http.js";
 import { inspect } from "./support/inspect.js";
-import { test } from "./support/process.js";
+import { defer, Server, test } from "./support/process.js";
 import { Room } from "./support/room.js";
 import { EVERYBODY, FORMS, pages } from "./support/routes.js";
 
 const NOTICE = /Play is stopped/;
 const NO_NOTICE = /^(?!.*Play is stopped)./s;
 const REASON = "private-reason";
+
+/** Starts a console behind a proxy that holds its calls to ReportService until `release`. */
+async function consoleWithHeldReports(room: Room): Promise<{ url: string; release: () => void }> {
+  const gate = new EventTarget();
+  const released = once(gate, "release");
+  // The console cancels slow calls, and the end of a test breaks the connections.
+  const ignore = () => {};
+  const dealer = connect(`http://${room.address}`).on("error", ignore);
+
+  const proxy = createServer(async (request, response) => {
+    if (request.url.includes(".ReportService/")) await released;
+    if (request.stream.destroyed) return;
+
+    const call = dealer.request(request.headers).on("error", ignore);
+    call.on("response", ({ ":status": status = 200, ...headers }) => response.writeHead(status, headers));
+    call.on("trailers", (trailers) => response.addTrailers(trailers));
+    request.pipe(call).pipe(response);
+  });
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  defer(() => {
+    proxy.close();
+    dealer.destroy();
+  });
+
+  const { port } = proxy.address() as AddressInfo;
+  const server = new Server(room.folder, "console", "--connect", `127.0.0.1:${port}`, "--listen", "127.0.0.1:0");
+  return { url: await server.consoleUrl(), release: () => gate.dispatchEvent(new Event("release")) };
+}
 
 test("an operator stops and resumes play, and a player and a spectator see that live, but not why", async () => {
   const room = await Room.open();
@@ -47,6 +78,31 @@ test("an operator stops and resumes play, and a player and a spectator see that 
   await room.deal(tableId);
   await operator.goto("/staff-records");
   await shows(operator, "main", /Play resumed.*operator.*Play stopped.*operator.*private-reason/s);
+});
+
+test("slow reports do not delay a stop, and the page loads them later or says that it could not", async () => {
+  const room = await Room.open();
+  await room.table();
+  const { url, release } = await consoleWithHeldReports(room);
+  const operator = await newTab(await room.visitor("operator", url));
+
+  await operator.route(/wait=1/, (route) => route.abort(), { times: 1 });
+  await operator.goto("/");
+  await shows(operator, "#reports", "The reports did not load");
+  await expectFault(operator, /ERR_FAILED.*wait=1/);
+
+  await operator.reload();
+  await shows(operator, "#reports", "The reports are loading");
+  await follow(operator, "Stop play");
+  await submit(operator, { Reason: REASON }, "Continue");
+  await follow(operator, "Stop play");
+  await shows(operator, "body", NOTICE);
+
+  await operator.goto("/");
+  await shows(operator, "#reports", "The reports are loading");
+  release();
+  await shows(operator, "#rake", "Rake today");
+  await shows(operator, "#books", "Every chip is accounted for");
 });
 
 test("everybody sees a stop, but only operators and the platform have its buttons", async () => {

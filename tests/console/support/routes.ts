@@ -34,15 +34,15 @@ export const FORMS: Record<string, string[]> = {
   "resume-play": ["platform", "operator"],
 };
 
-/** The pages about a hand of ann and bob. */
+/** The pages about a hand of ann and bob. With `wait`, a page includes its reports even if they are slow. */
 export function pages({ tableId, handId }: Hand): Record<string, string[]> {
   const about = `table_id=${tableId}&hand_id=${handId}&player_id=ann`;
   return {
-    "/": EVERYBODY,
+    "/?wait=1": EVERYBODY,
     "/search?q=nothing": EVERYBODY,
     "/players": EVERYBODY,
-    "/player?id=ann": EVERYBODY,
-    "/player?id=bob": STAFF,
+    "/player?id=ann&wait=1": EVERYBODY,
+    "/player?id=bob&wait=1": STAFF,
     "/player?id=house": STAFF,
     "/hands": READERS,
     "/hands?player=bob": READERS,
