@@ -7,12 +7,12 @@ use crate::pb;
 /// What the chips owed to players leave out.
 pub(crate) const OWED_NOTE: &str = "\
 Only chips that the dealer holds are counted. You may also owe unpaid prize pools, and balances in seamless wallets.
-Chips in a currency without value, such as tournament chips or play money, are not a debt.";
+Chips without value, such as tournament chips or play money, are not a debt.";
 
 /// What a statement's result leaves out.
 pub(crate) const STATEMENT_NOTE: &str = "\
-The result covers only hands in this currency. Payments into and out of prize pools and seamless wallets count as
-withdrawals and deposits. Tournament chips and play money are currencies without value.";
+The result covers only hands played with these chips. Payments into and out of prize pools and seamless wallets count
+as withdrawals and deposits. Tournament chips and play money have no value, and have statements of their own.";
 
 pub(crate) const STANDBY_NOTE: &str = "These figures come from a standby database. They are provisional until it has \
     replayed a commit from 5 minutes after their end. If it lags, or the primary is idle, ask a dealer on the primary.";

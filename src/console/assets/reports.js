@@ -14,6 +14,7 @@ async function loadReports() {
     if (!reports) throw new Error("the page has no reports");
     placeholder.replaceWith(reports);
   } catch {
+    notice.className = "notice bad";
     notice.textContent = "The reports did not load. Reload the page.";
   }
 }

@@ -19,7 +19,7 @@ pub async fn render_reports(page: &PageContext, reports: impl Future<Output = Ma
         div id="reports" {
             @if let Ok(reports) = reports { (reports) }
             @else {
-                p.notice { "The reports are not ready yet. " a href=(page.url_with("wait", "1")) { "Wait for them" } }
+                p.panel { "The reports are not ready yet. " a href=(page.url_with("wait", "1")) { "Wait for them" } }
                 script type="module" src="/assets/reports.js" {}
             }
         }

@@ -42,7 +42,7 @@ impl<T: ListRequest> PageTokens<T> {
         if let Some((position, given)) = token.split_once(SEPARATOR).filter(|(position, _)| !position.is_empty()) {
             if given != hash {
                 let expected = "the next_page_token of the previous page of the same list. Between pages, only \
-                                page_size and the times may change";
+                                page_size and the start and end times may change";
                 return Err(invalid_field("page_token", expected));
             }
             token.truncate(position.len());
@@ -96,7 +96,7 @@ lists! {
     GetPeriodBooksRequest => GetPeriodBooksResponse [start_time] [end_time],
     GetRakeReportRequest => GetRakeReportResponse [start_time] [end_time],
     GetStatementRequest => GetStatementResponse [start_time] [end_time],
-    ListBalancesRequest => ListBalancesResponse [time],
+    ListBalancesRequest => ListBalancesResponse,
     ListDeckKeysRequest => ListDeckKeysResponse,
     ListDeckOpeningsRequest => ListDeckOpeningsResponse,
     ListHandsRequest => ListHandsResponse

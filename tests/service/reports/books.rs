@@ -71,6 +71,10 @@ async fn later_page_of_balances_is_never_older_than_the_first() {
         let row = read_balance(server.client.clone(), &token).await.balances.remove(0);
         assert_eq!((&*row.player_id, row.total, row.provisional), ("player-3", chips, true));
     }
+
+    let other_time = pb::ListBalancesRequest { time: Some(timestamp(DAY)), page_token: token, ..Default::default() };
+    let error = one.client.reports.list_balances(other_time).await.expect_err("another list");
+    assert!(error.message().contains("the same list"), "{error}");
 }
 
 /// Makes every read of `table` wait until the returned connection is closed.
