@@ -1,34 +1,34 @@
 """Puts the questions of a frozen file to the product."""
 
-import acknowledgements
-import console
-import init_folder
-import json_probes
-import libraries
-import log_probes
-import probes
-import scripted_hands
-import staff_probes
-import stopped_play
-import stream_probes
-from sandbox import Sandbox
+from harness.sandbox import Sandbox
+from probes import (
+    basic_probes,
+    console,
+    json_probes,
+    libraries,
+    log_probes,
+    scripted_hands,
+    staff_probes,
+    stream_probes,
+)
+from scenes import acknowledgements, init_folder, stopped_play
 
 # The probe for each file of a release, by the name of the file.
 PROBES = {
-    "options": probes.options,
-    "config": probes.config,
-    "exit-codes": probes.commands,
-    "proofs": probes.commands,
-    "evidence": probes.commands,
-    "metrics": probes.metrics,
-    "health": probes.health,
-    "commands": probes.database_commands,
-    "calls": probes.calls,
-    "repeats": probes.calls,
-    "tokens": probes.calls,
-    "play": probes.play,
-    "overdue": probes.overdue,
-    "recover": probes.recover,
+    "options": basic_probes.options,
+    "config": basic_probes.config,
+    "exit-codes": basic_probes.commands,
+    "proofs": basic_probes.commands,
+    "evidence": basic_probes.commands,
+    "metrics": basic_probes.metrics,
+    "health": basic_probes.health,
+    "commands": basic_probes.database_commands,
+    "calls": basic_probes.calls,
+    "repeats": basic_probes.calls,
+    "tokens": basic_probes.calls,
+    "play": basic_probes.play,
+    "overdue": basic_probes.overdue,
+    "recover": basic_probes.recover,
     "feed": log_probes.feed,
     "webhook": log_probes.webhook,
     "checkpoint": log_probes.checkpoint,

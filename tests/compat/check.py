@@ -13,17 +13,15 @@ from functools import partial
 from pathlib import Path
 
 from answers import answers
+from harness.product import NPX, Product
+from harness.releases import FROZEN, RELEASES
+from harness.sandbox import STORES, Sandbox
 from plants import PLANTS, planted
-from product import NPX, Product
-from sandbox import STORES, Sandbox
 
-HERE = Path(__file__).parent
-# Oldest first. `freeze` adds to this list.
-RELEASES = [HERE / name for name in (HERE / "releases.txt").read_text().split()]
 # These tests migrate a database, read it, play on in it and audit it. They always run for every release.
 DATABASE_KINDS = ("calls", "play")
 # The last commit with the schema from before the first release. Its folder has its migrations.
-UNRELEASED = HERE / "603530c"
+UNRELEASED = FROZEN / "603530c"
 CORRECTED_LEVELS = {
     "Level III (40/80)": "Level II (40/80)",
     "Level IV (80/160)": "Level III (80/160)",
@@ -99,7 +97,7 @@ def contract(product, release):
 def rust_api(product, release):
     """The compiler checks the Rust API, but only if the test target has both programs of the newest release."""
     for file in (f"{release.name}/api.rs", f"{release.name}/older_api.rs"):
-        module = f'\n\n#[rustfmt::skip]\n#[path = "{file}"]\nmod '
+        module = f'\n\n#[rustfmt::skip]\n#[path = "releases/{file}"]\nmod '
         assert module in product.rust_test.read_text(), f"main.rs does not compile {file}"
 
 
@@ -183,8 +181,8 @@ def all_jobs(product, tests, tests_to_break, scratch):
 
 
 def main(binary, clients, *arguments):
-    assert {file.parent for file in HERE.glob("*/contract.binpb")} == set(RELEASES), "releases.txt is out of date"
-    assert list(HERE.glob("*/api.rs")) == [RELEASES[-1] / "api.rs"], "only the newest release must have an api.rs"
+    assert {file.parent for file in FROZEN.glob("*/contract.binpb")} == set(RELEASES), "releases.txt is out of date"
+    assert list(FROZEN.glob("*/api.rs")) == [RELEASES[-1] / "api.rs"], "only the newest release must have an api.rs"
 
     folders = [Path(argument) for argument in arguments if argument != "--long"]
     tests = tests_to_break = all_tests(folders or RELEASES)

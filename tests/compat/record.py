@@ -8,28 +8,28 @@ import tomllib
 from datetime import UTC, datetime
 from pathlib import Path
 
-import acknowledgements
-import console
-import init_folder
-import libraries
-import scene_books
-import scene_cut
-import scene_formats
-import scene_json
-import scene_log
-import scene_recovery
-import scene_staff
-import scene_streams
-import scripted_hands
-import stopped_play
 from answers import answers
-from keys import LOG_PUBLIC, log_key_line
-from log_probes import counted_size, read_feed, signed
-from product import Product
-from receiver import receive
-from sandbox import STORES, Sandbox
-from scene import Scene
-from service import serve
+from harness.keys import LOG_PUBLIC, log_key_line
+from harness.product import Product
+from harness.receiver import receive
+from harness.sandbox import STORES, Sandbox
+from harness.service import serve
+from probes import console, libraries, scripted_hands
+from probes.log_probes import counted_size, read_feed, signed
+from scenes import (
+    acknowledgements,
+    init_folder,
+    scene_books,
+    scene_cut,
+    scene_formats,
+    scene_json,
+    scene_log,
+    scene_recovery,
+    scene_staff,
+    scene_streams,
+    stopped_play,
+)
+from scenes.scene import Scene
 
 EXIT_CODES = [
     ["code", "--version"],

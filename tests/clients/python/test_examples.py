@@ -12,7 +12,7 @@ from tempfile import TemporaryDirectory
 
 ROOT = Path(__file__).resolve().parents[3]
 EXAMPLES, LINKS = ROOT / "docs/examples", ROOT / "tests/clients/python"
-RELEASE = ROOT / "tests/compat/2f066a2"
+RELEASE = ROOT / "tests/compat/releases/2f066a2"
 # What each program needs beside it, its arguments, and a pattern for its output.
 PROGRAMS = {
     "director.py": ([], ["--help"], "Direct a tournament"),

@@ -57,7 +57,7 @@ fn everything_that_a_release_lacks_requires_a_format_that_it_rejects() {
     let current = DescriptorPool::decode(DESCRIPTORS).expect("the descriptors");
 
     for (release, newest_format) in RELEASES {
-        let frozen = std::fs::read(support::root().join(format!("tests/compat/{release}/contract.binpb")));
+        let frozen = std::fs::read(support::root().join(format!("tests/compat/releases/{release}/contract.binpb")));
         let frozen = DescriptorPool::decode(&*frozen.expect("the frozen protos")).expect("the descriptors");
         let known = defined_names(&frozen);
 

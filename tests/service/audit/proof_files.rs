@@ -20,7 +20,7 @@ fn verifier_commands(path: &str) -> [Command; 2] {
 #[test]
 #[ignore = "needs Python: tests/run"]
 fn both_verifiers_accept_and_reject_the_same_files() {
-    let proof = fs::read_to_string(format!("{TESTS_DIR}/compat/00c8bfa/proofs/card.json")).expect("a proof");
+    let proof = fs::read_to_string(format!("{TESTS_DIR}/compat/releases/00c8bfa/proofs/card.json")).expect("a proof");
     let with_bom = format!("\u{feff}{proof}");
     let utf16 = |bytes: fn(u16) -> [u8; 2]| with_bom.encode_utf16().flat_map(bytes).collect::<Vec<u8>>();
     let padded = |bytes: usize| proof.clone() + &" ".repeat(bytes - proof.len());

@@ -8,7 +8,7 @@ from node import Node
 from support import MINIMAL, run
 from terminal import CONTAINER_PAGES, ROOT, Client, Terminal, block, wait_for
 
-RELEASE = ROOT / "tests/compat/380791b/postgres"
+RELEASE = ROOT / "tests/compat/releases/380791b/postgres"
 FILES = json.loads((RELEASE / "init/folder.json").read_text())["files"]
 LOST_REVOCATION = """INSERT INTO staff_records (number, kind, subject, reason, caller, request_id, request_hash)
     SELECT max(number) + 1, 'revoke', 'till-3', 'Stolen', 'olga', 'lost', sha256('') FROM staff_records"""

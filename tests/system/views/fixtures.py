@@ -13,7 +13,7 @@ from http.client import HTTPConnection
 from pathlib import Path
 from uuid import uuid4
 
-from keys import DECK_KEY, LOG_SECRET, key_line, log_key_line
+from harness.keys import DECK_KEY, LOG_SECRET, key_line, log_key_line
 
 ROOT = Path(__file__).resolve().parents[3]
 VIEWS = ROOT / "deploy/views.sql"
@@ -95,7 +95,7 @@ class Database:
 
 def frozen_database(release):
     database = Database()
-    dump = gzip.decompress((ROOT / f"tests/compat/{release}/postgres/database.sql.gz").read_bytes())
+    dump = gzip.decompress((ROOT / f"tests/compat/releases/{release}/postgres/database.sql.gz").read_bytes())
     psql(database.owner, dump.decode(), "--single-transaction", "--file=-")
     database.migrate()
     database.install_views()

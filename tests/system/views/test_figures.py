@@ -5,7 +5,8 @@ import tempfile
 from unittest import TestCase
 
 from comparison import compare_all
-from fixtures import BINARY, PAGE, ROOT, CommandError, Database, frozen_database, manual_block, psql, run, serve
+from fixtures import BINARY, PAGE, CommandError, Database, frozen_database, manual_block, psql, run, serve
+from harness.releases import RELEASES
 from room import played_room
 
 # The manual shows the data of this release, which never changes.
@@ -21,7 +22,7 @@ class Figures(TestCase):
             compare_all(database, dealer)
 
     def test_views_equal_the_product_on_the_data_of_every_release(self):
-        for release in (ROOT / "tests/compat/releases.txt").read_text().split():
+        for release in (folder.name for folder in RELEASES):
             with self.subTest(release):
                 database = frozen_database(release)
 

@@ -63,7 +63,7 @@ const CONTAINERS: [Reformatting; 8] = [
 
 /// Returns a player's released evidence, with `note` in place of its checkpoint.
 fn evidence_with(note: &str) -> Value {
-    let file = fs::read_to_string(support::root().join("tests/compat/d99cfb1/sqlite/evidence/player.json"));
+    let file = fs::read_to_string(support::root().join("tests/compat/releases/d99cfb1/sqlite/evidence/player.json"));
     let mut evidence: Value = serde_json::from_str(&file.expect("a file")).expect("JSON");
     let (path, _) = evidence["ended"].as_str().and_then(|proof| proof.split_once("\n\n")).expect("a proof");
     evidence["ended"] = format!("{path}\n\n{note}").into();

@@ -174,7 +174,7 @@ async fn feed_delivers_each_entry_once_and_resumes_anywhere(db: &TestDb) {
 /// The feed must work although this dealer does not have the key to the old decks.
 async fn feed_includes_records_that_predate_the_log(db: &TestDb) {
     let unpack = |file: &str| {
-        let file = support::root().join("tests/compat/00c8bfa").join(file);
+        let file = support::root().join("tests/compat/releases/00c8bfa").join(file);
         Command::new("gzip").arg("-dc").arg(file).output_with_timeout().expect("gzip").stdout
     };
 

@@ -72,7 +72,7 @@ fn evidence_with_markup_in_strings_verifies() {
 #[tokio::test]
 async fn finished_hands_from_released_version_verify() {
     let folder = tempfile::tempdir().expect("a folder");
-    let packed = support::root().join("tests/compat/00c8bfa/sqlite/database.db.gz");
+    let packed = support::root().join("tests/compat/releases/00c8bfa/sqlite/database.db.gz");
     let path = folder.path().join("release.db");
     std::fs::write(&path, Command::new("gzip").arg("-dc").arg(packed).output_with_timeout().expect("gzip").stdout)
         .expect("written");

@@ -7,9 +7,10 @@ from contextlib import closing
 
 import grpc
 from google.protobuf import json_format, message_factory
-from json_probes import error_without_prose, send
-from probes import stable
-from service import PATIENCE_S, serve
+from harness.service import PATIENCE_S, serve
+
+from probes.basic_probes import stable
+from probes.json_probes import error_without_prose, send
 
 # The header of a Connect frame has its flags and its length.
 FRAME_HEADER = struct.Struct(">BI")

@@ -13,8 +13,8 @@ import tomllib
 from contextlib import closing
 from functools import partial
 
-from receiver import receive
-from service import PATIENCE_S, RefusedError, serve, wait_for
+from harness.receiver import receive
+from harness.service import PATIENCE_S, RefusedError, serve, wait_for
 
 PASSIVE = [f"ACTION_TYPE_{name}" for name in ("CHECK", "CALL", "BRING_IN", "SHOW")]
 # Columns of lists whose text is for people, and may be reworded.

@@ -1,6 +1,6 @@
 """The part of the scene that needs record formats 2 to 4: a removal, a quiet opening, currencies and a tournament."""
 
-from service import wait_for
+from harness.service import wait_for
 
 
 def seated(scene, table_id):

@@ -5,10 +5,11 @@ import re
 import subprocess
 import uuid
 
-from json_probes import send
-from probes import outcome
-from service import PATIENCE_S, connect, wait_for
-from staff_probes import verdict
+from harness.service import PATIENCE_S, connect, wait_for
+
+from probes.basic_probes import outcome
+from probes.json_probes import send
+from probes.staff_probes import verdict
 
 TABLE = str(uuid.UUID(int=1))
 # The form of each value in the line that the sandbox prints when it is ready.

@@ -3,8 +3,8 @@
 import time
 from datetime import UTC, datetime, timedelta
 
-from scene_log import ZONE
-from scene_staff import STAFF
+from scenes.scene_log import ZONE
+from scenes.scene_staff import STAFF
 
 CURRENCY = "books"
 # The books are provisional for five minutes after the end of their period.

@@ -2,9 +2,10 @@
 
 import shutil
 
-from probes import commands, json_lines, play_out, stable
-from receiver import receive
-from service import RefusedError, serve, wait_for
+from harness.receiver import receive
+from harness.service import RefusedError, serve, wait_for
+
+from probes.basic_probes import commands, json_lines, play_out, stable
 
 
 def read_feed(client, size, **request):

@@ -1,6 +1,6 @@
 """Turns rustdoc's JSON of a release into a program that uses its whole public API. The program only has to compile.
 
-python3 tests/compat/rust_api.py razz_dealer.json >api.rs
+python3 tests/compat/rust/rust_api.py razz_dealer.json >api.rs
 """
 
 import json

@@ -5,8 +5,9 @@ import time
 from datetime import datetime
 
 import jwt
-from probes import deal_next, play_out
-from service import PATIENCE_S, RefusedError, serve, wait_for
+from harness.service import PATIENCE_S, RefusedError, serve, wait_for
+
+from probes.basic_probes import deal_next, play_out
 
 CASE_FIELDS = ("case_id", "reason", "block_withdrawals")
 

@@ -3,11 +3,12 @@
 It is separate from the scene's database, because the other probes must be able to deal.
 """
 
-from probes import deal_next, outcome, play_out
-from scene import Scene
-from scene_staff import running_tournament
-from service import serve, wait_for
-from staff_probes import resume, verdict
+from harness.service import serve, wait_for
+from probes.basic_probes import deal_next, outcome, play_out
+from probes.staff_probes import resume, verdict
+
+from scenes.scene import Scene
+from scenes.scene_staff import running_tournament
 
 STOP = {"reason": "An incident", "request_id": "stop"}
 OFFLINE_STOP = "recover --database {database} --stop-play --request-id restore"

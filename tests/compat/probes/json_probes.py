@@ -7,9 +7,10 @@ from contextlib import closing
 from itertools import groupby
 
 from google.protobuf import json_format, message_factory
-from probes import stable
-from service import PATIENCE_S, serve
-from staff_probes import token_issuer
+from harness.service import PATIENCE_S, serve
+
+from probes.basic_probes import stable
+from probes.staff_probes import token_issuer
 
 
 def send(address, path, body, headers=(), method="POST"):

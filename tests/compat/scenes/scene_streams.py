@@ -4,7 +4,7 @@ import gzip
 import io
 import uuid
 
-from scene_json import request
+from scenes.scene_json import request
 
 SSE, CONNECT_JSON, CONNECT_PROTO = "application/json", "application/connect+json", "application/connect+proto"
 

@@ -2,9 +2,9 @@
 
 import shutil
 
-from log_probes import counted_size
-from probes import json_lines
-from service import serve
+from harness.service import serve
+from probes.basic_probes import json_lines
+from probes.log_probes import counted_size
 
 CHECK = "reconcile --database {database} --key-file deck.key --state audit.state --json"
 # One row for each kind of record that the hash of a finding covers.

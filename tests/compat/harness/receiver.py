@@ -4,9 +4,10 @@ from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from threading import Thread
 
-from keys import WEBHOOK_SECRET
-from service import wait_for
 from standardwebhooks import Webhook
+
+from harness.keys import WEBHOOK_SECRET
+from harness.service import wait_for
 
 
 class Handler(BaseHTTPRequestHandler):

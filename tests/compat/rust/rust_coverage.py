@@ -1,6 +1,6 @@
 """Prints the checks of older Rust API programs that the newest one does not imply.
 
-python3 tests/compat/rust_coverage.py NEWEST OLDER... >older_api.rs
+python3 tests/compat/rust/rust_coverage.py NEWEST OLDER... >older_api.rs
 
 Each line of such a program is an independent check. It is split into the facts that it asserts, and is dropped only if
 the newest program asserts all of them. A line of any other form must appear there unchanged.

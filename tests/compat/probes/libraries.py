@@ -5,8 +5,9 @@ import re
 import shutil
 from pathlib import Path
 
-from probes import json_lines
-from product import NPX
+from harness.product import NPX
+
+from probes.basic_probes import json_lines
 
 HERE = Path(__file__).resolve().parent
 # The types that are not generated, and have members.

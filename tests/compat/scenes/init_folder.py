@@ -12,11 +12,12 @@ import time
 import tomllib
 
 import jwt
-from keys import DECK_KEY, LOG_SECRET, TOKEN_SECRET, key_line, log_key_line, token_key_base64
-from probes import commands, outcome, play_out
-from scene import Scene
-from service import serve
-from staff_probes import verdict
+from harness.keys import DECK_KEY, LOG_SECRET, TOKEN_SECRET, key_line, log_key_line, token_key_base64
+from harness.service import serve
+from probes.basic_probes import commands, outcome, play_out
+from probes.staff_probes import verdict
+
+from scenes.scene import Scene
 
 # A switch and a number, besides the paths that `init` adds.
 OPTIONS = "--http-json --cache-mib 32"

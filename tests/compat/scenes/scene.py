@@ -4,9 +4,9 @@ import base64
 import uuid
 from contextlib import contextmanager
 
-from keys import CARD_KEY
-from probes import passive_action
-from service import wait_for
+from harness.keys import CARD_KEY
+from harness.service import wait_for
+from probes.basic_probes import passive_action
 
 RAKE = {"amount": 1, "step": 20, "caps": [{"player_count": 2, "max_rake": 5}]}
 EXPORT_FORMATS = {"phh": "PHH", "pokerstars": "POKERSTARS", "json": "JSON_LINES", "csv": "CSV"}

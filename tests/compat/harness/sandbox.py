@@ -14,7 +14,8 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 import psycopg
-from keys import CARD_SECRET, DECK_KEY, LOG_SECRET, key_line, log_key_line
+
+from harness.keys import CARD_SECRET, DECK_KEY, LOG_SECRET, key_line, log_key_line
 
 STORES = ("sqlite", "postgres")
 

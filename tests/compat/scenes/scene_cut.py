@@ -6,8 +6,9 @@ import subprocess
 from base64 import b64encode
 from contextlib import contextmanager
 
-from scene_log import VERIFIER_KEY
-from service import PATIENCE_S, wait_for
+from harness.service import PATIENCE_S, wait_for
+
+from scenes.scene_log import VERIFIER_KEY
 
 CURRENCY = "cut"
 

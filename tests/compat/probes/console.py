@@ -4,7 +4,7 @@ import http.client
 import re
 from contextlib import closing
 
-from service import PATIENCE_S, serve
+from harness.service import PATIENCE_S, serve
 
 FORMS = {
     "": [

@@ -1,0 +1,1 @@
+"""Runs the product under test: its paths, keys, temporary databases, service and webhook receiver."""
