@@ -65,7 +65,7 @@ def typescript_program(sandbox):
     names += re.findall(r"(?m)^export (?:type|declare enum) (\w+)", generated)
     yield f'import type {{ {", ".join(names)} }} from "razz-dealer";'
     yield 'import type { SecureContextOptions } from "node:tls";'
-    yield re.search(r"type Token = .*", own)[0]
+    yield from re.findall(r"type (?:Token|HeaderSource) = .*", own)
     for entry, options in (("node", "NodeOptions"), ("web", "ClientOptions")):
         yield f'import * as {entry} from "razz-dealer/{entry}";'
         yield f"(x: [{', '.join(f'{entry}.{name}' for name in names if name not in NODE_ONLY)}]) => x;"
