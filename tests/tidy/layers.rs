@@ -1,5 +1,7 @@
 //! Checks that the parts of a large module use only parts in lower layers.
 
+use std::collections::BTreeSet;
+
 use super::source::Source;
 
 /// The layers of each folder, from the bottom up. A module may use only lower layers, not others in its own layer.
@@ -9,6 +11,7 @@ pub const LAYERS: &[(&str, &[&str])] = &[
     ("src/dealer", &[
         "turn", "error", "cancel", "limits", "state", "view", "Dealer", "watch", "command query", "jobs",
     ]),
+    ("src/audit", &["data", "context", "checks", "replay", "run"]),
     ("src/engine", &["values", "rules", "pots", "hand", "table view"]),
     ("src/grpc", &["methods", "net", "convert", "status", "access", "layers", "services", "server site", "echo"]),
     ("src/console", &[
@@ -61,6 +64,32 @@ pub fn import_violations(path: &str, text: &str) -> Vec<(usize, String)> {
         }
     }
     violations
+}
+
+/// Finds the imports in `src/audit` that form a circle. Checks may use each other, so the layers alone would allow one.
+pub fn circle_violations(files: &[(String, String)]) -> Vec<String> {
+    let files: Vec<_> = files.iter().filter(|(path, _)| path.starts_with("src/audit/")).collect();
+    let file_of = |used: &[String]| {
+        let used: Vec<&str> = used.iter().map(String::as_str).collect();
+        let parents = files.iter().map(|(path, _)| path).filter(|path| used.starts_with(&module_path(path)));
+        parents.max_by_key(|path| module_path(path).len())
+    };
+
+    let mut imports = BTreeSet::new();
+    for (path, text) in &files {
+        // A parent imports from its children by relative paths, so read each import as one of those too.
+        let module = module_path(path);
+        let relative = text.replace("use ", &format!("use crate::{}::", module.join("::")));
+        let used = [text, &relative].into_iter().flat_map(|text| Source::read(text).paths(&module));
+        imports.extend(used.filter_map(|(_, used)| file_of(&used)).filter(|to| *to != path).map(|to| (path, to)));
+    }
+
+    // An import is part of no circle if none leads to it, or none continues it.
+    for _ in &files {
+        let (sources, targets): (BTreeSet<_>, BTreeSet<_>) = imports.iter().copied().unzip();
+        imports.retain(|(from, to)| targets.contains(from) && sources.contains(to));
+    }
+    imports.iter().map(|(from, to)| format!("{from}: its import of {to} is part of a circle")).collect()
 }
 
 /// Returns the lines inside `impl TYPE` blocks, with their numbers. This relies on rustfmt's layout.

@@ -1,6 +1,6 @@
 //! Tests that each rule detects a planted violation, and accepts code that only resembles one.
 
-use super::layers::method_violations;
+use super::layers::{circle_violations, method_violations};
 use super::{LOCAL_FOLDERS, WORLD_LINT, violations};
 
 fn assert_detected(path: &str, text: &str, what: &str) {
@@ -24,6 +24,7 @@ fn forbidden_module_import_is_detected() {
         ),
         ("src/store/sqlite.rs", "use crate::{ledger::{Account, Transfer}, dealer::{self}};", "may not import dealer"),
         ("src/fairness/order.rs", "fn f() -> crate::world::World { todo() }", "may not import world"),
+        ("src/audit/checks/chips.rs", "use crate::audit::replay::job::ReplayJob;", "checks may not use replay"),
         ("src/fairness/order.rs", "use super::super::world::World;", "may not import world"),
         ("src/fairness/order.rs", "use self::super::super::world::World;", "may not import world"),
         ("src/fairness/mod.rs", "use super::{engine::Card, world::World};", "may not import world"),
@@ -95,6 +96,23 @@ fn method_call_into_higher_layer_is_detected() {
             Some(what) => assert!(all.iter().any(|it| it.contains(what)), "{path}: {text}\n{all:?}"),
             None => assert!(all.is_empty(), "{path}: {text}\n{all:?}"),
         }
+    }
+}
+
+#[test]
+fn import_circle_in_the_audit_is_detected() {
+    // Each case has the texts of three files, and the number of imports in their circle.
+    let plants = [
+        (["", "use super::two::Two;", "use crate::audit::checks::one::One;"], 2),
+        (["use one::One;", "use super::two::Two;", "use super::Shared;"], 3),
+        (["use one::One;", "use super::two::Two;", "mod tests { use super::*; }"], 0),
+    ];
+
+    for (texts, count) in plants {
+        let paths = ["mod", "one", "two"].map(|name| format!("src/audit/checks/{name}.rs"));
+        let all = circle_violations(&paths.into_iter().zip(texts.map(str::to_owned)).collect::<Vec<_>>());
+
+        assert_eq!(all.len(), count, "{texts:?}: {all:?}");
     }
 }
 

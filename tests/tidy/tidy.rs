@@ -249,7 +249,7 @@ fn size_violations(path: &str, text: &str) -> Vec<(usize, String)> {
     let lines = text.lines().filter(|line| !line.is_empty()).count();
     let limit = if path == "src/main.rs" { MAIN_LINES } else { FILE_LINES };
     // A frozen release is generated, and its folder is named after its commit.
-    let folder = path.strip_prefix("tests/compat/").and_then(|rest| rest.split_once('/'));
+    let folder = path.strip_prefix("tests/compat/releases/").and_then(|rest| rest.split_once('/'));
     let is_frozen = folder.is_some_and(|(name, _)| name.len() == 7 && name.chars().all(|c| c.is_ascii_hexdigit()));
     let is_tool_output = is_frozen || path.starts_with("docs/schema/");
     let kind = Path::new(path).extension().and_then(|kind| kind.to_str()).unwrap_or("script");
@@ -348,6 +348,7 @@ fn modules_follow_the_dependency_rules() {
 
     let mut all: Vec<String> = found.iter().flat_map(|(path, text)| violations(path, text)).collect();
     all.extend(layers::method_violations(&found));
+    all.extend(layers::circle_violations(&found));
     for (name, _) in ALLOWED_IMPORTS {
         if !found.iter().any(|(path, _)| top_module(path).is_some_and(|(module, _)| module == *name)) {
             all.push(format!("tests/tidy/tidy.rs: the module {name} of the table is not in src"));

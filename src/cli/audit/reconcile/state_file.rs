@@ -224,7 +224,9 @@ fn decode_opened_decks(
 ) -> Option<BTreeMap<TableId, OpenedDecks>> {
     let Some(in_header) = in_header else {
         // Files up to version 0.4.0 have only a count of the opened decks.
-        let from_counts = tables.iter().filter_map(|(id, baseline)| Some((*id, OpenedDecks::from_count(baseline)?)));
+        let from_counts = tables.iter().filter_map(|(id, baseline)| {
+            Some((*id, OpenedDecks::from_count(baseline.hand.number, baseline.opened_decks)?))
+        });
         return Some(from_counts.collect());
     };
     in_header.into_iter().map(|(id, decks)| Some((parse_table_id(&id)?, decks))).collect()

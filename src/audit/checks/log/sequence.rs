@@ -1,0 +1,256 @@
+//! Checks that each record of a stream has a matching leaf in the log, and that each leaf has a record.
+
+use std::collections::{BTreeSet, VecDeque};
+
+use super::series::{Fingerprint, LeafSeries, finding_location};
+use crate::audit::context::{Findings, Inputs, LogSnapshot, PAGE};
+use crate::audit::data::{ChainLink, FindingLocation, LoggedEntry};
+use crate::evidence::{Leaf, Subject};
+use crate::store::{KnownLeaf, StoreError};
+
+/// The leaves that have been compared with records.
+#[derive(Default)]
+pub struct ComparedLeaves {
+    pub fingerprint: Fingerprint,
+    /// The series that had new entries to replay. Only an incremental audit collects them.
+    replayed: BTreeSet<LeafSeries>,
+}
+
+impl ComparedLeaves {
+    pub fn merge(&mut self, other: ComparedLeaves) {
+        self.fingerprint.merge(other.fingerprint);
+        self.replayed.extend(other.replayed);
+    }
+
+    pub fn was_replayed(&self, series: &LeafSeries) -> bool {
+        self.replayed.contains(series)
+    }
+}
+
+/// A cursor over the leaves of one series, in the order of their numbers.
+pub struct LeafSequence {
+    series: LeafSeries,
+    page: VecDeque<NumberedLeaf>,
+    /// The number at which the next page begins. `None` after the last page.
+    next_page: Option<u64>,
+    /// Whether to search the queue of new leaves too. The queue has no database index, so it is searched only after a
+    /// leaf turns out to be missing from the log.
+    with_queue: bool,
+    /// The log index of the previous record's leaf.
+    previous: Option<u64>,
+    pub logged: LoggedEntry,
+    /// The last record or hand whose leaf an earlier audit checked. `None` once the replay has reached it with the same
+    /// hash. Up to that point, the replay is not compared with the leaves. This audit does not hash those leaves again,
+    /// so they would prove nothing.
+    pending_link: Option<ChainLink>,
+    compared: Fingerprint,
+}
+
+struct NumberedLeaf {
+    number: u64,
+    leaf: Leaf,
+    stored: KnownLeaf,
+}
+
+impl LeafSequence {
+    /// Whether the leaf with the given number comes before the next audit's resume point. The leaf must already have
+    /// been compared with its record.
+    pub const fn is_logged(&self, number: u64) -> bool {
+        number <= self.logged.link.number
+    }
+
+    /// Returns the next leaf if its number is at most `last`.
+    async fn next_leaf_up_to(&mut self, log: LogSnapshot<'_>, last: u64) -> Result<Option<NumberedLeaf>, StoreError> {
+        if let (true, Some(first)) = (self.page.is_empty(), self.next_page) {
+            let keys = self.series.leaf_key(first)..self.series.leaf_key(u64::MAX);
+            self.load_page(log.reads.leaves_by_key(keys, self.with_queue, PAGE).await?);
+        }
+        Ok(self.page.pop_front_if(|entry| entry.number <= last))
+    }
+
+    fn load_page(&mut self, rows: Vec<KnownLeaf>) {
+        let is_full = rows.len() >= PAGE as usize;
+
+        // Skip unreadable leaves, because the tree check reports them.
+        let entry = |stored: KnownLeaf| {
+            let leaf = Leaf::decode(&stored.bytes).ok()?;
+            let (series, number) = LeafSeries::from_subject(&leaf.subject);
+            (series == self.series).then_some(NumberedLeaf { number, leaf, stored })
+        };
+        let mut entries: Vec<NumberedLeaf> = rows.into_iter().filter_map(entry).collect();
+        entries.sort_unstable_by_key(|entry| (entry.number, entry.stored.index.unwrap_or(u64::MAX)));
+
+        self.next_page = entries.last().filter(|_| is_full).map(|last| last.number);
+        // Start the next page at the last number again, because a page may end between two leaves that share it.
+        match entries.partition_point(|entry| Some(entry.number) < self.next_page) {
+            0 => self.next_page = self.next_page.and_then(|number| number.checked_add(1)),
+            whole => entries.truncate(whole),
+        }
+        self.page = entries.into();
+    }
+
+    /// Creates a cursor over the leaves of `series`, for a replay that starts after number `done`.
+    pub fn new(inputs: &Inputs<'_>, series: LeafSeries, done: u64) -> LeafSequence {
+        let logged = series.last_checked_entry(inputs);
+        let next_page = logged.leaf.map_or(Some(0), |_| logged.link.number.checked_add(1));
+        let pending_link = Some(logged.link).filter(|link| link.number > done);
+        LeafSequence {
+            series,
+            page: VecDeque::new(),
+            next_page,
+            with_queue: false,
+            previous: logged.leaf,
+            logged,
+            pending_link,
+            compared: Fingerprint::default(),
+        }
+    }
+
+    /// Compares the next record of a series with its leaf. The record must have been stored before this cursor was
+    /// created. Returns the leaf's log index, or `None` if the leaf is missing, is still queued, or was checked by an
+    /// earlier audit.
+    pub async fn compare_with_leaf(
+        &mut self,
+        inputs: &Inputs<'_>,
+        findings: &mut Findings,
+
+        record: &Leaf,
+    ) -> Result<Option<u64>, StoreError> {
+        let (_, number) = LeafSeries::from_subject(&record.subject);
+        let link = ChainLink { number, hash: record.hash.0 };
+        if self.pending_link.is_some_and(|due| number <= due.number) {
+            self.pending_link.take_if(|due| *due == link);
+            return Ok(None);
+        }
+
+        let mut leaves = self.take_leaves_with_number(inputs, findings, number).await?;
+        if leaves.is_empty() && !self.with_queue {
+            (self.with_queue, self.next_page) = (true, Some(number));
+            self.page.clear();
+            leaves = self.take_leaves_with_number(inputs, findings, number).await?;
+        }
+
+        let Some(first) = leaves.first() else {
+            if inputs.log.is_some() {
+                findings.add_log_finding(finding_location(&record.subject), "it is not in the log".to_owned());
+            }
+            return Ok(None);
+        };
+
+        for entry in leaves.iter().filter(|entry| entry.leaf != *record) {
+            let what = match (&entry.leaf.subject, &record.subject) {
+                (Subject::Hand { hand, .. }, stored) if entry.leaf.subject != *stored => {
+                    format!("{} has the hand {hand} in its place", describe_leaf(&entry.stored))
+                }
+                _ => {
+                    format!("it differs from {}, which has the hash {}", describe_leaf(&entry.stored), entry.leaf.hash)
+                }
+            };
+            findings.add_log_finding(finding_location(&record.subject), what);
+        }
+
+        for duplicate in &leaves[1..] {
+            let what = format!(
+                "it is logged twice: in {}, and in {}",
+                describe_leaf(&first.stored),
+                describe_leaf(&duplicate.stored)
+            );
+            findings.add_log_finding(finding_location(&record.subject), what);
+        }
+
+        match (self.previous, first.stored.index) {
+            (_, None) => findings.coverage().queued += 1,
+            (Some(previous), Some(index)) if index < previous => {
+                let what =
+                    format!("it is out of order: it has leaf {index}, but the one before it has leaf {previous}");
+                findings.add_log_finding(finding_location(&record.subject), what);
+            }
+            _ => {}
+        }
+
+        self.previous = first.stored.index;
+        if first.stored.index.is_some_and(|index| index < inputs.first_leaf_of_next_audit()) {
+            self.logged = LoggedEntry { link, leaf: first.stored.index };
+        }
+        Ok(first.stored.index)
+    }
+
+    /// Reports the leaves that remain after the last record of a series, unless they were added during the audit.
+    /// `open` is the number of the open hand, if any.
+    pub async fn finish(
+        mut self,
+        inputs: &Inputs<'_>,
+        findings: &mut Findings,
+        compared: &mut ComparedLeaves,
+        open: Option<u64>,
+    ) -> Result<(), StoreError> {
+        if let Some(ChainLink { number, .. }) = self.pending_link {
+            let step = if matches!(self.series, LeafSeries::Hands(_)) { "hand" } else { "record" };
+            let at = self.series.table().map(FindingLocation::table).unwrap_or_default();
+            findings.add_log_finding(at, format!("{step} {number} is missing, or has changed since an earlier check"));
+        }
+
+        while let Some(entry) = self.next_leaf(inputs, u64::MAX).await? {
+            if !predates_audit(inputs, &entry) {
+                continue;
+            }
+
+            let how =
+                if open == Some(entry.number) { "it is open, but its end is" } else { "it is missing, but it is" };
+            findings.add_log_finding(
+                finding_location(&entry.leaf.subject),
+                format!("{how} in {}", describe_leaf(&entry.stored)),
+            );
+        }
+
+        compared.fingerprint.merge(self.compared);
+        if inputs.starting_baselines().is_some() {
+            compared.replayed.insert(self.series);
+        }
+        Ok(())
+    }
+
+    /// Returns the leaves with the given number. Reports any remaining leaves with lower numbers, because they have no
+    /// record.
+    async fn take_leaves_with_number(
+        &mut self,
+        inputs: &Inputs<'_>,
+        findings: &mut Findings,
+
+        number: u64,
+    ) -> Result<Vec<NumberedLeaf>, StoreError> {
+        let mut leaves = Vec::new();
+        while let Some(entry) = self.next_leaf(inputs, number).await? {
+            if entry.number == number {
+                leaves.push(entry);
+            } else {
+                let what = format!("it is missing, but it is in {}", describe_leaf(&entry.stored));
+                findings.add_log_finding(finding_location(&entry.leaf.subject), what);
+            }
+        }
+        Ok(leaves)
+    }
+
+    /// Returns the next leaf if its number is at most `last`. A leaf that predates the audit is counted as compared, so
+    /// the caller must compare it with the records.
+    async fn next_leaf(&mut self, inputs: &Inputs<'_>, last: u64) -> Result<Option<NumberedLeaf>, StoreError> {
+        let Some(log) = inputs.log else { return Ok(None) };
+        let next = self.next_leaf_up_to(log, last).await?;
+        if let Some(entry) = next.as_ref().filter(|entry| predates_audit(inputs, entry))
+            && let Some(index) = entry.stored.index
+        {
+            self.compared.add_leaf(inputs.scope.salt, index, &entry.stored.bytes);
+        }
+        Ok(next)
+    }
+}
+
+/// Whether the leaf was in the log when the audit began. If it was not, its record may have been stored after the
+/// audit read the row of the table or wallet.
+fn predates_audit(inputs: &Inputs<'_>, entry: &NumberedLeaf) -> bool {
+    inputs.log.zip(entry.stored.index).is_some_and(|(log, index)| index < log.state.leaves)
+}
+
+fn describe_leaf(leaf: &KnownLeaf) -> String {
+    leaf.index.map_or_else(|| "the queue of the log".to_owned(), |index| format!("leaf {index} of the log"))
+}

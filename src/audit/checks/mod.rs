@@ -1,0 +1,13 @@
+//! The checks, by subject. Each takes what it needs as arguments. A check that has state defines a struct for it.
+
+pub mod card_proofs;
+pub mod chips;
+pub mod columns;
+pub mod conduct;
+pub mod decks;
+pub mod log;
+pub mod missing;
+pub mod reports;
+pub mod staff;
+pub mod times;
+pub mod transfers;

@@ -1,0 +1,128 @@
+//! Reduces the report rows to a few totals per day and currency, so that memory use does not grow with the number of
+//! hands.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{Hash, Hasher};
+
+use crate::history::rfc3339;
+use crate::record::Micros;
+use crate::sha256::sha256;
+use crate::store::reports::Scope;
+use crate::store::reports::audit::{StoredHand, StoredSeat, StoredSum};
+
+const DAY: i64 = 86_400_000_000;
+
+/// Daily totals, either of the stored report rows or of the rows computed from the records.
+pub struct DailyTotals {
+    /// A salt that prevents the house from searching for other rows with the same fingerprint.
+    salt: [u8; 16],
+    totals: BTreeMap<GroupKey, GroupTotal>,
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct GroupKey {
+    currency: String,
+    /// The number of days since 1 January 1970.
+    day: i64,
+    part: ReportPart,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum ReportPart {
+    Rake { kind: i64, is_day: bool },
+    Hands,
+    Seats,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+struct GroupTotal {
+    rake: i128,
+    count: i128,
+    /// The sum of the amounts, each multiplied by a hash of its row's key. It does not matter whether a row's amount is
+    /// added hand by hand or all at once, but the fingerprint changes if an amount moves to another row.
+    fingerprint: i128,
+}
+
+/// A `Hasher` that collects the bytes written to it. Different values produce different bytes, but the bytes are stable
+/// only within one build. That is enough, because fingerprints are never saved.
+struct ByteCollector(Vec<u8>);
+
+impl Hasher for ByteCollector {
+    fn write(&mut self, bytes: &[u8]) {
+        self.0.extend(bytes);
+    }
+
+    fn finish(&self) -> u64 {
+        unreachable!("only the bytes are used")
+    }
+}
+
+impl DailyTotals {
+    pub const fn new(salt: [u8; 16]) -> DailyTotals {
+        DailyTotals { salt, totals: BTreeMap::new() }
+    }
+
+    pub fn add_sum(&mut self, StoredSum { id, sum }: &StoredSum) {
+        let part = ReportPart::Rake { kind: id.kind, is_day: id.is_day == 1 };
+        self.add_to_group(GroupKey::new(&id.currency, id.start, part), id, sum.rake, sum.hands.into());
+    }
+
+    pub fn add_hand(&mut self, row: &StoredHand) {
+        self.add_to_group(GroupKey::new(&row.currency, row.at, ReportPart::Hands), row, 0, 1);
+    }
+
+    pub fn add_seat(&mut self, row: &StoredSeat) {
+        self.add_to_group(GroupKey::new(&row.currency, row.at, ReportPart::Seats), row, 0, 1);
+    }
+
+    fn add_to_group(&mut self, group: GroupKey, key: &impl Hash, rake: i128, count: i128) {
+        let mut bytes = ByteCollector(Vec::with_capacity(256));
+        key.hash(&mut bytes);
+        let hash = sha256(&[&self.salt, &bytes.0]);
+        let total = self.totals.entry(group).or_default();
+        for (factor, amount) in hash.as_chunks().0.iter().zip([rake, count]) {
+            total.fingerprint = total.fingerprint.wrapping_add(i128::from_be_bytes(*factor).wrapping_mul(amount));
+        }
+        total.rake += rake;
+        total.count += count;
+    }
+
+    /// Describes the first difference between `self` and `counted` for each day and currency.
+    pub fn describe_differences(&self, counted: &DailyTotals) -> Vec<String> {
+        let totals = |group: &GroupKey| [self, counted].map(|days| days.totals.get(group).copied().unwrap_or_default());
+        let groups: BTreeSet<&GroupKey> = self.totals.keys().chain(counted.totals.keys()).collect();
+        let mut wrong: Vec<&GroupKey> =
+            groups.into_iter().filter(|group| totals(group)[0] != totals(group)[1]).collect();
+        wrong.dedup_by(|next, first| (&next.currency, next.day) == (&first.currency, first.day));
+        wrong.into_iter().map(|group| group.describe_total_mismatch(totals(group))).collect()
+    }
+}
+
+impl GroupKey {
+    fn new(currency: &str, at: i64, part: ReportPart) -> GroupKey {
+        GroupKey { currency: currency.to_owned(), day: at.div_euclid(DAY), part }
+    }
+
+    fn describe_total_mismatch(&self, [stored, counted]: [GroupTotal; 2]) -> String {
+        let (name, unit) = match self.part {
+            ReportPart::Rake { kind, .. } if kind == Scope::Table as i64 => ("the rake report by table", "hands"),
+            ReportPart::Rake { kind, .. } if kind == Scope::Player as i64 => ("the rake report by player", "hands"),
+            ReportPart::Rake { .. } => ("the rake report", "hands"),
+            ReportPart::Hands => ("`report_hands`", "rows"),
+            ReportPart::Seats => ("`report_seats`", "rows"),
+        };
+
+        let difference = if stored.rake != counted.rake {
+            format!("has {} chips of rake, but the hands give {}", stored.rake, counted.rake)
+        } else if stored.count != counted.count {
+            format!("has {} {unit}, but the records give {}", stored.count, counted.count)
+        } else {
+            "has rows that differ from the records".to_owned()
+        };
+
+        let midnight = rfc3339(Micros(self.day.saturating_mul(DAY)));
+        let date = midnight.split('T').next().unwrap_or_default();
+        let currency = if self.currency.is_empty() { String::new() } else { format!(" in {:?}", self.currency) };
+        format!("{name} for {date} (UTC){currency} {difference}")
+    }
+}

@@ -1,0 +1,7 @@
+//! Checks the staff records, and that play obeyed them.
+
+mod cases;
+pub mod exclusions;
+pub mod records;
+pub mod seizures;
+pub mod stops;

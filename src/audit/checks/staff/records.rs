@@ -1,0 +1,165 @@
+//! Checks the staff records. They are not in the signed log, so they are checked against each other, and against the
+//! versions that an earlier audit saw.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::cases::Cases;
+use crate::audit::checks::times::clock_steps::ClockStep;
+use crate::audit::context::{CLOCK_GAP, Findings, Inputs, PAGE, Rows};
+use crate::audit::data::{Baselines, Finding, FindingLocation, StaffRecordVersion, WalletBaseline};
+use crate::history::rfc3339;
+use crate::record::Micros;
+use crate::replay::{CLOCK_SET_BACK, LatestTimestamp, TimingAnomaly};
+use crate::store::StoreError;
+use crate::store::staff::{StaffKind, StaffQuery, StaffRecord, StaffRequest};
+
+/// The staff records as they were when the audit began.
+#[derive(Default)]
+pub struct StaffHistory {
+    versions: BTreeMap<u64, StaffRecordVersion>,
+    pub cases: Cases,
+    /// The records of seizures whose case was open.
+    pub seizures: Vec<StaffRecord>,
+    /// The step of each record whose time is earlier than that of a record before it, by the record's number.
+    pub steps: BTreeMap<i64, ClockStep>,
+}
+
+impl StaffHistory {
+    pub fn last_number(&self) -> u64 {
+        self.versions.keys().next_back().copied().unwrap_or_default()
+    }
+}
+
+/// Reads and replays the staff records. There are few of them, so even an incremental audit reads them all. Returns
+/// `None` if they cannot be read.
+pub async fn replay_staff_records(
+    inputs: &Inputs<'_>,
+    findings: &mut Findings,
+) -> Result<Option<StaffHistory>, StoreError> {
+    let records = match read_staff_records(inputs, findings, 0).await {
+        // The database role is not allowed to read staff records. Tolerate this only if no earlier audit saw a
+        // staff record, because otherwise the error could hide that records were deleted.
+        Err(StoreError::Unusable(why)) if inputs.earlier.is_none_or(|earlier| earlier.staff.is_empty()) => {
+            findings.warn(&FindingLocation::default(), &format!("the staff records cannot be read: {why}"));
+            return Ok(None);
+        }
+        records => records?,
+    };
+
+    let mut history = StaffHistory::default();
+    let mut timeline = LatestTimestamp::default();
+    for record in records {
+        let StaffRecord { number, at, request: StaffRequest { kind, subject, caller, .. }, .. } = &record;
+        let validity = history.cases.apply(&record);
+        if *kind == StaffKind::Seize && validity.is_ok() {
+            history.seizures.push(record.clone());
+        }
+        let step_back = timeline.observe_timestamp(*at);
+        history.steps.extend(ClockStep::from_anomaly(*at, step_back).map(|step| (*number, step)));
+
+        // An audit of one table needs the cases, but reports only on that table.
+        if inputs.scope.only.is_none() {
+            if let Err(what) = validity {
+                findings.add(Finding::Replay { at: FindingLocation::default(), what });
+            }
+            check_staff_time(inputs, findings, &record, step_back);
+        }
+
+        let summary = format!("`{}` of {subject:?} by {caller:?} at {}", kind.name(), rfc3339(*at));
+        history.versions.insert(number.unsigned_abs(), StaffRecordVersion { summary, hash: record.digest() });
+    }
+
+    Ok(Some(history))
+}
+
+fn check_staff_time(
+    inputs: &Inputs<'_>,
+    findings: &mut Findings,
+    &StaffRecord { number, at, .. }: &StaffRecord,
+    step_back: Option<TimingAnomaly>,
+) {
+    if !at.is_in_range() {
+        let what = format!("staff record {number} has an invalid time");
+        return findings.add(Finding::Record { at: FindingLocation::default(), what });
+    }
+    let is_backdated = inputs.earlier.is_some_and(|earlier| is_record_backdated(earlier, number.unsigned_abs(), at));
+    let anomaly = match step_back {
+        Some(step_back) => step_back.to_string(),
+        None if inputs.is_in_future(at) => format!("its time {} is in the future", rfc3339(at)),
+        None if is_backdated => format!("its time {} is before the last check, which did not see it", rfc3339(at)),
+        None => return,
+    };
+    findings.warn(&format!("database: staff record {number}"), &format!("{anomaly}. {CLOCK_SET_BACK}"));
+}
+
+/// Checks for missing or changed staff records. Returns the versions to save for the next audit.
+pub fn check_staff_record_versions(
+    inputs: &Inputs<'_>,
+    findings: &mut Findings,
+    staff: Option<&StaffHistory>,
+) -> BTreeMap<u64, Vec<StaffRecordVersion>> {
+    let Some(StaffHistory { versions: stored, .. }) = staff else { return BTreeMap::new() };
+
+    let mut seen = inputs.earlier.map(|earlier| earlier.staff.clone()).unwrap_or_default();
+    let mut previous = 0;
+    for number in seen.keys().chain(stored.keys()).copied().collect::<BTreeSet<u64>>() {
+        let gap = match number - previous {
+            0 | 1 => None,
+            2 => Some(format!("staff record {} is missing", number - 1)),
+            _ => Some(format!("staff records {} to {} are missing", previous + 1, number - 1)),
+        };
+        let lost = update_seen_versions(seen.entry(number).or_default(), stored.get(&number).cloned()).into_iter().map(
+            |version| {
+                let summary = version.summary;
+                let hash = hex::encode(&version.hash[..16]);
+                format!("staff record {number} is missing or changed: an earlier check saw {summary} (hash {hash})")
+            },
+        );
+
+        for what in gap.into_iter().chain(lost) {
+            findings.add(Finding::Record { at: FindingLocation::default(), what });
+        }
+        previous = number;
+    }
+
+    seen
+}
+
+/// Reads the staff records after number `last`.
+pub async fn read_staff_records(
+    inputs: &Inputs<'_>,
+    findings: &mut Findings,
+    last: u64,
+) -> Result<Vec<StaffRecord>, StoreError> {
+    let mut records = Vec::new();
+    let Some(store) = inputs.store.parts().staff else { return Ok(records) };
+    let number = |record: &StaffRecord| record.number.unsigned_abs();
+    let after = |number: u64| StaffQuery::From(i64::try_from(number + 1).unwrap_or(i64::MAX));
+    let mut rows = Rows::new(last, PAGE, number, |last, limit| store.staff_records(after(last), limit));
+    while let Some(record) = rows.next_row(findings, &FindingLocation::default(), |_| true).await? {
+        records.push(record);
+    }
+    Ok(records)
+}
+
+/// Adds the stored version of a staff record to `seen`, and returns the other versions in `seen`. Every further change
+/// therefore gives a new finding. If the original version is restored, the others are forgotten.
+fn update_seen_versions(
+    seen: &mut Vec<StaffRecordVersion>,
+    stored: Option<StaffRecordVersion>,
+) -> Vec<StaffRecordVersion> {
+    let hash = stored.as_ref().map(|version| version.hash);
+    match seen.iter().position(|version| Some(version.hash) == hash) {
+        Some(0) => seen.truncate(1),
+        Some(_) => {}
+        None => seen.extend(stored),
+    }
+    seen.iter().filter(|version| Some(version.hash) != hash).cloned().collect()
+}
+
+/// Whether a staff record is new, although it is older than a transfer that the `earlier` audit checked. This is false
+/// if that audit saw no staff record, because it may have been unable to read them.
+fn is_record_backdated(earlier: &Baselines, number: u64, at: Micros) -> bool {
+    let is_later = |wallet: &WalletBaseline| wallet.time > Some(at.0.saturating_add_unsigned(CLOCK_GAP));
+    earlier.staff.last_key_value().is_some_and(|(last, _)| *last < number) && earlier.wallets.values().any(is_later)
+}

@@ -1,0 +1,193 @@
+//! Compares the timestamps in records with each other, and with the times at which the database stored them.
+//!
+//! A record gets its timestamp before it is stored, and a frozen dealer or a stalled connection can delay the write
+//! indefinitely. A record that was stored late is therefore only a warning. No delay explains a record that was stored
+//! before its timestamp, or at a time that has not come yet. Those are findings, unless other records show that the
+//! clock was set back.
+
+pub mod clock_steps;
+
+use std::collections::BTreeSet;
+
+use crate::audit::context::{CLOCK_GAP, Findings, Inputs};
+use crate::audit::data::{Finding, FindingLocation};
+use crate::engine::{Hand, TableEvent};
+use crate::history::rfc3339;
+use crate::record::{HandRecord, Micros, Origin, TableRecord};
+use crate::replay::{CLOCK_SET_BACK, LatestTimestamp, PlayedHand, TimingAnomaly};
+use crate::store::{AuditedHand, StoredRecord};
+use clock_steps::{ClockEvidence, ClockStep};
+
+/// A record whose `stored_at` is a finding, unless the clock was set back.
+struct MisdatedRecord {
+    at: FindingLocation,
+    time: Micros,
+    stored_at: Micros,
+    seconds: u64,
+}
+
+/// The records whose times can be judged only after the whole replay, and the evidence that may excuse them.
+#[derive(Default)]
+pub struct TimeCheck {
+    misdated: Vec<MisdatedRecord>,
+    clock: ClockEvidence,
+}
+
+impl TimeCheck {
+    pub fn merge(&mut self, mut other: TimeCheck) {
+        self.misdated.append(&mut other.misdated);
+        self.clock.append(&mut other.clock);
+    }
+
+    /// Compares a record's timestamp, actor and request ID with the columns of its row.
+    pub fn compare_origin(
+        &mut self,
+        inputs: &Inputs<'_>,
+        findings: &mut Findings,
+        at: &FindingLocation,
+        origin: &Origin,
+        stored: &StoredRecord,
+    ) {
+        self.compare_time(inputs, findings, at, origin.at, stored.stored_at);
+        if let Some(request) = &stored.request {
+            findings.compare_stored_value(at, "the actor in its row", &request.actor, &origin.actor);
+            findings.compare_stored_value(at, "the request id in its row", &request.id, &origin.request_id);
+        }
+    }
+
+    /// Compares `time` with `stored_at`. Reports a late write as a warning, and any other mismatch as a finding.
+    pub fn compare_time(
+        &mut self,
+        inputs: &Inputs<'_>,
+        findings: &mut Findings,
+        at: &FindingLocation,
+        time: Micros,
+        stored_at: Micros,
+    ) {
+        let Some(seconds) = seconds_between(time, stored_at) else { return };
+        self.clock.add_mismatch(time, stored_at);
+        if !is_stored_later(time, stored_at) || inputs.is_in_future(stored_at) {
+            self.misdated.push(MisdatedRecord { at: at.clone(), time, stored_at, seconds });
+            return findings.add(Finding::Time { at: at.clone(), seconds });
+        }
+        let [time, stored_at] = [time, stored_at].map(rfc3339);
+        let warning =
+            format!("{at}: it was stored {seconds} s late: its time is {time}, and it was stored at {stored_at}");
+        warn_of_stored_time(findings, at, warning, "the later time");
+    }
+
+    /// Turns the findings of `compare_time` that a step of the clock explains into warnings. Call this after all
+    /// records have been replayed, because a later record or another stream can show the step. Returns the steps.
+    pub fn excuse_clock_steps(self, findings: &mut Findings) -> Vec<ClockStep> {
+        let steps = self.clock.into_confirmed_steps();
+        let mut excused = self.misdated;
+        excused.retain(|it| steps.iter().any(|step| step.explains(it.time, it.stored_at)));
+
+        let keys: BTreeSet<_> = excused.iter().map(|it| (it.at.to_string(), it.seconds)).collect();
+        findings.withdraw(
+            |finding| matches!(finding, Finding::Time { at, seconds } if keys.contains(&(at.to_string(), *seconds))),
+        );
+        for MisdatedRecord { at, time, stored_at, .. } in excused {
+            let [time, stored_at] = [time, stored_at].map(rfc3339);
+            let cause = "Other records show that the clock was set back";
+            let warning = format!("{at}: its time is {time}, but it was stored at {stored_at}. {cause}");
+            warn_of_stored_time(findings, &at, warning, "the time at which it was stored");
+        }
+        steps
+    }
+
+    /// Calls `observe` with each of a record's two times and its timeline: first the signed time, and then `stored_at`.
+    /// Warns if the signed time is earlier than that of a record before it.
+    pub fn check_order<T>(
+        &mut self,
+        findings: &mut Findings,
+        at: &FindingLocation,
+        [signed, stored]: &mut [T; 2],
+        [signed_at, stored_at]: [Micros; 2],
+        observe: impl Fn(&mut T, Micros) -> Option<TimingAnomaly>,
+    ) {
+        let step_back = observe(signed, signed_at);
+        self.clock.add_steps([signed_at, stored_at], [step_back, observe(stored, stored_at)]);
+        if let Some(step_back) = step_back {
+            findings.warn(at, &format!("{step_back}. {CLOCK_SET_BACK}"));
+        }
+    }
+}
+
+fn warn_of_stored_time(findings: &mut Findings, at: &FindingLocation, warning: String, listed_time: &str) {
+    let is_transfer = at.table.is_none();
+    if is_transfer {
+        findings.warn_without_limit(format!("{warning}. Lists of transfers and the feed use {listed_time}"));
+    } else {
+        findings.warn_of_late_record(warning);
+    }
+}
+
+/// Checks the timestamp embedded in a hand's ID, because hands are filtered and sorted by that timestamp. The ID
+/// and the first record use the same clock reading, so no delay can explain a difference between them.
+pub fn check_hand_id_timestamp(
+    findings: &mut Findings,
+    at: &FindingLocation,
+    stored: &AuditedHand,
+    played: &PlayedHand,
+) {
+    let in_id = stored.id.began_at();
+    let in_record = played.log.began_at;
+    let Some(first) = stored.records.first().filter(|_| seconds_between(in_id, in_record).is_some()) else {
+        return;
+    };
+    // Use the gap between the first record's timestamp and `stored_at` only if the record was stored late. A record
+    // that was stored before its timestamp has already been reported.
+    let late = seconds_between(in_record, first.stored_at).filter(|_| is_stored_later(in_record, first.stored_at));
+    if let Some(seconds) = seconds_between(in_id, first.stored_at).or(late) {
+        findings.add(Finding::Time { at: at.clone(), seconds });
+    }
+}
+
+/// Returns the difference between two times, rounded to seconds, if it exceeds the tolerance.
+fn seconds_between(one: Micros, other: Micros) -> Option<u64> {
+    let gap = one.0.abs_diff(other.0);
+    (gap > CLOCK_GAP).then(|| gap.saturating_add(500_000) / 1_000_000)
+}
+
+fn is_stored_later(time: Micros, stored_at: Micros) -> bool {
+    time < stored_at && time.is_in_range() && stored_at.is_in_range()
+}
+
+/// Checks that the records of a table and its hands are in chronological order.
+///
+/// A record with an earlier timestamp than its predecessor can indicate fraud, such as a hand that ignores a change to
+/// its table. But a clock can also be set back, so this is reported as a warning, not as a finding.
+#[derive(Clone, Copy, Default)]
+pub struct Timelines {
+    pub hands: LatestTimestamp,
+    pub table: LatestTimestamp,
+}
+
+impl Timelines {
+    /// Checks a hand record's `time`. A deal must come after the previous hand and the previous table record, and
+    /// before the next table record.
+    pub fn check_hand_time(&mut self, record: &HandRecord, time: Micros) -> Option<TimingAnomaly> {
+        if record.start.is_none() {
+            return self.hands.observe_timestamp(time);
+        }
+        self.hands = self.hands.max(self.table);
+        let step_back = self.hands.observe_timestamp(time);
+        self.table = self.hands;
+        step_back
+    }
+
+    /// Checks a table record's `time`. Some events must also come after the end of the table's latest hand.
+    pub fn check_table_time(&mut self, latest: &Hand, record: &TableRecord, time: Micros) -> Option<TimingAnomaly> {
+        let needs_end = match record.event {
+            TableEvent::DeckOpened { hand, .. } => hand == latest.number(),
+            TableEvent::SeatLeft { seat, .. } => latest.player(seat).is_some(),
+            TableEvent::TableClosed => true,
+            _ => false,
+        };
+        if needs_end {
+            self.table = self.table.max(std::mem::take(&mut self.hands));
+        }
+        self.table.observe_timestamp(time)
+    }
+}

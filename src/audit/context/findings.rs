@@ -1,0 +1,163 @@
+//! Collects the findings, warnings and statistics of an audit, or of one of its jobs.
+
+use std::fmt::Display;
+
+use crate::audit::data::{Coverage, Finding, FindingLocation, LogFinding, Report, Witness};
+use crate::record::{ChainedRecord, Stream, Tip};
+use crate::replay::InvalidRecord;
+use crate::store::StoreError;
+
+/// The maximum number of log differences listed per table or wallet. There is a limit because one modified record
+/// changes all later hashes.
+const MAX_LOG_FINDINGS: u64 = 100;
+
+#[derive(Default)]
+pub struct Findings {
+    report: Report,
+    /// The number of log differences that this job has found.
+    log_findings: u64,
+}
+
+impl Findings {
+    /// Merges the results of a finished job into this audit.
+    pub fn merge(&mut self, part: Findings) {
+        self.report.merge(part.finish());
+    }
+
+    pub fn finish(mut self) -> Report {
+        if self.log_findings > MAX_LOG_FINDINGS {
+            let last = self.report.log.iter().rfind(|last| last.at != FindingLocation::default());
+            let at = last.map(|last| FindingLocation { hand: None, seq: None, ..last.at.clone() }).unwrap_or_default();
+            let what = format!(
+                "further differences from the log, which are not listed: {}",
+                self.log_findings - MAX_LOG_FINDINGS
+            );
+            self.report.log.push(LogFinding { witness: Witness::Database, at, what });
+        }
+        self.report
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.report.records.findings.is_empty() && self.report.log.is_empty()
+    }
+
+    pub const fn coverage(&mut self) -> &mut Coverage {
+        &mut self.report.coverage
+    }
+
+    pub fn add_chips(&mut self, currency: &str, chips: i128) {
+        self.report.add_chips(currency, chips);
+    }
+
+    pub const fn note_intact_deck(&mut self) {
+        self.report.has_intact_deck = true;
+    }
+
+    /// Removes the findings that later evidence has excused.
+    pub fn withdraw(&mut self, is_excused: impl Fn(&Finding) -> bool) {
+        self.report.records.findings.retain(|finding| !is_excused(finding));
+    }
+
+    pub fn add(&mut self, finding: Finding) {
+        let findings = &mut self.report.records.findings;
+        // Skip a duplicate finding, because an unreadable row can be read twice in a row.
+        if findings.last() != Some(&finding) {
+            findings.push(finding);
+        }
+    }
+
+    /// Adds a warning about an anomaly that may be fraud but may also be harmless.
+    pub fn warn(&mut self, at: &impl Display, what: &str) {
+        self.report.coverage.warnings += 1;
+        self.report.add_warnings([format!("{at}: {what}")]);
+    }
+
+    /// Adds a warning that is always listed.
+    pub fn warn_without_limit(&mut self, warning: String) {
+        self.report.coverage.warnings += 1;
+        self.report.uncapped_warnings.push(warning);
+    }
+
+    pub fn warn_of_late_record(&mut self, warning: String) {
+        self.report.coverage.warnings += 1;
+        self.report.add_late_record_warnings([warning]);
+    }
+
+    /// Reports that the log contradicts a tree head. Such a finding is always listed.
+    pub fn add_head_finding(&mut self, witness: Witness, what: String) {
+        self.report.log.push(LogFinding { witness, at: FindingLocation::default(), what });
+    }
+
+    /// Reports that the log contradicts the rest of the database.
+    pub fn add_log_finding(&mut self, at: FindingLocation, what: String) {
+        self.log_findings += 1;
+        if self.log_findings <= MAX_LOG_FINDINGS {
+            self.report.log.push(LogFinding { witness: Witness::Database, at, what });
+        }
+    }
+
+    /// Turns a `Corrupt` error into a finding and returns `None`. Returns any other error, which ends the audit.
+    pub fn report_if_corrupt<T>(
+        &mut self,
+        at: &FindingLocation,
+        result: Result<T, StoreError>,
+    ) -> Result<Option<T>, StoreError> {
+        match result {
+            Ok(result) => Ok(Some(result)),
+            Err(StoreError::Corrupt(what)) => {
+                self.add(Finding::Record { at: at.clone(), what });
+                Ok(None)
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Reports a record that failed to replay. If its hash chain is intact, the record was already invalid when it was
+    /// written, and the finding is `Replay`. Otherwise the finding is `Record`.
+    pub fn report_invalid_record(
+        &mut self,
+        at: &FindingLocation,
+        stream: &Stream,
+        before: Tip,
+        sealed: &ChainedRecord,
+        wrong: InvalidRecord,
+    ) {
+        let at = at.record(wrong.seq);
+        let what = wrong.what;
+        let is_chained = sealed.follows(stream, before);
+        self.add(if is_chained { Finding::Replay { at, what } } else { Finding::Record { at, what } });
+    }
+
+    /// Reports a finding if a stored value differs from the value computed from the records.
+    pub fn compare_stored_value<T: Display + PartialEq>(
+        &mut self,
+        at: &FindingLocation,
+        label: &str,
+        found: &T,
+        expected: &T,
+    ) {
+        if found != expected {
+            let what = format!("{label} is {found}, replay gives {expected}");
+            self.add(Finding::Record { at: at.clone(), what });
+        }
+    }
+
+    /// Reports a finding if a stream's stored tip (its last sequence number and hash) differs from the replayed tip.
+    pub fn compare_tip(&mut self, at: &FindingLocation, found: Tip, expected: Tip) {
+        let describe = |tip: Tip| format!("{} with the hash {}", tip.seq.0, tip.hash);
+        self.compare_stored_value(at, "the last record", &describe(found), &describe(expected));
+    }
+
+    /// Reports a finding if a stored balance differs from the replayed one.
+    pub fn compare_balance(&mut self, at: &FindingLocation, label: &str, found: i64, expected: i64) {
+        if found != expected {
+            self.add(Finding::Balance { at: at.clone(), of: label.to_owned(), found, expected });
+        }
+    }
+}
+
+/// Joins `items` with commas, or returns "nothing" if there are none.
+pub fn format_list<T: Display>(items: impl IntoIterator<Item = T>) -> String {
+    let items: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();
+    if items.is_empty() { "nothing".to_owned() } else { items.join(", ") }
+}

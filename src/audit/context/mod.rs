@@ -1,0 +1,11 @@
+//! What every check gets: the read-only [`Inputs`], and [`Findings`] for what it finds.
+
+mod findings;
+mod inputs;
+mod rows;
+mod yielding;
+
+pub use findings::{Findings, format_list};
+pub use inputs::{CLOCK_GAP, Extent, Inputs, LogSnapshot, Scope};
+pub use rows::{PAGE, Rows};
+pub use yielding::Yielder;

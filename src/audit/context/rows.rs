@@ -1,0 +1,149 @@
+//! Reads numbered rows from the store, one page at a time.
+
+use std::collections::VecDeque;
+use std::convert::Infallible;
+use std::pin::Pin;
+
+use tokio::sync::mpsc;
+
+use super::findings::Findings;
+use crate::audit::data::FindingLocation;
+use crate::store::StoreError;
+
+/// The number of rows read per page.
+pub const PAGE: u32 = 500;
+
+/// A pending read of one page.
+type PageFuture<'a, T> = Pin<Box<dyn Future<Output = Result<Vec<T>, StoreError>> + Send + 'a>>;
+
+/// A paginated reader that returns rows in the order of their numbers.
+pub struct Rows<'a, T> {
+    source: PageSource<'a, T>,
+    page: VecDeque<T>,
+    /// The number of the last row fetched, even if the caller has not consumed it yet.
+    last: u64,
+}
+
+enum PageSource<'a, T> {
+    /// Each page is read when it is needed.
+    OnDemand(Pager<'a, T>),
+    /// The next page is prefetched while the current one is checked.
+    Prefetched(mpsc::Receiver<Page<T>>),
+}
+
+struct Page<T> {
+    rows: Result<Vec<T>, StoreError>,
+    /// The number after which the next page begins.
+    last: u64,
+}
+
+struct Pager<'a, T> {
+    /// Reads the rows after the given number, up to the given limit.
+    read: Box<dyn Fn(u64, u32) -> PageFuture<'a, T> + Send + Sync + 'a>,
+    number: fn(&T) -> u64,
+    limit: u32,
+    last: u64,
+    is_exhausted: bool,
+    /// The number of consecutive rows that could not be read.
+    unreadable: u32,
+}
+
+impl<'a, T> Rows<'a, T> {
+    /// Creates a reader for the rows after number `last`, with `limit` rows per page.
+    pub fn new(
+        last: u64,
+        limit: u32,
+        number: fn(&T) -> u64,
+        read: impl Fn(u64, u32) -> PageFuture<'a, T> + Send + Sync + 'a,
+    ) -> Rows<'a, T> {
+        let pager = Pager { read: Box::new(read), number, limit, last, is_exhausted: false, unreadable: 0 };
+        Rows { source: PageSource::OnDemand(pager), page: VecDeque::new(), last }
+    }
+
+    /// Starts prefetching one page ahead. The returned future does the reading, so it must be polled while the rows are
+    /// in use.
+    pub fn read_ahead(&mut self) -> impl Future<Output = Infallible> + use<'a, T> {
+        let (sender, pages) = mpsc::channel(1);
+        let source = std::mem::replace(&mut self.source, PageSource::Prefetched(pages));
+        async move {
+            if let PageSource::OnDemand(mut pager) = source {
+                while let Ok(permit) = sender.reserve().await
+                    && let Some(page) = pager.next_page().await
+                {
+                    permit.send(page);
+                }
+            }
+            drop(sender);
+            std::future::pending().await
+        }
+    }
+
+    /// Returns the next row if it satisfies `condition`. Unreadable rows are reported and skipped.
+    pub async fn next_row(
+        &mut self,
+        findings: &mut Findings,
+        at: &FindingLocation,
+        condition: impl Fn(&T) -> bool,
+    ) -> Result<Option<T>, StoreError> {
+        while findings.report_if_corrupt(at, self.fill_page().await)?.is_none() {}
+
+        let is_match = self.page.front().is_some_and(condition);
+        Ok(if is_match { self.page.pop_front() } else { None })
+    }
+
+    /// Returns the highest row number fetched so far, after fetching the next page if the current one is used up.
+    /// If that page is unreadable, reports it and returns 0.
+    pub async fn highest_number(&mut self, findings: &mut Findings, at: &FindingLocation) -> Result<u64, StoreError> {
+        let filled = findings.report_if_corrupt(at, self.fill_page().await)?;
+        Ok(filled.map_or(0, |()| self.last))
+    }
+
+    /// Fetches the next page if the current one is used up.
+    async fn fill_page(&mut self) -> Result<(), StoreError> {
+        if !self.page.is_empty() {
+            return Ok(());
+        }
+        let page = match &mut self.source {
+            PageSource::OnDemand(pager) => pager.next_page().await,
+            PageSource::Prefetched(pages) => pages.recv().await,
+        };
+        if let Some(Page { rows, last }) = page {
+            self.last = last;
+            self.page = rows?.into();
+        }
+        Ok(())
+    }
+}
+
+impl<T> Pager<'_, T> {
+    /// Reads the next page. If the page contains corrupt data, retries with only its first row.
+    async fn next_page(&mut self) -> Option<Page<T>> {
+        if self.is_exhausted {
+            return None;
+        }
+
+        let mut limit = self.limit;
+        let mut rows = (self.read)(self.last, limit).await;
+        if matches!(rows, Err(StoreError::Corrupt(_))) {
+            limit = 1;
+            rows = (self.read)(self.last, limit).await;
+        }
+
+        match &rows {
+            Ok(rows) => {
+                self.is_exhausted = rows.len() < limit as usize;
+                self.last = rows.last().map_or(self.last, self.number);
+                self.unreadable = 0;
+            }
+            Err(StoreError::Corrupt(_)) => {
+                // The corrupt row's number is unknown, so advance by one. If that does not skip the row, it is read
+                // again.
+                self.last += 1;
+                self.unreadable += 1;
+                self.is_exhausted = self.unreadable == PAGE;
+            }
+            Err(_) => self.is_exhausted = true,
+        }
+        Some(Page { rows, last: self.last })
+    }
+}

@@ -1,0 +1,195 @@
+//! Defines the results of an audit.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use super::finding::{Finding, FindingLocation};
+
+/// Counts of what an audit has checked so far.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct Progress {
+    /// The number of records checked.
+    pub records: u64,
+    /// The number of tables checked.
+    pub tables: u64,
+    /// The number of hands checked.
+    pub hands: u64,
+    /// The number of wallets checked.
+    pub wallets: u64,
+    /// The number of tables, hands and wallets to check, counted when the audit starts.
+    pub streams: u64,
+}
+
+impl Progress {
+    pub(in crate::audit) const fn add(&mut self, delta: Progress) {
+        self.records += delta.records;
+        self.tables += delta.tables;
+        self.hands += delta.hands;
+        self.wallets += delta.wallets;
+        self.streams = self.streams.saturating_add(delta.streams);
+    }
+
+    /// Estimates the total number of records, assuming that unchecked streams have the same average length as checked
+    /// ones.
+    pub fn records_total(&self) -> u64 {
+        let checked = self.tables + self.hands + self.wallets;
+        let left = u128::from(self.streams.saturating_sub(checked));
+        let delta = left * u128::from(self.records.max(1)) / u128::from(checked.max(1));
+        self.records.saturating_add(u64::try_from(delta).unwrap_or(u64::MAX))
+    }
+}
+
+/// The results of an audit.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct AuditResult {
+    /// How much was checked.
+    pub progress: Progress,
+    /// The total chips of the default currency in wallets and at tables, in minor units. If only one table was checked,
+    /// only that table's chips are counted.
+    pub chips: i128,
+    /// The problems found. Empty if the audit passed.
+    pub findings: Vec<Finding>,
+}
+
+/// The maximum number of listed warnings. There is a limit because setting the clock back once causes a warning at
+/// every busy table.
+const MAX_WARNINGS: usize = 1_000;
+
+/// The full results of an audit, including the checks of the signed log.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Report {
+    /// The results of checking the records and chips.
+    pub records: AuditResult,
+    /// The total chips of each currency other than the default, keyed by currency name.
+    pub currencies: BTreeMap<String, i128>,
+    /// The differences between the log and the records or a checkpoint, and inconsistencies within the log.
+    pub log: Vec<LogFinding>,
+    /// Anomalies that may be fraud but may also be harmless. The list is capped, but warnings about late transfers,
+    /// suspensions and stops are always included.
+    pub warnings: Vec<String>,
+    /// Warnings about records that were stored late. They are added to `warnings` last, so that a single stall cannot
+    /// crowd out other warnings.
+    pub(in crate::audit) late_records: Vec<String>,
+    /// The warnings that are always listed: about records inside a suspension or a stop, and about late transfers,
+    /// because the time at which a transfer was stored determines its day in the books.
+    pub(in crate::audit) uncapped_warnings: Vec<String>,
+    /// Whether any deck was decrypted and found intact. `coverage` also counts damaged decks as opened.
+    pub(crate) has_intact_deck: bool,
+    /// Statistics on how much the audit could verify.
+    pub coverage: Coverage,
+}
+
+/// Statistics on how much an audit could verify.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct Coverage {
+    /// The size of the log when the audit began.
+    pub leaves: u64,
+    /// Whether the log's root was computed from all `leaves`.
+    pub is_hashed: bool,
+    /// The number of external checkpoints that were compared.
+    pub checkpoints: u64,
+    /// The size of the largest external checkpoint that matches the log.
+    pub covered_leaves: u64,
+    /// The number of records whose leaves were still in the queue.
+    pub queued: u64,
+    /// The number of hands that were still open, and so had no leaf.
+    pub open_hands: u64,
+    /// The total number of warnings, including those that the report does not list.
+    pub warnings: u64,
+    /// The number of decks that were decrypted and checked.
+    pub opened_decks: u64,
+    /// The number of hands whose first record says that the deck was scripted.
+    pub scripted_hands: u64,
+    /// The number of log entries that the stored reports include. `None` if the reports were not checked.
+    pub report_leaves: Option<u64>,
+    /// The minimum number of earlier deck seeds with which each seed was compared to detect reuse.
+    pub seed_window: u64,
+}
+
+/// A problem that an audit found in the signed log.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct LogFinding {
+    /// The source that contradicts the log's leaves.
+    pub witness: Witness,
+    /// The affected hand or record. Empty if the finding is about the log itself.
+    pub at: FindingLocation,
+    /// A description of the problem.
+    pub what: String,
+}
+
+/// A source of data that the log's leaves are compared with.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Witness {
+    /// The rest of the database.
+    Database,
+    /// A checkpoint that was kept outside the database, or the tree head that an earlier audit saved.
+    Checkpoint,
+}
+
+impl Report {
+    pub(in crate::audit) fn add_warnings(&mut self, more: impl IntoIterator<Item = String>) {
+        self.warnings.extend(more.into_iter().take(MAX_WARNINGS - self.warnings.len()));
+    }
+
+    pub(in crate::audit) fn add_late_record_warnings(&mut self, more: impl IntoIterator<Item = String>) {
+        self.late_records.extend(more.into_iter().take(MAX_WARNINGS - self.late_records.len()));
+    }
+
+    /// Moves `late_records` and `uncapped_warnings` into `warnings`. Call this once, at the end of the audit.
+    pub(in crate::audit) fn flush_late_record_warnings(&mut self) {
+        let late_records = std::mem::take(&mut self.late_records);
+        self.add_warnings(late_records);
+        self.warnings.append(&mut self.uncapped_warnings);
+    }
+
+    /// Adds `chips` to the total of a currency.
+    pub(in crate::audit) fn add_chips(&mut self, currency: &str, chips: i128) {
+        match currency {
+            "" => self.records.chips += chips,
+            other => *self.currencies.entry(other.to_owned()).or_default() += chips,
+        }
+    }
+
+    /// Merges the report of one job into this report, except for its progress counts.
+    pub(in crate::audit) fn merge(&mut self, part: Report) {
+        let Report { records, currencies, log, warnings, late_records, uncapped_warnings, has_intact_deck, coverage } =
+            part;
+
+        self.records.chips += records.chips;
+        for (currency, chips) in currencies {
+            self.add_chips(&currency, chips);
+        }
+
+        self.records.findings.extend(records.findings);
+        self.log.extend(log);
+        self.add_warnings(warnings);
+        self.add_late_record_warnings(late_records);
+        self.uncapped_warnings.extend(uncapped_warnings);
+        self.has_intact_deck |= has_intact_deck;
+
+        let sum = &mut self.coverage;
+        sum.is_hashed |= coverage.is_hashed;
+        sum.checkpoints += coverage.checkpoints;
+        sum.covered_leaves += coverage.covered_leaves;
+        sum.warnings += coverage.warnings;
+        sum.report_leaves = sum.report_leaves.or(coverage.report_leaves);
+        sum.queued += coverage.queued;
+        sum.open_hands += coverage.open_hands;
+        sum.opened_decks += coverage.opened_decks;
+        sum.scripted_hands += coverage.scripted_hands;
+    }
+}
+
+impl fmt::Display for LogFinding {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let LogFinding { at, what, .. } = self;
+        if *at == FindingLocation::default() { write!(f, "log: {what}") } else { write!(f, "{at}: {what}") }
+    }
+}
+
+impl From<Report> for AuditResult {
+    fn from(Report { mut records, log, .. }: Report) -> AuditResult {
+        records.findings.extend(log.into_iter().map(|LogFinding { at, what, .. }| Finding::Record { at, what }));
+        records
+    }
+}

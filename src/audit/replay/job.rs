@@ -1,0 +1,82 @@
+//! What the replay of one table or wallet gets, and what it leaves for the checks that need all replays.
+
+use std::collections::BTreeMap;
+
+use crate::audit::checks::decks::lost::LostDecks;
+use crate::audit::checks::log::sequence::ComparedLeaves;
+use crate::audit::checks::reports::ExpectedReports;
+use crate::audit::checks::staff::exclusions::Exclusions;
+use crate::audit::checks::staff::records::StaffHistory;
+use crate::audit::checks::staff::seizures::Withdrawals;
+use crate::audit::checks::staff::stops::Stop;
+use crate::audit::checks::times::TimeCheck;
+use crate::audit::context::{Findings, Inputs, PAGE};
+use crate::audit::data::{Progress, TableBaseline, WalletBaseline};
+use crate::engine::PlayerId;
+use crate::ledger::{HandId, TableId};
+
+/// What the run prepares before the first replay.
+pub struct Shared<'a> {
+    /// The staff records. `None` if they cannot be read.
+    pub staff: Option<&'a StaffHistory>,
+    pub stops: &'a [Stop],
+    pub reports: &'a ExpectedReports,
+    /// A callback that adds to the progress of the whole audit.
+    pub add_progress: &'a (dyn Fn(Progress) + Sync),
+}
+
+/// The state that outlasts a replay. The run merges it, and gives each part to the check that it belongs to.
+#[derive(Default)]
+pub struct Notes {
+    pub times: TimeCheck,
+    pub leaves: ComparedLeaves,
+    pub exclusions: Exclusions,
+    pub seizures: Withdrawals,
+    pub lost_decks: LostDecks,
+    /// The lowest `ended` value among the hands after the earlier audit's resume points.
+    pub first_end: Option<i64>,
+    /// The lowest ID among the finished hands that were replayed.
+    pub first_hand: Option<HandId>,
+    /// The resume points for the next audit. Empty if this audit saves none.
+    pub tables: BTreeMap<TableId, TableBaseline>,
+    pub wallets: BTreeMap<PlayerId, WalletBaseline>,
+}
+
+impl Notes {
+    pub fn merge(&mut self, other: Notes) {
+        let Notes { times, leaves, exclusions, seizures, lost_decks, first_end, first_hand, tables, wallets } = other;
+        self.times.merge(times);
+        self.leaves.merge(leaves);
+        self.exclusions.merge(exclusions);
+        self.seizures.extend(seizures);
+        self.lost_decks.merge(lost_decks);
+        self.first_end = self.first_end.into_iter().chain(first_end).min();
+        self.first_hand = self.first_hand.into_iter().chain(first_hand).min();
+        self.tables.extend(tables);
+        self.wallets.extend(wallets);
+    }
+}
+
+/// The arguments that a replay passes on to its checks. No check gets the whole struct.
+pub struct ReplayJob<'a> {
+    pub inputs: &'a Inputs<'a>,
+    pub shared: &'a Shared<'a>,
+    pub findings: &'a mut Findings,
+    pub notes: &'a mut Notes,
+    /// The progress made since the last call to `report_progress`.
+    pub unreported: Progress,
+}
+
+impl ReplayJob<'_> {
+    /// Adds one record to the progress, and reports the progress after each page of records.
+    pub fn count_record(&mut self) {
+        self.unreported.records += 1;
+        if self.unreported.records >= PAGE.into() {
+            self.report_progress();
+        }
+    }
+
+    pub fn report_progress(&mut self) {
+        (self.shared.add_progress)(std::mem::take(&mut self.unreported));
+    }
+}

@@ -1,0 +1,5 @@
+//! Replays the records of a table or a wallet, and calls the checks on each of them.
+
+pub mod job;
+pub mod table;
+pub mod wallet;

@@ -1,0 +1,167 @@
+//! The steps of an audit, in their order.
+
+mod jobs;
+
+use std::collections::BTreeMap;
+use std::mem::take;
+
+use parking_lot::Mutex;
+
+use super::checks::decks::seeds::SEED_WINDOW;
+use super::checks::log::orphans::report_unmatched_leaves;
+use super::checks::log::tree::read_log_state;
+use super::checks::missing::{report_missing_partitions, report_missing_rows};
+use super::checks::reports::ExpectedReports;
+use super::checks::staff::records::{StaffHistory, check_staff_record_versions, replay_staff_records};
+use super::checks::staff::seizures::check_seizures;
+use super::checks::staff::stops::{Stop, read_stops};
+use super::context::{Findings, Inputs, LogSnapshot, PAGE};
+use super::data::{Baselines, FindingLocation, Progress, Report, StaffRecordVersion, TableBaseline, WalletBaseline};
+use super::replay::job::{Notes, Shared};
+use super::replay::table::check_single_table;
+use crate::ledger::TableId;
+use crate::record::Hash;
+use crate::store::{StoreError, StoredLog};
+use jobs::{Job, JobResults, Runner, count_streams};
+
+#[derive(Default)]
+pub struct FinishedAudit {
+    /// The last hash of the table, if only one was checked.
+    pub table_hash: Hash,
+    /// The resume points for the next audit, if this audit saves any and the log's hashes are correct.
+    pub baselines: Option<Baselines>,
+}
+
+pub async fn run_audit(
+    inputs: Inputs<'_>,
+    on_progress: &mut (dyn FnMut(Progress) + Send),
+) -> (Report, Result<FinishedAudit, StoreError>) {
+    let listener = Mutex::new((Progress::default(), on_progress));
+    // Notify the listener only when the total grows, or when another page of records is complete.
+    let add_progress = |delta: Progress| {
+        let (progress, on_progress) = &mut *listener.lock();
+        let pages_before = progress.records / u64::from(PAGE);
+        progress.add(delta);
+        if delta.streams > 0 || progress.records / u64::from(PAGE) > pages_before {
+            on_progress(*progress);
+        }
+    };
+
+    let mut results = JobResults::default();
+    let reports = ExpectedReports::begin(&inputs).await;
+    let (log_state, staff, stops) = match read_log_and_staff(&inputs, &mut results.findings).await {
+        Ok(read) => read,
+        Err(error) => return (results.findings.finish(), Err(error)),
+    };
+    let log = match (inputs.store.log(), inputs.reads, &log_state) {
+        (Some(store), Some(reads), Some(state)) => Some(LogSnapshot { store, reads, state }),
+        _ => None,
+    };
+
+    let shared = Shared { staff: staff.as_ref(), stops: &stops, reports: &reports, add_progress: &add_progress };
+    let runner = Runner { inputs: &Inputs { log, ..inputs }, shared: &shared };
+    let result = match inputs.scope.only {
+        Some(table) => audit_one_table(&runner, &mut results, table).await,
+        None => audit_database(&runner, &mut results).await,
+    };
+
+    let mut report = results.findings.finish();
+    let (progress, on_progress) = listener.into_inner();
+    on_progress(progress);
+    report.records.progress = progress;
+    report.coverage.seed_window = if inputs.scope.keys.is_some() { SEED_WINDOW as u64 } else { 0 };
+    report.flush_late_record_warnings();
+    (report, result)
+}
+
+async fn read_log_and_staff(
+    inputs: &Inputs<'_>,
+    findings: &mut Findings,
+) -> Result<(Option<StoredLog>, Option<StaffHistory>, Vec<Stop>), StoreError> {
+    let log = read_log_state(inputs, findings).await?;
+    if let (Some(log), Some(_)) = (&log, inputs.reads) {
+        findings.coverage().leaves = log.leaves;
+    }
+
+    let staff = replay_staff_records(inputs, findings).await?;
+    let stops = if staff.is_some() { read_stops(inputs).await? } else { Vec::new() };
+    Ok((log, staff, stops))
+}
+
+async fn audit_database(runner: &Runner<'_>, results: &mut JobResults) -> Result<FinishedAudit, StoreError> {
+    let Runner { inputs, shared } = *runner;
+    let checked_before = inputs.starting_baselines().map_or(0, Baselines::hand_count);
+    let streams = count_streams(inputs.store).await.saturating_sub(checked_before);
+    (shared.add_progress)(Progress { streams, ..Progress::default() });
+
+    // This comes first, because a missing partition causes other findings that look like fraud.
+    report_missing_partitions(inputs, &mut results.findings).await?;
+
+    runner.replay_all_tables(results).await?;
+    results.notes.lost_decks.report_lost_decks(&mut results.findings);
+    runner.replay_all_wallets(results).await?;
+    if let Some(start) = inputs.starting_baselines() {
+        report_missing_rows(&mut results.findings, &start.tables, &mut results.notes.tables, FindingLocation::table);
+        report_missing_rows(&mut results.findings, &start.wallets, &mut results.notes.wallets, FindingLocation::wallet);
+    }
+
+    let mut jobs = if inputs.reads_all_hands() { vec![Job::Envelopes, Job::Orphans] } else { Vec::new() };
+    jobs.extend([Job::UniqueEnds, Job::Total, Job::Tree, Job::Queue]);
+    if inputs.scope.keys.is_some() {
+        jobs.push(Job::Seeds);
+    }
+    runner.run_jobs(jobs, results).await?;
+
+    let JobResults { findings, notes, tree } = results;
+    let staff_versions = check_staff_record_versions(inputs, findings, shared.staff);
+    check_seizures(inputs, findings, shared.staff, take(&mut notes.seizures)).await?;
+    let clock_steps = take(&mut notes.times).excuse_clock_steps(findings);
+    take(&mut notes.exclusions).check_exclusions(inputs, findings, shared.staff, &clock_steps).await?;
+    report_unmatched_leaves(inputs, findings, tree.as_ref(), take(&mut notes.leaves)).await?;
+    if inputs.reads_all_hands() {
+        shared.reports.check_reports(inputs, findings).await?;
+    }
+
+    Ok(FinishedAudit { baselines: take_baselines(inputs, results, staff_versions), ..FinishedAudit::default() })
+}
+
+async fn audit_one_table(
+    runner: &Runner<'_>,
+    results: &mut JobResults,
+    id: TableId,
+) -> Result<FinishedAudit, StoreError> {
+    let Runner { inputs, shared } = *runner;
+    let mut replay = runner.new_replay(results);
+    let replayed = check_single_table(&mut replay, id).await;
+    replay.report_progress();
+    let table_hash = replayed?;
+
+    let JobResults { findings, notes, .. } = results;
+    notes.lost_decks.report_lost_decks(findings);
+    let clock_steps = take(&mut notes.times).excuse_clock_steps(findings);
+    take(&mut notes.exclusions).check_exclusions(inputs, findings, shared.staff, &clock_steps).await?;
+
+    // Computing the tree's root reads the leaves of all tables, so do it only if there are checkpoints to compare.
+    let jobs = if inputs.scope.checkpoints.is_empty() { vec![Job::Queue] } else { vec![Job::Tree, Job::Queue] };
+    runner.run_jobs(jobs, results).await?;
+    let compared = take(&mut results.notes.leaves);
+    report_unmatched_leaves(inputs, &mut results.findings, results.tree.as_ref(), compared).await?;
+
+    Ok(FinishedAudit { table_hash, baselines: None })
+}
+
+fn take_baselines(
+    inputs: &Inputs<'_>,
+    results: &mut JobResults,
+    staff: BTreeMap<u64, Vec<StaffRecordVersion>>,
+) -> Option<Baselines> {
+    let Notes { mut tables, mut wallets, lost_decks, .. } = take(&mut results.notes);
+    let mut opened_decks = inputs.earlier?.opened_decks.clone();
+    opened_decks.extend(lost_decks.opened);
+
+    // Drop the tables and wallets that have no leaf under the log's stored head yet, because a failover may still lose
+    // them.
+    tables.retain(|_, baseline| *baseline != TableBaseline::default());
+    wallets.retain(|_, baseline| *baseline != WalletBaseline::default());
+    Some(Baselines { log: results.tree.take()?.resume_point?, tables, wallets, staff, opened_decks })
+}
