@@ -21,8 +21,14 @@ pub(super) enum Effect {
     Table(TableEvent),
 }
 
-/// Returns the effect of a request and the timestamp for its record. Returns `None` if there is nothing to change, or
-/// if a timer is no longer due. `arrived` is the time at which an action reached the dealer, if known.
+pub(super) enum Decision {
+    /// Commit this effect, in a record with this timestamp.
+    Commit(Effect, Micros),
+    /// The request changes nothing, or its timer is no longer due.
+    NothingToDo,
+}
+
+/// Decides what a request does. `arrived` is the time at which an action reached the dealer, if known.
 ///
 /// An audit checks a record against its timestamp, so all time-dependent decisions use this one reading of the clock.
 pub(super) async fn decide_request(
@@ -31,7 +37,7 @@ pub(super) async fn decide_request(
     context: &RequestContext,
     request: &TableRequest,
     arrived: Option<Micros>,
-) -> Result<Option<(Effect, Micros)>, DealerError> {
+) -> Result<Decision, DealerError> {
     let is_from_dealer = context.actor == DEALER;
     let is_clock = matches!(
         request,
@@ -42,8 +48,10 @@ pub(super) async fn decide_request(
         return Err(DealerError::Invalid(InvalidFields { fields }));
     }
 
-    let decided = decide_effect(state, cached, context, request, arrived).await?;
-    Ok(decided.filter(|(_, at)| !is_from_dealer || is_still_due(cached, request, *at)))
+    match decide_effect(state, cached, context, request, arrived).await? {
+        Decision::Commit(_, at) if is_from_dealer && !is_still_due(cached, request, at) => Ok(Decision::NothingToDo),
+        decision => Ok(decision),
+    }
 }
 
 /// Whether a request that the dealer itself issued is still due. While the request waited for the table's lock, a
@@ -71,13 +79,19 @@ async fn decide_effect(
     context: &RequestContext,
     request: &TableRequest,
     arrived: Option<Micros>,
-) -> Result<Option<(Effect, Micros)>, DealerError> {
+) -> Result<Decision, DealerError> {
     let table = &cached.table;
-    let hand_effect = |events: Vec<Event>| (!events.is_empty()).then(|| (Effect::Hand(events), state.now()));
+    let hand_effect = |events: Vec<Event>| {
+        if events.is_empty() { Decision::NothingToDo } else { Decision::Commit(Effect::Hand(events), state.now()) }
+    };
+    let table_effect = |event: Option<TableEvent>, at| {
+        event.map_or(Decision::NothingToDo, |event| Decision::Commit(Effect::Table(event), at))
+    };
+
     Ok(match request {
         TableRequest::Deal { hand } | TableRequest::DealInPause { hand } => {
             let during_pause = matches!(request, TableRequest::DealInPause { .. });
-            Some(Box::pin(decide_deal(state, cached, *hand, during_pause)).await?)
+            Box::pin(decide_deal(state, cached, *hand, during_pause)).await?
         }
         TableRequest::Act { hand, player, action, expected_seq } => {
             let latest = hand_awaiting_action(cached, *hand)?;
@@ -90,7 +104,7 @@ async fn decide_effect(
             let seat = latest.seat_of(player).ok_or(DealerError::NotInHand)?;
             let command = Command::Act { seat, action: *action, to: None };
             let is_expired = false;
-            Some(decide_action_or_timeout(state, cached, latest, &command, arrived, is_expired).await?)
+            decide_action_or_timeout(state, cached, latest, &command, arrived, is_expired).await?
         }
         TableRequest::TimeOut { hand, seq } => {
             let latest = hand_awaiting_action(cached, *hand)?;
@@ -104,7 +118,7 @@ async fn decide_effect(
                 return Err(DealerError::Busy);
             }
 
-            Some(decide_action_or_timeout(state, cached, latest, &Command::TimeOut, None, is_expired).await?)
+            decide_action_or_timeout(state, cached, latest, &Command::TimeOut, None, is_expired).await?
         }
         TableRequest::RestartClock { hand, seq } => {
             let latest = hand_awaiting_action(cached, *hand)?;
@@ -124,7 +138,7 @@ async fn decide_effect(
         TableRequest::Update(update) => {
             let settings = (update.apply)(&table.state().settings).map_err(DealerError::Invalid)?;
             let at = state.now();
-            table.decide(&TableCommand::ChangeSettings(settings), at)?.map(|event| (Effect::Table(event), at))
+            table_effect(table.decide(&TableCommand::ChangeSettings(settings), at)?, at)
         }
         TableRequest::Table(command) => {
             let caller = caller_kind(state, context, command).await?;
@@ -134,7 +148,7 @@ async fn decide_effect(
                 // If the deck cannot be loaded, do not record that it was opened.
                 Box::pin(show::load_hand_with_deck(state, cached, *hand)).await?;
             }
-            event.map(|event| (Effect::Table(event), now.at))
+            table_effect(event, now.at)
         }
     })
 }
@@ -144,7 +158,7 @@ async fn decide_deal(
     cached: &CachedTable,
     hand: u64,
     during_pause: bool,
-) -> Result<(Effect, Micros), DealerError> {
+) -> Result<Decision, DealerError> {
     // Check these first, so that a rejected command consumes no random numbers.
     let table = &cached.table;
     table.ready_to_deal(hand)?;
@@ -161,7 +175,7 @@ async fn decide_deal(
     check_play_not_stopped(state, cached, at).await?;
 
     let events = table.deal_with_revision(revision, at, hand, &next.deck.deck, next.bond)?;
-    Ok((Effect::Deal(events, Box::new(next)), at))
+    Ok(Decision::Commit(Effect::Deal(events, Box::new(next)), at))
 }
 
 async fn check_play_not_stopped(state: &State, cached: &CachedTable, at: Micros) -> Result<(), DealerError> {
@@ -244,7 +258,7 @@ async fn decide_action_or_timeout(
     command: &Command,
     arrived: Option<Micros>,
     is_expired: bool,
-) -> Result<(Effect, Micros), DealerError> {
+) -> Result<Decision, DealerError> {
     let deck = state.deck_of(hand).await?;
     let mut events = cached.table.play(&deck.deck, hand.number(), command)?;
 
@@ -265,5 +279,5 @@ async fn decide_action_or_timeout(
             }
         }
     }
-    Ok((Effect::Hand(events), at))
+    Ok(Decision::Commit(Effect::Hand(events), at))
 }

@@ -6,7 +6,7 @@ use super::MAX_ATTEMPTS;
 use super::clock_copy::copy_clock_to_table;
 use super::commit::commit;
 use super::context::RequestContext;
-use super::decide::{Effect, check_event_against_stop, decide_request};
+use super::decide::{Decision, Effect, check_event_against_stop, decide_request};
 use super::prepare::{prepare_deal, prepare_hand_commit, prepare_table_commit, transfer_for_event};
 use super::request::TableRequest;
 use super::retry::{self, RequestIdScope};
@@ -89,10 +89,10 @@ pub(super) async fn execute_with_checks(
 
     let mut must_defer_settlement = false;
     for _ in 0..MAX_ATTEMPTS {
-        match command.try_execute_once(&mut must_defer_settlement).await {
-            // Try again, usually because the cached table was stale.
-            Ok(None) => {}
-            Ok(Some(done)) => return Ok(done),
+        match command.try_execute_once(must_defer_settlement).await {
+            Ok(Attempt::Done(result)) => return Ok(result),
+            Ok(Attempt::Retry) => {}
+            Ok(Attempt::RetryWithoutSettlement) => must_defer_settlement = true,
             Err(error) => {
                 state.record_if_outage(&error);
                 return Err(error);
@@ -115,16 +115,28 @@ struct Command<'a> {
     checks: Checks,
 }
 
-/// The result of one attempt. `Ok(None)` means that the command must be tried again, usually because the cached table
-/// was stale.
-type AttemptResult = Result<Option<CommandResult>, DealerError>;
+/// The outcome of one attempt to execute a command.
+enum Attempt {
+    Done(CommandResult),
+    /// The command must be decided again, usually because the cached table was stale.
+    Retry,
+    /// The table's row is locked, so the next attempt must commit the action without its settlement.
+    RetryWithoutSettlement,
+}
+
+type AttemptResult = Result<Attempt, DealerError>;
+
+/// Whether an earlier call has already executed the request.
+enum Original {
+    Found(CommandResult),
+    NotFound,
+}
 
 /// The fast path, which uses the cached table and commits without reading the store. It boxes its calls to the slow
 /// paths, because they would otherwise enlarge the future of every command.
 impl Command<'_> {
-    /// Tries once to decide and commit the command. Returns `None` if the command must be tried again. Sets
-    /// `must_defer_settlement` for the next attempt if a settlement found the table's row locked.
-    async fn try_execute_once(&self, must_defer_settlement: &mut bool) -> AttemptResult {
+    /// Tries once to decide and commit the command.
+    async fn try_execute_once(&self, must_defer_settlement: bool) -> AttemptResult {
         let cached = match self.slot.latest() {
             Some(cached) => cached,
             None => Box::pin(self.state.load_into_slot(self.table, self.slot)).await?,
@@ -140,22 +152,23 @@ impl Command<'_> {
             && Box::pin(copy_clock_to_table(self.dealer, self.slot, &cached)).await?
         {
             // `cached` has an old copy of the clock.
-            return Ok(None);
+            return Ok(Attempt::Retry);
         }
 
         let (mut effect, at) = match decide_request(self.state, &cached, self.context, self.request, self.arrived).await
         {
-            Ok(Some(decided)) => decided,
-            no_effect => return Box::pin(self.handle_no_effect(cached, no_effect.err())).await,
+            Ok(Decision::Commit(effect, at)) => (effect, at),
+            Ok(Decision::NothingToDo) => return Box::pin(self.handle_no_effect(cached, None)).await,
+            Err(refusal) => return Box::pin(self.handle_no_effect(cached, Some(refusal))).await,
         };
         if let Err(refusal) = self.check_effect(&cached, &effect) {
             return Box::pin(self.handle_no_effect(cached, Some(refusal))).await;
         }
         if depends_on_connection_state(&cached, &effect) && Box::pin(self.is_snapshot_stale(&cached)).await? {
-            return Ok(None);
+            return Ok(Attempt::Retry);
         }
 
-        let plan = timely_actions::plan_settlement(self.state, &cached, self.request, &effect, *must_defer_settlement);
+        let plan = timely_actions::plan_settlement(self.state, &cached, self.request, &effect, must_defer_settlement);
         if plan == SettlementPlan::Defer
             && let Effect::Hand(events) = &mut effect
         {
@@ -164,11 +177,9 @@ impl Command<'_> {
 
         let event = if let Effect::Table(event) = &effect { Some(event.clone()) } else { None };
         match self.commit_effect(&cached, effect, at, span).await {
-            Ok(table) => Ok(Some(CommandResult { table, is_new: true, event })),
+            Ok(table) => Ok(Attempt::Done(CommandResult { table, is_new: true, event })),
             Err(DealerError::Store(StoreError::Busy)) if plan == SettlementPlan::TryWithAction => {
-                // The table's row is locked. The next attempt commits the action without its settlement.
-                *must_defer_settlement = true;
-                Ok(None)
+                Ok(Attempt::RetryWithoutSettlement)
             }
             Err(error) => Box::pin(self.handle_commit_error(error)).await,
         }
@@ -248,20 +259,23 @@ impl Command<'_> {
     /// Handles a request that is a retry within the latest hand, or that specifies the ID of a different hand.
     async fn handle_retry_or_wrong_hand(&self, cached: &Arc<CachedTable>, hand: BorrowedHand<'_>) -> AttemptResult {
         if self.is_snapshot_stale(cached).await? {
-            return Ok(None);
+            return Ok(Attempt::Retry);
         }
         self.context.check_hand_id_matches(hand.log.id)?;
-        self.find_original_result(RequestIdScope::Hand(hand), cached).await
+        match self.find_original_result(RequestIdScope::Hand(hand), cached).await? {
+            Original::Found(result) => Ok(Attempt::Done(result)),
+            Original::NotFound => Ok(Attempt::Retry),
+        }
     }
 
     /// Handles a request that was rejected or has nothing to change. In both cases it may be a retry of a request that
     /// succeeded.
     async fn handle_no_effect(&self, cached: Arc<CachedTable>, refusal: Option<DealerError>) -> AttemptResult {
         if self.is_snapshot_stale(&cached).await? {
-            return Ok(None);
+            return Ok(Attempt::Retry);
         }
-        if let Some(done) = self.find_original_table_result(&cached).await? {
-            return Ok(Some(done));
+        if let Original::Found(done) = self.find_original_table_result(&cached).await? {
+            return Ok(Attempt::Done(done));
         }
 
         if matches!(refusal, Some(DealerError::Rejected { .. } | DealerError::HandChanged { .. })) {
@@ -276,7 +290,7 @@ impl Command<'_> {
             Some(refusal) => Err(refusal),
             None => {
                 retry::confirm_durable(self.state, cached.epoch).await?;
-                Ok(Some(CommandResult { table: cached, is_new: false, event: None }))
+                Ok(Attempt::Done(CommandResult { table: cached, is_new: false, event: None }))
             }
         }
     }
@@ -285,10 +299,10 @@ impl Command<'_> {
         match error {
             DealerError::Store(StoreError::Conflict) => {
                 telemetry::count_conflict();
-                Ok(None)
+                Ok(Attempt::Retry)
             }
             // Another dealer took chips from the wallet. The next attempt reports the new balance.
-            DealerError::Store(StoreError::BalanceTooLow) => Ok(None),
+            DealerError::Store(StoreError::BalanceTooLow) => Ok(Attempt::Retry),
             DealerError::Store(StoreError::ChipLimit) => Err(DealerError::ChipLimit),
             // These errors can also mean that the request is a retry of one that succeeded.
             DealerError::BalanceTooLow { .. }
@@ -297,22 +311,21 @@ impl Command<'_> {
             | DealerError::PlayStopped { .. }
             | DealerError::Store(StoreError::DuplicateRequest | StoreError::Suspended) => {
                 let current = self.state.snapshot_from_slot(self.table, self.slot).await?;
-                let original = self.find_original_table_result(&current).await?;
-                // If a duplicate has no original, a failover has just removed it, and the caller must retry.
-                let is_duplicate = matches!(error, DealerError::Store(StoreError::DuplicateRequest));
-                original.ok_or(if is_duplicate { DealerError::Busy } else { error }).map(Some)
+                match (self.find_original_table_result(&current).await?, error) {
+                    (Original::Found(result), _) => Ok(Attempt::Done(result)),
+                    // A failover has just removed the original, so the caller must retry.
+                    (Original::NotFound, DealerError::Store(StoreError::DuplicateRequest)) => Err(DealerError::Busy),
+                    (Original::NotFound, error) => Err(error),
+                }
             }
             error => Err(error),
         }
     }
 
     /// Looks for an earlier execution of the request in the table's stream. Requests to a hand are never stored there.
-    async fn find_original_table_result(
-        &self,
-        current: &Arc<CachedTable>,
-    ) -> Result<Option<CommandResult>, DealerError> {
+    async fn find_original_table_result(&self, current: &Arc<CachedTable>) -> Result<Original, DealerError> {
         if self.request.hand().is_some() {
-            Ok(None)
+            Ok(Original::NotFound)
         } else {
             self.find_original_result(RequestIdScope::Table(self.table), current).await
         }
@@ -322,12 +335,12 @@ impl Command<'_> {
         &self,
         scope: RequestIdScope<'_>,
         current: &Arc<CachedTable>,
-    ) -> Result<Option<CommandResult>, DealerError> {
+    ) -> Result<Original, DealerError> {
         let Some(original) = retry::find_original_request(self.state, scope, self.context, self.hash).await? else {
-            return Ok(None);
+            return Ok(Original::NotFound);
         };
         let event = original.confirm_durable(self.state, current.epoch).await?;
-        Ok(Some(CommandResult { table: Arc::clone(current), is_new: false, event }))
+        Ok(Original::Found(CommandResult { table: Arc::clone(current), is_new: false, event }))
     }
 }
 
