@@ -132,6 +132,12 @@ impl PeriodBooks {
         self.build_row(None, self.period.clone(), self.before.change, self.during)
     }
 
+    /// Returns the player's net winnings in the period.
+    #[doc(hidden)]
+    pub const fn result(&self) -> i128 {
+        self.during.result
+    }
+
     /// Returns a row for each day, or only the total if there is no time zone.
     pub(crate) fn rows(&self) -> Vec<BooksRow> {
         let Some(zone) = &self.zone else { return vec![self.total()] };

@@ -25,7 +25,11 @@ fn each_printed_deck_follows_from_a_new_seed() {
 #[test]
 fn printed_decks_repeat_only_with_a_chosen_seed() {
     for (options, do_repeat) in [(&[][..], false), (&["--seed", "7"], true)] {
-        let print = || run(&[&["rng-report", "--decks", "2"], options].concat()).out;
+        let print = || {
+            let ended = run(&[&["rng-report", "--decks", "2"], options].concat());
+            assert_eq!((ended.code, ended.out.lines().count()), (Some(0), 2), "{}", ended.err);
+            ended.out
+        };
 
         assert_eq!(print() == print(), do_repeat, "{options:?}");
     }

@@ -5,7 +5,7 @@ mod cases;
 mod races;
 mod records;
 mod revocations;
-mod seizures;
+pub mod seizures;
 mod stops;
 mod suspensions;
 

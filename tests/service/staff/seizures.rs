@@ -27,7 +27,7 @@ support::on_both_stores!(
 const BALANCE: i64 = 3_000;
 const CASE: &str = "fraud-17";
 
-fn seize(amount: i64) -> pb::SeizeChipsRequest {
+pub fn seize(amount: i64) -> pb::SeizeChipsRequest {
     pb::SeizeChipsRequest {
         player_id: player(1),
         amount,
@@ -49,14 +49,14 @@ async fn start_server(db: &TestDb) -> TestServer {
 }
 
 /// Deposits `BALANCE` for player 1, and blocks their withdrawals in `CASE`.
-async fn fund_and_freeze(client: &mut Client) {
+pub async fn fund_and_freeze(client: &mut Client) {
     client.wallets.deposit(deposit(1, BALANCE)).await.expect("deposited");
     let freeze = pb::SuspendPlayerRequest { block_withdrawals: true, case_id: CASE.to_owned(), ..suspend(1) };
     client.staff.suspend_player(freeze).await.expect("frozen");
 }
 
 /// Withdraws a chip with the reference of a seizure.
-async fn imitate_seizure(client: &mut Client) -> pb::Transfer {
+pub async fn imitate_seizure(client: &mut Client) -> pb::Transfer {
     client.wallets.deposit(deposit(1, 1)).await.expect("deposited");
     let request = pb::WithdrawRequest { reference: "seizure".to_owned(), ..withdraw(1, 1) };
     client.wallets.withdraw(request).await.expect("withdrawn").into_inner().transfer.expect("a transfer")

@@ -5,12 +5,13 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use razz_dealer::dealer::{DealerError, Decks, RequestContext, TableRequest};
+use razz_dealer::dealer::{DealerError, RequestContext, TableRequest};
 use razz_dealer::engine::{Settings, TableCommand, Viewer};
 use support::faults::{Fault, FaultyStore};
 use support::test_dealer::{
     TABLE, TestDb, TestDealer, act, chips, context, player, sealing_key, seat, settings, viewer,
 };
+use support::test_server::seeded_decks;
 use support::wait::WithTimeout;
 
 /// A player who has no seat.
@@ -41,7 +42,8 @@ async fn dealer_with_movable_clock(
     spectator_delay_ms: u32,
 ) -> (TestDealer, Arc<FaultyStore>) {
     let store = Arc::new(FaultyStore::new(db.store().await, Fault::Block, 0));
-    let dealer = TestDealer::with_store(store.clone(), sealing_key(1), Decks::OsEntropy);
+    // With random decks, a player could lose all chips before a test's last hand.
+    let dealer = TestDealer::with_store(store.clone(), sealing_key(1), seeded_decks(1));
     dealer.set_up_table(Settings { spectator_delay_ms, ..settings() }, players).await;
     (dealer.with_live_updates(), store)
 }

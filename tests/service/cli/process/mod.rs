@@ -5,7 +5,6 @@ mod error_hints;
 mod exposure;
 mod help;
 
-use std::net::TcpListener;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
@@ -171,18 +170,16 @@ async fn serve_reads_options_from_environment_variables() {
     let key = folder.path().join("env.key");
     run_expecting(&["keys", "new", &key.display().to_string()], 0);
 
-    // Find a port that is currently free.
-    let addr = TcpListener::bind("127.0.0.1:0").and_then(|free| free.local_addr()).expect("a free port");
     let mut serve_command = command(&["serve"]);
     serve_command
-        .env("RAZZ_LISTEN", addr.to_string())
+        .env("RAZZ_LISTEN", "127.0.0.1:0")
         .env("RAZZ_DATABASE", sqlite_url(&database))
         .env("RAZZ_KEY_FILE", &key);
     serve_command.env("RAZZ_LOG", "info").env("RAZZ_LOG_JSON", "on");
 
     let serve = ServeProcess::spawn(serve_command);
 
-    assert_eq!(serve.addr(), addr);
+    assert_ne!(serve.addr().port(), 50051, "the default port");
     let mut client = serve.client().await;
     client.tables.list_tables(pb::ListTablesRequest::default()).await.expect("it answers");
     assert!(database.is_file(), "the database is at the given path");

@@ -337,12 +337,14 @@ async fn bots_refuse_to_start_if_table_is_full_or_closed() {
     })
     .await;
 
-    let close = pb::CloseTableRequest {
-        table_id: six_max.id.clone(),
-        request_id: "close".to_owned(),
-        ..pb::CloseTableRequest::default()
-    };
-    client.tables.close_table(close).await.expect("closed");
+    // On a slow machine, the bots have dealt by now. The other players never act, so that hand must be voided.
+    let close =
+        pb::CloseTableRequest { table_id: six_max.id.clone(), request_id: "close".to_owned(), after_hand: true };
+    client.tables.close_table(close).await.expect("closing");
+    if six_max.get_table(&mut client, "").await.expect("the table").hand.is_some() {
+        support::six_max::void_latest_hand(&mut client, &six_max).await;
+    }
+
     let ended = bots.finish(TIMEOUT);
     assert!(
         ended.code == Some(0) && ended.out.contains("no seat for more than 2 of the 3"),

@@ -42,6 +42,17 @@ async fn wait_for_end_of_turn(admin: &mut PgConnection) -> Vec<Event> {
     HandRecord::decode(&eventually("the end of the turn", read).await).expect("a record").events
 }
 
+/// Waits until a player has been timed out. A clock that restarts for ever fails this.
+async fn wait_for_time_out(admin: &mut PgConnection) {
+    eventually("a time-out", async || {
+        let rows: Vec<Vec<u8>> =
+            sqlx::query_scalar("SELECT bytes FROM hand_records").fetch_all(&mut *admin).await.expect("read");
+        let mut events = rows.iter().flat_map(|bytes| HandRecord::decode(bytes).expect("a record").events);
+        events.any(|event| matches!(event, Event::TimedOut { .. }))
+    })
+    .await;
+}
+
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and spare CPU time: tests/run"]
 async fn r40_lost_standby_restarts_the_clock_that_an_idle_dealer_holds() {
@@ -83,6 +94,7 @@ async fn check_lock_restarts_the_clock(command: &str) {
     let events = wait_for_end_of_turn(&mut owner).await;
     assert_eq!(failed.code(), Code::Unavailable);
     assert!(matches!(events[..], [Event::ClockRestarted { .. }]), "{events:?}");
+    wait_for_time_out(&mut owner).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -128,7 +140,6 @@ async fn turn_ends_although_the_role_has_lost_the_heartbeats_rights() {
 
     deal_with_clock(&mut serve.client().await, 1_000).await;
 
-    // On a busy machine, the dealer is late and restarts the clock.
-    let events = wait_for_end_of_turn(&mut PgConnection::connect(&admin).await.expect("the server")).await;
-    assert!(matches!(events[0], Event::TimedOut { .. } | Event::ClockRestarted { .. }), "{events:?}");
+    // On a busy machine, the dealer can be late and restart the clock first.
+    wait_for_time_out(&mut PgConnection::connect(&admin).await.expect("the server")).await;
 }

@@ -40,7 +40,8 @@ fn oversized_hand_is_rejected_and_others_are_replayed() {
             "three: hand 3: ok",
             "4 hands: 2 ok, 2 unreadable",
         ];
-        let agrees = run.lines.iter().zip(expected).all(|(line, expected)| line.starts_with(expected));
+        let agrees = run.lines.len() == expected.len()
+            && run.lines.iter().zip(expected).all(|(line, expected)| line.starts_with(expected));
         assert!(agrees && run.code == 2, "expected {expected:#?}\nsaid {:#?}", run.lines);
     }
 }

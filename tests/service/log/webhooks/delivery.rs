@@ -15,6 +15,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use super::receiver::{OK, Post, Receiver};
 use super::{add_entries, webhook_secret};
+use crate::staff::seizures::{fund_and_freeze, imitate_seizure, seize};
 
 const ENTRIES_PER_POST: i64 = 100;
 
@@ -192,4 +193,25 @@ async fn webhook_ids_are_not_reused_after_a_restore() {
     wait_for_metric(&serve, "razz_webhook_lag_seconds", |seconds| seconds >= 1).await;
     eventually("advice", async || serve.log().contains("Give the webhook a new name")).await;
     assert!(receiver.is_idle());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs openssl: tests/run"]
+async fn post_marks_a_seizure_but_not_its_imitation() {
+    let db = TestDb::sqlite();
+    let mut receiver = Receiver::start().await;
+    let serve = receiver.start_dealer(&db, "/", &[]);
+    let mut client = serve.client().await;
+
+    imitate_seizure(&mut client).await;
+    fund_and_freeze(&mut client).await;
+    client.staff.seize_chips(seize(70)).await.expect("seized");
+
+    let mut marks = Vec::new();
+    while marks.len() < 2 {
+        let body: serde_json::Value = serde_json::from_str(&receiver.reply_with(OK).await.body).expect("JSON");
+        let transfers = body["entries"].as_array().expect("entries").iter().map(|entry| &entry["transfer"]);
+        marks.extend(transfers.filter(|it| it["reference"] == "seizure").map(|it| it["seized"] == true));
+    }
+    assert_eq!(marks, [false, true]);
 }
