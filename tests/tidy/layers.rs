@@ -77,11 +77,18 @@ pub fn circle_violations(files: &[(String, String)]) -> Vec<String> {
 
     let mut imports = BTreeSet::new();
     for (path, text) in &files {
-        // A parent imports from its children by relative paths, so read each import as one of those too.
         let module = module_path(path);
-        let relative = text.replace("use ", &format!("use crate::{}::", module.join("::")));
-        let used = [text, &relative].into_iter().flat_map(|text| Source::read(text).paths(&module));
-        imports.extend(used.filter_map(|(_, used)| file_of(&used)).filter(|to| *to != path).map(|to| (path, to)));
+        let used = Source::read(text).paths(&module);
+        imports.extend(used.iter().filter_map(|(_, used)| file_of(used)).map(|to| (path, to)));
+
+        // A parent imports from its children by relative paths.
+        for (child, _) in &files {
+            let relative = module_path(child).strip_prefix(&module[..]).map(|rest| rest.join("::"));
+            if relative.is_some_and(|relative| text.contains(&format!("use {relative}::"))) {
+                imports.insert((path, child));
+            }
+        }
+        imports.remove(&(path, path));
     }
 
     // An import is part of no circle if none leads to it, or none continues it.
