@@ -78,7 +78,7 @@ pub fn circle_violations(files: &[(String, String)]) -> Vec<String> {
     let mut imports = BTreeSet::new();
     for (path, text) in &files {
         let module = module_path(path);
-        let used = Source::read(text).paths(&module);
+        let used = Source::read(&text.replace("pub(in crate::audit)", "pub")).paths(&module);
         imports.extend(used.iter().filter_map(|(_, used)| file_of(used)).map(|to| (path, to)));
 
         // A parent imports from its children by relative paths.

@@ -11,7 +11,7 @@ use crate::store::{StoreError, StoredTransfer, TransferQuery, TransferScope};
 /// Checks that a table record and the wallet record of its transfer come from the same request.
 pub fn check_transfer_request_matches(record: &TableRecord, transfer: Option<&StoredTransfer>) -> Result<(), String> {
     let Some(transfer) = transfer else { return Ok(()) };
-    // Skip an unreadable record, because the wallet check reports it.
+    // Skip an unreadable record, because the wallet replay reports it.
     let Ok(WalletRecord { origin, transfer, .. }) = WalletRecord::decode(&transfer.stored.record.bytes) else {
         return Ok(());
     };
@@ -23,7 +23,7 @@ pub fn check_transfer_request_matches(record: &TableRecord, transfer: Option<&St
     if is_same { Ok(()) } else { Err("the record of its transfer names another request or time".to_owned()) }
 }
 
-/// Checks a record's currency, and compares `found` with the transfer that the record must cause, which it returns.
+/// Checks a record's currency, and compares `found` with the transfer that the record must cause. Returns the latter.
 pub fn check_currency_and_transfer(
     findings: &mut Findings,
     at: &FindingLocation,

@@ -1,4 +1,4 @@
-//! What every check gets: the read-only [`Inputs`], and [`Findings`] for what it finds.
+//! The arguments that checks share: the read-only [`Inputs`], and [`Findings`] for their results.
 
 mod findings;
 mod inputs;

@@ -1,4 +1,4 @@
-//! What the replay of one table or wallet gets, and what it leaves for the checks that need all replays.
+//! The inputs and results of the replay of one table or wallet.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ use crate::audit::data::{Progress, TableBaseline, WalletBaseline};
 use crate::engine::PlayerId;
 use crate::ledger::{HandId, TableId};
 
-/// What the run prepares before the first replay.
+/// The data that `run` prepares once for all replays.
 pub struct Shared<'a> {
     /// The staff records. `None` if they cannot be read.
     pub staff: Option<&'a StaffHistory>,
@@ -25,7 +25,7 @@ pub struct Shared<'a> {
     pub add_progress: &'a (dyn Fn(Progress) + Sync),
 }
 
-/// The state that outlasts a replay. The run merges it, and gives each part to the check that it belongs to.
+/// The state of the checks that finish after all replays. `run` merges it, and gives each check its own part.
 #[derive(Default)]
 pub struct Notes {
     pub times: TimeCheck,
@@ -33,7 +33,7 @@ pub struct Notes {
     pub exclusions: Exclusions,
     pub seizures: Withdrawals,
     pub lost_decks: LostDecks,
-    /// The lowest `ended` value among the hands after the earlier audit's resume points.
+    /// The lowest value of the column `ended` among the hands after the earlier audit's resume points.
     pub first_end: Option<i64>,
     /// The lowest ID among the finished hands that were replayed.
     pub first_hand: Option<HandId>,

@@ -121,7 +121,7 @@ fn is_covered_by_table_check(inputs: &Inputs<'_>, tables: &ComparedLeaves, trans
     seq.0 > baseline_seq && (inputs.starting_baselines().is_none() || tables.was_replayed(&LeafSeries::Table(table)))
 }
 
-/// Replays the wallet's next transfer, and compares it with the copy in its row's columns.
+/// Replays the wallet's next transfer, and calls the checks on its signed record.
 fn replay_transfer(
     job: &mut ReplayJob<'_>,
     at: &FindingLocation,

@@ -25,12 +25,12 @@ use crate::store::{Row, Store, StoreError, StoredTable, StoredWallet};
 pub enum Job {
     Table(Box<Row<TableId, StoredTable>>),
     Wallet(Row<String, StoredWallet>),
-    Envelopes,
-    Orphans,
-    UniqueEnds,
-    Total,
+    DeckEnvelopes,
+    OrphanedRows,
+    EndNumbers,
+    ChipTotals,
     Tree,
-    Queue,
+    QueuedLeaves,
     Seeds,
 }
 
@@ -119,7 +119,7 @@ impl Runner<'_> {
         first_error
     }
 
-    /// Runs one job. `notes` are those of the jobs that were merged before.
+    /// Runs one job. `notes` come from earlier calls of `run_jobs`.
     async fn run_job(&self, job: Job, notes: &Notes, results: &mut JobResults) -> Result<(), StoreError> {
         let inputs = self.inputs;
         let findings = &mut results.findings;
@@ -144,12 +144,12 @@ impl Runner<'_> {
                 replay.report_progress();
                 result
             }
-            Job::Envelopes => check_all_deck_envelopes(inputs, findings).await,
-            Job::Orphans => report_orphaned_rows(inputs, findings).await,
-            Job::UniqueEnds => check_unique_end_numbers(inputs, findings, notes.first_end).await,
-            Job::Total => check_chip_totals(inputs, findings).await,
+            Job::DeckEnvelopes => check_all_deck_envelopes(inputs, findings).await,
+            Job::OrphanedRows => report_orphaned_rows(inputs, findings).await,
+            Job::EndNumbers => check_unique_end_numbers(inputs, findings, notes.first_end).await,
+            Job::ChipTotals => check_chip_totals(inputs, findings).await,
             Job::Tree => check_tree(inputs, findings).await.map(|tree| results.tree = tree),
-            Job::Queue => check_queued_leaves(inputs, findings).await,
+            Job::QueuedLeaves => check_queued_leaves(inputs, findings).await,
             Job::Seeds => check_all_seeds(inputs, findings, notes.first_hand).await,
         }
     }

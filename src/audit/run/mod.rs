@@ -105,8 +105,8 @@ async fn audit_database(runner: &Runner<'_>, results: &mut JobResults) -> Result
         report_missing_rows(&mut results.findings, &start.wallets, &mut results.notes.wallets, FindingLocation::wallet);
     }
 
-    let mut jobs = if inputs.reads_all_hands() { vec![Job::Envelopes, Job::Orphans] } else { Vec::new() };
-    jobs.extend([Job::UniqueEnds, Job::Total, Job::Tree, Job::Queue]);
+    let mut jobs = if inputs.reads_all_hands() { vec![Job::DeckEnvelopes, Job::OrphanedRows] } else { Vec::new() };
+    jobs.extend([Job::EndNumbers, Job::ChipTotals, Job::Tree, Job::QueuedLeaves]);
     if inputs.scope.keys.is_some() {
         jobs.push(Job::Seeds);
     }
@@ -142,7 +142,8 @@ async fn audit_one_table(
     take(&mut notes.exclusions).check_exclusions(inputs, findings, shared.staff, &clock_steps).await?;
 
     // Computing the tree's root reads the leaves of all tables, so do it only if there are checkpoints to compare.
-    let jobs = if inputs.scope.checkpoints.is_empty() { vec![Job::Queue] } else { vec![Job::Tree, Job::Queue] };
+    let jobs =
+        if inputs.scope.checkpoints.is_empty() { vec![Job::QueuedLeaves] } else { vec![Job::Tree, Job::QueuedLeaves] };
     runner.run_jobs(jobs, results).await?;
     let compared = take(&mut results.notes.leaves);
     report_unmatched_leaves(inputs, &mut results.findings, results.tree.as_ref(), compared).await?;

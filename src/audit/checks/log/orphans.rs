@@ -1,4 +1,4 @@
-//! Finds leaves that the table and wallet checks do not reach: leaves of deleted streams, and queued leaves of deleted
+//! Finds leaves that the table and wallet replays do not reach: leaves of deleted streams, and queued leaves of deleted
 //! records.
 
 use std::collections::BTreeMap;
@@ -97,7 +97,7 @@ pub async fn report_unmatched_leaves(
     Ok(())
 }
 
-/// Whether a table or wallet check has compared the leaves of `series`.
+/// Whether a table or wallet replay has compared the leaves of `series`.
 async fn was_compared(inputs: &Inputs<'_>, compared: &ComparedLeaves, series: &LeafSeries) -> Result<bool, StoreError> {
     Ok(if inputs.starting_baselines().is_some() {
         compared.was_replayed(series)
@@ -118,7 +118,7 @@ async fn expected_leaf_count(inputs: &Inputs<'_>, series: &LeafSeries) -> Result
         }
     };
     match length {
-        // Accept any number of leaves, because the table or wallet check reports the corrupt row.
+        // Accept any number of leaves, because the table or wallet replay reports the corrupt row.
         Err(StoreError::Corrupt(_)) => Ok(Some(u64::MAX)),
         length => length,
     }

@@ -1,6 +1,6 @@
 //! Compares the stored reports with the records.
 //!
-//! The table checks replay every hand anyway, so they also compute the expected report totals. If those totals match
+//! The table replays replay every hand anyway, so they also compute the expected report totals. If those totals match
 //! the reports and no other check has a finding, the reports are confirmed. Otherwise a second pass recomputes the
 //! totals from the signed log, entry by entry, as a dealer would. Only that second pass produces findings.
 
@@ -44,7 +44,7 @@ impl From<StoreError> for SkipReason {
 pub struct ExpectedReports(Mutex<Option<Comparison>>);
 
 impl ExpectedReports {
-    /// Starts comparing the reports, so that the table checks can add the expected totals. Call this before reading the
+    /// Starts comparing the reports, so that the replays can add the expected totals. Call this before reading the
     /// log's state, so that the audit covers every entry in the reports. If starting fails, `check_reports` retries.
     pub async fn begin(inputs: &Inputs<'_>) -> ExpectedReports {
         let parts = inputs.store.parts();
@@ -71,7 +71,7 @@ impl ExpectedReports {
         let parts = inputs.store.parts();
         let (Some(store), Some(reads)) = (parts.reports, parts.report_audit) else { return Ok(()) };
 
-        // Fast path: there are no findings, and the reports match the totals from the table checks.
+        // Fast path: there are no findings, and the reports match the totals from the table replays.
         if let Some(entry_count) = self.verified_entry_count(inputs, findings, store, reads).await {
             findings.coverage().report_leaves = Some(entry_count);
             return Ok(());

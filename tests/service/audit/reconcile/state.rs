@@ -290,7 +290,9 @@ async fn full_check_clears_an_obsolete_late_record_finding() {
 
     // Make the record 7 seconds late instead, and mark the state file as written by that version.
     audited.owner.run("UPDATE wallet_records SET stored_at = stored_at + 14000000 WHERE player = 'cy'").await;
-    let whole = audited.saved_state().replace("\"checks\":4", "\"checks\":1");
+    let saved = audited.saved_state();
+    let (start, rest) = saved.split_once("\"checks\":").expect("a version");
+    let whole = format!("{start}\"checks\":1{}", rest.trim_start_matches(char::is_numeric));
     let body = &whole[..whole.rfind("{\"sha256").expect("a checksum")];
     let sum = razz_dealer::record::Hash(Sha256::digest(body).into());
     fs::write(&audited.state, format!("{body}{{\"sha256\":\"{sum}\"}}\n")).expect("written");
