@@ -1,6 +1,7 @@
 """Joins the two records of a seizure, which are a withdrawal and a staff record with the same request id."""
 
 import sys
+from collections.abc import Iterable
 from hashlib import sha256
 
 from .databases import Object, binary
@@ -34,6 +35,16 @@ def is_seizure(withdrawal: Object, reference: str, has_staff_record: bool) -> bo
 
 def warn_of_half(seizure: Object, problem: str) -> None:
     print(f"The seizure {seizure['requestId']!r} of {seizure['playerId']!r} {problem}.", file=sys.stderr)
+
+
+def warn_of_lost_hands(methods: Iterable[str]) -> None:
+    """No record links a seizure to its hands or refunds, so only the operator can tell whether they are still due."""
+    if SEIZURE in methods:
+        print(
+            "The list has a seizure. If the fraud's hands were lost too, the victims already have those chips back: "
+            "reduce or delete the seizure and their refunds.",
+            file=sys.stderr,
+        )
 
 
 class Seizures:

@@ -25,6 +25,7 @@ LOST: list[tuple[str, Object]] = [
 ]
 LINES = [{"call": method.partition("/")[2], "playerId": "max"} | request for method, request in LOST]
 FIRST_SEIZURE, DEPOSIT, SECOND_SEIZURE, REINSTATEMENT = LINES[2:6]
+LOST_HANDS = "the victims already have those chips back"
 
 
 def lose_seizures(terminal: Terminal) -> Client:
@@ -97,6 +98,46 @@ def no_deposit_is_suggested_for_a_seizure(terminal: Terminal) -> None:
     assert f"has only {STACK} chips" in terminal.read("err") and "Deposit" not in terminal.read("err")
 
 
+def list_warns_that_the_victims_may_have_their_chips_back(terminal: Terminal) -> None:
+    list_lost(terminal)
+
+    assert LOST_HANDS in terminal.read("err"), terminal.read("err")
+
+
+def refund_waits_for_a_seizure_that_was_not_booked(terminal: Terminal, dealer: Client) -> None:
+    too_large = FIRST_SEIZURE | {"amount": STACK + 1}
+    blocked = {"call": "Withdraw", "playerId": "max", "amount": 1, "requestId": "blocked"}
+    refund = {"call": "Deposit", "playerId": "ann", "amount": SEIZED, "requestId": "refund"}
+    payout = refund | {"call": "Withdraw", "amount": 1, "requestId": "payout"}
+
+    for unbooked in ([too_large], [blocked, FIRST_SEIZURE]):
+        send(terminal, [*LINES[:2], *unbooked, refund, payout], exit_code=1)
+
+        assert balance(dealer, "ann") == 0
+        assert "Deposit waits" in terminal.read("out") and "Withdraw waits" in terminal.read("out")
+        assert LOST_HANDS in terminal.read("err").splitlines()[0], terminal.read("err")
+
+
+def ambiguous_line_is_refused_before_anything_is_sent(terminal: Terminal, dealer: Client) -> None:
+    deposit = json.dumps({"call": "Deposit", "playerId": "zoe", "amount": 5000, "requestId": "in"})
+
+    for fields, reason in [
+        ('"amount": 3.000', "3.000 must be a whole number"),
+        ('"amount": "3.000"', '"3.000" must be a whole number'),
+        ('"amount": NaN', "NaN must be a whole number"),
+        ('"amount": 3000, "amount": 3', 'the field "amount" occurs twice'),
+        ('"amount": 3, "player_id": "max"', 'the field "playerId" occurs twice'),
+    ]:
+        withdrawal = f'{{"call": "Withdraw", "playerId": "zoe", "requestId": "out", {fields}}}'
+        terminal.restore_file("lost.jsonl").write_text(f"{deposit}\n{withdrawal}\n")
+
+        terminal.run(terminal.steps[10], exit_code=2)
+
+        error = terminal.read("err")
+        assert "line 2 of" in error and reason in error, error
+        assert balance(dealer, "zoe") == 0
+
+
 def each_seizure_is_repeated_once(terminal: Terminal, dealer: Client) -> None:
     for _ in range(2):
         send(terminal, LINES, exit_code=0)
@@ -116,6 +157,9 @@ def check(terminal: Terminal) -> None:
         half_a_seizure_is_never_listed_as_a_withdrawal(terminal)
         seizure_keeps_its_place_after_a_clock_step(terminal)
     no_deposit_is_suggested_for_a_seizure(terminal)
+    list_warns_that_the_victims_may_have_their_chips_back(terminal)
+    refund_waits_for_a_seizure_that_was_not_booked(terminal, dealer)
+    ambiguous_line_is_refused_before_anything_is_sent(terminal, dealer)
     each_seizure_is_repeated_once(terminal, dealer)
     if not terminal.server:
         text_files.check(terminal)
