@@ -31,9 +31,9 @@ import time
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import asdict, dataclass, field
-from itertools import takewhile
+from itertools import chain, takewhile
 from pathlib import Path
-from typing import NoReturn
+from typing import Any, NoReturn
 from uuid import NAMESPACE_OID, uuid5
 
 import razz.dealer.v1 as razz
@@ -91,11 +91,11 @@ upgrades:
 
 @dataclass
 class Plan:
-    """All that is saved. A new field needs a default, for the plans that exist."""
+    """All that is saved. A new field needs a default, for the plans that exist. JSON keeps order only in a list."""
 
     # The tournament's name, which is also the currency of its chips.
     name: str
-    # The display name for each player id. After the registration: those who have paid, in the order of the draw.
+    # The display name for each player id. After the registration: those who have paid.
     entrants: dict[str, str]
     level_seconds: int
     # The position of the feed before the first table was created.
@@ -103,6 +103,8 @@ class Plan:
     terms: Terms
     # When the first level begins, in Unix seconds. It is 0 until the registration has ended.
     start_time: int = 0
+    # The entrants' ids in the order of the draw. It is empty until the registration has ended.
+    draw: list[str] = field(default_factory=list)
     # Whether the dealers can stop the clock. None until they have been asked.
     stops_clock: bool | None = False
     # Who was suspended after the fee, and before the first seat.
@@ -119,6 +121,16 @@ class Plan:
         """Returns the number of each table, by table id."""
         table_count = math.ceil(len(self.entrants) / self.terms.seats)
         return {table_id_of(self.name, number): number for number in range(1, table_count + 1)}
+
+    def check(self) -> None:
+        """Raises ValueError for the mistakes of an edited plan."""
+        if self.draw and sorted(self.draw) != sorted(self.entrants):
+            raise ValueError("`draw` must list each of the `entrants` once")
+
+        hand_numbers = [hands.values() for hands in (self.stopped_at, *self.rounds)]
+        for number in chain([self.level_seconds, self.start_time], *hand_numbers, *self.results.values()):
+            if type(number) is not int:
+                refuse_number(json.dumps(number))
 
     def save(self, path: Path) -> None:
         directing.save(path, asdict(self))
@@ -181,12 +193,12 @@ class Recovery:
         return bool(self.found.prizes) and len(still_playing) > 1
 
     def results_from_prizes(self) -> dict[str, list[int]]:
-        """Returns the place and prize of each player who was paid, best first."""
+        """Returns the place and prize of each player who was paid."""
         results = {}
         for player, transfer in self.found.prizes.items():
             place = int(transfer.reference.split()[-1])  # The reference is "NAME: place N".
             results[player] = [place, transfer.amount]
-        return {player: results[player] for player in sorted(results, key=lambda player: results[player])}
+        return results
 
     def keep_result(self) -> None:
         """Ends the tournament with the result that was paid. Playing again would pay other winners too."""
@@ -222,6 +234,9 @@ class Recovery:
             register(self.dealer, plan, self.args)
             return
 
+        if not plan.draw:
+            plan.draw = self.draw_from_seats()
+
         self.take_lost_fees()
         if not self.found.tables and plan.start_time < time.time():
             plan.start_time = int(time.time()) + self.args.start_in
@@ -232,6 +247,20 @@ class Recovery:
         if self.found.tables and plan.stops_clock and not plan.rounds:
             # Our pause for hand-for-hand can be repeated in a database that is not on the bubble yet.
             directing.end_own_pause(self.dealer, self.found.tables)
+
+    def draw_from_seats(self) -> list[str]:
+        """Returns the draw of an earlier version's plan, which has it only as the order of `entrants`.
+
+        A JSON tool may have changed that order, so the positions in the request ids of the seats take precedence.
+        """
+        draw = list(self.plan.entrants)
+        for change in self.found.changes:
+            seat = re.fullmatch(r"seat-(\d+)-\d+(~\d+)?", change.request_id)
+            is_entrant_seated = change.type == razz.TABLE_CHANGE_TYPE_SEAT_TAKEN and change.player_id in draw
+            if seat and is_entrant_seated and int(seat[1]) < len(draw):
+                saved, drawn = draw.index(change.player_id), int(seat[1])
+                draw[saved], draw[drawn] = draw[drawn], draw[saved]
+        return draw
 
     def take_lost_fees(self) -> None:
         plan = self.plan
@@ -285,7 +314,7 @@ class Director:
 
         chips = plan.terms.chips
         self.players = {
-            player: Player(player, number, buy_in=chips, stack=chips) for number, player in enumerate(plan.entrants)
+            player: Player(player, number, buy_in=chips, stack=chips) for number, player in enumerate(plan.draw)
         }
 
         self.table_numbers = plan.table_numbers()
@@ -562,7 +591,8 @@ class Director:
 
 def pay(dealer: Dealer, plan: Plan) -> None:
     unpaid = []
-    for player, (place, prize) in plan.results.items():
+    by_place = sorted((place, player, prize) for player, (place, prize) in plan.results.items())
+    for place, player, prize in by_place:
         try:
             if prize:
                 dealer.deposit(player_id=player, amount=prize, reference=f"{plan.name}: place {place}",
@@ -606,10 +636,30 @@ def new_plan(dealer: Dealer, args: argparse.Namespace) -> Plan:
     return plan
 
 
+def unique_keys(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
+    found = {}
+    for key, value in pairs:
+        if key in found:
+            raise ValueError(f"the key {key!r} occurs twice")
+        found[key] = value
+    return found
+
+
+def refuse_number(text: str) -> NoReturn:
+    """JSON reads 3.000 as 3, but its author may mean 3000."""
+    raise ValueError(f"{text} must be a whole number in digits only")
+
+
 def saved_plan(args: argparse.Namespace) -> Plan:
-    saved = json.loads(args.state.read_bytes())
-    terms = saved.pop("terms", asdict(DEFAULTS))  # The plans of an earlier version have no terms.
-    plan = Plan(terms=Terms(**terms), **saved)
+    try:
+        saved = json.loads(args.state.read_bytes(), object_pairs_hook=unique_keys, parse_float=refuse_number,
+                           parse_constant=refuse_number)
+        saved = {"terms": asdict(DEFAULTS)} | saved  # The plans of an earlier version have no terms.
+        terms = Terms(**saved.pop("terms"))
+        plan = Plan(terms=terms, **saved)
+        plan.check()
+    except (ValueError, TypeError, AttributeError) as error:
+        sys.exit(f"{args.state} is not a valid plan: {error}")
 
     if plan.name != args.name:
         sys.exit(f"{args.state} belongs to the tournament {plan.name}. Name another file with --state.")
@@ -648,6 +698,7 @@ def register(dealer: Dealer, plan: Plan, args: argparse.Namespace) -> None:
 
     random.SystemRandom().shuffle(paid)
     plan.entrants = dict(paid)
+    plan.draw = [player for player, _ in paid]
     plan.start_time = int(time.time()) + args.start_in
     plan.save(args.state)
 

@@ -107,8 +107,9 @@ class RestoredRoom(Room):
         self.run_to_end(sys.executable, AFTER_RESTORE, "send", "lost", "--connect", self.address, "--token-file=token")
 
     def released_plan(self):
-        """Returns the plan without the field that released directors lack."""
-        return json.dumps({key: value for key, value in json.loads(self.plan.read_text()).items() if key != "results"})
+        """Returns the plan without the fields that released directors lack."""
+        plan = json.loads(self.plan.read_text())
+        return json.dumps({key: value for key, value in plan.items() if key not in ("results", "draw")})
 
     def check_finished(self, output):
         self.assertEqual(len(results(output)), len(PLAYERS))

@@ -10,6 +10,7 @@ import random
 import re
 import sys
 import unittest
+from argparse import Namespace
 from collections.abc import Callable
 from contextlib import redirect_stdout, suppress
 from copy import deepcopy
@@ -121,6 +122,48 @@ class Steps(DirectedRoom):
     def test_players_at_two_tables_tie_with_a_crash_after_each_step(self) -> None:
         self.open()
         self.check_bubble(self.direct(4, BUBBLE, lambda step, _: step.startswith("after") and crash()))
+
+    def finish_with_reversed_keys(self, without: str = "") -> None:
+        """Rewrites the plan once a table has broken. Unlike sorting, reversing changes every draw."""
+        def trouble(step: str, _: Any) -> None:
+            if step.startswith("after CloseTable") and not rewritten:
+                path = self.folder / "plan"
+                plan = json.loads(path.read_text(), object_pairs_hook=lambda pairs: dict(reversed(pairs)))
+                plan.pop(without, None)
+                path.write_text(json.dumps(plan))
+                rewritten.append(step)
+                crash()
+
+        rewritten = []
+        self.open()
+
+        output = self.direct(4, BUBBLE, trouble)
+
+        self.assertTrue(rewritten)
+        self.check_bubble(output)
+
+    def test_the_order_of_a_plans_keys_does_not_matter(self) -> None:
+        self.finish_with_reversed_keys()
+
+    def test_a_released_plan_with_reordered_keys_gets_its_draw_from_the_seats(self) -> None:
+        self.finish_with_reversed_keys(without="draw")
+
+    def test_an_ambiguous_plan_is_refused(self) -> None:
+        path = self.folder / "plan"
+        director.Plan("cup", {"ann": ""}, 600, "", director.DEFAULTS, results={"ann": [1, 3000]}).save(path)
+        saved = path.read_text()
+        args = Namespace(name="cup", state=path, **vars(director.DEFAULTS))
+
+        for old, new, reason in [
+            ("3000", "3.000", "3.000 must be a whole number"),
+            ("3000", '"3.000"', '"3.000" must be a whole number'),
+            ("[1, 3000]", '[1, 3000], "ann": [2, 0]', "'ann' occurs twice"),
+            ('"draw": []', '"draw": ["ann", "ann"]', "each of the `entrants` once"),
+        ]:
+            path.write_text(saved.replace(old, new))
+
+            with self.subTest(new), self.assertRaisesRegex(SystemExit, reason):
+                director.saved_plan(args)
 
     def test_hand_for_hand_waits_for_a_break_and_for_staff(self) -> None:
         def trouble(step: str, request: Any) -> None:
