@@ -13,7 +13,7 @@ import struct
 import sys
 
 from verify_proof import CARDS, Refused, Unreadable
-from verify_proof import chacha20_block, check, copied, exactly, id_of, in_words, number, some_bytes, whole
+from verify_proof import chacha20_block, check, copied, each_once, exactly, id_of, in_words, number, some_bytes, whole
 
 PRIME = 2**255 - 19
 KEM_SUITE = b"KEM" + struct.pack(">H", 0x0020)
@@ -131,7 +131,7 @@ def open_cards(secret, hand, seat, sealed):
 def outcome(vector, secret):
     try:
         hand, sealed = id_of(vector["hand_id"]), some_bytes("".join(vector["sealed"]))
-        cards = open_cards(secret, hand, vector["seat"], sealed)
+        cards = open_cards(secret, hand, number(vector["seat"], 0, 255), sealed)
         return [[position, in_words(card), salt.hex()] for position, card, salt in cards]
     except Refused as refused:
         return refused.name
@@ -162,7 +162,7 @@ def main():
     try:
         if args.vectors:
             with open(args.vectors, "rb") as file:
-                return try_vectors(json.load(file))
+                return try_vectors(json.load(file, object_pairs_hook=each_once))
         if None in (args.key, args.hand, args.seat, args.sealed):
             parser.error("--key, --hand, --seat and --sealed are needed")
         with open(args.key, "rb") as file:

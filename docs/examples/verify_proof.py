@@ -397,7 +397,7 @@ def main():
         with open(args.proof or args.vectors, "rb") as file:
             content = file.read(-1 if args.vectors else MAX_BYTES + 1)
         if args.vectors:
-            return try_vectors(json.loads(content))
+            return try_vectors(json.loads(content, object_pairs_hook=each_once))
         # Without the zero bytes of UTF-16.
         if b'"razz.evidence.' in content.replace(b"\0", b""):
             return pass_on(args)

@@ -21,6 +21,14 @@ def chips(value: object) -> int:
     return int(str(value))
 
 
+def unique_fields(pairs: list[tuple[str, object]]) -> dict[str, object]:
+    """Refuses a repeated field, of which Python's parser would silently take the last."""
+    fields = dict(pairs)
+    if len(fields) < len(pairs):
+        raise ValueError("a field occurs twice")
+    return fields
+
+
 class Connection:
     def __init__(self, lobby: Lobby, socket: ServerConnection, player: str) -> None:
         self.lobby = lobby
@@ -60,7 +68,7 @@ class Connection:
 
     async def answer(self, text: str | bytes) -> None:
         try:
-            await self.execute(json.loads(text))
+            await self.execute(json.loads(text, object_pairs_hook=unique_fields))
             self.send(type="ok")
         except razz.RazzError as error:
             self.send(type="error", reason=error.reason, message=error.message, outcomeUnknown=error.outcome_unknown)

@@ -99,6 +99,12 @@ class LobbyAndViews(BackendTest):
 
         await lose_nine_chips(ann, bob)
 
+    async def test_an_ambiguous_amount_is_refused(self) -> None:
+        ann, _ = await self.start_game("ann", "bob")
+
+        for fields in ('"to": 3.000', '"to": "3.000"', '"to": 3000, "to": 0'):
+            self.assertEqual(await ann.ask(f'{{"do": "topUp", {fields}}}'), "BAD_COMMAND", fields)
+
 
 class WaitingList(BackendTest):
     async def test_a_free_seat_goes_to_the_first_player_who_can_take_it(self) -> None:

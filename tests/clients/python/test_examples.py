@@ -53,6 +53,17 @@ class Examples(unittest.TestCase):
             self.assertIn(case["expect"][0][2], self.python(folder, program, "--key=key", *options))
             self.assertIn(", 0 wrong", self.python(folder, program, "--vectors=vectors"))
 
+    def test_vectors_with_a_repeated_field_are_refused(self) -> None:
+        path = Path(self.enterContext(TemporaryDirectory())) / "vectors"
+        for program in ("verify_proof.py", "open_cards.py"):
+            _, (option, vectors), _ = PROGRAMS[program]
+            path.write_bytes(vectors.read_bytes().replace(b"{", b'{"format": "other",', 1))
+
+            done = subprocess.run([sys.executable, "-BE", EXAMPLES / program, option, path], capture_output=True)
+
+            self.assertEqual(done.returncode, 2, program)
+            self.assertIn(b"a field occurs twice", done.stderr)
+
     def test_the_old_paths_run(self) -> None:
         for program, (_, arguments, expected) in PROGRAMS.items():
             with self.subTest(program):
