@@ -7,6 +7,16 @@ import { SCREENSHOTS } from "./inspect.js";
 const PHONE = { width: 390, height: 664 };
 export const OTHERS = [[360, 640], [740, 340], [1280, 800]].map(([width, height]) => ({ width, height }));
 
+/** Common windows, and the smallest one of each layout in the style sheets. */
+const WINDOWS = {
+  phones: [[360, 640], [430, 740]],
+  phonesOnTheirSide: [[640, 360], [740, 340], [932, 430]],
+  tablets: [[768, 950], [1024, 690]],
+  laptops: [[1280, 600], [1366, 657], [1440, 790]],
+  desktops: [[1920, 950]],
+  smallest: [[700, 501], [701, 501], [701, 590], [701, 781], [701, 901], [1051, 501]],
+};
+
 /** Runs in the page. */
 function faultsOfLayout(): string[] {
   const faults: string[] = [];
@@ -18,9 +28,11 @@ function faultsOfLayout(): string[] {
   };
   const reaches = (one: DOMRect, other: DOMRect) => one.right > other.left + 1 && one.bottom > other.top + 1;
   const overlap = (one: DOMRect, other: DOMRect) => reaches(one, other) && reaches(other, one);
-  const blocks = "nav, h1, .level, .plate, .cards, .free, .middle > *, #winners, .moves > :not(input)";
-  const onFelt = "#felt :is(.card, .name, .id, .stack, .wager, .acts, .pot, .why)";
-  const needed = `nav a, .level, #how-to-play summary, ${onFelt}, .moves > :not(input)`;
+  const blocks = "nav, h1, .level, .plate, .cards, .free, .middle > *, #winners, .moves > :not(input), .controls";
+  const onFelt = ".felt :is(.card, .name, .id, .stack, .wager, .acts, .pot, .why)";
+  // The long menu of staff scrolls sideways.
+  const menu = "nav:not(:has(> :nth-child(7))) a, nav a:first-child";
+  const needed = `${menu}, .level, #how-to-play summary, ${onFelt}, .moves > :not(input), #caption, .controls > *`;
   check("html", "scrolls", (_, it) => scrollY === 0 && it.scrollWidth <= innerWidth);
   check(needed, "is outside", (it) => it.x >= 0 && it.y >= 0 && it.right <= innerWidth && it.bottom <= innerHeight);
   check(needed, "is covered", ({ x, y, width, height }, it) =>
@@ -36,17 +48,27 @@ function faultsOfLayout(): string[] {
   return faults;
 }
 
-/** Gives the place of the bar on the phone. */
-export async function measure(tab: Tab, name: string, others: typeof OTHERS): Promise<string> {
+async function checkSizes(tab: Tab, name: string, sizes: typeof OTHERS): Promise<void> {
   await tab.evaluate(() => Promise.allSettled(document.getAnimations().map((it) => it.finished)).then(() => {}));
-  for (const size of [...others, PHONE]) {
+  for (const size of sizes) {
+    const label = `${name}-${size.width}x${size.height}`;
     await tab.setViewportSize(size);
-    tab.faults.push(...(await tab.evaluate(faultsOfLayout)).map((fault) => `${name} at ${size.width}: ${fault}`));
+    tab.faults.push(...(await tab.evaluate(faultsOfLayout)).map((fault) => `${label}: ${fault}`));
     if (!SCREENSHOTS) continue;
     for (const colorScheme of ["dark", "light"] as const) {
       await tab.emulateMedia({ colorScheme });
-      await tab.screenshot({ path: join(SCREENSHOTS, `${name}-${size.width}-${colorScheme}.png`), caret: "initial" });
+      await tab.screenshot({ path: join(SCREENSHOTS, `${label}-${colorScheme}.png`), caret: "initial" });
     }
   }
+}
+
+/** Adds what does not fit in one of `WINDOWS` to the faults of the tab. */
+export function checkAllWindows(tab: Tab, name: string): Promise<void> {
+  return checkSizes(tab, name, Object.values(WINDOWS).flat().map(([width, height]) => ({ width, height })));
+}
+
+/** Gives the place of the bar on the phone. */
+export async function measure(tab: Tab, name: string, others: typeof OTHERS): Promise<string> {
+  await checkSizes(tab, name, [...others, PHONE]);
   return tab.evaluate(() => JSON.stringify(document.querySelector("#bar")?.getBoundingClientRect()));
 }
