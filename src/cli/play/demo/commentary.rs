@@ -49,10 +49,11 @@ fn print_street(hand: &View) {
 pub(super) fn print_action(before: &View, seat: Seat, offer: Offer, after: &View) {
     let all_in = if offer.all_in { ", all-in" } else { "" };
     let to = offer.to;
+    let wager = before.seats.iter().find(|view| view.seat == seat).map_or(Chips::ZERO, |view| view.wager);
     let text = match offer.action {
         Action::Fold => "folds".to_owned(),
         Action::Check => "checks".to_owned(),
-        Action::Call => format!("calls {to}"),
+        Action::Call => format!("calls {}", to.less(wager)),
         Action::BringIn => format!("brings it in for {to}"),
         Action::Complete => format!("completes to {to}"),
         Action::Bet => format!("bets {to}"),
@@ -95,6 +96,12 @@ fn print_shown_cards(view: &SeatView) {
 }
 
 pub(super) fn print_settlement(hand: &View, result: &str) {
+    // The API's text names the winners by their seats.
+    let mut result = result.replace("Seat ", "seat ");
+    for view in &hand.seats {
+        result = result.replace(&format!("seat {}", view.seat), player_name(view.seat));
+    }
+
     say!("\nThe result");
     say!("  {result}");
     say!("\nStacks");
@@ -120,5 +127,8 @@ pub(super) fn print_verification(result: &Result<IntactTable, VerifyTableError>,
     if !balanced {
         say!("  The chips do NOT add up to what was deposited.");
     }
+
+    let program = if std::env::var_os("CARGO").is_some() { "cargo run --" } else { "razz-dealer" };
+    say!("\nNext, play against the bots in your browser:\n  {program} demo --web");
     exit_code(result.is_ok() && balanced)
 }

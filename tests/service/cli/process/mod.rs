@@ -308,6 +308,17 @@ async fn open_hand_with_lost_key_can_only_be_voided() {
 }
 
 #[test]
+fn demo_names_winners_and_amounts_paid_and_ends_with_a_command() {
+    let output = run_expecting(&["demo", "--seed", "14"], 0).out;
+
+    // Dora has bet 40 before the raise to 101.
+    for part in ["Dora calls 61.", "Main pot: Chen wins 386", "Side pot 1: Ada wins 77"] {
+        assert!(output.contains(part), "{part}: {output}");
+    }
+    assert!(output.ends_with(" demo --web\n"), "{output}");
+}
+
+#[test]
 fn demo_output_is_deterministic_for_a_seed() {
     run_expecting(&["demo"], 0);
     let output = run_expecting(&["demo", "--seed", "7"], 0).out;
