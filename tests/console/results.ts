@@ -83,3 +83,30 @@ test("the books, the payments and a statement show the same chips", async () => 
   const file = await auditor.get(present(await tab.getByRole("link", { name: "Download CSV" }).getAttribute("href")));
   assert.match(file.body, /closing_total,closing_in_wallets,closing_at_seats\r\n.*,700,700,0\r\n$/s);
 });
+
+test("a report offers the usual periods, and warns of a mistyped player, currency or year", async () => {
+  const room = await Room.open();
+  await room.api.deposit({ playerId: "eve", amount: 900n });
+  const auditor = await room.visitor("auditor");
+  const tab = await newTab(auditor);
+
+  await tab.goto("/statement?id=eve");
+  await follow(tab, "This month");
+  await shows(tab, "#statement tbody", /900\s*$/);
+  assert.equal(await tab.getByText("Check the").count(), 0);
+
+  const cases: [string, RegExp][] = [
+    ["/statement?id=Eve&to=2999-01-01", /No player with the id “Eve”.*There were no chips/s],
+    ["/pair?a=eve&b=bbo", /No player with the id “bbo”/],
+    ["/hands?player=bbo", /No player with the id “bbo”/],
+    ["/books?currency=eru&to=2999-01-01", /has the currency “eru”.*There were no chips/s],
+    ["/books?from=2017-01-01&to=2017-01-31", /before the first deposit.*There were no chips/s],
+    ["/results?from=2999-01-01", /2999-01-01, is in the future/],
+    ["/payments?to=2017-01-31", /before the first deposit/],
+  ];
+  for (const [path, warning] of cases) {
+    await tab.goto(path);
+    await shows(tab, "main", warning);
+    await shows(tab, "main", /Today\s*Yesterday\s*This month\s*Last month/);
+  }
+});

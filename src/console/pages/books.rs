@@ -81,7 +81,12 @@ async fn render_books(page: &PageContext) -> PageResult<Markup> {
     let report = call!(page, reports.get_period_books(books_request(page)?))?;
 
     let total = report.total.unwrap_or_default();
+    let notices = render_notices(report.coverage, total.provisional, total.standby_behind);
     let [opening, closing] = [total.opening, total.closing].map(Option::unwrap_or_default);
+    if opening.total == 0 && total.deposits == 0 {
+        return Ok(render_no_chips(&notices, OWED_NOTE));
+    }
+
     let flows = [("Deposits", total.deposits), ("Withdrawals", total.withdrawals), ("Rake", total.rake)];
     let places = [
         ("In players' wallets", opening.in_wallets, closing.in_wallets),
@@ -107,8 +112,7 @@ async fn render_books(page: &PageContext) -> PageResult<Markup> {
     });
 
     Ok(html! {
-        (render_notices(report.coverage, total.provisional, total.standby_behind))
-        @if opening.total == 0 && total.deposits == 0 { p.notice { "This currency had no chips in the period." } }
+        (notices)
         (widgets::render_key_figures(&flows.map(|(name, chips)| (name, amount(chips)))))
         (widgets::data_table(["Chips", "#Opening", "#Closing"], places.into_iter(), ""))
         p.muted { "The room owes its players the chips in their wallets and at seats. Withdrawals include seizures." }
@@ -123,6 +127,11 @@ async fn render_statement(page: &PageContext) -> PageResult<Markup> {
     let report = call!(page, reports.get_statement(statement_request(page)?))?;
 
     let total = report.total.unwrap_or_default();
+    let notices = render_notices(report.coverage, total.provisional, total.standby_behind);
+    if total.opening.unwrap_or_default().total == 0 && total.deposits == 0 {
+        return Ok(render_no_chips(&notices, STATEMENT_NOTE));
+    }
+
     let figures = |row: &pb::StatementRow| {
         [
             ("Opening", amount(row.opening.unwrap_or_default().total)),
@@ -139,7 +148,7 @@ async fn render_statement(page: &PageContext) -> PageResult<Markup> {
     });
 
     Ok(html! {
-        (render_notices(report.coverage, total.provisional, total.standby_behind))
+        (notices)
         (widgets::render_key_figures(&figures(&total)))
         p.muted { (STATEMENT_NOTE) }
         (widgets::data_table(headings, days, NO_DAYS))
@@ -147,6 +156,11 @@ async fn render_statement(page: &PageContext) -> PageResult<Markup> {
         p.muted { "Chips at seats are included. The result is after the rake, and withdrawals include any seizure." }
         (links::csv_button_with_params(page, "statement", &["id", "from", "to", "currency"]))
     })
+}
+
+/// Replaces a report whose figures are all zero.
+fn render_no_chips(notices: &Markup, note: &str) -> Markup {
+    html! { (notices) p.empty { "There were no chips in this period." } p.muted { (note) } }
 }
 
 fn render_notices(coverage: Option<pb::ReportCoverage>, is_provisional: bool, is_standby_behind: bool) -> Markup {

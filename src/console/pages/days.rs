@@ -19,6 +19,18 @@ pub fn recent_days(page: &PageContext, count: usize) -> Vec<Date> {
     days
 }
 
+/// Returns the label, first day and last day of each period that a report offers with one click.
+pub fn usual_periods(today: Date) -> [(&'static str, [Date; 2]); 4] {
+    let day_before = |day: Date| day.yesterday().unwrap_or(day);
+    let end_of_last_month = day_before(today.first_of_month());
+    [
+        ("Today", [today; 2]),
+        ("Yesterday", [day_before(today); 2]),
+        ("This month", [today.first_of_month(), today.last_of_month()]),
+        ("Last month", [end_of_last_month.first_of_month(), end_of_last_month]),
+    ]
+}
+
 /// Returns the start and end of the period given by the date parameters `from` and `to`. Both days are included.
 pub fn parse_period(page: &PageContext) -> PageResult<(Option<Timestamp>, Option<Timestamp>)> {
     let wrong = |why| Problem::new(ProblemKind::Refused, why);
@@ -32,5 +44,25 @@ pub fn parse_period(page: &PageContext) -> PageResult<(Option<Timestamp>, Option
             from.and_then(|day| start_of_day(page, day)),
             to.and_then(|day| start_of_day(page, day.tomorrow().ok()?)),
         )),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn usual_periods_cross_the_ends_of_years_and_leap_months() {
+        // Each case has today, and the periods of yesterday, this month and last month.
+        let cases = [
+            ("2027-01-01", ["2026-12-31 2026-12-31", "2027-01-01 2027-01-31", "2026-12-01 2026-12-31"]),
+            ("2028-03-31", ["2028-03-30 2028-03-30", "2028-03-01 2028-03-31", "2028-02-01 2028-02-29"]),
+        ];
+
+        for (today, expected) in cases {
+            let periods = usual_periods(today.parse().expect("a date")).map(|(_, [from, to])| format!("{from} {to}"));
+
+            assert_eq!(periods[1..], expected);
+        }
     }
 }

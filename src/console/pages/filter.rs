@@ -2,14 +2,14 @@
 
 use maud::{Markup, html};
 
+use super::{days, typos};
 use crate::console::context::PageContext;
-use crate::console::html::widgets;
-use crate::console::http::DEFAULT_CURRENCY;
+use crate::console::html::{format, widgets};
+use crate::console::http::{self, DEFAULT_CURRENCY};
 use crate::console::suggestions::Suggestions;
 
 /// Renders the filter form. Each entry of `fields` is a parameter name and its label.
 pub async fn render(page: &PageContext, fields: &[(&str, &str)], hidden_params: &[&str]) -> Markup {
-    let is_day = |name: &str| matches!(name, "from" | "to");
     let suggestions = if fields.iter().all(|(name, _)| is_day(name)) {
         Suggestions::default()
     } else {
@@ -19,6 +19,7 @@ pub async fn render(page: &PageContext, fields: &[(&str, &str)], hidden_params: 
     let has_list = |name: &str| matches!(name, "player" | "a" | "b" | "subject") && !suggestions.players.is_empty();
     let fields: Vec<_> =
         fields.iter().copied().filter(|&(name, _)| name != "currency" || suggestions.has_currencies).collect();
+    let names: Vec<_> = fields.iter().map(|(name, _)| *name).chain(hidden_params.iter().copied()).collect();
 
     html! {
         @if !fields.is_empty() {
@@ -40,5 +41,26 @@ pub async fn render(page: &PageContext, fields: &[(&str, &str)], hidden_params: 
                 }
             }
         }
+        @if names.contains(&"from") { (render_period_links(page, &names)) }
+        @for warning in typos::find_warnings(page, &names).await { p.notice.warn { (format::text(&warning)) } }
     }
+}
+
+/// Renders a link for each usual period. The links keep the filter's other parameters, but no page token.
+fn render_period_links(page: &PageContext, names: &[&str]) -> Markup {
+    let others: Vec<_> = names.iter().filter(|name| !is_day(name)).map(|name| (*name, page.params.get(name))).collect();
+
+    html! {
+        p.buttons {
+            @for (label, days) in days::usual_periods(page.today()) {
+                @let [from, to] = days.map(|day| day.to_string());
+                @let query = [&others[..], &[("from", from.as_str()), ("to", to.as_str())]].concat();
+                a.button href=(http::url(&page.path, &query)) { (label) }
+            }
+        }
+    }
+}
+
+fn is_day(name: &str) -> bool {
+    matches!(name, "from" | "to")
 }

@@ -30,4 +30,5 @@ pub(super) mod staff;
 pub(super) mod table;
 mod table_heading;
 pub(super) mod table_history;
+mod typos;
 pub(super) mod wallets;

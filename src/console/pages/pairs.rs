@@ -50,7 +50,7 @@ async fn render_shared_hands(page: &PageContext) -> PageResult<Markup> {
 
     let result = format!("#{} against {}", pair.player_id, pair.other_player_id);
     Ok(html! {
-        (render_summary(page, &pair))
+        @if pair.hand_count > 0 { (render_summary(page, &pair)) }
         (widgets::coverage_warning(report.coverage))
         @let columns = ["Hand", "Settled", "Table", &result];
         (widgets::data_table(columns, rows, "They shared no hand."))

@@ -37,7 +37,8 @@ pub async fn page(page: &PageContext) -> PageResult {
         (None, []) => html! {
             section.panel { p.empty {
                 "Nothing that you may see matches. Enter the whole id of a hand, table or player, or a part of the "
-                "name of an open table. In a player's id, upper and lower case differ."
+                "name of an open table. In a player's id, upper and lower case differ. Display names, hand numbers "
+                "and references of payments cannot be searched."
             } }
             @if page.may_call("SuspendPlayer") && PlayerId::new(text).is_some() {
                 p { "To suspend somebody who has no wallet yet, open their page: " (links::player(page, text, "")) }
