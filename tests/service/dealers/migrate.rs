@@ -1,7 +1,9 @@
 //! Tests `migrate` on a Postgres server where the owner is not an administrator.
 
+use sqlx::{Connection as _, PgConnection};
 use support::command;
-use support::database::{Cluster, run, url};
+use support::database::{Cluster, Database, run, url};
+use support::test_server::TestServer;
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
@@ -26,4 +28,24 @@ async fn suggested_grants_let_the_schema_owner_migrate() {
         let done = command::run(&[verb, "--database", &owner]);
         assert!(done.code == Some(0) && !done.out.contains("--finish"), "{verb}: {}{}", done.out, done.err);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn migration_by_an_administrator_leaves_our_objects_to_the_owner() {
+    let database = Database::create().await;
+    let admin = url(&Database::server_url(), None, database.name());
+    // The first two statements have the effect of an administrator's migration from 0.2.0.
+    let sql = "ALTER FUNCTION razz_next OWNER TO CURRENT_USER; ALTER TABLE staff_records OWNER TO CURRENT_USER; \
+               CREATE TABLE unrelated ()";
+    run(&admin, sql).await;
+
+    let ended = command::run(&["migrate", "--database", &admin]);
+
+    assert_eq!(ended.code, Some(0), "{}", ended.err);
+    TestServer::with_store(database.store().await).await.deposit(1, 5).await;
+    let sql = "SELECT relname::text FROM pg_class JOIN pg_roles ON pg_roles.oid = relowner AND rolname = current_user \
+               WHERE relnamespace = 'public'::regnamespace";
+    let mut session = PgConnection::connect(&admin).await.expect("a session");
+    assert_eq!(sqlx::query_scalar::<_, String>(sql).fetch_all(&mut session).await.expect("names"), ["unrelated"]);
 }

@@ -36,3 +36,19 @@ async fn index_build_blocks_no_payment_and_is_repeated_after_an_interruption() {
     migrate(&settings).await.expect("a migration");
     assert_eq!(is_valid().await, Some(true));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn index_build_that_times_out_names_the_settings() {
+    let database = Database::create().await;
+    let url = database.owner_url();
+    run(&url, &format!("DROP INDEX razz_payment_times; ALTER DATABASE {} SET lock_timeout = 200", database.name()))
+        .await;
+    let mut backup = PgConnection::connect(&url).await.expect("a session");
+    raw_sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1").execute(&mut backup).await.expect("a snapshot");
+
+    let ended = support::command::run(&["migrate", "--database", &url]);
+
+    let names_both = ["SET statement_timeout = 0", "SET lock_timeout = 0"].iter().all(|it| ended.err.contains(it));
+    assert!(ended.code == Some(0) && names_both, "{}", ended.err);
+}

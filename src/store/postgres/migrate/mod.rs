@@ -192,6 +192,7 @@ async fn run_migrations(conn: &mut PgConnection) -> Result<Migrated, StoreError>
     let to = if from > 0 { next.unwrap_or(newest) } else { newest };
 
     apply_migrations_up_to(conn, to, &checksums).await?;
+    sqlx::raw_sql(include_str!("ownership.sql")).execute(&mut *conn).await.map_err(migration_error)?;
     Ok(Migrated { from, to })
 }
 

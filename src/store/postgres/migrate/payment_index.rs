@@ -18,7 +18,12 @@ const CREATE: &str = "CREATE INDEX CONCURRENTLY razz_payment_times \
 pub(super) async fn build_if_missing(conn: &mut PgConnection) {
     let notice = "building the index of payments, which waits for older transactions such as pg_dump. Play continues";
     if let Err(error) = warn_if_slow(notice, try_build(conn)).await {
-        tracing::warn!(%error, "the index of payments was not built, so their list is slow: run `migrate` again");
+        tracing::warn!(
+            %error,
+            "the index of payments was not built, so their list is slow: run `migrate` again. If it timed out, first \
+             run `ALTER ROLE CURRENT_USER SET statement_timeout = 0; ALTER ROLE CURRENT_USER SET lock_timeout = 0` \
+             with the same login"
+        );
     }
 }
 
