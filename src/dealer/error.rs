@@ -16,7 +16,10 @@ use crate::world::panics::catch_panics;
 #[derive(Debug, thiserror::Error)]
 pub enum DealerError {
     /// The request ID was already used for a different request.
-    #[error("this request_id was already used for a different request: use a new one")]
+    #[error(
+        "this request_id was already used for a different request, which was carried out. To retry that one, send it \
+         unchanged. A new request_id would carry out this one in addition"
+    )]
     RequestIdReused,
     /// The table does not exist.
     #[error("there is no table {0}")]
@@ -278,5 +281,5 @@ impl From<RecordError> for DealerError {
 /// Formats a wallet's currency for an error message. Returns an empty string for the default currency.
 fn currency_suffix(key: &PlayerId) -> String {
     let currency = key.currency();
-    if currency.is_default() { String::new() } else { format!(" for the currency {currency}") }
+    if currency.is_default() { " for the default currency".to_owned() } else { format!(" for the currency {currency}") }
 }

@@ -36,3 +36,8 @@ pub(super) fn parse_table(text: &str) -> Result<TableId, String> {
 pub(super) fn parse_currency(text: &str) -> Result<Currency, String> {
     Currency::new(text).ok_or_else(|| format!("expected {}", Currency::EXPECTED))
 }
+
+pub(super) fn parse_chips(text: &str) -> Result<i64, &'static str> {
+    let chips = text.parse().ok().filter(|chips| *chips > 0);
+    chips.ok_or("expected a positive whole number of chips without separators, such as 1500")
+}

@@ -68,14 +68,6 @@ impl CurrencyArgs {
     pub fn name(&self) -> &str {
         self.currency.as_ref().map_or("", Currency::as_str)
     }
-
-    /// Warns if CSV output covers only the default currency. Unlike the title of text output, an empty cell does not
-    /// tell the reader that other currencies are missing.
-    pub fn warn_if_default_in_csv(&self, format: Format) {
-        if format == Format::Csv && self.name().is_empty() {
-            warn("this covers only the default currency: repeat it with --currency for each other one");
-        }
-    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

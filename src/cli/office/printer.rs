@@ -135,6 +135,14 @@ impl ListLayout {
             }
         }
         self.print_note(format);
+        self.warn_if_csv_omits_currencies(format);
+    }
+
+    /// Unlike the title of text output, an empty cell does not tell the reader that other currencies are missing.
+    fn warn_if_csv_omits_currencies(&self, format: Format) {
+        if format == Format::Csv && self.fields.contains(&("currency", "".into())) {
+            warn("this covers only the default currency: repeat it with --currency for each other one");
+        }
     }
 
     fn print_note(&self, format: Format) {
@@ -153,6 +161,7 @@ impl ListLayout {
         mut pages: Pages<'_, L>,
         rows: impl Fn(Vec<L::Row>) -> anyhow::Result<Vec<R>>,
     ) -> anyhow::Result<u8> {
+        self.warn_if_csv_omits_currencies(format);
         let mut printer = Printer::new(self, format, columns);
         while let Some(page) = pages.next().await? {
             rows(page)?.iter().for_each(|row| printer.add(row));

@@ -7,7 +7,7 @@ use uuid::Uuid;
 use super::names::TableNames;
 use super::service::{Service, ServiceArgs};
 use crate::cli::args::staff::{describe_stop, new_request_id};
-use crate::cli::args::{parse_currency, parse_player};
+use crate::cli::args::{parse_chips, parse_currency, parse_player};
 use crate::cli::exit::{CLEAN, UNAVAILABLE, exit_code};
 use crate::cli::output::warn;
 use crate::engine::{Currency, PlayerId};
@@ -82,6 +82,7 @@ pub(in crate::cli) struct SeizeArgs {
     #[arg(value_name = "PLAYER_ID", value_parser = parse_player)]
     player: PlayerId,
     /// The number of chips to take.
+    #[arg(value_parser = parse_chips, allow_negative_numbers = true)]
     amount: i64,
     /// The currency of the wallet. If omitted, the default currency is used.
     #[arg(long, value_name = "CURRENCY", value_parser = parse_currency)]

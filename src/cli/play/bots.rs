@@ -5,6 +5,7 @@ use std::time::Duration;
 use tokio::sync::oneshot;
 
 use crate::cli::args::access::AccessArgs;
+use crate::cli::args::parse_chips;
 use crate::cli::exit::CLEAN;
 use crate::cli::output::warn;
 use crate::cli::signals::stop_signal;
@@ -28,7 +29,7 @@ pub struct BotsArgs {
     players: u8,
     /// The buy-in of each bot. If a bot's wallet has too few chips, it gets a deposit first. The default is 50 big
     /// bets.
-    #[arg(long, value_name = "CHIPS", value_parser = clap::value_parser!(i64).range(1..))]
+    #[arg(long, value_name = "CHIPS", value_parser = parse_chips)]
     buy_in: Option<i64>,
     /// How long a bot thinks before acting, in seconds. Use 0 to play as fast as possible.
     #[arg(long, value_name = "SECONDS", default_value = "1.5", value_parser = parse_seconds)]

@@ -81,7 +81,10 @@ async fn hand_commands_reject_invalid_fields() {
 async fn invalid_seat_and_wallet_commands_are_rejected() {
     let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
     let low = |number: i32, balance: i64, needed: i64| {
-        let message = format!("{} has {balance} chips in the wallet, but needs {needed}", player(number));
+        let message = format!(
+            "{} has {balance} chips in the wallet for the default currency, but needs {needed}",
+            player(number)
+        );
         refusal!("BALANCE_TOO_LOW" { "balance": balance }, message)
     };
     let not_seated = || refusal!("NOT_SEATED", "no seat");

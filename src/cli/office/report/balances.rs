@@ -43,7 +43,6 @@ pub(super) async fn report_balances(args: &BalancesArgs) -> anyhow::Result<u8> {
     let total = report.total.unwrap_or_default();
     let provisional = check_finality(total.provisional, total.standby_behind);
     let (incomplete, coverage) = check_coverage(report.coverage);
-    args.currency.warn_if_default_in_csv(format);
 
     ListLayout::new(&format!("Balances{provisional}{incomplete}"), Some(args.currency.name()))
         .with_time(at, zone)

@@ -46,8 +46,6 @@ impl BooksArgs {
         check_page: impl Fn(Vec<L::Row>) -> anyhow::Result<Vec<L::Row>>,
     ) -> anyhow::Result<u8> {
         let format = self.scope.list.format();
-        self.scope.currency.warn_if_default_in_csv(format);
-
         // In text, a single row would only repeat the totals.
         if format == Format::Text && self.by.is_none() {
             layout.print_totals(format);

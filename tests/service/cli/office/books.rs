@@ -104,6 +104,19 @@ async fn books_and_statements_say_what_they_cover() {
     }
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn csv_warns_if_it_covers_only_the_default_currency() {
+    let db = TestDb::sqlite();
+    let server = serve_payments(&db, "").await;
+
+    for list in ["payments", "wallets", "transfers --player ann", "report books", "report results"] {
+        for (option, warns) in [("", true), (" --currency eur", false)] {
+            let warnings = OfficeCli(server.address()).run(&format!("{list} --csv{option}"), 0).err;
+            assert_eq!(warnings.contains("covers only the default currency"), warns, "{list}{option}: {warnings}");
+        }
+    }
+}
+
 async fn balances_count_only_earlier_transfers_of_players(db: &TestDb) {
     let server = serve_payments(db, "").await;
     let office = OfficeCli(server.address());

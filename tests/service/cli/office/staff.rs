@@ -178,6 +178,8 @@ async fn operator_who_is_also_a_cashier_seizes_chips_once() {
         (seize, &platform, 2, "needs the role operator, together with the role cashier"),
         (seize, &both, 0, seized),
         (seize, &both, 0, seized),
+        (&seize.replace("collusion", "reworded"), &both, 2, "which was carried out"),
+        (&seize.replace("30", "1,500"), &both, 2, "without separators, such as 1500"),
         ("staff-records --csv", &both, 0, "chips_seized,player-1,,olga,collusion,once"),
         ("transfers --player player-1 --currency eur", &both, 0, "seizure     -30"),
         ("transfers --player player-1 --currency eur --csv", &both, 0, ",withdrawal,-30,"),
