@@ -161,7 +161,6 @@ impl ListLayout {
         mut pages: Pages<'_, L>,
         rows: impl Fn(Vec<L::Row>) -> anyhow::Result<Vec<R>>,
     ) -> anyhow::Result<u8> {
-        self.warn_if_csv_omits_currencies(format);
         let mut printer = Printer::new(self, format, columns);
         while let Some(page) = pages.next().await? {
             rows(page)?.iter().for_each(|row| printer.add(row));
@@ -252,6 +251,7 @@ impl<'a, R> Printer<'a, R> {
         if !self.is_empty {
             self.layout.print_note(self.format);
         }
+        self.layout.warn_if_csv_omits_currencies(self.format);
         if self.is_empty && !self.layout.hints.is_empty() {
             warn(&format!("if you expected rows, check {}", self.layout.hints.join(" and ")));
         }
