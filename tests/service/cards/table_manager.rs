@@ -24,6 +24,10 @@ fn build_request(method: &MethodDescriptor, hand: &pb::Hand, as_player: &str, fo
     match method.name() {
         "CreateTable" => return requests::create(NEW_TABLE, settings).encode_to_vec(),
         "UpdateTable" => return requests::update(settings, &["stakes"]).encode_to_vec(),
+        "ListBalances" => {
+            let time = "2100-01-01T00:00:00Z".parse().ok();
+            return pb::ListBalancesRequest { time, ..Default::default() }.encode_to_vec();
+        }
         _ => {}
     }
 
