@@ -28,6 +28,7 @@ mod tables;
 mod toggles;
 mod unconfirmed;
 mod watch;
+mod wrapped_store;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;

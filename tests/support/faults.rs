@@ -59,6 +59,8 @@ pub struct FaultyStore {
     pub clock_offset: AtomicI64,
     /// The table for which reads return `StoreError::Corrupt`.
     pub corrupt_table: OnceLock<TableId>,
+    /// Whether to hide the store's parts, like a wrapper that does not forward them.
+    pub hides_parts: AtomicBool,
 }
 
 impl FaultyStore {
@@ -78,6 +80,7 @@ impl FaultyStore {
             end_commits: AtomicU64::new(0),
             clock_offset: AtomicI64::new(0),
             corrupt_table: OnceLock::new(),
+            hides_parts: AtomicBool::new(false),
         }
     }
 
@@ -283,6 +286,10 @@ impl Store for FaultyStore {
     }
 
     fn parts(&self) -> Parts<'_> {
+        if self.hides_parts.load(Ordering::Relaxed) {
+            return Parts::default();
+        }
+
         let mut parts = self.store.parts();
         parts.catch_up = parts.catch_up.and(Some(self));
         parts

@@ -32,13 +32,6 @@ impl Dealer {
     /// If a job panics, or if a job that should run forever returns. The exception is a panic while processing a single
     /// table, which becomes an error for that table.
     pub(crate) async fn run(self: Arc<Dealer>, closing: impl Future<Output = ()> + Send + 'static) {
-        if self.state.store.parts().staff.is_none() {
-            tracing::warn!(
-                "this store has no staff records, so the dealer ignores revoked tokens and stops of play: a wrapper \
-                 of `Store` must forward `parts`"
-            );
-        }
-
         let clock = panic_on_exit("clock", Arc::clone(&self).run_clock());
         let log = Arc::clone(&self.log);
 
