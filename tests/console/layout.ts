@@ -121,6 +121,22 @@ test("the replay of a full table and its controls fit in every window", async ()
   }
 });
 
+test("the list of events follows the game after the window has become lower", async () => {
+  const room = await Room.sandbox();
+  const tableId = await room.table(FULL_TABLE);
+  await room.finish(await room.script(tableId, ANN_OPENS, COMMON_CARD));
+  const tab = await newTab(await room.visitor("ann"));
+  await watch(tab, tableId);
+  await shows(tab, "#events", /street/);
+
+  await tab.setViewportSize(SMALL_LAPTOP);
+
+  await tab.waitForFunction(() => {
+    const log = document.getElementById("events") as HTMLElement;
+    return innerHeight === 600 && log.scrollTop > 0 && log.scrollHeight - log.scrollTop - log.clientHeight < 2;
+  });
+});
+
 test("the longest menu and the visitor's name fit on a laptop and on a tablet", async () => {
   const room = await Room.sandbox();
   const tab = await newTab(await room.visitor("owner"));

@@ -173,6 +173,8 @@ async function play(event) {
 }
 
 byId("main").addEventListener("submit", (event) => void play(event));
+// A list that shrinks is no longer scrolled to its end, so `draw` would stop following it.
+new ResizeObserver(([{ target }]) => target.scrollTo(0, target.scrollHeight)).observe(byId("events"));
 setInterval(() => {
   countDown();
   if (silence() > SILENCE_MS) reconnect();

@@ -11,6 +11,7 @@ export const OTHERS = [[360, 640], [740, 340], [1280, 800]].map(([width, height]
 const WINDOWS = {
   phones: [[360, 640], [430, 740]],
   phonesOnTheirSide: [[640, 360], [740, 340], [932, 430]],
+  phonesLessTheirBrowsersBars: [[360, 560], [375, 553], [360, 639], [640, 280], [844, 300], [640, 331]],
   tablets: [[768, 950], [1024, 690]],
   laptops: [[1280, 600], [1366, 657], [1440, 790]],
   desktops: [[1920, 950]],
@@ -32,7 +33,9 @@ function faultsOfLayout(): string[] {
   const onFelt = ".felt :is(.card, .name, .id, .stack, .wager, .acts, .pot, .why)";
   // The long menu of staff scrolls sideways.
   const menu = "nav:not(:has(> :nth-child(7))) a, nav a:first-child";
-  const needed = `${menu}, .level, #how-to-play summary, ${onFelt}, .moves > :not(input), #caption, .controls > *`;
+  const game = `.level, #how-to-play summary, ${onFelt}, .moves > :not(input), #caption, .controls > *`;
+  // In the lowest windows, the menu follows the game.
+  const needed = innerHeight > 330 ? `${menu}, ${game}` : game;
   check("html", "scrolls", (_, it) => scrollY === 0 && it.scrollWidth <= innerWidth);
   check(needed, "is outside", (it) => it.x >= 0 && it.y >= 0 && it.right <= innerWidth && it.bottom <= innerHeight);
   check(needed, "is covered", ({ x, y, width, height }, it) =>
@@ -41,9 +44,11 @@ function faultsOfLayout(): string[] {
   const boxes = [...document.querySelectorAll(blocks)].map((it) => it.getBoundingClientRect());
   check(blocks, "overlaps", (box) => boxes.filter((other) => overlap(box, other)).length <= 1);
   check(".plate > div, .moves > :not(input)", "overflows", (_, it) => it.scrollWidth <= it.clientWidth + 1);
-  check("#felt .card", "is small", (box) => box.width >= 26);
+  // Eight seats fit into a low upright window only with smaller cards.
+  const [minWidth, minFont] = innerWidth < 560 && innerHeight < 640 ? [21, 12.5] : [26, 15];
+  check("#felt .card", "is small", (box) => box.width >= minWidth);
   const large = "#felt .card, .acts [role=timer]";
-  check(large, "has small print", (_, it) => Number.parseFloat(getComputedStyle(it).fontSize) >= 15);
+  check(large, "has small print", (_, it) => Number.parseFloat(getComputedStyle(it).fontSize) >= minFont);
   check(".moves > :not(input), button.free", "is small", (box) => box.width >= 44 && box.height >= 44);
   return faults;
 }
