@@ -19,6 +19,7 @@ pub(super) fn response_for(path: &str) -> Option<Response> {
         "/assets/audit.js" => (SCRIPT, include_str!("assets/audit.js")),
         "/assets/awake.js" => (SCRIPT, include_str!("assets/awake.js")),
         "/assets/dom.js" => (SCRIPT, include_str!("assets/dom.js")),
+        "/assets/filter.js" => (SCRIPT, include_str!("assets/filter.js")),
         "/assets/form.js" => (SCRIPT, include_str!("assets/form.js")),
         "/assets/guests.js" => (SCRIPT, include_str!("assets/guests.js")),
         "/assets/home.js" => (SCRIPT, include_str!("assets/home.js")),

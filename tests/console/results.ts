@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { ActionType } from "razz-dealer";
-import { follow, newTab, shows } from "./support/browser.js";
+import { follow, newTab, shows, submit } from "./support/browser.js";
 import { inspect } from "./support/inspect.js";
 import { eventually, test } from "./support/process.js";
 import { present, Room } from "./support/room.js";
@@ -95,6 +95,17 @@ test("a report offers the usual periods, and warns of a mistyped player, currenc
   await shows(tab, "#statement tbody", /900\s*$/);
   assert.equal(await tab.getByText("Check the").count(), 0);
 
+  await follow(tab, "Last month");
+  await shows(tab, "main", /before the first deposit/);
+  assert.equal(await tab.getByText("Check the").count(), 0);
+
+  await tab.goto("/hands");
+  await submit(tab, { Player: "typed" }, "Today");
+  await shows(tab, "main", /No player with the id “typed”/);
+
+  await tab.goto("/player?id=eve&currency=eru");
+  await shows(tab, "main", /has the currency “eru”/);
+
   const cases: [string, RegExp][] = [
     ["/statement?id=Eve&to=2999-01-01", /No player with the id “Eve”.*There were no chips/s],
     ["/pair?a=eve&b=bbo", /No player with the id “bbo”/],
@@ -103,6 +114,7 @@ test("a report offers the usual periods, and warns of a mistyped player, currenc
     ["/books?from=2017-01-01&to=2017-01-31", /before the first deposit.*There were no chips/s],
     ["/results?from=2999-01-01", /2999-01-01, is in the future/],
     ["/payments?to=2017-01-31", /before the first deposit/],
+    ["/payments?caller=onwer", /by a caller with this spelling/],
   ];
   for (const [path, warning] of cases) {
     await tab.goto(path);

@@ -143,16 +143,20 @@ async fn with_wallet_balance(page: &PageContext, mut details: SubjectDetails) ->
     }
 
     let currency = details.settings.as_ref().map_or_else(|| page.param("currency"), |table| table.currency.clone());
+    let currency_in_words = match currency.as_str() {
+        "" => "the default currency".to_owned(),
+        name => format!("the currency {name}"),
+    };
     let request = pb::GetWalletRequest { player_id, currency };
     match call!(page, wallets.get_wallet(request)).map(|response| response.wallet.unwrap_or_default()) {
         Ok(wallet) if wallet.seq > 0 => details.balance = Some(widgets::amount(wallet.balance)),
         Ok(_) if details.settings.is_some() => {
             let why = if page.has_role(Role::Player) {
-                "you have no chips for this table yet: ask the host for some"
+                "you have no chips for this table yet: ask the host for some".to_owned()
             } else {
-                "this player has no wallet for this table: check the spelling, or deposit first"
+                format!("this player has no wallet for {currency_in_words}: check the spelling, or deposit first")
             };
-            details.problem = Some(validation_error(&[("player_id", why)]));
+            details.problem = Some(validation_error(&[("player_id", &why)]));
         }
         Ok(_) => details.balance = Some(html! { span.tag.warn { "A new wallet: check the spelling" } }),
         Err(problem) => details.problem = Some(problem),

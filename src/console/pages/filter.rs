@@ -4,7 +4,7 @@ use maud::{Markup, html};
 
 use super::{days, typos};
 use crate::console::context::PageContext;
-use crate::console::html::{format, widgets};
+use crate::console::html::widgets;
 use crate::console::http::{self, DEFAULT_CURRENCY};
 use crate::console::suggestions::Suggestions;
 
@@ -23,7 +23,7 @@ pub async fn render(page: &PageContext, fields: &[(&str, &str)], hidden_params: 
 
     html! {
         @if !fields.is_empty() {
-            form.filter {
+            form.filter id="filter" {
                 @for name in hidden_params { (widgets::hidden_input(name, page.params.get(name))) }
                 @for &(name, label) in &fields {
                     label {
@@ -42,7 +42,7 @@ pub async fn render(page: &PageContext, fields: &[(&str, &str)], hidden_params: 
             }
         }
         @if names.contains(&"from") { (render_period_links(page, &names)) }
-        @for warning in typos::find_warnings(page, &names).await { p.notice.warn { (format::text(&warning)) } }
+        (typos::render_warnings(page, &names).await)
     }
 }
 
@@ -51,13 +51,14 @@ fn render_period_links(page: &PageContext, names: &[&str]) -> Markup {
     let others: Vec<_> = names.iter().filter(|name| !is_day(name)).map(|name| (*name, page.params.get(name))).collect();
 
     html! {
-        p.buttons {
+        p.buttons id="periods" {
             @for (label, days) in days::usual_periods(page.today()) {
                 @let [from, to] = days.map(|day| day.to_string());
                 @let query = [&others[..], &[("from", from.as_str()), ("to", to.as_str())]].concat();
                 a.button href=(http::url(&page.path, &query)) { (label) }
             }
         }
+        script type="module" src="/assets/filter.js" {}
     }
 }
 

@@ -72,9 +72,11 @@ async fn render_list(page: &PageContext) -> PageResult<Markup> {
         ]
     });
 
+    let empty = if page.params.has("caller") { "No payments by a caller with this spelling." } else { "No payments." };
+
     Ok(html! {
         (widgets::damage_notices("the record of", &list.damaged_records))
-        (widgets::data_table(["Time", "Wallet", "Kind", "Reference", "#Amount"], rows, "No payments."))
+        (widgets::data_table(["Time", "Wallet", "Kind", "Reference", "#Amount"], rows, empty))
         (links::pager(page, "payments", &list.next_page_token))
         (links::csv_button_with_params(page, "payments", &["from", "to", "caller"]))
     })

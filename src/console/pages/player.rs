@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 
 use super::lobby::TableNames;
-use super::{deferred, hands, room, staff, wallets};
+use super::{deferred, hands, room, staff, typos, wallets};
 use crate::console::context::PageContext;
 use crate::console::html::widgets::{self, amount, panel};
 use crate::console::html::{charts, format, links};
@@ -54,6 +54,7 @@ pub async fn page(page: &PageContext) -> PageResult {
                 }
             }
         }
+        (typos::render_warnings(page, &["currency"]).await)
         @if page.may_call("ListStaffRecords") && !is_house {
             (panel("Status", staff::render_suspension_status(page, id).await))
         }

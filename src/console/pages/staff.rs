@@ -19,8 +19,9 @@ pub async fn page(context: &PageContext) -> PageResult {
 
     let rows = page.records.iter().map(|record| render_row(context, &names, record));
     let subject = context.params.get("subject");
+    let empty = if subject.is_empty() { "No records." } else { "No records with exactly this spelling." };
     let list = html! {
-        (widgets::data_table(["Time", "Kind", "Subject", "By", "Reason", "Case", "#Number"], rows, "No records."))
+        (widgets::data_table(["Time", "Kind", "Subject", "By", "Reason", "Case", "#Number"], rows, empty))
         (links::pager(context, "records", &page.next_page_token))
         @if !page.records.is_empty() {
             (links::csv_button("staff-records", &[("subject", subject), ("with_cases", "on")]))

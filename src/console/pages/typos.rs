@@ -4,12 +4,15 @@
 
 use jiff::Timestamp;
 use jiff::civil::Date;
+use maud::{Markup, html};
 
+use super::days::usual_periods;
 use crate::console::context::PageContext;
+use crate::console::html::format;
 use crate::pb;
 
-/// Returns the warnings about those of the page's parameters that are in `names`.
-pub async fn find_warnings(page: &PageContext, names: &[&str]) -> Vec<String> {
+/// Renders the warnings about those of the page's parameters that are in `names`.
+pub async fn render_warnings(page: &PageContext, names: &[&str]) -> Markup {
     let mut warnings = Vec::new();
 
     for &name in names {
@@ -35,7 +38,7 @@ pub async fn find_warnings(page: &PageContext, names: &[&str]) -> Vec<String> {
     if names.contains(&"from") {
         warnings.extend(check_period(page).await);
     }
-    warnings
+    html! { @for warning in warnings { p.notice.warn { (format::text(&warning)) } } }
 }
 
 async fn check_period(page: &PageContext) -> Option<String> {
@@ -47,10 +50,13 @@ async fn check_period(page: &PageContext) -> Option<String> {
     let first = fetch_day_of_first_deposit(page).await?;
     let ends_before = to.is_some_and(|to| to < first);
     let begins_years_before = from.is_some_and(|from| from.year() < first.year() - 1);
-    if ends_before || begins_years_before {
-        return Some(format!("Nothing happened before the first deposit, on {first}. Check the days and the year."));
+    if !ends_before && !begins_years_before {
+        return None;
     }
-    None
+
+    let is_offered = usual_periods(page.today()).iter().any(|(_, days)| days.map(Some) == [from, to]);
+    let advice = if is_offered { "" } else { " Check the days and the year." };
+    Some(format!("Nothing happened before the first deposit, on {first}.{advice}"))
 }
 
 /// Returns the day of the room's first deposit, or that of the visitor's own if they are a player.
