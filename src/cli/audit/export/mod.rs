@@ -320,6 +320,9 @@ fn finish_export(output: Output, counts: Counts, args: &ExportArgs) -> anyhow::R
         let hands = if voided == 1 { "hand is" } else { "hands are" };
         warn(&format!("{voided} voided {hands} left out: only the formats json and csv include voided hands"));
     }
+    if args.currency.is_none() && !args.all_currencies && args.table.is_none() {
+        warn("this covers only the default currency: add --all-currencies for the others");
+    }
 
     // Fail if every hand was unreadable, perhaps for lack of a key. Writing an empty file would block the next attempt,
     // because existing files are never overwritten.

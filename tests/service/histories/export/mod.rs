@@ -263,6 +263,11 @@ async fn export_command_writes_each_format() {
     assert_eq!(std::fs::read_dir(folder.path()).expect("the folder").count(), HANDS);
     assert_eq!(export("phh", &out, &[]).code, Some(2), "no file is overwritten");
 
+    // The other currencies are not left out in silence.
+    for (options, warns) in [(&[][..], true), (&["--currency", "eur"], false), (&["--all-currencies"], false)] {
+        assert_eq!(export("csv", "-", options).err.contains("only the default currency"), warns, "{options:?}");
+    }
+
     // A period may be empty, but must be valid.
     let ended = export("csv", &folder.path().join("none.csv").display().to_string(), &["--until", "2020-01-01"]);
     assert!(ended.out.starts_with("0 hands in "), "{}{}", ended.out, ended.err);
