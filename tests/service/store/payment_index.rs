@@ -49,6 +49,8 @@ async fn index_build_that_times_out_names_the_settings() {
 
     let ended = support::command::run(&["migrate", "--database", &url]);
 
-    let names_both = ["SET statement_timeout = 0", "SET lock_timeout = 0"].iter().all(|it| ended.err.contains(it));
+    // A setting for the role in one database overrides all others.
+    let names_both =
+        ["IN DATABASE name SET statement_timeout = 0", "SET lock_timeout = 0"].iter().all(|it| ended.err.contains(it));
     assert!(ended.code == Some(0) && names_both, "{}", ended.err);
 }

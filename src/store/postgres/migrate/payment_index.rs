@@ -21,8 +21,8 @@ pub(super) async fn build_if_missing(conn: &mut PgConnection) {
         tracing::warn!(
             %error,
             "the index of payments was not built, so their list is slow: run `migrate` again. If it timed out, first \
-             run `ALTER ROLE CURRENT_USER SET statement_timeout = 0; ALTER ROLE CURRENT_USER SET lock_timeout = 0` \
-             with the same login"
+             run `ALTER ROLE CURRENT_USER IN DATABASE name SET statement_timeout = 0` with the same login and your \
+             database's name, and likewise `SET lock_timeout = 0`. Restore both settings afterwards"
         );
     }
 }
