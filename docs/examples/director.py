@@ -82,10 +82,6 @@ suspended players:
 after a restore of the database:
   Run the same command with the newest plan, after the lost payments have been repeated and before play resumes.
   The tournament continues from the backup. If it cannot, the director changes nothing, and lists the refunds.
-
-upgrades:
-  If the dealers cannot pause until `migrate --finish`, the tournament starts with a warning, and its levels keep
-  running during outages and hand-for-hand. So do the levels of a tournament begun by a director that could not pause.
 """
 
 
@@ -124,6 +120,15 @@ class Plan:
 
     def check(self) -> None:
         """Raises ValueError for the mistakes of an edited plan."""
+        kinds = {str: ["name", "resume_token"], list: ["draw", "refunded", "rounds"],
+                 dict: ["entrants", "stopped_at", "refused_seats", "results"]}
+        for kind, names in kinds.items():
+            for name in names:
+                if not isinstance(getattr(self, name), kind):
+                    raise ValueError(f"`{name}` must have the same type as {json.dumps(kind())}")
+
+        if any(len(result) != 2 for result in self.results.values()):
+            raise ValueError("each of the `results` must be a place and a prize")
         if self.draw and sorted(self.draw) != sorted(self.entrants):
             raise ValueError("`draw` must list each of the `entrants` once")
 
@@ -272,8 +277,8 @@ class Recovery:
         unpaid = [player for player in unpaid if player not in suspended]
         short = [one for one in unpaid if self.dealer.get_wallet(player_id=one).wallet.balance < plan.terms.fee]
         if short and not self.args.demo:
-            self.give_up(f"the database lacks the fees of {' '.join(short)}, who cannot pay {plan.terms.fee}. "
-                         "Check the address, repeat their lost deposits, and run this again")
+            self.give_up(f"the database lacks the fees of {' '.join(short)}, who cannot pay {plan.terms.fee} in the "
+                         "default currency. Check the address, repeat their lost deposits, and run this again")
 
         plan.refunded += suspended
         for player in unpaid:
@@ -306,11 +311,13 @@ class Director:
 
         # The seats (by request id) and closed tables of earlier runs that this run has not reached yet.
         self.to_repeat = set(found.closed)
+        self.earlier_seats: set[tuple[str, str, str, int]] = set()
         for change in found.changes:
             # The library adds a suffix such as ~2 to a request id that staff have used.
             request_id = change.request_id.partition("~")[0]
             if change.type == razz.TABLE_CHANGE_TYPE_SEAT_TAKEN and re.fullmatch(r"seat-\d+-\d+", request_id):
                 self.to_repeat.add(request_id)
+                self.earlier_seats.add((request_id, change.table_id, change.player_id, change.chips))
 
         chips = plan.terms.chips
         self.players = {
@@ -571,6 +578,10 @@ class Director:
             print(f"{player.id} sits at table {self.table_numbers[request.table_id]} with {player.buy_in}")
 
     def take_seat(self, player: Player, request: razz.TakeSeatRequest) -> None:
+        # If the display name in the plan has been edited since, a repeat would count as a new request.
+        if (request.request_id, request.table_id, player.id, request.buy_in) in self.earlier_seats:
+            return
+
         try:
             self.dealer.take_seat(request, display_name=self.plan.entrants[player.id])
         except razz.RazzError as error:
@@ -683,7 +694,7 @@ def take_fee(dealer: Dealer, plan: Plan, player: str, is_demo: bool) -> None:
 def register(dealer: Dealer, plan: Plan, args: argparse.Namespace) -> None:
     """Takes the fees, and draws the order of the players who have paid."""
     paid = []
-    excuses = {"BALANCE_TOO_LOW": "cannot pay the fee", "PLAYER_SUSPENDED": "is suspended"}
+    excuses = {"BALANCE_TOO_LOW": "cannot pay the fee in the default currency", "PLAYER_SUSPENDED": "is suspended"}
     for player, display_name in plan.entrants.items():
         try:
             take_fee(dealer, plan, player, args.demo)

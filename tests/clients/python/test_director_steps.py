@@ -123,13 +123,14 @@ class Steps(DirectedRoom):
         self.open()
         self.check_bubble(self.direct(4, BUBBLE, lambda step, _: step.startswith("after") and crash()))
 
-    def finish_with_reversed_keys(self, without: str = "") -> None:
+    def finish_with_reversed_keys(self, without: str = "", new_name: str = "") -> None:
         """Rewrites the plan once a table has broken. Unlike sorting, reversing changes every draw."""
         def trouble(step: str, _: Any) -> None:
             if step.startswith("after CloseTable") and not rewritten:
                 path = self.folder / "plan"
                 plan = json.loads(path.read_text(), object_pairs_hook=lambda pairs: dict(reversed(pairs)))
                 plan.pop(without, None)
+                plan["entrants"] = {player: new_name or name for player, name in plan["entrants"].items()}
                 path.write_text(json.dumps(plan))
                 rewritten.append(step)
                 crash()
@@ -148,6 +149,9 @@ class Steps(DirectedRoom):
     def test_a_released_plan_with_reordered_keys_gets_its_draw_from_the_seats(self) -> None:
         self.finish_with_reversed_keys(without="draw")
 
+    def test_display_names_can_change_during_the_tournament(self) -> None:
+        self.finish_with_reversed_keys(new_name="Renamed")
+
     def test_an_ambiguous_plan_is_refused(self) -> None:
         path = self.folder / "plan"
         director.Plan("cup", {"ann": ""}, 600, "", director.DEFAULTS, results={"ann": [1, 3000]}).save(path)
@@ -159,6 +163,8 @@ class Steps(DirectedRoom):
             ("3000", '"3.000"', '"3.000" must be a whole number'),
             ("[1, 3000]", '[1, 3000], "ann": [2, 0]', "'ann' occurs twice"),
             ('"draw": []', '"draw": ["ann", "ann"]', "each of the `entrants` once"),
+            ('"refunded": []', '"refunded": "ann"', "`refunded` must have the same type"),
+            ("[1, 3000]", "[1]", "a place and a prize"),
         ]:
             path.write_text(saved.replace(old, new))
 
