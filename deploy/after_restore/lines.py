@@ -30,6 +30,8 @@ def parse_line(line: bytes) -> Object:
             line, object_pairs_hook=unique_fields, parse_float=refuse_number, parse_constant=refuse_number
         )
     except (json.JSONDecodeError, RecursionError) as error:
+        if separated := re.search(rb'"amount": *(\d+([, ]\d+)+)', line):
+            refuse_number(separated[1].decode())
         raise ValueError("it is not valid JSON") from error
     if not isinstance(fields, dict):
         raise ValueError("it must be one JSON object")

@@ -538,6 +538,13 @@ def run(books: Books, args: argparse.Namespace) -> None:
         cashier.dealer.close()
 
 
+def parse_amount(text: str) -> int:
+    try:
+        return int(text)
+    except ValueError:
+        raise argparse.ArgumentTypeError("expected a whole number without separators, such as 1500") from None
+
+
 def parse(words: list[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("address", help="HOST:PORT, or https://HOST:PORT")
@@ -557,7 +564,7 @@ def parse(words: list[str]) -> argparse.Namespace:
     for command in (fund, sit, add):
         command.add_argument("id", help="a new one for each payment, and the same one for a repeat")
         command.add_argument("player")
-        command.add_argument("amount", type=int)
+        command.add_argument("amount", type=parse_amount)
     for command in (sit, add):
         command.add_argument("table_id")
     sit.add_argument("--seat", type=int, choices=range(1, 9), default=0)

@@ -124,6 +124,7 @@ def ambiguous_line_is_refused_before_anything_is_sent(terminal: Terminal, dealer
     for fields, reason in [
         ('"amount": 3.000', "3.000 must be a whole number"),
         ('"amount": "3.000"', '"3.000" must be a whole number'),
+        ('"amount": 1,500', "1,500 must be a whole number"),
         ('"amount": NaN', "NaN must be a whole number"),
         ('"amount": 3000, "amount": 3', 'the field "amount" occurs twice'),
         ('"amount": 3, "player_id": "max"', 'the field "playerId" occurs twice'),

@@ -233,7 +233,9 @@ fn describe_type(kind: &Kind) -> String {
         Kind::Bytes => "a string in base64",
         Kind::Double | Kind::Float => "a number",
         Kind::Int32 | Kind::Sint32 | Kind::Sfixed32 | Kind::Uint32 | Kind::Fixed32 => "a whole number below 2^31",
-        Kind::Int64 | Kind::Sint64 | Kind::Sfixed64 | Kind::Uint64 | Kind::Fixed64 => "a whole number below 2^63",
+        Kind::Int64 | Kind::Sint64 | Kind::Sfixed64 | Kind::Uint64 | Kind::Fixed64 => {
+            "a whole number below 2^63, without separators"
+        }
     }
     .to_owned()
 }
