@@ -218,7 +218,7 @@ pub(in crate::cli) async fn list_wallets(args: &WalletsArgs) -> anyhow::Result<u
 #[command(group(clap::ArgGroup::new("subject").args(["player", "table"]).required(true).multiple(true)))]
 #[command(after_help = "\
 Transfers are listed newest first. The Amount and Balance columns refer to the wallet, and exclude chips at tables.
-The By column is filled in only if you have the role auditor or operator and the service is version 0.3.0 or later.")]
+The By column is filled in only if you have the role auditor or operator.")]
 pub(in crate::cli) struct TransfersArgs {
     /// Filter by table ID or name. The table may be in any currency, so --currency is not needed.
     #[arg(long, value_name = "TABLE")]
