@@ -1,6 +1,6 @@
 //! Times the reports at 100,000 and at 1,000,000 hands.
 //!
-//! `cargo bench -p razz-dealer-bench --bench reports [-- POSTGRES_URL]` runs on SQLite, and also on Postgres if a URL
+//! `cargo bench -p razz-dealer-bench --bench reports [-- POSTGRES_URL]` runs on Postgres, or on SQLite if no URL
 //! is given. The Postgres database must be empty, and the role must be a superuser.
 //!
 //! The engine plays the hands of 200 simulated players. The hands are counted as if 25 tables each dealt one a minute.
@@ -37,10 +37,6 @@ async fn main() {
     let pairs = vec![Relationship::SoftPlay];
     let plan = Plan { seed: 1, players: 200, hands: 1_000_000, pairs, shared_hands: 10_000, cheating: 1.0 };
     let hands: Vec<Facts> = plan.simulate_hands().map(|(hand, events)| Facts::from_hand(&hand, &events)).collect();
-    let folder = tempfile::tempdir().expect("a folder");
-    let file = folder.path().join("reports.db");
-    let add_transfers = async |since| database::tamper(&file, &transfers_sql(since, "at", "BLOB")).await;
-    measure_load("SQLite", &SqliteStore::open(&file).await.expect("a store"), &hands, add_transfers).await;
 
     if let Some(url) = std::env::args().find(|arg| arg.starts_with("postgres")) {
         migrate(&PostgresSettings::new(&url)).await.expect("a schema");
@@ -51,6 +47,11 @@ async fn main() {
             database::run(&url, &format!("SET session_replication_role = replica; {sql}; ANALYZE")).await;
         };
         measure_load("Postgres", &store, &hands, add_transfers).await;
+    } else {
+        let folder = tempfile::tempdir().expect("a folder");
+        let file = folder.path().join("reports.db");
+        let add_transfers = async |since| database::tamper(&file, &transfers_sql(since, "at", "BLOB")).await;
+        measure_load("SQLite", &SqliteStore::open(&file).await.expect("a store"), &hands, add_transfers).await;
     }
 }
 
