@@ -34,6 +34,8 @@ pub fn serve_json(db: &TestDb, options: &[&str]) -> ServeProcess {
         command(&["serve", "--listen", "127.0.0.1:0", "--log-json", "--http-json", "--database", &db.url()]);
     // Return freed memory at once, so that the resident size shows what is held. Each thread has a heap of its own.
     serve.args(options).env("MIMALLOC_PURGE_DELAY", "0").env("TOKIO_WORKER_THREADS", "2");
+    // With transparent huge pages, Linux makes up to 16 MiB of freed memory resident again every 10 seconds.
+    serve.env("MIMALLOC_ALLOW_THP", "0");
     ServeProcess::spawn(serve)
 }
 
