@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { download, follow, newTab, shows } from "./support/browser.js";
+import { checkOnFirstScreen } from "./support/fit.js";
 import { Visitor } from "./support/http.js";
 import { inspect, SCREENSHOTS } from "./support/inspect.js";
 import { newFolder, Server, test } from "./support/process.js";
@@ -15,7 +16,9 @@ test("demo --web leads from a seat to a verified hand, shows its cheaters, and l
   await tab.goto("/");
   await shows(tab, ".welcome", "the house could still have picked the deal");
   await inspect(tab, "room-demo");
-  await tab.getByRole("button", { name: /^Sit down with [\d,]+$/ }).click();
+  const sitDown = tab.getByRole("button", { name: /^Sit down with [\d,]+$/ });
+  await checkOnFirstScreen(tab, sitDown);
+  await sitDown.click();
   await shows(tab, ".seat.own", "Guest");
 
   // The first button folds where it can. The bots take their time with the rest of the hand.

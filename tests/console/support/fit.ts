@@ -1,6 +1,7 @@
 // Whether the whole game fits on the first screen. This is asserted from the positions of the elements.
 
 import { join } from "node:path";
+import type { Locator } from "playwright-core";
 import type { Tab } from "./browser.js";
 import { SCREENSHOTS } from "./inspect.js";
 
@@ -17,6 +18,8 @@ const WINDOWS = {
   desktops: [[1920, 950]],
   smallest: [[700, 501], [701, 501], [701, 590], [701, 781], [701, 901], [1051, 501]],
 };
+
+const ALL_SIZES = Object.values(WINDOWS).flat().map(([width, height]) => ({ width, height }));
 
 /** Runs in the page. */
 function faultsOfLayout(): string[] {
@@ -69,7 +72,20 @@ async function checkSizes(tab: Tab, name: string, sizes: typeof OTHERS): Promise
 
 /** Adds what does not fit in one of `WINDOWS` to the faults of the tab. */
 export function checkAllWindows(tab: Tab, name: string): Promise<void> {
-  return checkSizes(tab, name, Object.values(WINDOWS).flat().map(([width, height]) => ({ width, height })));
+  return checkSizes(tab, name, ALL_SIZES);
+}
+
+/** Adds a fault to the tab for each of `WINDOWS` in which the visitor must scroll to see `element`. */
+export async function checkOnFirstScreen(tab: Tab, element: Locator): Promise<void> {
+  const original = tab.viewportSize();
+
+  for (const size of ALL_SIZES) {
+    await tab.setViewportSize(size);
+    const bottom = await element.evaluate((it) => it.getBoundingClientRect().bottom + scrollY);
+    if (bottom > size.height) tab.faults.push(`${element} ends at ${bottom} in ${size.width}x${size.height}`);
+  }
+
+  if (original) await tab.setViewportSize(original);
 }
 
 /** Gives the place of the bar on the phone. */
