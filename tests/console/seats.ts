@@ -103,6 +103,19 @@ test("a player sits down from the first page or the form, and loses no ante if s
   assert.equal((await room.deal(tableId)).players.length, 3);
 });
 
+test("the seat form names the currency in which a player has no wallet", async () => {
+  const room = await Room.open({ builtIn: true });
+  const host = await room.visitor("host");
+  await room.api.deposit({ playerId: "ann", amount: 500n, currency: "usd" });
+
+  for (const [currency, named] of [["", "the default currency"], ["eur", "the currency eur"]]) {
+    const form = fields(await host.page(`/do/seat?table_id=${await room.table({}, { currency })}`));
+    const { body } = await host.confirm("/do/seat", { ...form, player_id: "ann", buy_in: "400", stage: "" });
+
+    assert.match(words(body), new RegExp(`no wallet for ${named}`));
+  }
+});
+
 test("a rebuy fills up a short stack once, with what the wallet has by then", async () => {
   const room = await Room.open({ builtIn: true });
   const [tableId, ann] = [await room.table({ ann: 150, bob: 500 }, SELF), await room.visitor("ann")];

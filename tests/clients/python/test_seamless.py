@@ -112,6 +112,12 @@ class Cases(Scene):
             (f"sit p ann 400 {self.new_table(currency='other')}", "Choose a table"),
         ]:
             self.call(words, 2, says)
+
+        for amount in ["1,500", "3.000"]:
+            process = self.spawn(f"fund p ann {amount}", "seamless.py")
+            self.assertIn("a whole number without separators", process.communicate()[0])
+            self.assertEqual(process.returncode, 2)
+
         self.call("fund f ann 1000")
         self.assertEqual((self.call("status"), self.proxy.requests), ("account: ann 1000\n", []))
         self.currency = "other"

@@ -40,10 +40,10 @@ async fn error_for_invalid_json_includes_field_and_expected_value() {
 
     // The amount is not a whole number of 64 bits.
     let amounts = r#"1.5 "1.5" 15e-1 1e-400 1.00000000000000000001 9007199254740993.0 1e19 1e999 "" true {} [5]"#;
-    for amount in amounts.split(' ').chain(["9223372036854775808", &nested]) {
+    for amount in amounts.split(' ').chain([r#""1,500""#, "9223372036854775808", &nested]) {
         http.post(DEPOSIT, &[JSON], VALID_BODY.replace('5', amount))
             .await
-            .assert_error(400, "amount: expected a whole number");
+            .assert_error(400, "amount: expected a whole number below 2^63, without separators");
     }
 
     let update = "TableService/UpdateTable";
