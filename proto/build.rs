@@ -37,7 +37,11 @@ fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo:rerun-if-changed=migrations");
     enlarge_windows_stack()?;
 
+    // Cargo keeps the output of earlier runs, so code that includes a file that is no longer generated would compile.
     let out = PathBuf::from(std::env::var("OUT_DIR")?);
+    std::fs::remove_dir_all(&out)?;
+    std::fs::create_dir(&out)?;
+
     let names = std::fs::read_dir(format!("proto/{API}"))?.map(|entry| entry.map(|entry| entry.file_name()));
     let mut names = names.collect::<Result<BTreeSet<_>, _>>()?;
     names.retain(|name| name.to_str().is_some_and(is_proto));
