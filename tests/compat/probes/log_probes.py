@@ -78,12 +78,17 @@ def hands_of(sandbox, probe):
 def audit_state(sandbox, questions):
     """Ends hands that were open when the release wrote `audit.state`. Then: what each `reconcile` checks and skips."""
     sandbox.restore()
-    shutil.copyfile(sandbox.release / sandbox.store / "audit.state", sandbox.folder / "audit.state")
     with serve(sandbox) as client:
         for hand_id in hands_of(sandbox, "play"):
             play_out(client, client.call("GetHand", hand_id=hand_id)["hand"])
+
     for command in questions:
+        # A check rewrites the file, so each gets a new copy of the released one.
+        shutil.copyfile(sandbox.release / sandbox.store / "audit.state", sandbox.folder / "audit.state")
         summary = json_lines(sandbox.succeed(command))[-1]
+        # The next check must be able to resume from the rewritten file.
+        sandbox.succeed(command.removesuffix(" --full"))
+
         if summary["state"]["full"]:
             summary["state"]["last_full_check"] = "now"
         yield {name: summary[name] for name in ("state", "findings", "hands", "tables", "chips")}
