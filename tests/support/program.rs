@@ -22,7 +22,9 @@ fn build_binary() -> Result<String, String> {
     let mut cargo = Command::new(env!("CARGO"));
     cargo.args(["build", "--locked", "--message-format=json-render-diagnostics"]);
     cargo.arg("--profile").arg(profile).arg("--target-dir").arg(folder.parent().expect("the target folder"));
-    // Remove the variables that Cargo sets for tests, because some build scripts watch them and would run again.
+    // Remove the variables that Cargo and `tests/tools/timed.toml` set for tests, because some build scripts watch them
+    // and would run again.
+    cargo.env_remove("RUSTC_BOOTSTRAP");
     for name in env::vars_os().filter_map(|(name, _)| name.into_string().ok()) {
         if name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_") || name == "OUT_DIR" {
             cargo.env_remove(name);
