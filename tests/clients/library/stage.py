@@ -1,5 +1,7 @@
 """`stage.py COMMAND...` runs a test of a library beside a dealer with tokens, and a network that fails on demand.
 
+With `stage.py --postgres COMMAND...`, that dealer has a database of its own at RAZZ_TEST_POSTGRES_URL, if that is set.
+
 The command gets a URL in STAGE. A page from there may call the dealer. These paths control the stage:
   /setup       the addresses, the tokens and the dealer's folder, as JSON
   /restart     kills the dealer, and starts it again
@@ -22,7 +24,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from threading import Thread
-from uuid import UUID
+from urllib.parse import urlsplit
+from uuid import UUID, uuid4
 
 DEALER = os.environ["RAZZ_DEALER"]
 PATIENCE_SECONDS = 120
@@ -77,12 +80,15 @@ class Network:
 
 
 class Stage:
-    def __init__(self, stack: ExitStack, origin: str) -> None:
+    def __init__(self, stack: ExitStack, origin: str, postgres: str) -> None:
+        """`postgres` is the URL of a superuser, or empty for SQLite."""
         self.stack, self.origin = stack, origin
         self.folder = Path(stack.enter_context(TemporaryDirectory()))
         self.run(DEALER, "tokens", "new-key", "tokens.pem", "--jwks", "tokens.json")
         self.run("openssl", *CERTIFICATE.split())
-        self.dealer, self.address = self.serve("127.0.0.1:0")
+        self.database_url = self.create_database(postgres) if postgres else ""
+        self.store_options = self.set_up_database() if postgres else []
+        self.dealer, self.address = self.serve("127.0.0.1:0", *self.store_options)
         self.network = Network(self.address)
         tls = "--database=sqlite:tls.db", "--tls-certificate=server.pem", "--tls-key=server.key"
         self.setup = {
@@ -102,6 +108,25 @@ class Stage:
         return subprocess.run(
             command, cwd=self.folder, check=True, capture_output=True, text=True, timeout=PATIENCE_SECONDS
         ).stdout
+
+    def psql(self, url: str, sql: str) -> None:
+        programs = self.run(str(Path(__file__).resolve().parents[2] / "postgres"), "programs", str(self.folder))
+        self.run(f"{programs.strip()}/psql", url, "-Xc", sql)
+
+    def create_database(self, postgres: str) -> str:
+        name = f"stage_{uuid4().hex}"
+        self.psql(postgres, f"CREATE DATABASE {name} TEMPLATE template0")
+        self.stack.callback(self.psql, postgres, f"DROP DATABASE {name} WITH (FORCE)")
+        return urlsplit(postgres)._replace(path=name).geturl()
+
+    def set_up_database(self) -> list[str]:
+        """Creates the schema and the keys, which a dealer on SQLite does itself. Returns the options of `serve`."""
+        database, log_key = f"--database={self.database_url}", "--tlog-key-file=tlog.key"
+        self.run(DEALER, "keys", "new", "deck.key")
+        self.run(DEALER, "tlog", "new-key", "tlog.key", "--name=poker.example/razz/1")
+        self.run(DEALER, "migrate", database)
+        self.run(DEALER, "tlog", "start", database, log_key)
+        return [database, log_key, "--key-file=deck.key"]
 
     def token(self, name: str, *roles: str) -> str:
         options = (f"--role={role}" for role in roles)
@@ -134,9 +159,14 @@ class Stage:
             self.dealer.wait()
             if action == "damage":
                 self.damage(UUID(value))
-            self.dealer, _ = self.serve(self.address)
+            self.dealer, _ = self.serve(self.address, *self.store_options)
 
     def damage(self, hand: UUID) -> None:
+        if self.database_url:
+            change = f"UPDATE hand_records SET bytes = '\\x00' WHERE hand = '{hand}'"
+            self.psql(self.database_url, f"SET session_replication_role = replica; {change}")
+            return
+
         with closing(sqlite3.connect(self.folder / "razz-dealer.db")) as database, database:
             query = "SELECT name, sql FROM sqlite_schema WHERE type = 'trigger' AND tbl_name = 'hand_records'"
             triggers = database.execute(query).fetchall()
@@ -156,10 +186,16 @@ def main() -> int:
             self.end_headers()
             self.wfile.write(json.dumps(stage.setup).encode())
 
+    command, postgres = sys.argv[1:], ""
+    if command[0] == "--postgres":
+        command, postgres = command[1:], os.environ.get("RAZZ_TEST_POSTGRES_URL", "")
+        if not postgres:
+            print("NOT RUN: a library on Postgres. Use tests/run --stage clients", flush=True)
+
     with ExitStack() as stack, ThreadingHTTPServer(("127.0.0.1", 0), Control) as server:
-        stage = Stage(stack, f"http://127.0.0.1:{server.server_port}")
+        stage = Stage(stack, f"http://127.0.0.1:{server.server_port}", postgres)
         Thread(target=server.serve_forever, daemon=True).start()
-        return subprocess.call(sys.argv[1:], env={**os.environ, "STAGE": stage.origin})
+        return subprocess.call(command, env={**os.environ, "STAGE": stage.origin})
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 // Starts dealers for the tests of JSON calls. RAZZ_DEALER names the program.
 
 import { execFileSync, spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -8,8 +9,12 @@ import { resolve } from "node:path";
 import type { Interceptor } from "@connectrpc/connect";
 
 const PROGRAM = resolve(process.env.RAZZ_DEALER ?? "target/debug/razz-dealer");
+const POSTGRES_SCRIPT = resolve("tests/postgres");
 const CERTIFICATE = `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -pkeyopt ec_param_enc:named_curve -nodes
   -subj /CN=localhost -addext subjectAltName=IP:127.0.0.1 -out server.pem -keyout server.key`;
+
+/** The URL of a Postgres superuser, if the tests have a server. */
+export const POSTGRES = process.env.RAZZ_TEST_POSTGRES_URL;
 
 export const TLS = ["--tls-certificate=server.pem", "--tls-key=server.key"];
 export const TOKENS = "--token-keys=tokens.json";
@@ -28,8 +33,8 @@ export interface Dealer {
   start(port?: string): Promise<string>;
 }
 
-/** Runs `serve` with these options and a new database, until `use` has finished. */
-export async function withDealer(options: string[], use: (dealer: Dealer) => Promise<void>) {
+/** Runs `serve` with these options and a new database, until `use` has finished. Without `postgres`, it uses SQLite. */
+export async function withDealer(options: string[], use: (dealer: Dealer) => Promise<void>, postgres?: string) {
   const folder = mkdtempSync(`${tmpdir()}/razz-json-`);
   const place = { cwd: folder, env: { PATH: process.env.PATH } };
   const run = (program: string, ...words: string[]) => `${execFileSync(program, words, { ...place, stdio: "pipe" })}`;
@@ -38,6 +43,15 @@ export async function withDealer(options: string[], use: (dealer: Dealer) => Pro
   function issueToken(name: string, ...roles: string[]) {
     const claims = [`--name=${name}`, ...roles.map((role) => `--role=${role}`)];
     return run(PROGRAM, "tokens", "issue", "--key=tokens.pem", ...claims).trim();
+  }
+
+  const database = `json_${randomUUID().replaceAll("-", "")}`;
+  const psql = (url: string, sql: string) =>
+    run(`${run(POSTGRES_SCRIPT, "programs", folder).trim()}/psql`, url, "-Xc", sql);
+  if (postgres) {
+    psql(postgres, `CREATE DATABASE ${database} TEMPLATE template0`);
+    run(PROGRAM, "keys", "new", "deck.key");
+    options = [...options, `--database=${new URL(database, postgres)}`, "--migrate", "--key-file=deck.key"];
   }
 
   let stop: Dealer["stop"] = async () => {};
@@ -68,6 +82,7 @@ export async function withDealer(options: string[], use: (dealer: Dealer) => Pro
     await use({ url, caFile: `${folder}/server.pem`, token, issueToken, start, stop: (signal) => stop(signal) });
   } finally {
     await stop("SIGKILL");
+    if (postgres) psql(postgres, `DROP DATABASE ${database} WITH (FORCE)`);
     rmSync(folder, { recursive: true });
   }
 }

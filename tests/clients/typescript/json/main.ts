@@ -8,15 +8,21 @@ import { promisify } from "node:util";
 import { testBuf } from "./buf.js";
 import { testConnect } from "./connect.js";
 import { testCurl } from "./curl.js";
-import { TLS, TOKENS, withDealer } from "./dealer.js";
+import { type Dealer, POSTGRES, TLS, TOKENS, withDealer } from "./dealer.js";
 import { testEventSource } from "./event-source.js";
 
 const LIMIT = { timeout: 600_000 };
-const SETUPS = { plaintext: [], "TLS and tokens": [...TLS, TOKENS] };
+// On Postgres, each response passes through one more layer.
+const SETUPS = [
+  { name: "plaintext", options: [] },
+  { name: "TLS and tokens", options: [...TLS, TOKENS], postgres: POSTGRES },
+];
 
-for (const [name, options] of Object.entries(SETUPS)) {
-  test(name, LIMIT, (t) =>
-    withDealer(["--http-json", ...options], async (dealer) => {
+if (!POSTGRES) console.log("NOT RUN: the JSON clients on Postgres. Use tests/run --stage clients");
+
+for (const { name, options, postgres } of SETUPS) {
+  test(name, LIMIT, (t) => {
+    async function testClients(dealer: Dealer) {
       for (const httpVersion of ["1.1", "2"] as const) {
         await t.test(`curl, HTTP/${httpVersion}`, (t) => testCurl(t, dealer, httpVersion));
         for (const useBinaryFormat of [false, true]) {
@@ -25,8 +31,9 @@ for (const [name, options] of Object.entries(SETUPS)) {
           );
         }
       }
-    }),
-  );
+    }
+    return withDealer(["--http-json", ...options], testClients, postgres);
+  });
 }
 
 test("buf curl", LIMIT, (t) => withDealer(["--http-json"], (dealer) => testBuf(t, dealer)));
