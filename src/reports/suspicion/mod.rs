@@ -74,3 +74,6 @@ pub enum Kind {
     /// The players bet less against each other than against others.
     SoftPlay,
 }
+
+#[cfg(test)]
+mod tests;

@@ -3,6 +3,7 @@
 mod audit;
 pub mod books;
 pub mod compare;
+mod conduct;
 mod days;
 mod expected;
 mod findings;
@@ -78,7 +79,8 @@ async fn rake_report_is_consistent_across_pages(db: &TestDb) {
     let error = fetch_page(0, &first.next_page_token).await.expect_err("the rows are gone");
     assert!(error.message().contains("start from the first page"), "{error}");
     wait_for_reports(&mut room.client).await;
-    fetch_page(0, &first.next_page_token).await.expect_err("the new rows can be other ones");
+    let error = fetch_page(0, &first.next_page_token).await.expect_err("the new rows can be other ones");
+    assert!(error.message().contains("start from the first page"), "{error}");
 }
 
 #[tokio::test]

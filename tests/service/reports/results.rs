@@ -1,6 +1,7 @@
 //! Tests display names, tournaments, paging and long periods in `ListResults`. `compare::check_all_reports` checks the
 //! results of a whole room.
 
+use razz_dealer::client::reason;
 use razz_dealer::engine::{Currency, Micros, PlayerId};
 use razz_dealer::evidence::Head;
 use razz_dealer::lab::room::Plan;
@@ -59,7 +60,7 @@ async fn closed_tournament_table_keeps_results_and_display_names(db: &TestDb) {
     // The results of a second table can be requested only once it exists, and only in its currency.
     let mut request = pb::ListResultsRequest { table_id: OTHER.into(), ..Default::default() };
     let error = server.client.reports.list_results(request.clone()).await.expect_err("no such table");
-    assert_eq!(error.code(), tonic::Code::NotFound);
+    assert_eq!((error.code(), &*reason(&error)), (tonic::Code::NotFound, "TABLE_NOT_FOUND"));
     server.client.tables.create_table(ask::create(OTHER, cup)).await.expect("a table");
     request.currency = "eur".into();
     let error = server.client.reports.list_results(request).await.expect_err("another currency");
