@@ -118,7 +118,8 @@ async fn read_only_session_that_is_busy_during_the_repair_is_not_used_again() {
         .await;
     let serve = fleet.serve_with(&fleet.database.dealer_url(), &["--database-timeout-ms", "120000"]);
     let mut client = serve.client().await;
-    client.wallets.deposit(deposit(1, 100)).await.expect_err("no write");
+    let refused = client.wallets.deposit(deposit(1, 100)).await.expect_err("no write");
+    assert!(reason(&refused) == "DATABASE_UNAVAILABLE" && refused.message().contains("read-only"), "{refused:?}");
     expect_not_ready(&serve, "read-only").await;
 
     // A lock keeps one read waiting until the dealer is ready again.
@@ -181,9 +182,20 @@ fn lost_or_truncated_sqlite_file_is_rejected() {
 
         let refused = run(&["serve", "--listen", "127.0.0.1:0", "--database", &url]);
         assert!(refused.code == Some(2) && refused.err.contains(message), "row {row}: {}", refused.err);
-        for other in [&["reconcile"][..], &["recover"], &["keys", "list"]] {
-            assert_eq!(run(&[other, &["--database", &url]].concat()).code, Some(2), "row {row}: {other:?}");
+
+        // The other commands never create a database, so they look for neither the marker nor the key.
+        let message = match message {
+            "is missing" => "No such file",
+            "key" => "is empty",
+            same => same,
+        };
+        let copy = folder.path().join("copy.db");
+        let backup = ["backup", "--out", copy.to_str().expect("UTF-8")];
+        for other in [&["reconcile"][..], &["recover"], &["keys", "list"], &backup] {
+            let refused = run(&[other, &["--database", &url]].concat());
+            assert!(refused.code == Some(2) && refused.err.contains(message), "row {row}: {other:?}: {}", refused.err);
         }
+        assert!(!copy.exists(), "row {row}: a backup was written");
         assert!(files() == before, "row {row}: the files were changed");
     }
 }

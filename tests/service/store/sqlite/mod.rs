@@ -3,6 +3,7 @@
 
 mod backup;
 mod constraints;
+mod incomplete_files;
 mod read_only;
 mod sharing;
 mod upgrade;
