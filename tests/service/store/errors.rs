@@ -7,7 +7,7 @@ use razz_dealer::store::{Store, StoreError};
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 use support::database::{Database, run};
 use support::fleet::Fleet;
-use support::model::player;
+use support::model::{Model, player};
 use support::requests::deposit;
 use tonic::Code;
 
@@ -30,7 +30,28 @@ const DAMAGE: [&str; 4] = ["XX001", "XX002", "22003", "22008"];
 /// A code of each class of errors, and more of the classes whose codes are treated differently.
 const NOT_DAMAGE: &str = "03000 08006 09000 0A000 0B000 0F000 0L000 0P000 0Z000 20000 21000 2200H 22021 22P05 23502 \
     23505 23514 24000 25006 26000 27000 28000 2B000 2D000 2F000 34000 38000 39000 3B000 3D000 3F000 40001 40003 40P01 \
-    42501 44000 53100 53200 54000 54001 55000 57014 58030 72000 F0000 HV000 P0001 RZ001 XX000";
+    42501 44000 53100 53200 54000 54001 55000 57014 58030 72000 F0000 HV000 P0001 RZ001 XX000 \
+    22P02 25P03 28P01 42601 42P05 53300";
+
+/// The codes of `NOT_DAMAGE` that last until an operator acts. The others are violations, or pass by themselves.
+const UNUSABLE: &str = "2200H 22021 22P02 22P05 25006 26000 28000 28P01 3D000 3F000 42501 42601 42P05 54000 54001";
+
+/// The codes whose errors add advice, each with a part of it.
+const ADVICE: [(&str, &str); 5] = [
+    ("26000", "--database-pooler"),
+    ("42P05", "--database-pooler"),
+    ("42501", "must be a member of razz_dealer"),
+    ("57014", "--database-timeout-ms"),
+    ("XX000", "see the server's log"),
+];
+
+/// Makes every transfer fail with the SQLSTATE in `fault`.
+const FAILING_TRANSFERS: &str = "
+    CREATE TABLE fault AS SELECT '40001' AS code;
+    CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$ BEGIN
+        RAISE 'the cause' USING ERRCODE = (SELECT code FROM fault);
+    END $$;
+    CREATE TRIGGER fail BEFORE INSERT ON wallet_records EXECUTE FUNCTION fail()";
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
@@ -52,7 +73,48 @@ async fn only_damage_is_called_damage() {
         assert_eq!(error.to_string().contains("damaged"), is_damage, "{code}: {error}");
         assert_eq!(matches!(error, StoreError::Corrupt(_)), is_damage || is_violation, "{code}: {error}");
         assert!(!(is_unstorable_text && error.is_outage()), "{code}: {error}");
+        let is_unusable = UNUSABLE.split(' ').any(|unusable| unusable == code);
+        let is_transient = !(is_damage || is_violation || is_unusable);
+        assert_eq!(matches!(error, StoreError::Unusable(_)), is_unusable, "{code}: {error}");
+        assert_eq!(matches!(error, StoreError::Unreachable(_)), is_transient, "{code}: {error}");
         assert!(error.to_string().contains("the cause"), "{code}: {error}");
+        for (_, advice) in ADVICE {
+            assert_eq!(error.to_string().contains(advice), ADVICE.contains(&(code, advice)), "{code}: {error}");
+        }
+    }
+}
+
+/// The caller retries, reloads or gives up by this kind. Only a lost connection may leave the outcome unknown.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn failed_commit_has_the_kind_of_its_sqlstate() {
+    let database = Database::create().await;
+    let store = database.store().await;
+    let model = Model::with_open_hand(&*store, 1).await;
+    let mut owner = PgConnection::connect(&database.owner_url()).await.expect("a connection");
+    sqlx::raw_sql(FAILING_TRANSFERS).execute(&mut owner).await.expect("a trigger");
+    let cause = || "the cause".to_owned();
+
+    for (code, expected) in [
+        ("23505", StoreError::Conflict),
+        ("40001", StoreError::Conflict),
+        ("40P01", StoreError::Conflict),
+        ("55P03", StoreError::Busy),
+        ("XX001", StoreError::Corrupt(cause())),
+        ("2200H", StoreError::Unusable(cause())),
+        ("54000", StoreError::Unusable(cause())),
+        ("53100", StoreError::Unreachable(cause())),
+        ("53300", StoreError::Unreachable(cause())),
+        ("25P03", StoreError::Unreachable(cause())),
+        ("40003", StoreError::OutcomeUnknown),
+        ("08006", StoreError::OutcomeUnknown),
+    ] {
+        let update = format!("UPDATE fault SET code = '{code}'");
+        sqlx::raw_sql(AssertSqlSafe(update)).execute(&mut owner).await.expect("a code");
+
+        let committed = store.commit(model.epoch, model.deposit(1, code, 100)).await;
+
+        assert_eq!(committed, Err(expected), "{code}");
     }
 }
 
