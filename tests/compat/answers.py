@@ -8,6 +8,7 @@ from probes import (
     libraries,
     log_probes,
     scripted_hands,
+    sql_views,
     staff_probes,
     stream_probes,
 )
@@ -34,6 +35,7 @@ PROBES = {
     "checkpoint": log_probes.checkpoint,
     "reports": log_probes.reports,
     "books": log_probes.reports,
+    "balances": log_probes.reports,
     "office": log_probes.office,
     "receipts": log_probes.office,
     "audit-state": log_probes.audit_state,
@@ -53,6 +55,7 @@ PROBES = {
     "init-serve": init_folder.serve_from_folder,
     "init-again": init_folder.run_again,
     "console": console.routes,
+    "views": sql_views.columns,
     "python": libraries.python,
     "typescript": libraries.typescript,
     "typescript-types": libraries.typescript_types,

@@ -163,8 +163,9 @@ def without_repeats(tests):
 
 
 def one_of_each_kind(tests):
-    """The newest test of each kind. SQLite is cheaper than Postgres."""
-    by_kind = {kind_of(name): (folder, name) for folder, name in tests if not name.startswith("postgres/")}
+    """The newest test of each kind. SQLite is cheaper, so Postgres is used only for a kind that needs it."""
+    postgres_first = sorted(tests, key=lambda test: not test[1].startswith("postgres/"))
+    by_kind = {kind_of(name): (folder, name) for folder, name in postgres_first}
     assert by_kind.keys() == PLANTS.keys(), f"these lack a test or a break: {by_kind.keys() ^ PLANTS.keys()}"
     return list(by_kind.values())
 

@@ -129,6 +129,7 @@ PLANTS = {
     "reports": (edit("{name}.jsonl", '"currency":"play"', '"currency":""'), "answer.hand_count was"),
     # The transfers move out of the period, as if a migration had rewritten their rows.
     "books": (update("wallet_records", f"stored_at = ({FIRST_TRANSFER_TIME})"), "opening.in_wallets was"),
+    "balances": (update("wallet_records", f"stored_at = ({FIRST_TRANSFER_TIME})"), "].in_wallet was"),
     "office": (wrapper('exec "$real" "${@/#play/cup}"'), "answer.object.currency was"),
     "receipts": (edit("{store}/cut/receipts", r'(?<="opening":")\w+', "0" * 64), "NOT_YOUR_CUT"),
     "audit-state": (
@@ -158,6 +159,7 @@ PLANTS = {
     "init-serve": (wrapper('RAZZ_TOKEN_AUDIENCE=other exec "$real" "$@"'), "NOT_AUTHENTICATED"),
     "init-again": (wrapper('echo >>razz.toml; exec "$real" "$@"'), "answer.changed was [], and is ['razz.toml']"),
     "console": (edit("console.jsonl", '"/players"', '"/no-players"'), "answer.status was 200, and is 404"),
+    "views": (change("deploy", "views.sql", "AS paid_in", "AS paid"), "answer.paid_in is missing"),
     "python": (change("python_package", "dealer/v1/client/calls.py", "silence:", "quiet:"), "silence is missing"),
     "typescript": (change("npm_package", "gen/common.js", "timestampDate, ", ""), "exports.timestampDate is missing"),
     "typescript-types": (change("npm_package", "gen/calls.d.ts", r"silenceMs\?", "quietMs?"), "'silenceMs' does not"),

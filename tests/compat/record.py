@@ -1,10 +1,11 @@
-"""Writes the databases, files, questions and answers of a release: record.py BINARY CLIENTS FOLDER."""
+"""Writes the databases, files, questions and answers of a release: record.py BINARY CLIENTS DEPLOY FOLDER."""
 
 import json
 import re
 import shutil
 import sys
 import tomllib
+from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
 
@@ -14,7 +15,7 @@ from harness.product import Product
 from harness.receiver import receive
 from harness.sandbox import STORES, Sandbox
 from harness.service import serve
-from probes import console, libraries, scripted_hands
+from probes import console, libraries, scripted_hands, sql_views
 from probes.log_probes import counted_size, read_feed, signed
 from scenes import (
     acknowledgements,
@@ -58,6 +59,8 @@ EXIT_CODES = [
     ["code", "seize ann 1 --connect {closed} --reason test"],
     ["code", "payments --connect {closed}"],
     ["code", "report statement ann --connect {closed}"],
+    ["code", "report balances --at today --connect {closed}"],
+    ["code", "report balances --connect {closed}"],
     ["text", "rng-report --decks 2 --seed 1"],
 ]
 # The record formats that each database must have.
@@ -167,6 +170,7 @@ def play_scene(sandbox):
             "webhook": [size],
             "reports": scene_log.reports(),
             "books": scene_books.books(*period),
+            "balances": scene_books.balances(scene, *period),
             "office": [*scene_log.office(), *scene_staff.commands(), *scene_books.commands(*period)],
         }
         scene.json = {
@@ -235,6 +239,7 @@ def record(product, release):
             "python": libraries.python_modules(product),
             "typescript": list(libraries.entry_points(product)),
             "typescript-types": list(libraries.typescript_program(sandbox)),
+            "postgres/views": sql_views.view_names(product),
         }
     for store in STORES:
         files |= fill(product, release, store)
@@ -251,4 +256,5 @@ def record(product, release):
 
 
 if __name__ == "__main__":
-    record(Product.at(*sys.argv[1:3]), Path(sys.argv[3]))
+    binary, clients, deploy, folder = sys.argv[1:]
+    record(replace(Product.at(binary, clients), deploy=Path(deploy).resolve()), Path(folder))

@@ -17,6 +17,7 @@ class Product:
     node_modules: Path
     npm_package: Path
     protos: Path = ROOT / "proto"
+    deploy: Path = ROOT / "deploy"
     rust_test: Path = ROOT / "tests/compat/main.rs"
 
     @classmethod

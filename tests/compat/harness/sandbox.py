@@ -20,6 +20,11 @@ from harness.keys import CARD_SECRET, DECK_KEY, LOG_SECRET, key_line, log_key_li
 STORES = ("sqlite", "postgres")
 
 
+def role_creation(role):
+    """The SQL that creates a role, unless another test has created it."""
+    return f"DO $$ BEGIN CREATE ROLE {role}; EXCEPTION WHEN duplicate_object OR unique_violation THEN NULL; END $$"
+
+
 class Sandbox(ExitStack):
     """Starts with an empty database. `release` is the folder with the frozen files."""
 
@@ -45,9 +50,7 @@ class Sandbox(ExitStack):
         admin = self.enter_context(psycopg.connect(server, autocommit=True))
         # Roles belong to the cluster, so a dump does not have them.
         for role in ("razz_dealer", "razz_cashier"):
-            admin.execute(
-                f"DO $$ BEGIN CREATE ROLE {role}; EXCEPTION WHEN duplicate_object OR unique_violation THEN NULL; END $$"
-            )
+            admin.execute(role_creation(role))
         admin.execute(f"CREATE DATABASE {name}")
         self.callback(admin.execute, f"DROP DATABASE {name} WITH (FORCE)")
         return urlsplit(server)._replace(path=name).geturl()

@@ -36,6 +36,7 @@ PAGES = [
     *(f"/hands/{{hand}}/{file}" for file in FILES),
     *("/events", "/staff-records", "/results?from=2020-01-01", "/results?table={table}", "/tables/{table}/history"),
     *("/books?from=2020-01-01", "/statement?id=ann&from=2020-01-01", "/payments?from=2020-01-01"),
+    "/?wait=1",
     *(f"/{name}.csv?{query}" for query, names in LISTS.items() for name in names),
 ]
 POSTS = ["/sign-in", "/sign-out", "/audit/reconcile", "/tables/{table}/play?move=sit-in&script=1"]

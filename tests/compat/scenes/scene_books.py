@@ -1,4 +1,4 @@
-"""The part of the scene that an accountant reads: a seizure, payments, statements and the books of a period."""
+"""The part of the scene that an accountant reads: a seizure, payments, statements, balances and a period's books."""
 
 import time
 from datetime import UTC, datetime, timedelta
@@ -10,7 +10,7 @@ CURRENCY = "books"
 # The books are provisional for five minutes after the end of their period.
 FINAL_AFTER = timedelta(minutes=5, seconds=1)
 # The probes that ask for the books of the scene's period.
-PROBES = ("books", "office")
+PROBES = ("books", "balances", "office")
 
 
 def raked_hand(scene, table_id, number):
@@ -91,12 +91,35 @@ def books(start, end):
     return [*calls, ["GetPeriodBooks", {}], ["GetStatement", {"player_id": "kim"}]]
 
 
+def balances(scene, start, end):
+    """The balances at both ends of the period, in one page and in two. The second continues from a released token."""
+    calls = []
+    for at in (start, end):
+        request = {"time": at.isoformat(), "currency": CURRENCY}
+        first_page = request | {"page_size": 2}
+        token = scene.client.call("ListBalances", **first_page)["next_page_token"]
+        assert token, "ListBalances gave no token"
+        calls += [request, first_page, first_page | {"page_token": token}]
+
+    # A token is refused with another time.
+    scene.tokens.append(["ListBalances", calls[-1] | {"time": start.isoformat()}])
+
+    # These have open and voided hands, and a tournament.
+    calls += [{"time": end.isoformat(), "currency": currency} for currency in ("", "play", "cup", "restored")]
+    before_first_transfer = {"time": (start - timedelta(days=2)).isoformat()}
+    return [["ListBalances", request] for request in [*calls, before_first_transfer]]
+
+
 def commands(start, end):
     options = f"--connect {{service}} --currency {CURRENCY}"
     period = f"--from {start.isoformat()} --until {end.isoformat()} --time-zone {ZONE}"
     for command in ("report books", "report books --by day", "report statement pat", "payments"):
         for keep, form in (("object", "--json"), ("text", "--csv")):
             yield [keep, f"{command} {options} {period} {form}"]
+
+    for selection in (f"--at {start.isoformat()}", f"--at {end.isoformat()}", f"--at {end.isoformat()} --limit 2"):
+        for keep, form in (("object", "--json"), ("text", "--csv")):
+            yield [keep, f"report balances {options} {selection} --time-zone {ZONE} {form}"]
 
     for case in ("fraud-17", "unknown"):
         yield ["code", f"seize pat 1 --case-id {case} --reason test {options}"]
