@@ -6,9 +6,9 @@
 #![allow(warnings, clippy::all, clippy::pedantic, reason = "generated code that never runs")]
 
 #[rustfmt::skip]
-#[path = "releases/d99cfb1/api.rs"]
+#[path = "releases/004580e/api.rs"]
 mod newest_release;
 
 #[rustfmt::skip]
-#[path = "releases/d99cfb1/older_api.rs"]
+#[path = "releases/004580e/older_api.rs"]
 mod older_releases;

@@ -15,7 +15,7 @@ from pathlib import Path
 import support
 from support import CHART, MINIMAL, PATIENCE, Object, background, parse, pod_templates, render, run, wait_until
 
-RELEASES = ["00c8bfa", "2f066a2", "5ce6283", "cde249e", "380791b", "4bdff03", "d99cfb1"]
+RELEASES = ["00c8bfa", "2f066a2", "5ce6283", "cde249e", "380791b", "4bdff03", "d99cfb1", "004580e"]
 # The kinds of the Prometheus operator and cert-manager are not installed.
 NO_OPERATORS: Object = {"monitoring": {"enabled": False}, "tls": {"secret": "razz-tls"}}
 VIOLATIONS: list[Object] = [
