@@ -20,6 +20,7 @@ mod identity;
 mod json;
 mod log;
 mod network;
+mod paging;
 mod reports;
 mod sandbox;
 mod staff;
