@@ -1,6 +1,7 @@
 //! Tests that only auditors and operators can see who requested each action.
 
 mod causes;
+mod long_tables;
 mod visibility;
 
 use razz_dealer::client::Client;
