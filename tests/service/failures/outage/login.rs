@@ -3,6 +3,8 @@
 use std::os::unix::fs::PermissionsExt;
 use std::process::Command;
 
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
 use support::command::{OutputWithTimeout, Process, ServeProcess, command};
 use support::database::{Cluster, run};
 use support::relay::host_and_port;
@@ -84,6 +86,32 @@ async fn unusual_database_passwords_are_accepted() {
     for login in ["plain:x%09y", "holder:%E4"] {
         assert!(server.try_login(login, "channel_binding=require").is_err_and(|error| error.contains("scram-sha-256")));
     }
+
+    // `require_auth` tells the two methods apart.
+    for (login, method, other) in [("plain:x%09y", "password", "md5"), ("holder:%E4", "md5", "password")] {
+        let case = |allowed| format!("{login}@127.0.0.1?require_auth={allowed}");
+        let [allowed, refused] = [method, other].map(|allowed| server.connect(&case(allowed)));
+        assert_eq!(allowed.code, Some(0), "{}", allowed.err);
+        assert!(refused.code == Some(2) && refused.err.contains(&format!("which is {method}")), "{}", refused.err);
+    }
+}
+
+/// The stored verifier matches no password. The server says so only after the dealer has answered its challenge, which
+/// takes one costly computation, whereas a successful command would repeat it for each of its connections.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and openssl: tests/run"]
+async fn only_channel_binding_limits_the_scram_iterations() {
+    let server = TlsPostgres::start().await;
+    // Before version 16, Postgres has no setting for the iterations. This is its stored form, from RFC 5803.
+    let zeros = BASE64_STANDARD.encode([0; 32]);
+    let verifier = format!("SCRAM-SHA-256$100001:{zeros}${zeros}:{zeros}");
+    run(server.cluster.url(), &format!("ALTER ROLE secret PASSWORD '{verifier}'")).await;
+
+    // Both settings make the dealer take part in the login, rather than leave it to sqlx.
+    server.check_cases(&[
+        ("secret:x@127.0.0.1?sslmode=verify-full&sslrootcert=ca.crt", "password authentication failed"),
+        ("secret:x@127.0.0.1?channel_binding=require", "scram_iterations of at most 100000"),
+    ]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

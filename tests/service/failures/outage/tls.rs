@@ -121,6 +121,17 @@ async fn database_tls_trusts_only_configured_roots() {
         ("dealer@127.0.0.1?sslmode=require&sslrootcert=ca.crt&sslcrl=revoked.crl", "Revoked"),
         ("dealer@127.0.0.1?sslmode=require&ssl_max_protocol_version=TLSv1.2&sslsni=0", ""),
         ("dealer@127.0.0.1?sslmode=require&sslrootcert=server.key", "PEM"),
+        ("dealer@127.0.0.1?sslmode=require&sslrootcert=ca.crt&ssl_min_protocol_version=TLSv1.3", ""),
+        ("dealer@127.0.0.1?ssl_min_protocol_version=TLSv1.3&ssl_max_protocol_version=TLSv1.2", "is above"),
+        // Without a root file, nothing is verified, so a list of revoked certificates is not read either.
+        ("dealer@127.0.0.1?sslmode=require&sslcrl=missing.crl", ""),
+        ("dealer@127.0.0.1?sslmode=require&sslrootcert=ca.crt&sslcrl=missing.crl", "sslcrl missing.crl"),
+        // A missing root file counts as none if TLS is optional. The server accepts this role only with TLS.
+        ("dealer@127.0.0.1?sslmode=prefer&sslrootcert=missing.crt", ""),
+        ("dealer@127.0.0.1?sslmode=allow&sslrootcert=missing.crt", ""),
+        ("dealer@127.0.0.1?sslmode=allow&sslrootcert=other.crt", "UnknownIssuer"),
+        ("dealer@127.0.0.1?sslmode=verify-ca&sslrootcert=missing.crt", "sslrootcert missing.crt"),
+        ("dealer@127.0.0.1?sslmode=verify-full&sslrootcert=missing.crt", "sslrootcert missing.crt"),
         // libpq would connect here without verifying the certificate.
         ("dealer@127.0.0.1?sslmode=require&sslrootcert=missing.crt", "sslrootcert missing.crt"),
     ]);
@@ -200,6 +211,8 @@ async fn database_login_honours_authentication_settings_in_url() {
         ("holder@127.0.0.1?sslcertmode=disable HOME=holder", "client certificate"),
         ("holder@127.0.0.1?sslcert=holder.crt&sslkey=ca.crt", "no usable key"),
         ("holder@127.0.0.1?sslcert=server.crt&sslkey=holder.key", "does not belong"),
+        ("holder@127.0.0.1?sslcert=holder.crt", "needs its key in sslkey"),
+        ("plain@127.0.0.1?sslmode=disable&sslcert=holder.crt", ""),
         ("secret:a+b#c@127.0.0.1", ""),
         ("secret@127.0.0.1?password=a+b%23c&sslrootcert=ca.crt", ""),
         ("secret@127.0.0.1?passfile=passwords", ""),
@@ -211,6 +224,10 @@ async fn database_login_honours_authentication_settings_in_url() {
         ("secret:a+b%23c@127.0.0.1?require_auth=scram-sha-256", ""),
         ("secret:a+b%23c@127.0.0.1?require_auth=!scram-sha-256,!md5", "require_auth does not allow"),
         ("dealer@127.0.0.1?require_auth=scram-sha-256", "require_auth does not allow"),
+        ("dealer@127.0.0.1?require_auth=none", ""),
+        ("dealer@127.0.0.1?require_auth=!none", "which is none"),
+        ("secret:a+b%23c@127.0.0.1?require_auth=!none,!md5", ""),
+        ("secret:a+b%23c@127.0.0.1?require_auth=!md5,none", "with ! on all or none"),
     ]);
 
     // Check that play and notifications work over connections whose certificate the dealer has verified itself.
