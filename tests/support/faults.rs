@@ -61,6 +61,8 @@ pub struct FaultyStore {
     pub corrupt_table: OnceLock<TableId>,
     /// Whether to hide the store's parts, like a wrapper that does not forward them.
     pub hides_parts: AtomicBool,
+    /// Whether `Store::confirm` fails, as it does without a standby.
+    pub rejects_confirmations: AtomicBool,
 }
 
 impl FaultyStore {
@@ -81,6 +83,7 @@ impl FaultyStore {
             clock_offset: AtomicI64::new(0),
             corrupt_table: OnceLock::new(),
             hides_parts: AtomicBool::new(false),
+            rejects_confirmations: AtomicBool::new(false),
         }
     }
 
@@ -261,6 +264,9 @@ impl Store for FaultyStore {
 
     async fn confirm(&self, epoch: Epoch) -> Result<(), StoreError> {
         self.check_readable()?;
+        if self.rejects_confirmations.load(Ordering::Relaxed) {
+            return Err(StoreError::OutcomeUnknown);
+        }
         self.store.confirm(epoch).await
     }
 

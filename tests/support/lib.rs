@@ -9,7 +9,7 @@
 //! - [`command::ServeProcess`]: a `razz-dealer serve` child process. [`six_max`] plays at its tables.
 //! - [`fleet::Fleet`]: several test servers or processes that share one Postgres database.
 //!
-//! Use [`wait::eventually`] to wait for a condition.
+//! Use [`wait::eventually`] to wait for a condition, and [`errors::assert_error`] to check a failed call.
 
 #![allow(
     missing_docs,
@@ -24,6 +24,7 @@ pub mod collector;
 pub mod command;
 pub mod database;
 pub mod engine_hands;
+pub mod errors;
 pub mod faults;
 pub mod fleet;
 pub mod forged_db;

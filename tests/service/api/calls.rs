@@ -112,6 +112,8 @@ impl Refusal {
         for (key, value) in &self.metadata {
             assert_eq!(info.metadata.get(*key), Some(value), "{name}: the fact {key} of {message}");
         }
+        let is_committed = self.metadata.iter().any(|(key, _)| *key == "committed");
+        assert_eq!(info.metadata.contains_key("committed"), is_committed, "{name}: {info:?}");
 
         let violations = status.get_details_bad_request().map(|details| details.field_violations);
         assert_eq!(violations.is_some(), documented.has_bad_request, "{name}: {violations:?}");

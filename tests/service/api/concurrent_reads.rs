@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use razz_dealer::client::{Client, reason};
+use razz_dealer::client::Client;
 use razz_dealer::dealer::{DealerError, Decks, HandResponse, LimitKind, RequestContext, TableRequest};
 use razz_dealer::engine::{HouseRules, Rake, Rejection, Settings, TableCommand, Viewer};
 use razz_dealer::lab::embedded::Embedded;
@@ -12,6 +12,7 @@ use razz_dealer::ledger::TableId;
 use razz_dealer::pb;
 use razz_dealer::store::{LobbyFilter, Store, StoreError};
 use razz_dealer::world::World;
+use support::errors::{COMMITTED, assert_error};
 use support::faults::{Fault, FaultyStore};
 use support::on_both_stores;
 use support::test_dealer::{
@@ -104,7 +105,7 @@ async fn read_failure_after_commit_returns_outcome_unknown(db: &TestDb) {
 
     faulty.fail_next_commit();
     let status = client.wallets.collect_rake(collect.clone()).await.expect_err("its answer cannot be read");
-    assert_eq!(reason(&status), "OUTCOME_UNKNOWN", "{status:?}");
+    assert_error(&status, COMMITTED);
     assert!(status.message().contains("was carried out"), "{status:?}");
 
     faulty.restore_reads();

@@ -1,6 +1,7 @@
 //! Tests table settings: errors identify each invalid field, and an update changes only the fields in its mask.
 
 use razz_dealer::pb;
+use support::errors::assert_error;
 use support::requests::{ONE_HOUR, STAKES, UNKNOWN_ID, create, get_table, preset, settings, update};
 use support::test_server::TestServer;
 use tonic_types::StatusExt;
@@ -136,7 +137,8 @@ async fn invalid_settings_are_rejected_on_create_and_update() {
     rows.push((change!(tables.create_table(without)), invalid_field("settings", "stakes, rules and rake")));
 
     check_all(&mut server, rows).await;
-    server.client.tables.get_table(get_table(UNKNOWN_ID)).await.expect_err("it was never made");
+    let missing = server.client.tables.get_table(get_table(UNKNOWN_ID)).await.expect_err("it was never made");
+    assert_error(&missing, "NotFound TABLE_NOT_FOUND");
     server.stop().await;
 }
 

@@ -15,9 +15,9 @@ use razz_dealer::lab::players::deck;
 use razz_dealer::pb;
 use serde_json::{Value, json};
 use support::command::{OutputWithTimeout, run};
+use support::errors::assert_error;
 use support::requests::{UNKNOWN_ID, card_proofs, player, set_card_key};
 use support::test_server::{TestServer, down_cards, seat};
-use tonic::Code;
 use uuid::Uuid;
 use zeroize::Zeroizing;
 
@@ -386,7 +386,7 @@ async fn invalid_card_key_is_rejected_with_field_name() {
     let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, true).await;
     for (key, expected) in [(vec![1; 31], "32 bytes"), (vec![1; 33], "32 bytes"), (vec![0; 32], "low order")] {
         let refused = server.client.fairness.set_card_key(set_card_key(1, &key)).await.expect_err("no key");
-        assert_eq!(refused.code(), Code::InvalidArgument);
+        assert_error(&refused, "InvalidArgument FIELD_INVALID");
         assert!(refused.message().contains("card_key") && refused.message().contains(expected), "{refused}");
     }
     server.stop().await;

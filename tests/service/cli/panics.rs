@@ -15,6 +15,7 @@ use razz_dealer::lab::players::deck;
 use razz_dealer::pb;
 use razz_dealer::world::World;
 use support::command::{Process, command_for};
+use support::errors::assert_error;
 use support::requests::{TABLE, fresh_id};
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;
@@ -93,7 +94,7 @@ async fn deal_after_a_panic(by_clock: bool) {
     } else {
         let first =
             pb::DealRequest { table_id: TABLE.to_owned(), hand_number: 1, request_id: fresh_id(), during_pause: false };
-        server.client.dealer.deal(first.clone()).await.expect_err("the call fails");
+        assert_error(&server.client.dealer.deal(first.clone()).await.expect_err("the call fails"), "Internal INTERNAL");
         server.client.dealer.deal(first).await.expect("its retry works");
     }
 

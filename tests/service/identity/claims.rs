@@ -3,6 +3,7 @@
 use razz_dealer::pb::CallerRole::{self, Auditor, Cashier, Platform, Player, TableManager};
 use serde_json::{Value, json};
 use support::command::ServeProcess;
+use support::errors::assert_error;
 
 use super::auth_server::now_micros;
 use super::provider::{Provider, RsaKey, get_server_info};
@@ -51,7 +52,7 @@ async fn check_claims(options: &[&str], variables: &[(&str, &str)], default_clai
 
 async fn assert_unauthenticated(serve: &ServeProcess, token: &str) {
     let status = get_server_info(serve, token).await.expect_err("a key for encryption signs no token");
-    assert_eq!(status.code(), tonic::Code::Unauthenticated);
+    assert_error(&status, "Unauthenticated NOT_AUTHENTICATED cause=WRONG_SIGNATURE");
 }
 
 #[tokio::test(flavor = "multi_thread")]

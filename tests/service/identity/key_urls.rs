@@ -3,6 +3,7 @@
 use razz_dealer::identity::Role;
 use serde_json::json;
 use support::command::{Process, ServeProcess};
+use support::errors::assert_error;
 use support::wait::{TIMEOUT, eventually};
 
 use super::auth_server::{issue_token, signing_key};
@@ -11,6 +12,8 @@ use super::provider::{Provider, RsaKey, get_server_info, http_response};
 /// The length in Base64 of an RSA modulus of about 1024 bits.
 const WEAK_MODULUS_LENGTH: usize = 172;
 const YEAR_2100: u64 = 4_102_444_800;
+
+const UNKNOWN_KEY: &str = "Unauthenticated NOT_AUTHENTICATED cause=WRONG_SIGNATURE";
 
 /// Returns a platform token signed with test key `number`.
 fn token_signed_by(number: u8) -> String {
@@ -29,11 +32,14 @@ async fn unknown_token_key_triggers_a_rate_limited_download() {
 
     provider.publish(&[signing_key(2).public()]);
     get_server_info(&serve, &new).await.expect("the first call with the new key");
-    get_server_info(&serve, &old).await.expect_err("the old key was withdrawn");
+    assert_error(&get_server_info(&serve, &old).await.expect_err("the old key was withdrawn"), UNKNOWN_KEY);
 
     let clock = razz_dealer::world::Stopwatch::start();
     for number in 100..150 {
-        get_server_info(&serve, &token_signed_by(number)).await.expect_err("an invented key");
+        assert_error(
+            &get_server_info(&serve, &token_signed_by(number)).await.expect_err("an invented key"),
+            UNKNOWN_KEY,
+        );
         get_server_info(&serve, &new).await.expect("a good token");
     }
     // Allow the two downloads so far, one more at once, and one after each cooldown.
@@ -71,7 +77,7 @@ async fn failed_download_keeps_previous_key_set() {
         let serve = ServeProcess::spawn(provider.serve_command());
 
         provider.respond_with(&responses);
-        get_server_info(&serve, &token_signed_by(2)).await.expect_err("an unknown key");
+        assert_error(&get_server_info(&serve, &token_signed_by(2)).await.expect_err("an unknown key"), UNKNOWN_KEY);
 
         eventually("a line in the log", async || serve.log().contains(expected)).await;
         get_server_info(&serve, &token_signed_by(1)).await.expect("the old key stays");
@@ -102,7 +108,10 @@ async fn weak_and_unknown_keys_are_skipped_with_a_warning() {
     let claims = json!({ "sub": "lobby", "aud": "razz-dealer", "exp": YEAR_2100, "roles": "platform" });
 
     get_server_info(&serve, &rsa.sign_token("padded", &claims)).await.expect("the good key");
-    get_server_info(&serve, &rsa.sign_token("weak", &claims)).await.expect_err("a skipped key");
+    assert_error(
+        &get_server_info(&serve, &rsa.sign_token("weak", &claims)).await.expect_err("a skipped key"),
+        UNKNOWN_KEY,
+    );
     // The only requests are the first download and its redirect.
     assert_eq!(provider.request_count(), 2, "a skipped key is not an unknown one");
 

@@ -4,6 +4,7 @@ use razz_dealer::client::{Client, reason};
 use razz_dealer::identity::Role;
 use razz_dealer::pb;
 use support::command::run;
+use support::errors::describe_error;
 use support::requests::{UNKNOWN_ID, evidence};
 use support::wait::WithTimeout;
 
@@ -118,11 +119,12 @@ async fn only_auditors_and_operators_see_or_filter_by_the_caller_of_a_payment() 
         let mut wallets = server.client(&[role], "office").await.wallets;
         let all = wallets.list_payments(pb::ListPaymentsRequest::default()).await.expect("a list").into_inner();
         let by_bank = pb::ListPaymentsRequest { caller_name: "bank".into(), ..Default::default() };
-        let refusal = wallets.list_payments(by_bank).await.err().map(|status| status.code());
+        let refusal = wallets.list_payments(by_bank).await.err().map(|status| describe_error(&status));
 
         let may_see = matches!(role, Role::Auditor | Role::Operator);
         assert_eq!(all.payments[0].actor.is_some(), may_see, "{role:?}");
-        assert_eq!(refusal, (!may_see).then_some(tonic::Code::PermissionDenied), "{role:?}");
+        let denied = "PermissionDenied NOT_ALLOWED cause=ROLE_MISSING neededRoles=auditor,operator";
+        assert_eq!(refusal.as_deref(), (!may_see).then_some(denied), "{role:?}");
     }
     server.stop().await;
 }

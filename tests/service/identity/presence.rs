@@ -11,6 +11,7 @@ use razz_dealer::identity::Role;
 use razz_dealer::pb;
 use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
 use support::database::Database;
+use support::errors::assert_error;
 use support::relay::{Relay, host_and_port};
 use support::six_max::{duration_ms, player_id, table_id};
 use support::test_dealer::{HOUR_MS, context, seat};
@@ -127,7 +128,7 @@ async fn r38_player_has_time_to_renew_an_expired_token() {
         let mut client = server.client_with_token(&issue_token(&signing_key(1), &[Role::Player], name, 2)).await;
         let mut stream = open_stream(&mut client, "").await;
         let expired = stream.message().with_timeout("the end").await.expect_err("the token expires");
-        assert_eq!(expired.code(), tonic::Code::Unauthenticated);
+        assert_error(&expired, "Unauthenticated NOT_AUTHENTICATED cause=TOKEN_EXPIRED");
     };
 
     // Ann reconnects as late as eventsource-client does by default. Bob does not return.

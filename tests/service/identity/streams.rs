@@ -7,6 +7,7 @@ use prost::bytes::{Buf, Bytes, BytesMut};
 use razz_dealer::client::reason;
 use razz_dealer::identity::Role;
 use razz_dealer::pb;
+use support::errors::assert_error;
 use support::http2::{RawClient, grpc_frame};
 use support::wait::WithTimeout;
 use tonic::{Code, Status};
@@ -107,7 +108,8 @@ async fn unread_stream_ends_when_its_token_expires() {
 
         assert_eq!(messages, 1, "the first one had begun in time");
         let end = body.trailers().await.expect("an end").expect("trailers");
-        assert_eq!(end["grpc-status"], i32::from(Code::Unauthenticated).to_string(), "{end:?}");
+        let status = Status::from_header_map(&end).expect("a status");
+        assert_eq!((status.code(), reason(&status).as_str()), (Code::Unauthenticated, "NOT_AUTHENTICATED"), "{status}");
     }
     server.stop().await;
 }
@@ -139,6 +141,6 @@ async fn slow_request_does_not_extend_token_lifetime() {
     let trailers = tokio::time::timeout(Duration::from_secs(7), ended).await.expect("it ends with the token");
 
     let status = Status::from_header_map(&trailers).expect("a status");
-    assert_eq!((status.code(), reason(&status).as_str()), (Code::Unauthenticated, "NOT_AUTHENTICATED"), "{status}");
+    assert_error(&status, "Unauthenticated NOT_AUTHENTICATED cause=TOKEN_EXPIRED");
     server.stop().await;
 }

@@ -13,6 +13,7 @@ use ring::rand::SystemRandom;
 use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, Ed25519KeyPair, KeyPair};
 use ring::{digest, hmac};
 use serde_json::{Value, json};
+use support::errors::assert_error;
 use support::wait::eventually_within;
 use tonic::Status;
 
@@ -136,7 +137,8 @@ async fn changed_key_set_is_reloaded() {
     let token = issue_token(&signing_key(2), &[Role::Platform], "new", 3600);
     let mut new = server.client_with_token(&token).await;
     server_info(&mut old).await.expect("the old key is known");
-    server_info(&mut new).await.expect_err("the new key is not known");
+    let unknown_key = "Unauthenticated NOT_AUTHENTICATED cause=WRONG_SIGNATURE";
+    assert_error(&server_info(&mut new).await.expect_err("the new key is not known"), unknown_key);
 
     // Write an invalid key set, and wait until the server must have read it.
     fs::write(server.key_set_path(), "{").expect("written");
@@ -145,7 +147,8 @@ async fn changed_key_set_is_reloaded() {
 
     fs::write(server.key_set_path(), json!({ "keys": [signing_key(2).public()] }).to_string()).expect("written");
     eventually_within(Duration::from_secs(10), "the new key", async || server_info(&mut new).await.is_ok()).await;
-    server_info(&mut old).await.expect_err("the old key was taken away, and its tokens are forgotten");
+    let status = server_info(&mut old).await.expect_err("the old key was taken away, and its tokens are forgotten");
+    assert_error(&status, unknown_key);
     server.stop().await;
 }
 

@@ -7,11 +7,12 @@ use razz_dealer::identity::{Caller, Role, SigningKey, TokenRules};
 use razz_dealer::pb;
 use razz_dealer::world::World;
 use support::command::{ServeProcess, command};
+use support::errors::assert_error;
 use support::http2::{RawClient, Route, grpc_frame};
 use support::requests::{TABLE, create, settings};
 use support::wait::{WithTimeout, eventually};
 use tempfile::TempDir;
-use tonic::{Code, Status};
+use tonic::Status;
 use tonic_health::pb::HealthCheckRequest;
 use zeroize::Zeroizing;
 
@@ -115,7 +116,7 @@ async fn platform_and_health_checks_can_connect_even_if_dealer_is_saturated() {
             let is_refused = number >= 2 * 6 && ["many players", "an auditor", "anybody"].contains(&crowd);
             assert_eq!(response.is_err(), is_refused, "{crowd}, connection {number}: {response:?}");
             if let Err(status) = response {
-                assert_eq!(status.code(), Code::ResourceExhausted, "{status:?}");
+                assert_error(&status, "ResourceExhausted OVERLOADED limit=6 RetryInfo");
                 assert!(status.message().contains("connections from one address (the limit is 6)"), "{status:?}");
             }
             held.push(raw);

@@ -9,11 +9,12 @@ use prost::Message;
 use prost::bytes::Bytes;
 use razz_dealer::pb;
 use support::command::{ServeProcess, command, run};
+use support::errors::assert_error;
 use support::http2::grpc_frame;
 use support::six_max::{NO_DELAY, SixMaxTable};
 use support::wait::{TIMEOUT, WithTimeout};
+use tonic::Status;
 use tonic::codegen::http::{HeaderMap, Request};
-use tonic::{Code, Status};
 
 /// Enough tables for a list that is sent in several pieces.
 const TABLES: usize = 150;
@@ -168,19 +169,20 @@ async fn grpc_web_text_has_same_errors_and_limits() {
         STANDARD.encode(grpc_frame(&pb::GetWalletRequest { player_id: "a".repeat(length), ..Default::default() }))
     };
 
-    for (authorization, text, code, words) in [
-        ("Bearer none", wallet_of(1), Code::Unauthenticated, "not a JWT"),
-        (&bearer, "AAAA*AAA".to_owned(), Code::InvalidArgument, "not valid base64"),
-        (&bearer, "AAAAAAA=A".to_owned(), Code::InvalidArgument, "not valid base64"),
-        (&bearer, "====".to_owned(), Code::InvalidArgument, "not valid base64"),
+    for (authorization, text, error, words) in [
+        ("Bearer none", wallet_of(1), "Unauthenticated NOT_AUTHENTICATED cause=TOKEN_UNREADABLE", "not a JWT"),
+        (&bearer, "AAAA*AAA".to_owned(), "InvalidArgument REQUEST_UNREADABLE", "not valid base64"),
+        (&bearer, "AAAAAAA=A".to_owned(), "InvalidArgument REQUEST_UNREADABLE", "not valid base64"),
+        (&bearer, "====".to_owned(), "InvalidArgument REQUEST_UNREADABLE", "not valid base64"),
         // The size limit applies to the decoded message, not to its base64 text.
-        (&bearer, wallet_of(65_000), Code::InvalidArgument, "player_id"),
-        (&bearer, wallet_of(66_000), Code::InvalidArgument, "longer than 65536 bytes"),
+        (&bearer, wallet_of(65_000), "InvalidArgument FIELD_INVALID", "player_id"),
+        (&bearer, wallet_of(66_000), "InvalidArgument REQUEST_UNREADABLE limit=65536", "longer than 65536 bytes"),
     ] {
         let headers = [("content-type", TEXT), ("authorization", authorization)];
         let (headers, _) = call_over_http2(&serve, "WalletService/GetWallet", &headers, &[text.as_bytes()]).await;
 
         let status = Status::from_header_map(&headers).expect(words);
-        assert!(status.code() == code && status.message().contains(words), "{words}: {status}");
+        assert_error(&status, error);
+        assert!(status.message().contains(words), "{words}: {status}");
     }
 }

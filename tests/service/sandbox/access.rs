@@ -7,9 +7,10 @@ use prost::Message;
 use razz_dealer::identity::Role;
 use support::codec::RawCodec;
 use support::command::{ServeProcess, command};
+use support::errors::{assert_error, describe_error};
 use support::wait::{TIMEOUT, WithTimeout};
 use tonic::codegen::tokio_stream;
-use tonic::{Code, Request, Status};
+use tonic::{Request, Status};
 use tonic_reflection::pb::v1::ServerReflectionRequest;
 use tonic_reflection::pb::v1::server_reflection_client::ServerReflectionClient;
 use tonic_reflection::pb::v1::server_reflection_request::MessageRequest;
@@ -51,11 +52,11 @@ async fn script_hand_requires_sandbox_and_platform_role() {
     for role in Role::every().map(|(role, _)| Some(role)).chain([None]) {
         // Only the platform gets far enough to learn that the table does not exist.
         let expected = match role {
-            None => Code::Unauthenticated,
-            Some(Role::Platform) => Code::NotFound,
-            Some(_) => Code::PermissionDenied,
+            None => "Unauthenticated NOT_AUTHENTICATED",
+            Some(Role::Platform) => "NotFound TABLE_NOT_FOUND",
+            Some(_) => "PermissionDenied NOT_ALLOWED cause=ROLE_MISSING neededRoles=platform",
         };
-        assert_eq!(script_error(sandbox.address, SCRIPT_HAND, role).await.code(), expected, "{role:?}");
+        assert_eq!(describe_error(&script_error(sandbox.address, SCRIPT_HAND, role).await), expected, "{role:?}");
 
         // A real dealer answers as it does for an unknown method.
         let found = script_error(real.addr(), SCRIPT_HAND, role).await;
@@ -87,7 +88,7 @@ async fn serve_does_not_expose_sandbox_service_even_without_access_control() {
     let sandbox = Sandbox::spawn(&mut command(&["sandbox"]));
 
     // The method is unknown in gRPC and in JSON, even with a malformed request.
-    assert_eq!(script_error(real.addr(), SCRIPT_HAND, None).await.code(), Code::Unimplemented);
+    assert_error(&script_error(real.addr(), SCRIPT_HAND, None).await, "Unimplemented METHOD_NOT_FOUND");
     for json in ["{}", r#"{"seats": 1}"#] {
         let [found, unknown] = [SCRIPT_HAND, UNKNOWN].map(|path| {
             let response = send_http(&real.addr().to_string(), &format!("POST {path}"), json);

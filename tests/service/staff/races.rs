@@ -1,6 +1,6 @@
 //! Tests suspensions that race with buy-ins at other dealers, or that a crash interrupts.
 
-use razz_dealer::client::Client;
+use razz_dealer::client::{Client, error_info_value};
 use razz_dealer::pb;
 use sqlx::{AssertSqlSafe, Connection, PgConnection, SqliteConnection};
 use support::database::run;
@@ -154,7 +154,10 @@ async fn next_dealer_finishes_suspension_interrupted_at_any_step(db: &TestDb) {
         let postgres = format!("{stop} EXECUTE FUNCTION razz_refuse('stop')");
         change_schema(db, postgres, format!("{stop} BEGIN SELECT RAISE(ABORT, 'stop'); END")).await;
 
-        client.staff.suspend_player(request.clone()).await.expect_err("it is not finished");
+        let status = client.staff.suspend_player(request.clone()).await.expect_err("it is not finished");
+        // The suspension is committed with its staff record, before the player leaves any seat.
+        let committed = (table != "staff_records").then_some("true");
+        assert_eq!(error_info_value(&status, "committed").as_deref(), committed, "{status:?}");
         assert_eq!(count_seats(&mut client, number).await, seats_left, "player {number}");
     }
 

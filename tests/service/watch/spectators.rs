@@ -127,7 +127,7 @@ async fn hand_keeps_its_initial_spectator_delay(db: &TestDb) {
 
     // Removing the delay during the second hand reveals neither of the first two.
     test_dealer.change(TableCommand::ChangeSettings(settings().into())).await.expect("no delay any more");
-    assert!(dealer.hand(hand.id, &spectator).await.is_err(), "GetHand");
+    assert!(matches!(dealer.hand(hand.id, &spectator).await, Err(DealerError::HandUnknown(_))), "GetHand");
     let table = dealer.table(TABLE, &spectator).await.expect("the table");
     assert!(table.hand.is_none(), "GetTable");
     assert_eq!(
@@ -142,7 +142,7 @@ async fn hand_keeps_its_initial_spectator_delay(db: &TestDb) {
     let next = test_dealer.deal().await;
 
     // The next hand has no delay, but it must stay hidden because its stacks reveal the results of the earlier hands.
-    assert!(dealer.hand(next.id, &spectator).await.is_err(), "GetHand");
+    assert!(matches!(dealer.hand(next.id, &spectator).await, Err(DealerError::HandUnknown(_))), "GetHand");
     let table = dealer.table(TABLE, &spectator).await.expect("the table");
     assert!(table.hand.is_none() && [1, 2].iter().all(|&at| table.chips[seat(at)] == chips(STACK)), "{table:?}");
 

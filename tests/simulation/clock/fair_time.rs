@@ -144,7 +144,7 @@ async fn delayed_time_out_still_uses_time_bank() {
     };
     let (changed, ..) = tokio::join!(dealer.change_table(TABLE, sit_out, &context), time_out, release);
 
-    assert!(changed.is_err(), "it was not stored");
+    assert!(matches!(changed, Err(DealerError::Store(StoreError::Busy))), "it was not stored");
     assert_eq!(room.hand_events(1)[..2], [format!("{first} used 10000"), format!("{first} timed out")]);
 }
 

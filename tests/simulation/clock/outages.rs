@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use razz_dealer::dealer::DealerError;
 use razz_dealer::engine::{Action, TableCommand};
-use razz_dealer::store::Heartbeat;
+use razz_dealer::store::{Heartbeat, StoreError};
 
 use super::room::{ONE_DEALER, Room, TABLE, THREE_DEALERS, THREE_PLAYERS, TURN_MS, TWO_DEALERS, player, settings};
 use super::turn_order;
@@ -14,7 +15,8 @@ const OUTAGE_MS: i64 = 2_000;
 async fn fail_timely_action(room: &mut Room) {
     let seen = room.hand().await;
     room.store.data().rejects_commits = true;
-    room.act(1, &seen, Action::BringIn).await.expect_err("no commit works");
+    let error = room.act(1, &seen, Action::BringIn).await.expect_err("no commit works");
+    assert!(matches!(error, DealerError::Store(StoreError::Unreachable(_))), "{error:?}");
     room.wait(OUTAGE_MS).await;
     room.store.data().rejects_commits = false;
 }
@@ -93,7 +95,8 @@ async fn r40_players_who_retry_at_another_dealer_are_not_timed_out() {
         room.cut_off = Some(cut_off);
         for action in [Action::BringIn, Action::Call] {
             room.wait(TURN_MS - OUTAGE_MS - 1).await;
-            room.act(cut_off, &seen, action).await.expect_err("this dealer has no database");
+            let error = room.act(cut_off, &seen, action).await.expect_err("this dealer has no database");
+            assert!(matches!(error, DealerError::Store(StoreError::Unreachable(_))), "{error:?}");
             room.wait(OUTAGE_MS).await;
             seen = room.act(other, &seen, action).await.expect("in time");
         }

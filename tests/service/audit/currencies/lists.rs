@@ -4,10 +4,11 @@ use razz_dealer::client::Client;
 use razz_dealer::history::csv::HEADER;
 use razz_dealer::pb;
 use support::command::run;
+use support::errors::assert_error;
 use support::requests::player;
 use support::test_dealer::TestDb;
 use support::wait::WithTimeout;
-use tonic::{Code, Status};
+use tonic::Status;
 
 use super::{CURRENCIES, populate_tables, table_id};
 
@@ -132,12 +133,15 @@ async fn check_invalid_filters(client: &mut Client) {
             export_csv(client, &wrong, "").await.err(),
         ];
         for status in refusals.map(|status| status.expect("a refusal")) {
-            assert!(status.code() == Code::InvalidArgument && status.message().contains(words), "{status}");
+            assert_error(&status, "InvalidArgument FIELD_INVALID");
+            assert!(status.message().contains(words), "{status}");
         }
     }
 
     let (_, token) = export_csv(client, &filter("", false), "").await.expect("an export");
-    export_csv(client, &filter("play", false), &token).await.expect_err("the token is of another currency");
+    let status =
+        export_csv(client, &filter("play", false), &token).await.expect_err("the token is of another currency");
+    assert_error(&status, "InvalidArgument RESUME_TOKEN_INVALID");
 }
 
 async fn lists_and_exports_filter_by_currency(db: &TestDb) {

@@ -5,8 +5,9 @@ use std::path::Path;
 use razz_dealer::pb;
 use support::command::{RunOutput, ServeProcess, run};
 use support::database::tamper;
+use support::errors::assert_error;
 use support::wait::WithTimeout;
-use tonic::{Code, Status};
+use tonic::Status;
 
 use super::played_db::{EMPTY_TABLE, PlayedDb, TABLE};
 
@@ -105,8 +106,8 @@ async fn reconcile_rpc_returns_findings_and_summary() {
     let (findings, summary) = reconcile_by_rpc(&serve, &TABLE.to_string()).await.expect("an answer");
     assert_eq!((findings, summary.table_count, summary.wallet_count), (vec![], 1, 0));
 
-    assert_eq!(reconcile_by_rpc(&serve, "nine").await.expect_err("no id").code(), Code::InvalidArgument);
-    assert_eq!(reconcile_by_rpc(&serve, UNKNOWN_TABLE).await.expect_err("no table").code(), Code::NotFound);
+    assert_error(&reconcile_by_rpc(&serve, "nine").await.expect_err("no id"), "InvalidArgument FIELD_INVALID");
+    assert_error(&reconcile_by_rpc(&serve, UNKNOWN_TABLE).await.expect_err("no table"), "NotFound TABLE_NOT_FOUND");
     assert_eq!(serve.terminate(), Some(0));
 
     tamper(&path, DAMAGE).await;

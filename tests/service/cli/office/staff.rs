@@ -7,6 +7,7 @@ use razz_dealer::identity::Role;
 use razz_dealer::pb;
 use serde_json::json;
 use support::command::lines_with_timeout;
+use support::errors::assert_error;
 use support::requests::{self, ONE_HOUR, STAKES, TABLE};
 use support::wait::eventually;
 
@@ -62,7 +63,8 @@ async fn suspensions_and_revocations_take_effect_and_are_listed() {
         let withdraw = pb::WithdrawRequest { player_id: "ann".to_owned(), ..requests::withdraw(1, 1) };
         assert_eq!(cashier.wallets.withdraw(withdraw).await.err().map(|status| reason(&status)).as_deref(), refusal);
     }
-    eventually("a refusal", async || bob.server.get_server_info(pb::GetServerInfoRequest {}).await.is_err()).await;
+    let refusal = async || bob.server.get_server_info(pb::GetServerInfoRequest {}).await.err();
+    assert_error(&eventually("a refusal", refusal).await, "Unauthenticated NOT_AUTHENTICATED cause=TOKEN_REVOKED");
 
     let list = |more: &str| format!("staff-records {manager}{more}");
     assert_eq!(office.column(&list(" --limit 3"), "kind"), ["tokens_restored", "tokens_revoked", "player_reinstated"]);

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use razz_dealer::client::{Client, reason};
+use razz_dealer::client::Client;
 use razz_dealer::dealer::{Dealer, DealerError, HandResponse, RequestContext, RequestId, TableRequest};
 use razz_dealer::engine::{Action, Chips, PlayerId, Preset, Seat, Settings, Stakes, TableCommand, View, Viewer};
 use razz_dealer::lab::players::{Bots, Dice};
@@ -12,6 +12,7 @@ use razz_dealer::ledger::TableId;
 use razz_dealer::store::StoreError;
 use razz_dealer::world::World;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
+use support::errors::{CONFLICT, DATABASE_UNAVAILABLE, assert_error, assert_error_in};
 use support::fleet::{Fleet, clients, count_deadlocks, shut_down};
 use support::six_max::{Request, SixMaxTable, decode_view, send_ok, set_up_table, void_latest_hand};
 use support::test_dealer::{HOUR_MS, act};
@@ -217,8 +218,7 @@ async fn is_blocked_by_lock(
 async fn send_until_unlocked(mut client: Client, request: Request) {
     let wait = async {
         while let Err(status) = request.send(&mut client).await {
-            let cause = reason(&status);
-            assert!(["CONFLICT", "DATABASE_UNAVAILABLE"].contains(&cause.as_str()), "{request:?}: {status:?}");
+            assert_error_in(&status, &[CONFLICT, DATABASE_UNAVAILABLE]);
         }
     };
     wait.with_timeout("the lock of the table").await;
@@ -308,7 +308,7 @@ async fn deal_fails_as_unavailable_while_table_stays_locked() {
     ended.store(true, Ordering::SeqCst);
 
     let status = result.expect_err("nothing can be done");
-    assert_eq!(reason(&status), "DATABASE_UNAVAILABLE", "{status:?}");
+    assert_error(&status, DATABASE_UNAVAILABLE);
     for neighbour in neighbours {
         assert!(neighbour.await.expect("joined") > 1, "the neighbours go on");
     }

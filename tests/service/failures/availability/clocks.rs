@@ -9,13 +9,13 @@ use razz_dealer::pb;
 use razz_dealer::record::HandRecord;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use support::database::{Database, run, url};
+use support::errors::{NOT_ACKNOWLEDGED, assert_error_in};
 use support::fleet::Fleet;
 use support::relay::{Relay, host_and_port};
 use support::requests::deposit;
 use support::six_max::{Request, SixMaxTable, duration_ms, send_ok};
 use support::test_dealer::HOUR_MS;
 use support::wait::eventually;
-use tonic::Code;
 
 use super::ReplicatedPair;
 
@@ -65,14 +65,15 @@ async fn r40_lost_standby_restarts_the_clock_that_an_idle_dealer_holds() {
     let bring_in = deal_with_clock(&mut idle.client().await, 15_000).await;
 
     pair.second.crash();
-    client.wallets.deposit(deposit(1, 100)).await.expect_err("no standby confirms it");
+    let unconfirmed = client.wallets.deposit(deposit(1, 100)).await.expect_err("no standby confirms it");
     called.wait_for_log("does not confirm commits");
     let failed = bring_in.send(&mut client).await.expect_err("the dealer starts no further commit");
     called.kill();
     pair.second.restart();
 
     let events = wait_for_end_of_turn(&mut admin).await;
-    assert_eq!(failed.code(), Code::Unavailable);
+    assert_error_in(&unconfirmed, &NOT_ACKNOWLEDGED);
+    assert_error_in(&failed, &NOT_ACKNOWLEDGED);
     assert!(matches!(events[..], [Event::ClockRestarted { .. }]), "{events:?}");
 }
 
@@ -92,7 +93,7 @@ async fn check_lock_restarts_the_clock(command: &str) {
     sqlx::raw_sql("ROLLBACK").execute(&mut owner).await.expect("unlocked");
 
     let events = wait_for_end_of_turn(&mut owner).await;
-    assert_eq!(failed.code(), Code::Unavailable);
+    assert_error_in(&failed, &NOT_ACKNOWLEDGED);
     assert!(matches!(events[..], [Event::ClockRestarted { .. }]), "{events:?}");
     wait_for_time_out(&mut owner).await;
 }

@@ -9,6 +9,7 @@ use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
 use sqlx::{Connection, PgConnection};
 use support::command::ServeProcess;
 use support::database::{Database, run};
+use support::errors::{DATABASE_UNAVAILABLE, NOT_ACKNOWLEDGED, assert_error, assert_error_in};
 use support::fleet::Fleet;
 use support::relay::{Relay, host_and_port};
 use support::requests::deposit;
@@ -86,7 +87,7 @@ async fn short_stall_and_locked_table_affect_neither_streams_nor_readiness() {
     room.relay.restore();
 
     sqlx::raw_sql("BEGIN; LOCK hand_records").execute(&mut owner).await.expect("locked");
-    act.send(&mut client).await.expect_err("the table is locked");
+    assert_error_in(&act.send(&mut client).await.expect_err("the table is locked"), &NOT_ACKNOWLEDGED);
     sleep(TIME_TO_END_STREAMS).await;
     owner.close().await.expect("unlocked");
     send_with_retries(&mut client, &act).await;
@@ -105,7 +106,7 @@ async fn dealer_whose_writers_cannot_connect_is_not_ready() {
     let limit = format!("ALTER DATABASE {} CONNECTION LIMIT", room.fleet.database.name());
 
     run(&Database::server_url(), &format!("{limit} 1")).await;
-    act.send(&mut client).await.expect_err("no connection");
+    assert_error(&act.send(&mut client).await.expect_err("no connection"), DATABASE_UNAVAILABLE);
     eventually("the dealer to be unready", async || !room.is_ready().await).await;
 
     run(&Database::server_url(), &format!("{limit} -1")).await;

@@ -3,6 +3,7 @@
 
 mod clocks;
 mod failover;
+mod layer;
 mod link;
 mod moves;
 mod pooled;
@@ -20,10 +21,11 @@ use razz_dealer::pb;
 use razz_dealer::world::World;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use support::database::{Cluster, url};
+use support::errors::{COMMITTED, CONFLICT, DATABASE_UNAVAILABLE, OUTCOME_UNKNOWN, assert_error_in};
 use support::fleet::Fleet;
 use support::six_max::{Reply, Request};
 use support::wait::{TIMEOUT, eventually};
-use tonic::{Code, Status, Streaming};
+use tonic::{Status, Streaming};
 
 /// A primary and its standby. `fleet` is the first field because its database must be dropped before the servers.
 struct ReplicatedPair {
@@ -77,10 +79,8 @@ async fn send_with_retries(client: &mut Client, request: &Request) -> (Reply, i6
         match response {
             Ok(done) => return (done, waited),
             Err(status) => {
-                assert!(
-                    status.code() == Code::Unavailable && u128::from(waited.unsigned_abs()) < TIMEOUT.as_millis(),
-                    "after {waited} ms: {status:?}"
-                );
+                assert_error_in(&status, &[DATABASE_UNAVAILABLE, OUTCOME_UNKNOWN, COMMITTED, CONFLICT]);
+                assert!(u128::from(waited.unsigned_abs()) < TIMEOUT.as_millis(), "after {waited} ms: {status:?}");
             }
         }
     }

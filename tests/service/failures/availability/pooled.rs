@@ -2,6 +2,7 @@
 
 use razz_dealer::lab::players::Bots;
 use razz_dealer::store::postgres::PostgresSettings;
+use support::errors::{NOT_ACKNOWLEDGED, assert_error_in};
 use support::fleet::Fleet;
 use support::pooler::Pooler;
 use support::relay::Relay;
@@ -84,6 +85,7 @@ async fn nothing_is_written_to_a_copy_at_which_the_pooler_is_pointed() {
     pooler.redirect(&fleet.database, &copy).await;
     let (acted, created) = tokio::join!(act.send(&mut client), create.send(&mut manager));
 
-    assert!(acted.is_err() && created.is_err(), "{acted:?}, {created:?}");
+    assert_error_in(&acted.expect_err("an action in the copy"), &NOT_ACKNOWLEDGED);
+    assert_error_in(&created.expect_err("a table in the copy"), &NOT_ACKNOWLEDGED);
     assert_eq!(count_records(&copy.dealer_url()).await, 0);
 }

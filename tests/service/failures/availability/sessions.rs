@@ -8,10 +8,12 @@ use razz_dealer::pb;
 use sqlx::{Connection, PgConnection};
 use support::command::{ServeProcess, run};
 use support::database;
+use support::errors::{DATABASE_UNAVAILABLE, NOT_ACKNOWLEDGED, OUTCOME_UNKNOWN, assert_error_in};
 use support::pooler::Pooler;
 use support::six_max::Request;
 use support::wait::eventually;
 use tokio::task::JoinSet;
+use tonic::TimeoutExpired;
 
 use super::{ReplicatedPair, send_with_retries};
 
@@ -29,7 +31,11 @@ async fn send_failing_deposits(mut client: Client, name: String, deadline: Durat
     for number in 0.. {
         let mut request = tonic::Request::new(deposit(&format!("{name}-{number}")));
         request.set_timeout(deadline);
-        client.wallets.deposit(request).await.expect_err("no standby has it");
+        let status = client.wallets.deposit(request).await.expect_err("no standby has it");
+        // The client's own timer and the dealer's both enforce the deadline.
+        if status.message() != TimeoutExpired(()).to_string() {
+            assert_error_in(&status, &[DATABASE_UNAVAILABLE, OUTCOME_UNKNOWN, "DeadlineExceeded OUTCOME_UNKNOWN"]);
+        }
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
 }
@@ -95,7 +101,8 @@ async fn number_of_database_sessions_stays_bounded_while_standby_is_down() {
     // A newly started process must not add to the waiting sessions.
     let before = [count_sessions(&mut admin, "one").await.1, count_sessions(&mut admin, "two").await.1];
     let late = serve(&setups[0]);
-    Request::Deposit(deposit("late")).send(&mut late.client().await).await.expect_err("no standby has it");
+    let status = Request::Deposit(deposit("late")).send(&mut late.client().await).await.expect_err("no standby has it");
+    assert_error_in(&status, &NOT_ACKNOWLEDGED);
     let ended = run(&["reconcile", "--database", &both, "--database-timeout-ms", "1000"]);
     assert!(ended.code == Some(3) && ended.err.contains("does not confirm commits"), "{}", ended.err);
     assert_eq!([count_sessions(&mut admin, "one").await.1, count_sessions(&mut admin, "two").await.1], before);

@@ -2,14 +2,13 @@
 
 use std::time::Duration;
 
-use razz_dealer::client::reason;
 use razz_dealer::lab::players::Bots;
 use razz_dealer::world::Stopwatch;
 use support::database::run;
+use support::errors::{DATABASE_UNAVAILABLE, NOT_ACKNOWLEDGED, OUTCOME_UNKNOWN, assert_error, assert_error_in};
 use support::six_max::{SixMaxTable, next_request, send_ok, set_up_table};
 use support::test_dealer::HOUR_MS;
 use support::wait::eventually_within;
-use tonic::Code;
 
 use super::{ReplicatedPair, cancel_standby_waits, send_with_retries};
 
@@ -32,7 +31,7 @@ async fn unreplicated_commit_is_not_acknowledged() {
     // Send each request twice. On the retry, the record from the first attempt is already visible on the primary.
     for request in [&act, &rebuy, &act, &rebuy] {
         let status = request.send(&mut client).await.expect_err("no standby has it");
-        assert_eq!((status.code(), reason(&status).as_str()), (Code::Unavailable, "OUTCOME_UNKNOWN"), "{status:?}");
+        assert_error(&status, OUTCOME_UNKNOWN);
     }
 
     cancelling.abort();
@@ -70,7 +69,7 @@ async fn dealer_stuck_on_former_primary_stops_serving() {
     assert_eq!(acted.seq, dealt.seq + 1);
 
     let status = act.send(&mut other).await.expect_err("its server confirms nothing");
-    assert_eq!(status.code(), Code::Unavailable, "{status:?}");
+    assert_error_in(&status, &NOT_ACKNOWLEDGED);
     // The dealer probes its server every second, and gives it two seconds to confirm a commit.
     let stopwatch = Stopwatch::start();
     let refuses = async || table.get_hand(&mut other, "").await.is_err();
@@ -78,7 +77,7 @@ async fn dealer_stuck_on_former_primary_stops_serving() {
     println!("the other one has noticed it {} ms after a failed action", stopwatch.elapsed().as_millis());
     for _ in 0..3 {
         let status = table.get_hand(&mut other, "").await.expect_err("what it would show is out of date");
-        assert_eq!(status.code(), Code::Unavailable, "{status:?}");
+        assert_error(&status, DATABASE_UNAVAILABLE);
     }
     cut_off.wait_for_log("the server does not confirm commits");
 

@@ -4,19 +4,22 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use futures_util::future::join_all;
-use razz_dealer::client::{Client, reason};
+use razz_dealer::client::Client;
 use razz_dealer::engine::Action;
 use razz_dealer::pb;
 use sqlx::{Connection, PgConnection};
 use support::command::ServeProcess;
 use support::database::run;
+use support::errors::{
+    DATABASE_UNAVAILABLE, NOT_ACKNOWLEDGED, STREAM_CLOSED, assert_error, assert_error_in, describe_error,
+};
 use support::pooler::Pooler;
 use support::relay::Relay;
 use support::requests::{card_proofs, deposit, get_hand, get_table, player, stop_play, withdraw};
 use support::six_max::{Request, SixMaxTable, send_ok, set_up_table};
 use support::test_dealer::HOUR_MS;
 use support::wait::{WithTimeout, eventually};
-use tonic::{Code, Status};
+use tonic::Status;
 
 use super::{ReplicatedPair, cancel_standby_waits, host_and_port, wait_for_idle_jobs, wait_until, watch_table};
 
@@ -78,11 +81,11 @@ impl Room {
         let mut calls = Vec::new();
         for name in CALLS {
             let call = call(name, dealer.client().await, &self.hand, &stale_act);
-            calls.push(call.map(move |result| (name, result.map_err(|status| status.code()))));
+            calls.push(call.map(move |result| (name, result.map_err(|status| describe_error(&status)))));
         }
 
         let mut shown = join_all(calls).with_timeout("the calls").await;
-        shown.retain(|(_, result)| *result != Err(Code::Unavailable));
+        shown.retain(|(name, result)| !result.as_ref().is_err_and(|error| allowed_errors(name).contains(&&**error)));
         assert_eq!(shown, []);
     }
 
@@ -116,6 +119,17 @@ const CALLS: [&str; 14] = [
     "a stale Act",
     "an overdraft",
 ];
+
+/// Returns the errors that a call may get. None says `committed`, because none of the calls changes anything.
+fn allowed_errors(name: &str) -> &'static [&'static str] {
+    match name {
+        // The outage can end a stream that has already begun.
+        "WatchTable" | "WatchHand" => &[DATABASE_UNAVAILABLE, STREAM_CLOSED],
+        // A dealer that has cached the earlier state of the hand tries to commit the action.
+        "a stale Act" => &NOT_ACKNOWLEDGED,
+        _ => &[DATABASE_UNAVAILABLE],
+    }
+}
 
 /// Makes a call, and reads the first message of a stream.
 async fn call(name: &str, mut client: Client, hand: &pb::Hand, stale_act: &Request) -> Result<(), Status> {
@@ -182,7 +196,7 @@ async fn commit_whose_wait_was_cancelled_is_not_shown() {
                 Err(end) => break end,
             }
         };
-        assert_eq!(reason(&end), "STREAM_CLOSED");
+        assert_error(&end, STREAM_CLOSED);
     }
     cancelling.abort();
     room.fail_over().await;
@@ -248,7 +262,7 @@ async fn confirmed_table_is_still_shown_but_without_an_unconfirmed_stop() {
 
     room.pair.second.crash();
     let cancelling = tokio::spawn(cancel_standby_waits(room.pair.first.url().to_owned()));
-    client.staff.stop_play(stop_play()).await.expect_err("no standby has it");
+    assert_error_in(&client.staff.stop_play(stop_play()).await.expect_err("no standby has it"), &NOT_ACKNOWLEDGED);
     // That takes three failed checks, in which time the dealer has read the stop.
     room.dealer.wait_for_log("not ready");
 
@@ -276,7 +290,7 @@ async fn idle_dealer_follows_its_address_to_the_new_primary() {
     let acted = send_ok(&mut other.client().await, &room.table.act(&room.hand, Action::BringIn, "")).await;
 
     let end = eventually("the end of the stream", async || stream.message().await.err()).await;
-    assert_eq!(reason(&end), "STREAM_CLOSED");
+    assert_error(&end, STREAM_CLOSED);
     let is_current = async || room.table.get_hand(&mut client, "").await.is_ok_and(|hand| hand.seq == acted.seq);
     eventually("the action on the new primary", is_current).await;
 }

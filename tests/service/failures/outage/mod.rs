@@ -12,20 +12,24 @@ mod urls;
 
 use std::time::Duration;
 
-use razz_dealer::client::{Client, reason};
+use razz_dealer::client::Client;
 use razz_dealer::lab::players::Bots;
 use razz_dealer::pb;
 use razz_dealer::store::{LogStore, Store, StoredLog};
 use razz_dealer::world::World;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use support::command::ServeProcess;
+use support::errors::{
+    COMMITTED, CONFLICT, DATABASE_UNAVAILABLE, NOT_ACKNOWLEDGED, OUTCOME_UNKNOWN, assert_error, assert_error_in,
+    describe_error,
+};
 use support::fleet::Fleet;
 use support::http2::{RawClient, grpc_frame};
 use support::relay::{Relay, host_and_port};
 use support::six_max::{Reply, Request, SixMaxTable, next_request, player_id, send_ok, set_up_table, void_latest_hand};
 use support::test_dealer::HOUR_MS;
 use support::wait::{WithTimeout, eventually, eventually_within};
-use tonic::{Code, Status};
+use tonic::Status;
 
 /// Long enough for an idle writer to notice that its connection is broken.
 const TIME_TO_NOTICE: Duration = Duration::from_millis(2_500);
@@ -107,12 +111,12 @@ impl RelayedServer {
         store.close().await;
     }
 
-    /// Sends a request, and checks that it fails within `MAX_CALL_MS` with the `expected` reason.
+    /// Sends a request, and checks that it fails within `MAX_CALL_MS` with the `expected` error.
     async fn expect_failure(&mut self, request: &Request, expected: &str) {
         let start = World::system().now();
         let status = request.send(&mut self.client).await.expect_err("the database is unreachable");
         let millis = (World::system().now() - start) / 1000;
-        assert_eq!((status.code(), reason(&status).as_str()), (Code::Unavailable, expected), "{request:?}: {status:?}");
+        assert_eq!(describe_error(&status), expected, "{request:?}: {status:?}");
         assert!(millis <= MAX_CALL_MS, "{request:?} took {millis} ms");
     }
 
@@ -120,7 +124,9 @@ impl RelayedServer {
     async fn send_with_retries(&mut self, request: &Request) -> Reply {
         eventually_within(Duration::from_secs(10), "the service to recover", async || {
             let response = request.send(&mut self.client).await;
-            response.inspect_err(|status| assert_eq!(status.code(), Code::Unavailable, "{request:?}: {status:?}"))
+            response.inspect_err(|status| {
+                assert_error_in(status, &[DATABASE_UNAVAILABLE, OUTCOME_UNKNOWN, COMMITTED, CONFLICT])
+            })
         })
         .await
     }
@@ -137,11 +143,7 @@ impl RelayedServer {
         let millis = (World::system().now() - start) / 1000;
 
         let status = Status::from_header_map(response.headers()).expect("the database is silent");
-        assert_eq!(
-            (status.code(), reason(&status).as_str()),
-            (Code::DeadlineExceeded, "OUTCOME_UNKNOWN"),
-            "{status:?}"
-        );
+        assert_error(&status, "DeadlineExceeded OUTCOME_UNKNOWN");
         millis
     }
 
@@ -167,12 +169,7 @@ impl RelayedServer {
         let mut times = Vec::new();
         for call in calls.collect::<Vec<_>>() {
             let (status, millis) = call.with_timeout("an answer").await.expect("joined");
-            assert_eq!(status.code(), Code::Unavailable, "{status:?}");
-            let error_reason = reason(&status);
-            assert!(
-                ["DATABASE_UNAVAILABLE", "OUTCOME_UNKNOWN", "CONFLICT"].contains(&error_reason.as_str()),
-                "{status:?}"
-            );
+            assert_error_in(&status, &[DATABASE_UNAVAILABLE, OUTCOME_UNKNOWN, CONFLICT]);
             times.push(millis);
         }
         times
@@ -200,20 +197,15 @@ async fn calls_fail_and_store_nothing_while_database_is_unreachable() {
     let deposit = server.deposit("unreachable");
     // The writer may not have noticed yet that its connection is broken. In that case the outcome is reported as
     // unknown, although nothing was stored.
-    let error_reason = reason(&act.send(&mut server.client).await.expect_err("the database is unreachable"));
-    assert!(["DATABASE_UNAVAILABLE", "OUTCOME_UNKNOWN"].contains(&error_reason.as_str()), "{error_reason}");
+    assert_error_in(&act.send(&mut server.client).await.expect_err("the database is unreachable"), &NOT_ACKNOWLEDGED);
 
     for _ in 0..3 {
-        server.expect_failure(&act, "DATABASE_UNAVAILABLE").await;
-        server.expect_failure(&deposit, "DATABASE_UNAVAILABLE").await;
+        server.expect_failure(&act, DATABASE_UNAVAILABLE).await;
+        server.expect_failure(&deposit, DATABASE_UNAVAILABLE).await;
         let add = server.table.add_chips(2, 5);
-        server.expect_failure(&add, "DATABASE_UNAVAILABLE").await;
+        server.expect_failure(&add, DATABASE_UNAVAILABLE).await;
         let status = server.get_hand().await.expect_err("a read asks the database");
-        assert_eq!(
-            (status.code(), reason(&status).as_str()),
-            (Code::Unavailable, "DATABASE_UNAVAILABLE"),
-            "{status:?}"
-        );
+        assert_error(&status, DATABASE_UNAVAILABLE);
     }
     assert_eq!(server.record_counts().await, before);
 
@@ -236,7 +228,7 @@ async fn broken_idle_connection_never_causes_unknown_outcome() {
     server.relay.cut();
     tokio::time::sleep(TIME_TO_NOTICE).await;
     let act = server.next_request();
-    server.expect_failure(&act, "DATABASE_UNAVAILABLE").await;
+    server.expect_failure(&act, DATABASE_UNAVAILABLE).await;
     server.relay.restore();
 
     // Cut the connections again, and let the database come back before the next request. That request must not fail.
@@ -268,7 +260,7 @@ async fn retry_resolves_unknown_outcome_after_lost_commit_response() {
 
         server.wait_for_idle_log().await;
         server.relay.drop_response_to(commit_marker.as_bytes());
-        server.expect_failure(&request, "OUTCOME_UNKNOWN").await;
+        server.expect_failure(&request, OUTCOME_UNKNOWN).await;
         server.relay.restore();
 
         let after = [before[0] + added[0], before[1] + added[1], before[2] + added[2]];
@@ -367,7 +359,7 @@ async fn overloaded_dealer_rejects_commands_immediately() {
     let status = server.deposit("crowded").send(&mut server.client).await.expect_err("one is under way");
     let millis = (World::system().now() - start) / 1000;
 
-    assert_eq!((status.code(), reason(&status).as_str()), (Code::ResourceExhausted, "OVERLOADED"));
+    assert_error(&status, "ResourceExhausted OVERLOADED limit=1 RetryInfo");
     assert!(millis < 300, "refused after {millis} ms");
 
     server.relay.restore();
@@ -407,7 +399,7 @@ async fn timed_out_statement_stores_nothing() {
         request_id: "sit".to_owned(),
         ..pb::TakeSeatRequest::default()
     });
-    server.expect_failure(&sit, "DATABASE_UNAVAILABLE").await;
+    server.expect_failure(&sit, DATABASE_UNAVAILABLE).await;
     assert_eq!(server.record_counts().await, before);
 
     // The failed request blocks nothing: the table is usable at once, and the wallet as soon as its lock is released.

@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use razz_dealer::store::postgres::PostgresSettings;
+use support::errors::{CONFLICT, DATABASE_UNAVAILABLE, NOT_ACKNOWLEDGED, OUTCOME_UNKNOWN, assert_error_in};
 use support::fleet::{Fleet, shut_down};
 use support::pooler::Pooler;
 use support::relay::{Relay, host_and_port};
@@ -39,7 +40,7 @@ async fn check_stalled_session_is_ended(fleet: &Fleet, settings: PostgresSetting
         // Retry, because the lock may be held for longer than a single call waits.
         eventually_within(MAX_DELAY, &format!("{request:?} to pass the stalled session"), async || {
             let response = request.send(&mut client).await;
-            response.inspect_err(|status| assert_eq!(status.code(), tonic::Code::Unavailable, "{status:?}"))
+            response.inspect_err(|status| assert_error_in(status, &[DATABASE_UNAVAILABLE, OUTCOME_UNKNOWN, CONFLICT]))
         })
         .await;
     }
@@ -47,7 +48,7 @@ async fn check_stalled_session_is_ended(fleet: &Fleet, settings: PostgresSetting
     relay.restore();
     // The stalled dealer's caller gets an error, and can retry the request on any dealer.
     let status = call.await.expect("joined").expect_err("it was never committed");
-    assert_eq!(status.code(), tonic::Code::Unavailable, "{status:?}");
+    assert_error_in(&status, &NOT_ACKNOWLEDGED);
     let before = table.get_table(&mut client, "").await.expect("a table").seq;
     assert_eq!(send_ok(&mut client, &rebuy).await.seq, before + 1);
 

@@ -8,6 +8,7 @@ use razz_dealer::pb::{self, ExportFormat};
 use razz_dealer::record::{ChainedRecord, Stream};
 use support::command::run;
 use support::database::tamper;
+use support::errors::assert_error;
 use support::test_dealer::{TestDb, act, chips, context, settings};
 use support::wait::WithTimeout;
 
@@ -122,7 +123,9 @@ async fn very_long_hand_can_be_exported_shown_and_proved() {
 
     // The same hand does not fit into one response for this client.
     let too_long = client.get_hand_history(pb::GetHandHistoryRequest { hand_id: id.clone(), as_player: String::new() });
-    assert_eq!(too_long.await.err().map(|status| status.code()), Some(tonic::Code::OutOfRange));
+    let status = too_long.await.map(drop).expect_err("the client rejects the response");
+    assert_error(&status, "OutOfRange");
+    assert!(status.message().contains("decoded message length too large"), "{status}");
 
     // The commands accept the whole hand.
     let shown = run(&["show", &id, "--connect", &serve.addr().to_string()]);
