@@ -51,6 +51,19 @@ fn task_whose_reads_would_not_be_confirmed_is_detected() {
 }
 
 #[test]
+fn comparison_of_only_the_status_code_is_detected() {
+    let plants = [
+        "assert_eq!(status.code(), Code::Unavailable);",
+        "let code = result.map_err(|status| status.code());\nassert_eq!(code, Err(Code::Unavailable));",
+        "assert_eq!(status.code(), Code::Aborted);\n\n\nassert_eq!(reason(&other), \"HAND_CHANGED\");",
+    ];
+
+    for text in plants {
+        assert_detected("tests/service/api/money.rs", text, "money.rs:1: compare more than the status code");
+    }
+}
+
+#[test]
 fn import_from_higher_layer_is_detected() {
     // Each case has a path in `src/dealer`, the file's text and a part of the expected message.
     let plants = [
@@ -186,6 +199,8 @@ fn code_that_only_resembles_a_violation_passes() {
         ),
         ("src/dealer/state/mod.rs", "pub(in crate::dealer) use super::limits; mod tests { use super::*; }"),
         ("tests/rules/low.rs", "use razz_dealer::engine::Low;"),
+        ("tests/service/api/money.rs", "assert_eq!((status.code(), reason(&status)), (Code::Aborted, expected));"),
+        ("tests/binary/main.rs", "let denied = Code::PermissionDenied;\nassert_eq!(output.status.code(), Some(2));"),
         ("Cargo.lock", "a line may be as long as it likes"),
     ];
 

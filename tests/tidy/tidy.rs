@@ -1,6 +1,7 @@
 //! Checks the rules of the source tree: the dependencies between modules and layers, file locations and file sizes.
 //! `planted` tests each rule on a deliberate violation, so that a broken rule is noticed.
 
+mod assertions;
 mod layers;
 mod planted;
 mod source;
@@ -285,6 +286,7 @@ fn violations(path: &str, text: &str) -> Vec<String> {
     let all = dependency_violations(path, text)
         .into_iter()
         .chain(layers::import_violations(path, text))
+        .chain(assertions::bare_code_violations(path, text))
         .chain(size_violations(path, text));
     all.map(|(line, what)| format!("{path}:{line}: {what}")).collect()
 }
