@@ -71,6 +71,8 @@ plain_cargo_test() {
 
 # Runs a group of tests, and reports each small sample as NOT RUN, so that CI fails on it.
 rust_tests() {
+    # These tests have the product's own timeouts, and share the cores with other jobs.
+    [ "$(getconf _NPROCESSORS_ONLN)" -gt 2 ] || export RUST_TEST_THREADS=${RUST_TEST_THREADS-4}
     tests/tools/ignored "$1" 2>&1 | awk '{ sub(/.*small sample: /, "NOT RUN: a full sample: "); print; fflush() }'
 }
 
