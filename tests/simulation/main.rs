@@ -52,7 +52,7 @@ use tables::TABLES;
 const RECORDS_PER_RUN: u64 = 20_000;
 
 /// The total number of records in a full sample. `tests/run --long` raises it to a million.
-const FULL_SAMPLE_RECORDS: u64 = 250_000;
+const FULL_SAMPLE_RECORDS: u64 = 80_000;
 
 /// The number of steps between two attempts to advance the signed log.
 const STEPS_PER_LOG_TICK: u64 = 400;

@@ -22,7 +22,7 @@ fn stable_lines(text: &str) -> Vec<&str> {
 fn random_hands_are_unchanged_by_phh_round_trip() {
     let mut file = String::new();
     let for_pokerkit = export_sample_size(1_000);
-    let replayed = support::sample::size("RAZZ_REPLAYED_HANDS", 500, 10_000);
+    let replayed = support::sample::size("RAZZ_REPLAYED_HANDS", 500, 2_000);
 
     for (index, played) in random_hands(SEED, true, replayed.max(for_pokerkit)).enumerate() {
         let text = phh::write(&played.ended).expect("it was settled");

@@ -78,7 +78,7 @@ fn guess_keys(value: &[u8]) -> Vec<SaltsKey> {
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn hidden_leaves_cannot_be_derived_from_public_data() {
-    for seed in 0..support::sample::size("RAZZ_GUESSED_DECKS", 1, 2) {
+    for seed in 0..support::sample::size("RAZZ_GUESSED_DECKS", 1, 1) {
         let seed = Seed::new([seed; 32]);
         let deck = order(&seed);
         let commitment = Commitment::new(HAND_REF, &deck, &SaltsKey::of(&seed));

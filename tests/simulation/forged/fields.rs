@@ -144,6 +144,12 @@ async fn forging_any_record_field_is_detected_unless_documented_as_undetectable(
         let (message, kind) = record_kind(stream, &record.bytes).expect("a record");
         let message = pool.get_message_by_name(&format!("{PACKAGE}.{message}")).expect("a message");
         let message = DynamicMessage::decode(message, &record.bytes[..]).expect("a record");
+        let mut changes = single_field_changes(&message);
+        changes.retain(|change| tried.insert((kind.clone(), change.path.clone())) || is_long);
+        if changes.is_empty() {
+            continue;
+        }
+
         // Check that re-encoding alone passes. Otherwise every change would be detected for the wrong reason.
         forgery.rewrite(|it| (it.record == *record).then(|| message.encode_to_vec()));
         let report = forgery.reconcile().await;
@@ -151,12 +157,7 @@ async fn forging_any_record_field_is_detected_unless_documented_as_undetectable(
         let honest = forgery.verify(stream);
         assert!(honest.as_ref().is_none_or(|(verdict, _)| *verdict == "PROVED"), "{honest:?}");
 
-        for change in single_field_changes(&message) {
-            let is_new = tried.insert((kind.clone(), change.path.clone()));
-            if !is_new && !is_long {
-                continue;
-            }
-
+        for change in changes {
             untried.remove(&change.field);
             forgery.rewrite(|it| (it.record == *record).then(|| encode_change(stream, &change)));
             let is_proved = honest.is_some() && forgery.verify(stream) == honest;

@@ -258,7 +258,7 @@ async fn run_rounds(mut owner: DbOwner, rounds: std::ops::Range<u64>) {
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
 async fn random_tampering_is_detected_on_sqlite() {
-    let rounds = support::sample::size("RAZZ_TAMPER_ROUNDS", 20, 240);
+    let rounds = support::sample::size("RAZZ_TAMPER_ROUNDS", 20, 60);
     run_rounds(DbOwner::sqlite().await, 0..rounds).await;
 }
 

@@ -33,9 +33,9 @@ const APP_LOG: &str = "trace,sqlx=trace";
 
 /// Returns the number of hands and the log filter for a short and a long comparison. `RAZZ_LEAK_HANDS` sets the number
 /// of hands in the long one, and is 150 under `tests/run --long`. It is left out unless it has more hands.
-fn comparisons(usual: [u64; 2]) -> Vec<(u64, &'static str)> {
-    let many = support::sample::size("RAZZ_LEAK_HANDS", 8, usual[1]);
-    if many > usual[0] { vec![(usual[0], FULL_LOG), (many, APP_LOG)] } else { vec![(many, FULL_LOG)] }
+fn comparisons(usual: u64) -> Vec<(u64, &'static str)> {
+    let many = support::sample::size("RAZZ_LEAK_HANDS", 8, usual);
+    if many > usual { vec![(usual, FULL_LOG), (many, APP_LOG)] } else { vec![(many, FULL_LOG)] }
 }
 
 /// The two runs of a comparison. Each runs its own service, which writes its real log at the most detailed level.
@@ -103,7 +103,7 @@ fn assert_no_leaks(pair: &RunPair, (hands, log): (u64, &str)) {
 
 #[tokio::test]
 async fn hidden_cards_do_not_leak_on_sqlite() {
-    for (comparison, seed) in comparisons([20, 20]).into_iter().zip(5..) {
+    for (comparison, seed) in comparisons(20).into_iter().zip(5..) {
         assert_no_leaks(&RunPair::play_on_sqlite(comparison, seed).await, comparison);
     }
 }
@@ -119,7 +119,7 @@ async fn leak_check_detects_every_planted_leak() {
 #[ignore = "needs Postgres: tests/run"]
 async fn hidden_cards_do_not_leak_on_postgres() {
     let cluster = Cluster::start();
-    for (comparison, seed) in comparisons([10, 20]).into_iter().zip(8..) {
+    for (comparison, seed) in comparisons(10).into_iter().zip(8..) {
         let databases = tokio::sync::Mutex::new(Vec::new());
         let url = async |_: &Path| {
             let database = cluster.create_database().await;

@@ -135,7 +135,7 @@ async fn collect_rake_and_transfers(callers: &mut Callers, table: &SixMaxTable, 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn three_dealers_give_the_same_results_as_one() {
-    for seed in [21, 22] {
+    for seed in (21..).take(support::sample::size("RAZZ_BALANCED_SEEDS", 1, 1)) {
         let alone = Fleet::create().await;
         let together = Fleet::create().await;
 

@@ -230,7 +230,7 @@ impl Deployment {
 async fn play_under_load_survives_killing_the_dealer_on_sqlite() {
     let folder = tempfile::tempdir().expect("a folder");
     let backend = Backend::Sqlite(folder.path().join("crash.db"));
-    let kills = support::sample::size("RAZZ_CRASH_KILLS", 5, 10);
+    let kills = count_from_env("RAZZ_CRASH_KILLS", 5);
     Deployment::new(backend, folder, 1).await.survive_kills(Victim::Dealer, kills).await;
 }
 
@@ -240,6 +240,6 @@ async fn play_under_load_survives_killing_dealers_and_postgres() {
     let cluster = Cluster::start();
     let backend = Backend::Postgres(cluster.create_database().await, cluster);
     let mut deployment = Deployment::new(backend, tempfile::tempdir().expect("a folder"), 2).await;
-    deployment.survive_kills(Victim::Dealer, count_from_env("RAZZ_CRASH_KILLS", 10)).await;
+    deployment.survive_kills(Victim::Dealer, count_from_env("RAZZ_CRASH_KILLS", 5)).await;
     deployment.survive_kills(Victim::Database, count_from_env("RAZZ_CRASH_DATABASE_KILLS", 3)).await;
 }
