@@ -125,7 +125,7 @@ impl RelayedServer {
         eventually_within(Duration::from_secs(10), "the service to recover", async || {
             let response = request.send(&mut self.client).await;
             response.inspect_err(|status| {
-                assert_error_in(status, &[DATABASE_UNAVAILABLE, OUTCOME_UNKNOWN, COMMITTED, CONFLICT])
+                assert_error_in(status, &[DATABASE_UNAVAILABLE, OUTCOME_UNKNOWN, COMMITTED, CONFLICT]);
             })
         })
         .await

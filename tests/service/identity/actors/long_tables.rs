@@ -77,9 +77,9 @@ async fn check_lengths(db: &TestDb, lengths: &[i32]) {
 }
 
 async fn cause_is_found_if_records_end_near_the_end_of_a_block(db: &TestDb) {
-    check_lengths(db, &[31, 32, 33, 61, 62, 63]).await;
+    Box::pin(check_lengths(db, &[31, 32, 33, 61, 62, 63])).await;
 }
 
 async fn cause_is_found_beyond_the_cache(db: &TestDb) {
-    check_lengths(db, &[254, 255, 256, 257, 286, 287, 288]).await;
+    Box::pin(check_lengths(db, &[254, 255, 256, 257, 286, 287, 288])).await;
 }
