@@ -76,6 +76,7 @@ rust_tests() {
     tests/tools/ignored "$1" 2>&1 | awk '{ sub(/.*small sample: /, "NOT RUN: a full sample: "); print; fflush() }'
 }
 
+# shellcheck disable=SC2153 # RAZZ_LOGS is no misspelling.
 full_samples() {
     if [ -e "$RAZZ_LOGS/cargo.log" ] && [ -z "$RAZZ_LONG" ]; then export RAZZ_CARGO_OUTPUT=$RAZZ_LOGS/cargo.log; fi
     rust_tests samples
