@@ -5,6 +5,7 @@ mod finding_hash;
 mod outcome;
 mod progress;
 mod saved_findings;
+mod service;
 mod state;
 mod state_file;
 
@@ -18,18 +19,18 @@ use clap::{ArgMatches, FromArgMatches};
 use self::checkpoints::Checkpoints;
 use self::outcome::CheckOutcome;
 use self::progress::ProgressMeter;
+use self::service::check_via_service;
 use self::state::{CompletedRun, HouseIdentity, State};
 use self::state_file::StateFile;
 use crate::audit::{self, Extent, Progress, Report, Scope};
 use crate::cli::args::access::AccessArgs;
 use crate::cli::args::{VerifierKeys, database, deck_keys, parse_table};
 use crate::cli::output::{format_error_chain, warn};
-use crate::client::{self, Address, Client};
+use crate::client::Address;
 use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig, parse_switch};
 use crate::fairness::SealingKeys;
 use crate::history::rfc3339;
 use crate::ledger::TableId;
-use crate::pb;
 use crate::record::Micros;
 use crate::store::{Store, StoreError};
 use crate::world::World;
@@ -339,78 +340,4 @@ async fn check_store(
 
     file.save(&state)?;
     Ok(state.has_lost_reports(extent, outcome))
-}
-
-async fn check_via_service(address: &Address, options: &Options, checkpoints: &Checkpoints) -> anyhow::Result<u8> {
-    let request = pb::ReconcileRequest {
-        table_id: options.args.table.map(|table| table.to_string()).unwrap_or_default(),
-        checkpoints: checkpoints.select_checkpoints_to_send(),
-        check_decks: options.requires_deck_check() || !options.keys.key_file.is_empty(),
-    };
-    let check_decks = request.check_decks;
-    let mut client = options.access.connect(address).await?;
-
-    let progress_bar = ProgressMeter::new();
-    let mut outcome = CheckOutcome::default();
-    let read = read_until_summary(&mut client, address, request, &progress_bar, &mut outcome);
-    let mut result = progress_bar.show_during(read).await;
-    if options.require_all_decks
-        && let Ok(Some(summary)) = &mut result
-    {
-        outcome.report_unopened_decks(summary);
-    }
-
-    // Print the findings so far, even if the stream failed.
-    outcome.print_findings(options.args.json);
-    let summary = result?.context("the service ended the check without a summary")?;
-
-    let chips = summary.total_chips.into();
-    let has_opened_deck = summary.coverage.is_some_and(|coverage| coverage.opened_deck_count > 0);
-    let outcome = CheckOutcome { summary, has_opened_deck, chips, ..outcome };
-    let code = outcome.print_summary(&options.args, checkpoints, check_decks);
-    outcome.ensure_keys_fit(check_decks)?;
-
-    // An older service ignores unknown request fields. Detect that, because exit code 0 would otherwise claim success
-    // for checks that never ran.
-    let is_false_success = has_ignored_checks(&outcome, options, checkpoints) && outcome.findings.is_empty();
-    anyhow::ensure!(
-        !is_false_success,
-        "the service at {address} is too old to check checkpoints or decks: upgrade it, or use --database"
-    );
-    Ok(code)
-}
-
-/// Runs the check on the service, and collects its responses in `outcome`. Returns `None` if the stream ends without a
-/// summary.
-async fn read_until_summary(
-    client: &mut Client,
-    address: &Address,
-    request: pb::ReconcileRequest,
-    progress_bar: &ProgressMeter,
-    outcome: &mut CheckOutcome,
-) -> anyhow::Result<Option<pb::ReconcileSummary>> {
-    let explain = |status| client::explain_connection_loss(status, address);
-    let mut responses = client.audits.reconcile(request).await.map_err(explain)?.into_inner();
-    while let Some(response) = responses.message().await.map_err(explain)? {
-        progress_bar.set_progress(response.records_checked.unsigned_abs(), response.records_total.unsigned_abs());
-        outcome.findings.extend(response.findings);
-        let totals = response.currency_totals.into_iter();
-        outcome.currencies.extend(totals.map(|sum| (sum.currency, sum.total_chips.into())));
-        if let Some(summary) = response.summary {
-            // The last message carries the first warnings, so put them in front.
-            outcome.warnings.splice(..0, response.warnings);
-            outcome.records = response.records_checked.unsigned_abs();
-            return Ok(Some(summary));
-        }
-        outcome.warnings.extend(response.warnings);
-    }
-    Ok(None)
-}
-
-/// Whether the service has skipped the requested checks of the checkpoints or the decks.
-fn has_ignored_checks(outcome: &CheckOutcome, options: &Options, checkpoints: &Checkpoints) -> bool {
-    let compared_checkpoints = outcome.summary.coverage.map_or(0, |coverage| coverage.checkpoint_count);
-    let has_ignored_checkpoints = compared_checkpoints == 0 && !checkpoints.verified.is_empty();
-    let has_ignored_decks = outcome.summary.coverage.is_none() && options.requires_deck_check();
-    has_ignored_checkpoints || has_ignored_decks
 }
