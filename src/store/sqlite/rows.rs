@@ -52,14 +52,17 @@ impl FromRow<'_, SqliteRow> for StoredRecord {
 impl FromRow<'_, SqliteRow> for StoredTransfer {
     fn from_row(row: &SqliteRow) -> DecodeResult<StoredTransfer> {
         let amount: i64 = row.try_get("amount")?;
-        let chips = Chips::new(amount.abs()).ok_or_else(|| decode_error("the amount is too large"))?;
+        let chips = Chips::new(amount.saturating_abs()).ok_or_else(|| decode_error("the amount is too large"))?;
         let (table, seq): (Option<TableId>, Option<Seq>) = (row.try_get("table_id")?, row.try_get("table_seq")?);
         let seat: Option<u8> = row.try_get("seat")?;
+        // The books sum the columns themselves, so only one set of values may decode to each transfer.
+        let is_payment = table.is_none() && seq.is_none();
         let kind = match (table.zip(seq), seat.map(Seat::new)) {
-            (None, None) if amount > 0 => TransferKind::Deposit,
-            (None, None) => TransferKind::Withdrawal,
+            (None, None) if is_payment && amount > 0 => TransferKind::Deposit,
+            (None, None) if is_payment => TransferKind::Withdrawal,
             // A transfer with seat number 0 is a collection of rake.
-            (Some((table, seq)), Some(None)) => TransferKind::Rake { table, seq },
+            (Some((table, seq)), Some(None)) if seat == Some(0) && amount > 0 => TransferKind::Rake { table, seq },
+            (Some(_), Some(None)) => return Err(decode_error("a transfer has an invalid seat, or negative rake")),
             (Some((table, seq)), Some(Some(seat))) if amount > 0 => TransferKind::CashOut { table, seq, seat },
             (Some((table, seq)), Some(Some(seat))) => TransferKind::BuyIn { table, seq, seat },
             _ => return Err(decode_error("a transfer has half of another side")),

@@ -107,22 +107,25 @@ impl TransferRow {
     }
 
     fn decode_transfer(&self) -> Result<Transfer, StoreError> {
+        // The books sum the columns themselves, so only one set of values may decode to each transfer.
+        let invalid = |what: &str| Err(StoreError::Corrupt(format!("transfer {} has {what}", self.seq)));
         let gains = self.amount > 0;
-        let at_table = self.table_id.zip(self.table_seq).zip(self.seat);
-        let kind = match at_table {
-            None if gains => TransferKind::Deposit,
-            None => TransferKind::Withdrawal,
-            Some(((table, seq), seat)) => {
+        let kind = match (self.table_id, self.table_seq, self.seat) {
+            (None, None, None) if gains => TransferKind::Deposit,
+            (None, None, None) => TransferKind::Withdrawal,
+            (Some(table), Some(seq), Some(seat)) => {
                 let table = TableId(table.into_bytes());
                 let seq = Seq(from_i32(seq)?);
                 match (seat, gains) {
-                    (0, _) => TransferKind::Rake { table, seq },
+                    (0, true) => TransferKind::Rake { table, seq },
+                    (0, false) => return invalid(&format!("{} chips of rake", self.amount)),
                     (seat, true) => TransferKind::CashOut { table, seq, seat: decode_seat(seat)? },
                     (seat, false) => TransferKind::BuyIn { table, seq, seat: decode_seat(seat)? },
                 }
             }
+            _ => return invalid("only some of `table_id`, `table_seq` and `seat`"),
         };
 
-        Ok(Transfer::for_wallet(&decode_wallet_key(&self.player)?, decode_chips(self.amount.abs())?, kind))
+        Ok(Transfer::for_wallet(&decode_wallet_key(&self.player)?, decode_chips(self.amount.saturating_abs())?, kind))
     }
 }
