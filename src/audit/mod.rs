@@ -18,6 +18,7 @@ use crate::store::{Store, StoreError};
 use context::Inputs;
 use run::run_audit;
 
+pub(crate) use checks::books::replayed::ReplayedBooks;
 pub(crate) use checks::decks::lost::{LOST_DECKS, UNCHECKED_DECKS};
 pub(crate) use checks::decks::seeds::SEED_DAYS;
 pub(crate) use checks::reports::REBUILD_REPORTS;
@@ -27,7 +28,8 @@ pub use data::{AuditResult, Finding, FindingLocation, Progress};
 #[doc(hidden)]
 pub use data::{Baselines, Coverage, LogFinding, Report, Witness};
 pub(crate) use data::{
-    CHECKS_VERSION, MIN_CHECKS_VERSION, OpenedDecks, StaffRecordVersion, TableBaseline, WalletBaseline,
+    CHECKS_VERSION, ClosedBooks, MIN_CHECKS_VERSION, OpenedDecks, Pins, Segments, StaffRecordVersion, TableBaseline,
+    WalletBaseline,
 };
 
 /// An audit that could not finish.
@@ -65,7 +67,7 @@ pub async fn check(
     scope: &Scope,
     on_progress: &mut (dyn FnMut(Progress) + Send),
 ) -> (Report, Result<Hash, StoreError>) {
-    let (report, result) = Box::pin(run_audit(Inputs::new(store, scope), on_progress)).await;
+    let (report, result) = Box::pin(run_audit(Inputs::new(store, scope), None, on_progress)).await;
     (report, result.map(|finished| finished.table_hash))
 }
 
@@ -80,8 +82,21 @@ pub async fn check_since(
     extent: Extent,
     on_progress: &mut (dyn FnMut(Progress) + Send),
 ) -> (Report, Result<Option<Baselines>, StoreError>) {
-    let inputs = Inputs { earlier: Some(earlier), extent, ..Inputs::new(store, scope) };
-    let (report, result) = Box::pin(run_audit(inputs, on_progress)).await;
+    check_with_books(store, scope, Some(earlier), extent, None, on_progress).await
+}
+
+/// Like [`check_since`], but the earlier audit is optional. Adds each replayed transfer and hand to `books`, which are
+/// complete only after a full audit of all tables.
+pub(crate) async fn check_with_books(
+    store: &dyn Store,
+    scope: &Scope,
+    earlier: Option<&Baselines>,
+    extent: Extent,
+    books: Option<&ReplayedBooks>,
+    on_progress: &mut (dyn FnMut(Progress) + Send),
+) -> (Report, Result<Option<Baselines>, StoreError>) {
+    let inputs = Inputs { earlier, extent, ..Inputs::new(store, scope) };
+    let (report, result) = Box::pin(run_audit(inputs, books, on_progress)).await;
     (report, result.map(|finished| finished.baselines))
 }
 

@@ -16,6 +16,7 @@ mod site;
 mod status;
 
 pub use access::Callers;
+pub(crate) use convert::books::books_row;
 pub(crate) use convert::staff::parse_reason as parse_staff_reason;
 pub use convert::{BadRequest, ended_hand, export_header, hand_history, hands_in_format};
 pub(crate) use convert::{

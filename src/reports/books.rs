@@ -14,6 +14,7 @@ use super::period::{DAY, QUARTER_HOUR, local_date};
 use super::snapshot::RANGES_PER_READ;
 use super::{Finality, Grouping, Period, ReadTime, Snapshot};
 use crate::engine::{Currency, Micros, PlayerId};
+use crate::ledger::{HOUSE, Transfer, TransferKind};
 use crate::store::StoreError;
 use crate::store::reports::{Counterpart, TransferSum, TransferSumQuery};
 
@@ -161,6 +162,29 @@ impl PeriodBooks {
         let first = start.map(|start| local_date(start, zone)).or_else(|| self.by_day.keys().next().copied());
         let last = local_date(self.read_at.now.min(Micros(self.period.0.end.0 - 1)), zone);
         std::iter::successors(first, |day| day.tomorrow().ok()).take_while(move |day| *day <= last)
+    }
+
+    /// Adds a single transfer that was stored at the time `at`.
+    pub(crate) fn add_transfer(&mut self, at: Micros, transfer: &Transfer) {
+        let counterpart = match transfer.kind {
+            TransferKind::Deposit | TransferKind::Withdrawal => Counterpart::Outside,
+            TransferKind::BuyIn { .. } | TransferKind::CashOut { .. } => Counterpart::Seat,
+            TransferKind::Rake { .. } => Counterpart::UncollectedRake,
+        };
+        let is_house = transfer.player.as_str() == HOUSE;
+        let sum = TransferSum { start: None, counterpart, is_house, gain: transfer.gain().into() };
+        self.book_at_any_time(at, |movements| movements.add_transfers(&sum));
+    }
+
+    /// Adds a single hand that was settled at the time `at`.
+    pub(crate) fn add_settlement(&mut self, at: Micros, rake: i64) {
+        self.book_at_any_time(at, |movements| movements.add_rake(rake.into()));
+    }
+
+    fn book_at_any_time(&mut self, at: Micros, add: impl Fn(&mut Movements)) {
+        if at < self.period.0.end {
+            self.book((at >= self.period.0.start).then_some(at), add);
+        }
     }
 
     /// Calls `add` on each sum that covers the time `at`. `None` stands for any time before the period.

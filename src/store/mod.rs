@@ -22,6 +22,7 @@ pub(crate) mod months;
 mod parts;
 #[doc(hidden)]
 pub mod reports;
+pub(crate) mod row_audit;
 #[doc(hidden)]
 pub mod staff;
 #[doc(hidden)]

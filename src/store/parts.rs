@@ -3,6 +3,7 @@
 use super::months::MonthlyPartitions;
 use super::reports::ReportStore;
 use super::reports::audit::ReportAudit;
+use super::row_audit::RowAudit;
 use super::staff::StaffStore;
 use super::tournaments::ClockStore;
 use super::webhooks::WebhookStore;
@@ -19,6 +20,8 @@ pub struct Parts<'a> {
     pub reports: Option<&'a dyn ReportStore>,
     /// The queries for auditing the reports.
     pub(crate) report_audit: Option<&'a dyn ReportAudit>,
+    /// The queries for auditing the rows that no replay reaches.
+    pub(crate) row_audit: Option<&'a dyn RowAudit>,
     /// Each webhook's position in the feed.
     pub webhooks: Option<&'a dyn WebhookStore>,
     /// The lists that cover several wallets.
@@ -43,12 +46,15 @@ impl<'a> Parts<'a> {
 
     /// Returns the parts that SQLite and Postgres have in common. Both stores call this, so neither can omit one.
     pub(super) fn for_sql_store(
-        store: &'a (impl LogAudit + ReportStore + ReportAudit + WebhookStore + WalletLists + StaffStore + ClockStore),
+        store: &'a (
+                impl LogAudit + ReportStore + ReportAudit + RowAudit + WebhookStore + WalletLists + StaffStore + ClockStore
+            ),
     ) -> Parts<'a> {
         Parts {
             log_audit: Some(store),
             reports: Some(store),
             report_audit: Some(store),
+            row_audit: Some(store),
             webhooks: Some(store),
             wallet_lists: Some(store),
             staff: Some(store),

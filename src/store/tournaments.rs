@@ -3,8 +3,9 @@
 use async_trait::async_trait;
 use sqlx::AssertSqlSafe;
 
-use super::StoreError;
+use super::row_audit::ClockKey;
 use super::staff::{StaffRecord, StaffRequest};
+use super::{Row, StoreError};
 use crate::engine::{ClockHold, Currency, Micros, Stops, TournamentClock, TournamentKey};
 
 #[derive(Clone, Debug)]
@@ -103,6 +104,21 @@ pub(super) fn build_clocks_query(has_key: bool, now: &str) -> AssertSqlSafe<Stri
 /// Each attempt to deal in the affected tournament still reports the damage.
 pub(super) fn decode_clocks(rows: Vec<ClockRow>, has_key: bool) -> Result<Vec<StoredClock>, StoreError> {
     rows.into_iter().map(decode_clock).filter(|clock| has_key || clock.is_ok()).collect()
+}
+
+/// Builds the query for a page of all clocks. Its parameters are the key after which it starts, and the limit.
+/// `play_stop` is the SQL that selects that column.
+pub(super) fn build_clock_page_query(play_stop: &str) -> AssertSqlSafe<String> {
+    AssertSqlSafe(format!(
+        "SELECT currency, start_time, version, pause_time, paused_for, alive_at, copied, {play_stop}, \
+             CAST(NULL AS bigint) \
+         FROM tournament_clocks WHERE $1 IS NULL OR (currency, start_time) > ($1, $2) \
+         ORDER BY currency, start_time LIMIT $3"
+    ))
+}
+
+pub(super) fn decode_clock_page(rows: Vec<ClockRow>) -> Vec<Row<ClockKey, StoredClock>> {
+    rows.into_iter().map(|row| Row { key: (row.0.clone(), row.1), row: decode_clock(row) }).collect()
 }
 
 fn decode_clock(row: ClockRow) -> Result<StoredClock, StoreError> {

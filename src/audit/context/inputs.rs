@@ -6,7 +6,7 @@ use crate::evidence::Head;
 use crate::fairness::SealingKeys;
 use crate::ledger::TableId;
 use crate::record::Micros;
-use crate::store::{LogAudit, LogStore, Store, StoredLog};
+use crate::store::{LogAudit, LogStore, Store, StoreError, StoredLog};
 use crate::world::World;
 
 /// The options that control what an audit checks.
@@ -78,6 +78,12 @@ impl<'a> Inputs<'a> {
     /// causes no finding.
     pub fn now(&self) -> Micros {
         self.store.now().unwrap_or_else(|| Micros(World::system().now()))
+    }
+
+    /// On a standby, returns the time of its last replayed commit.
+    pub async fn last_replayed_commit(&self) -> Result<Option<Micros>, StoreError> {
+        let Some(reports) = self.store.parts().reports else { return Ok(None) };
+        reports.last_replayed_commit().await
     }
 
     pub fn is_in_future(&self, time: Micros) -> bool {

@@ -9,7 +9,9 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::closed_books::ClosedBooks;
 use super::opened_decks::OpenedDecks;
+use super::pins::Pins;
 use crate::engine::{PlayerId, Seat};
 use crate::evidence::Frontier;
 use crate::ledger::TableId;
@@ -17,7 +19,7 @@ use crate::record::{Hash, Seq, Tip};
 
 /// The version of the audit's checks. Increment it whenever a check of the records is added or the format of a
 /// baseline changes. An older program then needs a full audit before it can continue.
-pub(crate) const CHECKS_VERSION: u32 = 4;
+pub(crate) const CHECKS_VERSION: u32 = 5;
 
 /// The oldest version of the checks whose baselines an incremental audit accepts. Raising it makes every nightly job
 /// fail until a full audit is run.
@@ -35,6 +37,10 @@ pub struct Baselines {
     pub(crate) staff: BTreeMap<u64, Vec<StaffRecordVersion>>,
     /// The decks that any audit has opened, even beyond the boundary. An audit without their keys keeps them here.
     pub(crate) opened_decks: BTreeMap<TableId, OpenedDecks>,
+    pub(crate) pins: Pins,
+    pub(crate) closed_books: ClosedBooks,
+    /// The size of the largest stored checkpoint that an audit has seen.
+    pub(crate) signed_size: Option<u64>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -110,6 +116,13 @@ impl Baselines {
     /// Returns the number of hands that earlier audits have already checked.
     pub fn hand_count(&self) -> u64 {
         self.tables.values().map(|baseline| baseline.hand.number).fold(0, u64::saturating_add)
+    }
+
+    /// Whether a wallet or table has audited values without a pin, as in a state file of an older version.
+    pub(crate) fn lacks_pins(&self) -> bool {
+        let mut played_tables = self.tables.iter().filter(|(_, baseline)| baseline.hand.number > 0);
+        self.wallets.keys().any(|wallet| !self.pins.transfer_times.contains_key(wallet))
+            || played_tables.any(|(table, _)| !self.pins.end_numbers.contains_key(table))
     }
 
     /// Returns the number of audited hands whose decks were not decrypted.

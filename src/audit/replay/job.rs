@@ -2,8 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use crate::audit::checks::books::BooksEntry;
+use crate::audit::checks::books::closed::ClosedBooksCheck;
+use crate::audit::checks::books::replayed::ReplayedBooks;
 use crate::audit::checks::decks::lost::LostDecks;
-use crate::audit::checks::log::sequence::ComparedLeaves;
+use crate::audit::checks::log::sequence::{ComparedLeaves, LeafPosition};
 use crate::audit::checks::reports::ExpectedReports;
 use crate::audit::checks::staff::exclusions::Exclusions;
 use crate::audit::checks::staff::records::StaffHistory;
@@ -11,7 +14,7 @@ use crate::audit::checks::staff::seizures::Withdrawals;
 use crate::audit::checks::staff::stops::Stop;
 use crate::audit::checks::times::TimeCheck;
 use crate::audit::context::{Findings, Inputs, PAGE};
-use crate::audit::data::{Progress, TableBaseline, WalletBaseline};
+use crate::audit::data::{Pins, Progress, TableBaseline, WalletBaseline};
 use crate::engine::PlayerId;
 use crate::ledger::{HandId, TableId};
 
@@ -21,6 +24,8 @@ pub struct Shared<'a> {
     pub staff: Option<&'a StaffHistory>,
     pub stops: &'a [Stop],
     pub reports: &'a ExpectedReports,
+    /// The books that the auditor has asked for, if any.
+    pub books: Option<&'a ReplayedBooks>,
     /// A callback that adds to the progress of the whole audit.
     pub add_progress: &'a (dyn Fn(Progress) + Sync),
 }
@@ -33,6 +38,9 @@ pub struct Notes {
     pub exclusions: Exclusions,
     pub seizures: Withdrawals,
     pub lost_decks: LostDecks,
+    pub closed_books: ClosedBooksCheck,
+    /// The pins that this audit has added or extended.
+    pub pins: Pins,
     /// The lowest value of the column `ended` among the hands after the earlier audit's resume points.
     pub first_end: Option<i64>,
     /// The lowest ID among the finished hands that were replayed.
@@ -44,12 +52,26 @@ pub struct Notes {
 
 impl Notes {
     pub fn merge(&mut self, other: Notes) {
-        let Notes { times, leaves, exclusions, seizures, lost_decks, first_end, first_hand, tables, wallets } = other;
+        let Notes {
+            times,
+            leaves,
+            exclusions,
+            seizures,
+            lost_decks,
+            closed_books,
+            pins,
+            first_end,
+            first_hand,
+            tables,
+            wallets,
+        } = other;
         self.times.merge(times);
         self.leaves.merge(leaves);
         self.exclusions.merge(exclusions);
         self.seizures.extend(seizures);
         self.lost_decks.merge(lost_decks);
+        self.closed_books.merge(&closed_books);
+        self.pins.extend(pins);
         self.first_end = self.first_end.into_iter().chain(first_end).min();
         self.first_hand = self.first_hand.into_iter().chain(first_hand).min();
         self.tables.extend(tables);
@@ -73,6 +95,20 @@ impl ReplayJob<'_> {
         self.unreported.records += 1;
         if self.unreported.records >= PAGE.into() {
             self.report_progress();
+        }
+    }
+
+    pub fn add_books_entry(&mut self, entry: BooksEntry<'_>, position: LeafPosition) {
+        self.notes.closed_books.note_entry(self.inputs, entry, position);
+        if let Some(books) = self.shared.books {
+            books.add_entry(entry);
+        }
+    }
+
+    /// Notes that a hand or transfer cannot be replayed, so that the books may lack it.
+    pub fn add_unreadable_entry(&self) {
+        if let Some(books) = self.shared.books {
+            books.add_unreadable_entry();
         }
     }
 

@@ -1,9 +1,11 @@
 //! Checks a wallet: replays its transfers, and compares the result with the wallet's row.
 
 use super::job::ReplayJob;
+use crate::audit::checks::books::BooksEntry;
 use crate::audit::checks::chips::compare_wallet;
 use crate::audit::checks::log::sequence::{ComparedLeaves, LeafSequence};
 use crate::audit::checks::log::series::LeafSeries;
+use crate::audit::checks::pins::PinnedColumn;
 use crate::audit::checks::transfers::compare_with_table;
 use crate::audit::context::{Inputs, PAGE, Rows};
 use crate::audit::data::{Finding, FindingLocation, WalletBaseline};
@@ -61,20 +63,28 @@ async fn replay_wallet(
     // One timeline for the signed times, and one for `stored_at`.
     let mut timelines = [LatestTimestamp(baseline.time.map(Micros)); 2];
     let mut leaves = LeafSequence::new(job.inputs, LeafSeries::Wallet(player.clone()), baseline_seq);
+    let mut stored_times = PinnedColumn::transfer_times(job.inputs, &player, baseline_seq);
 
     while let Some(next) = transfers.next_row(job.findings, &at, |next| seq_of(next) <= last_seq).await? {
-        replay_transfer(job, &at, &mut wallet, &mut timelines, &next);
+        let signed = replay_transfer(job, &at, &mut wallet, &mut timelines, &next);
         let ChainedRecord { seq, hash, .. } = next.stored.record;
         if !is_covered_by_table_check(job.inputs, tables, &next.transfer) {
             compare_with_table(job.inputs, job.findings, at.record(seq), &next).await?;
         }
-        leaves
+        let position = leaves
             .compare_with_leaf(
                 job.inputs,
                 job.findings,
                 &Leaf { subject: Subject::Wallet { player: player.clone(), seq }, hash },
             )
             .await?;
+
+        let stored_at = next.stored.stored_at;
+        stored_times.check_value(job.findings, seq.0, stored_at.0, leaves.is_logged(seq.0));
+        match &signed {
+            Some(transfer) => job.add_books_entry(BooksEntry::from_transfer(transfer, stored_at), position),
+            None => job.add_unreadable_entry(),
+        }
 
         // The next audit may resume only after a transfer that is in the log.
         if leaves.is_logged(seq.0) {
@@ -84,6 +94,7 @@ async fn replay_wallet(
         }
     }
     leaves.finish(job.inputs, job.findings, &mut job.notes.leaves, None).await?;
+    job.notes.pins.transfer_times.extend(stored_times.finish().map(|segments| (player.clone(), segments)));
 
     let Some(row) = row else { return Ok(()) };
     compare_wallet(job.findings, &at, row, &wallet);
@@ -121,14 +132,15 @@ fn is_covered_by_table_check(inputs: &Inputs<'_>, tables: &ComparedLeaves, trans
     seq.0 > baseline_seq && (inputs.starting_baselines().is_none() || tables.was_replayed(&LeafSeries::Table(table)))
 }
 
-/// Replays the wallet's next transfer, and calls the checks on its signed record.
+/// Replays the wallet's next transfer, and calls the checks on its signed record. Returns the transfer in that record,
+/// if the record is valid.
 fn replay_transfer(
     job: &mut ReplayJob<'_>,
     at: &FindingLocation,
     wallet: &mut PlayedWallet,
     timelines: &mut [LatestTimestamp; 2],
     next: &StoredTransfer,
-) {
+) -> Option<Transfer> {
     job.count_record();
     let sealed = &next.stored.record;
     match wallet.take(sealed) {
@@ -155,6 +167,7 @@ fn replay_transfer(
             {
                 job.findings.add(Finding::Replay { at, what });
             }
+            Some(record.transfer)
         }
         Err(wrong) => {
             job.findings.report_invalid_record(at, &Stream::Wallet(wallet.player.clone()), wallet.tip, sealed, wrong);
@@ -162,6 +175,7 @@ fn replay_transfer(
             // according to that copy.
             let balance = Chips::new(wallet.balance.units().saturating_add(next.transfer.gain()));
             (wallet.balance, wallet.tip) = (balance.unwrap_or_default(), sealed.tip());
+            None
         }
     }
 }

@@ -12,6 +12,7 @@ use crate::audit::checks::decks::seeds::check_all_seeds;
 use crate::audit::checks::log::orphans::check_queued_leaves;
 use crate::audit::checks::log::tree::{HashedTree, check_tree};
 use crate::audit::checks::missing::report_orphaned_rows;
+use crate::audit::checks::unread_rows::{check_tournament_clocks, report_keys_out_of_range};
 use crate::audit::context::{Findings, Inputs, PAGE};
 use crate::audit::data::{FindingLocation, Progress};
 use crate::audit::replay::job::{Notes, ReplayJob, Shared};
@@ -27,6 +28,8 @@ pub enum Job {
     Wallet(Row<String, StoredWallet>),
     DeckEnvelopes,
     OrphanedRows,
+    KeysOutOfRange,
+    TournamentClocks,
     EndNumbers,
     ChipTotals,
     Tree,
@@ -146,6 +149,8 @@ impl Runner<'_> {
             }
             Job::DeckEnvelopes => check_all_deck_envelopes(inputs, findings).await,
             Job::OrphanedRows => report_orphaned_rows(inputs, findings).await,
+            Job::KeysOutOfRange => report_keys_out_of_range(inputs, findings).await,
+            Job::TournamentClocks => check_tournament_clocks(inputs, findings).await,
             Job::EndNumbers => check_unique_end_numbers(inputs, findings, notes.first_end).await,
             Job::ChipTotals => check_chip_totals(inputs, findings).await,
             Job::Tree => check_tree(inputs, findings).await.map(|tree| results.tree = tree),

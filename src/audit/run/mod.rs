@@ -2,13 +2,14 @@
 
 mod jobs;
 
-use std::collections::BTreeMap;
 use std::mem::take;
 
 use parking_lot::Mutex;
 
+use super::checks::books::replayed::ReplayedBooks;
 use super::checks::decks::seeds::SEED_WINDOW;
 use super::checks::log::orphans::report_unmatched_leaves;
+use super::checks::log::stored_checkpoint::check_stored_checkpoint;
 use super::checks::log::tree::read_log_state;
 use super::checks::missing::{report_missing_partitions, report_missing_rows};
 use super::checks::reports::ExpectedReports;
@@ -16,7 +17,7 @@ use super::checks::staff::records::{StaffHistory, check_staff_record_versions, r
 use super::checks::staff::seizures::check_seizures;
 use super::checks::staff::stops::{Stop, read_stops};
 use super::context::{Findings, Inputs, LogSnapshot, PAGE};
-use super::data::{Baselines, FindingLocation, Progress, Report, StaffRecordVersion, TableBaseline, WalletBaseline};
+use super::data::{Baselines, FindingLocation, Progress, Report, TableBaseline, WalletBaseline};
 use super::replay::job::{Notes, Shared};
 use super::replay::table::check_single_table;
 use crate::ledger::TableId;
@@ -34,6 +35,7 @@ pub struct FinishedAudit {
 
 pub async fn run_audit(
     inputs: Inputs<'_>,
+    books: Option<&ReplayedBooks>,
     on_progress: &mut (dyn FnMut(Progress) + Send),
 ) -> (Report, Result<FinishedAudit, StoreError>) {
     let listener = Mutex::new((Progress::default(), on_progress));
@@ -58,7 +60,7 @@ pub async fn run_audit(
         _ => None,
     };
 
-    let shared = Shared { staff: staff.as_ref(), stops: &stops, reports: &reports, add_progress: &add_progress };
+    let shared = Shared { staff: staff.as_ref(), stops: &stops, reports: &reports, books, add_progress: &add_progress };
     let runner = Runner { inputs: &Inputs { log, ..inputs }, shared: &shared };
     let result = match inputs.scope.only {
         Some(table) => audit_one_table(&runner, &mut results, table).await,
@@ -105,7 +107,10 @@ async fn audit_database(runner: &Runner<'_>, results: &mut JobResults) -> Result
         report_missing_rows(&mut results.findings, &start.wallets, &mut results.notes.wallets, FindingLocation::wallet);
     }
 
-    let mut jobs = if inputs.reads_all_hands() { vec![Job::DeckEnvelopes, Job::OrphanedRows] } else { Vec::new() };
+    let mut jobs = Vec::new();
+    if inputs.reads_all_hands() {
+        jobs.extend([Job::DeckEnvelopes, Job::OrphanedRows, Job::KeysOutOfRange, Job::TournamentClocks]);
+    }
     jobs.extend([Job::EndNumbers, Job::ChipTotals, Job::Tree, Job::QueuedLeaves]);
     if inputs.scope.keys.is_some() {
         jobs.push(Job::Seeds);
@@ -113,7 +118,7 @@ async fn audit_database(runner: &Runner<'_>, results: &mut JobResults) -> Result
     runner.run_jobs(jobs, results).await?;
 
     let JobResults { findings, notes, tree } = results;
-    let staff_versions = check_staff_record_versions(inputs, findings, shared.staff);
+    let staff = check_staff_record_versions(inputs, findings, shared.staff);
     check_seizures(inputs, findings, shared.staff, take(&mut notes.seizures)).await?;
     let clock_steps = take(&mut notes.times).excuse_clock_steps(findings);
     take(&mut notes.exclusions).check_exclusions(inputs, findings, shared.staff, &clock_steps).await?;
@@ -122,7 +127,12 @@ async fn audit_database(runner: &Runner<'_>, results: &mut JobResults) -> Result
         shared.reports.check_reports(inputs, findings).await?;
     }
 
-    Ok(FinishedAudit { baselines: take_baselines(inputs, results, staff_versions), ..FinishedAudit::default() })
+    // These come after the reports, whose check reads all records again if there is any finding.
+    let signed_size = check_stored_checkpoint(inputs, findings, tree.as_ref()).await?;
+    let closed_books = take(&mut notes.closed_books).close_books(inputs, findings);
+
+    let baselines = take_baselines(inputs, results).map(|rest| Baselines { staff, closed_books, signed_size, ..rest });
+    Ok(FinishedAudit { baselines, ..FinishedAudit::default() })
 }
 
 async fn audit_one_table(
@@ -151,18 +161,18 @@ async fn audit_one_table(
     Ok(FinishedAudit { table_hash, baselines: None })
 }
 
-fn take_baselines(
-    inputs: &Inputs<'_>,
-    results: &mut JobResults,
-    staff: BTreeMap<u64, Vec<StaffRecordVersion>>,
-) -> Option<Baselines> {
-    let Notes { mut tables, mut wallets, lost_decks, .. } = take(&mut results.notes);
+/// Returns the parts of the next audit's baselines that the jobs have collected.
+fn take_baselines(inputs: &Inputs<'_>, results: &mut JobResults) -> Option<Baselines> {
+    let Notes { mut tables, mut wallets, lost_decks, pins: new_pins, .. } = take(&mut results.notes);
     let mut opened_decks = inputs.earlier?.opened_decks.clone();
     opened_decks.extend(lost_decks.opened);
+    let mut pins = inputs.earlier?.pins.clone();
+    pins.extend(new_pins);
 
     // Drop the tables and wallets that have no leaf under the log's stored head yet, because a failover may still lose
     // them.
     tables.retain(|_, baseline| *baseline != TableBaseline::default());
     wallets.retain(|_, baseline| *baseline != WalletBaseline::default());
-    Some(Baselines { log: results.tree.take()?.resume_point?, tables, wallets, staff, opened_decks })
+    let log = results.tree.take()?.resume_point?;
+    Some(Baselines { log, tables, wallets, opened_decks, pins, ..Baselines::default() })
 }

@@ -5,7 +5,7 @@ use super::ids::parse_player_id;
 use super::reports::{coverage_to_proto, encode_page_token};
 use super::tables::timestamp;
 use crate::dealer::ReportQuery;
-use crate::engine::PlayerId;
+use crate::engine::{Currency, PlayerId};
 use crate::ledger::HOUSE;
 use crate::pb;
 use crate::reports::{Balances, BooksRow, Coverage, Finality, PeriodBooks};
@@ -37,9 +37,9 @@ pub fn period_books_response(
 ) -> pb::GetPeriodBooksResponse {
     let mut rows = books.rows();
     pb::GetPeriodBooksResponse {
-        rows: query.page_rows(&mut rows).iter().map(|row| books_row(query, row, counted)).collect(),
+        rows: query.page_rows(&mut rows).iter().map(|row| books_row(&query.currency, row, counted)).collect(),
         next_page_token: encode_page_token(query.next_page(rows.len(), counted)),
-        total: Some(books_row(query, &books.total(), counted)),
+        total: Some(books_row(&query.currency, &books.total(), counted)),
         coverage: Some(coverage_to_proto(counted)),
     }
 }
@@ -59,7 +59,7 @@ pub fn statement_response(
     }
 }
 
-fn books_row(query: &ReportQuery, row: &BooksRow, counted: Coverage) -> pb::BooksRow {
+pub(crate) fn books_row(currency: &Currency, row: &BooksRow, counted: Coverage) -> pb::BooksRow {
     let [start_time, end_time] = row.period.bounds().map(|time| time.map(timestamp));
     pb::BooksRow {
         day: row.day.map(|day| day.to_string()).unwrap_or_default(),
@@ -70,14 +70,14 @@ fn books_row(query: &ReportQuery, row: &BooksRow, counted: Coverage) -> pb::Book
         withdrawals: saturating_i64(row.movements.withdrawals),
         rake: saturating_i64(row.movements.rake),
         closing: Some(balances_to_proto(&row.closing())),
-        currency: query.currency.to_string(),
+        currency: currency.to_string(),
         provisional: row.finality.is_provisional(counted),
         standby_behind: row.finality == Finality::StandbyBehind,
     }
 }
 
 fn statement_row(query: &ReportQuery, player: &PlayerId, row: &BooksRow, counted: Coverage) -> pb::StatementRow {
-    let books = books_row(query, row, counted);
+    let books = books_row(&query.currency, row, counted);
     pb::StatementRow {
         day: books.day,
         start_time: books.start_time,

@@ -5,7 +5,7 @@
 //!
 //! Each layer uses only those before it: `clock`, `error`, `settings`, `values` and `warnings`; then `link`; then
 //! `migrate`, `notify`, `read` and `write`; then [`PostgresStore`], with its traits in `store`, `catch_up`,
-//! `deck_keys`, `log`, `reports`, `staff`, `tournaments`, `wallet_lists` and `webhooks`.
+//! `deck_keys`, `log`, `reports`, `row_audit`, `staff`, `tournaments`, `wallet_lists` and `webhooks`.
 
 mod catch_up;
 mod clock;
@@ -17,6 +17,7 @@ mod migrate;
 mod notify;
 mod read;
 mod reports;
+mod row_audit;
 mod settings;
 mod staff;
 mod store;

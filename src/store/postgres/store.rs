@@ -261,12 +261,11 @@ impl AuditReads for PostgresStore {
     async fn strays(&self, limit: u32) -> Result<Vec<Orphan>, StoreError> {
         let mut strays = Vec::new();
         for (what, missing, sql) in audit::HAND_ORPHAN_CHECKS {
-            let mut after = Uuid::nil();
+            let mut next = Some(Uuid::nil());
             let mut found = 0;
-            loop {
-                let page = self.shares.lists.read(|| audit::orphans_query(sql, after)).await?;
-                let Some((last, _)) = page.last() else { break };
-                after = *last;
+            while let Some(first) = next {
+                let page = self.shares.lists.read(|| audit::orphans_query(sql, first)).await?;
+                next = page.last().and_then(|(last, _)| last.as_u128().checked_add(1)).map(Uuid::from_u128);
 
                 for (hand, _) in page.iter().filter(|(_, belongs)| !belongs) {
                     found += 1;

@@ -16,8 +16,8 @@ pub(crate) trait ReportAudit: Send + Sync {
     /// Reads a page of hand rows, starting at the log index `first`.
     async fn stored_hands(&self, first: i64, limit: u32) -> Result<Vec<StoredHand>, StoreError>;
 
-    /// Reads a page of seat rows.
-    async fn stored_seats(&self, after: Option<&StoredSeat>, limit: u32) -> Result<Vec<StoredSeat>, StoreError>;
+    /// Reads a page of seat rows, starting with the key of `first`.
+    async fn stored_seats(&self, first: Option<&StoredSeat>, limit: u32) -> Result<Vec<StoredSeat>, StoreError>;
 }
 
 /// The primary key of `report_rake`. The derived `Ord` matches the database's sort order.
@@ -72,7 +72,7 @@ pub(in crate::store) const HANDS: &str = "\
     WHERE n >= $1 ORDER BY n LIMIT $2";
 pub(in crate::store) const SEATS: &str = "\
     SELECT currency, player, n, at, table_id, table_seq, kind, chips FROM report_seats \
-    WHERE (currency, player, n) > ($1, $2, $3) ORDER BY currency, player, n LIMIT $4";
+    WHERE (currency, player, n) >= ($1, $2, $3) ORDER BY currency, player, n LIMIT $4";
 
 type SumColumns = (Option<String>, i64, i64, i64, String, i64, i64);
 type HandColumns = (String, i64, i64, Vec<u8>, i64, Vec<u8>, i64, Vec<u8>);
@@ -152,8 +152,8 @@ impl StoredSeat {
         StoredSeat { currency, player, index, at, rest: (table, table_seq, kind, chips) }
     }
 
-    /// Returns the key after which the page that follows `row` starts.
-    pub fn next_page_key(row: Option<&StoredSeat>) -> (&str, &str, i64) {
+    /// Returns the key of `row`, or else the lowest possible key.
+    pub fn page_key(row: Option<&StoredSeat>) -> (&str, &str, i64) {
         row.map_or(("", "", i64::MIN), |row| (&row.currency, &row.player, row.index))
     }
 }

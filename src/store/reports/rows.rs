@@ -29,6 +29,12 @@ type WalletSumColumns = (String, i64, i64, i64, i64);
 pub fn decode_cursor(mut rows: Vec<CursorColumns>) -> Result<Cursor, StoreError> {
     let missing = || StoreError::Corrupt("the row of report_cursor is missing".to_owned());
     let (version, generation, size, root, unreadable) = rows.pop().ok_or_else(missing)?;
+    if !rows.is_empty() {
+        return Err(StoreError::Corrupt(
+            "report_cursor has several rows: delete those with `only_row` <> 1".to_owned(),
+        ));
+    }
+
     // Fall back to the empty tree's root, because none is stored for an empty log. If the root is damaged instead, or
     // the size is negative, the cursor matches no log, and the reports are rebuilt.
     let root = root.try_into().map_or(Head::default().root, TreeHash);

@@ -20,6 +20,7 @@ mod log_audit;
 mod orphans;
 mod read_only;
 mod reports;
+mod row_audit;
 mod rows;
 mod staff;
 mod tables;

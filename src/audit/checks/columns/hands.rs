@@ -2,13 +2,15 @@
 //!
 //! The `ended` column numbers hands in the order in which they end. No record contains that number, so this module
 //! checks only the properties that let an export list each hand once. Each hand must have exactly one number, which
-//! must already have been assigned. The numbers must increase within a table, and no two hands may share one.
+//! must already have been assigned. The numbers must increase within a table, and no two hands may share one. With a
+//! state file, they must also stay as an earlier audit saw them.
 
 use std::collections::BTreeMap;
 
 use super::table::clamp_millis_to_i32;
+use crate::audit::checks::pins::PinnedColumn;
 use crate::audit::context::{Findings, Inputs, PAGE};
-use crate::audit::data::{Finding, FindingLocation};
+use crate::audit::data::{Finding, FindingLocation, Pins};
 use crate::ledger::{HandId, TableId};
 use crate::replay::PlayedHand;
 use crate::store::{HandColumns, StoreError, idle_check_delay_ms};
@@ -42,16 +44,20 @@ impl ExpectedWakeTimes {
 
 /// Checks the columns of a table's hands, including hands that the replay did not reach. An incremental audit skips
 /// the hands before `baseline_hand`. It reads that hand again, because all later hands must have a higher `ended`.
+/// `logged_hand` is the hand at which the next audit will resume.
+///
 /// Returns the lowest new `ended`, from which an incremental audit checks that end numbers are unique.
 pub async fn check_hand_columns(
     inputs: &Inputs<'_>,
     findings: &mut Findings,
+    pins: &mut Pins,
     table: TableId,
-    baseline_hand: u64,
+    [baseline_hand, logged_hand]: [u64; 2],
     wake_times: &ExpectedWakeTimes,
 ) -> Result<Option<i64>, StoreError> {
     let Some(reads) = inputs.reads else { return Ok(None) };
 
+    let mut end_numbers = PinnedColumn::end_numbers(inputs, table, baseline_hand);
     let baseline_hand = i64::try_from(baseline_hand).unwrap_or(i64::MAX);
     let mut previous_hand = cursor_just_before(baseline_hand);
     let mut previous_end = 0;
@@ -85,11 +91,16 @@ pub async fn check_hand_columns(
                 );
             }
 
+            if let Some(ended) = columns.min_ended.filter(|_| columns.number > baseline_hand) {
+                end_numbers.check_value(findings, number, ended, number <= logged_hand);
+            }
+
             previous_hand = (columns.number, id);
             previous_end = columns.min_ended.unwrap_or(previous_end);
         }
 
         if page.len() < PAGE as usize {
+            pins.end_numbers.extend(end_numbers.finish().map(|segments| (table, segments)));
             return Ok(first_end);
         }
     }

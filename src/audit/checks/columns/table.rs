@@ -9,7 +9,8 @@ use crate::ledger::TableId;
 use crate::record::{Micros, Seq};
 use crate::store::{StoreError, TableColumns, encode_guests};
 
-/// Compares the columns of a table's row with the table's currency, and with its state after record `seq`.
+/// Compares the columns of a table's row with the table's currency, and with its state after record `seq`. Returns the
+/// row's `created_at`, if the row can be read.
 pub async fn compare_columns(
     inputs: &Inputs<'_>,
     findings: &mut Findings,
@@ -18,11 +19,11 @@ pub async fn compare_columns(
     currency: &Currency,
     seq: Seq,
     state: &TableState,
-) -> Result<(), StoreError> {
-    let Some(reads) = inputs.reads else { return Ok(()) };
+) -> Result<Option<Micros>, StoreError> {
+    let Some(reads) = inputs.reads else { return Ok(None) };
     let at = FindingLocation::table(table);
     let columns = reads.table_columns(table).await;
-    let Some(Some(columns)) = findings.report_if_corrupt(&at, columns)? else { return Ok(()) };
+    let Some(Some(columns)) = findings.report_if_corrupt(&at, columns)? else { return Ok(None) };
 
     compare_currency(findings, &at, "the currency in its row", &columns.currency, currency);
     // Compare only if the columns still describe record `seq`. A newer record may have overwritten them.
@@ -47,7 +48,7 @@ pub async fn compare_columns(
         let what = "`hand_open` or `wake_after` is set in its row, but it has no hand".to_owned();
         findings.add(Finding::Record { at, what });
     }
-    Ok(())
+    Ok(Some(Micros(columns.created_at)))
 }
 
 fn compare_with_state(findings: &mut Findings, at: &FindingLocation, columns: &TableColumns, state: &TableState) {

@@ -8,4 +8,5 @@
 pub mod orphans;
 pub mod sequence;
 pub mod series;
+pub mod stored_checkpoint;
 pub mod tree;

@@ -1,9 +1,9 @@
-//! Finds leaves that the table and wallet replays do not reach: leaves of deleted streams, and queued leaves of deleted
-//! records.
+//! Finds leaves that the table and wallet replays do not reach: leaves of deleted streams, queued leaves of deleted
+//! records, and leaves that are queued a second time.
 
 use std::collections::BTreeMap;
 
-use super::sequence::{ComparedLeaves, LeafSequence};
+use super::sequence::{ComparedLeaves, LeafSequence, describe_duplicate};
 use super::series::{LeafSeries, finding_location};
 use super::tree::{HashedTree, LEAVES_PER_PAGE};
 use crate::audit::context::{Findings, Inputs};
@@ -16,6 +16,7 @@ use crate::store::{StoreError, StoredTable};
 /// is read afterwards must include that record.
 pub async fn check_queued_leaves(inputs: &Inputs<'_>, findings: &mut Findings) -> Result<(), StoreError> {
     let Some(log) = inputs.log.filter(|log| log.state.has_queued) else { return Ok(()) };
+    report_repeated_leaves(inputs, findings).await?;
 
     let mut after = i64::MIN;
     loop {
@@ -42,7 +43,7 @@ pub async fn check_queued_leaves(inputs: &Inputs<'_>, findings: &mut Findings) -
                 None => expected_leaf_count(inputs, &series).await?.unwrap_or(0),
             };
             lengths.insert(series, length);
-            if number > length {
+            if !(1..=length).contains(&number) {
                 findings.add_log_finding(
                     finding_location(&subject),
                     "it is missing, but it is in the queue of the log".to_owned(),
@@ -54,6 +55,20 @@ pub async fn check_queued_leaves(inputs: &Inputs<'_>, findings: &mut Findings) -
             return Ok(());
         }
     }
+}
+
+/// Reports the queued leaves whose record has another leaf. The feed and the reports would count that record twice.
+async fn report_repeated_leaves(inputs: &Inputs<'_>, findings: &mut Findings) -> Result<(), StoreError> {
+    let Some(reads) = inputs.store.parts().row_audit else { return Ok(()) };
+
+    for (bytes, logged) in reads.repeated_leaves(LEAVES_PER_PAGE).await? {
+        let Ok(Leaf { subject, .. }) = Leaf::decode(&bytes) else { continue };
+        if LeafSeries::from_subject(&subject).0.is_in_scope(inputs.scope) {
+            let what = describe_duplicate(logged.map(i64::cast_unsigned), None);
+            findings.add_log_finding(finding_location(&subject), what);
+        }
+    }
+    Ok(())
 }
 
 /// Reports the leaves that were hashed but never compared with a record. In an intact database there are no such

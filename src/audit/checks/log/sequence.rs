@@ -27,6 +27,16 @@ impl ComparedLeaves {
     }
 }
 
+/// Where a record's leaf is.
+#[derive(Clone, Copy)]
+pub enum LeafPosition {
+    /// The leaf has this index in the log.
+    Logged(u64),
+    Queued,
+    /// The leaf is missing, or was checked by an earlier audit.
+    Unknown,
+}
+
 /// A cursor over the leaves of one series, in the order of their numbers.
 pub struct LeafSequence {
     series: LeafSeries,
@@ -107,20 +117,18 @@ impl LeafSequence {
     }
 
     /// Compares the next record of a series with its leaf. The record must have been stored before this cursor was
-    /// created. Returns the leaf's log index, or `None` if the leaf is missing, is still queued, or was checked by an
-    /// earlier audit.
+    /// created.
     pub async fn compare_with_leaf(
         &mut self,
         inputs: &Inputs<'_>,
         findings: &mut Findings,
-
         record: &Leaf,
-    ) -> Result<Option<u64>, StoreError> {
+    ) -> Result<LeafPosition, StoreError> {
         let (_, number) = LeafSeries::from_subject(&record.subject);
         let link = ChainLink { number, hash: record.hash.0 };
         if self.pending_link.is_some_and(|due| number <= due.number) {
             self.pending_link.take_if(|due| *due == link);
-            return Ok(None);
+            return Ok(LeafPosition::Unknown);
         }
 
         let mut leaves = self.take_leaves_with_number(inputs, findings, number).await?;
@@ -134,7 +142,7 @@ impl LeafSequence {
             if inputs.log.is_some() {
                 findings.add_log_finding(finding_location(&record.subject), "it is not in the log".to_owned());
             }
-            return Ok(None);
+            return Ok(LeafPosition::Unknown);
         };
 
         for entry in leaves.iter().filter(|entry| entry.leaf != *record) {
@@ -149,12 +157,9 @@ impl LeafSequence {
             findings.add_log_finding(finding_location(&record.subject), what);
         }
 
-        for duplicate in &leaves[1..] {
-            let what = format!(
-                "it is logged twice: in {}, and in {}",
-                describe_leaf(&first.stored),
-                describe_leaf(&duplicate.stored)
-            );
+        // The check of the queue reports the duplicates that are still queued.
+        for duplicate in leaves[1..].iter().filter(|duplicate| duplicate.stored.index.is_some()) {
+            let what = describe_duplicate(first.stored.index, duplicate.stored.index);
             findings.add_log_finding(finding_location(&record.subject), what);
         }
 
@@ -172,7 +177,7 @@ impl LeafSequence {
         if first.stored.index.is_some_and(|index| index < inputs.first_leaf_of_next_audit()) {
             self.logged = LoggedEntry { link, leaf: first.stored.index };
         }
-        Ok(first.stored.index)
+        Ok(first.stored.index.map_or(LeafPosition::Queued, LeafPosition::Logged))
     }
 
     /// Reports the leaves that remain after the last record of a series, unless they were added during the audit.
@@ -251,6 +256,15 @@ fn predates_audit(inputs: &Inputs<'_>, entry: &NumberedLeaf) -> bool {
     inputs.log.zip(entry.stored.index).is_some_and(|(log, index)| index < log.state.leaves)
 }
 
+/// Describes two leaves of one record by their indexes. A queued leaf has none.
+pub fn describe_duplicate(first: Option<u64>, second: Option<u64>) -> String {
+    format!("it is logged twice: in {}, and in {}", describe_index(first), describe_index(second))
+}
+
 fn describe_leaf(leaf: &KnownLeaf) -> String {
-    leaf.index.map_or_else(|| "the queue of the log".to_owned(), |index| format!("leaf {index} of the log"))
+    describe_index(leaf.index)
+}
+
+fn describe_index(index: Option<u64>) -> String {
+    index.map_or_else(|| "the queue of the log".to_owned(), |index| format!("leaf {index} of the log"))
 }

@@ -15,12 +15,16 @@ use crate::reports::facts::Facts;
 use crate::reports::{VERSION, count};
 use crate::store::StoreError;
 use crate::store::reports::audit::{ReportAudit, StoredHand, StoredSeat, StoredSum, SumId};
-use crate::store::reports::{Batch, ReportStore};
+use crate::store::reports::{Batch, Cursor, ReportStore, Sum};
 
 pub struct Comparison {
     /// The log's tree head up to which the reports are complete. It is read after all stored sums.
     pub head: Head,
     generation: i64,
+    /// The number of entries up to `head` that the reports claim to be unreadable.
+    unreadable: u64,
+    /// The number of stored sums without any hand. They add nothing to the totals, but reports would list them.
+    empty_sums: usize,
     stored: DailyTotals,
     counted: DailyTotals,
     /// The number of log entries that each page of stored sums included when it was read. The key is the ID after which
@@ -52,6 +56,7 @@ impl Comparison {
 
         let [mut stored, counted] = [salt; 2].map(DailyTotals::new);
         let mut sizes = BTreeMap::new();
+        let mut empty_sums = 0;
         let mut next = Some(SumId::FIRST);
         while let Some(after) = next {
             let (size, mut page) = reads.stored_sums(&after, PAGE).await?;
@@ -61,13 +66,15 @@ impl Comparison {
             for row in &page {
                 stored.add_sum(row);
             }
+            empty_sums += page.iter().filter(|row| row.sum == Sum::default()).count();
             let is_full = page.len() == PAGE as usize;
             next = page.pop().filter(|_| is_full).map(|last| last.id);
         }
 
-        let head = store.report_cursor().await?.head;
+        let Cursor { head, unreadable, .. } = store.report_cursor().await?;
+        let generation = before.generation;
         let (common, damaged) = Default::default();
-        Ok(Some(Comparison { head, generation: before.generation, stored, counted, sizes, common, damaged }))
+        Ok(Some(Comparison { head, generation, unreadable, empty_sums, stored, counted, sizes, common, damaged }))
     }
 
     /// Adds the log entry at `index` to the expected totals. `add` writes the entry to a batch. Entries can arrive in
@@ -135,7 +142,18 @@ impl Comparison {
         let planted = planted.map(|(table, index)| {
             format!("`{table}` has a row for leaf {index}, which is not counted yet, so the reports will stop there")
         });
-        Ok(Some(self.stored.describe_differences(&self.counted).into_iter().chain(planted).collect()))
+        let mut differences = self.stored.describe_differences(&self.counted);
+        differences.extend(planted);
+
+        // Either of these is only a further sign of any difference above.
+        if differences.is_empty() && self.empty_sums > 0 {
+            differences.push(format!("the rake report has rows without any hand: {}", self.empty_sums));
+        }
+        if differences.is_empty() && self.unreadable > self.damaged.len() as u64 {
+            let (claimed, found) = (self.unreadable, self.damaged.len());
+            differences.push(format!("the reports count {claimed} entries as unreadable, but the log has {found}"));
+        }
+        Ok(Some(differences))
     }
 
     /// Adds the stored hand rows up to `head` to the totals, and returns the highest log index of any row.
@@ -173,7 +191,10 @@ impl Comparison {
                     self.stored.add_seat(row);
                 }
             }
-            page = reads.stored_seats(Some(last), PAGE).await?;
+            let done = StoredSeat::page_key(Some(last));
+            let mut next = reads.stored_seats(Some(last), PAGE).await?;
+            next.retain(|row| StoredSeat::page_key(Some(row)) != done);
+            page = next;
         }
         Ok(highest)
     }

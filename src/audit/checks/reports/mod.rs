@@ -9,6 +9,7 @@ mod days;
 
 use parking_lot::Mutex;
 
+use super::log::sequence::LeafPosition;
 use crate::audit::context::{Findings, Inputs, PAGE};
 use crate::audit::data::{Finding, FindingLocation};
 use crate::evidence::Frontier;
@@ -55,10 +56,9 @@ impl ExpectedReports {
         ExpectedReports(Mutex::new(comparison))
     }
 
-    /// Adds the log entry at `index` to the expected report totals. Does nothing if `index` is `None`, as for an entry
-    /// that is still queued.
-    pub fn add_log_entry(&self, index: Option<u64>, add: impl FnOnce(&mut Batch, u64)) {
-        if let Some(index) = index
+    /// Adds a log entry to the expected report totals. Does nothing for an entry that is still queued.
+    pub fn add_log_entry(&self, position: LeafPosition, add: impl FnOnce(&mut Batch, u64)) {
+        if let LeafPosition::Logged(index) = position
             && let Some(comparison) = &mut *self.0.lock()
         {
             comparison.add_log_entry(index, |batch| add(batch, index));

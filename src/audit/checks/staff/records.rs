@@ -46,6 +46,10 @@ pub async fn replay_staff_records(
         records => records?,
     };
 
+    if inputs.scope.only.is_none() {
+        check_first_number(inputs, findings).await?;
+    }
+
     let mut history = StaffHistory::default();
     let mut timeline = LatestTimestamp::default();
     for record in records {
@@ -70,6 +74,19 @@ pub async fn replay_staff_records(
     }
 
     Ok(Some(history))
+}
+
+/// Reports a staff record with a number below 1. Dealers would obey it, but the replay starts at 1.
+async fn check_first_number(inputs: &Inputs<'_>, findings: &mut Findings) -> Result<(), StoreError> {
+    let Some(store) = inputs.store.parts().staff else { return Ok(()) };
+    let at = FindingLocation::default();
+
+    let first = store.staff_records(StaffQuery::From(i64::MIN), 1).await;
+    if let Some([StaffRecord { number: number @ ..1, .. }]) = findings.report_if_corrupt(&at, first)?.as_deref() {
+        let what = format!("there is a staff record {number}, but the first one should be 1");
+        findings.add(Finding::Record { at, what });
+    }
+    Ok(())
 }
 
 fn check_staff_time(

@@ -3,6 +3,7 @@
 use super::damage::rebuild_table_after_bad_hand;
 use super::hand_records::replay_hand;
 use super::state::{HANDS_PER_PAGE, TableReplay};
+use crate::audit::checks::books::BooksEntry;
 use crate::audit::checks::decks::contents::PendingDeck;
 use crate::audit::checks::decks::envelopes::deck_reader;
 use crate::audit::checks::log::sequence::LeafSequence;
@@ -29,6 +30,7 @@ pub async fn check_hand(
     let (played, events) = replay_hand(job, replay, &FindingLocation::hand(table, number, id), &stored).unzip();
     if played.is_none() {
         replay.since_deal.set_damaged();
+        job.add_unreadable_entry();
     }
 
     apply_hand(job, replay, &stored, played.as_ref());
@@ -46,12 +48,15 @@ pub async fn check_hand(
         // Track the lowest ID of a finished hand, which the check for reused seeds needs.
         job.notes.first_hand = job.notes.first_hand.into_iter().chain([id]).min();
         let subject = Subject::Hand { table, number, hand: id };
-        let index =
+        let position =
             leaves.compare_with_leaf(job.inputs, job.findings, &Leaf { subject, hash: last.record.hash }).await?;
         if let Some((played, events)) = played.as_ref().zip(events) {
-            job.shared.reports.add_log_entry(index, |batch, index| {
+            job.shared.reports.add_log_entry(position, |batch, index| {
                 count::add_finished_hand(batch, index, played, &events);
             });
+        }
+        if let Some(entry) = played.as_ref().and_then(BooksEntry::from_hand) {
+            job.add_books_entry(entry, position);
         }
     }
     replay.advance_baseline(leaves.is_logged(number));

@@ -95,11 +95,11 @@ async fn replay_table(
         let applied = replay_record(job, &mut replay, &record, &transfers);
 
         let subject = Subject::Table { table: id, seq: record.record.seq };
-        let index = record_leaves
+        let position = record_leaves
             .compare_with_leaf(job.inputs, job.findings, &Leaf { subject, hash: record.record.hash })
             .await?;
         if let Some(applied) = applied {
-            job.shared.reports.add_log_entry(index, |batch, index| {
+            job.shared.reports.add_log_entry(position, |batch, index| {
                 count::add_table_record(batch, index, id, record.record.seq, &applied);
             });
         }
@@ -131,8 +131,10 @@ async fn replay_table(
         check_records_newer_than_row(job, &mut replay, row, readers).await?;
         compare_with_row(job, &replay, row).await?;
     }
+    let resume_points = [initial_baseline.hand.number, replay.baseline.hand.number];
     job.notes.first_end =
-        check_hand_columns(job.inputs, job.findings, id, initial_baseline.hand.number, &replay.wake_times).await?;
+        check_hand_columns(job.inputs, job.findings, &mut job.notes.pins, id, resume_points, &replay.wake_times)
+            .await?;
 
     Ok(finish_table(job, replay))
 }

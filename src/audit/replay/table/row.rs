@@ -3,6 +3,7 @@
 use super::state::{TableReaders, TableReplay};
 use crate::audit::checks::chips::compare_players_and_chips;
 use crate::audit::checks::columns::table::compare_columns;
+use crate::audit::checks::pins::check_creation_time;
 use crate::audit::data::{Finding, FindingLocation};
 use crate::audit::replay::job::ReplayJob;
 use crate::ledger::HandId;
@@ -70,5 +71,12 @@ pub async fn compare_with_row(
     compare_players_and_chips(job.findings, &at, row, table, &replay.newer_results);
 
     let Some(currency) = &replay.currency else { return Ok(()) };
-    compare_columns(job.inputs, job.findings, &mut job.notes.times, replay.id, currency, tip.seq, table.state()).await
+    let times = &mut job.notes.times;
+    let created_at =
+        compare_columns(job.inputs, job.findings, times, replay.id, currency, tip.seq, table.state()).await?;
+
+    if let Some(created_at) = created_at.filter(|_| replay.baseline.record.number > 0) {
+        check_creation_time(job.inputs, job.findings, &mut job.notes.pins, replay.id, created_at);
+    }
+    Ok(())
 }

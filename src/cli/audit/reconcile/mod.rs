@@ -1,5 +1,6 @@
 //! `razz-dealer reconcile`: checks the records, chips, decks and log of a database against each other.
 
+mod books;
 mod checkpoints;
 mod finding_hash;
 mod outcome;
@@ -16,13 +17,14 @@ use clap::builder::{OsStringValueParser, TypedValueParser};
 use clap::parser::ValueSource;
 use clap::{ArgMatches, FromArgMatches};
 
+use self::books::{BooksArgs, BooksFile};
 use self::checkpoints::Checkpoints;
 use self::outcome::CheckOutcome;
 use self::progress::ProgressMeter;
 use self::service::check_via_service;
 use self::state::{CompletedRun, HouseIdentity, State};
 use self::state_file::StateFile;
-use crate::audit::{self, Extent, Progress, Report, Scope};
+use crate::audit::{self, Extent, Progress, ReplayedBooks, Report, Scope};
 use crate::cli::args::access::AccessArgs;
 use crate::cli::args::{VerifierKeys, database, deck_keys, parse_table};
 use crate::cli::output::{format_error_chain, warn};
@@ -72,7 +74,9 @@ Checks that:
 - the suspensions follow from their cases, and no suspended player bought in, sat in or made a blocked withdrawal,
 - no hand was dealt well inside a stop of play, which is only a warning,
 - with the deck keys, every deck matches its commitment, and no seed was used twice,
-- with --state, no staff record has changed, and the deck keys still open every deck that opened before.
+- the schema has the expected tables, columns and unique keys, and hides no rows,
+- with --state, no staff record or stored time has changed, nothing was added to the books of an audited time, and the
+  deck keys still open every deck that opened before.
 Each finding is printed on one line. The summary lists what was not checked. The database is not modified.
 The chip total in the last line covers the default currency. Each other currency gets a separate line.
 
@@ -132,6 +136,8 @@ pub(in crate::cli) struct Options {
     #[arg(long, value_name = "TEXT", value_parser = saved_findings::parse_reason)]
     #[arg(requires = "acknowledge", conflicts_with_all = ["connect", "table"])]
     reason: Option<String>,
+    #[command(flatten)]
+    books: BooksArgs,
 }
 
 const KEY_FILE_HELP: &str = "Decrypt each deck with the keys in this file, and compare it with its commitment. No \
@@ -181,7 +187,7 @@ impl clap::Args for ExplicitOptions {
 /// # Errors
 /// If the database cannot be opened, or fails.
 pub async fn run(args: ReconcileArgs) -> anyhow::Result<u8> {
-    check_database(&args, &Checkpoints::default(), None, false, None).await
+    check_database(&args, &Checkpoints::default(), None, false, None, None).await
 }
 
 /// Like [`run`], but with all command-line options.
@@ -196,6 +202,7 @@ pub(in crate::cli) async fn run_with(options: Options) -> anyhow::Result<u8> {
         _ => {}
     }
 
+    let books = options.books.resolve(options.state.is_some() && !options.full)?;
     let extent = if options.full { Extent::Full } else { Extent::New };
     let saved = match &options.state {
         Some(path) => {
@@ -212,8 +219,8 @@ pub(in crate::cli) async fn run_with(options: Options) -> anyhow::Result<u8> {
     match &options.connect {
         Some(address) => check_via_service(address, &options, &saved_checkpoints).await,
         None => {
-            check_database(&options.args, &saved_checkpoints, options.deck_keys()?, options.require_all_decks, saved)
-                .await
+            let keys = options.deck_keys()?;
+            check_database(&options.args, &saved_checkpoints, keys, options.require_all_decks, saved, books).await
         }
     }
 }
@@ -258,6 +265,7 @@ async fn check_database(
     keys: Option<SealingKeys>,
     require_all_decks: bool,
     saved: Option<StateContext>,
+    books_file: Option<BooksFile>,
 ) -> anyhow::Result<u8> {
     let url = DatabaseUrl::parse(&args.database)?;
     let checkpoints = external.heads();
@@ -275,7 +283,14 @@ async fn check_database(
     };
 
     let mut outcome = CheckOutcome::default();
-    let result = Box::pin(check_store(&*store, &url, &scope, saved, &mut outcome)).await;
+    let mut books = None;
+    let check = async {
+        if let Some(file) = &books_file {
+            books = Some(file.begin(&*store).await?);
+        }
+        check_store(&*store, &url, &scope, saved, books.as_ref(), &mut outcome).await
+    };
+    let result = Box::pin(check).await;
     store.close().await;
 
     // Print the findings so far, even if the database failed during the check.
@@ -293,6 +308,10 @@ async fn check_database(
         "this check could not compare the reports with the records, although an earlier check compared the reports. \
          Fix the problem that the warning describes, and run the check again"
     );
+
+    if let Some((file, books)) = books_file.zip(books) {
+        file.finish(books, outcome.findings.is_empty())?;
+    }
     Ok(code)
 }
 
@@ -303,6 +322,7 @@ async fn check_store(
     url: &DatabaseUrl,
     scope: &Scope,
     saved: Option<StateContext>,
+    books: Option<&ReplayedBooks>,
     outcome: &mut CheckOutcome,
 ) -> anyhow::Result<bool> {
     let meter = ProgressMeter::new();
@@ -311,7 +331,8 @@ async fn check_store(
     let unfinished_error = |report: Report, source| audit::UnfinishedAudit { so_far: report.into(), source };
 
     let Some(StateContext { file, mut state, extent, acknowledge, reason }) = saved else {
-        let (report, result) = meter.show_during(audit::check(store, scope, &mut on_progress)).await;
+        let check = audit::check_with_books(store, scope, None, Extent::Full, books, &mut on_progress);
+        let (report, result) = meter.show_during(check).await;
         *outcome = CheckOutcome::from_report(&report);
         result.map_err(|source| unfinished_error(report, source)).with_context(describe_database)?;
         // Without a state file, no earlier check is known to have compared the reports.
@@ -323,7 +344,7 @@ async fn check_store(
     let house = HouseIdentity::read(store).await.with_context(describe_database)?;
     state.check_same_house(&house).with_context(|| file.name.clone())?;
 
-    let check = audit::check_since(store, scope, &state.baselines, extent, &mut on_progress);
+    let check = audit::check_with_books(store, scope, Some(&state.baselines), extent, books, &mut on_progress);
     let (report, result) = meter.show_during(check).await;
     *outcome = CheckOutcome::from_report(&report);
     let baselines = result.map_err(|source| unfinished_error(report, source)).with_context(describe_database)?;

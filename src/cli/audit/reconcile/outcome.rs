@@ -11,8 +11,12 @@ use super::saved_findings::{MAX_FINDINGS, is_about_lost_decks};
 use crate::audit::{Extent, Report, SEED_DAYS};
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::grpc::audit_coverage::{AuditInputs, applicable_lines, describe_completed_checks, pluralise};
+use crate::history::rfc3339;
+use crate::record::Micros;
 use crate::text::{escape_for_terminal, escape_json};
 use crate::{grpc, pb};
+
+const OLDER_FILE: &str = "the state file is from an older version, and protects them only after its next full check";
 
 /// The findings, warnings and totals of one run of `reconcile`.
 #[derive(Default)]
@@ -53,6 +57,12 @@ pub(super) struct EarlierRuns {
     pub leaves: u64,
     pub hands: u64,
     pub unopened_decks: u64,
+    /// Whether earlier runs have checked unsigned values without saving their hashes, as older versions did.
+    pub lacks_pins: bool,
+    /// The time up to which the books were closed before the current run.
+    pub closed_before: Option<Micros>,
+    /// The time up to which the books are closed now.
+    pub closed_until: Option<Micros>,
     pub staff_records: usize,
     /// The number of staff records that no earlier run has seen.
     pub new_staff_records: usize,
@@ -68,8 +78,9 @@ impl EarlierRuns {
         let log_hashed = coverage.log_hashed && self.extent == Extent::Full;
         let others = describe_completed_checks(&pb::ReconcileCoverage { log_hashed, ..coverage });
         let staff = format!("{} against the state file", format_staff_record_count(self.staff_records));
-        [applicable_lines([(self.has_only_grown && !self.is_first, grew), (self.staff_records > 0, staff)]), others]
-            .concat()
+        let own = applicable_lines([(self.has_only_grown && !self.is_first, grew), (self.staff_records > 0, staff)]);
+        let books = self.closed_before.map(|until| format!("new entries in the books before {}", rfc3339(until)));
+        [own, Vec::from_iter(books), others].concat()
     }
 
     fn describe_skipped_checks(&self, has_keys: bool) -> Vec<String> {
@@ -86,6 +97,11 @@ impl EarlierRuns {
                 is_incremental && self.unopened_decks > 0,
                 format!("{decks} from before, which were last checked without a key"),
             ),
+            (self.lacks_pins, format!("changes to old stored times and to the order of hands: {OLDER_FILE}")),
+            (
+                self.leaves > 0 && self.closed_before.is_none(),
+                "new entries in the books of past times: no earlier check has closed any".to_owned(),
+            ),
             (is_incremental && has_keys, format!("seeds from more than {SEED_DAYS} days before the first new hand")),
             (
                 self.new_staff_records > 0,
@@ -101,6 +117,7 @@ impl EarlierRuns {
             "full": self.extent == Extent::Full,
             "first": self.is_first,
             "last_full_check": self.last_full_check,
+            "closed_until": self.closed_until.map(rfc3339),
             "hands_not_checked": skipped(self.hands),
             "leaves_not_checked": skipped(self.leaves),
             "earlier_findings": self.findings,

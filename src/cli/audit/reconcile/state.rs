@@ -8,6 +8,7 @@ use super::outcome::{CheckOutcome, EarlierRuns};
 use super::saved_findings::SavedFindings;
 use crate::audit::{Baselines, Extent, Scope};
 use crate::evidence::{Checkpoint, TreeHash};
+use crate::record::Micros;
 use crate::store::{Store, StoreError};
 
 #[derive(Default)]
@@ -95,6 +96,9 @@ impl State {
             leaves: self.baselines.log.size(),
             hands: self.baselines.hand_count(),
             unopened_decks: self.baselines.unopened_deck_count(),
+            lacks_pins: self.baselines.lacks_pins(),
+            closed_before: self.baselines.closed_books.until.map(Micros),
+            closed_until: new_baselines.as_ref().unwrap_or(&self.baselines).closed_books.until.map(Micros),
             staff_records,
             new_staff_records,
             findings: carried_over,

@@ -16,7 +16,8 @@ use uuid::Uuid;
 use super::saved_findings::SavedFinding;
 use super::state::{HouseIdentity, State};
 use crate::audit::{
-    CHECKS_VERSION, Extent, MIN_CHECKS_VERSION, OpenedDecks, StaffRecordVersion, TableBaseline, WalletBaseline,
+    CHECKS_VERSION, ClosedBooks, Extent, MIN_CHECKS_VERSION, OpenedDecks, Pins, Segments, StaffRecordVersion,
+    TableBaseline, WalletBaseline,
 };
 use crate::cli::files::{self, AtomicFile};
 use crate::cli::output::warn;
@@ -50,6 +51,11 @@ enum Line {
     Table(String, Box<TableBaseline>),
     Wallet(String, WalletBaseline),
     Staff(u64, Vec<StaffRecordVersion>),
+    ClosedBooks(ClosedBooks),
+    SignedSize(u64),
+    TransferTimes(String, Segments),
+    EndNumbers(String, Segments),
+    CreationTime(String, i64),
     Sha256(String),
 }
 
@@ -145,13 +151,23 @@ fn encode(
     let wallets = baselines.wallets.iter().map(|(key, baseline)| Line::Wallet(key.as_str().to_owned(), *baseline));
     let staff = baselines.staff.iter().map(|(number, versions)| Line::Staff(*number, versions.clone()));
 
+    let books = [Line::ClosedBooks(baselines.closed_books.clone())];
+    let rest =
+        staff.chain(books).chain(baselines.signed_size.map(Line::SignedSize)).chain(encode_pins(&baselines.pins));
+
     let mut text = String::new();
-    for line in [header].into_iter().chain(findings).chain(tables).chain(wallets).chain(staff) {
+    for line in [header].into_iter().chain(findings).chain(tables).chain(wallets).chain(rest) {
         text.extend([&serde_json::to_string(&line)?, "\n"]);
     }
 
     let last = serde_json::to_string(&Line::Sha256(checksum(text.lines())))?;
     Ok(text + &last + "\n")
+}
+
+fn encode_pins(Pins { transfer_times, end_numbers, creation_times }: &Pins) -> impl Iterator<Item = Line> {
+    let transfers = transfer_times.iter().map(|(key, pin)| Line::TransferTimes(key.as_str().to_owned(), pin.clone()));
+    let ends = end_numbers.iter().map(|(id, pin)| Line::EndNumbers(id.to_string(), pin.clone()));
+    transfers.chain(ends).chain(creation_times.iter().map(|(id, time)| Line::CreationTime(id.to_string(), *time)))
 }
 
 fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
@@ -172,19 +188,22 @@ fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
     let mut state = State { house, last_full_check, has_compared_reports, ..State::default() };
     state.baselines.log = decode_frontier(leaves, &subtrees).ok_or_else(damaged_file_error)?;
 
+    let table = |id: &str| parse_table_id(id).ok_or_else(damaged_file_error);
+    let wallet = |key: &str| PlayerId::from_wallet_key(key).ok_or_else(damaged_file_error);
+    let baselines = &mut state.baselines;
     for line in lines.map(parse_line) {
         match line {
             Some(Line::Finding(finding)) => state.findings.0.push(finding),
-            Some(Line::Staff(number, versions)) => _ = state.baselines.staff.insert(number, versions),
+            Some(Line::Staff(number, versions)) => _ = baselines.staff.insert(number, versions),
+            Some(Line::ClosedBooks(books)) => baselines.closed_books = books,
+            Some(Line::SignedSize(size)) => baselines.signed_size = Some(size),
+            Some(Line::TransferTimes(key, pin)) => _ = baselines.pins.transfer_times.insert(wallet(&key)?, pin),
+            Some(Line::EndNumbers(id, pin)) => _ = baselines.pins.end_numbers.insert(table(&id)?, pin),
+            Some(Line::CreationTime(id, time)) => _ = baselines.pins.creation_times.insert(table(&id)?, time),
             // Table and wallet lines can differ between versions, and a full check works without them.
             _ if !is_compatible => {}
-            Some(Line::Table(id, baseline)) => {
-                state.baselines.tables.insert(parse_table_id(&id).ok_or_else(damaged_file_error)?, *baseline);
-            }
-            Some(Line::Wallet(key, baseline)) => {
-                let player = PlayerId::from_wallet_key(&key).ok_or_else(damaged_file_error)?;
-                state.baselines.wallets.insert(player, baseline);
-            }
+            Some(Line::Table(id, baseline)) => _ = baselines.tables.insert(table(&id)?, *baseline),
+            Some(Line::Wallet(key, baseline)) => _ = baselines.wallets.insert(wallet(&key)?, baseline),
             _ => return Err(damaged_file_error()),
         }
     }

@@ -147,19 +147,19 @@ pub(crate) const HAND_ORPHAN_CHECKS: [(&str, &str, &str); 3] = [
         "records",
         "hand",
         "SELECT hand, EXISTS (SELECT FROM hands WHERE hands.hand = page.hand) \
-         FROM (SELECT DISTINCT hand FROM hand_records WHERE hand > $1 ORDER BY hand LIMIT $2) AS page ORDER BY hand",
+         FROM (SELECT DISTINCT hand FROM hand_records WHERE hand >= $1 ORDER BY hand LIMIT $2) AS page ORDER BY hand",
     ),
     (
         "results",
         "hand",
         "SELECT hand, EXISTS (SELECT FROM hands WHERE hands.hand = page.hand) \
-         FROM (SELECT DISTINCT hand FROM hand_players WHERE hand > $1 ORDER BY hand LIMIT $2) AS page ORDER BY hand",
+         FROM (SELECT DISTINCT hand FROM hand_players WHERE hand >= $1 ORDER BY hand LIMIT $2) AS page ORDER BY hand",
     ),
     (
         "the deck",
         "table",
         "SELECT hand, EXISTS (SELECT FROM tables WHERE id = table_id) \
-         FROM (SELECT hand, table_id FROM hands WHERE hand > $1 ORDER BY hand LIMIT $2) AS page ORDER BY hand",
+         FROM (SELECT hand, table_id FROM hands WHERE hand >= $1 ORDER BY hand LIMIT $2) AS page ORDER BY hand",
     ),
 ];
 
@@ -187,9 +187,9 @@ pub(crate) const RECORD_ORPHAN_CHECKS: [(&str, &str, &str); 4] = [
     ("transfers before record 1 of", "chain", "SELECT DISTINCT player FROM wallet_records WHERE seq < 1 LIMIT $1"),
 ];
 
-/// Builds a query for the next page of hand IDs, each with whether its parent row exists.
-pub(crate) fn orphans_query(sql: &'static str, after: Uuid) -> TypedQuery<(Uuid, bool)> {
-    sqlx::query_as(sql).bind(after).bind(ORPHAN_PAGE_SIZE)
+/// Builds a query for a page of hand IDs from `first` onwards, each with whether its parent row exists.
+pub(crate) fn orphans_query(sql: &'static str, first: Uuid) -> TypedQuery<(Uuid, bool)> {
+    sqlx::query_as(sql).bind(first).bind(ORPHAN_PAGE_SIZE)
 }
 
 /// A currency, followed by its net deposits, its chips in wallets and its chips at tables.

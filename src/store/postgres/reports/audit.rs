@@ -27,8 +27,8 @@ impl ReportAudit for PostgresStore {
         Ok(self.shares.lists.read_in_index_order(query).await?.into_iter().map(StoredHand::new).collect())
     }
 
-    async fn stored_seats(&self, after: Option<&StoredSeat>, limit: u32) -> Result<Vec<StoredSeat>, StoreError> {
-        let (currency, player, index) = StoredSeat::next_page_key(after);
+    async fn stored_seats(&self, first: Option<&StoredSeat>, limit: u32) -> Result<Vec<StoredSeat>, StoreError> {
+        let (currency, player, index) = StoredSeat::page_key(first);
         let query = || {
             query_as(audit::SEATS).bind(currency.to_owned()).bind(player.to_owned()).bind(index).bind(i64::from(limit))
         };

@@ -20,8 +20,8 @@ impl ReportAudit for SqliteStore {
         Ok(rows.into_iter().map(StoredHand::new).collect())
     }
 
-    async fn stored_seats(&self, after: Option<&StoredSeat>, limit: u32) -> Result<Vec<StoredSeat>, StoreError> {
-        let (currency, player, index) = StoredSeat::next_page_key(after);
+    async fn stored_seats(&self, first: Option<&StoredSeat>, limit: u32) -> Result<Vec<StoredSeat>, StoreError> {
+        let (currency, player, index) = StoredSeat::page_key(first);
         let query = query_as(audit::SEATS).bind(currency).bind(player).bind(index);
         let rows = self.run_slow_read(query.bind(limit)).await?;
         Ok(rows.into_iter().map(StoredSeat::new).collect())

@@ -1,0 +1,100 @@
+//! Finds new transfers and settlements that count in a time that an earlier audit has closed.
+//!
+//! A step of the clock is no excuse here. The database's owner can forge both times of a record, and an honest room
+//! must also submit those books again.
+
+use super::{BooksEntry, EntryKind};
+use crate::audit::checks::log::sequence::LeafPosition;
+use crate::audit::context::{Findings, Inputs};
+use crate::audit::data::{Addition, Additions, ClosedBooks, Finding, FindingLocation};
+use crate::history::rfc3339;
+use crate::record::Micros;
+use crate::world::World;
+
+/// How long a stall or a step of the clock may be without causing a finding, in microseconds.
+const MARGIN: i64 = 3_600_000_000;
+const DAY: i64 = 24 * MARGIN;
+
+/// What the replays have seen of the entries' times.
+#[derive(Default)]
+pub struct ClosedBooksCheck {
+    newest_logged: Option<Micros>,
+    oldest_unlogged: Option<Micros>,
+    logged_additions: Additions,
+    /// The additions that the next audit will see as new again, unless a failover loses them.
+    unlogged_additions: Additions,
+}
+
+impl ClosedBooksCheck {
+    pub fn merge(&mut self, other: &ClosedBooksCheck) {
+        self.newest_logged = self.newest_logged.max(other.newest_logged);
+        self.oldest_unlogged = self.oldest_unlogged.into_iter().chain(other.oldest_unlogged).min();
+        self.logged_additions.merge(&other.logged_additions);
+        self.unlogged_additions.merge(&other.unlogged_additions);
+    }
+
+    pub fn note_entry(&mut self, inputs: &Inputs<'_>, entry: BooksEntry<'_>, position: LeafPosition) {
+        let Some(earlier) = inputs.earlier else { return };
+        let index = match position {
+            LeafPosition::Logged(index) => index,
+            LeafPosition::Queued => u64::MAX,
+            LeafPosition::Unknown => return,
+        };
+
+        let additions = if index < inputs.first_leaf_of_next_audit() {
+            self.newest_logged = self.newest_logged.max(Some(entry.at));
+            &mut self.logged_additions
+        } else {
+            self.oldest_unlogged = self.oldest_unlogged.into_iter().chain([entry.at]).min();
+            &mut self.unlogged_additions
+        };
+
+        let is_new = index >= earlier.log.size();
+        if is_new && earlier.closed_books.until.is_some_and(|until| entry.at.0 < until) {
+            let addition = match entry.kind {
+                EntryKind::Transfer(transfer) => {
+                    Addition { transfers: 1, chips: transfer.chips.units(), ..Addition::default() }
+                }
+                EntryKind::Settlement { rake } => Addition { hands: 1, rake, ..Addition::default() },
+            };
+            additions.add(entry.currency.as_str(), entry.at.0.div_euclid(DAY), addition);
+        }
+    }
+
+    /// Reports each day and currency whose closed books have changed. Returns what the next audit needs.
+    pub fn close_books(self, inputs: &Inputs<'_>, findings: &mut Findings) -> ClosedBooks {
+        let mut books = inputs.earlier.map(|earlier| earlier.closed_books.clone()).unwrap_or_default();
+        books.additions.merge(&self.logged_additions);
+
+        let mut additions = self.unlogged_additions;
+        additions.merge(&books.additions);
+        for (currency, day, addition) in additions.days() {
+            let what = describe_addition(currency, day, addition);
+            findings.add(Finding::Record { at: FindingLocation::default(), what });
+        }
+
+        // The present time alone would close too much on a standby or a copy, which lacks the latest records. The
+        // auditor's own clock keeps one record from the future from closing the time before it.
+        let limits = [Some(Micros(World::system().now())), self.oldest_unlogged].into_iter().flatten();
+        let complete_until = self.newest_logged.map(|newest| limits.fold(newest, Micros::min));
+        books.until = books.until.max(complete_until.map(|until| until.0.saturating_sub(MARGIN)));
+        books
+    }
+}
+
+fn describe_addition(currency: &str, day: i64, Addition { transfers, chips, hands, rake }: Addition) -> String {
+    let midnight = rfc3339(Micros(day.saturating_mul(DAY)));
+    let date = midnight.split('T').next().unwrap_or_default();
+    let currency = if currency.is_empty() { String::new() } else { format!(" in {currency:?}") };
+    let plural = |count: u64| if count == 1 { "" } else { "s" };
+
+    let added = [
+        (transfers > 0).then(|| format!("{transfers} transfer{} of {chips} chips", plural(transfers))),
+        (hands > 0).then(|| format!("{hands} hand{} with {rake} chips of rake", plural(hands))),
+    ];
+    format!(
+        "the final books changed for {date} (UTC){currency}: after a check had closed that time, they gained {}. A \
+         stall or a step of the clock of over an hour can cause this. Submit those books again",
+        added.into_iter().flatten().collect::<Vec<_>>().join(" and ")
+    )
+}
