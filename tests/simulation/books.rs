@@ -15,6 +15,7 @@ use razz_dealer::lab::players::Dice;
 use razz_dealer::ledger::TransferKind;
 use razz_dealer::pb;
 use razz_dealer::record::{HandRecord, WalletRecord};
+use support::command;
 use support::test_dealer::{TestDb, player};
 use support::test_server::TestServer;
 use support::wait::eventually;
@@ -31,6 +32,7 @@ const START: i64 = 1_761_264_000_000_000;
 const ZONES: [&str; 3] = ["Europe/Berlin", "America/New_York", "Asia/Kathmandu"];
 const RECORDS: u64 = 3_000;
 const PERIODS_PER_CURRENCY: usize = 12;
+const REPLAYS_PER_CURRENCY: usize = 3;
 
 /// What one record did to one player's chips.
 #[derive(Clone, Default)]
@@ -59,11 +61,15 @@ async fn books_of_random_periods_equal_the_sum_of_the_records(db: &TestDb) {
         let times: Vec<_> = entries.iter().map(|entry| entry.at).collect();
         // Check the whole run, which lasts less than five days, and then random periods.
         check_period(&mut server.client, &entries, "a1", START..START + 5 * 24 * HOUR, ZONES[0]).await;
-        for zone in ZONES.iter().cycle().take(PERIODS_PER_CURRENCY) {
+        for (number, zone) in ZONES.iter().cycle().take(PERIODS_PER_CURRENCY).enumerate() {
             // Each edge is at the time of a record, or just after it.
             let [one, other] = [(); 2].map(|()| dice.pick(&times).expect("a time") + dice.below(2).cast_signed());
             let player = format!("a{}", 1 + dice.below(4));
-            check_period(&mut server.client, &entries, &player, one.min(other)..one.max(other) + 1, zone).await;
+            let period = one.min(other)..one.max(other) + 1;
+            check_period(&mut server.client, &entries, &player, period.clone(), zone).await;
+            if number < REPLAYS_PER_CURRENCY {
+                check_replayed_books(db, &server, currency, &period, zone, number > 0);
+            }
             check_balances(&mut server.client, &entries, one).await;
         }
         check_current_books(&mut server.client, currency).await;
@@ -230,6 +236,34 @@ fn expected_statement(entries: &[Entry], player: &str, row: &(String, Range<i64>
         standby_behind: false,
         player_id: player.to_owned(),
     }
+}
+
+/// Checks that `reconcile --books` writes exactly what `report books --csv` prints.
+fn check_replayed_books(
+    db: &TestDb,
+    server: &TestServer,
+    currency: &str,
+    period: &Range<i64>,
+    zone: &str,
+    is_by_day: bool,
+) {
+    let [from, until] = [period.start, period.end].map(|time| timestamp(time).to_string());
+    let mut options = vec!["--from", &from, "--until", &until, "--time-zone", zone];
+    options.extend(["--currency", currency].into_iter().filter(|_| !currency.is_empty()));
+    options.extend(["--by", "day"].into_iter().filter(|_| is_by_day));
+    let folder = tempfile::tempdir().expect("a folder");
+    let [file, address] = [folder.path().join("books.csv").display().to_string(), server.address().to_string()];
+
+    let [audit, report] = tokio::task::block_in_place(|| {
+        [
+            &["reconcile", "--database", &db.url(), "--books", &file][..],
+            &["report", "books", "--csv", "--connect", &address],
+        ]
+        .map(|start| command::run(&[start, &options].concat()))
+    });
+
+    assert_eq!((audit.code, report.code), (Some(0), Some(0)), "{}{}{}", audit.out, audit.err, report.err);
+    assert_eq!(std::fs::read_to_string(file).expect("the books"), report.out, "{options:?}");
 }
 
 /// Splits a period at each midnight of `zone`.

@@ -84,11 +84,16 @@ impl ForgedDb {
     /// Computes the contents of the database after a history that begins at `start`. Returns `None` if a step is
     /// invalid.
     pub fn from_history(start: Micros, history: &[Step]) -> Option<ForgedDb> {
+        let time = |step: &Step| Micros(start.0 + i64::from(step.id) * 1_000);
+        ForgedDb::from_timed_history(history.iter().map(|step| (time(step), step.clone())))
+    }
+
+    /// Like `from_history`, but each step comes with its time.
+    pub fn from_timed_history(history: impl IntoIterator<Item = (Micros, Step)>) -> Option<ForgedDb> {
         let mut db = ForgedDb::default();
-        for Step { id, operation } in history {
-            let at = Micros(start.0 + i64::from(*id) * 1_000);
+        for (at, Step { id, operation }) in history {
             let origin = Origin { at, actor: "tester".to_owned(), request_id: id.to_string(), ..Origin::default() };
-            match operation {
+            match &operation {
                 Operation::Create(table) => db.create_table(table_id(*table), &origin),
                 Operation::Change(table, command) => db.change_table(table_id(*table), command, &origin),
                 Operation::Hand { table, seed, calls } => db.play_hand(table_id(*table), *seed, *calls, &origin),

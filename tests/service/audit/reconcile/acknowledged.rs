@@ -13,17 +13,17 @@ const LAST_HAND: &str = "hand = (SELECT hand FROM hands WHERE number = 2)";
 
 impl AuditedDb {
     /// Runs a full check and returns the IDs of its findings.
-    fn finding_ids(&self) -> Vec<String> {
+    pub fn finding_ids(&self) -> Vec<String> {
         let id = |line: &str| line.parse::<Value>().expect("JSON")["id"].as_str().map(str::to_owned);
         self.check(&["--full", "--json"]).out.lines().filter_map(id).collect()
     }
 
-    fn acknowledge(&self, ids: &[String]) -> RunOutput {
+    pub fn acknowledge(&self, ids: &[String]) -> RunOutput {
         self.check(&["--acknowledge", &ids.join(","), "--reason", "ticket 7\u{1b}[2J"])
     }
 
     /// Runs an incremental check and then a full check. Both must exit with `code` and print all of `words`.
-    fn assert_both_checks_exit(&self, code: i32, words: &[&str]) {
+    pub fn assert_both_checks_exit(&self, code: i32, words: &[&str]) {
         for options in [&[][..], &["--full"]] {
             assert_exit(&self.check(options), code, words);
         }

@@ -106,7 +106,10 @@ async fn multiple_checkpoints_help_locate_a_change_to_the_log() {
     }
     write_file(folder.path(), "notes.txt", "Other files do not matter.");
     owner.write(&honest, &honest, &honest).await;
+    let erased = "log: no checkpoint is stored, although the given checkpoints show that this log was signed";
+    assert_exit(&reconcile_against(&owner, &path, &[]), 1, &[erased]);
 
+    owner.write_and_sign(&honest).await;
     let words =
         ["5 checkpoints from outside, confirming 18 of 21 leaves\n", "not checked: 3 leaves that no checkpoint"];
     assert_exit(&reconcile_against(&owner, &path, &[]), 0, &words);

@@ -10,6 +10,7 @@ mod concurrent_play;
 mod damage;
 mod decks;
 mod exclusions;
+mod final_books;
 mod forged;
 mod incremental;
 mod late;

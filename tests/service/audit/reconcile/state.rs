@@ -56,6 +56,19 @@ impl AuditedDb {
     pub fn saved_state(&self) -> String {
         fs::read_to_string(&self.state).expect("the state")
     }
+
+    /// Rewrites the state file as a release with this version of the checks, up to 4, would have written it.
+    pub fn downgrade_state(&self, version: u32) {
+        let saved = self.saved_state();
+        let (start, rest) = saved.split_once("\"checks\":").expect("a version");
+        let whole = format!("{start}\"checks\":{version}{}", rest.trim_start_matches(char::is_numeric));
+
+        let kinds = ["razz_audit_state", "finding", "table", "wallet", "staff"].map(|kind| format!("{{\"{kind}\":"));
+        let is_released = |line: &&str| kinds.iter().any(|kind| line.starts_with(kind));
+        let body: String = whole.split_inclusive('\n').filter(is_released).collect();
+        let sum = razz_dealer::record::Hash(Sha256::digest(&body).into());
+        fs::write(&self.state, format!("{body}{{\"sha256\":\"{sum}\"}}\n")).expect("written");
+    }
 }
 
 #[tokio::test]
@@ -290,12 +303,7 @@ async fn full_check_clears_an_obsolete_late_record_finding() {
 
     // Make the record 7 seconds late instead, and mark the state file as written by that version.
     audited.owner.run("UPDATE wallet_records SET stored_at = stored_at + 14000000 WHERE player = 'cy'").await;
-    let saved = audited.saved_state();
-    let (start, rest) = saved.split_once("\"checks\":").expect("a version");
-    let whole = format!("{start}\"checks\":1{}", rest.trim_start_matches(char::is_numeric));
-    let body = &whole[..whole.rfind("{\"sha256").expect("a checksum")];
-    let sum = razz_dealer::record::Hash(Sha256::digest(body).into());
-    fs::write(&audited.state, format!("{body}{{\"sha256\":\"{sum}\"}}\n")).expect("written");
+    audited.downgrade_state(1);
 
     assert_exit(&audited.check(&[]), 1, &["its time is 7 s away", "run --full"]);
     assert_exit(&audited.check(&["--full"]), 0, &["warning: wallet of cy, record 1: it was stored 7 s late"]);
