@@ -15,13 +15,14 @@ mod run;
 use crate::ledger::TableId;
 use crate::record::Hash;
 use crate::store::{Store, StoreError};
-use context::Inputs;
+use context::{Findings, Inputs};
 use run::run_audit;
 
 pub(crate) use checks::books::replayed::ReplayedBooks;
 pub(crate) use checks::decks::lost::{LOST_DECKS, UNCHECKED_DECKS};
 pub(crate) use checks::decks::seeds::SEED_DAYS;
 pub(crate) use checks::reports::REBUILD_REPORTS;
+pub(crate) use checks::schema::is_about_schema;
 #[doc(hidden)]
 pub use context::{Extent, Scope};
 pub use data::{AuditResult, Finding, FindingLocation, Progress};
@@ -98,6 +99,13 @@ pub(crate) async fn check_with_books(
     let inputs = Inputs { earlier, extent, ..Inputs::new(store, scope) };
     let (report, result) = Box::pin(run_audit(inputs, books, on_progress)).await;
     (report, result.map(|finished| finished.baselines))
+}
+
+/// Checks only the schema. The report is empty if the store fails.
+pub(crate) async fn check_only_schema(store: &dyn Store) -> Report {
+    let mut findings = Findings::default();
+    _ = checks::schema::compare_schema(&Inputs::new(store, &Scope::default()), &mut findings).await;
+    findings.finish()
 }
 
 /// The summary of a table whose records are intact.

@@ -23,6 +23,7 @@ mod parts;
 #[doc(hidden)]
 pub mod reports;
 pub(crate) mod row_audit;
+pub(crate) mod schema;
 #[doc(hidden)]
 pub mod staff;
 #[doc(hidden)]

@@ -4,6 +4,7 @@ use super::months::MonthlyPartitions;
 use super::reports::ReportStore;
 use super::reports::audit::ReportAudit;
 use super::row_audit::RowAudit;
+use super::schema::SchemaAudit;
 use super::staff::StaffStore;
 use super::tournaments::ClockStore;
 use super::webhooks::WebhookStore;
@@ -37,6 +38,8 @@ pub struct Parts<'a> {
     pub heartbeat: Option<&'a dyn Heartbeat>,
     /// The monthly partitions. Only Postgres has them.
     pub(crate) months: Option<&'a dyn MonthlyPartitions>,
+    /// Compares the schema with the one that the migrations create.
+    pub(crate) schema: Option<&'a dyn SchemaAudit>,
 }
 
 impl<'a> Parts<'a> {
@@ -45,11 +48,11 @@ impl<'a> Parts<'a> {
     }
 
     /// Returns the parts that SQLite and Postgres have in common. Both stores call this, so neither can omit one.
-    pub(super) fn for_sql_store(
-        store: &'a (
-                impl LogAudit + ReportStore + ReportAudit + RowAudit + WebhookStore + WalletLists + StaffStore + ClockStore
-            ),
-    ) -> Parts<'a> {
+    pub(super) fn for_sql_store<S>(store: &'a S) -> Parts<'a>
+    where
+        S: LogAudit + ReportAudit + RowAudit + SchemaAudit,
+        S: ReportStore + WebhookStore + WalletLists + StaffStore + ClockStore,
+    {
         Parts {
             log_audit: Some(store),
             reports: Some(store),
@@ -62,6 +65,7 @@ impl<'a> Parts<'a> {
             catch_up: None,
             heartbeat: None,
             months: None,
+            schema: Some(store),
         }
     }
 }

@@ -10,6 +10,7 @@ pub mod log;
 pub mod missing;
 pub mod pins;
 pub mod reports;
+pub mod schema;
 pub mod staff;
 pub mod times;
 pub mod transfers;

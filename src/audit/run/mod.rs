@@ -13,6 +13,7 @@ use super::checks::log::stored_checkpoint::check_stored_checkpoint;
 use super::checks::log::tree::read_log_state;
 use super::checks::missing::{report_missing_partitions, report_missing_rows};
 use super::checks::reports::ExpectedReports;
+use super::checks::schema::check_schema;
 use super::checks::staff::records::{StaffHistory, check_staff_record_versions, replay_staff_records};
 use super::checks::staff::seizures::check_seizures;
 use super::checks::staff::stops::{Stop, read_stops};
@@ -50,6 +51,9 @@ pub async fn run_audit(
     };
 
     let mut results = JobResults::default();
+    if let Err(error) = check_schema(&inputs, &mut results.findings).await {
+        return (results.findings.finish(), Err(error));
+    }
     let reports = ExpectedReports::begin(&inputs).await;
     let (log_state, staff, stops) = match read_log_and_staff(&inputs, &mut results.findings).await {
         Ok(read) => read,

@@ -41,8 +41,12 @@ pub(in crate::cli) async fn open(
     Ok(match url {
         DatabaseUrl::Sqlite(path) => Arc::new(Box::pin(open_sqlite(path, mode)).await.with_context(context)?),
         DatabaseUrl::Postgres(url) => {
-            let store = PostgresStore::open(postgres_settings(url, config)).await.with_context(context)?;
-            Arc::new(if mode == Mode::Read { store.without_list_limit() } else { store })
+            let settings = postgres_settings(url, config);
+            let store = match mode {
+                Mode::Read => Box::pin(PostgresStore::open_reader(settings)).await,
+                _ => Box::pin(PostgresStore::open(settings)).await,
+            };
+            Arc::new(store.with_context(context)?)
         }
     })
 }

@@ -29,7 +29,8 @@ use crate::evidence::Verifier;
 use crate::fairness::SealingKeys;
 use crate::grpc::{self, Callers, Incoming};
 use crate::os;
-use crate::store::Store;
+use crate::store::schema::require_complete_schema;
+use crate::store::{Store, StoreError};
 use crate::telemetry::{self, Telemetry};
 use crate::world::World;
 use checks::ValidatedConfig;
@@ -75,6 +76,7 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
         tracing::info!(from = migrated.from, to = migrated.to, "the schema is up to date");
     }
     let (store, writable) = database_guard::open(&url, &config.postgres).await?;
+    require_unique_keys(&*store).await.with_context(|| format!("database {url}"))?;
     let keys = prepare_deck_keys(&url, keys, &*store, &world).await?;
 
     let limits = Limits {
@@ -116,6 +118,21 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
     }
     tracing::info!("stopped");
     Ok(CLEAN)
+}
+
+/// Closes the store and fails if a unique key is missing. Without one, a retried payment is booked twice, or two
+/// dealers both commit the same turn.
+async fn require_unique_keys(store: &dyn Store) -> Result<(), StoreError> {
+    let Some(schema) = store.parts().schema else { return Ok(()) };
+    let missing = schema.missing_keys().await.unwrap_or_else(|error| {
+        tracing::warn!(%error, "the unique keys were not checked, because the database's catalogue cannot be read");
+        Vec::new()
+    });
+
+    if !missing.is_empty() {
+        store.close().await;
+    }
+    require_complete_schema(&[], &missing)
 }
 
 /// Returns the configured deck keys, or else those next to an SQLite database. If the current key was retired, closes

@@ -67,8 +67,11 @@ async fn stream_audit(dealer: &Dealer, scope: &Scope, sender: &mpsc::Sender<Reco
     let (report, result) = audit::check(dealer.store(), scope, &mut on_progress).await;
 
     // Report an unknown table as the caller's mistake only if the check of the signed log found nothing. If the log
-    // has entries for the table, then the table was erased, which is reported as a finding.
-    let found_nothing = result.is_ok() && report.records.progress.tables == 0 && report.log.is_empty();
+    // has entries for the table, then the table was erased, which is reported as a finding. An altered schema can
+    // hide a table too.
+    let is_schema_altered = report.records.findings.iter().any(|finding| audit::is_about_schema(&finding.to_string()));
+    let found_nothing =
+        result.is_ok() && report.records.progress.tables == 0 && report.log.is_empty() && !is_schema_altered;
     if found_nothing && let Some(table) = scope.only {
         _ = sender.send(Err(DealerError::TableUnknown(table).into())).await;
         return;

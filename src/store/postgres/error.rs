@@ -131,6 +131,10 @@ fn classify_server_error(database: &PgDatabaseError) -> Failure {
         ("23505", "table_requests" | "wallet_requests" | "staff_requests") => {
             Failure::Rejected(StoreError::DuplicateRequest)
         }
+        // The same keys have other names during a `REINDEX CONCURRENTLY`, or if an operator has rebuilt them.
+        ("23505", _) if database.detail().is_some_and(is_about_request_key) => {
+            Failure::Rejected(StoreError::DuplicateRequest)
+        }
         // Two sessions inserted the same row or deadlocked, or a read conflicted with a standby's recovery.
         ("23505" | "40001" | "40P01", _) => Failure::Raced(message()),
         ("40003", _) => Failure::Lost(message()),
@@ -152,6 +156,12 @@ fn classify_server_error(database: &PgDatabaseError) -> Failure {
         }
         (code, _) => Failure::NotExecuted(error_for_sqlstate(code, database.message())),
     }
+}
+
+/// Whether the detail of a unique violation names a key that ends with the request ID. In every language, the detail
+/// contains `(columns)=(values)`.
+fn is_about_request_key(detail: &str) -> bool {
+    detail.split_once(")=(").is_some_and(|(columns, _)| columns.ends_with(", request_id"))
 }
 
 /// Converts a server error that does not indicate damaged data. A transient error becomes `Unreachable`, and one

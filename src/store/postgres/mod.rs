@@ -4,8 +4,8 @@
 //! schema and runs the migrations.
 //!
 //! Each layer uses only those before it: `clock`, `error`, `settings`, `values` and `warnings`; then `link`; then
-//! `migrate`, `notify`, `read` and `write`; then [`PostgresStore`], with its traits in `store`, `catch_up`,
-//! `deck_keys`, `log`, `reports`, `row_audit`, `staff`, `tournaments`, `wallet_lists` and `webhooks`.
+//! `schema`; then `migrate`, `notify`, `read` and `write`; then [`PostgresStore`], with its traits in `store`,
+//! `catch_up`, `deck_keys`, `log`, `reports`, `row_audit`, `staff`, `tournaments`, `wallet_lists` and `webhooks`.
 
 mod catch_up;
 mod clock;
@@ -18,6 +18,7 @@ mod notify;
 mod read;
 mod reports;
 mod row_audit;
+mod schema;
 mod settings;
 mod staff;
 mod store;
@@ -49,6 +50,7 @@ use error::Failure;
 use link::endpoint::Endpoint;
 use link::pool::{DecodeRow, Pool, TypedQuery};
 use link::shares::PoolShares;
+use migrate::AlteredSchema;
 use notify::Notifier;
 use write::Writers;
 
@@ -93,6 +95,18 @@ impl PostgresStore {
     /// `NotMigrated` or `NewerFormat` if the schema version is incompatible. `Unreachable` or `Unusable` if the
     /// connection fails. `Unusable` if the schema predates 0.1.0.
     pub async fn open(settings: PostgresSettings) -> Result<PostgresStore, StoreError> {
+        PostgresStore::connect(settings, AlteredSchema::MayFail).await
+    }
+
+    /// Opens the database for a subcommand that only reads. An altered schema does not prevent that, so that an audit
+    /// can report it. Lists and audits may use all connections, because no games run.
+    pub(crate) async fn open_reader(settings: PostgresSettings) -> Result<PostgresStore, StoreError> {
+        let mut store = PostgresStore::connect(settings, AlteredSchema::IsTolerated).await?;
+        store.shares.lists = store.pool.new_limited_handle(vec![Arc::new(Semaphore::new(Semaphore::MAX_PERMITS))]);
+        Ok(store)
+    }
+
+    async fn connect(settings: PostgresSettings, altered: AlteredSchema) -> Result<PostgresStore, StoreError> {
         let (servers, heartbeats) = link::heartbeat::find_server(settings).await?;
 
         let pool = Arc::new(Pool::new(Arc::clone(&servers)));
@@ -107,7 +121,7 @@ impl PostgresStore {
         store.tasks.push(tokio::spawn(Arc::clone(&store.pool).close_retired_sessions()).abort_handle());
 
         store.pool.open_first_connection().await.map_err(Failure::into_read_error)?;
-        migrate::check_database_at_startup(&store.pool).await?;
+        migrate::check_database_at_startup(&store.pool, altered).await?;
         store.sync_clock().await?;
 
         // A pooler does not forward notifications, so only listen on a direct connection.
@@ -122,12 +136,6 @@ impl PostgresStore {
         let query = || sqlx::query_as::<_, (i64, bool, bool, bool, bool)>(include_str!("migrate/server.sql"));
         let (.., is_owner, is_cashier) = self.pool.read(query).await?.pop().unwrap_or_default();
         Ok((is_owner, is_cashier))
-    }
-
-    /// Lets lists and audits use all connections. This is for subcommands that do not run any games.
-    pub(crate) fn without_list_limit(mut self) -> PostgresStore {
-        self.shares.lists = self.pool.new_limited_handle(vec![Arc::new(Semaphore::new(Semaphore::MAX_PERMITS))]);
-        self
     }
 
     /// Runs a read in the monthly partition of `hand`. Even an old partition may be read, because loading a table reads

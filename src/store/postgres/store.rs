@@ -10,6 +10,7 @@ use super::PostgresStore;
 use super::migrate::{check_schema_version, oldest_dealer_query};
 use super::read::scope::HandScope;
 use super::read::{audit, hand_lists, lists, state};
+use super::schema;
 use super::values::{decode_record, decode_tip, uuid};
 use crate::engine::PlayerId;
 use crate::ledger::{HandId, Seq, TableId};
@@ -18,6 +19,7 @@ use crate::store::batch::validate_commit;
 use crate::store::hand_lists::group_by_hand;
 use crate::store::hand_search;
 use crate::store::months::MonthlyPartitions;
+use crate::store::schema::{MissingKey, SchemaAudit, SchemaComparison};
 use crate::store::{
     AuditReads, AuditedHand, Commit, Epoch, HandEnd, HandLists, HandQuery, HandWithRecords, Heartbeat, Link,
     ListedTable, LobbyFilter, LogStore, OpenHand, OpenHandTotals, Orphan, Parts, Position, RequestKey, Row, SealedDeck,
@@ -319,5 +321,16 @@ impl HandLists for PostgresStore {
             records.push((HandId(hand.into_bytes()), decode_record((seq, hash, bytes))?));
         }
         Ok(group_by_hand(records.into_iter()))
+    }
+}
+
+#[async_trait]
+impl SchemaAudit for PostgresStore {
+    async fn compare_schema(&self) -> Result<SchemaComparison, StoreError> {
+        schema::compare_schema(&self.shares.lists).await
+    }
+
+    async fn missing_keys(&self) -> Result<Vec<MissingKey>, StoreError> {
+        schema::read_missing_keys(&self.pool).await
     }
 }

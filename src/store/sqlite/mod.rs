@@ -22,6 +22,7 @@ mod read_only;
 mod reports;
 mod row_audit;
 mod rows;
+mod schema;
 mod staff;
 mod tables;
 mod tournaments;

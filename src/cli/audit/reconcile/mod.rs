@@ -9,6 +9,7 @@ mod saved_findings;
 mod service;
 mod state;
 mod state_file;
+mod unfinished;
 
 use std::path::PathBuf;
 
@@ -291,11 +292,17 @@ async fn check_database(
         check_store(&*store, &url, &scope, saved, books.as_ref(), &mut outcome).await
     };
     let result = Box::pin(check).await;
+    if result.is_err() {
+        Box::pin(unfinished::add_schema_findings(&*store, &mut outcome)).await;
+    }
     store.close().await;
 
     // Print the findings so far, even if the database failed during the check.
     outcome.print_findings(args.json);
-    let has_lost_reports = result?;
+    let has_lost_reports = match result {
+        Ok(has_lost_reports) => has_lost_reports,
+        Err(error) => return unfinished::explain_failure(error, &outcome),
+    };
     let code = outcome.print_summary(args, external, scope.keys.is_some());
 
     // If all decks are required, wrong keys give findings instead, which the auditor may have acknowledged.

@@ -6,6 +6,7 @@ use super::Options;
 use super::checkpoints::Checkpoints;
 use super::outcome::CheckOutcome;
 use super::progress::ProgressMeter;
+use super::unfinished::explain_failure;
 use crate::client::{self, Address, Client};
 use crate::pb;
 
@@ -34,7 +35,10 @@ pub(super) async fn check_via_service(
 
     // Print the findings so far, even if the stream failed.
     outcome.print_findings(options.args.json);
-    let summary = result?.context("the service ended the check without a summary")?;
+    let summary = match result {
+        Ok(summary) => summary.context("the service ended the check without a summary")?,
+        Err(error) => return explain_failure(error, &outcome),
+    };
 
     let chips = summary.total_chips.into();
     let has_opened_deck = summary.coverage.is_some_and(|coverage| coverage.opened_deck_count > 0);

@@ -100,6 +100,11 @@ pub(super) fn disconnect_check_sql(settings: &PostgresSettings) -> String {
     )
 }
 
+/// The settings for inspecting the schema. They keep the functions and operators in `public` out of the query, and make
+/// the server print names in one way, whatever the role's defaults are.
+pub(crate) const CATALOG_SETTINGS: &str =
+    "SET LOCAL search_path = pg_catalog, pg_temp; SET LOCAL quote_all_identifiers = off";
+
 /// The mode in which a read runs.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum ReadMode {
@@ -108,6 +113,8 @@ pub(super) enum ReadMode {
     /// and sort all rows to return one page.
     InOrder,
     UnlessLocked,
+    /// Applies [`CATALOG_SETTINGS`].
+    Catalog,
     Slow,
     /// A slow read that sums most of a table. It reads the table sequentially and groups by hashing. Otherwise, the
     /// planner would follow an index through all rows, or sort them on disk.
@@ -135,6 +142,9 @@ impl ReadMode {
                  SET LOCAL idle_in_transaction_session_timeout = {timeout}"
             ),
             ReadMode::UnlessLocked => "SET LOCAL lock_timeout = 20".to_owned(),
+            ReadMode::Catalog => {
+                format!("{CATALOG_SETTINGS}; SET LOCAL idle_in_transaction_session_timeout = {timeout}")
+            }
             ReadMode::Slow => format!("SET LOCAL statement_timeout = {timeout}; SET LOCAL lock_timeout = {timeout}"),
             ReadMode::Scan => format!(
                 "SET LOCAL statement_timeout = {timeout}; SET LOCAL lock_timeout = {timeout}; \

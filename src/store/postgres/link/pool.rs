@@ -139,6 +139,14 @@ impl Pool {
         }
     }
 
+    /// Like [`Pool::read`], but nothing in the schema `public` can change what the query means.
+    pub async fn read_catalog<T: DecodeRow>(
+        self: &Arc<Pool>,
+        query: impl Fn() -> TypedQuery<T> + Send + Sync,
+    ) -> Result<Vec<T>, StoreError> {
+        decode_rows(self.read_with_retry(&|| erase_row_type(query()), ReadMode::Catalog).await)
+    }
+
     async fn read_with_retry(
         self: &Arc<Pool>,
         query: &(dyn Fn() -> Result<Statement, sqlx::Error> + Sync),

@@ -1,5 +1,5 @@
--- Lists the triggers and unique keys that are missing or disabled. A restore creates them last, so a failed restore may
--- lack nothing else. Without them, a deposit is not credited, and two dealers can both commit the same turn.
+-- Lists the triggers that are missing or disabled. A restore creates them last, so a failed restore may lack nothing
+-- else. Without them, a deposit is not credited.
 WITH triggers (relation, names) AS (VALUES
     ('tables', 'final kept tlog moves_forward keeps_players keeps_currency'),
     ('table_records', 'final kept tlog'),
@@ -18,10 +18,3 @@ SELECT format('the trigger %s on %s', name, relation) FROM triggers, string_to_t
 WHERE NOT EXISTS (
     SELECT FROM pg_trigger WHERE tgrelid = to_regclass(relation) AND tgname = name AND tgenabled IN ('O', 'A')
 )
-UNION ALL
-SELECT 'the primary key of ' || relation FROM triggers
-WHERE NOT EXISTS (SELECT FROM pg_index WHERE indrelid = to_regclass(relation) AND indisprimary AND indisvalid)
-UNION ALL
-SELECT 'the index ' || name
-FROM unnest(ARRAY['table_requests', 'table_transfers', 'wallet_requests', 'staff_requests']) AS name
-WHERE to_regclass(name) IS NULL

@@ -16,7 +16,9 @@ use super::link::heartbeat::connect_to_primary;
 use super::link::pool::{Pool, TypedQuery};
 use super::link::status_queries::{RIGHTS, Rights};
 use super::link::waits::warn_if_slow;
+use super::schema::compare_schema;
 use super::settings::PostgresSettings;
+use crate::store::schema::require_complete_schema;
 use crate::store::{StoreError, migrations};
 use repair::Repairs;
 use suitability::DatabaseFacts;
@@ -252,13 +254,28 @@ pub(super) async fn check_schema_version(pool: &Arc<Pool>) -> Result<(), StoreEr
     Ok(())
 }
 
+/// Whether a store opens although a missing table, column or function makes the checks of its role fail.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum AlteredSchema {
+    MayFail,
+    IsTolerated,
+}
+
 /// Checks at startup that the schema and the server version are usable, and warns about unsafe settings and roles.
-pub(super) async fn check_database_at_startup(pool: &Arc<Pool>) -> Result<(), StoreError> {
+pub(super) async fn check_database_at_startup(pool: &Arc<Pool>, altered: AlteredSchema) -> Result<(), StoreError> {
     if pool.read(has_migrations_query).await? == [(true,)] {
         migrations::reject_pre_release_schema(&pool.read(checksums_query).await?)?;
     }
     check_schema_version(pool).await?;
 
+    let checked = check_server_and_role(pool).await;
+    let is_excused = checked.is_err()
+        && altered == AlteredSchema::IsTolerated
+        && Box::pin(compare_schema(pool)).await.is_ok_and(|comparison| !comparison.differences.is_empty());
+    if is_excused { Ok(()) } else { checked }
+}
+
+async fn check_server_and_role(pool: &Arc<Pool>) -> Result<(), StoreError> {
     let sql = include_str!("server.sql");
     let rows: Vec<(i64, bool, bool, bool, bool)> = pool.read(|| sqlx::query_as(sql)).await?;
     let &[(version, is_durable, can_write, is_owner, is_cashier)] = rows.as_slice() else { return Ok(()) };
@@ -299,7 +316,8 @@ async fn warn_of_unfinished_migration(pool: &Arc<Pool>) -> Result<(), StoreError
     }
 
     if pool.read(self::version_query).await? == [(migrations::newest_version(&MIGRATIONS),)] {
-        if let Some(why) = repair::incomplete_schema_message(&pool.read(repair::missing_guards_query).await?) {
+        let triggers = pool.read(repair::missing_guards_query).await?;
+        if let Err(StoreError::Unusable(why)) = require_complete_schema(&triggers, &[]) {
             tracing::error!("{why}");
         } else if let Some((needed,)) = pool.read(repair::missing_rights_query).await?.first() {
             tracing::warn!(needed, "database privileges are missing: run `razz-dealer migrate` as the schema's owner");

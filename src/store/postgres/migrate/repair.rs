@@ -1,10 +1,13 @@
 //! Restores the privileges and sequence positions that can be lost when a database is copied.
 
-use sqlx::{AssertSqlSafe, PgConnection};
+use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 
 use super::migration_error;
 use crate::store::StoreError;
+use crate::store::postgres::link::options::CATALOG_SETTINGS;
 use crate::store::postgres::link::pool::TypedQuery;
+use crate::store::postgres::schema::keys::{find_missing_keys, indexes_query};
+use crate::store::schema::{MissingKey, require_complete_schema};
 
 /// The parts of a database that `migrate` had to repair.
 #[derive(Clone, Copy, Debug, Default)]
@@ -18,30 +21,26 @@ pub(super) fn missing_rights_query() -> TypedQuery<(String,)> {
     sqlx::query_as(include_str!("missing_rights.sql"))
 }
 
-/// Builds a query for the triggers and unique keys of this build's schema that are missing or disabled.
+/// Builds a query for the triggers of this build's schema that are missing or disabled.
 pub(super) fn missing_guards_query() -> TypedQuery<(String,)> {
     sqlx::query_as(include_str!("missing_guards.sql"))
 }
 
-/// Formats the result of [`missing_guards_query`] as an error message. Returns `None` if nothing is missing.
-pub(super) fn incomplete_schema_message(missing: &[(String,)]) -> Option<String> {
-    let (first,) = missing.first()?;
-    let count = missing.len();
-    Some(format!(
-        "the schema is not complete: {first} is missing or disabled ({count} in all). If a restore failed, \
-         restore again into an empty database"
-    ))
+/// Lists the missing keys. The settings for reading the catalogue end with a savepoint.
+async fn read_missing_keys(conn: &mut PgConnection) -> Result<Vec<MissingKey>, sqlx::Error> {
+    let mut savepoint = conn.begin().await?;
+    sqlx::raw_sql(CATALOG_SETTINGS).execute(&mut *savepoint).await?;
+    let indexes = indexes_query().fetch_all(&mut *savepoint).await?;
+    savepoint.rollback().await?;
+    Ok(find_missing_keys(&indexes))
 }
 
 /// Restores missing privileges and sequence positions. An intact database is left unchanged.
 pub(super) async fn repair_database(conn: &mut PgConnection) -> Result<Repairs, StoreError> {
     // Check that the schema is complete before restoring privileges. If it is incomplete, the missing privileges are
     // what stops dealers from using it.
-    if let Some(why) =
-        incomplete_schema_message(&missing_guards_query().fetch_all(&mut *conn).await.map_err(migration_error)?)
-    {
-        return Err(StoreError::Unusable(why));
-    }
+    let triggers = missing_guards_query().fetch_all(&mut *conn).await.map_err(migration_error)?;
+    require_complete_schema(&triggers, &read_missing_keys(conn).await.map_err(migration_error)?)?;
 
     let missing = missing_rights_query().fetch_all(&mut *conn).await.map_err(migration_error)?;
     for (statement,) in &missing {

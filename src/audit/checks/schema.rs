@@ -1,0 +1,62 @@
+//! Checks that the database has the schema that the migrations create. The other checks rely on it: they read rows by
+//! their keys, and assume that every reader sees the same rows.
+
+use crate::audit::context::{Findings, Inputs, format_list};
+use crate::audit::data::{Finding, FindingLocation};
+use crate::store::StoreError;
+use crate::store::schema::SchemaComparison;
+
+/// How the description of every finding about the schema begins.
+const SCHEMA_DIFFERS: &str = "the schema is not as expected: ";
+
+/// The maximum number of differences listed. Any further ones are only counted.
+const MAX_LISTED: usize = 100;
+
+/// Whether `text` is the complete text of a finding about the schema.
+pub(crate) fn is_about_schema(text: &str) -> bool {
+    text.strip_prefix("database: ").is_some_and(|what| what.starts_with(SCHEMA_DIFFERS))
+}
+
+/// Checks the schema, and in a full audit also the integrity of an SQLite file. Returns whether the schema was checked.
+pub async fn check_schema(inputs: &Inputs<'_>, findings: &mut Findings) -> Result<bool, StoreError> {
+    let was_checked = compare_schema(inputs, findings).await?;
+
+    if let Some(schema) = inputs.store.parts().schema.filter(|_| inputs.reads_all_hands()) {
+        let at = FindingLocation::default();
+        for damage in findings.report_if_corrupt(&at, schema.check_integrity().await)?.unwrap_or_default() {
+            let what = format!("the file fails SQLite's integrity check: {damage:?}");
+            findings.add(Finding::Record { at: at.clone(), what });
+        }
+    }
+    Ok(was_checked)
+}
+
+/// Like [`check_schema`], but reads only the catalogue.
+pub async fn compare_schema(inputs: &Inputs<'_>, findings: &mut Findings) -> Result<bool, StoreError> {
+    let Some(schema) = inputs.store.parts().schema else { return Ok(false) };
+    let at = FindingLocation::default();
+
+    let comparison = match schema.compare_schema().await {
+        Err(StoreError::Unusable(why)) => {
+            findings.warn(&at, &format!("the schema was not checked: {why}"));
+            None
+        }
+        comparison => findings.report_if_corrupt(&at, comparison)?,
+    };
+    let Some(SchemaComparison { mut differences, newer_columns }) = comparison else { return Ok(false) };
+
+    if differences.len() > MAX_LISTED {
+        let unlisted = differences.split_off(MAX_LISTED).len();
+        differences.push(format!("further differences, which are not listed: {unlisted}"));
+    }
+    for difference in differences {
+        findings.add(Finding::Record { at: at.clone(), what: format!("{SCHEMA_DIFFERS}{difference}") });
+    }
+
+    if !newer_columns.is_empty() {
+        let columns = format_list(newer_columns);
+        let what = format!("the schema is newer than this version, so these columns were not checked: {columns}");
+        findings.warn(&at, &what);
+    }
+    Ok(true)
+}

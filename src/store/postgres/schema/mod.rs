@@ -1,0 +1,181 @@
+//! Compares the catalogue with the schema that the migrations create.
+//!
+//! Only what can change the result of a read, or let a duplicate in, is compared. Extra indexes and tables, owners,
+//! tablespaces, storage options, defaults, CHECK constraints, foreign keys, triggers and grants are not.
+
+mod expected;
+pub(super) mod keys;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use sqlx::query_as;
+
+use super::link::pool::{DecodeRow, Pool};
+use crate::store::schema::{MissingKey, SchemaComparison, hash_definition};
+use crate::store::{StoreError, migrations};
+use expected::{Column, FUNCTIONS, PARTITIONED_TABLES, TABLES, parse_columns, table_names};
+
+pub(super) async fn read_missing_keys(pool: &Arc<Pool>) -> Result<Vec<MissingKey>, StoreError> {
+    Ok(keys::find_missing_keys(&pool.read_catalog(keys::indexes_query).await?))
+}
+
+pub(super) async fn compare_schema(pool: &Arc<Pool>) -> Result<SchemaComparison, StoreError> {
+    let mut comparison = SchemaComparison::default();
+    let tables = compare_tables(pool, &mut comparison.differences).await?;
+    compare_children(pool, &tables, &mut comparison.differences).await?;
+    compare_columns(pool, &tables, &mut comparison).await?;
+    comparison.add_missing_keys(read_missing_keys(pool).await?);
+    compare_functions(pool, &mut comparison.differences).await?;
+    Ok(comparison)
+}
+
+/// Runs a query about the objects with these names. Sorts the rows, so that their order depends on no collation.
+async fn read_sorted<T: DecodeRow + Ord>(
+    pool: &Arc<Pool>,
+    sql: &'static str,
+    names: &[&'static str],
+) -> Result<Vec<T>, StoreError> {
+    let mut rows = pool.read_catalog(|| query_as(sql).bind(names.to_vec())).await?;
+    rows.sort();
+    Ok(rows)
+}
+
+/// Checks that each table exists and shows all its rows. Returns the names of those that are tables.
+async fn compare_tables(pool: &Arc<Pool>, differences: &mut Vec<String>) -> Result<Vec<&'static str>, StoreError> {
+    let rows: Vec<(String, String, bool, bool, bool)> =
+        read_sorted(pool, include_str!("tables.sql"), &table_names()).await?;
+
+    let mut tables = Vec::new();
+    for table in table_names() {
+        let Some((_, kind, is_unlogged, has_row_security, has_rules)) = rows.iter().find(|row| row.0 == table) else {
+            differences.push(format!("the table {table} is missing"));
+            continue;
+        };
+        let expected_kind = if PARTITIONED_TABLES.contains(&table) { "p" } else { "r" };
+        if kind != expected_kind {
+            differences.push(format!("{table} is {} instead of {}", name_kind(kind), name_kind(expected_kind)));
+        }
+        if !["r", "p"].contains(&kind.as_str()) {
+            continue;
+        }
+
+        tables.push(table);
+        if *is_unlogged {
+            differences.push(format!(
+                "the table {table} is unlogged, so a crash empties it. Repair it with \
+                 `ALTER TABLE public.{table} SET LOGGED;`"
+            ));
+        }
+        if *has_row_security {
+            differences.push(format!(
+                "the table {table} has row security, which can hide rows from a reader. Repair it with \
+                 `ALTER TABLE public.{table} DISABLE ROW LEVEL SECURITY;`"
+            ));
+        }
+        if *has_rules {
+            differences.push(format!(
+                "the table {table} has a rule, which rewrites statements. Find it in pg_rules, and drop it"
+            ));
+        }
+    }
+    Ok(tables)
+}
+
+/// Translates a `pg_class.relkind`.
+fn name_kind(kind: &str) -> &'static str {
+    match kind {
+        "r" => "an ordinary table",
+        "p" => "a partitioned table",
+        "v" => "a view",
+        "m" => "a materialized view",
+        "f" => "a foreign table",
+        _ => "another kind of object",
+    }
+}
+
+async fn compare_children(
+    pool: &Arc<Pool>,
+    tables: &[&'static str],
+    differences: &mut Vec<String>,
+) -> Result<(), StoreError> {
+    let children: Vec<(String, String, bool)> = read_sorted(pool, include_str!("children.sql"), tables).await?;
+    for (table, child, is_unlogged_partition) in children {
+        differences.push(if is_unlogged_partition {
+            format!("the partition {child:?} of {table} is unlogged, so a crash empties it. Set it to LOGGED")
+        } else {
+            format!("the table {table} has the child {child:?}, whose rows count as its own. Detach or drop the child")
+        });
+    }
+    Ok(())
+}
+
+async fn compare_columns(
+    pool: &Arc<Pool>,
+    tables: &[&'static str],
+    comparison: &mut SchemaComparison,
+) -> Result<(), StoreError> {
+    let rows: Vec<(String, String, String, bool)> = read_sorted(pool, include_str!("columns.sql"), tables).await?;
+    let mut unmatched: BTreeMap<_, _> =
+        rows.iter().map(|(table, name, found, has_nulls)| ((&**table, &**name), (found, *has_nulls))).collect();
+
+    let differences = &mut comparison.differences;
+    for &(table, columns) in TABLES.iter().filter(|(table, _)| tables.contains(table)) {
+        for Column { name, definition, is_nullable } in parse_columns(columns) {
+            let Some((found, allows_null)) = unmatched.remove(&(table, name)) else {
+                differences.push(format!("the column {table}.{name} is missing"));
+                continue;
+            };
+            if *found != definition {
+                differences.push(format!("the column {table}.{name} is {found:?} instead of {definition:?}"));
+            }
+            if allows_null && !is_nullable {
+                differences.push(format!(
+                    "the column {table}.{name} can hold NULL. Repair it with \
+                     `ALTER TABLE public.{table} ALTER {name} SET NOT NULL;`"
+                ));
+            }
+        }
+    }
+
+    // An extra column matters, because it can capture a name that a subquery takes from the query around it. The
+    // version is read after the columns, so that it covers a migration that commits in between.
+    let extra = unmatched.keys().map(|(table, name)| format!("{name:?} of {table}"));
+    if !unmatched.is_empty() && is_schema_newer(pool).await? {
+        comparison.newer_columns.extend(extra);
+    } else {
+        differences.extend(extra.map(|column| {
+            format!("the column {column} comes from no migration, and can change what a query means. Drop it")
+        }));
+    }
+    Ok(())
+}
+
+async fn is_schema_newer(pool: &Arc<Pool>) -> Result<bool, StoreError> {
+    let known = migrations::newest_version(&migrations::postgres_migrator(&[]));
+    let sql = "SELECT EXISTS (SELECT FROM public._sqlx_migrations WHERE success AND version > $1)";
+    Ok(pool.read_catalog::<(bool,)>(|| query_as(sql).bind(known)).await? == [(true,)])
+}
+
+async fn compare_functions(pool: &Arc<Pool>, differences: &mut Vec<String>) -> Result<(), StoreError> {
+    let functions: Vec<(String, String)> =
+        read_sorted(pool, include_str!("functions.sql"), &FUNCTIONS.map(|(name, _)| name)).await?;
+    for (name, expected) in FUNCTIONS {
+        let found: Vec<&str> = functions.iter().filter(|row| row.0 == name).map(|row| row.1.as_str()).collect();
+        if found.is_empty() {
+            differences.push(format!("the function {name} is missing"));
+        } else if found != [expected] {
+            differences.push(format!(
+                "the function {name} has another definition (hash {}). Restore the one in docs/schema/postgres.sql",
+                hash_definition(&found.join("\n"))
+            ));
+        }
+    }
+
+    let mut shadows: Vec<(String, String)> = pool.read_catalog(|| query_as(include_str!("shadows.sql"))).await?;
+    shadows.sort();
+    differences.extend(shadows.iter().map(|(kind, name)| {
+        format!("the {kind} {name:?} can replace a built-in one in queries. Drop it, or move it to another schema")
+    }));
+    Ok(())
+}

@@ -1,0 +1,191 @@
+//! Compares the file's schema with a new database of the same version, which is built in memory.
+//!
+//! SQLite stores each table's definition as it was written. Comparing that text covers types, collations, conflict
+//! clauses and generated columns. Triggers, extra indexes and extra tables are not compared.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use sqlx::sqlite::SqliteConnectOptions;
+use sqlx::{ConnectOptions, Connection as _, query_as};
+use tokio::sync::Mutex;
+
+use super::SqliteStore;
+use super::error::to_store_error;
+use crate::store::schema::{MissingKey, SchemaAudit, SchemaComparison, hash_definition};
+use crate::store::{StoreError, migrations};
+
+/// Names are compared in lower case, because SQLite ignores their case.
+const SELECT_OBJECTS: &str = "SELECT lower(name), lower(type), coalesce(sql, '') FROM sqlite_schema ORDER BY 1, 2, 3";
+const SELECT_KEYS: &str = include_str!("keys.sql");
+
+/// CHECK constraints are skipped, because the audit compares those values with the records. The setting has no other
+/// effect on a connection that only reads.
+const CHECK_INTEGRITY: &str = "PRAGMA ignore_check_constraints = ON; PRAGMA integrity_check(20)";
+
+/// The expected schema of each version that this process has needed.
+static EXPECTED: Mutex<BTreeMap<i64, Arc<Catalog>>> = Mutex::const_new(BTreeMap::new());
+
+struct Catalog {
+    objects: Vec<Object>,
+    keys: Vec<Key>,
+}
+
+struct Object {
+    name: String,
+    kind: String,
+    definition: String,
+}
+
+struct Key {
+    table: String,
+    index: String,
+    is_primary: bool,
+    columns: String,
+    predicate: Option<String>,
+}
+
+type KeyRow = (String, String, bool, String, Option<String>);
+
+impl Catalog {
+    fn from_rows(objects: Vec<(String, String, String)>, keys: Vec<KeyRow>) -> Catalog {
+        // A build from a checkout with CRLF has stored its definitions with CRLF.
+        let object = |(name, kind, sql): (_, _, String)| Object { name, kind, definition: sql.replace("\r\n", "\n") };
+        let key = |(table, index, is_primary, columns, sql): KeyRow| Key {
+            table: table.to_ascii_lowercase(),
+            index,
+            is_primary,
+            columns: columns.to_ascii_lowercase(),
+            predicate: sql.as_deref().map(extract_predicate),
+        };
+        Catalog { objects: objects.into_iter().map(object).collect(), keys: keys.into_iter().map(key).collect() }
+    }
+
+    /// Returns the service's tables. The table of migrations is left out, because its text depends on the version of
+    /// sqlx that created the file.
+    fn tables(&self) -> impl Iterator<Item = &Object> {
+        let is_foreign = |name: &str| name == "_sqlx_migrations" || name.starts_with("sqlite_");
+        self.objects.iter().filter(move |object| object.kind == "table" && !is_foreign(&object.name))
+    }
+
+    /// Returns the table, view or index with this name. Triggers have their own names.
+    fn find(&self, name: &str) -> Option<&Object> {
+        self.objects.iter().find(|object| object.name == name && object.kind != "trigger")
+    }
+}
+
+/// Returns the condition of a partial index in a normal form. It takes everything after the first WHERE, so that a
+/// comment cannot pose as the condition.
+fn extract_predicate(definition: &str) -> String {
+    let definition = definition.to_ascii_lowercase();
+    let after_name = definition.split_once('(').map_or("", |(_, rest)| rest);
+    let condition = after_name.split_once("where").map_or("", |(_, rest)| rest);
+    condition.trim().trim_matches(['(', ')']).split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+/// Returns the schema that the migrations up to `version` create.
+async fn expected_catalog(version: i64) -> Result<Arc<Catalog>, sqlx::Error> {
+    let mut cache = EXPECTED.lock().await;
+    if let Some(catalog) = cache.get(&version) {
+        return Ok(Arc::clone(catalog));
+    }
+
+    let mut conn = "sqlite::memory:".parse::<SqliteConnectOptions>()?.disable_statement_logging().connect().await?;
+    migrations::sqlite_migrator(&[]).run_direct(Some(version), &mut conn, false).await?;
+    let objects = query_as(SELECT_OBJECTS).fetch_all(&mut conn).await?;
+    let keys = query_as(SELECT_KEYS).fetch_all(&mut conn).await?;
+    conn.close().await?;
+
+    let catalog = Arc::new(Catalog::from_rows(objects, keys));
+    cache.insert(version, Arc::clone(&catalog));
+    Ok(catalog)
+}
+
+fn compare_table(expected: &Object, found: &Catalog) -> Option<String> {
+    let table = &expected.name;
+    match found.find(table) {
+        Some(object) if object.kind == "view" => Some(format!("{table} is a view instead of an ordinary table")),
+        Some(object) if object.definition == expected.definition => None,
+        Some(object) if object.kind == "table" => Some(format!(
+            "the table {table} has another definition (hash {}). Compare it with docs/schema/sqlite.sql",
+            hash_definition(&object.definition)
+        )),
+        _ => Some(format!("the table {table} is missing")),
+    }
+}
+
+fn find_missing_keys(expected: &Catalog, found: &Catalog) -> Vec<MissingKey> {
+    let is_enforced = |key: &Key| {
+        let structure = (&key.table, &key.columns, &key.predicate);
+        found.keys.iter().any(|other| (&other.table, &other.columns, &other.predicate) == structure)
+    };
+    expected.keys.iter().filter(|key| !is_enforced(key)).map(|key| describe_missing_key(key, found)).collect()
+}
+
+fn describe_missing_key(key: &Key, found: &Catalog) -> MissingKey {
+    let Key { table, index, is_primary, columns, predicate } = key;
+    // SQLite cannot add a key to a table's definition, but a unique index has the same effect.
+    let (name, mut index) = if *is_primary {
+        (format!("the primary key of {table}"), format!("{table}_key"))
+    } else if index.starts_with("sqlite_") {
+        (format!("the unique key ({columns}) of {table}"), format!("{table}_by_{}", columns.replace(", ", "_")))
+    } else {
+        (format!("the unique index {index} of {table}"), index.clone())
+    };
+
+    // An index of that name is replaced, but a table or a view is left alone.
+    while found.find(&index).is_some_and(|object| object.kind != "index") {
+        index.push('_');
+    }
+    let drop = if found.find(&index).is_some() { format!("DROP INDEX {index}; ") } else { String::new() };
+    let condition = predicate.as_ref().map(|predicate| format!(" WHERE {predicate}")).unwrap_or_default();
+    let has_table = found.find(table).is_some_and(|object| object.kind == "table");
+    let repair = has_table.then(|| format!("{drop}CREATE UNIQUE INDEX {index} ON {table} ({columns}){condition};"));
+    MissingKey { name, repair }
+}
+
+impl SqliteStore {
+    /// Returns the schema that the file's version should have, and the one that it has.
+    async fn read_catalogs(&self) -> Result<(Arc<Catalog>, Catalog), StoreError> {
+        loop {
+            let version = self.read_schema_version().await?;
+            let objects = self.read_list_page(query_as(SELECT_OBJECTS)).await?;
+            let keys = self.read_list_page(query_as(SELECT_KEYS)).await?;
+
+            // A newer dealer may have started and migrated the file in the meantime.
+            if self.read_schema_version().await? == version {
+                let expected = Box::pin(expected_catalog(version)).await.map_err(to_store_error)?;
+                return Ok((expected, Catalog::from_rows(objects, keys)));
+            }
+        }
+    }
+
+    async fn read_schema_version(&self) -> Result<i64, StoreError> {
+        let rows = self.read_list_page(query_as("SELECT coalesce(max(version), 0) FROM _sqlx_migrations")).await?;
+        let found = rows.first().map_or(0, |&(version,)| version);
+        let known = migrations::newest_version(&migrations::sqlite_migrator(&[]));
+        if found > known { Err(StoreError::NewerFormat { found, known }) } else { Ok(found) }
+    }
+}
+
+#[async_trait]
+impl SchemaAudit for SqliteStore {
+    async fn compare_schema(&self) -> Result<SchemaComparison, StoreError> {
+        let (expected, found) = self.read_catalogs().await?;
+        let differences = expected.tables().filter_map(|table| compare_table(table, &found)).collect();
+        let mut comparison = SchemaComparison { differences, newer_columns: Vec::new() };
+        comparison.add_missing_keys(find_missing_keys(&expected, &found));
+        Ok(comparison)
+    }
+
+    async fn missing_keys(&self) -> Result<Vec<MissingKey>, StoreError> {
+        let (expected, found) = self.read_catalogs().await?;
+        Ok(find_missing_keys(&expected, &found))
+    }
+
+    async fn check_integrity(&self) -> Result<Vec<String>, StoreError> {
+        let verdicts: Vec<(String,)> = self.run_slow_read(query_as(CHECK_INTEGRITY)).await?;
+        Ok(verdicts.into_iter().map(|(verdict,)| verdict).filter(|verdict| verdict != "ok").collect())
+    }
+}
