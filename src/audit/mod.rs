@@ -25,6 +25,7 @@ pub(crate) use checks::reports::REBUILD_REPORTS;
 pub(crate) use checks::schema::is_about_schema;
 #[doc(hidden)]
 pub use context::{Extent, Scope};
+pub(crate) use data::WarningKind;
 pub use data::{AuditResult, Finding, FindingLocation, Progress};
 #[doc(hidden)]
 pub use data::{Baselines, Coverage, LogFinding, Report, Witness};

@@ -5,7 +5,7 @@
 //! time between that hand's deal and the next deal.
 
 use crate::audit::context::{Findings, Inputs, PAGE, Rows};
-use crate::audit::data::{ConductBaseline, Finding, FindingLocation};
+use crate::audit::data::{ConductBaseline, Finding, FindingLocation, WarningKind};
 use crate::engine::{Event, Hand, Micros, Seat, SeatSet, Table, TableEvent, TableState};
 use crate::ledger::TableId;
 use crate::record::{HandRecord, Seq, TableRecord};
@@ -216,7 +216,8 @@ pub fn check_suspect_timeouts(findings: &mut Findings, activity: &mut ActivitySi
                 format!("{early} with the reconnect time")
             }
             (TimeoutKind::Early(early), true) => {
-                findings.warn(&at, &format!("{early}. The player was away in this hand. {PLAYER_CAME_BACK}"));
+                let what = format!("{early}. The player was away in this hand. {PLAYER_CAME_BACK}");
+                findings.warn(WarningKind::EarlyTimeout, &at, &what);
                 continue;
             }
             (TimeoutKind::Away | TimeoutKind::Connected(_), _) => continue,

@@ -1,7 +1,7 @@
 //! Checks the rows that dealers read, but that no replay reaches.
 
 use crate::audit::context::{Findings, Inputs, PAGE};
-use crate::audit::data::{Finding, FindingLocation};
+use crate::audit::data::{Finding, FindingLocation, WarningKind};
 use crate::store::StoreError;
 
 /// Reports the rows whose keys lie outside the range that the audit's pages cover.
@@ -24,7 +24,8 @@ pub async fn check_tournament_clocks(inputs: &Inputs<'_>, findings: &mut Finding
     loop {
         let page = match reads.all_clocks(after.take(), PAGE).await {
             Err(StoreError::Unusable(why)) => {
-                findings.warn(&at, &format!("the tournament clocks cannot be read: {why}"));
+                let what = format!("the tournament clocks cannot be read: {why}");
+                findings.warn(WarningKind::TournamentClocksNotChecked, &at, &what);
                 return Ok(());
             }
             page => findings.report_if_corrupt(&at, page)?.unwrap_or_default(),

@@ -2,7 +2,7 @@
 
 use std::fmt::Display;
 
-use crate::audit::data::{Coverage, Finding, FindingLocation, LogFinding, Report, Witness};
+use crate::audit::data::{Coverage, Finding, FindingLocation, LogFinding, Report, WarningKind, Witness};
 use crate::record::{ChainedRecord, Stream, Tip};
 use crate::replay::InvalidRecord;
 use crate::store::StoreError;
@@ -67,20 +67,20 @@ impl Findings {
     }
 
     /// Adds a warning about an anomaly that may be fraud but may also be harmless.
-    pub fn warn(&mut self, at: &impl Display, what: &str) {
-        self.report.coverage.warnings += 1;
-        self.report.add_warnings([format!("{at}: {what}")]);
+    pub fn warn(&mut self, kind: WarningKind, at: &impl Display, what: &str) {
+        self.report.count_warnings(kind, 1);
+        self.report.add_warnings([(kind, format!("{at}: {what}"))]);
     }
 
     /// Adds a warning that is always listed.
-    pub fn warn_without_limit(&mut self, warning: String) {
-        self.report.coverage.warnings += 1;
-        self.report.uncapped_warnings.push(warning);
+    pub fn warn_without_limit(&mut self, kind: WarningKind, warning: String) {
+        self.report.count_warnings(kind, 1);
+        self.report.uncapped_warnings.push((kind, warning));
     }
 
-    pub fn warn_of_late_record(&mut self, warning: String) {
-        self.report.coverage.warnings += 1;
-        self.report.add_late_record_warnings([warning]);
+    pub fn warn_of_late_record(&mut self, kind: WarningKind, warning: String) {
+        self.report.count_warnings(kind, 1);
+        self.report.add_late_record_warnings([(kind, warning)]);
     }
 
     /// Reports that the log contradicts a tree head. Such a finding is always listed.

@@ -6,6 +6,7 @@ mod finding;
 mod opened_decks;
 mod pins;
 mod results;
+mod warning;
 
 pub use baselines::{Baselines, ChainLink, ConductBaseline, LoggedEntry};
 pub(crate) use baselines::{CHECKS_VERSION, MIN_CHECKS_VERSION, StaffRecordVersion, TableBaseline, WalletBaseline};
@@ -16,3 +17,4 @@ pub(crate) use opened_decks::{DeckBatch, OpenedDecks};
 pub use pins::{ChangedSegment, SegmentHasher};
 pub(crate) use pins::{Pins, Segments};
 pub use results::{AuditResult, Coverage, LogFinding, Progress, Report, Witness};
+pub(crate) use warning::WarningKind;

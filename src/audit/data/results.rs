@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use super::finding::{Finding, FindingLocation};
+use super::warning::{Warning, WarningKind};
 
 /// Counts of what an audit has checked so far.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -67,12 +68,16 @@ pub struct Report {
     /// Anomalies that may be fraud but may also be harmless. The list is capped, but warnings about late transfers,
     /// suspensions and stops are always included.
     pub warnings: Vec<String>,
+    /// The kind of each entry of `warnings`, in the same order.
+    pub(crate) warning_kinds: Vec<WarningKind>,
+    /// The number of warnings of each kind that occurred, including those that the report does not list.
+    pub(crate) warning_counts: BTreeMap<WarningKind, u64>,
     /// Warnings about records that were stored late. They are added to `warnings` last, so that a single stall cannot
     /// crowd out other warnings.
-    pub(in crate::audit) late_records: Vec<String>,
+    pub(in crate::audit) late_records: Vec<Warning>,
     /// The warnings that are always listed: about records inside a suspension or a stop, and about late transfers,
     /// because the time at which a transfer was stored determines its day in the books.
-    pub(in crate::audit) uncapped_warnings: Vec<String>,
+    pub(in crate::audit) uncapped_warnings: Vec<Warning>,
     /// Whether any deck was decrypted and found intact. `coverage` also counts damaged decks as opened.
     pub(crate) has_intact_deck: bool,
     /// Statistics on how much the audit could verify.
@@ -127,11 +132,23 @@ pub enum Witness {
 }
 
 impl Report {
-    pub(in crate::audit) fn add_warnings(&mut self, more: impl IntoIterator<Item = String>) {
-        self.warnings.extend(more.into_iter().take(MAX_WARNINGS - self.warnings.len()));
+    pub(in crate::audit) fn count_warnings(&mut self, kind: WarningKind, count: u64) {
+        self.coverage.warnings += count;
+        *self.warning_counts.entry(kind).or_default() += count;
     }
 
-    pub(in crate::audit) fn add_late_record_warnings(&mut self, more: impl IntoIterator<Item = String>) {
+    pub(in crate::audit) fn add_warnings(&mut self, more: impl IntoIterator<Item = Warning>) {
+        self.list_warnings(more.into_iter().take(MAX_WARNINGS - self.warnings.len()));
+    }
+
+    fn list_warnings(&mut self, more: impl IntoIterator<Item = Warning>) {
+        for (kind, text) in more {
+            self.warning_kinds.push(kind);
+            self.warnings.push(text);
+        }
+    }
+
+    pub(in crate::audit) fn add_late_record_warnings(&mut self, more: impl IntoIterator<Item = Warning>) {
         self.late_records.extend(more.into_iter().take(MAX_WARNINGS - self.late_records.len()));
     }
 
@@ -139,7 +156,8 @@ impl Report {
     pub(in crate::audit) fn flush_late_record_warnings(&mut self) {
         let late_records = std::mem::take(&mut self.late_records);
         self.add_warnings(late_records);
-        self.warnings.append(&mut self.uncapped_warnings);
+        let uncapped = std::mem::take(&mut self.uncapped_warnings);
+        self.list_warnings(uncapped);
     }
 
     /// Adds `chips` to the total of a currency.
@@ -152,8 +170,18 @@ impl Report {
 
     /// Merges the report of one job into this report, except for its progress counts.
     pub(in crate::audit) fn merge(&mut self, part: Report) {
-        let Report { records, currencies, log, warnings, late_records, uncapped_warnings, has_intact_deck, coverage } =
-            part;
+        let Report {
+            records,
+            currencies,
+            log,
+            warnings,
+            warning_kinds,
+            warning_counts,
+            late_records,
+            uncapped_warnings,
+            has_intact_deck,
+            coverage,
+        } = part;
 
         self.records.chips += records.chips;
         for (currency, chips) in currencies {
@@ -162,7 +190,10 @@ impl Report {
 
         self.records.findings.extend(records.findings);
         self.log.extend(log);
-        self.add_warnings(warnings);
+        for (kind, count) in warning_counts {
+            self.count_warnings(kind, count);
+        }
+        self.add_warnings(warning_kinds.into_iter().zip(warnings));
         self.add_late_record_warnings(late_records);
         self.uncapped_warnings.extend(uncapped_warnings);
         self.has_intact_deck |= has_intact_deck;
@@ -171,7 +202,6 @@ impl Report {
         sum.is_hashed |= coverage.is_hashed;
         sum.checkpoints += coverage.checkpoints;
         sum.covered_leaves += coverage.covered_leaves;
-        sum.warnings += coverage.warnings;
         sum.report_leaves = sum.report_leaves.or(coverage.report_leaves);
         sum.queued += coverage.queued;
         sum.open_hands += coverage.open_hands;

@@ -30,7 +30,7 @@ mod tournament;
 mod update;
 mod wallets;
 
-pub(crate) use audit::{audit_findings, audit_summary};
+pub(crate) use audit::{audit_findings, audit_summary, audit_warning_codes, audit_warning_counts};
 pub(super) use audit::{currency_totals, parse_audit_request, progress_response};
 pub(crate) use event::actor_to_proto;
 pub(super) use event::event_to_proto;

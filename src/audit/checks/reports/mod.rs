@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 
 use super::log::sequence::LeafPosition;
 use crate::audit::context::{Findings, Inputs, PAGE};
-use crate::audit::data::{Finding, FindingLocation};
+use crate::audit::data::{Finding, FindingLocation, WarningKind};
 use crate::evidence::Frontier;
 use crate::reports::count;
 use crate::store::StoreError;
@@ -89,7 +89,7 @@ impl ExpectedReports {
             Err(SkipReason::Other(why)) => Err(skip_warning(why)),
         };
         let differences = differences_or_warning
-            .inspect_err(|why| findings.warn(&FindingLocation::default(), why))
+            .inspect_err(|why| findings.warn(WarningKind::ReportsNotChecked, &FindingLocation::default(), why))
             .unwrap_or_default();
 
         add_findings_for_differences(findings, differences);

@@ -8,7 +8,7 @@ use super::cases::{Cases, Suspension};
 use super::records::{StaffHistory, read_staff_records};
 use crate::audit::checks::times::clock_steps::ClockStep;
 use crate::audit::context::{CLOCK_GAP, Findings, Inputs};
-use crate::audit::data::{Finding, FindingLocation};
+use crate::audit::data::{Finding, FindingLocation, WarningKind};
 use crate::engine::{Currency, Opening, PlayerId, TableEvent, TableState};
 use crate::history::rfc3339;
 use crate::ledger::TransferKind;
@@ -21,6 +21,7 @@ use crate::store::{StoreError, StoredTransfer, TransferQuery, TransferScope};
 const MAX_UNRECORDED_ERROR: u64 = 3_600_000_000;
 
 const DEALT_IN: &str = "was dealt in";
+const WITHDREW: &str = "withdrew chips";
 
 const INNOCENT_CAUSE: &str = "A stalled dealer or a clock that was set back can cause this";
 
@@ -56,6 +57,10 @@ impl PlayerRecord {
             inside.count() + 1,
             rfc3339(*last)
         )
+    }
+
+    fn warning_kind(&self) -> WarningKind {
+        if self.verb == WITHDREW { WarningKind::WithdrawalInSuspension } else { WarningKind::PlayInSuspension }
     }
 
     fn verdict(&self, kind: StaffKind, last_table_record: Option<Vec<u8>>) -> SuspensionVerdict {
@@ -116,12 +121,11 @@ impl Exclusions {
     ) {
         let Some(check) = SuspensionCheck::for_transfer(&record.transfer) else { return };
         let signed_at = record.origin.at;
-        let verb = "withdrew chips";
         self.defer_if_suspended(
             staff,
             PlayerRecord {
                 at: at.clone(),
-                verb,
+                verb: WITHDREW,
                 check,
                 signed_at,
                 stored_at,
@@ -234,7 +238,8 @@ impl Exclusions {
                 findings.add(Finding::Replay { at: entry.at, what });
             } else {
                 let later = entry.describe_later_deals(suspension);
-                findings.warn_without_limit(format!("{}: {what}.{later} {INNOCENT_CAUSE}", entry.at));
+                let warning = format!("{}: {what}.{later} {INNOCENT_CAUSE}", entry.at);
+                findings.warn_without_limit(entry.warning_kind(), warning);
             }
         }
 

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::cases::Cases;
 use crate::audit::checks::times::clock_steps::ClockStep;
 use crate::audit::context::{CLOCK_GAP, Findings, Inputs, PAGE, Rows};
-use crate::audit::data::{Baselines, Finding, FindingLocation, StaffRecordVersion, WalletBaseline};
+use crate::audit::data::{Baselines, Finding, FindingLocation, StaffRecordVersion, WalletBaseline, WarningKind};
 use crate::history::rfc3339;
 use crate::record::Micros;
 use crate::replay::{CLOCK_SET_BACK, LatestTimestamp, TimingAnomaly};
@@ -40,7 +40,8 @@ pub async fn replay_staff_records(
         // The database role is not allowed to read staff records. Tolerate this only if no earlier audit saw a
         // staff record, because otherwise the error could hide that records were deleted.
         Err(StoreError::Unusable(why)) if inputs.earlier.is_none_or(|earlier| earlier.staff.is_empty()) => {
-            findings.warn(&FindingLocation::default(), &format!("the staff records cannot be read: {why}"));
+            let what = format!("the staff records cannot be read: {why}");
+            findings.warn(WarningKind::StaffRecordsNotChecked, &FindingLocation::default(), &what);
             return Ok(None);
         }
         records => records?,
@@ -106,7 +107,8 @@ fn check_staff_time(
         None if is_backdated => format!("its time {} is before the last check, which did not see it", rfc3339(at)),
         None => return,
     };
-    findings.warn(&format!("database: staff record {number}"), &format!("{anomaly}. {CLOCK_SET_BACK}"));
+    let what = format!("{anomaly}. {CLOCK_SET_BACK}");
+    findings.warn(WarningKind::StaffRecordMisdated, &format!("database: staff record {number}"), &what);
 }
 
 /// Checks for missing or changed staff records. Returns the versions to save for the next audit.

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use super::records::read_staff_records;
 use crate::audit::context::{Findings, Inputs};
-use crate::audit::data::FindingLocation;
+use crate::audit::data::{FindingLocation, WarningKind};
 use crate::history::rfc3339;
 use crate::record::Micros;
 use crate::store::StoreError;
@@ -92,10 +92,11 @@ impl DealsInStops {
                 String::new()
             };
 
-            findings.warn_without_limit(format!(
+            let warning = format!(
                 "{first}: it was dealt at {first_at}, during the stop of play that staff record {number} began at \
                  {start}.{later} A stall or a step of the clock can cause this"
-            ));
+            );
+            findings.warn_without_limit(WarningKind::DealInStop, warning);
         }
     }
 }

@@ -10,7 +10,7 @@ pub mod clock_steps;
 use std::collections::BTreeSet;
 
 use crate::audit::context::{CLOCK_GAP, Findings, Inputs};
-use crate::audit::data::{Finding, FindingLocation};
+use crate::audit::data::{Finding, FindingLocation, WarningKind};
 use crate::engine::{Hand, TableEvent};
 use crate::history::rfc3339;
 use crate::record::{HandRecord, Micros, Origin, TableRecord};
@@ -73,7 +73,7 @@ impl TimeCheck {
         let [time, stored_at] = [time, stored_at].map(rfc3339);
         let warning =
             format!("{at}: it was stored {seconds} s late: its time is {time}, and it was stored at {stored_at}");
-        warn_of_stored_time(findings, at, warning, "the later time");
+        warn_of_stored_time(findings, at, warning, Mismatch::StoredLate);
     }
 
     /// Turns the findings of `compare_time` that a step of the clock explains into warnings. Call this after all
@@ -91,7 +91,7 @@ impl TimeCheck {
             let [time, stored_at] = [time, stored_at].map(rfc3339);
             let cause = "Other records show that the clock was set back";
             let warning = format!("{at}: its time is {time}, but it was stored at {stored_at}. {cause}");
-            warn_of_stored_time(findings, &at, warning, "the time at which it was stored");
+            warn_of_stored_time(findings, &at, warning, Mismatch::ClockSetBack);
         }
         steps
     }
@@ -109,17 +109,32 @@ impl TimeCheck {
         let step_back = observe(signed, signed_at);
         self.clock.add_steps([signed_at, stored_at], [step_back, observe(stored, stored_at)]);
         if let Some(step_back) = step_back {
-            findings.warn(at, &format!("{step_back}. {CLOCK_SET_BACK}"));
+            findings.warn(WarningKind::RecordOutOfOrder, at, &format!("{step_back}. {CLOCK_SET_BACK}"));
         }
     }
 }
 
-fn warn_of_stored_time(findings: &mut Findings, at: &FindingLocation, warning: String, listed_time: &str) {
+/// The harmless explanation of a difference between a record's timestamp and its `stored_at`.
+#[derive(Clone, Copy)]
+enum Mismatch {
+    StoredLate,
+    ClockSetBack,
+}
+
+fn warn_of_stored_time(findings: &mut Findings, at: &FindingLocation, warning: String, mismatch: Mismatch) {
+    let (record_kind, transfer_kind, listed_time) = match mismatch {
+        Mismatch::StoredLate => (WarningKind::RecordStoredLate, WarningKind::TransferStoredLate, "the later time"),
+        Mismatch::ClockSetBack => {
+            (WarningKind::RecordMisdated, WarningKind::TransferMisdated, "the time at which it was stored")
+        }
+    };
+
     let is_transfer = at.table.is_none();
     if is_transfer {
-        findings.warn_without_limit(format!("{warning}. Lists of transfers and the feed use {listed_time}"));
+        let warning = format!("{warning}. Lists of transfers and the feed use {listed_time}");
+        findings.warn_without_limit(transfer_kind, warning);
     } else {
-        findings.warn_of_late_record(warning);
+        findings.warn_of_late_record(record_kind, warning);
     }
 }
 

@@ -23,6 +23,10 @@ const OLDER_FILE: &str = "the state file is from an older version, and protects 
 pub(super) struct CheckOutcome {
     pub findings: Vec<pb::Finding>,
     pub warnings: Vec<String>,
+    /// The `pb::WarningCode` of each entry of `warnings`.
+    pub warning_codes: Vec<i32>,
+    /// The number of warnings for each code. Empty only if the service is too old to send codes.
+    pub warning_counts: Vec<pb::WarningCount>,
     pub summary: pb::ReconcileSummary,
     pub records: u64,
     pub has_opened_deck: bool,
@@ -150,6 +154,12 @@ fn finding_json(finding: &pb::Finding, ids: &BTreeMap<String, String>) -> serde_
     object
 }
 
+/// Returns the name of a warning's code in JSON. A newer service can send a code that this program does not know.
+fn warning_code_name(code: i32) -> String {
+    let name = pb::WarningCode::try_from(code).map_or("UNKNOWN", |code| code.as_str_name());
+    name.trim_start_matches("WARNING_CODE_").to_lowercase()
+}
+
 impl CheckOutcome {
     pub fn from_report(report: &Report) -> CheckOutcome {
         let findings = grpc::audit_findings(report);
@@ -157,6 +167,8 @@ impl CheckOutcome {
         CheckOutcome {
             findings,
             warnings: report.warnings.clone(),
+            warning_codes: grpc::audit_warning_codes(report),
+            warning_counts: grpc::audit_warning_counts(report),
             summary,
             records: report.records.progress.records,
             has_opened_deck: report.has_intact_deck,
@@ -277,6 +289,16 @@ impl CheckOutcome {
     fn summary_json(&self, not_checked: &[String]) -> serde_json::Value {
         let pb::ReconcileSummary { table_count, hand_count, wallet_count, finding_count, .. } = self.summary;
         let coverage = self.summary.coverage.unwrap_or_default();
+
+        // For an older service, both fields are null, because empty ones would claim that there are no such warnings.
+        let has_codes = !self.warning_counts.is_empty();
+        let codes: Vec<String> = self.warning_codes.iter().copied().map(warning_code_name).collect();
+        let mut counts = BTreeMap::<String, i64>::new();
+        for entry in &self.warning_counts {
+            let count = counts.entry(warning_code_name(entry.code)).or_default();
+            *count = count.saturating_add(entry.count);
+        }
+
         let mut summary = json!({
             "tables": table_count,
             "hands": hand_count,
@@ -296,7 +318,9 @@ impl CheckOutcome {
             "leaves_in_reports": coverage.report_leaf_count,
             "seed_window": coverage.seed_window,
             "warnings": self.warnings,
+            "warning_codes": has_codes.then_some(codes),
             "warning_count": coverage.warning_count,
+            "warning_counts": has_codes.then_some(counts),
             "not_checked": not_checked,
         });
 

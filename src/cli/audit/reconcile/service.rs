@@ -75,10 +75,13 @@ async fn read_until_summary(
         if let Some(summary) = response.summary {
             // The last message carries the first warnings, so put them in front.
             outcome.warnings.splice(..0, response.warnings);
+            outcome.warning_codes.splice(..0, response.warning_codes);
+            outcome.warning_counts = response.warning_counts;
             outcome.records = response.records_checked.unsigned_abs();
             return Ok(Some(summary));
         }
         outcome.warnings.extend(response.warnings);
+        outcome.warning_codes.extend(response.warning_codes);
     }
     Ok(None)
 }

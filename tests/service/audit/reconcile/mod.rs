@@ -24,3 +24,4 @@ mod service;
 mod state;
 mod stops;
 mod tampering;
+mod warning_codes;

@@ -120,16 +120,30 @@ impl AuditService for OldAuditService {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn reconcile_lists_checks_that_an_older_dealer_skips() {
+/// Starts an [`OldAuditService`]. Returns its address, and for each call a sender of the responses.
+fn start_old_service() -> (String, mpsc::UnboundedReceiver<mpsc::Sender<ReconcileResult>>) {
     let incoming = TcpIncoming::bind("127.0.0.1:0".parse().expect("an address")).expect("a port");
     let address = incoming.local_addr().expect("an address").to_string();
-    let (sender, mut calls) = mpsc::unbounded_channel();
+    let (sender, calls) = mpsc::unbounded_channel();
     tokio::spawn(
         tonic::transport::Server::builder()
             .serve_with_incoming(AuditServiceServer::new(OldAuditService(sender)), incoming),
     );
+    (address, calls)
+}
 
+/// Runs `reconcile --connect` with `options` against a service that answers with `response`.
+pub async fn reconcile_with_response(response: pb::ReconcileResponse, options: &[&str]) -> RunOutput {
+    let (address, mut calls) = start_old_service();
+    let process = Process::spawn(command(&[&["reconcile", "--connect", &address], options].concat()));
+    let responses = calls.recv().with_timeout("a call").await.expect("a call");
+    responses.send(Ok(response)).await.expect("sent");
+    process.finish(TIMEOUT)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn reconcile_lists_checks_that_an_older_dealer_skips() {
+    let (address, mut calls) = start_old_service();
     let folder = tempfile::tempdir().expect("a folder");
     let checkpoint =
         write_file(folder.path(), "kept", &Checkpoint::sign(Head::default(), &[signer(1)]).expect("a note"));
