@@ -16,6 +16,9 @@ pub struct Scope {
     pub only: Option<TableId>,
     /// The heads of checkpoints that were kept outside the database. The caller must have verified their signatures.
     pub checkpoints: Vec<Head>,
+    /// The heads of the checkpoints in a log watcher's `fork` alarms. The caller must have verified their signatures.
+    /// They can contradict the log but never confirm it, because one of them may belong to a rewritten log.
+    pub fork_checkpoints: Vec<Head>,
     /// The keys for decrypting the decks.
     pub keys: Option<SealingKeys>,
     /// Whether it is a finding if `keys` lacks the key of a deck.
@@ -24,6 +27,13 @@ pub struct Scope {
     pub salt: [u8; 16],
     /// Whether a dealer is serving from the same store. If so, the audit runs fewer reads concurrently.
     pub shares_store: bool,
+}
+
+impl Scope {
+    /// Whether there is any outside checkpoint to compare the log with.
+    pub(crate) const fn has_checkpoints(&self) -> bool {
+        !self.checkpoints.is_empty() || !self.fork_checkpoints.is_empty()
+    }
 }
 
 /// How much an audit checks when it continues from an earlier audit. With either variant, the signed log must extend

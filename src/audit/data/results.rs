@@ -93,6 +93,8 @@ pub struct Coverage {
     pub is_hashed: bool,
     /// The number of external checkpoints that were compared.
     pub checkpoints: u64,
+    /// The number of checkpoints from `fork` alarms that were compared. They do not count in `checkpoints`.
+    pub fork_checkpoints: u64,
     /// The size of the largest external checkpoint that matches the log.
     pub covered_leaves: u64,
     /// The number of records whose leaves were still in the queue.
@@ -201,6 +203,7 @@ impl Report {
         let sum = &mut self.coverage;
         sum.is_hashed |= coverage.is_hashed;
         sum.checkpoints += coverage.checkpoints;
+        sum.fork_checkpoints += coverage.fork_checkpoints;
         sum.covered_leaves += coverage.covered_leaves;
         sum.report_leaves = sum.report_leaves.or(coverage.report_leaves);
         sum.queued += coverage.queued;

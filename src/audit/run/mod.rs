@@ -157,7 +157,7 @@ async fn audit_one_table(
 
     // Computing the tree's root reads the leaves of all tables, so do it only if there are checkpoints to compare.
     let jobs =
-        if inputs.scope.checkpoints.is_empty() { vec![Job::QueuedLeaves] } else { vec![Job::Tree, Job::QueuedLeaves] };
+        if inputs.scope.has_checkpoints() { vec![Job::Tree, Job::QueuedLeaves] } else { vec![Job::QueuedLeaves] };
     runner.run_jobs(jobs, results).await?;
     let compared = take(&mut results.notes.leaves);
     report_unmatched_leaves(inputs, &mut results.findings, results.tree.as_ref(), compared).await?;

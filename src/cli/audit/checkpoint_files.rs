@@ -47,6 +47,13 @@ pub(super) fn is_alarm_file(folder: &Path, path: &Path) -> bool {
         && names.iter().any(|name| path.ends_with(name))
 }
 
+/// Whether an [alarm's file](is_alarm_file) is one of the checkpoints of a `fork` alarm.
+pub(super) fn is_note_of_fork(path: &Path) -> bool {
+    let alarm = path.parent().and_then(Path::file_name);
+    alarm.is_some_and(|name| name.as_encoded_bytes().ends_with(b"-fork"))
+        && path.extension().is_some_and(|extension| extension == "note")
+}
+
 /// Lists the files in a folder and its subfolders in sorted order. A log watcher's key file, comparison cache and
 /// temporary files are left out, unless they contain a checkpoint.
 pub(super) fn list_files(folder: &Path) -> io::Result<Vec<PathBuf>> {

@@ -2,19 +2,27 @@
 
 use super::fields::{BadRequest, ValidateAll, invalid_field};
 use super::ids::parse_table_id;
-use crate::audit::{Coverage, Finding, FindingLocation, Progress, Report, WarningKind, Witness};
+use crate::audit::{Coverage, Finding, FindingLocation, Progress, Report, Scope, WarningKind, Witness};
 use crate::evidence::{Checkpoint, Head};
-use crate::ledger::TableId;
 use crate::pb;
 
-/// Parses a `Reconcile` request into the table to check, if any, and the size and root of each supplied checkpoint.
-pub fn parse_audit_request(request: &pb::ReconcileRequest) -> Result<(Option<TableId>, Vec<Head>), BadRequest> {
+/// Parses the table and the checkpoints of a `Reconcile` request. The other fields of the scope have their defaults.
+pub fn parse_audit_request(request: &pb::ReconcileRequest) -> Result<Scope, BadRequest> {
     let only = if request.table_id.is_empty() { Ok(None) } else { parse_table_id(&request.table_id).map(Some) };
-    let heads = request.checkpoints.iter().enumerate().map(|(at, note)| match note.parse::<Checkpoint>() {
+    let checkpoints = parse_heads("checkpoints", &request.checkpoints);
+    let fork_checkpoints = parse_heads("fork_checkpoints", &request.fork_checkpoints);
+
+    let (only, checkpoints, fork_checkpoints) = (only, checkpoints, fork_checkpoints).all()?;
+    Ok(Scope { only, checkpoints, fork_checkpoints, ..Scope::default() })
+}
+
+/// Returns the size and root of each checkpoint in the request's `field`.
+fn parse_heads(field: &str, notes: &[String]) -> Result<Vec<Head>, BadRequest> {
+    let heads = notes.iter().enumerate().map(|(at, note)| match note.parse::<Checkpoint>() {
         Ok(checkpoint) => Ok(checkpoint.head()),
-        Err(why) => Err(invalid_field(&format!("checkpoints[{at}]"), why.0)),
+        Err(why) => Err(invalid_field(&format!("{field}[{at}]"), why.0)),
     });
-    (only, heads.collect::<Result<_, _>>()).all()
+    heads.collect()
 }
 
 pub fn progress_response(progress: &Progress) -> pb::ReconcileResponse {
@@ -51,6 +59,7 @@ fn coverage_to_proto(coverage: &Coverage) -> pb::ReconcileCoverage {
         leaf_count: saturating_count(coverage.leaves),
         log_hashed: coverage.is_hashed,
         checkpoint_count: saturating_count(coverage.checkpoints),
+        fork_checkpoint_count: saturating_count(coverage.fork_checkpoints),
         covered_leaf_count: saturating_count(coverage.covered_leaves),
         queued_leaf_count: saturating_count(coverage.queued),
         open_hand_count: saturating_count(coverage.open_hands),

@@ -19,10 +19,12 @@ pub fn describe_completed_checks(coverage: &pb::ReconcileCoverage) -> Vec<String
     let leaves = pluralise(coverage.leaf_count, "leaf");
     let covered = coverage.covered_leaf_count;
     let checkpoints = pluralise(coverage.checkpoint_count, "checkpoint");
+    let forks = pluralise(coverage.fork_checkpoint_count, "checkpoint");
     let in_reports = coverage.report_leaf_count.unwrap_or(0);
     applicable_lines([
         (coverage.log_hashed, format!("the log, which has {leaves}")),
         (coverage.checkpoint_count > 0, format!("{checkpoints} from outside, confirming {covered} of {leaves}")),
+        (coverage.fork_checkpoint_count > 0, format!("{forks} from fork alarms, only for contradictions")),
         (coverage.opened_deck_count > 0, pluralise(coverage.opened_deck_count, "deck")),
         (in_reports > 0, format!("{REPORTS}, which count {}", pluralise(in_reports, "leaf"))),
     ])

@@ -42,10 +42,10 @@ pub(in crate::grpc) fn start_reconciliation(
     dealer: Arc<Dealer>,
     request: &pb::ReconcileRequest,
 ) -> Result<ResponseStream, Status> {
-    let (only, checkpoints) = convert::parse_audit_request(request)?;
+    let requested = convert::parse_audit_request(request)?;
     let keys = request.check_decks.then(|| dealer.sealing_keys().clone());
     let salt = World::system().random().map_err(|_| DealerError::NoEntropy)?;
-    let scope = Scope { only, checkpoints, keys, require_all_decks: false, salt, shares_store: true };
+    let scope = Scope { keys, salt, shares_store: true, ..requested };
 
     let permit = dealer.begin_reconciliation()?;
     let (sender, receiver) = mpsc::channel(QUEUE_CAPACITY);

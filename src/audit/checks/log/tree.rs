@@ -45,6 +45,7 @@ enum HeadSource {
     StoredCheckpoint,
     EarlierAudit,
     External,
+    ForkAlarm,
 }
 
 pub struct HashedTree {
@@ -106,11 +107,17 @@ pub async fn check_tree(inputs: &Inputs<'_>, findings: &mut Findings) -> Result<
 
     findings.coverage().is_hashed = true;
     report_invalid_stored_heads(inputs, findings, &claims, tree.size());
+    let forks: Vec<_> = claims.extract_if(.., |claim| claim.source == HeadSource::ForkAlarm).collect();
     claims.retain(|claim| claim.source == HeadSource::External);
     report_invalid_external_heads(findings, log, &claims, tree.size()).await?;
 
     // Advance the log's resume point only if the tree has no findings. Those of other jobs are not in `findings`.
-    Ok(Some(HashedTree { fingerprint, resume_point: at_boundary.filter(|_| findings.is_empty()) }))
+    let resume_point = at_boundary.filter(|_| findings.is_empty());
+
+    // A fork alarm does not hold the resume point back. One of its checkpoints contradicts even an intact log for good,
+    // and the records that are written meanwhile still need the protection of the state file.
+    report_invalid_fork_heads(inputs, findings, forks, tree.size()).await?;
+    Ok(Some(HashedTree { fingerprint, resume_point }))
 }
 
 /// Collects all tree heads that the log must match, sorted by size.
@@ -125,6 +132,7 @@ fn collect_heads(inputs: &Inputs<'_>, findings: &mut Findings, log: LogSnapshot<
         None => {}
     }
     heads.extend(inputs.scope.checkpoints.iter().map(|head| (*head, HeadSource::External)));
+    heads.extend(inputs.scope.fork_checkpoints.iter().map(|head| (*head, HeadSource::ForkAlarm)));
     heads.extend(inputs.earlier.map(|earlier| (earlier.log.head(), HeadSource::EarlierAudit)));
     heads.sort_by_key(|(head, _)| head.size);
     heads.into_iter().map(|(head, source)| ClaimedHead { head, source, is_valid: false }).collect()
@@ -198,7 +206,7 @@ fn report_invalid_stored_heads(inputs: &Inputs<'_>, findings: &mut Findings, cla
             HeadSource::StoredHead => ("the stored head", Witness::Database),
             HeadSource::StoredCheckpoint => ("the stored checkpoint", Witness::Database),
             HeadSource::EarlierAudit => ("the last check's tree", Witness::Checkpoint),
-            HeadSource::External => continue,
+            HeadSource::External | HeadSource::ForkAlarm => continue,
         };
         let what = match (describe_head_mismatch(source, claim.head, size), inputs.first_leaf_index()) {
             (what, 0) => what,
@@ -244,9 +252,37 @@ async fn report_invalid_external_heads(
     Ok(())
 }
 
+/// Reports each checkpoint of a fork alarm that does not match the log. The texts leave out the log's size, so that a
+/// state file keeps one finding while the log grows.
+async fn report_invalid_fork_heads(
+    inputs: &Inputs<'_>,
+    findings: &mut Findings,
+    mut claims: Vec<ClaimedHead>,
+    log_size: u64,
+) -> Result<(), StoreError> {
+    // A standby may not have received the leaves yet, so it cannot decide about a larger checkpoint.
+    let is_larger = |claim: &ClaimedHead| claim.head.size > log_size;
+    if claims.iter().any(is_larger) && inputs.last_replayed_commit().await?.is_some() {
+        claims.retain(|claim| !is_larger(claim));
+    }
+    findings.coverage().fork_checkpoints = claims.len() as u64;
+
+    for Head { size, root } in claims.iter().filter(|claim| !claim.is_valid).map(|claim| claim.head) {
+        let mismatch = if size > log_size {
+            "but the log has fewer leaves. Signed entries were lost, or another log was signed"
+        } else {
+            "which the leaves do not give. A log was signed that is not the one in this database"
+        };
+        let what = format!("the checkpoint of size {size} in a fork alarm has the root {root}, {mismatch}");
+        findings.add_head_finding(Witness::Checkpoint, what);
+    }
+    Ok(())
+}
+
 /// Uses consistency proofs to check the tree heads that are smaller than `start`, and returns how many it checked.
 /// First removes from `claims` all but the largest of the external checkpoints below `start`. Each proof needs database
-/// reads, and a log watcher's newest checkpoint covers its older ones.
+/// reads, and a log watcher's newest checkpoint covers its older ones. It does not cover those of fork alarms, so all
+/// of them are kept.
 async fn verify_older_heads(
     log: LogSnapshot<'_>,
     claims: &mut Vec<ClaimedHead>,

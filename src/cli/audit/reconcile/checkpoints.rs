@@ -2,22 +2,34 @@
 
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, bail, ensure};
 
 use crate::cli::args::VerifierKeys;
 use crate::cli::audit::checkpoint_files::{self as files, SavedCheckpoint};
 use crate::cli::output::warn;
 use crate::evidence::{Head, Verifier};
+use crate::pb;
 use crate::text::escape_for_terminal;
 
 /// The number of bytes that checkpoints may take up in a request. A whole request is limited to 64 KiB.
 const REQUEST_BYTES: usize = 60 * 1024;
+
+/// The part of `REQUEST_BYTES` that the checkpoints of fork alarms may take up. It holds over 200 of the usual size.
+const FORK_BYTES: usize = 52 * 1024;
+
+const FOLDER_ADVICE: &str = "Specify a folder with such checkpoints, for example the *.checkpoint files that \
+                             `razz-dealer tlog watch` writes";
 
 /// The checkpoints read from the files and folders given with `--checkpoint`.
 #[derive(Default)]
 pub(super) struct Checkpoints {
     /// The checkpoints with a valid signature, sorted by tree size and without duplicates.
     pub verified: Vec<SavedCheckpoint>,
+    /// Like `verified`, for the checkpoints in `fork` alarms. One of them is the checkpoint that the watcher rejected,
+    /// so they must never confirm a log.
+    pub forks: Vec<SavedCheckpoint>,
+    /// The name of a folder whose only valid checkpoints are in `fork` alarms.
+    folder_with_only_forks: Option<String>,
     /// A warning for each file that was wholly or partly skipped.
     pub skipped: Vec<String>,
 }
@@ -44,36 +56,56 @@ impl Checkpoints {
         }
         added?;
 
-        found.verified.sort_by_key(|saved| (saved.checkpoint.head().size, saved.checkpoint.head().root.0));
-        found.verified.dedup_by_key(|saved| saved.checkpoint.head());
+        for list in [&mut found.verified, &mut found.forks] {
+            list.sort_by_key(|saved| (saved.checkpoint.head().size, saved.checkpoint.head().root.0));
+            list.dedup_by_key(|saved| saved.checkpoint.head());
+        }
         Ok(found)
     }
 
     fn add_folder(&mut self, folder: &Path, keys: &[Verifier]) -> anyhow::Result<()> {
-        let before = self.verified.len();
+        let (verified_before, forks_before) = (self.verified.len(), self.forks.len());
         let name = format!("folder {}", escape_for_terminal(&folder.to_string_lossy()));
 
         for path in files::list_files(folder).with_context(|| name.clone())? {
+            let is_alarm = files::is_alarm_file(folder, &path);
             if path.parent() == Some(folder) && files::has_checkpoint_name(&path) {
                 self.add_checkpoints_from_file(&path, files::read_regular_file(&path), keys)?;
-            } else if files::is_alarm_file(folder, &path) {
-                // Skip the checkpoints saved with an alarm. One of them is the checkpoint that the watcher rejected,
-                // and it would make a rewritten log look valid.
+            } else if is_alarm && !files::is_note_of_fork(&path) {
+                // Skip the checkpoints of other alarms, which a failover or a new key can cause.
                 self.skipped
                     .push(format!("{} is skipped: it belongs to a log watcher's alarm", files::describe_file(&path)));
             } else {
                 let (saved, skipped) =
                     files::read_valid_checkpoints(&path, |checkpoint| Ok(checkpoint.verify(keys).map(drop)?));
-                self.verified.extend(saved);
+                let list = if is_alarm { &mut self.forks } else { &mut self.verified };
+                list.extend(saved);
                 self.skipped.extend(skipped);
             }
         }
 
+        if self.verified.len() == verified_before {
+            ensure!(
+                self.forks.len() > forks_before,
+                "{name} has no checkpoint that is signed with a given verifier key. {FOLDER_ADVICE}"
+            );
+            self.folder_with_only_forks = Some(name);
+        }
+        Ok(())
+    }
+
+    /// Fails a check without findings if it has left out a checkpoint of a fork alarm, which `cause` then explains. Also
+    /// fails it if a folder has only fork alarms, because they confirm nothing.
+    pub fn ensure_check_can_pass(&self, summary: &pb::ReconcileSummary, cause: &str) -> anyhow::Result<()> {
         ensure!(
-            self.verified.len() > before,
-            "{name} has no checkpoint that is signed with a given verifier key. Specify a folder with such \
-             checkpoints, for example the *.checkpoint files that `razz-dealer tlog watch` writes"
+            self.count_uncompared_forks(summary) <= 0,
+            "some checkpoints of fork alarms were not compared, because {cause}"
         );
+        if let Some(name) = &self.folder_with_only_forks {
+            bail!(
+                "{name} has no checkpoint that is signed with a given verifier key, except in alarms. {FOLDER_ADVICE}"
+            );
+        }
         Ok(())
     }
 
@@ -97,13 +129,38 @@ impl Checkpoints {
         self.verified.iter().map(|saved| saved.checkpoint.head()).collect()
     }
 
-    /// Selects a sample of the signed checkpoints that fits into a request. At least half of the space is available to
+    pub fn fork_heads(&self) -> Vec<Head> {
+        self.forks.iter().map(|saved| saved.checkpoint.head()).collect()
+    }
+
+    /// Returns the number of checkpoints from fork alarms that the check with this summary did not compare.
+    pub fn count_uncompared_forks(&self, summary: &pb::ReconcileSummary) -> i64 {
+        let compared = summary.coverage.map_or(0, |coverage| coverage.fork_checkpoint_count);
+        i64::try_from(self.forks.len()).unwrap_or(i64::MAX).saturating_sub(compared)
+    }
+
+    /// Builds a request with the checkpoints that fit into it. Those of fork alarms get their space first, because no
+    /// other checkpoint vouches for them.
+    pub fn build_request(&self) -> pb::ReconcileRequest {
+        let mut fork_checkpoints = Vec::new();
+        let mut used = 0;
+        for saved in &self.forks {
+            if used + bytes_in_request(saved) <= FORK_BYTES {
+                used += bytes_in_request(saved);
+                fork_checkpoints.push(saved.note.clone());
+            }
+        }
+
+        let checkpoints = self.select_checkpoints_to_send(REQUEST_BYTES - used);
+        pb::ReconcileRequest { checkpoints, fork_checkpoints, ..pb::ReconcileRequest::default() }
+    }
+
+    /// Selects a sample of the signed checkpoints that fits into `bytes`. At least half of the space is available to
     /// those that were added by hand, because a watcher's newest checkpoint vouches only for the older ones that the
     /// same watcher saved.
-    pub fn select_checkpoints_to_send(&self) -> Vec<String> {
-        // Allow 4 bytes for each note's protobuf tag and length.
-        let longest = self.verified.iter().map(|saved| saved.note.len() + 4).max().unwrap_or(1);
-        let room = REQUEST_BYTES / longest;
+    fn select_checkpoints_to_send(&self, bytes: usize) -> Vec<String> {
+        let longest = self.verified.iter().map(bytes_in_request).max().unwrap_or(1);
+        let room = bytes / longest;
         let size = |saved: &SavedCheckpoint| saved.checkpoint.head().size;
         let mut watched = Vec::new();
         let mut added = Vec::new();
@@ -117,6 +174,11 @@ impl Checkpoints {
         notes.extend(sample_checkpoints(&watched, room.saturating_sub(notes.len())));
         notes
     }
+}
+
+/// Returns the length of a checkpoint's note, plus 4 bytes for its protobuf tag and length.
+const fn bytes_in_request(saved: &SavedCheckpoint) -> usize {
+    saved.note.len() + 4
 }
 
 /// Selects up to `count` evenly spaced checkpoints, starting with the largest, and returns their signed text.

@@ -104,8 +104,8 @@ pub(in crate::cli) struct Options {
     #[command(flatten)]
     access: AccessArgs,
     /// Compare the log with a checkpoint that was saved outside the database, or with the one in a hand's evidence. If
-    /// PATH is a folder, such as one written by `tlog watch`, all files in it are read. Can be repeated. Requires
-    /// --verifier-key.
+    /// PATH is a folder, such as one written by `tlog watch`, all files in it are read. The checkpoints of its
+    /// `fork` alarms can give findings, but confirm nothing. Can be repeated. Requires --verifier-key.
     #[arg(long, value_name = "PATH")]
     checkpoint: Vec<PathBuf>,
     #[command(flatten)]
@@ -269,9 +269,15 @@ async fn check_database(
     books_file: Option<BooksFile>,
 ) -> anyhow::Result<u8> {
     let url = DatabaseUrl::parse(&args.database)?;
-    let checkpoints = external.heads();
-    let salt = World::system().random()?;
-    let scope = Scope { only: args.table, checkpoints, keys, require_all_decks, salt, shares_store: false };
+    let scope = Scope {
+        only: args.table,
+        checkpoints: external.heads(),
+        fork_checkpoints: external.fork_heads(),
+        keys,
+        require_all_decks,
+        salt: World::system().random()?,
+        shares_store: false,
+    };
 
     let store = match database::open(&url, &args.postgres, database::Mode::Read).await {
         Err(error) if matches!(error.downcast_ref(), Some(StoreError::Held)) => {
@@ -315,6 +321,10 @@ async fn check_database(
         "this check could not compare the reports with the records, although an earlier check compared the reports. \
          Fix the problem that the warning describes, and run the check again"
     );
+    if outcome.findings.is_empty() {
+        external
+            .ensure_check_can_pass(&outcome.summary, "this standby lacks leaves that they cover: check the primary")?;
+    }
 
     if let Some((file, books)) = books_file.zip(books) {
         file.finish(books, outcome.findings.is_empty())?;

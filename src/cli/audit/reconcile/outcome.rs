@@ -233,8 +233,10 @@ impl CheckOutcome {
         };
         let not_rechecked =
             self.earlier.as_ref().map(|earlier| earlier.describe_skipped_checks(has_keys)).unwrap_or_default();
+        let forks = checkpoints.count_uncompared_forks(&self.summary);
+        let forks = applicable_lines([(forks > 0, format!("{} from fork alarms", pluralise(forks, "checkpoint")))]);
         let not_checked =
-            [not_rechecked, inputs.describe_skipped_checks(&self.summary), checkpoints.skipped.clone()].concat();
+            [not_rechecked, inputs.describe_skipped_checks(&self.summary), forks, checkpoints.skipped.clone()].concat();
 
         if args.json {
             say!("{}", escape_json(&self.summary_json(&not_checked).to_string()));
@@ -308,6 +310,7 @@ impl CheckOutcome {
             "findings": finding_count,
             "leaves": coverage.leaf_count,
             "checkpoints": coverage.checkpoint_count,
+            "fork_checkpoints": coverage.fork_checkpoint_count,
             "leaves_covered": coverage.covered_leaf_count,
             "leaves_not_covered": coverage.leaf_count - coverage.covered_leaf_count,
             "leaves_queued": coverage.queued_leaf_count,

@@ -85,13 +85,11 @@ impl SavedFindings {
         self.0.retain(|saved| new.remove(saved.finding.text.as_str()) || !is_covered(saved));
         let room = MAX_FINDINGS.saturating_sub(self.0.iter().filter(|saved| saved.acknowledgement.is_none()).count());
         let mut added = outcome.findings.iter().filter(|finding| new.remove(finding.text.as_str()));
+        let needs = |finding| RequiredCoverage::for_finding(finding, run.scope, &outcome.summary);
         for finding in added.by_ref().take(room) {
-            self.push(finding.clone(), RequiredCoverage::for_finding(finding, run.scope), &run.began_at);
+            self.push(finding.clone(), needs(finding), &run.began_at);
         }
-        self.note_dropped_findings(
-            added.map(|finding| RequiredCoverage::for_finding(finding, run.scope)).collect(),
-            &run.began_at,
-        );
+        self.note_dropped_findings(added.map(needs).collect(), &run.began_at);
     }
 
     /// Adds the overflow placeholder if the list of findings is at its limit, because version 1 of the file did not
@@ -220,8 +218,11 @@ impl SavedFinding {
 }
 
 impl RequiredCoverage {
-    fn for_finding(finding: &pb::Finding, scope: &Scope) -> RequiredCoverage {
-        let sizes = scope.checkpoints.iter().map(|head| head.size);
+    fn for_finding(finding: &pb::Finding, scope: &Scope, summary: &pb::ReconcileSummary) -> RequiredCoverage {
+        // A checkpoint of a fork alarm can state any size, so require no more than the log has.
+        let leaves = summary.coverage.unwrap_or_default().leaf_count.unsigned_abs();
+        let fork_sizes = scope.fork_checkpoints.iter().map(|head| head.size.min(leaves));
+        let sizes = scope.checkpoints.iter().map(|head| head.size).chain(fork_sizes);
         match finding.r#type() {
             FindingType::Deck | FindingType::Replay if scope.keys.is_some() => RequiredCoverage::AllDecks,
             FindingType::Checkpoint => sizes.max().map_or(RequiredCoverage::Records, RequiredCoverage::Checkpoint),

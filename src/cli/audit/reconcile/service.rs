@@ -17,8 +17,8 @@ pub(super) async fn check_via_service(
 ) -> anyhow::Result<u8> {
     let request = pb::ReconcileRequest {
         table_id: options.args.table.map(|table| table.to_string()).unwrap_or_default(),
-        checkpoints: checkpoints.select_checkpoints_to_send(),
         check_decks: options.requires_deck_check() || !options.keys.key_file.is_empty(),
+        ..checkpoints.build_request()
     };
     let check_decks = request.check_decks;
     let mut client = options.access.connect(address).await?;
@@ -53,6 +53,10 @@ pub(super) async fn check_via_service(
         !is_false_success,
         "the service at {address} is too old to check checkpoints or decks: upgrade it, or use --database"
     );
+    if outcome.findings.is_empty() {
+        let cause = "the service is too old, or they do not fit into one request: use --database";
+        checkpoints.ensure_check_can_pass(&outcome.summary, cause)?;
+    }
     Ok(code)
 }
 

@@ -12,6 +12,7 @@ mod decks;
 mod exclusions;
 mod final_books;
 mod forged;
+mod fork_alarms;
 mod incremental;
 mod late;
 mod log;

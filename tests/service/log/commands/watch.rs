@@ -115,6 +115,11 @@ async fn log_watcher_raises_an_alarm_after_a_restore() {
     wait_until_signed(&serve, 1 + 3).await;
     assert_alarm(&serve, "fork", "the log has forked").await;
     assert!(!files.path(&checkpoint_file(1 + 3)).exists());
+
+    // An audit reads the fork alarm as the watcher wrote it.
+    let [out, key] = ["out", "out/verifier-key"].map(|name| files.path_arg(name));
+    let audit = ["reconcile", "--connect", &serve.addr().to_string(), "--checkpoint", &out, "--verifier-key", &key];
+    assert_contains(&run_expecting(&audit, 1).out, &["size 3 in a fork alarm", "2 checkpoints from fork alarms"]);
     stop_dealer(serve);
 
     // Follow the manual's steps for starting a new log after a restore.
