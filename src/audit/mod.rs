@@ -21,6 +21,7 @@ use run::run_audit;
 pub(crate) use checks::books::replayed::ReplayedBooks;
 pub(crate) use checks::decks::lost::{LOST_DECKS, UNCHECKED_DECKS};
 pub(crate) use checks::decks::seeds::SEED_DAYS;
+pub(crate) use checks::log::signature::FALSE_SIGNATURE;
 pub(crate) use checks::reports::REBUILD_REPORTS;
 pub(crate) use checks::schema::is_about_schema;
 #[doc(hidden)]

@@ -36,6 +36,11 @@ impl Checkpoint {
         self.note.claimed_signers()
     }
 
+    /// Whether `key` has a signature line that does not verify, whatever name the checkpoint now gives its log.
+    pub(crate) fn has_altered_signature(&self, key: &Verifier) -> bool {
+        self.note.has_altered_signature(key)
+    }
+
     /// Checks that at least one of `keys` has signed the checkpoint, and that no signature from those keys is invalid.
     /// A key is ignored if its name differs from the name of the log. Returns the first key that has signed.
     ///

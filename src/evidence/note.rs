@@ -218,6 +218,18 @@ impl Note {
         let checked = signatures.try_for_each(|signature| key.verify(self.text.as_bytes(), &signature.bytes));
         checked.map_err(|_| SignatureError::Invalid)
     }
+
+    /// Whether a signature line comes from `verifier`, but the line or the text was altered. The key's ID identifies
+    /// such a line, and so does the key's name together with a valid signature. The name alone does not, because all
+    /// keys of a log share it.
+    pub fn has_altered_signature(&self, verifier: &Verifier) -> bool {
+        let key = UnparsedPublicKey::new(&ED25519, verifier.key);
+        self.signatures.iter().any(|signature| {
+            let has_name_and_is_valid =
+                signature.name == verifier.name && key.verify(self.text.as_bytes(), &signature.bytes).is_ok();
+            if signature.key_id == verifier.id { !has_name_and_is_valid } else { has_name_and_is_valid }
+        })
+    }
 }
 
 impl Signature {

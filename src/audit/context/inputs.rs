@@ -2,7 +2,7 @@
 //! (baselines) that an earlier audit saved, so every check applies to both.
 
 use crate::audit::data::Baselines;
-use crate::evidence::Head;
+use crate::evidence::{Head, Verifier};
 use crate::fairness::SealingKeys;
 use crate::ledger::TableId;
 use crate::record::Micros;
@@ -19,6 +19,8 @@ pub struct Scope {
     /// The heads of the checkpoints in a log watcher's `fork` alarms. The caller must have verified their signatures.
     /// They can contradict the log but never confirm it, because one of them may belong to a rewritten log.
     pub fork_checkpoints: Vec<Head>,
+    /// The keys for verifying the checkpoint that is stored in the database. If empty, its signature is not checked.
+    pub verifier_keys: Vec<Verifier>,
     /// The keys for decrypting the decks.
     pub keys: Option<SealingKeys>,
     /// Whether it is a finding if `keys` lacks the key of a deck.

@@ -8,5 +8,6 @@
 pub mod orphans;
 pub mod sequence;
 pub mod series;
+pub mod signature;
 pub mod stored_checkpoint;
 pub mod tree;

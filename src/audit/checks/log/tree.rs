@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use super::series::{Fingerprint, LeafSeries};
+use super::signature::check_stored_signature;
 use crate::audit::context::{Findings, Inputs, LogSnapshot, PAGE};
 use crate::audit::data::{FindingLocation, Witness};
 use crate::evidence::tree::TILE_HEIGHT;
@@ -10,8 +11,8 @@ use crate::evidence::{Checkpoint, Frontier, Head, Leaf, Subtree};
 use crate::store::{StoreError, StoredLeaf, StoredLog};
 use crate::tlog::{LogError, RecentTiles, Tiles};
 
-/// Reads the state of the log. Returns `None` if there is no log, or if its head is corrupt, which is reported as a
-/// finding.
+/// Reads the state of the log, and verifies the signature of its checkpoint. Returns `None` if there is no log, or if
+/// its head is corrupt, which is reported as a finding.
 pub async fn read_log_state(inputs: &Inputs<'_>, findings: &mut Findings) -> Result<Option<StoredLog>, StoreError> {
     let Some(log) = inputs.store.log() else { return Ok(None) };
     match log.read_log_state().await {
@@ -19,7 +20,11 @@ pub async fn read_log_state(inputs: &Inputs<'_>, findings: &mut Findings) -> Res
             findings.add_log_finding(FindingLocation::default(), format!("{what}, so the log cannot be checked"));
             Ok(None)
         }
-        state => state.map(Some),
+        state => {
+            let state = state?;
+            check_stored_signature(findings, &state, &inputs.scope.verifier_keys);
+            Ok(Some(state))
+        }
     }
 }
 

@@ -30,6 +30,8 @@ pub(super) struct Checkpoints {
     pub forks: Vec<SavedCheckpoint>,
     /// The name of a folder whose only valid checkpoints are in `fork` alarms.
     folder_with_only_forks: Option<String>,
+    /// The keys given with `--verifier-key`.
+    pub keys: Vec<Verifier>,
     /// A warning for each file that was wholly or partly skipped.
     pub skipped: Vec<String>,
 }
@@ -38,6 +40,11 @@ impl Checkpoints {
     pub fn read(paths: &[PathBuf], keys: &VerifierKeys) -> anyhow::Result<Checkpoints> {
         let mut found = Checkpoints::default();
         if paths.is_empty() {
+            // Releases ignored the keys in this case, and `RAZZ_VERIFIER_KEY` may be meant for another command.
+            found.keys = keys.load().unwrap_or_else(|error| {
+                warn(&format!("the signature of the stored checkpoint will not be checked: {error}"));
+                Vec::new()
+            });
             return Ok(found);
         }
 
@@ -55,6 +62,7 @@ impl Checkpoints {
             warn(&format!("warning: {line}"));
         }
         added?;
+        found.keys = keys;
 
         for list in [&mut found.verified, &mut found.forks] {
             list.sort_by_key(|saved| (saved.checkpoint.head().size, saved.checkpoint.head().root.0));

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::finding_hash;
 use super::outcome::{Acknowledged, CheckOutcome};
 use super::state::CompletedRun;
-use crate::audit::{Extent, LOST_DECKS, REBUILD_REPORTS, Scope, UNCHECKED_DECKS};
+use crate::audit::{Extent, FALSE_SIGNATURE, LOST_DECKS, REBUILD_REPORTS, Scope, UNCHECKED_DECKS};
 use crate::pb::{self, FindingType};
 use crate::store::{Store, StoreError};
 
@@ -158,7 +158,8 @@ impl SavedFindings {
         let texts = found.iter().map(|it| &it.text).collect::<BTreeSet<_>>();
         for saved in self.0.iter().filter(|saved| !texts.contains(&saved.finding.text)) {
             let found_at = &saved.found_at;
-            let advice = saved.needs.required_options();
+            let keys = if is_about_signature(&saved.finding) { " with --verifier-key" } else { "" };
+            let advice = saved.needs.required_options() + keys;
             saved.add_to_outcome(outcome, &format!(" (found at {found_at}: once it is mended, run {advice})"));
         }
 
@@ -180,6 +181,9 @@ impl SavedFinding {
     fn is_covered_by(&self, scope: &Scope, outcome: &CheckOutcome) -> bool {
         if scope.require_all_decks && is_about_unchecked_decks(&self.finding) {
             return true;
+        }
+        if is_about_signature(&self.finding) {
+            return !scope.verifier_keys.is_empty();
         }
         // The state file remembers which decks have opened, so a check with any key reports all that are still lost.
         if is_about_lost_decks(&self.finding) { scope.keys.is_some() } else { self.needs.is_met_by(&outcome.summary) }
@@ -252,6 +256,10 @@ impl RequiredCoverage {
 
 pub(super) fn is_about_lost_decks(finding: &pb::Finding) -> bool {
     finding.r#type() == FindingType::Deck && finding.text.contains(LOST_DECKS)
+}
+
+fn is_about_signature(finding: &pb::Finding) -> bool {
+    finding.r#type() == FindingType::Log && finding.text.contains(FALSE_SIGNATURE)
 }
 
 fn is_about_unchecked_decks(finding: &pb::Finding) -> bool {

@@ -24,5 +24,6 @@ mod postgres;
 mod service;
 mod state;
 mod stops;
+mod stored_signature;
 mod tampering;
 mod warning_codes;
