@@ -114,7 +114,7 @@ impl HttpClient {
 }
 
 impl HttpResponse {
-    fn json(&self) -> Value {
+    pub fn json(&self) -> Value {
         assert_eq!(self.headers[JSON.0], JSON.1, "{self:?}");
         serde_json::from_slice(&self.body).expect("JSON")
     }

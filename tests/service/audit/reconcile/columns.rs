@@ -1,114 +1,13 @@
-//! Tests that no column is left unchecked by accident: an audit detects a change to any column, unless `UNCHECKED`
-//! explains why it does not.
-
-use std::collections::BTreeSet;
+//! Tests the findings about plain columns and extra rows. `sweep` tests that no column is left unchecked.
 
 use support::forged_db::Dialect;
 use support::on_both_stores;
 use support::test_dealer::TestDb;
 
 use super::played_db::{TABLE, findings_match};
-use super::populated_db::{Column, PopulatedDb};
+use super::populated_db::PopulatedDb;
 
 on_both_stores!(plausible_looking_edits_and_extra_rows_are_reported: slow);
-
-const KEY_ROTATION_REASON: &str = "No record says which keys were replaced.";
-
-/// The columns that no audit checks. Each entry has the SQL table, the column names and the reason.
-const UNCHECKED: &[(&str, &str, &str)] = &[
-    ("report_cursor", "generation unreadable only_row", "No amount in a report depends on them."),
-    (
-        "webhooks",
-        "name size root post_end failures holder not_before behind_since",
-        "Only the receiver knows what it has got.",
-    ),
-    ("pending_suspensions", "id player", "They are work in progress, and dealers delete them."),
-    ("deck_keys", "key_id retired", KEY_ROTATION_REASON),
-    ("old_keys", "key_id retired_at", KEY_ROTATION_REASON),
-    (
-        "tournament_clocks",
-        "currency start_time version pause_time paused_for alive_at copied play_stop",
-        "Hands are checked against the copies in their tables' records.",
-    ),
-    ("tlog_head", "checkpoint", "Its size and root are checked. Its name and signature need the log's key."),
-    ("tlog_queue", "id", "The order of leaves is checked once they are in the signed log."),
-    (
-        "_sqlx_migrations",
-        "version description installed_on success checksum execution_time",
-        "No record says how the schema was made.",
-    ),
-];
-
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Postgres: tests/run"]
-async fn every_column_is_audited_or_documented_as_unchecked() {
-    let file = TestDb::sqlite();
-    let server = TestDb::postgres().await;
-
-    let (in_file, in_server) = tokio::join!(change_each_column(&file), change_each_column(&server));
-
-    let listed =
-        UNCHECKED.iter().flat_map(|(table, names, _)| names.split(' ').map(move |name| format!("{table}.{name}")));
-    let gone: Vec<String> = listed.filter(|name| !in_file.contains(name) && !in_server.contains(name)).collect();
-    assert_eq!(gone, [""; 0], "listed, but in neither schema");
-}
-
-/// Changes each column in the first row of its table, and then deletes that row. Returns the names of all columns.
-async fn change_each_column(db: &TestDb) -> BTreeSet<String> {
-    let mut filled = PopulatedDb::new(db).await;
-    let all = filled.columns().await;
-
-    let mut wrong = Vec::new();
-    for columns in all.chunk_by(|one, next| one.table == next.table) {
-        let table = &columns[0].table;
-        let key: Vec<&str> = columns.iter().filter(|column| column.is_key).map(|column| &*column.name).collect();
-        let first_row = format!("({key}) IN (SELECT {key} FROM {table} ORDER BY {key} LIMIT 1)", key = key.join(", "));
-        let updates = columns.iter().map(|column| {
-            (
-                format!("UPDATE {table} SET {} = {}", column.name, altered_value_sql(column)),
-                is_listed_as_unchecked(column),
-            )
-        });
-        for (change, is_listed) in
-            updates.chain([(format!("DELETE FROM {table}"), columns.iter().all(is_listed_as_unchecked))])
-        {
-            let findings = filled.findings_after(table, &format!("{change} WHERE {first_row}"), None).await;
-            match (findings.first(), is_listed) {
-                (None, false) => wrong.push(format!("{change}: neither found nor listed")),
-                (Some(finding), true) => wrong.push(format!("{change}: listed, but found as {finding}")),
-                _ => {}
-            }
-        }
-    }
-
-    assert!(wrong.is_empty(), "{:?}: {wrong:#?}", filled.dialect);
-    filled.close().await;
-    all.iter().map(|column| format!("{}.{}", column.table, column.name)).collect()
-}
-
-fn is_listed_as_unchecked(column: &Column) -> bool {
-    UNCHECKED.iter().any(|(table, names, _)| *table == column.table && names.split(' ').any(|name| name == column.name))
-}
-
-/// Returns an SQL expression that differs from the column's value. Times shift by more than the audit's tolerance.
-fn altered_value_sql(Column { name, kind, .. }: &Column) -> String {
-    let value = match kind.as_str() {
-        // Just after midnight, the row for the whole day has the same `start`, so shift it to keep the key unique.
-        "boolean" if name == "is_day" => "NOT @, start = start + (start % 86400000000 = 0)::integer",
-        "boolean" => "NOT @",
-        "integer" if name.ends_with("_at") => "coalesce(@, 0) + 60000000",
-        // SQLite stores booleans as numbers, so 1 becomes 0. Adding only 1 to a key would collide with the next row.
-        "smallint" | "integer" | "bigint" | "real" => "CASE @ WHEN 1 THEN 0 ELSE coalesce(@, 0) + 1000 END",
-        "timestamp with time zone" => "coalesce(@, now()) + interval '1 minute'",
-        "text" | "timestamp" => "'x' || coalesce(@, '')",
-        // Change only the end of an ID, so that a hand stays in its monthly partition.
-        "uuid" => "overlay(coalesce(@, gen_random_uuid())::text PLACING 'abcdefabcdef' FROM 25)::uuid",
-        "bytea" => r"overlay(coalesce(@, '') PLACING '\xabcdef' FROM 3)",
-        "blob" => "unhex(substr(hex(@), 1, 4) || 'abcdef' || substr(hex(@), 11))",
-        other => panic!("how does a value of the type {other} change?"),
-    };
-    value.replace('@', name)
-}
 
 /// An SQL table, a statement that changes it, and the prefix of the single expected finding.
 type Case = (&'static str, &'static str, &'static str);

@@ -25,5 +25,6 @@ mod service;
 mod state;
 mod stops;
 mod stored_signature;
+mod sweep;
 mod tampering;
 mod warning_codes;

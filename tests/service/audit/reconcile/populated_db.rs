@@ -32,29 +32,6 @@ const DISABLE_POSTGRES_CHECKS: &str = "
         FROM pg_constraint WHERE contype = 'c' AND coninhcount = 0 AND connamespace = 'public'::regnamespace
     ); END $$";
 
-const POSTGRES_COLUMNS: &str = "
-    SELECT relname::text, attname::text, format_type(atttypid, NULL),
-        EXISTS (SELECT FROM pg_index WHERE indrelid = attrelid AND indisprimary AND attnum = ANY (indkey))
-    FROM pg_class JOIN pg_attribute ON attrelid = pg_class.oid
-    WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'p') AND NOT relispartition
-        AND attnum > 0 AND NOT attisdropped
-    ORDER BY relname, attnum";
-
-const SQLITE_COLUMNS: &str = "
-    SELECT list.name, info.name, lower(info.type), pk > 0
-    FROM sqlite_schema AS list, pragma_table_xinfo(list.name) AS info
-    WHERE list.type = 'table' AND list.name NOT GLOB 'sqlite_*'
-    ORDER BY list.name, cid";
-
-/// A column of the live schema.
-pub struct Column {
-    pub table: String,
-    pub name: String,
-    pub kind: String,
-    /// Whether the column is part of the primary key.
-    pub is_key: bool,
-}
-
 pub struct PopulatedDb {
     pub dialect: Dialect,
     names: Placeholders,
@@ -102,16 +79,6 @@ impl PopulatedDb {
         filled.run(&format!("{setup}; {EXTRA_ROWS}").replace(":B", &dialect.bytes_literal(&[9; 32]))).await;
         filled.baselines = assert_clean_audit(&*filled.store, &Baselines::default(), Extent::Full).await;
         filled
-    }
-
-    /// Returns all columns of the schema, grouped by table.
-    pub async fn columns(&mut self) -> Vec<Column> {
-        let rows = match &mut self.owner {
-            OwnerConnection::File(file) => sqlx::query_as(SQLITE_COLUMNS).fetch_all(file).await,
-            OwnerConnection::Server(server) => sqlx::query_as(POSTGRES_COLUMNS).fetch_all(&mut **server).await,
-        };
-        let column = |(table, name, kind, is_key)| Column { table, name, kind, is_key };
-        rows.expect("the schema").into_iter().map(column).collect()
     }
 
     /// Applies `change` to the SQL table `table`, runs an audit, and undoes the change. Returns the findings.
