@@ -2,7 +2,7 @@
 //! their keys, and assume that every reader sees the same rows.
 
 use crate::audit::context::{Findings, Inputs, format_list};
-use crate::audit::data::{Finding, FindingLocation};
+use crate::audit::data::{Finding, FindingLocation, WarningKind};
 use crate::store::StoreError;
 use crate::store::schema::SchemaComparison;
 
@@ -17,18 +17,26 @@ pub(crate) fn is_about_schema(text: &str) -> bool {
     text.strip_prefix("database: ").is_some_and(|what| what.starts_with(SCHEMA_DIFFERS))
 }
 
-/// Checks the schema, and in a full audit also the integrity of an SQLite file. Returns whether the schema was checked.
+/// Checks the schema, and in a full audit also the integrity of an SQLite file. Returns whether this audit or an earlier
+/// one has checked the schema.
 pub async fn check_schema(inputs: &Inputs<'_>, findings: &mut Findings) -> Result<bool, StoreError> {
+    let at = FindingLocation::default();
     let was_checked = compare_schema(inputs, findings).await?;
 
+    // With only a warning, the house could hide an altered schema by revoking the right to read the catalogue.
+    let was_checked_before = inputs.earlier.is_some_and(|earlier| earlier.has_checked_schema);
+    if was_checked_before && !was_checked {
+        let what = "the schema could not be checked, although an earlier check could read it".to_owned();
+        findings.add(Finding::Record { at: at.clone(), what });
+    }
+
     if let Some(schema) = inputs.store.parts().schema.filter(|_| inputs.reads_all_hands()) {
-        let at = FindingLocation::default();
         for damage in findings.report_if_corrupt(&at, schema.check_integrity().await)?.unwrap_or_default() {
             let what = format!("the file fails SQLite's integrity check: {damage:?}");
             findings.add(Finding::Record { at: at.clone(), what });
         }
     }
-    Ok(was_checked)
+    Ok(was_checked || was_checked_before)
 }
 
 /// Like [`check_schema`], but reads only the catalogue.
@@ -38,7 +46,7 @@ pub async fn compare_schema(inputs: &Inputs<'_>, findings: &mut Findings) -> Res
 
     let comparison = match schema.compare_schema().await {
         Err(StoreError::Unusable(why)) => {
-            findings.warn(&at, &format!("the schema was not checked: {why}"));
+            findings.warn(WarningKind::SchemaNotChecked, &at, &format!("the schema was not checked: {why}"));
             None
         }
         comparison => findings.report_if_corrupt(&at, comparison)?,
@@ -56,7 +64,7 @@ pub async fn compare_schema(inputs: &Inputs<'_>, findings: &mut Findings) -> Res
     if !newer_columns.is_empty() {
         let columns = format_list(newer_columns);
         let what = format!("the schema is newer than this version, so these columns were not checked: {columns}");
-        findings.warn(&at, &what);
+        findings.warn(WarningKind::SchemaNotChecked, &at, &what);
     }
     Ok(true)
 }

@@ -41,6 +41,8 @@ pub struct Baselines {
     pub(crate) closed_books: ClosedBooks,
     /// The size of the largest stored checkpoint that an audit has seen.
     pub(crate) signed_size: Option<u64>,
+    /// Whether any audit has compared the schema.
+    pub(crate) has_checked_schema: bool,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]

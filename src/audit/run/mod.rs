@@ -51,9 +51,10 @@ pub async fn run_audit(
     };
 
     let mut results = JobResults::default();
-    if let Err(error) = check_schema(&inputs, &mut results.findings).await {
-        return (results.findings.finish(), Err(error));
-    }
+    let has_checked_schema = match check_schema(&inputs, &mut results.findings).await {
+        Ok(has_checked) => has_checked,
+        Err(error) => return (results.findings.finish(), Err(error)),
+    };
     let reports = ExpectedReports::begin(&inputs).await;
     let (log_state, staff, stops) = match read_log_and_staff(&inputs, &mut results.findings).await {
         Ok(read) => read,
@@ -68,7 +69,7 @@ pub async fn run_audit(
     let runner = Runner { inputs: &Inputs { log, ..inputs }, shared: &shared };
     let result = match inputs.scope.only {
         Some(table) => audit_one_table(&runner, &mut results, table).await,
-        None => audit_database(&runner, &mut results).await,
+        None => audit_database(&runner, &mut results, has_checked_schema).await,
     };
 
     let mut report = results.findings.finish();
@@ -94,7 +95,11 @@ async fn read_log_and_staff(
     Ok((log, staff, stops))
 }
 
-async fn audit_database(runner: &Runner<'_>, results: &mut JobResults) -> Result<FinishedAudit, StoreError> {
+async fn audit_database(
+    runner: &Runner<'_>,
+    results: &mut JobResults,
+    has_checked_schema: bool,
+) -> Result<FinishedAudit, StoreError> {
     let Runner { inputs, shared } = *runner;
     let checked_before = inputs.starting_baselines().map_or(0, Baselines::hand_count);
     let streams = count_streams(inputs.store).await.saturating_sub(checked_before);
@@ -135,7 +140,13 @@ async fn audit_database(runner: &Runner<'_>, results: &mut JobResults) -> Result
     let signed_size = check_stored_checkpoint(inputs, findings, tree.as_ref()).await?;
     let closed_books = take(&mut notes.closed_books).close_books(inputs, findings);
 
-    let baselines = take_baselines(inputs, results).map(|rest| Baselines { staff, closed_books, signed_size, ..rest });
+    let baselines = take_baselines(inputs, results).map(|rest| Baselines {
+        staff,
+        closed_books,
+        signed_size,
+        has_checked_schema,
+        ..rest
+    });
     Ok(FinishedAudit { baselines, ..FinishedAudit::default() })
 }
 

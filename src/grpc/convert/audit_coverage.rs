@@ -2,8 +2,7 @@
 
 use crate::pb;
 
-/// Descriptions of the stored data that no audit verifies. `tests/service/audit/reconcile/columns.rs` lists the exact
-/// columns.
+/// Descriptions of the stored data that no record determines.
 const NEVER_CHECKED: [&str; 2] = [
     "the order of different tables in exports and in the queue of the log, and differences in time of up to 5 s",
     "the positions of webhooks, the lists of old keys and of migrations, and the signature of the stored checkpoint \
@@ -38,7 +37,7 @@ pub struct AuditInputs {
     pub is_one_table: bool,
     pub checkpoints: usize,
     pub has_keys: bool,
-    /// Whether the audit compares the staff records with a state file.
+    /// Whether the audit compares the staff records, stored times and books with a state file.
     pub has_state: bool,
     /// Whether the audit runs from the command line. If so, its output may mention the options of `reconcile`.
     pub is_command: bool,
@@ -63,6 +62,7 @@ impl AuditInputs {
         let uncounted = coverage.report_leaf_count.map_or(0, |counted| coverage.leaf_count - counted);
         let advice = "before you pay by them, run a full check of all tables, or `razz-dealer report rebuild`";
         let staff = "changes to the staff records of suspensions, revocations and pauses: that needs a state file";
+        let books = "changes to stored times, and new entries in the books of past days: that needs a state file";
 
         applicable_lines([
             (true, seeds),
@@ -75,6 +75,7 @@ impl AuditInputs {
                 ),
             ),
             (!self.has_state, staff.to_owned()),
+            (!self.has_state, books.to_owned()),
         ])
     }
 

@@ -41,6 +41,8 @@ enum Line {
         last_full_check: String,
         #[serde(default)]
         has_compared_reports: bool,
+        #[serde(default)]
+        has_checked_schema: bool,
         leaves: u64,
         subtrees: Vec<String>,
         /// By table ID. This is in the header because versions up to 0.4.0 ignore an unknown field, but reject an
@@ -142,6 +144,7 @@ fn encode(
         house: house.clone(),
         last_full_check: last_full_check.clone(),
         has_compared_reports: *has_compared_reports,
+        has_checked_schema: baselines.has_checked_schema,
         leaves: baselines.log.size(),
         subtrees: baselines.log.subtrees().iter().map(ToString::to_string).collect(),
         decks: Some(baselines.opened_decks.iter().map(|(id, decks)| (id.to_string(), decks.clone())).collect()),
@@ -172,8 +175,16 @@ fn encode_pins(Pins { transfer_times, end_numbers, creation_times }: &Pins) -> i
 
 fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
     let mut lines = verify_and_strip_checksum(text)?;
-    let Some(Line::RazzAuditState { checks, house, last_full_check, has_compared_reports, leaves, subtrees, decks }) =
-        lines.next().and_then(parse_line)
+    let Some(Line::RazzAuditState {
+        checks,
+        house,
+        last_full_check,
+        has_compared_reports,
+        has_checked_schema,
+        leaves,
+        subtrees,
+        decks,
+    }) = lines.next().and_then(parse_line)
     else {
         return Err(damaged_file_error());
     };
@@ -186,6 +197,7 @@ fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
     );
 
     let mut state = State { house, last_full_check, has_compared_reports, ..State::default() };
+    state.baselines.has_checked_schema = has_checked_schema;
     state.baselines.log = decode_frontier(leaves, &subtrees).ok_or_else(damaged_file_error)?;
 
     let table = |id: &str| parse_table_id(id).ok_or_else(damaged_file_error);
