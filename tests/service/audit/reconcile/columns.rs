@@ -9,8 +9,12 @@ use super::populated_db::PopulatedDb;
 
 on_both_stores!(plausible_looking_edits_and_extra_rows_are_reported: slow);
 
-/// An SQL table, a statement that changes it, and the prefix of the single expected finding.
+/// An SQL table, a statement that changes it, and the prefix of the expected finding.
 type Case = (&'static str, &'static str, &'static str);
+
+/// The changes that move a hand which the baselines have seen, and the further finding that they give.
+const MOVES_OF_SEEN_HANDS: [&str; 3] = ["SET ended = 0 ", "SET ended = 3 - ended ", "SET ended = 5 "];
+const MOVED: &str = "record: table T: `ended` of hands 1 to 3 has changed since an earlier check";
 
 /// Changes that are also detected when only table `T` is audited.
 const SINGLE_TABLE_CASES: &[Case] = &[
@@ -92,7 +96,11 @@ async fn plausible_looking_edits_and_extra_rows_are_reported(db: &TestDb) {
     for (cases, only) in [(WHOLE_DATABASE_CASES, None), (&table_cases, None), (&table_cases, Some(TABLE))] {
         for (table, change, expected) in cases {
             let findings = filled.findings_after(table, change, only).await;
-            assert!(findings_match(&findings, &[expected]), "{change}\nleads to {findings:#?}\nand not to {expected}");
+
+            // An audit of one table has no baselines.
+            let is_moved = only.is_none() && MOVES_OF_SEEN_HANDS.iter().any(|part| change.contains(part));
+            let expected: Vec<&str> = [*expected].into_iter().chain(is_moved.then_some(MOVED)).collect();
+            assert!(findings_match(&findings, &expected), "{change}\nleads to {findings:#?}\nand not to {expected:?}");
         }
     }
     filled.close().await;
