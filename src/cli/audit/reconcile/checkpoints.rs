@@ -102,8 +102,8 @@ impl Checkpoints {
         Ok(())
     }
 
-    /// Fails a check without findings if it has left out a checkpoint of a fork alarm, which `cause` then explains. Also
-    /// fails it if a folder has only fork alarms, because they confirm nothing.
+    /// Fails a check without findings if it has left out a checkpoint of a fork alarm, which `cause` then explains.
+    /// Also fails it if a folder has only fork alarms, because they confirm nothing.
     pub fn ensure_check_can_pass(&self, summary: &pb::ReconcileSummary, cause: &str) -> anyhow::Result<()> {
         ensure!(
             self.count_uncompared_forks(summary) <= 0,

@@ -324,8 +324,8 @@ async fn check_database(
          Fix the problem that the warning describes, and run the check again"
     );
     if outcome.findings.is_empty() {
-        external
-            .ensure_check_can_pass(&outcome.summary, "this standby lacks leaves that they cover: check the primary")?;
+        let cause = "this standby lacks leaves that they cover: check the primary";
+        external.ensure_check_can_pass(&outcome.summary, cause)?;
     }
 
     if let Some((file, books)) = books_file.zip(books) {

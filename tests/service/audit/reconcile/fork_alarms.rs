@@ -114,7 +114,8 @@ async fn only_a_signed_contradiction_in_a_fork_alarm_is_a_finding_on_postgres() 
 async fn standby_that_lacks_the_leaves_of_an_alarm_neither_accuses_nor_passes() {
     let primary = Cluster::start();
     let database = primary.create_database().await;
-    let standby = primary.start_standby();
+    // Dropping the database waits for the standby. This order drops it while the standby still runs.
+    let (standby, database) = (primary.start_standby(), database);
     let longer = sign(Head { size: 1, ..Head::default() });
     let folder = WatcherFolder::new(&ForgedDb::default(), &[0]).with_alarm("fork", &[("offered.note", &longer)]);
     let check = |server: &Cluster| {

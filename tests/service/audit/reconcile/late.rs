@@ -12,6 +12,7 @@ use support::test_dealer::{TestDb, chips, context, sealing_key};
 
 use super::command_and_rpc::assert_exit;
 use super::owner::{DbOwner, FIXED_START, history};
+use super::warning_codes::summary_of;
 
 #[tokio::test]
 #[ignore = "needs an optimised build: tests/run"]
@@ -94,5 +95,7 @@ async fn row_stored_early_is_only_a_warning_if_other_records_show_the_clock_step
         }
 
         assert_exit(&run(&["reconcile", "--database", &db.url()]), code, &[words]);
+        let summary = summary_of(&run(&["reconcile", "--database", &db.url(), "--json"]));
+        assert_eq!(summary["warning_counts"]["transfer_misdated"] != 0, code == 0, "{summary}");
     }
 }
