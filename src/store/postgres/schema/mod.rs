@@ -1,7 +1,8 @@
 //! Compares the catalogue with the schema that the migrations create.
 //!
 //! Only what can change the result of a read, or let a duplicate in, is compared. Extra indexes and tables, owners,
-//! tablespaces, storage options, defaults, CHECK constraints, foreign keys, triggers and grants are not.
+//! tablespaces, storage options, defaults, CHECK constraints, foreign keys, triggers and grants are not, unless an
+//! index or a constraint calls a function that the owner can replace.
 
 mod expected;
 pub(super) mod keys;
@@ -27,6 +28,7 @@ pub(super) async fn compare_schema(pool: &Arc<Pool>) -> Result<SchemaComparison,
     compare_columns(pool, &tables, &mut comparison).await?;
     comparison.add_missing_keys(read_missing_keys(pool).await?);
     compare_functions(pool, &mut comparison.differences).await?;
+    find_trusted_functions(pool, &tables, &mut comparison.differences).await?;
     Ok(comparison)
 }
 
@@ -176,6 +178,21 @@ async fn compare_functions(pool: &Arc<Pool>, differences: &mut Vec<String>) -> R
     shadows.sort();
     differences.extend(shadows.iter().map(|(kind, name)| {
         format!("the {kind} {name:?} can replace a built-in one in queries. Drop it, or move it to another schema")
+    }));
+    Ok(())
+}
+
+async fn find_trusted_functions(
+    pool: &Arc<Pool>,
+    tables: &[&'static str],
+    differences: &mut Vec<String>,
+) -> Result<(), StoreError> {
+    let calls: Vec<(String, String)> = read_sorted(pool, include_str!("trusted_functions.sql"), tables).await?;
+    differences.extend(calls.iter().map(|(table, function)| {
+        format!(
+            "an index or a CHECK constraint of {table} calls {function:?}, so replacing that function can hide rows \
+             from queries. Drop the index or the constraint"
+        )
     }));
     Ok(())
 }
