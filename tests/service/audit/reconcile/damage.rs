@@ -329,6 +329,9 @@ const LOOKUP_COLUMNS: &[Case] = &[
         "CREATE TABLE copy AS SELECT * FROM hands; DROP TABLE hands; ALTER TABLE copy RENAME TO hands; \
          INSERT INTO hands SELECT randomblob(16), :T, 9, 0, key_id, sealed FROM hands LIMIT 2",
         &[
+            "record: database: the schema is not as expected: the table hands has another definition",
+            "record: database: the schema is not as expected: the primary key of hands is missing",
+            "record: database: the schema is not as expected: the unique key (table_id, number) of hands is missing",
             "record: table T: there is a hand 9, but the last one should be 4",
             "record: table T hand 9 *: another hand has the same number",
         ],
@@ -416,6 +419,9 @@ async fn aborted_audit_keeps_earlier_findings() {
 
     let unfinished = reconcile(&store, None, &mut |_| {}).await.expect_err("there are no wallets");
 
-    assert_eq!(unfinished.so_far.findings.len(), 1, "{unfinished:?}");
+    let findings = played.names.describe(&unfinished.so_far.findings);
+    let expected =
+        ["record: database: *the table wallets is missing", "record: table T: the player of seat 1 is thief"];
+    assert!(findings_match(&findings, &expected), "{findings:#?}");
     assert!(unfinished.to_string().starts_with("not finished after "), "{unfinished}");
 }

@@ -21,6 +21,7 @@ mod owner;
 mod played_db;
 mod populated_db;
 mod postgres;
+mod schema;
 mod service;
 mod state;
 mod stops;

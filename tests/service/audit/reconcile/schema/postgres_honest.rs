@@ -1,0 +1,163 @@
+//! What an honest operator does to a Postgres database must cause no finding. `tests/system/move-month` audits moved
+//! months, and `tests/compat/run` the databases of older releases.
+
+use std::path::Path;
+use std::process::Command;
+
+use sqlx::{AssertSqlSafe, Connection, PgConnection};
+use support::command::OutputWithTimeout;
+use support::database::{Cluster, Database, run, url};
+use support::fleet::Fleet;
+use support::pooler::Pooler;
+use support::wait::eventually;
+
+use super::keys::assert_retried_payment_is_booked_once;
+use super::{assert_passes, assert_schema_findings, create_played_database, reconcile};
+
+/// The superuser runs these one after the other, on the same database.
+const HONEST_CHANGES: &[&str] = &[
+    "CREATE INDEX ON wallet_records (amount); CREATE INDEX ON hands (number) WHERE number > 1; \
+     CREATE UNIQUE INDEX ON wallets (lower(player)); CREATE INDEX invalid ON ONLY hand_players (won)",
+    "REINDEX TABLE CONCURRENTLY wallet_records",
+    "REINDEX TABLE CONCURRENTLY hands",
+    "ALTER INDEX wallet_requests RENAME TO payments; ALTER TABLE hands RENAME CONSTRAINT hands_pkey TO hand_ids",
+    "CREATE UNIQUE INDEX covering ON table_records (table_id, actor, request_id) INCLUDE (seq); \
+     ALTER TABLE table_records DROP CONSTRAINT table_requests",
+    "CREATE TABLE notes (player text, note text); ALTER TABLE notes ENABLE ROW LEVEL SECURITY; \
+     CREATE VIEW rich AS SELECT * FROM wallets WHERE balance > 100; \
+     CREATE FUNCTION twice(n int) RETURNS int RETURN 2 * n",
+    "CREATE SCHEMA other; CREATE TABLE other.wallets (id int); CREATE FUNCTION other.div(int) RETURNS int RETURN 0",
+    "ALTER TABLE wallets SET (fillfactor = 90), ADD mistake text; ALTER TABLE wallets DROP mistake",
+    "CREATE EXTENSION pgcrypto; CREATE EXTENSION citext; CREATE EXTENSION pg_trgm; CREATE EXTENSION hstore; \
+     CREATE EXTENSION btree_gist; CREATE EXTENSION pg_stat_statements",
+    "CREATE INDEX ON wallets USING gin (player gin_trgm_ops); CREATE INDEX ON wallets (digest(player, 'sha256'))",
+    "VACUUM FULL",
+    "DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET quote_all_identifiers = on', current_database()); END $$",
+];
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn maintenance_causes_no_finding() {
+    let database = create_played_database().await;
+
+    for change in HONEST_CHANGES {
+        run(&url(&Database::server_url(), None, database.name()), change).await;
+
+        assert_passes(&reconcile(&database.dealer_url(), &[]), change);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn running_or_cancelled_reindex_disturbs_neither_audits_nor_payments() {
+    // In the second phase, the old index has another name, but still rejects duplicates.
+    for (lock, phase) in [
+        ("ROW EXCLUSIVE", "waiting for writers before build"),
+        ("ACCESS SHARE", "waiting for readers before marking dead"),
+    ] {
+        let fleet = Fleet::with_database(create_played_database().await);
+        let owner = fleet.database.owner_url();
+        let connect = async || PgConnection::connect(&owner).await.expect("the server");
+        let (mut blocker, mut builder, mut watcher) = (connect().await, connect().await, connect().await);
+        let block = format!("BEGIN; LOCK wallet_records IN {lock} MODE");
+        sqlx::raw_sql(AssertSqlSafe(block)).execute(&mut blocker).await.expect("locked");
+
+        let reindex = sqlx::raw_sql("REINDEX TABLE CONCURRENTLY wallet_records").execute(&mut builder);
+        let (reindexed, ()) = tokio::join!(reindex, async {
+            let sql = "SELECT pid FROM pg_stat_progress_create_index WHERE datname = current_database() AND phase = $1";
+            let pid: i32 = eventually(phase, async || {
+                sqlx::query_scalar(sql).bind(phase).fetch_optional(&mut watcher).await.expect("the progress")
+            })
+            .await;
+            assert_passes(&reconcile(&fleet.database.dealer_url(), &[]), phase);
+            assert_retried_payment_is_booked_once(&fleet.serve(), 1).await;
+            sqlx::query("SELECT pg_cancel_backend($1)").bind(pid).execute(&mut watcher).await.expect("cancelled");
+        });
+
+        reindexed.expect_err("it was cancelled");
+        assert_passes(&reconcile(&fleet.database.dealer_url(), &[]), phase);
+        assert_retried_payment_is_booked_once(&fleet.serve(), 2).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn restored_dump_passes_for_a_read_only_login_and_on_a_standby() {
+    let original = create_played_database().await;
+    let cluster = Cluster::start_newer();
+    let folder = tempfile::tempdir().expect("a folder");
+    let dump = folder.path().join("dump").display().to_string();
+    let run_client = |name: &str, args: &[&str]| {
+        let output = Command::new(Path::new(&cluster.bin_dir()).join(name)).args(args).output_with_timeout();
+        let output = output.expect("a client of Postgres");
+        assert!(output.status.success(), "{name}: {}", String::from_utf8_lossy(&output.stderr));
+    };
+
+    run_client("pg_dump", &["--format=custom", "--file", &dump, &original.owner_url()]);
+    run_client("pg_restore", &["--no-owner", "--no-privileges", "--dbname", cluster.url(), &dump]);
+    run(cluster.url(), "CREATE ROLE auditor LOGIN; GRANT SELECT ON ALL TABLES IN SCHEMA public TO auditor").await;
+    run(cluster.url(), "CREATE ROLE razz_dealer; CREATE ROLE razz_cashier").await;
+    let standby = cluster.start_standby();
+
+    for server in [&cluster, &standby] {
+        assert_passes(&reconcile(&url(server.url(), Some("auditor"), "postgres"), &[]), server.url());
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn schema_is_checked_through_a_pooler() {
+    let database = create_played_database().await;
+    let pooler = Pooler::start();
+    pooler.open_sessions(&database.dealer_url()).await;
+    let audit = || reconcile(&pooler.proxied_url(&database.dealer_url()), &["--database-pooler"]);
+
+    let intact = audit();
+    run(&database.owner_url(), "ALTER TABLE webhooks ENABLE ROW LEVEL SECURITY").await;
+
+    assert_passes(&intact, "a pooler");
+    assert_schema_findings(&audit(), &["the table webhooks has row security"], "a pooler");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn locked_partition_does_not_delay_the_start_of_a_dealer() {
+    let fleet = Fleet::create().await;
+    let mut blocker = PgConnection::connect(&fleet.database.owner_url()).await.expect("the server");
+    let lock = "BEGIN; DO $$ BEGIN EXECUTE (SELECT format('LOCK %s', min(inhrelid)::regclass) \
+                FROM pg_inherits WHERE inhparent = 'hands'::regclass); END $$";
+    sqlx::raw_sql(lock).execute(&mut blocker).await.expect("locked");
+
+    let serve = fleet.serve();
+
+    assert!(!serve.log().contains("the unique keys were not checked"), "{}", serve.log());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn unknown_column_of_a_newer_schema_is_only_a_warning() {
+    let database = create_played_database().await;
+    let migration = "ALTER TABLE tables ADD mood text; \
+                     INSERT INTO _sqlx_migrations (version, description, success, checksum, execution_time) \
+                         SELECT max(version) + 1, 'next', true, '', 0 FROM _sqlx_migrations";
+    run(&database.owner_url(), migration).await;
+
+    let output = reconcile(&database.dealer_url(), &[]);
+
+    assert_eq!(output.code, Some(0), "{}{}", output.out, output.err);
+    assert!(output.out.contains("these columns were not checked: \"mood\" of tables"), "{}", output.out);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn unreadable_catalogue_is_only_a_warning() {
+    let fleet = Fleet::with_database(create_played_database().await);
+    run(&url(&Database::server_url(), None, fleet.database.name()), "REVOKE SELECT ON pg_index FROM PUBLIC").await;
+
+    let output = reconcile(&fleet.database.dealer_url(), &[]);
+    let serve = fleet.serve();
+
+    assert_eq!(output.code, Some(0), "{}{}", output.out, output.err);
+    assert!(output.out.contains("the schema was not checked: permission denied"), "{}", output.out);
+    serve.wait_for_log("the unique keys were not checked");
+}

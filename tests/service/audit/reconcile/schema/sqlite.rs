@@ -1,0 +1,124 @@
+//! Alterations of an SQLite file's schema. `tests/compat/run` audits the files of older releases.
+
+use std::path::Path;
+
+use sqlx::migrate::Migrator;
+use sqlx::sqlite::SqliteConnectOptions;
+use sqlx::{ConnectOptions, Connection};
+use support::command::{RunOutput, run};
+use support::database::tamper;
+
+use super::{Case, assert_passes, assert_schema_findings, reconcile};
+use crate::audit::reconcile::played_db::{PlayedDb, TABLE};
+
+const ALTERATIONS: &[Case] = &[
+    ("DROP TABLE webhooks", &["the table webhooks is missing"]),
+    (
+        "ALTER TABLE report_rake RENAME TO kept; CREATE VIEW report_rake AS SELECT * FROM kept",
+        &["report_rake is a view instead of an ordinary table"],
+    ),
+    ("ALTER TABLE hands ADD COLUMN id BLOB", &["the table hands has another definition"]),
+    ("ALTER TABLE hands ADD COLUMN id INTEGER AS (number + 1)", &["the table hands has another definition"]),
+    ("ALTER TABLE hands DROP COLUMN sealed", &["the table hands has another definition"]),
+    ("DROP INDEX transfers_by_table", &["the unique index transfers_by_table of wallet_records is missing"]),
+    // A file that claims an older version must have that version's tables.
+    ("DELETE FROM _sqlx_migrations WHERE version > 21", &["the table tournament_clocks has another definition"]),
+];
+
+/// Each case has a part of the definition of `wallet_records`, and its replacement.
+const REDEFINITIONS: [(&str, &str); 5] = [
+    ("amount     INTEGER NOT NULL", "amount     INTEGER"),
+    ("amount     INTEGER", "amount     ANY"),
+    ("seat       INTEGER", "seat       INTEGER COLLATE NOCASE"),
+    ("PRIMARY KEY (player, seq)", "PRIMARY KEY (player, seq) ON CONFLICT REPLACE"),
+    (") STRICT", ")"),
+];
+
+const HONEST_CHANGES: [&str; 5] = [
+    "CREATE INDEX extra ON wallet_records (amount); CREATE INDEX partial ON hands (number) WHERE number > 1; \
+     CREATE UNIQUE INDEX expression ON wallets (lower(player))",
+    "CREATE TABLE notes (id INTEGER PRIMARY KEY AUTOINCREMENT); CREATE VIEW rich AS SELECT * FROM wallets",
+    "ANALYZE",
+    "REINDEX",
+    "VACUUM",
+];
+
+fn audit(path: &Path, more: &[&str]) -> RunOutput {
+    reconcile(&path.display().to_string(), more)
+}
+
+/// Returns SQL that edits the stored definition of a table or an index, but not its contents.
+fn redefine(name: &str, old: &str, new: &str) -> String {
+    let edit = format!("UPDATE sqlite_schema SET sql = replace(sql, '{old}', '{new}') WHERE name = '{name}'");
+    format!("PRAGMA writable_schema = ON; {edit}; PRAGMA writable_schema = RESET")
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn altered_tables_are_reported() {
+    let played = PlayedDb::new().await;
+
+    for (change, expected) in ALTERATIONS {
+        let path = played.damaged_copy(change).await;
+
+        assert_schema_findings(&audit(&path, &[]), expected, change);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn redefined_table_is_reported() {
+    let played = PlayedDb::new().await;
+
+    for (old, new) in REDEFINITIONS {
+        let path = played.damaged_copy(&redefine("wallet_records", old, new)).await;
+
+        assert_schema_findings(&audit(&path, &[]), &["the table wallet_records has another definition"], new);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn false_index_is_reported_by_a_full_audit() {
+    let played = PlayedDb::new().await;
+    // The index holds no rows, but claims to hold all deposits.
+    let create = "CREATE INDEX deposits ON wallet_records (stored_at, amount) WHERE amount > 1e15";
+    let path = played.damaged_copy(&format!("{create}; {}", redefine("deposits", "1e15", "0"))).await;
+
+    let full = audit(&path, &[]);
+    let one_table = audit(&path, &["--table", &TABLE.to_string()]);
+
+    assert_eq!(full.code, Some(1), "{}", full.err);
+    assert!(full.out.contains("integrity check: \"row 1 missing from index deposits\""), "{}", full.out);
+    assert_passes(&one_table, "only a full audit reads the whole file");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn maintenance_and_backups_cause_no_finding() {
+    let played = PlayedDb::new().await;
+    let path = played.copy();
+
+    for change in HONEST_CHANGES {
+        tamper(&path, change).await;
+
+        assert_passes(&audit(&path, &[]), change);
+    }
+
+    let copy = path.with_file_name("backup.db");
+    let [from, to] = [&path, &copy].map(|path| path.display().to_string());
+    assert_passes(&run(&["backup", "--database", &from, "--out", &to]), "a backup");
+    assert_passes(&audit(&copy, &[]), "a backup");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn file_of_each_schema_version_passes() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let path = folder.path().join("old.db");
+    let migrator = Migrator::new(support::root().join("migrations/sqlite")).await.expect("the migrations");
+
+    for migration in migrator.iter() {
+        let mut conn =
+            SqliteConnectOptions::new().filename(&path).create_if_missing(true).connect().await.expect("open");
+        migrator.run_direct(Some(migration.version), &mut conn, false).await.expect("migrated");
+        conn.close().await.expect("closed");
+
+        assert_passes(&audit(&path, &[]), &migration.description);
+    }
+}
