@@ -164,6 +164,12 @@ impl PeriodBooks {
         std::iter::successors(first, |day| day.tomorrow().ok()).take_while(move |day| *day <= last)
     }
 
+    /// Returns the end of the period, and the time up to which the read includes the primary's commits.
+    pub(crate) fn end_and_read_time(&self) -> (Micros, Micros) {
+        let ReadTime { now, replayed } = self.read_at;
+        (self.period.0.end, replayed.map_or(now, |replayed| replayed.min(now)))
+    }
+
     /// Adds a single transfer that was stored at the time `at`.
     pub(crate) fn add_transfer(&mut self, at: Micros, transfer: &Transfer) {
         let counterpart = match transfer.kind {

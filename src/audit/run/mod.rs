@@ -138,7 +138,7 @@ async fn audit_database(
 
     // These come after the reports, whose check reads all records again if there is any finding.
     let signed_size = check_stored_checkpoint(inputs, findings, tree.as_ref()).await?;
-    let closed_books = take(&mut notes.closed_books).close_books(inputs, findings);
+    let closed_books = take(&mut notes.closed_books).close_books(inputs, findings, shared.books);
 
     let baselines = take_baselines(inputs, results).map(|rest| Baselines {
         staff,

@@ -3,6 +3,7 @@
 //! A step of the clock is no excuse here. The database's owner can forge both times of a record, and an honest room
 //! must also submit those books again.
 
+use super::replayed::ReplayedBooks;
 use super::{BooksEntry, EntryKind};
 use crate::audit::checks::log::sequence::LeafPosition;
 use crate::audit::context::{Findings, Inputs};
@@ -62,7 +63,12 @@ impl ClosedBooksCheck {
     }
 
     /// Reports each day and currency whose closed books have changed. Returns what the next audit needs.
-    pub fn close_books(self, inputs: &Inputs<'_>, findings: &mut Findings) -> ClosedBooks {
+    pub fn close_books(
+        self,
+        inputs: &Inputs<'_>,
+        findings: &mut Findings,
+        replayed: Option<&ReplayedBooks>,
+    ) -> ClosedBooks {
         let mut books = inputs.earlier.map(|earlier| earlier.closed_books.clone()).unwrap_or_default();
         books.additions.merge(&self.logged_additions);
 
@@ -73,10 +79,14 @@ impl ClosedBooksCheck {
             findings.add(Finding::Record { at: FindingLocation::default(), what });
         }
 
-        // The present time alone would close too much on a standby or a copy, which lacks the latest records. The
-        // auditor's own clock keeps one record from the future from closing the time before it.
+        // The present time would close too much on a copy, which lacks the latest records. So an idle room's time is
+        // closed only by an auditor who asks for its books, and thereby says that the database has all of that period.
+        let requested = replayed.map(ReplayedBooks::end_and_read_time);
+        let newest = self.newest_logged.max(requested.map(|(end, read_at)| Micros(end.0 + MARGIN).min(read_at)));
+
+        // The auditor's own clock keeps one record from the future from closing the time before it.
         let limits = [Some(Micros(World::system().now())), self.oldest_unlogged].into_iter().flatten();
-        let complete_until = self.newest_logged.map(|newest| limits.fold(newest, Micros::min));
+        let complete_until = newest.map(|newest| limits.fold(newest, Micros::min));
         books.until = books.until.max(complete_until.map(|until| until.0.saturating_sub(MARGIN)));
         books
     }

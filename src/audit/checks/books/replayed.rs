@@ -5,6 +5,7 @@ use parking_lot::Mutex;
 
 use super::{BooksEntry, EntryKind};
 use crate::engine::Currency;
+use crate::record::Micros;
 use crate::reports::{BooksRow, PeriodBooks};
 
 /// The books to which the replays of all tables and wallets add.
@@ -22,6 +23,10 @@ struct Sums {
 impl ReplayedBooks {
     pub fn new(currency: Currency, books: PeriodBooks) -> ReplayedBooks {
         ReplayedBooks { currency, sums: Mutex::new(Sums { books, unreadable: 0 }) }
+    }
+
+    pub(super) fn end_and_read_time(&self) -> (Micros, Micros) {
+        self.sums.lock().books.end_and_read_time()
     }
 
     pub(in crate::audit) fn add_entry(&self, entry: BooksEntry<'_>) {

@@ -161,6 +161,20 @@ async fn changed_final_books_can_be_acknowledged_until_they_change_again() {
 }
 
 #[tokio::test]
+async fn writing_the_books_closes_their_period_in_an_idle_room() {
+    let mut audited = AuditedDb::new().await;
+    fs::remove_file(&audited.state).expect("removed");
+    audited.owner.write_and_sign(&history_with(FIXED_START, &[])).await;
+    let books = audited.folder.path().join("books.csv").display().to_string();
+    assert_exit(&audited.check(&["--full", "--books", &books, "--day", "2026-01-15", "--time-zone", "UTC"]), 0, &[]);
+
+    // The room has been idle since 08:00. The deposits are at 23:00, and at 01:00 on the next day.
+    audited.owner.write_and_sign(&history_with(FIXED_START, &[(15 * HOUR, DEPOSIT()), (17 * HOUR, DEPOSIT())])).await;
+
+    assert_exit(&audited.check(&[]), 1, &["the final books changed for 2026-01-15 (UTC)", ": 1 finding\n"]);
+}
+
+#[tokio::test]
 async fn older_state_file_gains_its_pins_with_a_full_check() {
     let mut audited = AuditedDb::new().await;
     audited.downgrade_state(4);
