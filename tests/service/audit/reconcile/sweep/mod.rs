@@ -134,7 +134,7 @@ async fn try_alteration(
     let answers = answers::collect(room, sandbox).await;
     let changed = changed_questions(expected, &answers);
     let Some(first) = changed.first() else { return Ok("harmless") };
-    exemptions::find_exemption(alteration, &changed).ok_or_else(|| {
+    exemptions::find_exemption(room, alteration, &changed).ok_or_else(|| {
         let mut methods: Vec<&str> = changed.iter().filter_map(|question| question.split(' ').next()).collect();
         methods.dedup();
         format!("changed: {}\n  first: {}", methods.join(", "), describe_change(first, expected, &answers))
@@ -149,7 +149,7 @@ async fn full_audit(room: &Room, sandbox: &mut Sandbox) -> Vec<String> {
 }
 
 /// Checks that a nightly audit finds what the full one did, if the row is one that it reads. It reads the rows of all
-/// tables and wallets, and every hand since its baselines, but does not look for stray rows.
+/// tables and wallets, and every hand since its baselines, but does not look for stray rows or compare pinned columns.
 async fn check_nightly_audit(
     room: &Room,
     sandbox: &mut Sandbox,
@@ -161,7 +161,9 @@ async fn check_nightly_audit(
         "hands" | "hand_records" | "hand_players" | "table_records" => &room.early_baselines,
         _ => return Ok(()),
     };
-    if change.target == alteration::COPY || change.target == "stored_at" || !sandbox.dropped.is_empty() {
+    let is_stray = change.target == alteration::COPY || findings.iter().all(|finding| finding.starts_with("stray"));
+    let is_pinned = ["stored_at", "ended"].contains(&change.target.as_str());
+    if is_stray || is_pinned || !sandbox.dropped.is_empty() {
         return Ok(());
     }
 

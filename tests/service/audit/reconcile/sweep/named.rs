@@ -101,7 +101,8 @@ async fn drop_each_unique_index(owner: &mut Owner) -> Vec<String> {
     }
 
     // The alterations of rows drop the primary keys, because those refuse an exact copy.
-    let indexes = "SELECT list.name, info.name, origin FROM sqlite_schema AS list, pragma_index_list(list.name) AS info \
+    let indexes = "SELECT list.name, info.name, origin \
+                   FROM sqlite_schema AS list, pragma_index_list(list.name) AS info \
                    WHERE list.type = 'table' AND \"unique\" AND origin <> 'pk' ORDER BY 2";
     let without_unique = |definition: &str| {
         let (before, rest) = definition.split_once(", UNIQUE (").expect("a constraint");

@@ -100,7 +100,12 @@ impl Room {
             commands: Vec::new(),
             early_baselines: Baselines::default(),
             baselines: Baselines::default(),
-            scope: Scope { keys: Some(sealing_key(1).into()), require_all_decks: true, ..Scope::default() },
+            scope: Scope {
+                keys: Some(sealing_key(1).into()),
+                require_all_decks: true,
+                verifier_keys: vec![signer(1).verifier().clone()],
+                ..Scope::default()
+            },
         };
 
         room.run_day(40 * DAY, async |day| {
