@@ -101,6 +101,12 @@ pub(super) fn postgres_relations() -> impl Iterator<Item = &'static str> {
     POSTGRES.iter().flat_map(|(.., sql)| sql.lines()).filter_map(created).chain(["_sqlx_migrations"])
 }
 
+/// Whether a Postgres migration creates a function with exactly this body.
+pub(super) fn has_postgres_function(body: &str) -> bool {
+    let quoted = format!("$${body}$$").replace("\r\n", "\n");
+    POSTGRES.iter().any(|(.., sql)| sql.replace("\r\n", "\n").contains(&quoted))
+}
+
 /// Returns the version of the last migration.
 pub(super) fn newest_version(migrator: &Migrator) -> i64 {
     migrator.iter().map(|migration| migration.version).max().unwrap_or_default()

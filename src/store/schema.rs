@@ -29,8 +29,9 @@ pub(crate) trait SchemaAudit: Send + Sync {
 pub(crate) struct SchemaComparison {
     /// One sentence for each difference. Do not reword them, because acknowledgements match their text.
     pub differences: Vec<String>,
-    /// The unknown columns of a schema that is newer than this build. A later migration may have added them.
-    pub newer_columns: Vec<String>,
+    /// The unknown columns and triggers of a schema that is newer than this build. A later migration may have added
+    /// them.
+    pub newer_objects: Vec<String>,
 }
 
 impl SchemaComparison {
@@ -71,6 +72,14 @@ pub(crate) fn require_complete_schema(triggers: &[(String,)], keys: &[MissingKey
          missing\" in docs/operate/restore.md",
         repairs.join("\n")
     )))
+}
+
+pub(super) fn describe_unknown_trigger(table: &str, name: &str, code: &str) -> String {
+    format!(
+        "the trigger {name:?} of {table} runs code that comes from no migration (hash {}), and can change any row when \
+         a dealer writes. Drop it, or restore its definition from docs/schema/",
+        hash_definition(code)
+    )
 }
 
 /// Returns a short hash of a changed definition. It goes into the finding, so that acknowledging one change does not

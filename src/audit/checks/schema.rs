@@ -51,7 +51,7 @@ pub async fn compare_schema(inputs: &Inputs<'_>, findings: &mut Findings) -> Res
         }
         comparison => findings.report_if_corrupt(&at, comparison)?,
     };
-    let Some(SchemaComparison { mut differences, newer_columns }) = comparison else { return Ok(false) };
+    let Some(SchemaComparison { mut differences, newer_objects }) = comparison else { return Ok(false) };
 
     if differences.len() > MAX_LISTED {
         let unlisted = differences.split_off(MAX_LISTED).len();
@@ -61,9 +61,9 @@ pub async fn compare_schema(inputs: &Inputs<'_>, findings: &mut Findings) -> Res
         findings.add(Finding::Record { at: at.clone(), what: format!("{SCHEMA_DIFFERS}{difference}") });
     }
 
-    if !newer_columns.is_empty() {
-        let columns = format_list(newer_columns);
-        let what = format!("the schema is newer than this version, so these columns were not checked: {columns}");
+    if !newer_objects.is_empty() {
+        let objects = format_list(newer_objects);
+        let what = format!("the schema is newer than this version, so these were not checked: {objects}");
         findings.warn(WarningKind::SchemaNotChecked, &at, &what);
     }
     Ok(true)

@@ -1,8 +1,8 @@
 //! Compares the catalogue with the schema that the migrations create.
 //!
 //! Only what can change the result of a read, or let a duplicate in, is compared. Extra indexes and tables, owners,
-//! tablespaces, storage options, defaults, CHECK constraints, foreign keys, triggers and grants are not, unless an
-//! index or a constraint calls a function that the owner can replace.
+//! tablespaces, storage options, defaults, CHECK constraints, foreign keys, missing triggers and grants are not.
+//! An index, a constraint or a trigger matters only if it calls a function of the owner's.
 
 mod expected;
 pub(super) mod keys;
@@ -13,7 +13,7 @@ use std::sync::Arc;
 use sqlx::query_as;
 
 use super::link::pool::{DecodeRow, Pool};
-use crate::store::schema::{MissingKey, SchemaComparison, hash_definition};
+use crate::store::schema::{MissingKey, SchemaComparison, describe_unknown_trigger, hash_definition};
 use crate::store::{StoreError, migrations};
 use expected::{Column, FUNCTIONS, PARTITIONED_TABLES, TABLES, parse_columns, table_names};
 
@@ -29,6 +29,7 @@ pub(super) async fn compare_schema(pool: &Arc<Pool>) -> Result<SchemaComparison,
     comparison.add_missing_keys(read_missing_keys(pool).await?);
     compare_functions(pool, &mut comparison.differences).await?;
     find_trusted_functions(pool, &tables, &mut comparison.differences).await?;
+    find_unknown_triggers(pool, &tables, &mut comparison).await?;
     Ok(comparison)
 }
 
@@ -144,7 +145,7 @@ async fn compare_columns(
     // version is read after the columns, so that it covers a migration that commits in between.
     let extra = unmatched.keys().map(|(table, name)| format!("{name:?} of {table}"));
     if !unmatched.is_empty() && is_schema_newer(pool).await? {
-        comparison.newer_columns.extend(extra);
+        comparison.newer_objects.extend(extra.map(|column| format!("the column {column}")));
     } else {
         differences.extend(extra.map(|column| {
             format!("the column {column} comes from no migration, and can change what a query means. Drop it")
@@ -179,6 +180,30 @@ async fn compare_functions(pool: &Arc<Pool>, differences: &mut Vec<String>) -> R
     differences.extend(shadows.iter().map(|(kind, name)| {
         format!("the {kind} {name:?} can replace a built-in one in queries. Drop it, or move it to another schema")
     }));
+    Ok(())
+}
+
+/// Finds the triggers that run other code than the migrations'. Such a trigger could alter the reports as soon as a
+/// dealer updates them, or change the ID of a retried payment so that it is booked again.
+async fn find_unknown_triggers(
+    pool: &Arc<Pool>,
+    tables: &[&'static str],
+    comparison: &mut SchemaComparison,
+) -> Result<(), StoreError> {
+    // Dealers never write to the table of migrations.
+    let written: Vec<_> = tables.iter().copied().filter(|table| *table != "_sqlx_migrations").collect();
+    let mut triggers: Vec<(String, String, String)> = read_sorted(pool, include_str!("triggers.sql"), &written).await?;
+    triggers.retain(|(.., body)| !migrations::has_postgres_function(body));
+
+    if !triggers.is_empty() && is_schema_newer(pool).await? {
+        comparison
+            .newer_objects
+            .extend(triggers.iter().map(|(table, name, _)| format!("the trigger {name:?} of {table}")));
+    } else {
+        comparison
+            .differences
+            .extend(triggers.iter().map(|(table, name, body)| describe_unknown_trigger(table, name, body)));
+    }
     Ok(())
 }
 

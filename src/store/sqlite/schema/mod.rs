@@ -1,7 +1,7 @@
 //! Compares the file's schema with a new database of the same version, which is built in memory.
 //!
 //! SQLite stores each table's definition as it was written. Comparing that text covers types, collations, conflict
-//! clauses and generated columns. Triggers, extra indexes and extra tables are not compared.
+//! clauses and generated columns. Missing triggers, extra indexes and extra tables are not reported.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,11 +13,12 @@ use tokio::sync::Mutex;
 
 use super::SqliteStore;
 use super::error::to_store_error;
-use crate::store::schema::{MissingKey, SchemaAudit, SchemaComparison, hash_definition};
+use crate::store::schema::{MissingKey, SchemaAudit, SchemaComparison, describe_unknown_trigger, hash_definition};
 use crate::store::{StoreError, migrations};
 
 /// Names are compared in lower case, because SQLite ignores their case.
-const SELECT_OBJECTS: &str = "SELECT lower(name), lower(type), coalesce(sql, '') FROM sqlite_schema ORDER BY 1, 2, 3";
+const SELECT_OBJECTS: &str =
+    "SELECT lower(name), lower(type), lower(tbl_name), coalesce(sql, '') FROM sqlite_schema ORDER BY 1, 2, 4";
 const SELECT_KEYS: &str = include_str!("keys.sql");
 
 /// CHECK constraints are skipped, because the audit compares those values with the records. The setting has no other
@@ -35,6 +36,8 @@ struct Catalog {
 struct Object {
     name: String,
     kind: String,
+    /// The table that an index or a trigger belongs to.
+    table: String,
     definition: String,
 }
 
@@ -49,9 +52,14 @@ struct Key {
 type KeyRow = (String, String, bool, String, Option<String>);
 
 impl Catalog {
-    fn from_rows(objects: Vec<(String, String, String)>, keys: Vec<KeyRow>) -> Catalog {
+    fn from_rows(objects: Vec<(String, String, String, String)>, keys: Vec<KeyRow>) -> Catalog {
         // A build from a checkout with CRLF has stored its definitions with CRLF.
-        let object = |(name, kind, sql): (_, _, String)| Object { name, kind, definition: sql.replace("\r\n", "\n") };
+        let object = |(name, kind, table, sql): (_, _, _, String)| Object {
+            name,
+            kind,
+            table,
+            definition: sql.replace("\r\n", "\n"),
+        };
         let key = |(table, index, is_primary, columns, sql): KeyRow| Key {
             table: table.to_ascii_lowercase(),
             index,
@@ -115,6 +123,16 @@ fn compare_table(expected: &Object, found: &Catalog) -> Option<String> {
     }
 }
 
+/// Describes the triggers on the service's tables that no migration has created.
+fn find_unknown_triggers(expected: &Catalog, found: &Catalog) -> Vec<String> {
+    let is_unknown = |trigger: &&Object| {
+        expected.tables().any(|table| table.name == trigger.table)
+            && !expected.objects.iter().any(|known| known.definition == trigger.definition)
+    };
+    let triggers = found.objects.iter().filter(|object| object.kind == "trigger").filter(is_unknown);
+    triggers.map(|trigger| describe_unknown_trigger(&trigger.table, &trigger.name, &trigger.definition)).collect()
+}
+
 fn find_missing_keys(expected: &Catalog, found: &Catalog) -> Vec<MissingKey> {
     let is_enforced = |key: &Key| {
         let structure = (&key.table, &key.columns, &key.predicate);
@@ -174,8 +192,9 @@ impl SchemaAudit for SqliteStore {
     async fn compare_schema(&self) -> Result<SchemaComparison, StoreError> {
         let (expected, found) = self.read_catalogs().await?;
         let differences = expected.tables().filter_map(|table| compare_table(table, &found)).collect();
-        let mut comparison = SchemaComparison { differences, newer_columns: Vec::new() };
+        let mut comparison = SchemaComparison { differences, newer_objects: Vec::new() };
         comparison.add_missing_keys(find_missing_keys(&expected, &found));
+        comparison.differences.extend(find_unknown_triggers(&expected, &found));
         Ok(comparison)
     }
 

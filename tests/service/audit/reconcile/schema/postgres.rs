@@ -42,6 +42,16 @@ const TABLES: &[Case] = &[
         "CREATE RULE quiet AS ON INSERT TO staff_records DO INSTEAD NOTHING",
         &["the table staff_records has a rule, which rewrites statements"],
     ),
+    (
+        "CREATE FUNCTION fresh() RETURNS trigger LANGUAGE plpgsql AS \
+         'BEGIN NEW.request_id := gen_random_uuid(); RETURN NEW; END'; \
+         CREATE TRIGGER fresh BEFORE INSERT ON wallet_records FOR EACH ROW EXECUTE FUNCTION fresh()",
+        &["the trigger \"fresh\" of wallet_records runs code that comes from no migration"],
+    ),
+    (
+        "CREATE OR REPLACE FUNCTION razz_move_chips() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'",
+        &["the trigger \"move_chips\" of wallet_records runs code that comes from no migration"],
+    ),
 ];
 
 const COLUMNS: &[Case] = &[

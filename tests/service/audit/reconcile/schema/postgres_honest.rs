@@ -145,7 +145,7 @@ async fn unknown_column_of_a_newer_schema_is_only_a_warning() {
     let output = reconcile(&database.dealer_url(), &[]);
 
     assert_eq!(output.code, Some(0), "{}{}", output.out, output.err);
-    assert!(output.out.contains("these columns were not checked: \"mood\" of tables"), "{}", output.out);
+    assert!(output.out.contains("these were not checked: the column \"mood\" of tables"), "{}", output.out);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -160,4 +160,21 @@ async fn unreadable_catalogue_is_only_a_warning() {
     assert_eq!(output.code, Some(0), "{}{}", output.out, output.err);
     assert!(output.out.contains("the schema was not checked: permission denied"), "{}", output.out);
     serve.wait_for_log("the unique keys were not checked");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn catalogue_that_an_earlier_check_could_read_must_stay_readable() {
+    let database = create_played_database().await;
+    let folder = tempfile::tempdir().expect("a folder");
+    let state = folder.path().join("audit.state").display().to_string();
+    let check = || reconcile(&database.dealer_url(), &["--state", &state, "--full"]);
+    assert_eq!(check().code, Some(0));
+
+    run(&url(&Database::server_url(), None, database.name()), "REVOKE SELECT ON pg_index FROM PUBLIC").await;
+
+    for output in [check(), check()] {
+        assert_eq!(output.code, Some(1), "{}{}", output.out, output.err);
+        assert!(output.out.contains("the schema could not be checked, although an earlier"), "{}", output.out);
+    }
 }

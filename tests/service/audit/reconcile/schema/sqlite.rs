@@ -21,6 +21,10 @@ const ALTERATIONS: &[Case] = &[
     ("ALTER TABLE hands ADD COLUMN id INTEGER AS (number + 1)", &["the table hands has another definition"]),
     ("ALTER TABLE hands DROP COLUMN sealed", &["the table hands has another definition"]),
     ("DROP INDEX transfers_by_table", &["the unique index transfers_by_table of wallet_records is missing"]),
+    (
+        "CREATE TRIGGER more AFTER UPDATE ON report_cursor BEGIN UPDATE report_rake SET rake = 0; END",
+        &["the trigger \"more\" of report_cursor runs code that comes from no migration"],
+    ),
     // A file that claims an older version must have that version's tables.
     ("DELETE FROM _sqlx_migrations WHERE version > 21", &["the table tournament_clocks has another definition"]),
 ];
