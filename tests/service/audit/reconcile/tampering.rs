@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use razz_dealer::audit::{Baselines, Extent, Report, Scope, Witness};
 use razz_dealer::engine::TableCommand;
-use razz_dealer::evidence::Leaf;
+use razz_dealer::evidence::{Checkpoint, Leaf};
 use razz_dealer::lab::players::Dice;
 use support::forged_db::{ForgedDb, Operation, Step};
 use support::model::{chips, player};
 
-use super::owner::{DbOwner, add_chips, history, open_deck};
+use super::owner::{DbOwner, add_chips, history, open_deck, signer};
 
 const SEED: u64 = 30;
 
@@ -213,6 +213,10 @@ async fn run_rounds(mut owner: DbOwner, rounds: std::ops::Range<u64>) {
             .expect("a forgery");
         let leaves = if cover == CoverUp::Nothing { &honest } else { &round.forged };
         owner.write(&round.forged, leaves, if cover == CoverUp::Everything { &round.forged } else { &honest }).await;
+        if cover == CoverUp::Nothing {
+            let note = Checkpoint::sign(honest.head(honest.leaves.len()), &[signer(1)]).expect("a note");
+            owner.run(&format!("UPDATE tlog_head SET checkpoint = '{note}'")).await;
+        }
 
         let checkpoints = round.checkpoint_sizes.iter().map(|size| honest.head(*size)).collect();
         let report = owner.audit(&Scope { checkpoints, ..Scope::default() }).await;
