@@ -197,7 +197,7 @@ impl Sandbox {
                     return Some(drop_postgres_index_sql(&mut self.owner, &key).await);
                 }
                 self.note_undo(format!("{alter} ALTER {column} SET NOT NULL"));
-                Some(format!("{alter} ALTER {column} DROP NOT NULL"))
+                Some(format!("{alter} ALTER {column} DROP IDENTITY IF EXISTS, ALTER {column} DROP NOT NULL"))
             }
             _ if message.contains("can only be updated to DEFAULT") => {
                 self.forbid_reuse().await;
