@@ -48,12 +48,18 @@ async fn named_alterations_fail_the_audit_or_change_no_answer(db: &TestDb) {
 }
 
 async fn altered_rows_fail_the_audit_or_change_no_answer(db: &TestDb) {
-    let size = sample::size("RAZZ_ALTERED_ROWS", 20, 200);
+    let size = sample_size();
     sweep_rows(&Room::build(db, 0).await, |table| table != SUBTREE_HASHES, size).await;
 }
 
 async fn altered_subtree_hashes_fail_the_audit_or_change_no_answer(db: &TestDb) {
-    sweep_rows(&Room::build(db, 256).await, |table| table == SUBTREE_HASHES, usize::MAX).await;
+    let size = sample_size().div_ceil(25);
+    sweep_rows(&Room::build(db, 256).await, |table| table == SUBTREE_HASHES, size).await;
+}
+
+/// There are about 4,000 alterations of rows on each store, and `tests/run --long` tries them all.
+fn sample_size() -> usize {
+    sample::size("RAZZ_ALTERED_ROWS", 20, 200)
 }
 
 /// Tries a seeded sample of `size` alterations of the rows in the tables that `includes` accepts.
