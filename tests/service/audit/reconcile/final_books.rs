@@ -177,7 +177,7 @@ async fn writing_the_books_closes_their_period_in_an_idle_room() {
 #[tokio::test]
 async fn older_state_file_gains_its_pins_with_a_full_check() {
     let mut audited = AuditedDb::new().await;
-    audited.downgrade_state(4);
+    audited.save_as_released(4);
 
     let unpinned = "not checked: changes to old stored times";
     assert_exit(&audited.check(&[]), 0, &[unpinned, "not checked: new entries in the books of past times"]);

@@ -58,7 +58,7 @@ impl AuditedDb {
     }
 
     /// Rewrites the state file as a release with this version of the checks, up to 4, would have written it.
-    pub fn downgrade_state(&self, version: u32) {
+    pub fn save_as_released(&self, version: u32) {
         let saved = self.saved_state();
         let (start, rest) = saved.split_once("\"checks\":").expect("a version");
         let whole = format!("{start}\"checks\":{version}{}", rest.trim_start_matches(char::is_numeric));
@@ -303,7 +303,7 @@ async fn full_check_clears_an_obsolete_late_record_finding() {
 
     // Make the record 7 seconds late instead, and mark the state file as written by that version.
     audited.owner.run("UPDATE wallet_records SET stored_at = stored_at + 14000000 WHERE player = 'cy'").await;
-    audited.downgrade_state(1);
+    audited.save_as_released(1);
 
     assert_exit(&audited.check(&[]), 1, &["its time is 7 s away", "run --full"]);
     assert_exit(&audited.check(&["--full"]), 0, &["warning: wallet of cy, record 1: it was stored 7 s late"]);
