@@ -8,7 +8,7 @@ use serde_json::json;
 use super::ReconcileArgs;
 use super::checkpoints::Checkpoints;
 use super::saved_findings::{MAX_FINDINGS, is_about_lost_decks};
-use crate::audit::{Extent, Report, SEED_DAYS};
+use crate::audit::{Extent, Report, SEED_DAYS, is_about_schema};
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::grpc::audit_coverage::{AuditInputs, applicable_lines, describe_completed_checks, pluralise};
 use crate::history::rfc3339;
@@ -235,8 +235,13 @@ impl CheckOutcome {
             self.earlier.as_ref().map(|earlier| earlier.describe_skipped_checks(has_keys)).unwrap_or_default();
         let forks = checkpoints.count_uncompared_forks(&self.summary);
         let forks = applicable_lines([(forks > 0, format!("{} from fork alarms", pluralise(forks, "checkpoint")))]);
+        // A policy or a trigger can depend on other data, so its effect can change although its definition does not.
+        let is_schema_accepted = self.acknowledged.iter().any(|it| is_about_schema(&it.finding.text));
+        let schema = "what the acknowledged changes of the schema let the house hide or alter";
+        let schema = applicable_lines([(is_schema_accepted, schema.to_owned())]);
         let not_checked =
-            [not_rechecked, inputs.describe_skipped_checks(&self.summary), forks, checkpoints.skipped.clone()].concat();
+            [not_rechecked, inputs.describe_skipped_checks(&self.summary), schema, forks, checkpoints.skipped.clone()]
+                .concat();
 
         if args.json {
             say!("{}", escape_json(&self.summary_json(&not_checked).to_string()));

@@ -44,14 +44,16 @@ async fn read_sorted<T: DecodeRow + Ord>(
     Ok(rows)
 }
 
+/// A row of `tables.sql`.
+type TableRow = (String, String, bool, Option<String>, Option<String>);
+
 /// Checks that each table exists and shows all its rows. Returns the names of those that are tables.
 async fn compare_tables(pool: &Arc<Pool>, differences: &mut Vec<String>) -> Result<Vec<&'static str>, StoreError> {
-    let rows: Vec<(String, String, bool, bool, bool)> =
-        read_sorted(pool, include_str!("tables.sql"), &table_names()).await?;
+    let rows: Vec<TableRow> = read_sorted(pool, include_str!("tables.sql"), &table_names()).await?;
 
     let mut tables = Vec::new();
     for table in table_names() {
-        let Some((_, kind, is_unlogged, has_row_security, has_rules)) = rows.iter().find(|row| row.0 == table) else {
+        let Some((_, kind, is_unlogged, row_security, rules)) = rows.iter().find(|row| row.0 == table) else {
             differences.push(format!("the table {table} is missing"));
             continue;
         };
@@ -70,15 +72,15 @@ async fn compare_tables(pool: &Arc<Pool>, differences: &mut Vec<String>) -> Resu
                  `ALTER TABLE public.{table} SET LOGGED;`"
             ));
         }
-        if *has_row_security {
+        if let Some(hash) = row_security.as_deref().map(hash_definition) {
             differences.push(format!(
-                "the table {table} has row security, which can hide rows from a reader. Repair it with \
+                "the table {table} has row security (hash {hash}), which can hide rows from a reader. Repair it with \
                  `ALTER TABLE public.{table} DISABLE ROW LEVEL SECURITY;`"
             ));
         }
-        if *has_rules {
+        if let Some(hash) = rules.as_deref().map(hash_definition) {
             differences.push(format!(
-                "the table {table} has a rule, which rewrites statements. Find it in pg_rules, and drop it"
+                "the table {table} has a rule, which rewrites statements (hash {hash}). Find it in pg_rules, and drop it"
             ));
         }
     }
@@ -148,7 +150,10 @@ async fn compare_columns(
         comparison.newer_objects.extend(extra.map(|column| format!("the column {column}")));
     } else {
         differences.extend(extra.map(|column| {
-            format!("the column {column} comes from no migration, and can change what a query means. Drop it")
+            format!(
+                "the column {column} comes from no migration, and can change what a query means. If it is a missing \
+                 column, rename it back. Otherwise drop it"
+            )
         }));
     }
     Ok(())

@@ -164,6 +164,27 @@ async fn unreadable_catalogue_is_only_a_warning() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
+async fn acknowledged_row_security_covers_only_its_present_policies() {
+    let database = create_played_database().await;
+    let folder = tempfile::tempdir().expect("a folder");
+    let state = folder.path().join("audit.state").display().to_string();
+    let check = |more: &[&str]| reconcile(&database.dealer_url(), &[&["--state", &state, "--full"], more].concat());
+    let policy =
+        "ALTER TABLE wallet_records ENABLE ROW LEVEL SECURITY; CREATE POLICY open ON wallet_records USING (true)";
+    run(&database.owner_url(), policy).await;
+    let found = check(&[]).out;
+    let id = &found.split_once("[id ").expect("a finding").1[..16];
+
+    let accepted = check(&["--acknowledge", id, "--reason", "a harmless policy"]);
+    run(&database.owner_url(), "ALTER POLICY open ON wallet_records USING (current_user <> 'analyst')").await;
+    let altered = check(&[]);
+
+    assert_eq!((accepted.code, altered.code), (Some(0), Some(1)), "{}{}", accepted.out, altered.out);
+    assert!(accepted.out.contains("not checked: what the acknowledged changes of the schema"), "{}", accepted.out);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn catalogue_that_an_earlier_check_could_read_must_stay_readable() {
     let database = create_played_database().await;
     let folder = tempfile::tempdir().expect("a folder");
