@@ -35,7 +35,7 @@ impl PinnedColumn {
 
         // With the hash in the text, an acknowledgement does not cover a further change.
         let what = format!(
-            "{} {} to {} has changed since an earlier check (the values now have the hash {})",
+            "{} {} to {} has changed in at least one row since an earlier check (hash {}). Compare it with a backup",
             self.label,
             numbers.start(),
             numbers.end(),

@@ -17,20 +17,27 @@ pub(crate) struct ClosedBooks {
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Additions(pub BTreeMap<String, BTreeMap<i64, Addition>>);
 
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Addition {
+    /// The location of one entry. It is the first in alphabetical order, so the order of the replays does not matter.
+    pub example: String,
     pub transfers: u64,
-    /// The chips that the transfers moved, in either direction.
-    pub chips: i64,
+    pub into_wallets: i64,
+    pub out_of_wallets: i64,
     pub hands: u64,
     pub rake: i64,
 }
 
 impl Additions {
-    pub fn add(&mut self, currency: &str, day: i64, more: Addition) {
+    pub fn add(&mut self, currency: &str, day: i64, more: &Addition) {
         let sum = self.0.entry(currency.to_owned()).or_default().entry(day).or_default();
+        if sum.example.is_empty() || more.example < sum.example {
+            sum.example.clone_from(&more.example);
+        }
+
         sum.transfers += more.transfers;
-        sum.chips = sum.chips.saturating_add(more.chips);
+        sum.into_wallets = sum.into_wallets.saturating_add(more.into_wallets);
+        sum.out_of_wallets = sum.out_of_wallets.saturating_add(more.out_of_wallets);
         sum.hands += more.hands;
         sum.rake = sum.rake.saturating_add(more.rake);
     }
@@ -41,7 +48,7 @@ impl Additions {
         }
     }
 
-    pub fn days(&self) -> impl Iterator<Item = (&str, i64, Addition)> {
-        self.0.iter().flat_map(|(currency, days)| days.iter().map(move |(day, sum)| (currency.as_str(), *day, *sum)))
+    pub fn days(&self) -> impl Iterator<Item = (&str, i64, &Addition)> {
+        self.0.iter().flat_map(|(currency, days)| days.iter().map(move |(day, sum)| (currency.as_str(), *day, sum)))
     }
 }

@@ -14,7 +14,7 @@ use crate::audit::checks::staff::seizures::Withdrawals;
 use crate::audit::checks::staff::stops::Stop;
 use crate::audit::checks::times::TimeCheck;
 use crate::audit::context::{Findings, Inputs, PAGE};
-use crate::audit::data::{Pins, Progress, TableBaseline, WalletBaseline};
+use crate::audit::data::{FindingLocation, Pins, Progress, TableBaseline, WalletBaseline};
 use crate::engine::PlayerId;
 use crate::ledger::{HandId, TableId};
 
@@ -98,8 +98,8 @@ impl ReplayJob<'_> {
         }
     }
 
-    pub fn add_books_entry(&mut self, entry: BooksEntry<'_>, position: LeafPosition) {
-        self.notes.closed_books.note_entry(self.inputs, entry, position);
+    pub fn add_books_entry(&mut self, at: &FindingLocation, entry: BooksEntry<'_>, position: LeafPosition) {
+        self.notes.closed_books.note_entry(self.inputs, at, entry, position);
         if let Some(books) = self.shared.books {
             books.add_entry(entry);
         }

@@ -82,7 +82,9 @@ async fn replay_wallet(
         let stored_at = next.stored.stored_at;
         stored_times.check_value(job.findings, seq.0, stored_at.0, leaves.is_logged(seq.0));
         match &signed {
-            Some(transfer) => job.add_books_entry(BooksEntry::from_transfer(transfer, stored_at), position),
+            Some(transfer) => {
+                job.add_books_entry(&at.record(seq), BooksEntry::from_transfer(transfer, stored_at), position)
+            }
             None => job.add_unreadable_entry(),
         }
 

@@ -34,7 +34,13 @@ impl ClosedBooksCheck {
         self.unlogged_additions.merge(&other.unlogged_additions);
     }
 
-    pub fn note_entry(&mut self, inputs: &Inputs<'_>, entry: BooksEntry<'_>, position: LeafPosition) {
+    pub fn note_entry(
+        &mut self,
+        inputs: &Inputs<'_>,
+        at: &FindingLocation,
+        entry: BooksEntry<'_>,
+        position: LeafPosition,
+    ) {
         let Some(earlier) = inputs.earlier else { return };
         let index = match position {
             LeafPosition::Logged(index) => index,
@@ -52,13 +58,15 @@ impl ClosedBooksCheck {
 
         let is_new = index >= earlier.log.size();
         if is_new && earlier.closed_books.until.is_some_and(|until| entry.at.0 < until) {
+            let located = Addition { example: at.to_string(), ..Addition::default() };
             let addition = match entry.kind {
                 EntryKind::Transfer(transfer) => {
-                    Addition { transfers: 1, chips: transfer.chips.units(), ..Addition::default() }
+                    let gain = transfer.gain();
+                    Addition { transfers: 1, into_wallets: gain.max(0), out_of_wallets: -gain.min(0), ..located }
                 }
-                EntryKind::Settlement { rake } => Addition { hands: 1, rake, ..Addition::default() },
+                EntryKind::Settlement { rake } => Addition { hands: 1, rake, ..located },
             };
-            additions.add(entry.currency.as_str(), entry.at.0.div_euclid(DAY), addition);
+            additions.add(entry.currency.as_str(), entry.at.0.div_euclid(DAY), &addition);
         }
     }
 
@@ -92,19 +100,22 @@ impl ClosedBooksCheck {
     }
 }
 
-fn describe_addition(currency: &str, day: i64, Addition { transfers, chips, hands, rake }: Addition) -> String {
+fn describe_addition(currency: &str, day: i64, addition: &Addition) -> String {
+    let &Addition { ref example, transfers, into_wallets, out_of_wallets, hands, rake } = addition;
     let midnight = rfc3339(Micros(day.saturating_mul(DAY)));
     let date = midnight.split('T').next().unwrap_or_default();
     let currency = if currency.is_empty() { String::new() } else { format!(" in {currency:?}") };
     let plural = |count: u64| if count == 1 { "" } else { "s" };
 
+    let chips = format!("{into_wallets} chips into wallets, {out_of_wallets} out of wallets");
     let added = [
-        (transfers > 0).then(|| format!("{transfers} transfer{} of {chips} chips", plural(transfers))),
+        (transfers > 0).then(|| format!("{transfers} transfer{} ({chips})", plural(transfers))),
         (hands > 0).then(|| format!("{hands} hand{} with {rake} chips of rake", plural(hands))),
     ];
     format!(
-        "the final books changed for {date} (UTC){currency}: after a check had closed that time, they gained {}. A \
-         stall or a step of the clock of over an hour can cause this. Submit those books again",
+        "the final books changed for {date} (UTC){currency}: after a check had closed that time, they gained {}. \
+         Start with {example}. A stall or a step of the clock of over an hour can cause this. The house must submit \
+         those books again",
         added.into_iter().flatten().collect::<Vec<_>>().join(" and ")
     )
 }

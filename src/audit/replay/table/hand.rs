@@ -56,7 +56,7 @@ pub async fn check_hand(
             });
         }
         if let Some(entry) = played.as_ref().and_then(BooksEntry::from_hand) {
-            job.add_books_entry(entry, position);
+            job.add_books_entry(&FindingLocation::hand(table, number, id), entry, position);
         }
     }
     replay.advance_baseline(leaves.is_logged(number));

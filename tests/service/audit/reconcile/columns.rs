@@ -14,7 +14,7 @@ type Case = (&'static str, &'static str, &'static str);
 
 /// The changes that move a hand which the baselines have seen, and the further finding that they give.
 const MOVES_OF_SEEN_HANDS: [&str; 3] = ["SET ended = 0 ", "SET ended = 3 - ended ", "SET ended = 5 "];
-const MOVED: &str = "record: table T: `ended` of hands 1 to 3 has changed since an earlier check";
+const MOVED: &str = "record: table T: `ended` of hands 1 to 3 has changed in at least one row";
 
 /// Changes that are also detected when only table `T` is audited.
 const SINGLE_TABLE_CASES: &[Case] = &[

@@ -54,8 +54,11 @@ async fn new_entry_in_closed_time_is_a_finding_on_postgres() {
 async fn check_new_entries(mut owner: DbOwner) {
     let start = Micros(World::system().now() - 48 * HOUR);
     let changed = "database: the final books changed for 20*(UTC): after a check had closed that time, they gained";
-    let [transfer, hand] =
-        ["1 transfer of 7000 chips. ", "1 hand with * of rake. "].map(|it| format!("{changed} {it}"));
+    let [transfer, hand] = [
+        "1 transfer (7000 chips into wallets, 0 out of wallets). Start with wallet of dan, record 1. ",
+        "1 hand with * of rake. Start with table ",
+    ]
+    .map(|it| format!("{changed} {it}"));
 
     // Each case has the time of the newest audited record, the new entry with its time, and the findings.
     for (newest, new, expected) in [
@@ -155,9 +158,9 @@ async fn changed_final_books_can_be_acknowledged_until_they_change_again() {
     audited.acknowledge_all();
     audited.assert_both_checks_exit(0, &["checked: new entries in the books before 2026-01-15T12:00:00Z\n"]);
 
-    steps.push((2 * HOUR, DEPOSIT()));
+    steps.push((2 * HOUR, Operation::Deposit(player("dan"), -20)));
     audited.owner.write_and_sign(&history_with(FIXED_START, &steps)).await;
-    audited.assert_both_checks_exit(1, &["they gained 2 transfers of 14000 chips"]);
+    audited.assert_both_checks_exit(1, &["they gained 2 transfers (7000 chips into wallets, 20 out of wallets)"]);
 }
 
 #[tokio::test]
@@ -229,6 +232,7 @@ async fn books_are_written_only_for_a_final_period_after_a_full_check_that_passe
         assert_exit(&check(options), 2, &[error]);
     }
     assert_exit(&run(&["reconcile", "--database", &url, day[0], day[1]]), 2, &["--books <FILE>"]);
+    assert_exit(&run(&["reconcile", "--database", &url, "--books", "-", day[0], day[1]]), 2, &["the name of a file"]);
 
     owner.run("UPDATE wallets SET balance = balance + 1 WHERE player = 'cy'").await;
     assert_exit(&check(&day), 1, &["was not written, because the check has not passed"]);
