@@ -12,11 +12,12 @@ use crate::evidence::{Checkpoint, MAX_FILE_KIB};
 use crate::input;
 use crate::text::escape_for_terminal;
 
-/// The extension of checkpoint files. This constant and the next three define the layout of a log watcher's folder.
+/// The extension of checkpoint files. This constant and the next four define the layout of a log watcher's folder.
 pub(super) const EXTENSION: &str = "checkpoint";
 pub(super) const KEYS_FILE: &str = "verifier-key";
 pub(super) const COMPARED_FILE: &str = ".compared";
 pub(super) const ALARMS_FOLDER: &str = "alarms";
+pub(super) const ALARM_TEXT_FILE: &str = "finding.txt";
 
 /// A checkpoint that is saved in a file.
 #[derive(Clone)]
@@ -42,16 +43,15 @@ pub(super) fn has_checkpoint_name(path: &Path) -> bool {
 /// Whether `path` is one of the files that a log watcher writes to `folder` when it raises an alarm.
 pub(super) fn is_alarm_file(folder: &Path, path: &Path) -> bool {
     let grandparent = path.strip_prefix(folder).ok().and_then(|inside| inside.ancestors().nth(2));
-    let names = ["finding.txt", "kept.note", "offered.note", "latest.note"];
+    let names = [ALARM_TEXT_FILE, "kept.note", "offered.note", "latest.note"];
     grandparent.is_some_and(|grandparent| grandparent.ends_with(ALARMS_FOLDER))
         && names.iter().any(|name| path.ends_with(name))
 }
 
-/// Whether an [alarm's file](is_alarm_file) is one of the checkpoints of a `fork` alarm.
-pub(super) fn is_note_of_fork(path: &Path) -> bool {
+/// Whether an [alarm's file](is_alarm_file) belongs to a `fork` alarm.
+pub(super) fn is_in_fork_alarm(path: &Path) -> bool {
     let alarm = path.parent().and_then(Path::file_name);
     alarm.is_some_and(|name| name.as_encoded_bytes().ends_with(b"-fork"))
-        && path.extension().is_some_and(|extension| extension == "note")
 }
 
 /// Lists the files in a folder and its subfolders in sorted order. A log watcher's key file, comparison cache and

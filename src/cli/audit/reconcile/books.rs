@@ -79,6 +79,9 @@ impl BooksArgs {
             (None, None) => bail!("--books needs a period that has ended: add --day or --until"),
         };
 
+        if path.as_os_str() == "-" {
+            bail!("--books needs the name of a file, because the standard output has the findings");
+        }
         let name = format!("books file {}", escape_for_terminal(&path.to_string_lossy()));
         AtomicFile::create(&path, files::DEFAULT_MODE)
             .with_context(|| format!("{name} cannot be created (choose a new name in a writable folder)"))?;

@@ -79,7 +79,9 @@ impl Checkpoints {
             let is_alarm = files::is_alarm_file(folder, &path);
             if path.parent() == Some(folder) && files::has_checkpoint_name(&path) {
                 self.add_checkpoints_from_file(&path, files::read_regular_file(&path), keys)?;
-            } else if is_alarm && !files::is_note_of_fork(&path) {
+            } else if is_alarm && files::is_in_fork_alarm(&path) && path.ends_with(files::ALARM_TEXT_FILE) {
+                // This is only the watcher's description of the checkpoints beside it.
+            } else if is_alarm && !files::is_in_fork_alarm(&path) {
                 // Skip the checkpoints of other alarms, which a failover or a new key can cause.
                 self.skipped
                     .push(format!("{} is skipped: it belongs to a log watcher's alarm", files::describe_file(&path)));

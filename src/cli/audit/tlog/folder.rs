@@ -10,7 +10,7 @@ use anyhow::Context;
 
 use crate::cli::args::verifier_keys;
 use crate::cli::audit::checkpoint_files::{
-    self, ALARMS_FOLDER, COMPARED_FILE, EXTENSION, KEYS_FILE, SavedCheckpoint, describe_file,
+    self, ALARM_TEXT_FILE, ALARMS_FOLDER, COMPARED_FILE, EXTENSION, KEYS_FILE, SavedCheckpoint, describe_file,
 };
 use crate::cli::files;
 use crate::evidence::{Checkpoint, Verifier, saved};
@@ -151,7 +151,7 @@ impl WatcherFolder {
     ) -> anyhow::Result<PathBuf> {
         let size = previous.map_or(0, |previous| previous.checkpoint.head().size);
         let folder = self.alarms_path().join(format!("{size:020}-{}", alarm.name()));
-        let finding = folder.join("finding.txt");
+        let finding = folder.join(ALARM_TEXT_FILE);
 
         if finding.exists() {
             if let Some(note) = offered {
