@@ -56,7 +56,12 @@ impl Forgery {
 
         let (incremental, _) = self.audit(all, &self.baselines[same], Extent::New).await;
         let verdict = |report: &Report| report.records.findings.is_empty().then(|| report.warnings.clone());
-        assert_eq!(verdict(&incremental), verdict(&full), "after leaf {same}: {incremental:#?}\n{full:#?}");
+        let mut expected = verdict(&full);
+        // A forged time can fall into the books that the earlier baselines have closed. The record is new only to them.
+        if incremental.records.findings.iter().any(|it| it.to_string().contains("the final books changed")) {
+            expected = verdict(&self.audit(all, &self.baselines[same], Extent::Full).await.0);
+        }
+        assert_eq!(verdict(&incremental), expected, "after leaf {same}: {incremental:#?}\n{full:#?}");
         full
     }
 }

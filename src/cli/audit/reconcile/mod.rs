@@ -218,13 +218,11 @@ pub(in crate::cli) async fn run_with(options: Options) -> anyhow::Result<u8> {
 
     // Read the checkpoints before the audit starts, so that the audited log has every leaf that they cover.
     let saved_checkpoints = Checkpoints::read(&options.checkpoint, &options.verifier_keys)?;
-    match &options.connect {
-        Some(address) => check_via_service(address, &options, &saved_checkpoints).await,
-        None => {
-            let keys = options.deck_keys()?;
-            check_database(&options.args, &saved_checkpoints, keys, options.require_all_decks, saved, books).await
-        }
+    if let Some(address) = &options.connect {
+        return check_via_service(address, &options, &saved_checkpoints).await;
     }
+    let keys = options.deck_keys()?;
+    check_database(&options.args, &saved_checkpoints, keys, options.require_all_decks, saved, books).await
 }
 
 impl Options {

@@ -50,6 +50,7 @@ pub(super) struct Acknowledged {
 }
 
 /// A summary of the earlier runs that used the same state file.
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub(super) struct EarlierRuns {
     /// Whether the current run is full or incremental.
     pub extent: Extent,

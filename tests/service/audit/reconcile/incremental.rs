@@ -53,7 +53,7 @@ async fn incremental_audit_can_resume_after_any_commit(db: &TestDb) {
     let shared = db.store().await;
     let store = &*shared;
     let mut model = Model::new(store, 1).await;
-    let mut all_baselines = vec![Baselines::default()];
+    let mut all_baselines = vec![assert_clean_audit(store, &Baselines::default(), Extent::Full).await];
     let until_played_out: BuildCommit = Model::act;
     // `None` stands for all the actions of the open hand.
     let script: [Option<BuildCommit>; 17] = [
