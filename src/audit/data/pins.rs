@@ -132,6 +132,9 @@ impl SegmentHasher {
 mod tests {
     use super::*;
 
+    /// The number after which an audit starts, the stored values, and the changed segments.
+    type Step = (u64, &'static [i64], &'static [RangeInclusive<u64>]);
+
     /// Audits the values after `start`, where 0 stands for a missing value. Returns the numbers of the changed segments.
     fn audit(saved: &mut Segments, start: u64, values: &[i64]) -> Vec<RangeInclusive<u64>> {
         let mut hasher = SegmentHasher::new(saved, start).expect("the segments end there");
@@ -144,8 +147,7 @@ mod tests {
 
     #[test]
     fn change_is_reported_until_it_is_undone() {
-        // Each step has the number after which the audit starts, the stored values, and the changed segments.
-        let script: [(u64, &[i64], &[RangeInclusive<u64>]); 12] = [
+        let script: [Step; 12] = [
             (0, &[1, 2], &[]),
             (2, &[1, 2, 3], &[]),
             (0, &[1, 9, 3], &[1..=3]),

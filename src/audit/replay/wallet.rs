@@ -83,7 +83,7 @@ async fn replay_wallet(
         stored_times.check_value(job.findings, seq.0, stored_at.0, leaves.is_logged(seq.0));
         match &signed {
             Some(transfer) => {
-                job.add_books_entry(&at.record(seq), BooksEntry::from_transfer(transfer, stored_at), position)
+                job.add_books_entry(&at.record(seq), BooksEntry::from_transfer(transfer, stored_at), position);
             }
             None => job.add_unreadable_entry(),
         }

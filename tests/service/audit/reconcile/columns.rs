@@ -67,7 +67,7 @@ const WHOLE_DATABASE_CASES: &[Case] = &[
 ];
 
 async fn plausible_looking_edits_and_extra_rows_are_reported(db: &TestDb) {
-    let mut filled = PopulatedDb::new(db).await;
+    let mut filled = Box::pin(PopulatedDb::new(db)).await;
     let dialect_cases: &[Case] = match filled.dialect {
         Dialect::Sqlite => &[
             ("hands", "UPDATE hands SET wake_after = 0 WHERE hand = :H4", "record: hand H4: its `wake_after` is 0,"),
