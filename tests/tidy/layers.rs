@@ -23,7 +23,7 @@ pub const LAYERS: &[(&str, &[&str])] = &[
         "Cli Command", "help", "parse shell",
     ]),
     ("src/store/postgres", &[
-        "clock error settings values warnings", "link", "migrate notify read write", "PostgresStore",
+        "clock error settings values warnings", "link", "schema", "migrate notify read write", "PostgresStore",
         "catch_up deck_keys log reports row_audit staff store tournaments wallet_lists webhooks",
     ]),
 ];

@@ -17,8 +17,8 @@ pub(crate) fn is_about_schema(text: &str) -> bool {
     text.strip_prefix("database: ").is_some_and(|what| what.starts_with(SCHEMA_DIFFERS))
 }
 
-/// Checks the schema, and in a full audit also the integrity of an SQLite file. Returns whether this audit or an earlier
-/// one has checked the schema.
+/// Checks the schema, and in a full audit also the integrity of an SQLite file. Returns whether this audit or an
+/// earlier one has checked the schema.
 pub async fn check_schema(inputs: &Inputs<'_>, findings: &mut Findings) -> Result<bool, StoreError> {
     let at = FindingLocation::default();
     let was_checked = compare_schema(inputs, findings).await?;

@@ -9,13 +9,13 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::chain_link::{ChainLink, as_hex};
 use super::closed_books::ClosedBooks;
 use super::opened_decks::OpenedDecks;
 use super::pins::Pins;
 use crate::engine::{PlayerId, Seat};
 use crate::evidence::Frontier;
 use crate::ledger::TableId;
-use crate::record::{Hash, Seq, Tip};
 
 /// The version of the audit's checks. Increment it whenever a check of the records is added or the format of a
 /// baseline changes. An older program then needs a full audit before it can continue.
@@ -89,29 +89,11 @@ pub(crate) struct WalletBaseline {
     pub time: Option<i64>,
 }
 
-/// The number and hash of a record or hand, which identify a position in a hash chain. Number 0 means an empty chain.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct ChainLink {
-    pub number: u64,
-    #[serde(with = "as_hex")]
-    pub hash: [u8; 32],
-}
-
 /// The last record or hand of a series whose leaf is below the boundary, and the log index of that leaf.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct LoggedEntry {
     pub link: ChainLink,
     pub leaf: Option<u64>,
-}
-
-impl ChainLink {
-    pub const fn from_tip(tip: Tip) -> ChainLink {
-        ChainLink { number: tip.seq.0, hash: tip.hash.0 }
-    }
-
-    pub const fn tip(self) -> Tip {
-        Tip { seq: Seq(self.number), hash: Hash(self.hash) }
-    }
 }
 
 impl Baselines {
@@ -130,20 +112,5 @@ impl Baselines {
     /// Returns the number of audited hands whose decks were not decrypted.
     pub(crate) fn unopened_deck_count(&self) -> u64 {
         self.tables.values().map(|baseline| baseline.opened_decks).fold(self.hand_count(), u64::saturating_sub)
-    }
-}
-
-mod as_hex {
-    use serde::de::Error;
-    use serde::{Deserialize, Deserializer, Serializer};
-
-    pub fn serialize<S: Serializer>(bytes: &[u8], to: S) -> Result<S::Ok, S::Error> {
-        to.serialize_str(&hex::encode(bytes))
-    }
-
-    pub fn deserialize<'de, D: Deserializer<'de>, const N: usize>(from: D) -> Result<[u8; N], D::Error> {
-        let mut bytes = [0; N];
-        hex::decode_to_slice(String::deserialize(from)?, &mut bytes).map_err(D::Error::custom)?;
-        Ok(bytes)
     }
 }

@@ -1,6 +1,7 @@
 //! The findings and the saved state of an audit, as plain data.
 
 mod baselines;
+mod chain_link;
 mod closed_books;
 mod finding;
 mod opened_decks;
@@ -8,8 +9,9 @@ mod pins;
 mod results;
 mod warning;
 
-pub use baselines::{Baselines, ChainLink, ConductBaseline, LoggedEntry};
+pub use baselines::{Baselines, ConductBaseline, LoggedEntry};
 pub(crate) use baselines::{CHECKS_VERSION, MIN_CHECKS_VERSION, StaffRecordVersion, TableBaseline, WalletBaseline};
+pub use chain_link::ChainLink;
 pub(crate) use closed_books::ClosedBooks;
 pub use closed_books::{Addition, Additions};
 pub use finding::{Finding, FindingLocation};

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::RangeInclusive;
 
-use super::baselines::ChainLink;
+use super::chain_link::ChainLink;
 use crate::engine::PlayerId;
 use crate::ledger::TableId;
 use crate::sha256::sha256;
@@ -135,7 +135,7 @@ mod tests {
     /// The number after which an audit starts, the stored values, and the changed segments.
     type Step = (u64, &'static [i64], &'static [RangeInclusive<u64>]);
 
-    /// Audits the values after `start`, where 0 stands for a missing value. Returns the numbers of the changed segments.
+    /// Audits the values after `start`, where 0 stands for a missing value. Returns the changed segments.
     fn audit(saved: &mut Segments, start: u64, values: &[i64]) -> Vec<RangeInclusive<u64>> {
         let mut hasher = SegmentHasher::new(saved, start).expect("the segments end there");
         let present = (1..).zip(values).filter(|(number, value)| *number > start && **value != 0);

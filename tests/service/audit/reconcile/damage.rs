@@ -1,10 +1,8 @@
 //! Damages an SQLite file in one place at a time, bypassing its triggers and constraints. The audit must report that
 //! damage and nothing else.
 
-use razz_dealer::audit::{Scope, reconcile};
+use razz_dealer::audit::Scope;
 use razz_dealer::engine::{TableCommand, TableSettings};
-use razz_dealer::store::sqlite::SqliteStore;
-use sqlx::{Connection, Executor, SqliteConnection};
 use support::forged_db::{Operation, Step};
 use support::model::settings;
 
@@ -405,23 +403,4 @@ async fn single_table_audit_ignores_damage_at_other_tables() {
     assert_eq!(audit_file(&path, Some(EMPTY_TABLE)).await.findings, []);
     let findings = played.names.describe(&audit_file(&path, Some(TABLE)).await.findings);
     assert!(findings_match(&findings, &["balance: table T: the bank is 7"]), "{findings:?}");
-}
-
-/// A query fails partway through the audit. The error must include the findings up to that point.
-#[tokio::test(flavor = "multi_thread")]
-async fn aborted_audit_keeps_earlier_findings() {
-    let played = PlayedDb::new().await;
-    let path = played.damaged_copy("UPDATE tables SET player1 = 'thief' WHERE id = :T").await;
-    let mut connection = SqliteConnection::connect(&format!("sqlite:{}", path.display())).await.expect("the file");
-    connection.execute("ALTER TABLE wallets RENAME TO purses").await.expect("renamed");
-    connection.close().await.expect("closed");
-    let store = SqliteStore::open(&path).await.expect("a store");
-
-    let unfinished = reconcile(&store, None, &mut |_| {}).await.expect_err("there are no wallets");
-
-    let findings = played.names.describe(&unfinished.so_far.findings);
-    let expected =
-        ["record: database: *the table wallets is missing", "record: table T: the player of seat 1 is thief"];
-    assert!(findings_match(&findings, &expected), "{findings:#?}");
-    assert!(unfinished.to_string().starts_with("not finished after "), "{unfinished}");
 }

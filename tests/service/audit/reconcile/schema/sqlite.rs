@@ -2,14 +2,15 @@
 
 use std::path::Path;
 
+use razz_dealer::store::sqlite::SqliteStore;
 use sqlx::migrate::Migrator;
 use sqlx::sqlite::SqliteConnectOptions;
-use sqlx::{ConnectOptions, Connection};
+use sqlx::{ConnectOptions, Connection, Executor, SqliteConnection};
 use support::command::{RunOutput, run};
 use support::database::tamper;
 
 use super::{Case, assert_passes, assert_schema_findings, reconcile};
-use crate::audit::reconcile::played_db::{PlayedDb, TABLE};
+use crate::audit::reconcile::played_db::{PlayedDb, TABLE, findings_match};
 
 const ALTERATIONS: &[Case] = &[
     ("DROP TABLE webhooks", &["the table webhooks is missing"]),
@@ -125,4 +126,23 @@ async fn file_of_each_schema_version_passes() {
 
         assert_passes(&audit(&path, &[]), &migration.description);
     }
+}
+
+/// A query fails partway through the audit. The error must include the findings up to that point.
+#[tokio::test(flavor = "multi_thread")]
+async fn aborted_audit_keeps_earlier_findings() {
+    let played = PlayedDb::new().await;
+    let path = played.damaged_copy("UPDATE tables SET player1 = 'thief' WHERE id = :T").await;
+    let mut connection = SqliteConnection::connect(&format!("sqlite:{}", path.display())).await.expect("the file");
+    connection.execute("DROP TABLE wallets").await.expect("dropped");
+    connection.close().await.expect("closed");
+    let store = SqliteStore::open(&path).await.expect("a store");
+
+    let unfinished = razz_dealer::audit::reconcile(&store, None, &mut |_| {}).await.expect_err("there are no wallets");
+
+    let findings = played.names.describe(&unfinished.so_far.findings);
+    let expected =
+        ["record: database: *the table wallets is missing", "record: table T: the player of seat 1 is thief"];
+    assert!(findings_match(&findings, &expected), "{findings:#?}");
+    assert!(unfinished.to_string().starts_with("not finished after "), "{unfinished}");
 }
