@@ -79,9 +79,7 @@ async fn compare_tables(pool: &Arc<Pool>, differences: &mut Vec<String>) -> Resu
             ));
         }
         if let Some(hash) = rules.as_deref().map(hash_definition) {
-            differences.push(format!(
-                "the table {table} has a rule, which rewrites statements (hash {hash}). Find it in pg_rules, and drop it"
-            ));
+            differences.push(format!("the table {table} has a rule, which rewrites statements (hash {hash}). Drop it"));
         }
     }
     Ok(tables)
