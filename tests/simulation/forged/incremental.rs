@@ -55,13 +55,17 @@ impl Forgery {
         assert_eq!([is_rewritten, baselines.is_none()], [same < all; 2], "{:#?}", full.log);
 
         let (incremental, _) = self.audit(all, &self.baselines[same], Extent::New).await;
+
+        // A forged time can change a value that the later baselines have pinned, or fall into books that the earlier
+        // ones have closed. The two audits are then comparable only if they start from the same baselines.
+        let needs_same_baselines = (full.records.findings.iter().chain(&incremental.records.findings))
+            .map(ToString::to_string)
+            .any(|text| text.contains("since an earlier check") || text.contains("the final books changed"));
+        let full =
+            if needs_same_baselines { self.audit(all, &self.baselines[same], Extent::Full).await.0 } else { full };
+
         let verdict = |report: &Report| report.records.findings.is_empty().then(|| report.warnings.clone());
-        let mut expected = verdict(&full);
-        // A forged time can fall into the books that the earlier baselines have closed. The record is new only to them.
-        if incremental.records.findings.iter().any(|it| it.to_string().contains("the final books changed")) {
-            expected = verdict(&self.audit(all, &self.baselines[same], Extent::Full).await.0);
-        }
-        assert_eq!(verdict(&incremental), expected, "after leaf {same}: {incremental:#?}\n{full:#?}");
+        assert_eq!(verdict(&incremental), verdict(&full), "after leaf {same}: {incremental:#?}\n{full:#?}");
         full
     }
 }
