@@ -22,7 +22,8 @@ use crate::telemetry::Gauges;
 const MAX_CONCURRENT_TIMERS: usize = 64;
 
 /// The delay before rechecking a table at which nothing is due, in microseconds. Without it, the takeover job would
-/// pick up such a table in every search, for example while a player is sitting out and no hand can be dealt.
+/// pick up such a table in every search, for example while a player is sitting out and no hand can be dealt. A table
+/// without any task is rechecked only if that job still finds it.
 pub(super) const RECHECK_DELAY: i64 = 10_000_000;
 
 const PLAY_POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -153,7 +154,7 @@ impl Dealer {
             if play.is_stopped() {
                 state.timers.wait_for_play(&cached);
             } else {
-                state.timers.set_if_none(table, recheck_time(state.now()), Some(cursor));
+                state.timers.skip_until(table, recheck_time(state.now()));
             }
             return Ok(());
         }

@@ -236,6 +236,7 @@ impl Dealer {
 
         let mut after = None;
         let soon = Micros(state.now().0.saturating_add(RECHECK_DELAY));
+        state.timers.end_skips(state.now(), soon);
         loop {
             let page = state.store.idle_tables(after, PAGE).await.map_err(DealerError::from);
             let page = page.inspect_err(|error| state.record_if_outage(error))?;

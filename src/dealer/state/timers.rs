@@ -50,6 +50,8 @@ struct Queue {
     followed: BTreeMap<TableId, TableCursor>,
     /// The tables that have no task while play is stopped, each with its last known position.
     waiting_for_play: BTreeMap<TableId, TableCursor>,
+    /// The tables that had no task when they were last checked, each with the time until which searches skip it.
+    skipped: BTreeMap<TableId, Micros>,
     polled_at: Micros,
     /// When the last long gap between polls ended. A gap is caused by a stall or by an idle period.
     moving_since: Micros,
@@ -139,10 +141,22 @@ impl Timers {
         }
     }
 
-    /// Whether the table has a timer that is due by `until`, or that is waiting to retry after a failure. Any other
-    /// timer does not count, because another dealer may have changed the table since it was set.
+    /// Makes the takeover job skip a table that has no task. This sets no timer, or the table would be read forever.
+    pub fn skip_until(&self, table: TableId, until: Micros) {
+        self.queue.lock().skipped.insert(table, until);
+    }
+
+    /// Stops skipping the tables whose time has come. A time after `latest` means that the clock was set back.
+    pub fn end_skips(&self, now: Micros, latest: Micros) {
+        self.queue.lock().skipped.retain(|_, until| now < *until && *until <= latest);
+    }
+
+    /// Whether the table is skipped, or has a timer that is due by `until` or is waiting to retry after a failure. Any
+    /// other timer does not count, because another dealer may have changed the table since it was set.
     pub fn is_scheduled(&self, table: TableId, until: Micros) -> bool {
-        self.queue.lock().by_table.get(&table).is_some_and(|timer| timer.at <= until || timer.failures > 0)
+        let queue = self.queue.lock();
+        queue.skipped.contains_key(&table)
+            || queue.by_table.get(&table).is_some_and(|timer| timer.at <= until || timer.failures > 0)
     }
 
     /// Whether the table has a timer that applies to this snapshot.

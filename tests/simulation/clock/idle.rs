@@ -1,10 +1,11 @@
 //! Tests of the automatic changes at cash tables: freeing seats after `sit_out_limit`, and closing after the hand.
 
-use razz_dealer::engine::{Clock, LeaveCause, Rake, Seat, TableCommand, TableEvent, TableSettings};
+use razz_dealer::engine::{Action, Clock, LeaveCause, Rake, Seat, TableCommand, TableEvent, TableSettings};
 use razz_dealer::ledger::TableId;
 
 use super::room::{
-    NO_PLAYERS, ONE_DEALER, Room, STACK, TAKEOVER_MS, THREE_PLAYERS, TWO_DEALERS, TWO_PLAYERS, chips, player, settings,
+    HOUR_MS, NO_PLAYERS, ONE_DEALER, Room, STACK, TAKEOVER_MS, THREE_PLAYERS, TWO_DEALERS, TWO_PLAYERS, chips, player,
+    settings,
 };
 
 /// The limit of [`with_sit_out_limit`].
@@ -134,5 +135,28 @@ async fn closing_a_table_pays_everyone_even_if_the_dealer_dies() {
         assert_eq!(room.hand().await.view.number, 1);
         let paid_out: i64 = (1..=3).map(|seat| room.balance(seat)).sum();
         assert_eq!(paid_out, 3 * STACK - 1, "all but the rake");
+    }
+}
+
+#[tokio::test]
+async fn table_without_a_task_is_not_read_again() {
+    for closes in [false, true] {
+        let mut room = Room::new(settings(), TWO_DEALERS, TWO_PLAYERS).await;
+        room.deal().await;
+        if closes {
+            room.change(TableCommand::CloseAfterHand).await;
+        }
+
+        // A failed commit makes the second dealer check the table. By then, the first one has played the hand.
+        let seen = room.hand().await;
+        room.store.data().rejects_commits = true;
+        room.act(1, &seen, Action::BringIn).await.expect_err("no commit works");
+        room.store.data().rejects_commits = false;
+        room.play_out().await;
+        room.wait(HOUR_MS / 10).await;
+
+        let before = room.store.data().position_reads;
+        room.wait(60_000).await;
+        assert_eq!(room.store.data().position_reads, before, "closes: {closes}");
     }
 }
