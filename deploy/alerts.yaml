@@ -33,7 +33,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: The dealer {{ $labels.instance }} can read its database, but cannot write to it.
+          summary: The dealer {{ $labels.instance }} reaches its database, but cannot play.
           runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzdatabasetakesnowrites
 
       - alert: RazzPlayStopped

@@ -33,12 +33,17 @@ pub trait Heartbeat: Send + Sync {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum LinkFault {
     NotResponding(String),
+    RefusesConnections(String),
+    RejectsReads(String),
     RejectsWrites(String),
 }
 
 impl LinkFault {
     pub fn into_cause(self) -> String {
-        let (LinkFault::NotResponding(cause) | LinkFault::RejectsWrites(cause)) = self;
+        let (LinkFault::NotResponding(cause)
+        | LinkFault::RefusesConnections(cause)
+        | LinkFault::RejectsReads(cause)
+        | LinkFault::RejectsWrites(cause)) = self;
         cause
     }
 }
@@ -94,7 +99,7 @@ impl Link {
         self.round_trip() * ROUND_TRIPS_PER_OPERATION
     }
 
-    /// Succeeds if the latest beat is recent, and found a server that accepts writes.
+    /// Succeeds if the latest beat is recent, found a server that accepts writes, and no trial has failed.
     pub(crate) fn health(&self) -> Result<(), LinkFault> {
         let max_age = MAX_BEAT_AGE + self.network_delay();
         match &self.beats.lock().latest {

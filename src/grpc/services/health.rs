@@ -1,6 +1,6 @@
 //! Reports health through `grpc.health.v1`. A check with an empty service name tests liveness: if it fails, the process
-//! needs a restart. A check of a named service tests readiness, which requires the database to respond and accept
-//! writes. With Postgres, the checks only look at the results of the heartbeat.
+//! needs a restart. A check of a named service tests readiness, which requires the database to accept reads and
+//! writes. With Postgres, the checks only look at the results of the heartbeat and the trials.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -54,6 +54,8 @@ pub(in crate::grpc) async fn check_readiness_at_startup(dealer: &Dealer, writabl
 const fn describe_problem(fault: &LinkFault) -> &'static str {
     match fault {
         LinkFault::NotResponding(_) => "is not responding",
+        LinkFault::RefusesConnections(_) => "does not accept connections",
+        LinkFault::RejectsReads(_) => "does not accept reads",
         LinkFault::RejectsWrites(_) => REJECTS_WRITES,
     }
 }

@@ -46,6 +46,9 @@ pub(in crate::store) enum Failure {
     Locked,
     /// The statement is known not to have taken effect.
     NotExecuted(StoreError),
+    /// The statement did not take effect, and others on the same session would fail too. The session is read-only, has
+    /// reached another server, has outdated prepared statements, or was ended before the statement began.
+    Unfit(StoreError),
     /// The connection was lost or stopped responding, so the outcome is unknown.
     Lost(String),
 }
@@ -53,7 +56,7 @@ pub(in crate::store) enum Failure {
 impl std::fmt::Display for Failure {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
-            Failure::Rejected(error) | Failure::NotExecuted(error) => error.fmt(f),
+            Failure::Rejected(error) | Failure::NotExecuted(error) | Failure::Unfit(error) => error.fmt(f),
             Failure::Raced(why) => write!(f, "the statement conflicted with another session: {why}"),
             Failure::Locked => f.write_str("another session holds a lock"),
             Failure::Lost(why) => f.write_str(why),
@@ -74,18 +77,28 @@ impl From<sqlx::Error> for Failure {
 }
 
 impl Failure {
-    /// Whether a new connection may work, although the other open ones probably do not.
-    pub fn needs_new_connection(&self) -> bool {
+    pub fn silent() -> Failure {
+        Failure::Lost("the database did not respond in time".to_owned())
+    }
+
+    /// Whether a pooler has sent the transaction to another server. It then does so for all of its connections.
+    pub fn has_pooler_moved(&self) -> bool {
+        matches!(self, Failure::Unfit(StoreError::Unreachable(why)) if why == POOLER_MOVED)
+    }
+
+    /// Whether other statements may fail too. A lock, a race, a damaged row or a rejected value affects only this one.
+    pub const fn may_be_outage(&self) -> bool {
         match self {
-            Failure::NotExecuted(StoreError::Unreachable(why)) => why == POOLER_MOVED,
-            other => matches!(other, Failure::Lost(_)),
+            Failure::Rejected(error) | Failure::NotExecuted(error) | Failure::Unfit(error) => error.is_outage(),
+            Failure::Raced(_) | Failure::Locked => false,
+            Failure::Lost(_) => true,
         }
     }
 
     /// Converts the failure of a read. A read changes nothing, so a lost connection is just `Unreachable`.
     pub fn into_read_error(self) -> StoreError {
         match self {
-            Failure::Rejected(error) | Failure::NotExecuted(error) => error,
+            Failure::Rejected(error) | Failure::NotExecuted(error) | Failure::Unfit(error) => error,
             Failure::Raced(_) | Failure::Locked | Failure::Lost(_) => StoreError::Unreachable(self.to_string()),
         }
     }
@@ -93,7 +106,7 @@ impl Failure {
     /// Converts the failure of a commit. A lost connection is logged and becomes `OutcomeUnknown`.
     pub fn into_commit_error(self) -> StoreError {
         match self {
-            Failure::Rejected(error) | Failure::NotExecuted(error) => error,
+            Failure::Rejected(error) | Failure::NotExecuted(error) | Failure::Unfit(error) => error,
             Failure::Raced(_) => StoreError::Conflict,
             // A held lock is not an outage, because other commands can still proceed.
             Failure::Locked => StoreError::Busy,
@@ -112,7 +125,7 @@ fn classify_server_error(database: &PgDatabaseError) -> Failure {
     // 25P03: the server ended a transaction that was idle for too long. 53300: the server has too many connections,
     // which a pooler reports on the first statement.
     if ["25P03", "53300"].contains(&database.code()) {
-        return Failure::NotExecuted(StoreError::Unreachable(database.message().to_owned()));
+        return Failure::Unfit(StoreError::Unreachable(database.message().to_owned()));
     }
 
     // The outcome is unknown: the server may have committed before it shut down, or before a pooler gave up on it.
@@ -123,7 +136,13 @@ fn classify_server_error(database: &PgDatabaseError) -> Failure {
     let message = || database.message().to_owned();
     match (database.code(), database.constraint().unwrap_or_default()) {
         ("22P02", _) if database.message().contains(POOLER_MOVED) => {
-            Failure::NotExecuted(StoreError::Unreachable(POOLER_MOVED.to_owned()))
+            Failure::Unfit(StoreError::Unreachable(POOLER_MOVED.to_owned()))
+        }
+        // The session is read-only, or its prepared statements are gone.
+        (code @ ("25006" | "26000" | "42P05"), _) => Failure::Unfit(error_for_sqlstate(code, database.message())),
+        // A change of the schema has outdated a prepared statement.
+        (code @ "0A000", _) if database.routine() == Some("RevalidateCachedQuery") => {
+            Failure::Unfit(error_for_sqlstate(code, database.message()))
         }
         ("23514", "balance_too_low") => Failure::Rejected(StoreError::BalanceTooLow),
         ("23514", "chip_limit") => Failure::Rejected(StoreError::ChipLimit),
@@ -186,6 +205,54 @@ fn error_for_sqlstate(code: &str, message: &str) -> StoreError {
         "3D000" | "3F000" | "25006" => StoreError::Unusable(message.to_owned()),
         _ if code.starts_with("28") || code.starts_with("42") => StoreError::Unusable(message.to_owned()),
         _ => StoreError::Unreachable(message.to_owned()),
+    }
+}
+
+/// Whether the role lacks a privilege.
+pub(super) fn is_missing_privilege(error: &StoreError) -> bool {
+    matches!(error, StoreError::Unusable(why) if why.ends_with(ROLE_ADVICE))
+}
+
+/// The reason why a connection could not be opened.
+pub(in crate::store) struct ConnectError {
+    pub error: StoreError,
+    pub kind: ConnectErrorKind,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(in crate::store) enum ConnectErrorKind {
+    /// The server, the role, the database or a pooler allows no more connections.
+    Limit,
+    /// The login was refused for another reason, or its credentials cannot be used.
+    Refused,
+    /// No server answered.
+    Unanswered,
+}
+
+impl ConnectError {
+    pub fn unanswered(why: Option<&str>) -> ConnectError {
+        let error = StoreError::Unreachable(why.unwrap_or("the server does not respond").to_owned());
+        ConnectError { error, kind: ConnectErrorKind::Unanswered }
+    }
+}
+
+impl From<sqlx::Error> for ConnectError {
+    fn from(cause: sqlx::Error) -> ConnectError {
+        let error = connect_error(&cause);
+        let kind = match cause.as_database_error() {
+            // pgbouncer has no code for its limit, but names the setting.
+            Some(refusal) if refusal.code().as_deref() == Some("53300") => ConnectErrorKind::Limit,
+            Some(refusal) if refusal.message().contains("max_client_conn") => ConnectErrorKind::Limit,
+            None if matches!(error, StoreError::Unreachable(_)) => ConnectErrorKind::Unanswered,
+            _ => ConnectErrorKind::Refused,
+        };
+        ConnectError { error, kind }
+    }
+}
+
+impl From<ConnectError> for StoreError {
+    fn from(failed: ConnectError) -> StoreError {
+        failed.error
     }
 }
 

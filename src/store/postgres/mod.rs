@@ -40,15 +40,17 @@ pub use migrate::{Migrated, migrate};
 pub(crate) use migrate::{UpgradeOutcome, check_database_is_suitable, upgrade_database_schema};
 pub use settings::PostgresSettings;
 
-use crate::ledger::HandId;
+use crate::engine::PlayerId;
+use crate::ledger::{HandId, TableId};
 use crate::record::Micros;
 use crate::store::StoreError;
+use crate::store::staff::StaffQuery;
 use crate::world::Stopwatch;
 use catch_up::ProgressQueue;
 use clock::Clock;
 use error::Failure;
 use link::endpoint::Endpoint;
-use link::pool::{DecodeRow, Pool, TypedQuery};
+use link::pool::{DecodeRow, Pool, Statement, TypedQuery, erase_row_type};
 use link::shares::PoolShares;
 use migrate::AlteredSchema;
 use notify::Notifier;
@@ -67,6 +69,20 @@ pub(crate) fn url_warnings(settings: &PostgresSettings) -> BTreeSet<String> {
 /// Validates the URLs and the files that they refer to, without connecting.
 pub(crate) fn check_urls(settings: &PostgresSettings) -> Result<(), StoreError> {
     settings.urls.iter().try_for_each(|url| Endpoint::validate_url(settings, url)).map_err(StoreError::Unusable)
+}
+
+/// Builds one real read of each SQL table that play needs. The keys are arbitrary, because the rows are not used.
+fn trial_reads() -> Result<Vec<Statement>, sqlx::Error> {
+    let (table, hand) = (TableId([0; 16]), HandId([0; 16]));
+    let player = PlayerId::new("trial").ok_or(sqlx::Error::RowNotFound)?;
+    Ok(vec![
+        erase_row_type(read::state::table_query(table))?,
+        erase_row_type(read::state::hand_query(hand))?,
+        erase_row_type(read::state::deck_query(hand))?,
+        erase_row_type(read::state::wallet_query(&player))?,
+        erase_row_type(read::state::wallet_request_query(&player, "", ""))?,
+        erase_row_type(staff::records_query::<()>(StaffQuery::PlayStatus, 1))?,
+    ])
 }
 
 /// A store backed by a Postgres database.
@@ -117,8 +133,7 @@ impl PostgresStore {
         let mut store = PostgresStore { pool, shares, writers, progress_queue, clock, notifier, tasks: Vec::new() };
 
         store.tasks.extend(heartbeats.into_iter().map(|heartbeat| tokio::spawn(heartbeat.run()).abort_handle()));
-        store.tasks.push(tokio::spawn(Arc::clone(&store.pool).watch_address()).abort_handle());
-        store.tasks.push(tokio::spawn(Arc::clone(&store.pool).close_retired_sessions()).abort_handle());
+        store.tasks.push(tokio::spawn(link::trials::run_trials(Arc::clone(&store.pool), trial_reads)).abort_handle());
 
         store.pool.open_first_connection().await.map_err(Failure::into_read_error)?;
         migrate::check_database_at_startup(&store.pool, altered).await?;

@@ -17,6 +17,7 @@ use super::error::Failure;
 use super::link::options::Workload;
 use super::link::primary::Primary;
 use super::link::servers::Servers;
+use super::link::session::{Disposal, decide_disposal};
 use crate::ledger::TableId;
 use crate::world::Stopwatch;
 
@@ -173,13 +174,13 @@ impl Notifier {
         .await;
         let opened =
             opened_in_time.map_err(|_| servers.connect_timeout_error("the database does not accept connections"))?;
-        let mut listener = opened.map_err(Failure::NotExecuted)?;
+        let mut listener = opened.map_err(|refusal| Failure::NotExecuted(refusal.error))?;
         let own_pid = servers.with_timeout(server, time_limit, listen(&mut listener)).await?;
 
         self.outgoing.lock().send_hello = true;
         loop {
             for message in self.take_messages() {
-                servers.with_timeout(server, time_limit, notify_or_ping(&mut listener, Some(&message))).await?;
+                send_on_listener(servers, server, &mut listener, Some(&message)).await?;
             }
 
             // Receive until there is something to send. If nothing is sent for a while, ping to check the connection.
@@ -191,7 +192,7 @@ impl Notifier {
             tokio::select! {
                 Err(error) = self.receive_notifications(&mut listener, own_pid) => return Err(error.into()),
                 is_idle = wait_for_outgoing => if is_idle {
-                    servers.with_timeout(server, time_limit, notify_or_ping(&mut listener, None)).await?;
+                    send_on_listener(servers, server, &mut listener, None).await?;
                 }
             }
         }
@@ -219,6 +220,20 @@ async fn listen(listener: &mut PgListener) -> Result<u32, sqlx::Error> {
     let sql = format!("LISTEN {CHANNEL}; {LISTENER_SETTINGS}; SELECT pg_backend_pid()");
     let rows = sqlx::raw_sql(AssertSqlSafe(sql)).fetch_all(listener).await?;
     Ok(rows.first().ok_or(sqlx::Error::RowNotFound)?.try_get::<i32, _>(0)?.unsigned_abs())
+}
+
+/// Runs [`notify_or_ping`], and fails only if the connection must be closed. A lost message is only a lost hint, and
+/// the statement leaves no transaction to roll back.
+async fn send_on_listener(
+    servers: &Servers,
+    server: Primary,
+    listener: &mut PgListener,
+    message: Option<&str>,
+) -> Result<(), Failure> {
+    match servers.with_timeout(server, servers.settings.statement_timeout, notify_or_ping(listener, message)).await {
+        Err(failure) if decide_disposal(Some(&failure), false) == Disposal::Close => Err(failure),
+        _ => Ok(()),
+    }
 }
 
 /// Sends `message`, or just checks the connection if it is `None`. The repeated `LISTEN` has no effect, but identifies

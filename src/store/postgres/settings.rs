@@ -37,9 +37,10 @@ impl PostgresSettings {
         MAX_LOCK_TIMEOUT.min(self.statement_timeout / 2)
     }
 
-    /// Returns the maximum number of sessions that the pool and the writers can have open together.
+    /// Returns the maximum number of sessions that the pool and the writers can have open together. A pool of one
+    /// connection counts as two, because a test login must not take the place of the last reader.
     pub(super) fn max_sessions(&self) -> usize {
-        self.connections.max(1) as usize + self.writers.max(1) as usize + 2
+        self.connections.max(2) as usize + self.writers.max(1) as usize + 2
     }
 
     /// Creates settings for a single server, with the same defaults as `serve`.

@@ -5,7 +5,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use sqlx::{query, query_as};
 
-use super::link::pool::Statement;
+use super::link::pool::{DecodeRow, Statement, TypedQuery};
 use super::write::suspension::LOCK_PLAYER;
 use super::write::transaction::insert_transfer_query;
 use super::{PostgresStore, values};
@@ -22,6 +22,11 @@ const LOCK_STAFF_RECORDS: &str = "SELECT pg_advisory_xact_lock(hashtext('razz_st
 
 fn set_lock_timeout(timeout: Duration) -> Statement {
     query("SELECT set_config('lock_timeout', $1, true)").bind(timeout.as_millis().to_string())
+}
+
+pub(super) fn records_query<T: DecodeRow>(query: StaffQuery<'_>, limit: u32) -> TypedQuery<T> {
+    let (sql, number, subject, id) = query.build_select_sql(STORED_AT_MICROS, staff::CASE_COLUMNS);
+    query_as(sql).bind(number).bind(subject.to_owned()).bind(id.to_owned()).bind(i64::from(limit))
 }
 
 impl PostgresStore {
@@ -73,11 +78,7 @@ impl StaffStore for PostgresStore {
     }
 
     async fn staff_records(&self, query: StaffQuery<'_>, limit: u32) -> Result<Vec<StaffRecord>, StoreError> {
-        let select = || {
-            let (sql, number, subject, id) = query.build_select_sql(STORED_AT_MICROS, staff::CASE_COLUMNS);
-            query_as(sql).bind(number).bind(subject.to_owned()).bind(id.to_owned()).bind(i64::from(limit))
-        };
-
+        let select = || records_query(query, limit);
         let rows = match query {
             // This poll matches few rows, so it can do without the transaction that forces an order.
             StaffQuery::PlayStatus => self.pool.read(select).await?,

@@ -77,6 +77,10 @@ impl SessionBudget {
         SessionPermit { budget: Arc::clone(self), held, is_committing: false }
     }
 
+    pub fn try_acquire(&self) -> Option<OwnedSemaphorePermit> {
+        Arc::clone(&self.permits).try_acquire_owned().ok()
+    }
+
     pub fn free_permits(&self) -> usize {
         self.permits.available_permits()
     }

@@ -6,10 +6,11 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use sqlx::Connection as _;
 
 use super::options::Workload;
-use super::servers::{Servers, Session};
+use super::servers::{Deadline, Servers};
+use super::session::Session;
 use crate::store::postgres::error::Failure;
 
-/// A writer's connection, which is opened on demand and dropped after an error that may have left it unusable.
+/// A writer's connection, which is opened on demand.
 pub(crate) struct WriterConnection {
     pub servers: Arc<Servers>,
     open: Option<Session>,
@@ -27,56 +28,54 @@ impl WriterConnection {
     /// Returns the open session, connecting first if necessary.
     pub async fn session(&mut self) -> Result<&mut Session, Failure> {
         self.servers.wait_until_ready_to_commit().await?;
-        let limit = self.servers.acquire_timeout();
-        let Ok(found) = tokio::time::timeout(limit, self.take_or_connect()).await else {
-            return Err(self.servers.connect_timeout_error("the database does not accept connections"));
-        };
-        Ok(self.open.insert(found?))
-    }
+        let deadline = Deadline::after(self.servers.acquire_timeout());
+        self.servers.require_primary(deadline).await?;
 
-    async fn take_or_connect(&mut self) -> Result<Session, Failure> {
-        let mut open = self.open.take().filter(|session| self.servers.is_in_use(session.server));
+        // Whatever broke another writer's connection may have broken this one too, so ping it before committing. Use
+        // only half of the timeout, to leave time for reconnecting.
         let lost = self.lost.load(Ordering::Relaxed);
-        if lost != self.lost_seen {
-            // Whatever broke another writer's connection may have broken this one too, so ping it before committing.
-            // Use only half of the timeout, to leave time for reconnecting.
-            self.lost_seen = lost;
-            let limit = self.servers.settings.acquire_timeout / 2;
-            if let Some(session) = &mut open
-                && !matches!(tokio::time::timeout(limit, session.conn.ping()).await, Ok(Ok(())))
-            {
-                open = None;
-            }
+        let mut pinged = Ok(());
+        if std::mem::replace(&mut self.lost_seen, lost) != lost
+            && let Some(session) = &mut self.open
+        {
+            pinged = session.ping(self.servers.settings.acquire_timeout / 2).await;
         }
+        self.close_if_unfit(pinged.as_ref().err()).await;
 
-        match open {
-            Some(open) => Ok(open),
-            None => self.servers.connect(Workload::Writes).await,
-        }
+        let session = match self.open.take() {
+            Some(session) => session,
+            None => Box::pin(self.servers.connect(Workload::Writes, deadline)).await?,
+        };
+        Ok(self.open.insert(session))
     }
 
     /// Pings the connection and drops it if it is broken. Call this only while no statement is in progress.
     pub async fn drop_if_broken(&mut self) {
         let Some(session) = &mut self.open else { return };
-        let alive = tokio::time::timeout(self.servers.settings.acquire_timeout, session.conn.ping()).await;
-        if !matches!(alive, Ok(Ok(()))) {
+        let Err(failure) = session.ping(self.servers.settings.acquire_timeout).await else { return };
+
+        self.close_if_unfit(Some(&failure)).await;
+        if self.open.is_none() {
             tracing::warn!("a writer's idle database connection was lost");
-            self.discard();
-            self.report_lost_connection();
+            self.lost.fetch_add(1, Ordering::Relaxed);
         }
     }
 
-    /// Drops a connection that was lost during a commit, and makes the other writers check theirs.
-    pub fn report_lost_connection(&mut self) {
-        if let Some(mut session) = self.open.take() {
+    /// Rolls back or closes the connection after a failed statement. If it was lost, the other writers check theirs.
+    pub async fn recover_from(&mut self, failure: &Failure) {
+        if let (Failure::Lost(_), Some(session)) = (failure, &mut self.open) {
             session.permit.is_committing = true;
+            self.lost.fetch_add(1, Ordering::Relaxed);
         }
-        self.lost.fetch_add(1, Ordering::Relaxed);
+        self.close_if_unfit(Some(failure)).await;
     }
 
-    /// Drops the connection without making the other writers check theirs.
-    pub fn discard(&mut self) {
-        self.open = None;
+    async fn close_if_unfit(&mut self, failure: Option<&Failure>) {
+        if let Some(session) = &mut self.open
+            && !self.servers.keeps(session, failure).await
+        {
+            self.open = None;
+        }
     }
 
     /// Closes the connection gracefully.

@@ -1,4 +1,4 @@
-//! The heartbeat of one address, which alone judges whether the server there is usable.
+//! The heartbeat of one address, which judges whether the server there responds and confirms commits.
 //!
 //! A beat reads the server's status once a second, on a connection of its own, and waits for no table's lock. It also
 //! makes an empty commit if a caller is waiting for one, if the last one failed, or if the URL requires a primary. So
@@ -13,9 +13,10 @@ use tokio::time::{sleep, timeout};
 
 use super::options::Workload;
 use super::primary::{ConfirmedServer, Identity, UnusableServer};
-use super::servers::{BeatRequest, RETRY_INTERVAL, Servers};
+use super::servers::{BeatRequest, READ_ONLY_MESSAGE, RETRY_INTERVAL, Servers};
+use super::session::decide_disposal;
 use super::status_queries::{self, EmptyCommit, Rights, Status};
-use crate::store::postgres::error::{Failure, connect_error};
+use crate::store::postgres::error::{ConnectError, ConnectErrorKind, Failure, connect_error};
 use crate::store::postgres::settings::PostgresSettings;
 use crate::store::{LinkFault, StoreError};
 use crate::world::{Stopwatch, World};
@@ -27,6 +28,9 @@ const MIN_INTERVAL: Duration = Duration::from_millis(5);
 
 /// How long the connection is kept if the store was never able to write, which is usually intended.
 const READ_ONLY_CONNECTION_AGE: Duration = Duration::from_secs(5);
+
+/// How often the role's rights are read again while one is missing.
+const RIGHTS_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Runs the first beat of each address, and selects the server to use. The caller must run the heartbeats.
 pub(crate) async fn find_server(settings: PostgresSettings) -> Result<(Arc<Servers>, Vec<Heartbeat>), StoreError> {
@@ -58,13 +62,13 @@ pub(crate) async fn connect_to_primary(settings: &PostgresSettings) -> Result<Pg
     // A single server may have to wake up first, so only its URL's `connect_timeout` limits the wait.
     if !settings.needs_primary {
         let (servers, _) = Servers::new(settings)?;
-        return servers.endpoint(0).connect(Workload::Writes).await;
+        return Ok(servers.endpoint(0).connect(Workload::Writes).await?);
     }
 
     let (servers, mut heartbeats) = find_server(settings).await?;
     let primary = servers.wait_for_primary().await;
     let connection = heartbeats.swap_remove(primary.index).connection;
-    connection.map(|connection| connection.conn).ok_or_else(no_response_error)
+    connection.ok_or_else(no_response_error)
 }
 
 /// What a check does besides reading the status.
@@ -74,18 +78,16 @@ struct Plan {
     checks_locks: bool,
 }
 
-struct Connection {
-    conn: PgConnection,
-    rights: Rights,
-    age: Stopwatch,
-}
-
 pub(crate) struct Heartbeat {
     servers: Arc<Servers>,
     index: usize,
     requests: mpsc::UnboundedReceiver<BeatRequest>,
-    /// The connection is kept only while its statements succeed.
-    connection: Option<Connection>,
+    connection: Option<PgConnection>,
+    /// The time since the last attempt to open the connection.
+    since_connect: Stopwatch,
+    /// The role's rights, and the time since they were read. They are read again after a failed statement.
+    rights: Option<(Rights, Stopwatch)>,
+    has_failed_statement: bool,
     connect_timeout: Duration,
     /// The key of the advisory lock that each empty commit takes.
     commit_key: i64,
@@ -95,9 +97,6 @@ pub(crate) struct Heartbeat {
     /// The result of the latest check, and the time since then.
     checked: Result<Status, UnusableServer>,
     since_check: Stopwatch,
-    /// The result of the latest trial, and the time since one was last considered.
-    trial: Result<(), StoreError>,
-    since_trial: Stopwatch,
 }
 
 impl Heartbeat {
@@ -112,14 +111,15 @@ impl Heartbeat {
             index,
             requests,
             connection: None,
+            since_connect: Stopwatch::start(),
+            rights: None,
+            has_failed_statement: false,
             connect_timeout: servers.startup_timeout(),
             commit_key: i64::from_le_bytes(key),
             has_failed_commit: false,
             system: None,
             checked: Err(UnusableServer::Failed(no_response_error())),
             since_check: Stopwatch::start(),
-            trial: Ok(()),
-            since_trial: Stopwatch::start(),
         })
     }
 
@@ -138,11 +138,6 @@ impl Heartbeat {
             self.beat(&requests).await;
             for request in requests {
                 self.respond(request);
-            }
-
-            if self.since_trial.elapsed() >= INTERVAL && self.servers.uses_address(self.index) {
-                self.run_trial_if_needed().await;
-                self.since_trial = Stopwatch::start();
             }
             self.publish_health();
         }
@@ -178,16 +173,16 @@ impl Heartbeat {
             return;
         }
 
-        let has_moved = requests.iter().any(|request| matches!(request, BeatRequest::Reconnect));
-        let max_age = if has_moved { Duration::ZERO } else { self.max_connection_age() };
-        if let Some(old) = self.connection.take_if(|old| old.age.elapsed() >= max_age) {
-            _ = timeout(RETRY_INTERVAL, old.conn.close()).await;
+        if requests.iter().any(|request| matches!(request, BeatRequest::Reconnect)) {
+            self.close_connection().await;
+        } else if self.connection.is_some() && self.since_connect.elapsed() >= self.max_connection_age() {
+            self.renew_connection().await;
         }
 
-        // The loss of one connection says nothing about the server, so try a new one.
+        // The failure of one statement or connection says nothing about the server, so try again.
         let had_connection = self.connection.is_some();
         let mut result = self.check_server(plan).await;
-        if had_connection && self.connection.is_none() {
+        if had_connection && self.has_failed_statement {
             result = self.check_server(plan).await;
         }
 
@@ -195,13 +190,12 @@ impl Heartbeat {
         self.servers.update_primary();
     }
 
-    /// While there is a fault, the connection is replaced regularly. Only a new one shows that the address has moved,
-    /// or that the role's settings have changed.
+    /// While beats fail, the connection is replaced regularly. Only a new one shows that the address has moved, or that
+    /// the role's settings have changed.
     fn max_connection_age(&self) -> Duration {
-        let link = &self.servers.link;
-        if link.health().is_ok() && !self.servers.needs_trial() {
+        if self.servers.beats_succeed() {
             Duration::MAX
-        } else if link.has_seen_writable_server() {
+        } else if self.servers.link.has_seen_writable_server() {
             INTERVAL
         } else {
             READ_ONLY_CONNECTION_AGE
@@ -216,7 +210,10 @@ impl Heartbeat {
             BeatRequest::CheckPlay(caller) => {
                 _ = caller.send(match &self.checked {
                     Ok(status) if status.is_locked => Err(StoreError::Busy),
-                    _ => self.health().map_err(|fault| StoreError::Unreachable(fault.into_cause())),
+                    _ => {
+                        let health = self.health().and_then(|()| self.servers.condition(self.index).health());
+                        health.map_err(|fault| StoreError::Unreachable(fault.into_cause()))
+                    }
                 });
             }
             BeatRequest::Check | BeatRequest::Reconnect => {}
@@ -242,29 +239,30 @@ impl Heartbeat {
     }
 
     async fn read_status(&mut self, checks_locks: bool) -> Result<Status, StoreError> {
-        let mut connection = self.take_or_connect().await?;
-        let Connection { conn, rights, .. } = &mut connection;
+        let (mut conn, rights) = self.take_or_connect().await?;
         let settings = &self.servers.settings;
+        let known_system = &mut self.system;
 
-        let status = self.with_timeout(status_queries::query_status(conn, settings, *rights, checks_locks)).await?;
-        if settings.needs_primary && self.system.is_none_or(|(_, identity)| identity != status.identity) {
-            self.system = Some((self.with_timeout(status_queries::system_identifier(conn)).await?, status.identity));
-        }
-
-        self.connection = Some(connection);
-        Ok(status)
+        let read = async {
+            let status = status_queries::query_status(&mut conn, settings, rights, checks_locks).await?;
+            if settings.needs_primary && known_system.is_none_or(|(_, identity)| identity != status.identity) {
+                *known_system = Some((status_queries::system_identifier(&mut conn).await?, status.identity));
+            }
+            Ok(status)
+        };
+        let result = timeout(self.connect_timeout, read).await.map_err(|_| no_response_error())?;
+        self.finish_statement(conn, result).await
     }
 
     /// Checks that the server with this identity confirms a commit in time.
     async fn commit(&mut self, identity: Identity) -> Result<(), UnusableServer> {
         self.has_failed_commit = true;
-        let mut connection = self.take_or_connect().await.map_err(UnusableServer::Failed)?;
+        let (mut conn, rights) = self.take_or_connect().await.map_err(UnusableServer::Failed)?;
 
-        let commit = status_queries::commit_nothing(&mut connection.conn, connection.rights, self.commit_key);
+        let commit = status_queries::commit_nothing(&mut conn, rights, self.commit_key);
         let outcome = timeout(self.servers.settings.statement_timeout, commit).await;
         let outcome = outcome.map_err(|_| UnusableServer::Unconfirmed)?;
-        let outcome = outcome.map_err(|error| UnusableServer::Failed(connect_error(&error)))?;
-        self.connection = Some(connection);
+        let outcome = self.finish_statement(conn, outcome).await.map_err(UnusableServer::Failed)?;
 
         match outcome {
             EmptyCommit::Confirmed(server) if server == identity => {
@@ -274,33 +272,6 @@ impl Heartbeat {
             EmptyCommit::Confirmed(_) => Err(UnusableServer::Interrupted("another server responded".to_owned())),
             EmptyCommit::Warned(warning) => Err(UnusableServer::Interrupted(warning)),
             EmptyCommit::Skipped => Err(UnusableServer::Unconfirmed),
-        }
-    }
-
-    /// Looks for the faults that an empty commit does not reveal: a server that refuses the connections which commands
-    /// need, and a full disk. It does so only after a failure.
-    async fn run_trial_if_needed(&mut self) {
-        if !self.checked.as_ref().is_ok_and(|status| !status.is_read_only) || !self.servers.needs_trial() {
-            return;
-        }
-        if let Err(error) = self.servers.check_not_locked_out().await {
-            self.trial = Err(error);
-            return;
-        }
-        let Some(mut connection) = self.connection.take() else { return };
-
-        let settings = &self.servers.settings;
-        let write = status_queries::run_trial_write(&mut connection.conn, settings);
-        match timeout(settings.statement_timeout, write).await.map(|result| result.map_err(Failure::from)) {
-            Ok(Ok(())) => {
-                self.connection = Some(connection);
-                self.trial = Ok(());
-                self.servers.record_successful_trial();
-            }
-            // A lock says nothing about the link, so the last result stands.
-            Ok(Err(Failure::Locked)) => {}
-            Ok(Err(failure)) => self.trial = Err(failure.into_read_error()),
-            Err(_elapsed) => self.trial = Err(no_response_error()),
         }
     }
 
@@ -321,39 +292,97 @@ impl Heartbeat {
         match &self.checked {
             Err(UnusableServer::Failed(error)) => Err(LinkFault::NotResponding(error.to_string())),
             Err(unusable) => Err(LinkFault::RejectsWrites(unusable.to_string())),
-            Ok(status) if status.is_read_only => {
-                Err(LinkFault::RejectsWrites("the server or this dealer's role is read-only".to_owned()))
-            }
-            Ok(_) => self.trial.as_ref().copied().map_err(|error| LinkFault::RejectsWrites(error.to_string())),
+            Ok(status) if status.is_read_only => Err(LinkFault::RejectsWrites(READ_ONLY_MESSAGE.to_owned())),
+            Ok(_) => Ok(()),
         }
     }
 
     fn publish_health(&self) {
-        let servers = &self.servers;
-        match servers.in_use() {
-            None => servers.link.record_beat(Err(LinkFault::NotResponding(servers.no_primary_message(true)))),
-            Some(server) if server.index == self.index => servers.link.record_beat(self.health()),
-            Some(_) => {}
+        self.servers.publish_health(self.index, self.health());
+    }
+}
+
+/// The heartbeat's connection.
+impl Heartbeat {
+    /// Takes the connection for a statement, which counts as failed until [`Heartbeat::finish_statement`] gets its
+    /// result. So a connection that does not respond in time is closed.
+    async fn take_or_connect(&mut self) -> Result<(PgConnection, Rights), StoreError> {
+        let has_failed = std::mem::replace(&mut self.has_failed_statement, true);
+        let mut conn = match self.connection.take() {
+            Some(conn) => conn,
+            None => self.connect().await.or_else(|refusal| self.take_spare_reader(refusal))?,
+        };
+        if let Some((rights, age)) = self.rights
+            && !has_failed
+            && (rights.are_complete() || age.elapsed() < RIGHTS_INTERVAL)
+        {
+            return Ok((conn, rights));
         }
+
+        let rights = timeout(self.connect_timeout, status_queries::query_rights(&mut conn)).await;
+        let rights = match rights.map_err(|_| no_response_error())? {
+            Ok(rights) => rights,
+            Err(error) => return self.finish_statement(conn, Err(error)).await,
+        };
+        // The checks at startup warn of the first rights.
+        if self.rights.replace((rights, Stopwatch::start())).is_some_and(|(before, _)| before != rights) {
+            rights.warn_if_missing();
+        }
+        Ok((conn, rights))
     }
 
-    async fn take_or_connect(&mut self) -> Result<Connection, StoreError> {
-        if let Some(connection) = self.connection.take() {
-            return Ok(connection);
-        }
+    /// Puts the connection back if it is to be kept, and returns the statement's result.
+    async fn finish_statement<T>(
+        &mut self,
+        mut conn: PgConnection,
+        result: Result<T, sqlx::Error>,
+    ) -> Result<T, StoreError> {
+        let result = result.map_err(|error| (connect_error(&error), Failure::from(error)));
+        let failure = result.as_ref().err().map(|(_, failure)| failure);
+        self.has_failed_statement = failure.is_some();
 
+        if decide_disposal(failure, false).keeps(&mut conn, self.connect_timeout).await {
+            self.connection = Some(conn);
+        }
+        result.map_err(|(error, _)| error)
+    }
+
+    async fn connect(&mut self) -> Result<PgConnection, ConnectError> {
         let opened = timeout(self.connect_timeout, self.servers.endpoint(self.index).connect(Workload::Writes)).await;
-        let mut conn = opened.map_err(|_| no_response_error())??;
-        let rights = self.with_timeout(status_queries::query_rights(&mut conn)).await?;
-        Ok(Connection { conn, rights, age: Stopwatch::start() })
+        self.since_connect = Stopwatch::start();
+        opened.unwrap_or_else(|_| Err(ConnectError::unanswered(None)))
     }
 
-    async fn with_timeout<T>(&self, query: impl Future<Output = Result<T, sqlx::Error>>) -> Result<T, StoreError> {
-        let response = timeout(self.connect_timeout, query).await;
-        response.map_err(|_| no_response_error())?.map_err(|error| connect_error(&error))
+    /// Takes a connection from the pool, if the server is there but refuses a new one. Without a heartbeat, the dealer
+    /// could use none of its other connections.
+    fn take_spare_reader(&self, refusal: ConnectError) -> Result<PgConnection, StoreError> {
+        if refusal.kind == ConnectErrorKind::Unanswered || !self.servers.uses_address(self.index) {
+            return Err(refusal.error);
+        }
+        let spare = self.servers.readers.take_spare().filter(|session| self.servers.is_in_use(session.server));
+        spare.map(|session| session.conn).ok_or(refusal.error)
+    }
+
+    /// Replaces the connection, but keeps it if no new one can be opened. At a limit, it must give up its place first.
+    async fn renew_connection(&mut self) {
+        let Some(_permit) = self.servers.budget(self.index).try_acquire() else { return self.close_connection().await };
+        match self.connect().await {
+            Ok(conn) => {
+                self.close_connection().await;
+                self.connection = Some(conn);
+            }
+            Err(refusal) if refusal.kind == ConnectErrorKind::Limit => self.close_connection().await,
+            Err(_) => {}
+        }
+    }
+
+    async fn close_connection(&mut self) {
+        if let Some(old) = self.connection.take() {
+            _ = timeout(RETRY_INTERVAL, old.close()).await;
+        }
     }
 }
 
 fn no_response_error() -> StoreError {
-    StoreError::Unreachable("the server does not respond".to_owned())
+    ConnectError::unanswered(None).error
 }

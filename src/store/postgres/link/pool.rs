@@ -3,20 +3,21 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use parking_lot::Mutex;
 use sqlx::postgres::{PgArguments, PgRow};
 use sqlx::query::{Query, QueryAs};
 use sqlx::{AssertSqlSafe, Connection as _, Execute as _, FromRow, Postgres};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::{sleep, timeout};
 
+use super::condition::Need;
 use super::options::{CLIENT_CHECK_INTERVAL, ReadMode, Workload, begin_sql, disconnect_check_sql};
-use super::servers::{Servers, Session};
+use super::readers::Reader;
+use super::servers::{Deadline, Servers};
+use super::session::Session;
 use crate::store::StoreError;
 use crate::store::postgres::error::Failure;
 use crate::store::postgres::warnings::capture_warning;
 use crate::telemetry::{Wait, in_current_call};
-use crate::world::Stopwatch;
 
 /// A connection that has been idle for this long is pinged before a read, because a firewall may have dropped it
 /// silently.
@@ -29,10 +30,6 @@ const SHARE_TIMEOUT: Duration = Duration::from_secs(10);
 /// this time, so their connections can be reused.
 const ABANDONED_READ_GRACE: Duration = Duration::from_millis(250);
 
-/// The times between two checks of where the address leads. See [`Pool::watch_address`].
-const FAST_ADDRESS_CHECK: Duration = Duration::from_secs(5);
-const SLOW_ADDRESS_CHECK: Duration = Duration::from_secs(30);
-
 /// A query with bound parameters, whose rows are decoded as `T`.
 pub(crate) type TypedQuery<T> = QueryAs<'static, Postgres, T, PgArguments>;
 
@@ -44,7 +41,7 @@ impl<T: for<'r> FromRow<'r, PgRow> + Send + Unpin + 'static> DecodeRow for T {}
 /// A query without a row type, so that the code that runs it is compiled once instead of once per type.
 pub(crate) type Statement = Query<'static, Postgres, PgArguments>;
 
-fn erase_row_type<T: DecodeRow>(mut query: TypedQuery<T>) -> Result<Statement, sqlx::Error> {
+pub(crate) fn erase_row_type<T: DecodeRow>(mut query: TypedQuery<T>) -> Result<Statement, sqlx::Error> {
     let arguments = query.take_arguments().map_err(sqlx::Error::Encode)?;
     Ok(sqlx::query_with(query.sql(), arguments.unwrap_or_default()))
 }
@@ -65,8 +62,6 @@ fn decode_rows<T: DecodeRow>(rows: Result<Vec<PgRow>, Failure>) -> Result<Vec<T>
 #[derive(Clone)]
 pub(crate) struct Pool {
     pub servers: Arc<Servers>,
-    /// The idle sessions, each with the time since its last use.
-    idle: Arc<Mutex<Vec<(Session, Stopwatch)>>>,
     permits: Arc<Semaphore>,
     /// The extra concurrency limits set by `Pool::new_limited_handle`. Empty for the main pool.
     limits: Vec<Arc<Semaphore>>,
@@ -75,14 +70,14 @@ pub(crate) struct Pool {
 /// A connection borrowed from the pool. The connection is closed on drop, unless it is returned with
 /// `return_connection`.
 pub(crate) struct PooledConnection {
-    pub session: Session,
+    pub reader: Reader,
     _permit: OwnedSemaphorePermit,
 }
 
 impl Pool {
     pub fn new(servers: Arc<Servers>) -> Pool {
         let permits = Arc::new(Semaphore::new(servers.settings.connections.max(1) as usize));
-        Pool { servers, idle: Arc::default(), permits, limits: Vec::new() }
+        Pool { servers, permits, limits: Vec::new() }
     }
 
     /// Creates a share of this pool, which is a handle to the same connections with extra concurrency limits. Each
@@ -105,9 +100,8 @@ impl Pool {
 
     /// Opens the first connection.
     pub async fn open_first_connection(&self) -> Result<(), Failure> {
-        let opened = timeout(self.servers.startup_timeout(), self.servers.connect(Workload::Reads)).await;
-        let session = opened.map_err(|_| self.servers.connect_timeout_error("the server does not respond"))??;
-        self.idle.lock().push((session, Stopwatch::start()));
+        let session = self.servers.connect(Workload::Reads, Deadline::after(self.servers.startup_timeout())).await?;
+        self.servers.readers.put_back(self.servers.readers.register(session));
         Ok(())
     }
 
@@ -152,39 +146,42 @@ impl Pool {
         query: &(dyn Fn() -> Result<Statement, sqlx::Error> + Sync),
         mode: ReadMode,
     ) -> Result<Vec<PgRow>, Failure> {
-        let first = self.try_read(query()?, mode).await;
-        if first.as_ref().is_err_and(|failure| failure.needs_new_connection() || matches!(failure, Failure::Raced(_))) {
-            self.try_read(query()?, mode).await
-        } else {
-            first
+        match self.try_read(query()?, mode, false).await {
+            // Whatever broke this connection may have broken the next one too, so ping that first.
+            Err(Failure::Lost(_) | Failure::Unfit(_) | Failure::Raced(_)) => self.try_read(query()?, mode, true).await,
+            first => first,
         }
     }
 
     /// Runs a read with a timeout of one hour.
     pub async fn run_slow_read<T: DecodeRow>(self: &Arc<Pool>, query: TypedQuery<T>) -> Result<Vec<T>, StoreError> {
-        decode_rows(async { self.try_read(erase_row_type(query)?, ReadMode::Slow).await }.await)
+        decode_rows(async { self.try_read(erase_row_type(query)?, ReadMode::Slow, false).await }.await)
     }
 
     /// Like [`Pool::run_slow_read`], for a query that sums most of a table.
     pub async fn scan_table<T: DecodeRow>(self: &Arc<Pool>, query: TypedQuery<T>) -> Result<Vec<T>, StoreError> {
-        decode_rows(async { self.try_read(erase_row_type(query)?, ReadMode::Scan).await }.await)
+        decode_rows(async { self.try_read(erase_row_type(query)?, ReadMode::Scan, false).await }.await)
     }
 
     /// Runs one attempt of a read in a separate task, so that the read can finish even if the caller stops waiting.
     /// Cancelling the read would close the connection, and reconnecting costs the server more than finishing a quick
     /// read.
-    async fn try_read(self: &Arc<Pool>, query: Statement, mode: ReadMode) -> Result<Vec<PgRow>, Failure> {
+    async fn try_read(self: &Arc<Pool>, query: Statement, mode: ReadMode, pings: bool) -> Result<Vec<PgRow>, Failure> {
         let share = self.acquire_share_permits().await?;
         let _wait = Wait::Read.begin();
         let pool = Arc::clone(self);
-        let borrowed = self.borrow_connection(false).await?;
-        let epoch = borrowed.session.server.identity.start;
+        let borrowed = self.borrow_connection(pings).await.inspect_err(|failure| self.report_failed_read(failure))?;
+        let epoch = borrowed.reader.session.server.identity.start;
 
         let (_caller, caller_gone) = oneshot::channel::<()>();
         let read = async move {
             let abandoned = async {
                 let _ = caller_gone.await;
                 sleep(ABANDONED_READ_GRACE).await;
+                // The last reader is kept while it cannot be replaced, or a caller could make the dealer unready.
+                while pool.servers.readers.count() == 1 && pool.servers.connect_error().is_some() {
+                    sleep(ABANDONED_READ_GRACE).await;
+                }
             };
             tokio::select! {
                 biased;
@@ -221,7 +218,7 @@ impl Pool {
         let mut borrowed = self.borrow_pinged_connection().await.map_err(Failure::into_read_error)?;
 
         let settings = &self.servers.settings;
-        let session = &mut borrowed.session;
+        let session = &mut borrowed.reader.session;
         let begin = session.check_identity_after(begin_sql(settings), settings);
         let write = capture_warning(async {
             let mut transaction = session.conn.begin_with(AssertSqlSafe(begin)).await?;
@@ -241,42 +238,29 @@ impl Pool {
         let result = self.servers.confirm_commit_after_warning(session.server, result).await;
         // A write that is rejected or changes no row does not wait for the standby, so it counts as a read.
         self.servers.link.confirmations.record_read(session.server.identity.start);
-        self.return_connection(borrowed, &result);
+        self.return_connection(borrowed, result.as_ref().err()).await;
         result.map_err(Failure::into_commit_error)
     }
 
-    /// Runs a read on a borrowed connection, and returns the connection to the pool if the read succeeds.
+    /// Runs a read on a borrowed connection, and returns the connection to the pool.
     async fn read_on_connection(
         &self,
         mut borrowed: PooledConnection,
         query: Statement,
         mode: ReadMode,
     ) -> Result<Vec<PgRow>, Failure> {
-        let settings = &self.servers.settings;
-        let session = &mut borrowed.session;
         // Only a share of the pool has limits. The server must abort its reads if the client disconnects.
         let aborts_on_disconnect = !self.limits.is_empty();
+        let result = run_read(&self.servers, &mut borrowed.reader.session, query, mode, aborts_on_disconnect).await;
 
-        let read = self.servers.with_timeout(session.server, mode.timeout(settings), async {
-            // Enable the check once per session. Behind a pooler, `begin_sql` enables it per transaction instead.
-            if aborts_on_disconnect && !settings.pooler && !session.checks_client {
-                session.checks_client = true;
-                sqlx::raw_sql(AssertSqlSafe(disconnect_check_sql(settings))).execute(&mut session.conn).await?;
-            }
-            let Some(begin) = mode.begin_sql(settings, aborts_on_disconnect) else {
-                return query.fetch_all(&mut session.conn).await;
-            };
+        self.return_connection(borrowed, result.as_ref().err()).await;
+        result.inspect_err(|failure| self.report_failed_read(failure))
+    }
 
-            let begin = session.check_identity_after(begin, settings);
-            let mut transaction = session.conn.begin_with(AssertSqlSafe(begin)).await?;
-            let rows = query.persistent(!settings.pooler).fetch_all(&mut *transaction).await?;
-            transaction.rollback().await?;
-            Ok(rows)
-        });
-        let result = read.await;
-
-        self.return_connection(borrowed, &result);
-        result
+    fn report_failed_read(&self, failure: &Failure) {
+        if failure.may_be_outage() {
+            self.servers.request_trial(Need::Reads);
+        }
     }
 
     /// Borrows a connection for a commit. The connection is pinged first, because committing on one that is already
@@ -284,111 +268,118 @@ impl Pool {
     pub async fn borrow_pinged_connection(&self) -> Result<PooledConnection, Failure> {
         self.servers.wait_until_ready_to_commit().await?;
         let mut borrowed = self.borrow_connection(true).await?;
-        borrowed.session.permit.is_committing = true;
+        borrowed.reader.session.permit.is_committing = true;
         Ok(borrowed)
     }
 
-    /// Borrows a connection. Unless `checked` is set, the connection may have broken while it was idle.
-    async fn borrow_connection(&self, checked: bool) -> Result<PooledConnection, Failure> {
-        let limit = self.servers.acquire_timeout();
-        if let Ok(found) = timeout(limit, self.take_or_connect(checked)).await {
-            return found;
-        }
-        self.drop_idle_connections();
-        Err(self.servers.connect_timeout_error(if self.permits.available_permits() == 0 {
-            "timed out waiting for a free connection: all are in use, so look for locks or slow statements"
-        } else {
-            "timed out waiting for a free connection"
-        }))
-    }
+    /// Borrows a connection. Unless `pings` is set, the connection may have broken while it was idle.
+    pub(super) async fn borrow_connection(&self, pings: bool) -> Result<PooledConnection, Failure> {
+        let (servers, readers) = (&self.servers, &self.servers.readers);
+        let deadline = Deadline::after(servers.acquire_timeout());
 
-    async fn take_or_connect(&self, checked: bool) -> Result<PooledConnection, Failure> {
-        let permit =
-            Arc::clone(&self.permits).acquire_owned().await.map_err(|_| unreachable_failure("the store is closed"))?;
-        while let Some((mut session, idle)) = self.pop_idle() {
-            let is_trusted = !checked && idle.elapsed() < PING_AFTER_IDLE;
-            if self.servers.is_current(&session) && (is_trusted || self.responds_to_ping(&mut session).await) {
-                return Ok(PooledConnection { session, _permit: permit });
+        while let Ok(permit) = timeout(deadline.remaining(), Arc::clone(&self.permits).acquire_owned()).await {
+            let permit = permit.map_err(|_| unreachable_failure("the store is closed"))?;
+            servers.require_primary(deadline).await?;
+            if let Some(reader) = self.take_idle(pings).await {
+                return Ok(PooledConnection { reader, _permit: permit });
             }
-            self.drop_idle_connections();
+
+            // While logins fail, callers share the open connections. `trials` finds out when logins work again.
+            if readers.are_all_borrowed() && servers.connect_error().is_some() {
+                readers.withhold(permit);
+                continue;
+            }
+            match Box::pin(servers.connect(Workload::Reads, deadline)).await {
+                Ok(session) => return Ok(PooledConnection { reader: readers.register(session), _permit: permit }),
+                Err(failure) if readers.count() == 0 || deadline.has_passed() => return Err(failure),
+                Err(_) => {}
+            }
         }
-        Ok(PooledConnection { session: self.servers.connect(Workload::Reads).await?, _permit: permit })
+
+        Err(servers.connect_timeout_error(
+            "timed out waiting for a free connection: all are in use, so look for locks or slow statements",
+        ))
     }
 
-    /// Returns whether the session responds to a ping soon enough to leave time for opening another connection.
-    async fn responds_to_ping(&self, session: &mut Session) -> bool {
-        let limit = self.servers.settings.acquire_timeout / 2;
-        matches!(timeout(limit, session.conn.ping()).await, Ok(Ok(())))
-    }
-
-    /// Takes an idle session. This is a separate function so that the lock is not held in the body of a `while let`
-    /// loop.
-    fn pop_idle(&self) -> Option<(Session, Stopwatch)> {
-        self.idle.lock().pop()
-    }
-
-    /// Returns a connection to the pool if `outcome` shows that it is still usable, and drops it otherwise.
-    pub fn return_connection<T>(&self, mut borrowed: PooledConnection, outcome: &Result<T, Failure>) {
-        borrowed.session.permit.is_committing &= matches!(outcome, Err(Failure::Lost(_)));
-
-        let mut idle = self.idle.lock();
-        let is_retired = self.permits.is_closed() || !self.servers.is_current(&borrowed.session);
-        match outcome {
-            Ok(_) if !is_retired => idle.push((borrowed.session, Stopwatch::start())),
-            Err(failure) if failure.needs_new_connection() => idle.clear(),
-            // Drop the connection, because its transaction has failed or it is retired.
-            _ => {}
-        }
-    }
-
-    /// Regularly opens a new connection, for as long as the store is open. An address can move while its old server
-    /// keeps responding on the open connections.
-    pub async fn watch_address(self: Arc<Pool>) {
+    /// Takes an idle reader that is fit for use, and closes the unfit ones that it finds. It stops at a silent one, to
+    /// leave time for opening a new connection.
+    async fn take_idle(&self, pings: bool) -> Option<Reader> {
         let servers = &self.servers;
-        loop {
-            let server = servers.wait_for_primary().await;
-            // If a primary is required, each beat commits, which a synchronous server cannot do after a failover.
-            let can_miss_failover =
-                !servers.settings.needs_primary && servers.link.confirmations.is_synchronous(server.identity.start);
-            sleep(if can_miss_failover { FAST_ADDRESS_CHECK } else { SLOW_ADDRESS_CHECK }).await;
+        while let Some((mut reader, idle)) = servers.readers.take_idle() {
+            if !servers.keeps(&mut reader.session, None).await {
+                continue;
+            }
+            if !pings && idle.elapsed() < PING_AFTER_IDLE {
+                return Some(reader);
+            }
 
-            let has_room = servers.budget(server.index).free_permits() > 0 || self.take_longest_idle().is_some();
-            if has_room && let Err(error) = servers.test_new_connection().await {
-                tracing::debug!(%error, "cannot check where the database's address leads");
+            let deadline = Deadline::after(servers.settings.acquire_timeout / 2);
+            let pinged = reader.session.ping(deadline.remaining()).await;
+            if servers.keeps(&mut reader.session, pinged.as_ref().err()).await {
+                return Some(reader);
+            }
+            if deadline.has_passed() {
+                break;
             }
         }
+        None
     }
 
-    fn take_longest_idle(&self) -> Option<(Session, Stopwatch)> {
-        let mut idle = self.idle.lock();
-        if idle.is_empty() { None } else { Some(idle.remove(0)) }
-    }
+    /// Returns a connection to the pool, or closes it. `failure` is that of its last statement.
+    pub async fn return_connection(&self, mut borrowed: PooledConnection, failure: Option<&Failure>) {
+        let session = &mut borrowed.reader.session;
+        session.permit.is_committing &= matches!(failure, Some(Failure::Lost(_)));
 
-    /// Closes idle sessions as soon as they are retired, for as long as the store is open.
-    pub async fn close_retired_sessions(self: Arc<Pool>) {
-        let mut generation = self.servers.generation.subscribe();
-        while generation.changed().await.is_ok() {
-            self.drop_idle_connections();
+        if failure.is_some_and(Failure::has_pooler_moved) {
+            self.servers.readers.close_idle();
         }
-    }
-
-    fn drop_idle_connections(&self) {
-        self.idle.lock().clear();
+        if self.servers.keeps(session, failure).await && !self.permits.is_closed() {
+            self.servers.readers.put_back(borrowed.reader);
+        }
     }
 
     /// Closes all connections.
     pub async fn close(&self) {
+        self.servers.readers.allow_growth();
         // Wait for reads that are still running although their callers have stopped waiting.
         let all = self.permits.acquire_many(self.servers.settings.connections.max(1));
         let _ = timeout(self.servers.settings.acquire_timeout, all).await;
         self.permits.close();
-        while let Some((session, _)) = self.pop_idle() {
-            let closed = timeout(self.servers.settings.acquire_timeout, session.conn.close());
+        while let Some((reader, _)) = self.servers.readers.take_idle() {
+            let closed = timeout(self.servers.settings.acquire_timeout, reader.session.conn.close());
             if let Ok(Err(error)) = closed.await {
                 tracing::debug!(%error, "a database connection did not close cleanly");
             }
         }
     }
+}
+
+/// Runs one read on a session.
+pub(super) async fn run_read(
+    servers: &Servers,
+    session: &mut Session,
+    query: Statement,
+    mode: ReadMode,
+    aborts_on_disconnect: bool,
+) -> Result<Vec<PgRow>, Failure> {
+    let settings = &servers.settings;
+    let read = servers.with_timeout(session.server, mode.timeout(settings), async {
+        // Enable the check once per session. Behind a pooler, `begin_sql` enables it per transaction instead.
+        if aborts_on_disconnect && !settings.pooler && !session.checks_client {
+            sqlx::raw_sql(AssertSqlSafe(disconnect_check_sql(settings))).execute(&mut session.conn).await?;
+            session.checks_client = true;
+        }
+        let Some(begin) = mode.begin_sql(settings, aborts_on_disconnect) else {
+            return query.fetch_all(&mut session.conn).await;
+        };
+
+        let begin = session.check_identity_after(begin, settings);
+        let mut transaction = session.conn.begin_with(AssertSqlSafe(begin)).await?;
+        let rows = query.persistent(!settings.pooler).fetch_all(&mut *transaction).await?;
+        transaction.rollback().await?;
+        Ok(rows)
+    });
+    read.await
 }
 
 fn unreachable_failure(why: &str) -> Failure {

@@ -1,4 +1,4 @@
-//! The statements of the heartbeat.
+//! The statements of the heartbeat, and the write of a trial.
 //!
 //! Each is a single message of the simple query protocol, so it takes one round trip. sqlx sends other statements in
 //! two parts, which a pooler could route to two different sessions.
@@ -25,7 +25,7 @@ pub(crate) const RIGHTS: &str = include_str!("sql/rights.sql");
 const TRIAL_ROW_BYTES: i32 = 1_900;
 
 /// The rights that the heartbeat uses if it has them. Every role does, unless they were revoked.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Rights {
     reads_activity: bool,
     reads_locks: bool,
@@ -40,14 +40,18 @@ impl FromRow<'_, PgRow> for Rights {
 }
 
 impl Rights {
+    pub const fn are_complete(self) -> bool {
+        self.reads_activity && self.reads_locks && self.emits_messages
+    }
+
     pub fn warn_if_missing(self) {
         let rights = [
             (self.reads_activity, "read pg_stat_activity", "a lost standby can use up the server's connections"),
-            (self.reads_locks, "read pg_locks", "players can be timed out while a table or index is locked"),
+            (self.reads_locks, "read pg_locks, pg_class or pg_index", "a locked table can time players out"),
             (self.emits_messages, "call pg_logical_emit_message", "it must lock a row to confirm what it reads"),
         ];
         for (_, right, effect) in rights.iter().filter(|(is_granted, ..)| !is_granted) {
-            tracing::warn!("this dealer's database role may not {right}, so {effect}: grant that right, and restart");
+            tracing::warn!("this dealer's database role may not {right}, so {effect}: grant that right");
         }
     }
 }

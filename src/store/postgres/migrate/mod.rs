@@ -11,7 +11,7 @@ use std::time::Duration;
 use sqlx::migrate::{MigrateError, Migrator};
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 
-use super::error::Failure;
+use super::error::{Failure, is_missing_privilege};
 use super::link::heartbeat::connect_to_primary;
 use super::link::pool::{Pool, TypedQuery};
 use super::link::status_queries::{RIGHTS, Rights};
@@ -316,7 +316,13 @@ async fn warn_of_unfinished_migration(pool: &Arc<Pool>) -> Result<(), StoreError
     }
 
     if pool.read(self::version_query).await? == [(migrations::newest_version(&MIGRATIONS),)] {
-        let triggers = pool.read(repair::missing_guards_query).await?;
+        let triggers = match pool.read(repair::missing_guards_query).await {
+            Err(error) if is_missing_privilege(&error) => {
+                tracing::warn!("this dealer's database role may not read pg_trigger, so the triggers are not checked");
+                Vec::new()
+            }
+            triggers => triggers?,
+        };
         if let Err(StoreError::Unusable(why)) = require_complete_schema(&triggers, &[]) {
             tracing::error!("{why}");
         } else if let Some((needed,)) = pool.read(repair::missing_rights_query).await?.first() {

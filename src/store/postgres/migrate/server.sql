@@ -3,5 +3,6 @@
 SELECT current_setting('server_version_num')::bigint,
     current_setting('fsync') = 'on' AND current_setting('synchronous_commit') <> 'off',
     current_setting('transaction_read_only') = 'off' AND has_column_privilege('hand_records', 'bytes', 'INSERT'),
-    pg_has_role(current_user, (SELECT relowner FROM pg_class WHERE oid = 'tables'::regclass), 'USAGE'),
+    -- The owner always has the grant option. Unlike `relowner`, this needs no right to read pg_class.
+    has_table_privilege('tables', 'TRIGGER WITH GRANT OPTION'),
     pg_has_role(session_user, 'razz_cashier', 'MEMBER')

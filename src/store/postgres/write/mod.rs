@@ -13,6 +13,7 @@ use tokio::sync::{Mutex, mpsc};
 use tokio::task::JoinHandle;
 
 use crate::store::batch::{CommitResult, PendingCommit, QUEUE_CAPACITY, submit_commit};
+use crate::store::postgres::link::condition::Need;
 use crate::store::postgres::link::connection::WriterConnection;
 use crate::store::postgres::link::pool::Pool;
 use crate::store::postgres::link::servers::Servers;
@@ -59,7 +60,7 @@ impl Writers {
         };
 
         match &outcome {
-            Err(error) if error.is_outage() => pool.servers.request_trial(),
+            Err(error) if error.is_outage() => pool.servers.request_trial(Need::Writes),
             // These rejections reveal stored data. After the others, the dealer reads again.
             Err(StoreError::Suspended | StoreError::ChipLimit) => pool.servers.link.confirmations.record_read(epoch),
             _ => {}

@@ -44,7 +44,7 @@ async fn try_commit(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<Commit
     let mut borrowed = pool.borrow_pinged_connection().await?;
 
     let prepared = !settings.pooler;
-    let session = &mut borrowed.session;
+    let session = &mut borrowed.reader.session;
     let database = session.server.identity.database;
     let begin = format!("{}; SET LOCAL lock_timeout = {}", begin_sql(settings), settings.lock_timeout().as_millis());
     let begin = session.check_identity_after(begin, settings);
@@ -83,7 +83,7 @@ async fn try_commit(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<Commit
 
     let result = servers.with_timeout(session.server, settings.statement_timeout, write).await;
     let result = servers.confirm_commit_after_warning(session.server, result).await;
-    pool.return_connection(borrowed, &result);
+    pool.return_connection(borrowed, result.as_ref().err()).await;
     if matches!(result, Err(Failure::Locked)) {
         needed_row.report_lock_timeout();
     }

@@ -108,29 +108,24 @@ async fn write_batch(kind: WriterKind, connection: &mut WriterConnection, batch:
         Ok(outcomes) => return outcomes,
         Err(Failure::Rejected(error)) if commits.len() == 1 => return vec![Outcome::Done(Err(error))],
         Err(Failure::Rejected(_)) => {}
-        Err(failure) => return vec![handle_failure(connection, failure); commits.len()],
+        Err(failure) => return vec![failure_outcome(failure); commits.len()],
     }
     let mut outcomes = Vec::with_capacity(commits.len());
     for commit in &commits {
         match try_write_commits(kind, connection, std::slice::from_ref(commit)).await {
             Ok(outcome) => outcomes.extend(outcome),
-            Err(failure) => outcomes.push(handle_failure(connection, failure)),
+            Err(failure) => outcomes.push(failure_outcome(failure)),
         }
     }
     outcomes
 }
 
-/// Converts a batch's failure to the outcome that all of its commands get, and drops the connection if it may be
-/// broken.
-fn handle_failure(connection: &mut WriterConnection, failure: Failure) -> Outcome {
-    match &failure {
-        Failure::Rejected(_) => {}
-        Failure::Raced(_) | Failure::Locked => return Outcome::Retry,
-        // Reconnect, because the problem may be specific to this session. For example, it may be read-only.
-        Failure::NotExecuted(_) => connection.discard(),
-        Failure::Lost(_) => connection.report_lost_connection(),
+/// Converts a batch's failure to the outcome that all of its commands get.
+fn failure_outcome(failure: Failure) -> Outcome {
+    match failure {
+        Failure::Raced(_) | Failure::Locked => Outcome::Retry,
+        failure => Outcome::Done(Err(failure.into_commit_error())),
     }
-    Outcome::Done(Err(failure.into_commit_error()))
 }
 
 /// Writes the commands with one statement. If any are skipped, a second query finds out why, because a command whose
@@ -163,7 +158,13 @@ async fn try_write_commits(
         Ok(written)
     }));
     let write_result = servers.with_timeout(server, settings.statement_timeout, write).await;
-    let written = servers.confirm_commit_after_warning(server, write_result).await?;
+    let written = match servers.confirm_commit_after_warning(server, write_result).await {
+        Ok(written) => written,
+        Err(failure) => {
+            connection.recover_from(&failure).await;
+            return Err(failure);
+        }
+    };
 
     let skipped: Vec<(Epoch, &Commit)> =
         commits.iter().filter(|(_, commit)| !commit.is_among(&written)).copied().collect();
@@ -172,11 +173,14 @@ async fn try_write_commits(
     }
 
     let read_reasons = read_skip_reasons(&mut session.conn, settings, &skipped);
-    let Ok(reasons) = servers.with_timeout(server, settings.statement_timeout, read_reasons).await else {
-        // The written commands are still committed, and the others are retried.
-        connection.discard();
-        let outcome = |commit: &Commit| if commit.is_among(&written) { Outcome::Done(Ok(())) } else { Outcome::Retry };
-        return Ok(commits.iter().map(|(_, commit)| outcome(commit)).collect());
+    let reasons = match servers.with_timeout(server, settings.statement_timeout, read_reasons).await {
+        Ok(reasons) => reasons,
+        Err(failure) => {
+            connection.recover_from(&failure).await;
+            // The written commands are still committed, and the others are retried.
+            let outcome = |it: &Commit| if it.is_among(&written) { Outcome::Done(Ok(())) } else { Outcome::Retry };
+            return Ok(commits.iter().map(|(_, commit)| outcome(commit)).collect());
+        }
     };
     Ok(commits.iter().map(|(_, commit)| commit_outcome(commit, &written, &reasons)).collect())
 }

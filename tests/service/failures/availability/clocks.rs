@@ -144,3 +144,19 @@ async fn turn_ends_although_the_role_has_lost_the_heartbeats_rights() {
     // On a busy machine, the dealer can be late and restart the clock first.
     wait_for_time_out(&mut PgConnection::connect(&admin).await.expect("the server")).await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn dealer_that_may_read_no_catalogue_warns_and_plays() {
+    let fleet = Fleet::create().await;
+    let admin = url(&Database::server_url(), None, fleet.database.name());
+    run(&admin, "REVOKE SELECT ON ALL TABLES IN SCHEMA pg_catalog FROM PUBLIC").await;
+    let serve = fleet.serve();
+
+    deal_with_clock(&mut serve.client().await, 1_000).await;
+
+    wait_for_time_out(&mut PgConnection::connect(&admin).await.expect("the server")).await;
+    for warning in ["may not read pg_locks", "may not read pg_trigger", "the unique keys were not checked"] {
+        assert!(serve.log().contains(warning), "{}", serve.log());
+    }
+}

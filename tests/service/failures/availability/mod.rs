@@ -2,6 +2,7 @@
 //! recover automatically.
 
 mod clocks;
+mod connections;
 mod failover;
 mod layer;
 mod link;

@@ -1,6 +1,7 @@
 //! Loads the password and locates the TLS files. As in libpq, this is repeated for each new connection.
 
 use std::fs::File;
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
 use sqlx::postgres::{PgConnectOptions, PgSslMode};
@@ -44,9 +45,11 @@ impl CredentialSources {
         CredentialSources { root_file: TlsSettings::root_file(&parameters), address, parameters, role, database }
     }
 
-    /// Loads the current credentials. This blocks, because it reads files.
-    pub fn load(&self) -> Result<Credentials, String> {
-        let CredentialSources { address, parameters, role, .. } = self;
+    /// Loads the current credentials. This blocks, because it reads files. `ip` has the effect of `hostaddr`.
+    pub fn load(&self, ip: Option<IpAddr>) -> Result<Credentials, String> {
+        let CredentialSources { parameters, role, .. } = self;
+        let host = ip.map_or_else(|| self.address.host.clone(), |ip| ip.to_string());
+        let address = &Address { host, ..self.address.clone() };
         let root_file = self.root_file.clone().or_else(|| TlsSettings::root_file(parameters));
         let tls = TlsSettings::new(parameters, root_file, address.is_socket())?;
         let mut warnings = Vec::new();

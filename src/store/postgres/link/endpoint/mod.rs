@@ -3,11 +3,13 @@
 mod address;
 mod binding;
 mod credentials;
+mod fallback;
 mod login;
 mod saslprep;
 mod tls;
 mod tunnel;
 
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -20,7 +22,7 @@ use super::options::{Workload, with_session_settings};
 use crate::os;
 use crate::postgres_url::Parameters;
 use crate::store::StoreError;
-use crate::store::postgres::error::connect_error;
+use crate::store::postgres::error::ConnectError;
 use crate::store::postgres::settings::PostgresSettings;
 use address::Address;
 use credentials::{CredentialSources, Credentials};
@@ -36,6 +38,8 @@ pub(crate) struct Endpoint {
     file_warnings: Mutex<Vec<String>>,
     /// The URL's timeout for one connection attempt.
     pub connect_timeout: Option<Duration>,
+    /// How long one of a name's addresses may be silent before the next one is tried too.
+    fallback_delay: Duration,
     /// Warnings about settings and password files that are ignored.
     pub warnings: Vec<String>,
 }
@@ -47,7 +51,11 @@ impl Endpoint {
 
     /// Validates a URL and the TLS files that it requires, without connecting.
     pub fn validate_url(settings: &PostgresSettings, url: &str) -> Result<(), String> {
-        Endpoint::parse_url(settings, url)?.sources.load()?.tunnel.map_or(Ok(()), |tunnel| tunnel.validate_tls_files())
+        Endpoint::parse_url(settings, url)?
+            .sources
+            .load(None)?
+            .tunnel
+            .map_or(Ok(()), |tunnel| tunnel.validate_tls_files())
     }
 
     fn parse_url(settings: &PostgresSettings, url: &str) -> Result<Endpoint, String> {
@@ -60,9 +68,10 @@ impl Endpoint {
         let writes = options_for(Workload::Writes);
         let connect_timeout = parameters.get_duration("connect_timeout").map(|limit| limit.max(MIN_CONNECT_TIMEOUT));
         let sources = Arc::new(CredentialSources::new(parameters, address, &options));
-        let file_warnings = sources.load()?.warnings;
+        let file_warnings = sources.load(None)?.warnings;
         warnings.extend_from_slice(&file_warnings);
-        Ok(Endpoint { sources, reads, writes, file_warnings: Mutex::new(file_warnings), connect_timeout, warnings })
+        let (file_warnings, fallback_delay) = (Mutex::new(file_warnings), settings.acquire_timeout / 4);
+        Ok(Endpoint { sources, reads, writes, file_warnings, connect_timeout, fallback_delay, warnings })
     }
 
     /// Returns the server's host and port, for use in messages.
@@ -70,7 +79,7 @@ impl Endpoint {
         self.sources.address.to_string()
     }
 
-    pub async fn connect(&self, workload: Workload) -> Result<PgConnection, StoreError> {
+    pub async fn connect(&self, workload: Workload) -> Result<PgConnection, ConnectError> {
         self.open_connection(workload, |options| async move { PgConnection::connect_with(&options).await }).await
     }
 
@@ -80,20 +89,26 @@ impl Endpoint {
         &self,
         workload: Workload,
         connect: impl Fn(PgConnectOptions) -> F,
-    ) -> Result<T, StoreError> {
-        let opened = Box::pin(self.open_with_fallback(self.options(workload), &connect));
-        let opened = tokio::time::timeout(self.connect_timeout.unwrap_or(Duration::MAX), opened).await;
-        let opened = opened.map_err(|_| StoreError::Unreachable("no response within connect_timeout".to_owned()))?;
-        opened.map_err(|error| connect_error(&error))
+    ) -> Result<T, ConnectError> {
+        let open = |ip| Box::pin(self.open_with_fallback(self.options(workload), ip, &connect));
+        let address = &self.sources.address;
+        let addresses = async { if address.is_socket() { Vec::new() } else { fallback::resolve(&address.host).await } };
+        let opened = fallback::connect_to_any_address(open(None), addresses, |ip| open(Some(ip)), self.fallback_delay);
+
+        let opened = tokio::time::timeout(self.connect_timeout.unwrap_or(Duration::MAX), Box::pin(opened)).await;
+        Ok(opened.map_err(|_| ConnectError::unanswered(Some("no response within connect_timeout")))??)
     }
 
     /// Connects with libpq's fallbacks: `sslmode=allow` retries with TLS, and `sslmode=prefer` retries without it.
+    /// `ip` selects one of the host's addresses.
     async fn open_with_fallback<T, F: Future<Output = Result<T, sqlx::Error>>>(
         &self,
         options: &PgConnectOptions,
+        ip: Option<IpAddr>,
         connect: &impl Fn(PgConnectOptions) -> F,
     ) -> Result<T, sqlx::Error> {
-        let credentials = &self.load_credentials().await?;
+        let credentials = &self.load_credentials(ip).await?;
+        let options = &ip.map_or_else(|| options.clone(), |ip| options.clone().host(&ip.to_string()));
         let attempt = |mode| async move {
             let options = options.clone().ssl_mode(mode).password(&credentials.password);
             match &credentials.tunnel {
@@ -121,9 +136,9 @@ impl Endpoint {
         }
     }
 
-    async fn load_credentials(&self) -> Result<Credentials, sqlx::Error> {
+    async fn load_credentials(&self, ip: Option<IpAddr>) -> Result<Credentials, sqlx::Error> {
         let sources = Arc::clone(&self.sources);
-        let read = tokio::task::spawn_blocking(move || sources.load()).await.map_err(std::io::Error::other)?;
+        let read = tokio::task::spawn_blocking(move || sources.load(ip)).await.map_err(std::io::Error::other)?;
         let read = read.map_err(|why| sqlx::Error::Configuration(why.into()))?;
         let known = std::mem::replace(&mut *self.file_warnings.lock(), read.warnings.clone());
         for warning in read.warnings.iter().filter(|warning| !known.contains(warning)) {

@@ -5,11 +5,12 @@ use std::sync::atomic::Ordering;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
-use super::{BeatRequest, STALLED_MESSAGE, Servers};
+use super::{BeatRequest, READ_ONLY_MESSAGE, STALLED_MESSAGE, Servers};
 use crate::store::postgres::error::Failure;
+use crate::store::postgres::link::condition::{Fault, Observation};
 use crate::store::postgres::link::primary::{ConfirmedServer, Primary, ServerStatus, UnusableServer};
 use crate::store::postgres::link::status_queries::Status;
-use crate::store::{Epoch, StoreError};
+use crate::store::{Epoch, LinkFault, StoreError};
 use crate::telemetry::{LineClass, Wait};
 
 /// Requests to the heartbeats.
@@ -65,9 +66,8 @@ impl Servers {
         }
     }
 
-    /// Makes the heartbeat try a write each second, until one succeeds.
-    pub fn request_trial(&self) {
-        self.needs_trial.store(true, Ordering::Relaxed);
+    pub fn beats_succeed(&self) -> bool {
+        self.beats_succeed.load(Ordering::Relaxed)
     }
 }
 
@@ -77,18 +77,15 @@ impl Servers {
         self.in_use().is_some_and(|server| server.index == index)
     }
 
-    pub fn needs_trial(&self) -> bool {
-        self.needs_trial.load(Ordering::Relaxed)
-    }
-
-    pub async fn check_not_locked_out(&self) -> Result<(), StoreError> {
-        if self.is_locked_out.load(Ordering::Relaxed) { self.test_new_connection().await } else { Ok(()) }
-    }
-
-    pub fn record_successful_trial(&self) {
-        self.needs_trial.store(false, Ordering::Relaxed);
-        // Sessions that started while the role was read-only would stay read-only.
-        self.retire_pooled_sessions();
+    /// Publishes the link's health. `beat` is the result of the latest beat of the address `index`.
+    pub fn publish_health(&self, index: usize, beat: Result<(), LinkFault>) {
+        let beat = match self.in_use() {
+            None => Err(LinkFault::NotResponding(self.no_primary_message(true))),
+            Some(server) if server.index == index => beat,
+            Some(_) => return,
+        };
+        self.beats_succeed.store(beat.is_ok(), Ordering::Relaxed);
+        self.link.record_beat(beat.and_then(|()| self.condition(index).health()));
     }
 
     /// Applies a server's status. This must not wait for the beat's commit, which can be stuck for seconds.
@@ -120,7 +117,7 @@ impl Servers {
             self.link.record_round_trip(activity.since_query.elapsed());
         }
         if is_read_only && self.uses_address(index) {
-            self.request_trial();
+            self.observe(index, Observation::Found(Fault::ReadOnly, READ_ONLY_MESSAGE.to_owned()));
         }
     }
 

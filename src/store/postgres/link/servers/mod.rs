@@ -1,4 +1,4 @@
-//! Knows which server is in use, and connects to it. `beats` is its interface to the heartbeats.
+//! Knows which server is in use. `connect` opens sessions on it, and `beats` is the interface to the heartbeats.
 //!
 //! A single server is always used, unless its URL requires a primary. Otherwise `needs_primary` is set, and a server is
 //! used only while it confirms commits. A former primary cannot confirm commits, because they wait for a standby that
@@ -6,22 +6,25 @@
 //! stale data.
 
 mod beats;
+mod connect;
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use sqlx::{Connection as _, PgConnection};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::timeout;
 
-use super::budget::{SessionBudget, SessionPermit};
+pub(crate) use connect::Deadline;
+
+use super::budget::SessionBudget;
+use super::condition::{Condition, Need, Observation};
 use super::endpoint::Endpoint;
-use super::options::Workload;
-use super::primary::{ClusterState, Primary, ServerStatus, UnusableServer};
-use super::status_queries;
-use crate::store::postgres::error::{Failure, connect_error};
+use super::primary::{ClusterState, Primary, ServerStatus};
+use super::readers::Readers;
+use super::session::{Session, decide_disposal};
+use crate::store::postgres::error::Failure;
 use crate::store::postgres::settings::PostgresSettings;
 use crate::store::{Epoch, Link, StoreError};
 
@@ -31,6 +34,8 @@ const TIMEOUT_MARGIN: Duration = Duration::from_secs(2);
 
 /// The time between beats or connection attempts while there is no primary.
 pub(super) const RETRY_INTERVAL: Duration = Duration::from_millis(100);
+
+pub(super) const READ_ONLY_MESSAGE: &str = "the server or this dealer's role is read-only";
 
 const STALLED_MESSAGE: &str = "the database does not confirm commits: is its synchronous standby running?";
 
@@ -59,34 +64,13 @@ pub(crate) struct Servers {
     in_use: watch::Sender<Option<Primary>>,
     /// The error of the last attempt to connect to the server in use, if that attempt failed.
     last_connect_error: Mutex<Option<String>>,
-    /// Whether play needed a connection that the server refused, and none has been opened since.
-    is_locked_out: AtomicBool,
-    /// Whether writes have failed or were impossible, and no trial write has succeeded since.
-    needs_trial: AtomicBool,
-    /// Counts the calls of `retire_pooled_sessions`.
-    pub(super) generation: watch::Sender<u64>,
-}
-
-/// An open connection, with its server and its session permit.
-pub(crate) struct Session {
-    pub conn: PgConnection,
-    pub server: Primary,
-    pub permit: SessionPermit,
-    /// Whether [`super::options::disconnect_check_sql`] has run on this session.
-    pub checks_client: bool,
-    /// The generation in which this session was opened.
-    generation: u64,
-}
-
-impl Session {
-    /// Extends the SQL that begins a transaction. Behind a pooler, which can send each transaction elsewhere, it then
-    /// fails unless it reaches this session's server and database.
-    pub fn check_identity_after(&self, begin: String, settings: &PostgresSettings) -> String {
-        if !settings.pooler {
-            return begin;
-        }
-        format!("{begin}; {}", status_queries::identity_check_sql(self.server.identity))
-    }
+    /// The condition of each address.
+    conditions: Vec<Mutex<Condition>>,
+    /// Whether the latest beat found that the server in use accepts writes.
+    beats_succeed: AtomicBool,
+    pub(super) readers: Readers,
+    /// Counts the calls of `replace_sessions`.
+    generation: AtomicU64,
 }
 
 impl Servers {
@@ -111,9 +95,10 @@ impl Servers {
             cluster: Mutex::new(ClusterState::new(endpoints.len())),
             in_use: watch::Sender::new(None),
             last_connect_error: Mutex::default(),
-            is_locked_out: AtomicBool::default(),
-            needs_trial: AtomicBool::default(),
-            generation: watch::Sender::default(),
+            conditions: endpoints.iter().map(|_| Mutex::default()).collect(),
+            beats_succeed: AtomicBool::default(),
+            readers: Readers::default(),
+            generation: AtomicU64::default(),
             endpoints,
             settings,
         };
@@ -141,77 +126,6 @@ impl Servers {
         }
         let ready = timeout(self.settings.acquire_timeout, budget.wait_until_stalled_is(false)).await;
         ready.map_err(|_| Failure::NotExecuted(StoreError::Unreachable(STALLED_MESSAGE.to_owned())))
-    }
-
-    /// Opens a connection to the primary. Waits while there is no primary or no free permit.
-    pub async fn connect(&self, workload: Workload) -> Result<Session, Failure> {
-        loop {
-            let server = self.wait_for_primary().await;
-            let permit = tokio::select! {
-                permit = self.budgets[server.index].acquire() => permit,
-                // Start again if the primary changes during the wait.
-                () = self.wait_while_in_use(server) => continue,
-            };
-
-            let generation = *self.generation.borrow();
-            match self.open_connection(server, workload).await {
-                Ok(Some(conn)) => return Ok(Session { conn, server, permit, checks_client: false, generation }),
-                Ok(None) => _ = self.heartbeats[server.index].send(BeatRequest::Reconnect),
-                // A failover may be under way.
-                Err(StoreError::Unreachable(_)) if self.settings.needs_primary => self.check_all_servers(),
-                Err(error) => return Err(Failure::NotExecuted(error)),
-            }
-            _ = timeout(RETRY_INTERVAL, self.wait_while_in_use(server)).await;
-        }
-    }
-
-    /// Opens a connection, for a caller who holds a permit. Returns `None` if the address now leads to another server.
-    /// So every read comes from the server in use, and no other server's commit can confirm it.
-    async fn open_connection(&self, server: Primary, workload: Workload) -> Result<Option<PgConnection>, StoreError> {
-        let open = async {
-            let mut conn = self.endpoint(server.index).connect(workload).await?;
-            let identity = status_queries::query_identity(&mut conn).await.map_err(|error| connect_error(&error))?;
-            Ok::<_, StoreError>((identity == server.identity).then_some(conn))
-        };
-        let opened = open.await;
-
-        *self.last_connect_error.lock() =
-            opened.as_ref().err().map(|error| UnusableServer::Failed(error.clone()).reason());
-        // A reader can use another connection, if there is one. A writer needs its own.
-        let is_only_session = self.budgets[server.index].free_permits() + 1 == self.settings.max_sessions();
-        if opened.is_ok() {
-            self.is_locked_out.store(false, Ordering::Relaxed);
-        } else if workload == Workload::Writes || is_only_session {
-            self.is_locked_out.store(true, Ordering::Relaxed);
-            self.request_trial();
-            // This dealer's own idle sessions may be using up the server's limit.
-            self.retire_pooled_sessions();
-        }
-        opened
-    }
-
-    /// Opens a connection and closes it again, which reveals a moved address or a server that refuses connections.
-    pub(super) async fn test_new_connection(&self) -> Result<(), StoreError> {
-        let test = async {
-            _ = self.connect(Workload::Reads).await?.conn.close().await;
-            Ok(())
-        };
-        let tested = timeout(self.acquire_timeout(), test).await;
-        let tested = tested.unwrap_or_else(|_| Err(self.connect_timeout_error("the server does not respond")));
-        tested.map_err(Failure::into_read_error)
-    }
-
-    /// Builds the error for a caller that timed out waiting for a connection. The message is the cause if one is known,
-    /// and `fallback` otherwise.
-    pub fn connect_timeout_error(&self, fallback: &str) -> Failure {
-        let (in_use, connect_error) = (*self.in_use.borrow(), self.last_connect_error.lock().clone());
-        Failure::NotExecuted(StoreError::Unreachable(match (in_use, connect_error) {
-            // API clients see this error, so leave out the host names.
-            (None, _) => self.no_primary_message(false),
-            (_, Some(connect_error)) => connect_error,
-            (Some(server), _) if self.budgets[server.index].is_stalled() => STALLED_MESSAGE.to_owned(),
-            _ => fallback.to_owned(),
-        }))
     }
 
     pub(super) fn no_primary_message(&self, include_hosts: bool) -> String {
@@ -259,14 +173,41 @@ impl Servers {
         self.in_use() == Some(server)
     }
 
-    /// Makes the pool close its idle sessions now, and the borrowed ones when they are returned.
-    fn retire_pooled_sessions(&self) {
-        self.generation.send_modify(|generation| *generation += 1);
+    pub(super) fn condition(&self, index: usize) -> Condition {
+        self.conditions[index].lock().clone()
     }
 
-    /// Whether a pooled session may be used again.
-    pub fn is_current(&self, session: &Session) -> bool {
-        self.is_in_use(session.server) && session.generation == *self.generation.borrow()
+    /// Updates the condition of an address.
+    pub(super) fn observe(&self, index: usize, observation: Observation) {
+        let mut condition = self.conditions[index].lock();
+        let was_failing = condition.fault().is_some();
+        *condition = std::mem::take(&mut *condition).after(observation);
+
+        // The heartbeat publishes the health, so let it do that now.
+        if condition.fault().is_some() != was_failing {
+            _ = self.heartbeats[index].send(BeatRequest::Check);
+        }
+    }
+
+    /// Requests a trial of the server in use, because a statement has failed.
+    pub fn request_trial(&self, need: Need) {
+        if let Some(server) = self.in_use() {
+            self.observe(server.index, Observation::Failed(need));
+        }
+    }
+
+    /// Closes the idle readers now, and the other sessions when they are next returned or needed.
+    pub(super) fn replace_sessions(&self) {
+        self.generation.fetch_add(1, Ordering::Relaxed);
+        self.readers.close_idle();
+    }
+
+    /// Applies [`decide_disposal`], and returns whether the session may be used again. While no server is in use, none
+    /// counts as the wrong one, because the same server may return.
+    pub async fn keeps(&self, session: &mut Session, failure: Option<&Failure>) -> bool {
+        let is_replaced = self.in_use().is_some_and(|server| server != session.server)
+            || session.generation != self.generation.load(Ordering::Relaxed);
+        decide_disposal(failure, is_replaced).keeps(&mut session.conn, self.settings.acquire_timeout).await
     }
 
     /// Waits until a single server is stalled.
@@ -293,9 +234,7 @@ impl Servers {
             biased;
             result = work => Ok(result?),
             () = self.wait_while_in_use(server) => Err(Failure::Lost("the server is no longer the primary".to_owned())),
-            () = tokio::time::sleep(limit + TIMEOUT_MARGIN) => {
-                Err(Failure::Lost("the database did not respond in time".to_owned()))
-            }
+            () = tokio::time::sleep(limit + TIMEOUT_MARGIN) => Err(Failure::silent()),
         }
     }
 }

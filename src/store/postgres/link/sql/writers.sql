@@ -2,7 +2,8 @@
 SELECT virtualtransaction, coalesce('see pid ' || pid || ' in pg_stat_activity', 'see pg_prepared_xacts')
 FROM pg_locks
 WHERE relation = $1::regclass AND mode = 'RowExclusiveLock' AND granted
-    AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
+    -- This statement's own lock names the current database, which saves the right to read pg_database.
+    AND database IN (SELECT database FROM pg_locks WHERE pid = pg_backend_pid() AND relation = 'pg_locks'::regclass)
 UNION ALL
 -- A standby has none of these locks of the primary. But a transaction locks a row of `tables` before it deals or ends a
 -- hand, and that lock is replicated: the row's `xmax` is the transaction's ID. It is never a multixact ID, because FOR
