@@ -1,0 +1,122 @@
+"""Runs a dealer, and calls it with JSON over HTTP."""
+
+import json
+import re
+import uuid
+from collections.abc import Iterable, Iterator
+from contextlib import ExitStack, closing, contextmanager, suppress
+from http.client import HTTPConnection, HTTPException
+from pathlib import Path
+from typing import Any
+
+from programs import PATIENCE, Failed, start_program, wait_until
+
+Json = dict[str, Any]
+PLAYERS = ("ann", "bob")
+PASSIVE_ACTIONS = ("BRING_IN", "CHECK", "CALL", "SHOW")
+
+
+def new_id() -> str:
+    return str(uuid.uuid4())
+
+
+@contextmanager
+def expecting_network_errors() -> Iterator[None]:
+    try:
+        yield
+    except (OSError, HTTPException) as error:
+        raise Failed(repr(error)) from error
+
+
+def shorten(error: str) -> str:
+    """Leaves out the details of an error in JSON, which repeat its message."""
+    return error.partition(',"details"')[0][:300]
+
+
+def receive(connection: HTTPConnection) -> Json:
+    with closing(connection), expecting_network_errors():
+        response = connection.getresponse()
+        text = response.read().decode()
+
+    if response.status != 200:
+        raise Failed(f"{response.status} {shorten(text)}")
+    return dict(json.loads(text))
+
+
+class Dealer:
+    def __init__(self, stack: ExitStack, login: str, log: Path, token: str, command: list[str]) -> None:
+        self.login, self.log, self.token = login, log, token
+        self.process = start_program(stack, log, *command, "--listen", "127.0.0.1:0")
+
+        serving = wait_until(f"{login} starts", lambda: re.search(r"serving.*127\.0\.0\.1:(\d+)", log.read_text()))
+        self.port = int(serving[1])
+        wait_until(f"{login} is ready", self.is_ready)
+
+    def stop(self) -> None:
+        self.process.kill()
+        self.process.wait()
+
+    def connect(self) -> HTTPConnection:
+        return HTTPConnection("127.0.0.1", self.port, timeout=PATIENCE)
+
+    def is_ready(self) -> bool:
+        with closing(self.connect()) as connection, expecting_network_errors():
+            connection.request("GET", "/readyz")
+            return connection.getresponse().status == 200
+
+    def send(self, method: str, request: Json | bytes) -> HTTPConnection:
+        """Starts a call of a method such as `Wallet/Deposit`."""
+        path = "/razz.dealer.v1." + method.replace("/", "Service/")
+        body = request if isinstance(request, bytes) else json.dumps(request).encode()
+        headers = {"Content-Type": "application/json", "Authorization": f"Bearer {self.token}"}
+
+        connection = self.connect()
+        with expecting_network_errors():
+            connection.request("POST", path, body, headers)
+        return connection
+
+    def call(self, method: str, **request: object) -> Json:
+        return receive(self.send(method, request))
+
+    def call_together(self, calls: Iterable[tuple[str, Json | bytes]]) -> None:
+        """Starts all these calls at once, and ignores their results."""
+        for connection in [self.send(*call) for call in calls]:
+            with suppress(Failed):
+                receive(connection)
+
+    def command(self, method: str, **request: object) -> Json:
+        return self.call(method, requestId=new_id(), **request)
+
+    def get_hand(self, table: str) -> Json:
+        return dict(self.call("Table/GetTable", tableId=table)["table"].get("hand", {}))
+
+    def create_table(self, **settings: object) -> str:
+        """Creates a table with two players, and returns its ID."""
+        table = new_id()
+        settings |= {"rules": {"preset": "RULES_PRESET_FULL_TILT"}, "stakes": {"smallBet": 20}, "rake": {"none": True}}
+        self.command("Table/CreateTable", tableId=table, settings=settings)
+
+        for player in PLAYERS:
+            self.command("Wallet/Deposit", playerId=player, amount=5000)
+            self.command("Table/TakeSeat", tableId=table, playerId=player, buyIn=5000)
+        return table
+
+    def advance(self, table: str, hand: Json, wishes: Iterable[str] = PASSIVE_ACTIONS) -> Json:
+        """Takes the first of these actions that is legal, or deals if the hand is over. Returns the new state."""
+        if not (turn := hand.get("turn")):
+            return dict(self.command("Dealer/Deal", tableId=table, handNumber=hand.get("handNumber", 0) + 1)["hand"])
+
+        legal = [choice["action"] for choice in turn["legalActions"]]
+        action = next(action for wish in wishes if (action := f"ACTION_TYPE_{wish}") in legal)
+        request = {"handId": hand["handId"], "playerId": turn["playerId"], "expectedSeq": hand["seq"], "action": action}
+        return dict(self.command("Dealer/Act", **request)["hand"])
+
+
+def deposit(player: str, amount: int = 1, request_id: str = "") -> tuple[str, Json]:
+    """Returns the method and the request of a deposit."""
+    return "Wallet/Deposit", {"requestId": request_id or new_id(), "playerId": player, "amount": amount}
+
+
+def fill_pool(dealer: Dealer, payments: int) -> None:
+    """Makes this many payments at once. faults.sql makes each hold its connection for a second."""
+    dealer.call_together(deposit(f"slow-{dealer.login}-{number}") for number in range(payments))
