@@ -222,6 +222,7 @@ def block_reports(work: Callable[[Dealer], None], room: Room) -> Lasting:
 ROLES = "razz_dealer, razz_cashier"
 # The session that last polled for a background job. It belongs to the pool, and will be used again soon.
 LATEST_READER = "AND query ~ 'FROM (tlog_head|staff_records)' ORDER BY query_start DESC LIMIT 1"
+LATEST_WRITER = "AND query ~ 'INSERT INTO hand_records' ORDER BY query_start DESC LIMIT 1"
 # LOCK would also lock the tables that the view reads.
 VIEW_LOCK = ["ALTER VIEW razz_views.hands SET (security_barrier)", "SELECT FROM razz_views.hands"]
 
@@ -247,6 +248,7 @@ DISTURBANCES = {
     "end-one": Disturbance(
         Effect.ENDS_SESSIONS, end_sessions("ORDER BY backend_start OFFSET {} LIMIT 1"), [str(n) for n in range(12)]
     ),
+    "end-writer": Disturbance(Effect.ENDS_SESSIONS, end_sessions(LATEST_WRITER)),
     "end-reader": Disturbance(Effect.ENDS_SESSIONS, end_sessions(LATEST_READER)),
     "end-all": Disturbance(Effect.ENDS_SESSIONS, end_sessions()),
     "end-payment": Disturbance(Effect.ENDS_SESSIONS, partial(call_once, partial(pay, "terminated"))),

@@ -11,9 +11,11 @@ from room import SETUPS, Setup
 # These are text, because the sequence of a seed changes with the table of disturbances.
 PINNED = [
     # A dealer whose calls fail is not ready, even if its heartbeat still has a connection.
-    "one-host +password/idle +end-reader/idle +retries/play -password/idle",
+    "one-host +password/idle +end-reader/idle +end-reader/play -password/idle",
     # A cancelled statement closes no working connection.
     "primary-only +nologin/cashier +cancel/play -nologin/idle",
+    # Nor does an abandoned report.
+    "one-host +nologin/cashier +abandoned-report/cashier +stall/play -abandoned-report/idle -nologin/idle",
     # A lock in another schema stops no clock.
     "two-dealers +other-lock:hands/play +view-lock/play -other-lock:hands/play -view-lock/idle",
     # A dealer notices without traffic that a server was repaired while another one was the primary.

@@ -42,8 +42,8 @@ pub(super) enum Condition {
     Working,
     /// A trial is due. The dealer stays ready.
     Suspect(Need),
-    /// A trial is due, and the dealer is not ready until one passes.
-    Failing { need: Need, fault: Fault, cause: String },
+    /// A trial is due, and the dealer is not ready until one passes. `latest` is what the last one found.
+    Failing { need: Need, fault: Fault, latest: LinkFault },
 }
 
 impl Condition {
@@ -51,7 +51,9 @@ impl Condition {
         let Some(need) = self.need() else {
             return match observation {
                 Observation::Failed(need) => Condition::Suspect(need),
-                Observation::Found(fault, cause) => Condition::Failing { need: fault.need(), fault, cause },
+                Observation::Found(fault, cause) => {
+                    Condition::Failing { need: fault.need(), fault, latest: fault.with_cause(cause) }
+                }
                 Observation::Connected | Observation::Passed(_) => Condition::Working,
             };
         };
@@ -59,9 +61,11 @@ impl Condition {
         match observation {
             Observation::Failed(other) => self.with_need(need.max(other)),
             Observation::Connected => self.with_need(need.min(Need::Writes)),
-            // Keep a later fault, because this trial stopped before it could rule that out.
-            Observation::Found(fault, _) if self.fault() > Some(fault) => self,
-            Observation::Found(fault, cause) => Condition::Failing { need: need.max(fault.need()), fault, cause },
+            Observation::Found(found, cause) => {
+                // Keep a later fault, because this trial stopped before it could rule that out.
+                let fault = self.fault().map_or(found, |known| known.max(found));
+                Condition::Failing { need: need.max(found.need()), fault, latest: found.with_cause(cause) }
+            }
             Observation::Passed(shown) if shown >= need => Condition::Working,
             Observation::Passed(Need::Reads) if self.fault() == Some(Fault::FailedWrite) => self,
             Observation::Passed(_) => Condition::Suspect(need),
@@ -71,7 +75,7 @@ impl Condition {
     fn with_need(self, need: Need) -> Condition {
         match self {
             Condition::Working | Condition::Suspect(_) => Condition::Suspect(need),
-            Condition::Failing { fault, cause, .. } => Condition::Failing { need, fault, cause },
+            Condition::Failing { fault, latest, .. } => Condition::Failing { need, fault, latest },
         }
     }
 
@@ -88,16 +92,19 @@ impl Condition {
     }
 
     pub fn health(&self) -> Result<(), LinkFault> {
-        let Condition::Failing { fault, cause, .. } = self else { return Ok(()) };
-        Err(match fault {
-            Fault::NoConnection => LinkFault::RefusesConnections(cause.clone()),
-            Fault::FailedRead => LinkFault::RejectsReads(cause.clone()),
-            Fault::ReadOnly | Fault::FailedWrite => LinkFault::RejectsWrites(cause.clone()),
-        })
+        if let Condition::Failing { latest, .. } = self { Err(latest.clone()) } else { Ok(()) }
     }
 }
 
 impl Fault {
+    const fn with_cause(self, cause: String) -> LinkFault {
+        match self {
+            Fault::NoConnection => LinkFault::RefusesConnections(cause),
+            Fault::FailedRead => LinkFault::RejectsReads(cause),
+            Fault::ReadOnly | Fault::FailedWrite => LinkFault::RejectsWrites(cause),
+        }
+    }
+
     const fn need(self) -> Need {
         match self {
             Fault::NoConnection | Fault::FailedRead => Need::Reads,

@@ -290,6 +290,9 @@ impl Heartbeat {
 
     fn health(&self) -> Result<(), LinkFault> {
         match &self.checked {
+            Err(UnusableServer::Failed(error @ StoreError::Unusable(_))) if self.connection.is_none() => {
+                Err(LinkFault::RefusesConnections(error.to_string()))
+            }
             Err(UnusableServer::Failed(error)) => Err(LinkFault::NotResponding(error.to_string())),
             Err(unusable) => Err(LinkFault::RejectsWrites(unusable.to_string())),
             Ok(status) if status.is_read_only => Err(LinkFault::RejectsWrites(READ_ONLY_MESSAGE.to_owned())),

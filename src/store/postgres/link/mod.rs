@@ -1,5 +1,6 @@
 //! Database connections: the heartbeat, trials, primary selection, the pool, and the writers' connections.
 
+mod abandoned;
 mod budget;
 pub(super) mod condition;
 pub(super) mod connection;

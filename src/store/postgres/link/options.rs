@@ -50,6 +50,11 @@ impl Workload {
             Workload::Reads => "force_custom_plan",
         }
     }
+
+    /// Returns the SQL that gives an open session this purpose. Behind a pooler, sessions have no settings.
+    pub(super) fn session_sql(self, settings: &PostgresSettings) -> String {
+        if settings.pooler { "SELECT".to_owned() } else { format!("SET plan_cache_mode = {}", self.plan_cache_mode()) }
+    }
 }
 
 /// Adds the session settings to `options`, unless a pooler is used. A pooler does not preserve session settings, so

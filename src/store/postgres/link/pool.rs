@@ -9,9 +9,10 @@ use sqlx::{AssertSqlSafe, Connection as _, Execute as _, FromRow, Postgres};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::{sleep, timeout};
 
+use super::abandoned;
 use super::condition::Need;
-use super::options::{CLIENT_CHECK_INTERVAL, ReadMode, Workload, begin_sql, disconnect_check_sql};
-use super::readers::Reader;
+use super::options::{ReadMode, Workload, begin_sql, disconnect_check_sql};
+use super::readers::{Reader, ShareUse};
 use super::servers::{Deadline, Servers};
 use super::session::Session;
 use crate::store::StoreError;
@@ -26,9 +27,8 @@ const PING_AFTER_IDLE: Duration = Duration::from_secs(5);
 /// How long a statement waits if its kind of work is already using all the connections allowed by `PoolShares`.
 const SHARE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How long a read that is limited by `PoolShares` keeps running after its caller stops waiting. Most reads finish in
-/// this time, so their connections can be reused.
-const ABANDONED_READ_GRACE: Duration = Duration::from_millis(250);
+/// How often a statement of a share checks whether a reader has become free for it, while logins fail.
+const SHARE_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// A query with bound parameters, whose rows are decoded as `T`.
 pub(crate) type TypedQuery<T> = QueryAs<'static, Postgres, T, PgArguments>;
@@ -72,6 +72,7 @@ pub(crate) struct Pool {
 pub(crate) struct PooledConnection {
     pub reader: Reader,
     _permit: OwnedSemaphorePermit,
+    _share: Option<ShareUse>,
 }
 
 impl Pool {
@@ -85,6 +86,11 @@ impl Pool {
     /// its caller stops waiting.
     pub fn new_limited_handle(&self, limits: Vec<Arc<Semaphore>>) -> Arc<Pool> {
         Arc::new(Pool { limits, ..self.clone() })
+    }
+
+    /// Returns a handle to the whole pool.
+    pub(super) fn without_limits(&self) -> Pool {
+        Pool { limits: Vec::new(), ..self.clone() }
     }
 
     async fn acquire_share_permits(&self) -> Result<Vec<OwnedSemaphorePermit>, Failure> {
@@ -175,23 +181,19 @@ impl Pool {
 
         let (_caller, caller_gone) = oneshot::channel::<()>();
         let read = async move {
-            let abandoned = async {
+            let pid = borrowed.reader.session.pid;
+            let is_due_to_close = async {
                 let _ = caller_gone.await;
-                sleep(ABANDONED_READ_GRACE).await;
-                // The last reader is kept while it cannot be replaced, or a caller could make the dealer unready.
-                while pool.servers.readers.count() == 1 && pool.servers.connect_error().is_some() {
-                    sleep(ABANDONED_READ_GRACE).await;
-                }
+                Box::pin(abandoned::wait_until_due_to_close(&pool, pid)).await;
             };
             tokio::select! {
                 biased;
                 rows = pool.read_on_connection(borrowed, query, mode) => return rows,
-                () = abandoned, if !share.is_empty() => {}
+                () = is_due_to_close, if !share.is_empty() => {}
             }
 
-            // Cancelling the read closed the connection. Hold the permits until the server has noticed and ended the
-            // session.
-            sleep(CLIENT_CHECK_INTERVAL).await;
+            // Cancelling the read closed the connection. The share's permits are held until this ends.
+            Box::pin(abandoned::finish_closing(&pool.servers)).await;
             Err(unreachable_failure("the caller cancelled the read"))
         };
 
@@ -277,11 +279,21 @@ impl Pool {
         let (servers, readers) = (&self.servers, &self.servers.readers);
         let deadline = Deadline::after(servers.acquire_timeout());
 
+        // While the pool cannot grow, the shares' fixed limits are too high to leave a reader for play.
+        let is_share = !self.limits.is_empty();
+        while is_share && !readers.has_room_for_share() && servers.connect_error().is_some() {
+            if deadline.has_passed() {
+                return Err(Failure::NotExecuted(StoreError::Busy));
+            }
+            sleep(SHARE_POLL_INTERVAL).await;
+        }
+        let share = is_share.then(|| readers.count_share_use());
+
         while let Ok(permit) = timeout(deadline.remaining(), Arc::clone(&self.permits).acquire_owned()).await {
             let permit = permit.map_err(|_| unreachable_failure("the store is closed"))?;
             servers.require_primary(deadline).await?;
             if let Some(reader) = self.take_idle(pings).await {
-                return Ok(PooledConnection { reader, _permit: permit });
+                return Ok(PooledConnection { reader, _permit: permit, _share: share });
             }
 
             // While logins fail, callers share the open connections. `trials` finds out when logins work again.
@@ -290,7 +302,9 @@ impl Pool {
                 continue;
             }
             match Box::pin(servers.connect(Workload::Reads, deadline)).await {
-                Ok(session) => return Ok(PooledConnection { reader: readers.register(session), _permit: permit }),
+                Ok(session) => {
+                    return Ok(PooledConnection { reader: readers.register(session), _permit: permit, _share: share });
+                }
                 Err(failure) if readers.count() == 0 || deadline.has_passed() => return Err(failure),
                 Err(_) => {}
             }

@@ -14,10 +14,17 @@ pub(crate) struct Reader {
     _counted: Arc<()>,
 }
 
+/// Counts as a statement of a share until it is dropped.
+pub(super) struct ShareUse {
+    _counted: Arc<()>,
+}
+
 #[derive(Default)]
 pub(super) struct Readers {
     /// Each reader holds a clone.
     counter: Arc<()>,
+    /// Each [`ShareUse`] holds a clone.
+    share_counter: Arc<()>,
     state: Mutex<State>,
 }
 
@@ -39,6 +46,16 @@ impl Readers {
     /// Returns how many readers are idle or borrowed.
     pub fn count(&self) -> usize {
         Arc::strong_count(&self.counter) - 1
+    }
+
+    pub fn count_share_use(&self) -> ShareUse {
+        ShareUse { _counted: Arc::clone(&self.share_counter) }
+    }
+
+    /// Whether one more statement of a share would leave a reader for play. A single reader must serve both.
+    pub fn has_room_for_share(&self) -> bool {
+        let in_use = Arc::strong_count(&self.share_counter) - 1;
+        in_use == 0 || in_use + 1 < self.count()
     }
 
     /// Whether there are readers, and none of them is idle.

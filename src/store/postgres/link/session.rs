@@ -11,16 +11,23 @@ use super::status_queries;
 use crate::store::postgres::error::Failure;
 use crate::store::postgres::settings::PostgresSettings;
 use crate::store::postgres::warnings::capture_warning;
+use crate::world::Stopwatch;
 
 /// An open connection, with its server and its session permit.
 pub(crate) struct Session {
     pub conn: PgConnection,
     pub server: Primary,
     pub permit: SessionPermit,
+    /// The server's process for this session. It has no meaning behind a pooler.
+    pub(super) pid: i32,
     /// Whether [`super::options::disconnect_check_sql`] has run on this session.
     pub checks_client: bool,
     /// How often all sessions had been replaced when this one was opened.
     pub(super) generation: u64,
+    /// How many of its statements have failed in a way that others may too.
+    pub(super) failures: u8,
+    /// The time since the last of those failures.
+    pub(super) since_failure: Stopwatch,
 }
 
 impl Session {
@@ -48,7 +55,8 @@ pub(crate) enum Disposal {
 }
 
 /// Decides whether to close a connection, for the pool, the writers, the heartbeat and the listener. `failure` is that
-/// of its last statement or ping. A connection *is replaced* if another server is in use, or if it dates from a fault.
+/// of its last statement or ping. A connection *is replaced* if another server is in use, if it dates from a fault,
+/// or if its statements keep failing while logins work.
 ///
 /// Any other connection is kept, because the server may refuse a new one. That happens whenever a password is rotated
 /// or the server is full, and is harmless as long as the dealer closes nothing.

@@ -18,6 +18,7 @@ use crate::store::postgres::warnings::capture_warning;
 use crate::store::writable::TRIAL_WRITE_BYTES;
 use crate::world::Stopwatch;
 
+const PLAY_RIGHTS: &str = include_str!("sql/play_rights.sql");
 const IDENTITY: &str = include_str!("sql/identity.sql");
 pub(crate) const RIGHTS: &str = include_str!("sql/rights.sql");
 
@@ -80,8 +81,10 @@ fn decode_identity(row: &PgRow) -> Result<Identity, sqlx::Error> {
     Ok(Identity { start: Epoch(row.try_get("start")?), database: row.try_get("database")? })
 }
 
-pub(super) async fn query_identity(conn: &mut PgConnection) -> Result<Identity, sqlx::Error> {
-    decode_identity(&query_row(conn, IDENTITY).await?)
+/// Returns the server's identity, and the process ID of the session.
+pub(super) async fn query_identity(conn: &mut PgConnection) -> Result<(Identity, i32), sqlx::Error> {
+    let row = query_row(conn, &format!("SELECT *, pg_backend_pid() AS pid FROM ({IDENTITY}) identity")).await?;
+    Ok((decode_identity(&row)?, row.try_get("pid")?))
 }
 
 /// Returns a statement that fails if it runs on another server or database. Plain SQL can raise an error only
@@ -178,15 +181,21 @@ pub(super) async fn commit_nothing(
 /// Inserts trial records into the current month, and rolls them back. Despite the rollback, the insert needs disk
 /// space. Their sequence numbers are negative, so they cannot clash with real records. After an error, the connection
 /// is in a failed transaction.
-pub(super) async fn run_trial_write(conn: &mut PgConnection, settings: &PostgresSettings) -> Result<(), sqlx::Error> {
+///
+/// For the other tables of play, it only checks the rights, and returns one that is missing.
+pub(super) async fn run_trial_write(
+    conn: &mut PgConnection,
+    settings: &PostgresSettings,
+) -> Result<Option<String>, sqlx::Error> {
     let sql = format!(
         "{}; SET LOCAL lock_timeout = 20; \
          INSERT INTO hand_records (hand, seq, hash, bytes) \
          SELECT razz_first_id(now()), -number, sha256(''), convert_to(repeat('x', {TRIAL_ROW_BYTES}), 'UTF8') \
          FROM generate_series(1, {}) AS number; \
+         {PLAY_RIGHTS}; \
          ROLLBACK",
         begin_sql(settings),
         TRIAL_WRITE_BYTES / TRIAL_ROW_BYTES
     );
-    sqlx::raw_sql(AssertSqlSafe(sql)).execute(conn).await.map(drop)
+    sqlx::raw_sql(AssertSqlSafe(sql)).fetch_all(conn).await?.first().map(|row| row.try_get(0)).transpose()
 }

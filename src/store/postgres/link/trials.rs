@@ -167,7 +167,11 @@ async fn try_statements(
     let settings = &servers.settings;
     let write = status_queries::run_trial_write(&mut session.conn, settings);
     match servers.with_timeout(session.server, settings.statement_timeout, write).await {
-        Ok(()) => (Observation::Passed(Need::Writes), Ok(())),
+        Ok(None) => (Observation::Passed(Need::Writes), Ok(())),
+        Ok(Some(right)) => {
+            let cause = format!("this dealer's role lacks the right {right}: run `razz-dealer migrate` to restore it");
+            (Observation::Found(Fault::FailedWrite, cause), Ok(()))
+        }
         Err(Failure::Locked) => (Observation::Passed(Need::Reads), Err(Failure::Locked)),
         Err(failure) => found(Fault::FailedWrite, failure),
     }

@@ -4,8 +4,10 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use razz_dealer::engine::Action;
+use razz_dealer::ledger::TableId;
 use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
-use razz_dealer::store::{DeckKeys, Heartbeat, Store, StoreError};
+use razz_dealer::store::{AuditReads, DeckKeys, Heartbeat, Store, StoreError};
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use support::command::ServeProcess;
 use support::database::{Database, run, url};
@@ -13,7 +15,8 @@ use support::errors::{DATABASE_UNAVAILABLE, assert_error};
 use support::fleet::Fleet;
 use support::pooler::Pooler;
 use support::requests::deposit;
-use support::test_dealer::player;
+use support::six_max::{SixMaxTable, send_ok, set_up_table};
+use support::test_dealer::{HOUR_MS, player};
 use support::wait::{TIMEOUT, eventually};
 
 use super::wait_until;
@@ -47,11 +50,15 @@ impl Admin {
         sqlx::query_scalar(AssertSqlSafe(sql)).fetch_all(&mut self.conn).await.expect("the sessions")
     }
 
+    async fn wait_for_blocked_reads(&mut self, count: usize) {
+        eventually("blocked reads", async || self.pids("wait_event = 'relation'").await.len() == count).await;
+    }
+
     /// Makes the store's pool open `count` connections, by blocking that many reads.
     async fn open_readers(&mut self, store: &PostgresStore, count: usize) {
         self.run("BEGIN; LOCK wallets").await;
         let unlock = async {
-            eventually("blocked reads", async || self.pids("wait_event = 'relation'").await.len() == count).await;
+            self.wait_for_blocked_reads(count).await;
             self.run("ROLLBACK").await;
         };
         let (reads, ()) = tokio::join!(join_all((0..count).map(|_| read_wallet(store))), unlock);
@@ -67,6 +74,11 @@ async fn open_store(settings: PostgresSettings) -> PostgresStore {
 
 async fn read_wallet(store: &PostgresStore) -> Result<(), StoreError> {
     store.wallet(&player(1)).await.map(drop)
+}
+
+/// Runs a read of the share for lists.
+async fn list_hands(store: &PostgresStore) -> Result<(), StoreError> {
+    store.hands_of(TableId([0; 16]), 0, 1).await.map(drop)
 }
 
 async fn is_ready(dealer: &ServeProcess) -> bool {
@@ -124,6 +136,82 @@ async fn callers_share_the_open_connections_while_logins_fail() {
         admin.allow_logins(true).await;
         admin.open_readers(&store, 8).await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn abandoned_reads_are_cancelled_and_cost_one_connection_while_logins_fail() {
+    let database = Database::create().await;
+    let mut admin = Admin::connect(&database).await;
+    // In a pool of this size, the lists run one at a time.
+    let store = open_store(PostgresSettings { connections: 4, ..database.settings() }).await;
+    admin.open_readers(&store, 4).await;
+    admin.allow_logins(false).await;
+    let before = admin.pids("true").await.len();
+
+    admin.run("BEGIN; LOCK hands").await;
+    for _ in 0..3 {
+        tokio::select! {
+            _ = list_hands(&store) => panic!("the lock must block the read"),
+            () = admin.wait_for_blocked_reads(1) => {}
+        }
+        admin.wait_for_blocked_reads(0).await;
+    }
+
+    assert_eq!(admin.pids("true").await.len(), before - 1);
+    admin.allow_logins(true).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn slow_lists_leave_a_reader_for_play_while_logins_fail() {
+    let database = Database::create().await;
+    let mut admin = Admin::connect(&database).await;
+    let store = open_store(database.settings()).await;
+    admin.open_readers(&store, 3).await;
+    admin.allow_logins(false).await;
+    // These reads need more connections, so the store learns that logins fail.
+    join_all((0..20).map(|_| read_wallet(&store))).await;
+
+    admin.run("BEGIN; LOCK hands").await;
+    let play = async {
+        admin.wait_for_blocked_reads(2).await;
+        assert_eq!(read_wallet(&store).await, Ok(()));
+        assert_eq!(admin.pids("wait_event = 'relation'").await.len(), 2);
+        admin.run("ROLLBACK").await;
+    };
+    let (lists, ()) = tokio::join!(join_all((0..3).map(|_| list_hands(&store))), play);
+
+    assert_eq!(lists, vec![Ok(()); 3]);
+    admin.allow_logins(true).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn writers_take_spare_readers_while_logins_are_refused() {
+    let fleet = Fleet::create().await;
+    let mut admin = Admin::connect(&fleet.database).await;
+    let options = ["--database-wait-ms", "60000", "--database-timeout-ms", "60000"];
+    let dealer = fleet.serve_with(&fleet.database.dealer_url(), &options);
+    let mut client = dealer.client().await;
+    let mut table = SixMaxTable::new(1, 1_000, HOUR_MS);
+    set_up_table(&mut client, &mut table).await;
+
+    // Blocked payments make the pool open its connections.
+    admin.run("BEGIN; LOCK wallets").await;
+    let unlock = async {
+        admin.wait_for_blocked_reads(8).await;
+        admin.run("ROLLBACK").await;
+    };
+    let pay = async |number| client.clone().wallets.deposit(deposit(number, 100)).await.expect("a deposit");
+    tokio::join!(join_all((11..=18).map(pay)), unlock);
+    admin.allow_logins(false).await;
+
+    let hand = send_ok(&mut client, &table.deal(1)).await.hand.expect("a hand");
+    send_ok(&mut client, &table.act(&hand, Action::BringIn, "")).await;
+
+    assert!(is_ready(&dealer).await);
+    admin.allow_logins(true).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -206,6 +294,41 @@ async fn dealer_is_not_ready_while_it_cannot_read_a_table_of_play() {
         eventually(repair, async || is_ready(&dealer).await).await;
     };
     join_all(cases.map(check)).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn dealer_is_not_ready_while_it_lacks_a_right_that_play_needs() {
+    let fleet = Fleet::create().await;
+    let dealer = fleet.serve();
+    let mut client = dealer.client().await;
+
+    run(&fleet.database.owner_url(), "REVOKE INSERT ON wallet_records FROM razz_dealer, razz_cashier").await;
+    client.wallets.deposit(deposit(1, 100)).await.expect_err("no right");
+
+    dealer.wait_for_log("lacks the right INSERT on wallet_records");
+    assert!(!is_ready(&dealer).await);
+    run(&fleet.database.owner_url(), "GRANT INSERT ON wallet_records TO razz_dealer").await;
+    eventually("the dealer to be ready", async || is_ready(&dealer).await).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn sessions_with_a_fault_of_their_own_are_replaced() {
+    let fleet = Fleet::create().await;
+    let mut admin = Admin::connect(&fleet.database).await;
+    admin.run("CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE disk_full; END'").await;
+    let trigger = "CREATE TRIGGER fail BEFORE INSERT ON wallet_records \
+                   WHEN (current_setting('test.fails', true) = 'on') EXECUTE FUNCTION fail()";
+    admin.run(trigger).await;
+    admin.run(&format!("ALTER DATABASE {} SET test.fails = on", fleet.database.name())).await;
+    let dealer = fleet.serve();
+    let mut client = dealer.client().await;
+    client.wallets.deposit(deposit(1, 100)).await.expect_err("the trigger");
+
+    admin.run(&format!("ALTER DATABASE {} RESET test.fails", fleet.database.name())).await;
+
+    eventually("a payment", async || client.wallets.deposit(deposit(1, 100)).await.is_ok()).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -37,7 +37,13 @@ pub(super) async fn connect_to_any_address<T, F: Future<Output = Result<T, sqlx:
         };
         let mut attempts: FuturesUnordered<_> = addresses.into_iter().zip(0_u32..).map(start).collect();
         while let Some(result) = attempts.next().await {
-            if !matches!(result, Err(sqlx::Error::Io(_) | sqlx::Error::Configuration(_))) {
+            let is_answered = match &result {
+                // A rejected certificate has this kind.
+                Err(sqlx::Error::Io(error)) => error.kind() == io::ErrorKind::InvalidData,
+                Err(sqlx::Error::Configuration(_)) => false,
+                _ => true,
+            };
+            if is_answered {
                 return Some(result);
             }
         }
@@ -67,6 +73,7 @@ mod tests {
         Silent,
         Closed,
         WrongPassword,
+        WrongCertificate,
         /// Accepts the login after this many seconds.
         Works(u64),
     }
@@ -76,6 +83,7 @@ mod tests {
             Server::Silent => std::future::pending().await,
             Server::Closed => Err(sqlx::Error::Io(io::ErrorKind::ConnectionRefused.into())),
             Server::WrongPassword => Err(sqlx::Error::Protocol("wrong password".to_owned())),
+            Server::WrongCertificate => Err(sqlx::Error::Io(io::ErrorKind::InvalidData.into())),
             Server::Works(seconds) => {
                 sleep(Duration::from_secs(seconds)).await;
                 Ok(index)
@@ -86,7 +94,7 @@ mod tests {
     /// Each case has the servers at a name's addresses, the index of the one that is used, and the seconds until then.
     #[tokio::test(start_paused = true)]
     async fn silent_address_delays_the_next_one_only_briefly() {
-        use Server::{Closed, Silent, Works, WrongPassword};
+        use Server::{Closed, Silent, Works, WrongCertificate, WrongPassword};
         let cases: [(&[Server], Option<u8>, u64); _] = [
             (&[Works(0), Works(0)], Some(0), 0),
             (&[Works(9)], Some(0), 9),
@@ -94,6 +102,7 @@ mod tests {
             (&[Silent, Works(0)], Some(1), 1),
             (&[Silent, Silent, Closed, Works(5)], Some(3), 8),
             (&[Silent, WrongPassword, Works(0)], None, 1),
+            (&[Silent, WrongCertificate], None, 1),
         ];
 
         for (servers, expected, seconds) in cases {

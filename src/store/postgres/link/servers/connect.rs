@@ -3,6 +3,7 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use sqlx::AssertSqlSafe;
 use tokio::time::{sleep, timeout};
 
 use super::{BeatRequest, RETRY_INTERVAL, STALLED_MESSAGE, Servers};
@@ -74,12 +75,19 @@ impl Servers {
                 // An earlier cause says more, because this attempt may have had little time.
                 Err(_elapsed) => ConnectError::unanswered(self.connect_error().as_deref()),
             };
-            *self.last_connect_error.lock() = Some(UnusableServer::Failed(error.error.clone()).reason());
+            *self.last_connect.lock() = Err(UnusableServer::Failed(error.error.clone()).reason());
 
             // A reader can use another connection, if there is one. A writer needs its own.
             let is_writer = workload == Workload::Writes;
             if is_writer && error.kind == ConnectErrorKind::Limit && self.readers.make_room() {
                 sleep(TIME_TO_END_SESSION).await;
+                continue;
+            }
+            if is_writer && error.kind == ConnectErrorKind::Refused && self.readers.count() > 1 {
+                if let Some(session) = self.convert_spare_reader(deadline).await {
+                    return Ok(session);
+                }
+                sleep(RETRY_INTERVAL).await;
                 continue;
             }
             if is_writer {
@@ -116,21 +124,42 @@ impl Servers {
     ) -> Result<Opened, ConnectError> {
         let generation = self.generation.load(Ordering::Relaxed);
         let mut conn = self.endpoint(server.index).connect(workload).await?;
-        if status_queries::query_identity(&mut conn).await? != server.identity {
+        let (identity, pid) = status_queries::query_identity(&mut conn).await?;
+        if identity != server.identity {
             return Ok(Opened::Elsewhere);
         }
-        Ok(Opened::ToServerInUse(Session { conn, server, permit, checks_client: false, generation }))
+
+        let since_failure = Stopwatch::start();
+        let session =
+            Session { conn, server, permit, pid, checks_client: false, generation, failures: 0, since_failure };
+        Ok(Opened::ToServerInUse(session))
     }
 
     fn record_connection(&self, server: Primary) {
-        *self.last_connect_error.lock() = None;
+        *self.last_connect.lock() = Ok(Stopwatch::start());
         self.readers.allow_growth();
         self.observe(server.index, Observation::Connected);
     }
 
     /// Returns why the latest attempt to connect failed, or `None` if it succeeded.
     pub fn connect_error(&self) -> Option<String> {
-        self.last_connect_error.lock().clone()
+        self.last_connect.lock().clone().err()
+    }
+
+    pub(super) fn has_connected_within(&self, time: Duration) -> bool {
+        self.last_connect.lock().as_ref().is_ok_and(|since| since.elapsed() < time)
+    }
+
+    /// Turns a spare reader into a writer's session, if there is one that still works.
+    async fn convert_spare_reader(&self, deadline: Deadline) -> Option<Session> {
+        while let Some(mut session) = self.readers.take_spare() {
+            let convert = sqlx::raw_sql(AssertSqlSafe(Workload::Writes.session_sql(&self.settings)));
+            let converted = timeout(deadline.remaining(), convert.execute(&mut session.conn)).await.ok()?;
+            if converted.is_ok() && self.keeps(&mut session, None).await {
+                return Some(session);
+            }
+        }
+        None
     }
 
     /// Builds the error for a caller that timed out waiting for a connection. The message is the cause if one is known,

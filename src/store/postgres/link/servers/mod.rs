@@ -27,6 +27,7 @@ use super::session::{Session, decide_disposal};
 use crate::store::postgres::error::Failure;
 use crate::store::postgres::settings::PostgresSettings;
 use crate::store::{Epoch, Link, StoreError};
+use crate::world::Stopwatch;
 
 /// The margin that the dealer adds to the server's own timeout. The margin runs out only if the connection is
 /// unresponsive.
@@ -34,6 +35,12 @@ const TIMEOUT_MARGIN: Duration = Duration::from_secs(2);
 
 /// The time between beats or connection attempts while there is no primary.
 pub(super) const RETRY_INTERVAL: Duration = Duration::from_millis(100);
+
+/// After this many failed statements, a session is replaced if a login succeeds and the session then fails again.
+const MAX_SESSION_FAILURES: u8 = 2;
+
+/// How long a successful login shows that another one would work too.
+const RECENT_LOGIN: Duration = Duration::from_secs(2);
 
 pub(super) const READ_ONLY_MESSAGE: &str = "the server or this dealer's role is read-only";
 
@@ -62,8 +69,8 @@ pub(crate) struct Servers {
     heartbeats: Vec<mpsc::UnboundedSender<BeatRequest>>,
     cluster: Mutex<ClusterState>,
     in_use: watch::Sender<Option<Primary>>,
-    /// The error of the last attempt to connect to the server in use, if that attempt failed.
-    last_connect_error: Mutex<Option<String>>,
+    /// The last attempt to connect to the server in use: the time since it succeeded, or its error.
+    last_connect: Mutex<Result<Stopwatch, String>>,
     /// The condition of each address.
     conditions: Vec<Mutex<Condition>>,
     /// Whether the latest beat found that the server in use accepts writes.
@@ -94,7 +101,7 @@ impl Servers {
             heartbeats,
             cluster: Mutex::new(ClusterState::new(endpoints.len())),
             in_use: watch::Sender::new(None),
-            last_connect_error: Mutex::default(),
+            last_connect: Mutex::new(Ok(Stopwatch::start())),
             conditions: endpoints.iter().map(|_| Mutex::default()).collect(),
             beats_succeed: AtomicBool::default(),
             readers: Readers::default(),
@@ -205,8 +212,16 @@ impl Servers {
     /// Applies [`decide_disposal`], and returns whether the session may be used again. While no server is in use, none
     /// counts as the wrong one, because the same server may return.
     pub async fn keeps(&self, session: &mut Session, failure: Option<&Failure>) -> bool {
-        let is_replaced = self.in_use().is_some_and(|server| server != session.server)
+        let mut is_replaced = self.in_use().is_some_and(|server| server != session.server)
             || session.generation != self.generation.load(Ordering::Relaxed);
+
+        // The fault may be in this session alone, for example in a setting that its role had at the login.
+        if failure.is_some_and(Failure::may_be_outage) {
+            let since_failure = session.since_failure.elapsed().min(RECENT_LOGIN);
+            is_replaced |= session.failures >= MAX_SESSION_FAILURES && self.has_connected_within(since_failure);
+            session.failures = session.failures.saturating_add(1);
+            session.since_failure = Stopwatch::start();
+        }
         decide_disposal(failure, is_replaced).keeps(&mut session.conn, self.settings.acquire_timeout).await
     }
 
