@@ -1,9 +1,11 @@
-//! Writes files so that an interrupted command leaves no partial file under the final name.
+//! Writes files so that an interrupted command leaves no partial file under the final name, and so that a file that a
+//! command reports as saved survives a power cut.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf, is_separator};
 
+use anyhow::Context;
 use tempfile::TempPath;
 
 use crate::os;
@@ -11,6 +13,9 @@ pub(super) use crate::os::PRIVATE_MODE;
 
 /// The permissions of a file that is not secret, before the umask is applied.
 pub(super) const DEFAULT_MODE: u32 = 0o666;
+
+/// Up to this many files are synced one by one. Syncing the whole file system also waits for other programs' files.
+const MAX_SINGLE_SYNCS: usize = 100;
 
 /// A file that is written under a temporary name in its destination folder. Dropping it without calling `publish`
 /// deletes it.
@@ -57,8 +62,40 @@ impl AtomicFile {
         &self.temporary
     }
 
-    /// Moves the file to its final path. Fails if that path exists.
+    /// Moves the file, which must be synced, to its final path. Fails if that path exists.
     pub fn publish(self) -> io::Result<()> {
+        let path = self.path.clone();
+        self.rename()?;
+        sync_parent_folder(&path)
+    }
+
+    /// Syncs and publishes files of one folder. An error names its file.
+    pub fn publish_all(files: Vec<AtomicFile>) -> anyhow::Result<()> {
+        let Some(first) = files.first() else { return Ok(()) };
+        let folder = parent_folder(&first.path).to_owned();
+        let folder_name = || folder.display().to_string();
+
+        let are_synced = files.len() > MAX_SINGLE_SYNCS
+            && first.reopen().and_then(|file| os::sync_file_system(&file)).with_context(folder_name)?;
+        if !are_synced {
+            for file in &files {
+                file.reopen().and_then(|open| open.sync_all()).with_context(|| file.path.display().to_string())?;
+            }
+        }
+
+        for file in files {
+            let name = file.path.display().to_string();
+            file.rename().context(name)?;
+        }
+        os::sync_folder(&folder).with_context(folder_name)
+    }
+
+    /// Windows syncs only a file that is open for writing.
+    fn reopen(&self) -> io::Result<File> {
+        OpenOptions::new().read(true).write(cfg!(windows)).open(&self.temporary)
+    }
+
+    fn rename(self) -> io::Result<()> {
         let Err(refused) = self.temporary.persist_noclobber(&self.path) else { return Ok(()) };
         // Fall back to a plain rename: some network file systems support neither hard links nor exclusive renames.
         ensure_absent(&self.path)?;
@@ -73,6 +110,13 @@ fn parent_folder(path: &Path) -> &Path {
 /// Syncs the parent folder, so that creating, replacing or removing `path` is durable.
 pub(super) fn sync_parent_folder(path: &Path) -> io::Result<()> {
     os::sync_folder(parent_folder(path))
+}
+
+/// Creates a folder and its missing parents, durably.
+pub(super) fn create_folders(path: &Path) -> io::Result<()> {
+    let missing: Vec<&Path> = path.ancestors().take_while(|it| !it.as_os_str().is_empty() && !it.exists()).collect();
+    fs::create_dir_all(path)?;
+    missing.into_iter().try_for_each(sync_parent_folder)
 }
 
 fn ensure_absent(path: &Path) -> io::Result<()> {
@@ -94,18 +138,18 @@ pub(super) fn check_writable(path: &Path) -> io::Result<()> {
     }
 }
 
-/// Creates or replaces a file. An existing file keeps its permissions, and stays intact until the new one is complete.
-/// The exceptions are links, pipes, devices and files in an unwritable folder, which are written in place.
+/// Creates or replaces a file, durably. An existing file keeps its permissions, and stays intact until the new one is
+/// complete. The exceptions are links, pipes, devices and files in an unwritable folder, which are written in place.
 pub(super) fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let old = path.symlink_metadata().ok();
     // Write through a link, pipe or device directly, because a rename would replace it.
     if old.as_ref().is_some_and(|old| !old.is_file()) || os::is_stream(path) {
-        return fs::write(path, bytes);
+        return write_in_place(path, bytes);
     }
 
     let (pending, mut file) = match AtomicFile::create_replacement(path, DEFAULT_MODE) {
         // Write in place, since the file may be writable even though its folder is not.
-        Err(error) if error.kind() == ErrorKind::PermissionDenied => return fs::write(path, bytes),
+        Err(error) if error.kind() == ErrorKind::PermissionDenied => return write_in_place(path, bytes),
         created => created?,
     };
     if old.is_some() {
@@ -114,5 +158,18 @@ pub(super) fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
 
     file.write_all(bytes)?;
     file.sync_all()?;
-    Ok(pending.temporary.persist(path)?)
+    pending.temporary.persist(path)?;
+    sync_parent_folder(path)
+}
+
+fn write_in_place(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    let is_stream = os::is_stream(path);
+    let mut file = File::create(path)?;
+    file.write_all(bytes)?;
+
+    // A pipe or a device cannot be synced.
+    if !is_stream && file.metadata()?.is_file() {
+        file.sync_all()?;
+    }
+    Ok(())
 }

@@ -4,12 +4,13 @@ use std::fmt;
 use std::io::{ErrorKind, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use tracing::Level;
 use tracing::instrument::WithSubscriber;
 use tracing_subscriber::fmt::format::debug_fn;
 
 use super::exit::{RewordedError, exit_code};
 use crate::client::status_message;
-use crate::telemetry::{flush_stderr, write_to_stderr};
+use crate::telemetry::{StderrLines, flush_stderr, write_to_stderr};
 use crate::text::escape_line;
 
 /// Whether a write to standard output has failed for a reason other than a closed pipe.
@@ -32,13 +33,18 @@ pub(super) fn write(text: fmt::Arguments<'_>) -> bool {
 
 /// Prints a line to standard error. The line is escaped, so it may contain untrusted text.
 pub(super) fn warn(line: &str) {
-    write_to_stderr(&format!("razz-dealer: {}\n", escape_line(line)));
+    write_to_stderr(Level::WARN, &format!("razz-dealer: {}\n", escape_line(line)));
+}
+
+/// Like [`warn`], but systemd's journal files the line as an error.
+pub(super) fn alert(line: &str) {
+    write_to_stderr(Level::ERROR, &format!("razz-dealer: {}\n", escape_line(line)));
 }
 
 /// Prints the error that has ended a command. After a server, this waits only briefly for a full pipe.
 #[doc(hidden)]
 pub fn print_final_error(error: &anyhow::Error) {
-    write_to_stderr(&format!("razz-dealer: {}\n", format_error_chain(error)));
+    write_to_stderr(Level::ERROR, &format!("razz-dealer: {}\n", format_error_chain(error)));
     flush_stderr();
 }
 
@@ -67,5 +73,5 @@ pub(super) fn with_warnings_printed<T>(work: impl Future<Output = T>) -> impl Fu
         name => write!(line, " {name}={value:?}"),
     });
     let lines = tracing_subscriber::fmt().without_time().with_level(false).with_target(false).fmt_fields(fields);
-    work.with_subscriber(lines.with_writer(std::io::stderr).with_env_filter("razz_dealer=warn").finish())
+    work.with_subscriber(lines.with_writer(StderrLines { is_json: false }).with_env_filter("razz_dealer=warn").finish())
 }

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use clap::builder::ValueParser;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgAction, ArgMatches, CommandFactory, FromArgMatches};
+use tracing::Level;
 
 use super::args::file_kinds::InputFiles;
 use super::exit::UNUSABLE;
@@ -15,6 +16,8 @@ use super::output::format_error_chain;
 use super::serve::checks;
 use super::{Cli, Command, help};
 use crate::config::{FileOption, has_secret_key, load_file, read_file};
+use crate::os;
+use crate::telemetry::write_to_stderr;
 
 /// Parses the command line, and exits the process with code 2 on a usage error. The error message quotes the invalid
 /// value, unless it may contain a password.
@@ -83,15 +86,21 @@ fn exit_with_errors(mut errors: Vec<clap::Error>, others: &[String], inputs: &In
     errors.iter_mut().for_each(suggest_tls);
     inputs.print_hints();
     if let ([error], []) = (&errors[..], others) {
-        error.exit();
+        if !error.use_stderr() || !os::is_journal(&std::io::stderr()) {
+            error.exit();
+        }
+        write_to_stderr(Level::ERROR, &error.to_string());
+        std::process::exit(UNUSABLE.into());
     }
-    eprintln!("error: {} options are invalid:", errors.len() + others.len());
+
+    let print = |line: &str| write_to_stderr(Level::ERROR, &format!("{line}\n"));
+    print(&format!("error: {} options are invalid:", errors.len() + others.len()));
     for text in errors.iter().map(ToString::to_string) {
         // Keep only the first paragraph. The rest is the usage text or a pointer to `--help`.
-        eprintln!("- {}", text.split("\n\n").next().unwrap_or_default().trim_start_matches("error: "));
+        print(&format!("- {}", text.split("\n\n").next().unwrap_or_default().trim_start_matches("error: ")));
     }
     for other in others {
-        eprintln!("- {other}");
+        print(&format!("- {other}"));
     }
     std::process::exit(UNUSABLE.into());
 }

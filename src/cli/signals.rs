@@ -38,6 +38,21 @@ pub async fn run_until_signal(command: impl Future<Output = anyhow::Result<u8>>)
     }
 }
 
+/// Under systemd, makes SIGHUP only call `log`. Operators send it to reload a service, and systemd takes a death by it
+/// for a clean end. Elsewhere it means a closed terminal, and still ends the process.
+pub(super) fn ignore_hangup_in_service(log: fn(&str)) -> std::io::Result<()> {
+    if os::is_service() {
+        let mut hangup = SignalListener::new(Signal::Hangup)?;
+        tokio::spawn(async move {
+            loop {
+                hangup.receive().await;
+                log("SIGHUP is ignored: restart this service to apply new settings");
+            }
+        });
+    }
+    Ok(())
+}
+
 /// Returns a future that completes when the process receives SIGINT or SIGTERM.
 pub(super) fn stop_signal() -> std::io::Result<impl Future<Output = ()> + Send + 'static> {
     let mut interrupt = SignalListener::new(Signal::Interrupt)?;

@@ -16,6 +16,7 @@ use super::pages::{
 };
 use super::{Console, assets, forms, guard, layout};
 use crate::client::{Problem, ProblemKind};
+use crate::telemetry;
 
 impl Console {
     pub(crate) async fn handle_request(self: Arc<Self>, request: Request<Body>) -> Response {
@@ -33,7 +34,11 @@ async fn authenticate_and_route(console: Arc<Console>, request: &Parts, body: Bo
         return Ok(http::file_response("text/plain", "ok\n"));
     }
 
-    guard::check_host_and_origin(request, &console.access).map_err(|why| Problem::new(ProblemKind::NotAllowed, why))?;
+    if let Err(why) = guard::check_host_and_origin(request, &console.access) {
+        let host = request.uri.authority().map_or_else(|| guard::header(request, "host"), |it| it.host());
+        telemetry::log_denied_page(request.extensions.get().copied(), why, host, guard::header(request, "origin"));
+        return Err(Problem::new(ProblemKind::NotAllowed, why));
+    }
     let (is_post, params) = match request.method {
         Method::GET | Method::HEAD => (false, Params::parse(request.uri.query().unwrap_or_default().as_bytes())),
         Method::POST => (true, Params::read(body).await?),

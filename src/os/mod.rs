@@ -13,9 +13,9 @@ use std::path::{Component, Path};
 
 pub(crate) use temp_folder::TempFolder;
 #[cfg(unix)]
-pub(crate) use unix::{files::*, net::*, process::*};
+pub(crate) use unix::{files::*, net::*, process::*, service::*};
 #[cfg(windows)]
-pub(crate) use windows::{files::*, net::*, permissions::*, process::*};
+pub(crate) use windows::{files::*, net::*, permissions::*, process::*, service::*};
 
 /// The permissions of a file that only its owner may read.
 pub(crate) const PRIVATE_MODE: u32 = 0o600;

@@ -201,7 +201,11 @@ impl Call {
         let outcome = ended.outcome();
 
         metrics::count_call(self.method, status, is_error, took);
-        if !is_error && let Some(reason) = details.reason {
+        // A stream that outlives its token was not refused, and must not look like a failed authentication.
+        if !is_error
+            && !ended.has_outlived_credential()
+            && let Some(reason) = details.reason
+        {
             metrics::count_refusal(reason, self.method);
         }
 
@@ -238,7 +242,8 @@ fn span_attributes(
         (attribute::METHOD, Some(method)),
         (attribute::OLD_STATUS, Some(status)),
         (attribute::CALL_OUTCOME, Some(outcome)),
-        (attribute::ACTION, details.action),
+        // A rejected action shows what a player meant to do.
+        (attribute::ACTION, details.action.filter(|_| status == "OK")),
         (attribute::CAUSE, details.cause),
     ];
     let named = named.into_iter().filter_map(|(name, value)| Some(KeyValue::new(name, value?)));

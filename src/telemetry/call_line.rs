@@ -16,6 +16,9 @@ use super::throttle::{LineClass, Topic};
 /// A unary call that takes longer is logged.
 const SLOW_CALL: Duration = Duration::from_millis(500);
 
+/// The most characters of a caller's text that a line quotes. That is less than any token with its signature.
+const MAX_QUOTED_CHARS: usize = 100;
+
 /// The kind of a call, which decides which of its endings are normal.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum CallKind {
@@ -35,6 +38,7 @@ enum Incident {
     NotAuthenticated,
     Denied,
     Rejected,
+    ReadRejected,
     Failed,
     Abandoned,
     Slow,
@@ -47,6 +51,7 @@ impl Incident {
             Incident::NotAuthenticated => ("authentication failed", LineClass::Unauthenticated),
             Incident::Denied => ("call denied", LineClass::Rejected),
             Incident::Rejected => ("command rejected", LineClass::Rejected),
+            Incident::ReadRejected => ("read rejected", LineClass::Reads),
             Incident::Failed => ("call failed", LineClass::SlowOrFailed),
             Incident::Abandoned => ("call abandoned", LineClass::SlowOrFailed),
             Incident::Slow => ("slow call", LineClass::SlowOrFailed),
@@ -83,7 +88,7 @@ impl EndedCall<'_> {
     }
 
     fn is_slow(&self) -> bool {
-        !self.is_stream() && self.took > SLOW_CALL
+        !self.is_stream() && self.took > SLOW_CALL + self.details.intended_wait
     }
 
     fn incident(&self) -> Option<Incident> {
@@ -100,7 +105,24 @@ impl EndedCall<'_> {
             status if SERVER_ERRORS.contains(&status) => Some(Incident::Failed),
             _ if self.kind == CallKind::Command => Some(Incident::Rejected),
             // A read of something that does not exist is routine.
-            _ => only_if_slow,
+            "NOT_FOUND" if !self.is_stream() => only_if_slow,
+            _ => Some(Incident::ReadRejected),
+        }
+    }
+
+    /// Whether this is the end of a stream whose credential has expired or was withdrawn since it began.
+    pub fn has_outlived_credential(&self) -> bool {
+        self.status == "UNAUTHENTICATED" && self.is_stream() && self.has_responded
+    }
+
+    /// Whether a healthy room has such calls, so that the line is no warning.
+    fn is_expected(&self, incident: Incident) -> bool {
+        match incident {
+            Incident::Rejected | Incident::ReadRejected => !self.is_slow(),
+            // The caller has left before the dealer was slow, for example by closing a page.
+            Incident::Abandoned => self.status == "CANCELLED" && (self.took <= SLOW_CALL || self.has_responded),
+            Incident::StreamEnded => self.status != "RESOURCE_EXHAUSTED" && !SERVER_ERRORS.contains(&self.status),
+            Incident::NotAuthenticated | Incident::Denied | Incident::Failed | Incident::Slow => false,
         }
     }
 
@@ -140,10 +162,10 @@ impl EndedCall<'_> {
         let (message, class) = incident.message_and_class();
         let cause = self.cause(incident);
 
-        let is_expected = incident == Incident::Rejected && !self.is_slow();
+        let is_expected = self.is_expected(incident);
         let is_enabled = if is_expected { tracing::enabled!(Level::INFO) } else { tracing::enabled!(Level::WARN) };
         let sender = details.caller.clone().unwrap_or_else(|| network_name(self.peer));
-        let topic = Topic { rpc: Some(self.method), outcome: Some(self.outcome()), cause };
+        let topic = Topic { rpc: Some(self.method), outcome: Some(self.outcome()), cause, is_info: is_expected };
         if !is_enabled || !class.admit_for_caller(&sender, topic, &self.subject()) {
             return;
         }
@@ -160,7 +182,10 @@ impl EndedCall<'_> {
                     outcome = self.outcome(),
                     cause,
                     error = details.error,
-                    field = details.field,
+                    field = details.field.as_deref().map(shorten),
+                    path = details.path.as_deref().map(shorten),
+                    content_type = details.content_type.as_deref().map(shorten),
+                    origin = details.origin.as_deref().map(shorten),
                     lock = details.lock,
                     caller = details.caller,
                     peer = peer.map(|peer| display(peer.address)),
@@ -190,6 +215,10 @@ impl EndedCall<'_> {
     }
 }
 
+fn shorten(text: &str) -> &str {
+    text.char_indices().nth(MAX_QUOTED_CHARS).map_or(text, |(end, _)| &text[..end])
+}
+
 fn network_name(peer: Option<PeerAddress>) -> String {
     peer.map(|peer| peer.network.to_string()).unwrap_or_default()
 }
@@ -202,10 +231,27 @@ pub(crate) fn log_failed_sign_in(peer: Option<PeerAddress>, error: &str) {
     }
 }
 
+/// Logs a request that a console has denied because of its `Host` or `Origin`.
+pub(crate) fn log_denied_page(peer: Option<PeerAddress>, error: &str, host: &str, origin: &str) {
+    let topic = Topic { outcome: Some("NOT_ALLOWED"), ..Topic::default() };
+    if LineClass::Unauthenticated.admit_for_caller(&network_name(peer), topic, error) {
+        let peer = peer.map(|peer| tracing::field::display(peer.address));
+        tracing::warn!(error, host = shorten(host), origin = shorten(origin), peer, "request denied at the console");
+    }
+}
+
+/// Logs a request that the HTTP library has refused, so that it never became a call.
+pub(crate) fn log_refused_request(peer: Option<PeerAddress>, error: &'static str) {
+    let topic = Topic { outcome: Some("REQUEST_UNREADABLE"), ..Topic::default() };
+    if LineClass::Unauthenticated.admit_for_caller(&network_name(peer), topic, error) {
+        tracing::warn!(error, peer = peer.map(|peer| display(peer.address)), "request refused");
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::CallKind::{Command, EndlessStream, FiniteStream, Probe, Read};
-    use super::Incident::{Abandoned, Denied, Failed, NotAuthenticated, Rejected, Slow, StreamEnded};
+    use super::Incident::{Abandoned, Denied, Failed, NotAuthenticated, ReadRejected, Rejected, Slow, StreamEnded};
     use super::*;
 
     #[test]
@@ -220,6 +266,8 @@ mod tests {
             (Command,       false,    "DEADLINE_EXCEEDED",  100,   Some(Abandoned)),
             (Read,          false,    "NOT_FOUND",          1,     None),
             (Read,          false,    "NOT_FOUND",          501,   Some(Slow)),
+            (Read,          false,    "INVALID_ARGUMENT",   1,     Some(ReadRejected)),
+            (EndlessStream, false,    "NOT_FOUND",          1,     Some(ReadRejected)),
             (Read,          false,    "DATA_LOSS",          1,     Some(Failed)),
             (FiniteStream,  true,     "OK",                 9_000, None),
             (FiniteStream,  true,     "CANCELLED",          9_000, Some(Abandoned)),

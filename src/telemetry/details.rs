@@ -20,7 +20,7 @@ pub struct CallDetails {
     pub(crate) cause: Option<&'static str>,
     /// The error's message, if it cannot quote the request.
     pub(crate) error: Option<String>,
-    /// The first invalid field of the request.
+    /// The first invalid field of the request. In JSON, it can be a name that the caller has made up.
     pub(crate) field: Option<String>,
     /// The name in a token or certificate whose signature is valid.
     pub(crate) caller: Option<String>,
@@ -35,6 +35,12 @@ pub struct CallDetails {
     pub(crate) lock: Option<String>,
     /// Whether the call's error is part of normal operation.
     pub(crate) is_routine: bool,
+    /// The time for which the call waits by design, which does not make it slow.
+    pub(crate) intended_wait: Duration,
+    /// The part of the HTTP request that was not accepted, as the caller sent it. A path has no query.
+    pub(crate) path: Option<String>,
+    pub(crate) content_type: Option<String>,
+    pub(crate) origin: Option<String>,
     /// The request ID, if the call is a command.
     pub(crate) request_id: Option<String>,
     pub(super) waits: [WaitTime; 3],

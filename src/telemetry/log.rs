@@ -12,6 +12,7 @@ use tracing::subscriber::Interest;
 use tracing::{Level, Metadata};
 use tracing_subscriber::Layer;
 use tracing_subscriber::filter::{EnvFilter, LevelFilter, dynamic_filter_fn, filter_fn};
+use tracing_subscriber::fmt::MakeWriter;
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
 
@@ -57,7 +58,7 @@ pub(super) fn start_logging(
 ) -> Result<(), TelemetryError> {
     let filter = self::parse_filter(filter)?;
 
-    let lines = tracing_subscriber::fmt::layer().with_writer(move || LineWriter { is_json: json });
+    let lines = tracing_subscriber::fmt::layer().with_writer(StderrLines { is_json: json });
     let lines = if json { lines.json().boxed() } else { lines.with_ansi(os::enable_ansi(&stderr())).boxed() };
     let lines = lines.with_filter(collector.map(|_| {
         let limit = WarningThrottle::default();
@@ -73,9 +74,27 @@ pub(super) fn start_logging(
     started.map_err(|_| TelemetryError::SetUpBefore)
 }
 
-/// Receives each formatted line in one write.
-struct LineWriter {
+/// Sends formatted log lines to standard error.
+pub(crate) struct StderrLines {
+    pub is_json: bool,
+}
+
+impl MakeWriter<'_> for StderrLines {
+    type Writer = LineWriter;
+
+    fn make_writer(&self) -> LineWriter {
+        LineWriter { is_json: self.is_json, level: Level::INFO }
+    }
+
+    fn make_writer_for(&self, line: &Metadata<'_>) -> LineWriter {
+        LineWriter { is_json: self.is_json, level: *line.level() }
+    }
+}
+
+/// Receives one formatted line in one write.
+pub(crate) struct LineWriter {
     is_json: bool,
+    level: Level,
 }
 
 impl Write for LineWriter {
@@ -83,9 +102,9 @@ impl Write for LineWriter {
         let line = String::from_utf8_lossy(bytes);
         // The text format escapes string fields fully, but JSON allows some characters that control a terminal.
         if self.is_json {
-            write_to_stderr(&escape_json(&line));
+            write_to_stderr(self.level, &escape_json(&line));
         } else {
-            write_to_stderr(&line);
+            write_to_stderr(self.level, &line);
         }
         Ok(bytes.len())
     }

@@ -9,6 +9,7 @@ mod call_line;
 mod credentials;
 mod details;
 mod environment;
+mod journal;
 mod log;
 mod metrics;
 mod names;
@@ -35,10 +36,12 @@ use tokio::task::spawn_blocking;
 use tracing_subscriber::filter::ParseError;
 
 pub use call::{Call, Method, describe_call, in_current_call};
-pub(crate) use call_line::{CallKind, log_failed_sign_in};
+pub(crate) use call_line::{CallKind, log_denied_page, log_failed_sign_in, log_refused_request};
 pub(crate) use credentials::{RoleCredentials, set_credential_source};
 pub use details::CallDetails;
 pub(crate) use details::{PeerAddress, Wait};
+pub(crate) use journal::mark_for_stdout;
+pub(crate) use log::StderrLines;
 pub use metrics::{
     ConnectionFault, Ending, Expiry, Gauges, count_closed, count_conflict, count_expired_clock,
     count_failed_settlement, count_hand, has_metrics, set_certificate_expiry, set_gauges,

@@ -9,6 +9,9 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 use parking_lot::{Condvar, Mutex, MutexGuard};
+use tracing::Level;
+
+use super::journal::mark_for_stderr;
 
 /// The size of the queue, which is enough for about 10,000 lines.
 const MAX_QUEUED_BYTES: usize = 4 * 1024 * 1024;
@@ -33,7 +36,8 @@ pub(crate) fn queue_stderr() -> io::Result<()> {
 }
 
 /// Writes or queues a line, which includes its line break.
-pub(crate) fn write_to_stderr(line: &str) {
+pub(crate) fn write_to_stderr(level: Level, line: &str) {
+    let line = &mark_for_stderr(level, line);
     match QUEUE.get() {
         Some(queue) => queue.push(line),
         // Ignore a write error, because there is nowhere left to report it.

@@ -9,7 +9,7 @@ use crate::audit::{self, AuditResult, Progress, Report, Scope};
 use crate::cli::args::database;
 use crate::cli::args::log_keys::DefaultKeyFiles;
 use crate::cli::exit::{CLEAN, FINDING};
-use crate::cli::files::{self, AtomicFile, PRIVATE_MODE};
+use crate::cli::files::{AtomicFile, PRIVATE_MODE};
 use crate::cli::output::{format_error_chain, warn};
 use crate::config::{DatabaseUrl, KeysConfig, LogKeysConfig};
 use crate::evidence::{Checkpoint, Signer};
@@ -110,9 +110,6 @@ async fn write_verified_copy(source: &Path, out: &Path) -> anyhow::Result<(Backu
 
     file.sync_all()?;
     pending.publish()?;
-    if let Err(error) = files::sync_parent_folder(out) {
-        warn(&format!("warning: the copy's folder cannot be synced to disk: {error}"));
-    }
     Ok((copied, report))
 }
 

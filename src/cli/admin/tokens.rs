@@ -120,7 +120,7 @@ fn replace_atomically(path: &Path, text: &str) -> anyhow::Result<()> {
     file.write_all(text.as_bytes())?;
     file.as_file().sync_all()?;
     NamedTempFile::persist(file, path)?;
-    Ok(())
+    Ok(os::sync_folder(folder)?)
 }
 
 pub(super) fn read_key(path: &Path) -> anyhow::Result<SigningKey> {

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
+use tracing::Level;
 use tracing::subscriber::NoSubscriber;
 
 use crate::config::{DatabaseUrl, PostgresConfig, PostgresUrl};
@@ -15,6 +16,7 @@ use crate::store::postgres::{
 };
 use crate::store::sqlite::SqliteStore;
 use crate::store::{Store, StoreError};
+use crate::telemetry::write_to_stderr;
 
 /// How a command accesses the database. The variants describe the effect on SQLite, which allows only one writer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -83,7 +85,7 @@ pub(in crate::cli) fn warn_about_url(url: &DatabaseUrl) {
         if has_log {
             tracing::warn!("{warning}");
         } else {
-            eprintln!("razz-dealer: warning: {warning}");
+            write_to_stderr(Level::WARN, &format!("razz-dealer: warning: {warning}\n"));
         }
     }
 }

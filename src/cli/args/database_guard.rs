@@ -9,6 +9,7 @@ use std::sync::Arc;
 use anyhow::{Context, bail};
 
 use super::database;
+use crate::cli::files;
 use crate::config::{DatabaseUrl, PostgresConfig};
 use crate::store::postgres::PostgresStore;
 use crate::store::sqlite::{self, SqliteStore};
@@ -75,7 +76,7 @@ pub(in crate::cli) async fn open(
 
     let marker = append_suffix(path, MARKER_SUFFIX);
     if !marker.exists()
-        && let Err(error) = std::fs::write(&marker, MARKER_TEXT)
+        && let Err(error) = files::replace(&marker, MARKER_TEXT.as_bytes())
     {
         tracing::warn!(%error, marker = %marker.display(), "cannot write the database's marker file");
     }

@@ -132,6 +132,5 @@ fn format_verifier_keys(keys: &[Signer]) -> String {
 }
 
 fn write_durably(path: &Path, text: &str) -> anyhow::Result<()> {
-    let written = files::replace(path, text.as_bytes()).and_then(|()| files::sync_parent_folder(path));
-    written.with_context(|| format!("file {}", path.display()))
+    files::replace(path, text.as_bytes()).with_context(|| format!("file {}", path.display()))
 }

@@ -63,20 +63,15 @@ impl Output {
         Ok(true)
     }
 
-    /// Renames the temporary files to their final names.
+    /// Syncs the temporary files, and gives them their final names. Some file systems do not report a full disk before.
     pub fn publish(self) -> anyhow::Result<()> {
-        let drafts = match self {
-            Output::Stream(_) => Vec::new(),
+        match self {
+            Output::Stream(_) => Ok(()),
             Output::File(pending, file) => {
-                // Some file systems do not report a full disk until the file is synced.
-                file.sync_all().with_context(|| pending.path().display().to_string())?;
-                vec![pending]
+                let name = pending.path().display().to_string();
+                file.sync_all().and_then(|()| pending.publish()).context(name)
             }
-            Output::Folder { drafts, .. } => drafts,
-        };
-        drafts.into_iter().try_for_each(|pending| {
-            let name = pending.path().display().to_string();
-            pending.publish().context(name)
-        })
+            Output::Folder { drafts, .. } => AtomicFile::publish_all(drafts),
+        }
     }
 }

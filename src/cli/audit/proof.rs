@@ -10,7 +10,7 @@ use super::verify::FORMAT;
 use crate::cli::args::access::AccessArgs;
 use crate::cli::args::database;
 use crate::cli::exit::{CLEAN, FINDING};
-use crate::cli::files::{AtomicFile, PRIVATE_MODE};
+use crate::cli::files::{self, AtomicFile, PRIVATE_MODE};
 use crate::client::{Address, Client};
 use crate::config::{DatabaseUrl, PostgresConfig};
 use crate::fairness::{Multiproof, OpenedDeck, OpenedFrom, Revealed};
@@ -108,7 +108,7 @@ pub async fn run(args: &ProofArgs) -> anyhow::Result<u8> {
         return Ok(FINDING);
     };
 
-    std::fs::create_dir_all(&args.out).with_context(|| format!("folder {}", args.out.display()))?;
+    files::create_folders(&args.out).with_context(|| format!("folder {}", args.out.display()))?;
     // Check all paths before writing any file, so that a name clash does not leave a partial set of proofs.
     proofs.iter().try_for_each(|(name, _)| ensure_new_file(&args.out.join(name)))?;
 

@@ -98,6 +98,7 @@ pub(in crate::cli) async fn run(args: ConsoleArgs) -> anyhow::Result<u8> {
     telemetry::queue_stderr()?;
     let telemetry = Telemetry::start(&settings, &World::system()).await?;
     process::exit_on_panic();
+    process::ignore_hangup()?;
 
     let pool = Pool::new(dealer.clone());
     let access = detect_access_control(&pool, &dealer).await?;
@@ -108,6 +109,7 @@ pub(in crate::cli) async fn run(args: ConsoleArgs) -> anyhow::Result<u8> {
     // Install the signal handlers first, because a script may stop the console as soon as it reads the URL.
     let stop = stop_signal()?;
     say!("The console is at {}", bound.url);
+    process::report_started();
     bound.serve(verifier_keys, args.time_zone, stop).await;
     telemetry.end().await;
     Ok(CLEAN)

@@ -50,6 +50,7 @@ pub(super) async fn run(config: &ServeConfig) -> anyhow::Result<u8> {
     telemetry::queue_stderr()?;
     let telemetry = Telemetry::start(&settings, &World::system()).await?;
     process::exit_on_panic();
+    process::ignore_hangup()?;
     let result = serve(config, checked).await;
     if let Err(error) = &result
         && telemetry.is_sent()
@@ -100,6 +101,7 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
     };
     let console_url = console.as_ref().map(|console| console.url.as_str());
     tracing::info!(%address, database, console = console_url, version = env!("CARGO_PKG_VERSION"), "serving");
+    process::report_started();
 
     let shutdown = prepare_console_and_shutdown(signal, console, house_keys);
     let background_jobs = Arc::clone(&dealer).run(async move { _ = shutdown.stop_clock.await });

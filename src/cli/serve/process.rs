@@ -6,6 +6,7 @@ use std::net::SocketAddr;
 use anyhow::ensure;
 
 use crate::cli::exit::UNAVAILABLE;
+use crate::cli::signals;
 use crate::client::Pool;
 use crate::config::ServeConfig;
 use crate::world::panics;
@@ -34,11 +35,22 @@ pub(super) fn exit_on_panic() {
 
         tracing::error!(panic, location, backtrace, "a background task panicked, so the dealer is exiting");
         if !tracing::enabled!(tracing::Level::ERROR) {
-            telemetry::write_to_stderr(&format!("razz-dealer: {info}\n"));
+            telemetry::write_to_stderr(tracing::Level::ERROR, &format!("razz-dealer: {info}\n"));
         }
         telemetry::flush_stderr();
         std::process::exit(UNAVAILABLE.into());
     }));
+}
+
+pub(super) fn ignore_hangup() -> std::io::Result<()> {
+    signals::ignore_hangup_in_service(|line| tracing::warn!("{line}"))
+}
+
+/// Tells systemd that the server listens. It must not wait for readiness, because a dealer on a standby is never ready.
+pub(super) fn report_started() {
+    if let Err(error) = os::report_started() {
+        tracing::warn!(%error, "cannot tell systemd that the start has succeeded");
+    }
 }
 
 pub(super) fn has_authentication(config: &ServeConfig) -> bool {

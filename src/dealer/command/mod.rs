@@ -36,6 +36,7 @@ pub(crate) use decks::DeckRequest;
 pub(super) use execute::execute;
 pub use request::{SettingsUpdate, TableRequest};
 pub(crate) use rights::Rights;
+pub(super) use timely_actions::clock_request_id;
 pub use wallets::Payment;
 pub(super) use wallets::WalletLocks;
 

@@ -12,6 +12,7 @@ use crate::ledger::HOUSE;
 use crate::record::request_hash;
 use crate::store::staff::{StaffKind, StaffQuery, StaffRecord, StaffRequest};
 use crate::store::{StoreError, WalletFilter};
+use crate::telemetry;
 
 const SECOND: i64 = 1_000_000;
 
@@ -67,7 +68,9 @@ impl Dealer {
             // A token's issue time has a resolution of one second. Wait for the next second, so that a token issued
             // after the response is valid.
             let left = (record.at.0 / SECOND + 1) * SECOND - self.state.now().0;
-            tokio::time::sleep(Duration::from_micros(left.clamp(0, SECOND).unsigned_abs()) + MAX_CLOCK_SKEW).await;
+            let wait = Duration::from_micros(left.clamp(0, SECOND).unsigned_abs()) + MAX_CLOCK_SKEW;
+            telemetry::describe_call(|call| call.intended_wait = wait);
+            tokio::time::sleep(wait).await;
         }
         Ok(record)
     }

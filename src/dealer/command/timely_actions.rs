@@ -12,7 +12,7 @@ use crate::dealer::limits::lock_with_timeout;
 use crate::dealer::state::{CachedTable, MAX_STALL, Slot, State};
 use crate::engine::Event;
 use crate::ledger::TableId;
-use crate::record::Micros;
+use crate::record::{DEALER, Micros, Seq};
 use crate::telemetry::{self, Step};
 
 /// The longest time that a commit waits for a locked row before it fails.
@@ -93,13 +93,26 @@ pub(super) fn record_overload_delay(
     }
 }
 
-/// Notes in the log line of a rejected action if its player's previous turn ended with a time-out. A late action and
-/// a stale one get the same error.
+/// Notes in the log line of a rejected action if it was meant for a turn that has timed out. A late action and a stale
+/// one get the same error.
 pub(super) fn note_earlier_time_out(table: &CachedTable, request: &TableRequest) {
-    let (TableRequest::Act { player, .. }, Some(hand)) = (request, table.latest_hand()) else { return };
-    if hand.seat_of(player).is_some_and(|seat| hand.time_used(seat).missed_turns > 0) {
+    let TableRequest::Act { hand: number, player, expected_seq, .. } = request else { return };
+    let Some(hand) = table.latest_hand() else { return };
+    let Some(seat) = hand.seat_of(player).filter(|seat| hand.time_used(*seat).missed_turns > 0) else { return };
+
+    let is_late = match expected_seq.map(Seq) {
+        _ if *number != hand.number() => true,
+        Some(seen) => seen < hand.log.acted && hand.log.requests.find(DEALER, &clock_request_id(seen)).is_some(),
+        None => hand.waits_for() != Some(seat),
+    };
+    if is_late {
         telemetry::describe_call(|call| call.cause = Some("AFTER_TIME_OUT"));
     }
+}
+
+/// Returns the ID of the dealer's request that follows the record `seq` if the clock expires.
+pub(in crate::dealer) fn clock_request_id(seq: Seq) -> String {
+    format!("clock {}", seq.0)
 }
 
 /// How to commit the settlement that follows a hand's last action.

@@ -1,7 +1,7 @@
 //! Converts a due task into a command and executes it. Used by both the clock job and the takeover job.
 
 use crate::dealer::Dealer;
-use crate::dealer::command::{RequestContext, TableRequest, auto_command_request, execute};
+use crate::dealer::command::{RequestContext, TableRequest, auto_command_request, clock_request_id, execute};
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{CachedTable, QueueWait, Task};
 use crate::telemetry::{self, Expiry, LineClass};
@@ -75,7 +75,7 @@ fn log_expired_clock(before: &CachedTable, restart_cause: Option<&'static str>) 
         Some(cause) if LineClass::Clocks.admit(cause, player) => {
             tracing::warn!(cause, player, %table, hand, %hand_id, seq, "clock restarted");
         }
-        None if tracing::enabled!(tracing::Level::INFO) && LineClass::Clocks.admit("TIMED_OUT", player) => {
+        None if tracing::enabled!(tracing::Level::INFO) && LineClass::Clocks.admit_info("TIMED_OUT", player) => {
             tracing::info!(player, %table, hand, %hand_id, seq, "player timed out");
         }
         _ => {}
@@ -98,7 +98,7 @@ fn build_request(cached: &CachedTable, task: Task, restarts_clock: bool) -> Opti
             let hand = latest.number();
             let seq = latest.log.tip.seq;
 
-            let context = RequestContext::for_dealer(&format!("clock {}", seq.0));
+            let context = RequestContext::for_dealer(&clock_request_id(seq));
             let request = if restarts_clock {
                 TableRequest::RestartClock { hand, seq }
             } else {

@@ -18,7 +18,9 @@ use tower_http::cors::{AllowHeaders, AllowOrigin, CorsLayer};
 pub(in crate::grpc) use self::text::TextModeService;
 pub(super) use self::text::is_grpc_web;
 use super::connect;
+use super::observe::header_text;
 use crate::grpc::status;
+use crate::telemetry;
 
 /// The headers that describe an error. A browser hides them from the page unless they are exposed.
 const STATUS_HEADERS: [HeaderName; 4] = [
@@ -74,11 +76,15 @@ where
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
-        if request.headers().get_all(ORIGIN).iter().all(|origin| self.allowed.contains(origin)) {
+        let Some(origin) = request.headers().get_all(ORIGIN).iter().find(|it| !self.allowed.contains(it)) else {
             return Box::pin(self.inner.call(request));
-        }
+        };
+
         let message = "calls from this origin are not allowed: add the origin to --grpc-web-origin";
-        let error = || status::access::not_allowed("WRONG_ORIGIN", message.to_owned());
+        let error = || {
+            telemetry::describe_call(|call| call.origin = Some(header_text(origin)));
+            status::access::not_allowed("WRONG_ORIGIN", message.to_owned())
+        };
         Box::pin(ready(Ok(connect::reject_request(&request, StatusCode::FORBIDDEN, error))))
     }
 }

@@ -14,7 +14,7 @@ use super::deadline;
 use crate::grpc::convert::parse_traceparent;
 use crate::grpc::methods::{self, AllowedCallers, Kind};
 use crate::grpc::net::peer::Peer;
-use crate::telemetry::{Call, CallKind, Method, RpcSystem};
+use crate::telemetry::{Call, CallKind, Method, RpcSystem, describe_call};
 
 /// Wraps a service in [`ObserveService`].
 #[derive(Clone, Copy)]
@@ -75,12 +75,16 @@ fn begin_call<B>(request: &Request<B>) -> Option<Call> {
     let kind = to_call_kind(method.kind);
     // Health checks and reflection are not traced.
     let is_traced = matches!(method.allowed, AllowedCallers::Roles(_));
+    let is_known = method.name.is_some();
     let method = method.name.map_or(Method::OTHER, |name| Method { name, is_traced });
     let caller = parse_traceparent(headers)
         .map(|caller| caller.with_state(headers.get_all("tracestate").iter().map(HeaderValue::as_bytes)));
 
     let mut call = Call::begin(method, caller.as_ref(), deadline::parse_timeout(headers))?;
     call.kind = kind;
+    if !is_known {
+        call.enter(|| describe_call(|call| call.path = Some(request.uri().path().to_owned())));
+    }
     call.peer = request.extensions().get().and_then(Peer::address_for_log);
     let authority = || request.uri().authority().cloned().or_else(|| headers.get(HOST)?.as_bytes().try_into().ok());
     call.set_transport(request.extensions().get().copied().unwrap_or(RpcSystem::Grpc), authority);
@@ -94,6 +98,11 @@ pub(super) fn record_rejection<B>(request: &Request<B>, error: impl FnOnce() -> 
     let error = call.enter(error);
     call.end(error.code().into());
     error
+}
+
+/// Returns a header's value for a log line.
+pub(super) fn header_text(value: &HeaderValue) -> String {
+    String::from_utf8_lossy(value.as_bytes()).into_owned()
 }
 
 /// Returns the gRPC status code in these headers or trailers, if any.

@@ -19,9 +19,11 @@ use tower::{Layer, ServiceExt};
 use super::catch_panic::CatchPanic;
 use super::connect::{self, Codec, Format};
 use super::cors::is_grpc_web;
+use super::observe::header_text;
 use crate::grpc::methods::Kind;
 use crate::grpc::net::BoxFuture;
 use crate::grpc::{methods, status};
+use crate::telemetry;
 
 const JSON_IS_OFF: &str = "this is a gRPC service: use a gRPC client over HTTP/2, or start the dealer with --http-json \
                            to accept JSON, or with --grpc-web-origin to accept gRPC-Web";
@@ -143,7 +145,11 @@ where
                     .boxed()
             }
             Route::Rejected(http, why) => {
-                let error = || status::unreadable_request(Code::Unimplemented, why);
+                let error = || {
+                    let content_type = request.headers().get(CONTENT_TYPE).map(header_text);
+                    telemetry::describe_call(|call| call.content_type = content_type);
+                    status::unreadable_request(Code::Unimplemented, why)
+                };
                 ready(Ok(connect::reject_request(&request, http, error))).boxed()
             }
         })

@@ -29,6 +29,7 @@ use super::resets::MAX_ERROR_RESETS;
 use super::socket::Connection;
 use super::tasks::CallExecutor;
 use super::ticket::Ticket;
+use crate::telemetry::{PeerAddress, log_refused_request};
 
 /// How often an idle client is pinged.
 const PING_INTERVAL: Duration = Duration::from_secs(30);
@@ -115,13 +116,15 @@ impl Transport {
     /// applies to each of its streams instead.
     pub(super) async fn serve(
         &self,
-        connection: Connection,
+        mut connection: Connection,
         mut peer: Peer,
         max_age: Option<Duration>,
         end: impl Future<Output = ()>,
     ) {
         let (close_sender, close_signal) = CloseSignal::new();
         peer.closing = close_signal;
+        let address = peer.address_for_log();
+        connection.resets.peer = address;
 
         // The socket updates these two flags as it reads from the client.
         let is_silent = Arc::clone(&connection.is_silent);
@@ -158,7 +161,7 @@ impl Transport {
 
         // Serve until `close_due` completes. Return if the connection ends first.
         tokio::select! {
-            result = executor.run_connection(serving.as_mut()) => return log_if_failed(result),
+            result = executor.run_connection(serving.as_mut()) => return log_if_failed(result, address),
             // The client counts as silent until it sends something, such as its reply to the GOAWAY's ping.
             _ = &mut close_due => is_silent.store(true, Ordering::Relaxed),
             _ = select(full, too_many_resets) => {
@@ -166,7 +169,7 @@ impl Transport {
                 // retired connection never counts as silent.
                 serving.as_mut().graceful_shutdown();
                 if let Either::Left((result, _)) = select(executor.run_connection(serving.as_mut()), close_due).await {
-                    return log_if_failed(result);
+                    return log_if_failed(result, address);
                 }
             }
         }
@@ -177,19 +180,22 @@ impl Transport {
         if is_http1.load(Ordering::Relaxed)
             && let Ok(result) = timeout(NOTICE_PERIOD, executor.run_connection(serving.as_mut())).await
         {
-            return log_if_failed(result);
+            return log_if_failed(result, address);
         }
 
         // Accept no more calls, and let those in progress finish.
         serving.as_mut().graceful_shutdown();
         if let Ok(result) = timeout(DRAIN_TIMEOUT, executor.run_connection(serving)).await {
-            log_if_failed(result);
+            log_if_failed(result, address);
         }
     }
 }
 
-fn log_if_failed(result: Result<(), StdError>) {
-    if let Err(error) = result {
+fn log_if_failed(result: Result<(), StdError>, peer: Option<PeerAddress>) {
+    let Err(error) = result else { return };
+    if error.downcast_ref().is_some_and(hyper::Error::is_parse_too_large) {
+        log_refused_request(peer, "its headers are too long, as with a large token or cookie");
+    } else {
         tracing::debug!(error, "a connection failed");
     }
 }

@@ -7,6 +7,7 @@
 use tokio::sync::watch;
 
 use super::forwarded::ForwardedCalls;
+use crate::telemetry::{PeerAddress, log_refused_request};
 
 /// After this many resets, the client is told to reconnect in the next pause between its calls.
 const RETIRE_AT: usize = 200;
@@ -17,16 +18,18 @@ const RETIRE_NOW_AT: usize = 2 * RETIRE_AT;
 pub(super) const MAX_ERROR_RESETS: usize = 2_048;
 
 const FRAME_HEADER_BYTES: usize = 9;
-/// A frame's header begins with three bytes for the length of its payload, and one for its type.
-const PREFIX_BYTES: usize = 4;
+/// A reset's payload is its error code, of four bytes.
+const RESET_BYTES: usize = FRAME_HEADER_BYTES + 4;
 const RST_STREAM: u8 = 3;
+const PROTOCOL_ERROR: u8 = 1;
 
 /// Finds the resets among the frames that are written to one connection.
 #[derive(Default)]
 pub(super) struct ResetCounter {
+    pub peer: Option<PeerAddress>,
     count: watch::Sender<usize>,
     /// The start of the current frame, of which `filled` bytes have been written.
-    prefix: [u8; PREFIX_BYTES],
+    prefix: [u8; RESET_BYTES],
     filled: usize,
     /// The number of bytes until the next frame begins.
     to_skip: usize,
@@ -36,20 +39,34 @@ impl ResetCounter {
     pub fn record_written(&mut self, mut bytes: &[u8]) {
         while let Some([byte, rest @ ..]) = bytes.get(self.to_skip..) {
             self.prefix[self.filled] = *byte;
-            self.filled = (self.filled + 1) % PREFIX_BYTES;
-            self.to_skip = if self.filled == 0 { self.record_frame() } else { 0 };
+            self.filled += 1;
+            self.to_skip = 0;
             bytes = rest;
+
+            // A frame begins with three bytes for the length of its payload, and one for its type.
+            match self.prefix[..self.filled] {
+                [a, b, c, frame_type] if frame_type != RST_STREAM => {
+                    self.to_skip = FRAME_HEADER_BYTES - self.filled + u32::from_be_bytes([0, a, b, c]) as usize;
+                    self.filled = 0;
+                }
+                [.., code] if self.filled == RESET_BYTES => {
+                    self.record_reset(code);
+                    self.filled = 0;
+                }
+                _ => {}
+            }
         }
         self.to_skip -= bytes.len();
     }
 
-    /// Counts the current frame if it is a reset, and returns the number of its bytes that follow the prefix.
-    fn record_frame(&self) -> usize {
-        let [a, b, c, frame_type] = self.prefix;
-        if frame_type == RST_STREAM {
-            self.count.send_modify(|count| *count += 1);
+    fn record_reset(&self, code: u8) {
+        self.count.send_modify(|count| *count += 1);
+        if code == PROTOCOL_ERROR {
+            log_refused_request(
+                self.peer,
+                "its headers are too long, as with a large token, or it is not valid HTTP/2",
+            );
         }
-        FRAME_HEADER_BYTES - PREFIX_BYTES + u32::from_be_bytes([0, a, b, c]) as usize
     }
 
     /// Waits until the client must open another connection for new calls, or this counter is dropped.

@@ -79,7 +79,8 @@ impl StatusParts {
             self.code,
             Code::Unauthenticated | Code::ResourceExhausted | Code::Unavailable | Code::Internal | Code::DataLoss
         );
-        call.error = (is_about_service || self.cause == Some("ROLE_MISSING")).then(|| message.to_owned());
+        let is_about_form = self.reason == ErrorReason::RequestUnreadable || self.cause == Some("ROLE_MISSING");
+        call.error = (is_about_service || is_about_form).then(|| message.to_owned());
         // The code that found the error may know a more exact cause than the API has.
         call.cause = call.cause.or(self.cause);
         call.seq = self.metadata.iter().find(|(name, _)| *name == "seq").and_then(|(_, seq)| seq.parse().ok());
@@ -284,12 +285,7 @@ impl From<BadRequest> for Status {
 
 /// Builds a `FIELD_INVALID` status that lists each invalid field and what was expected there.
 fn invalid_field_parts(error: &BadRequest) -> StatusParts {
-    telemetry::describe_call(|call| {
-        // Until a command has reached its handler, the name can be any text from a JSON request.
-        if call.request_id.is_some() {
-            call.field = error.fields.first().map(|(name, _)| name.clone());
-        }
-    });
+    telemetry::describe_call(|call| call.field = error.fields.first().map(|(name, _)| name.clone()));
 
     let violations = error.fields.iter().map(|(field, expected)| FieldViolation {
         field: field.clone(),

@@ -64,7 +64,29 @@ pub fn already_exists_error() -> io::Error {
 
 /// Syncs a folder's list of files to disk.
 pub fn sync_folder(folder: &Path) -> io::Result<()> {
-    File::open(folder)?.sync_all()
+    use io::ErrorKind::{InvalidInput, PermissionDenied, Unsupported};
+
+    match File::open(folder).and_then(|folder| folder.sync_all()) {
+        // The folder may be unreadable, and some network file systems can sync only files.
+        Err(error) if matches!(error.kind(), InvalidInput | PermissionDenied | Unsupported) => {
+            rustix::fs::sync();
+            Ok(())
+        }
+        synced => synced,
+    }
+}
+
+/// Syncs all files in the file system of `file` with one wait. Returns `false` if the system cannot do that.
+#[cfg(target_os = "linux")]
+pub fn sync_file_system(file: &File) -> io::Result<bool> {
+    rustix::fs::syncfs(file)?;
+    Ok(true)
+}
+
+#[cfg(not(target_os = "linux"))]
+#[expect(clippy::unnecessary_wraps, reason = "the signature is that of Linux")]
+pub fn sync_file_system(_file: &File) -> io::Result<bool> {
+    Ok(false)
 }
 
 /// Opens the file to lock in order to exclude other processes from a folder.

@@ -46,6 +46,11 @@ pub fn sync_folder(folder: &Path) -> io::Result<()> {
     }
 }
 
+#[expect(clippy::unnecessary_wraps, reason = "the signature is that of `unix`")]
+pub fn sync_file_system(_file: &File) -> io::Result<bool> {
+    Ok(false)
+}
+
 /// Windows cannot lock a folder, so this creates an empty file in it, which stays.
 pub fn open_folder_lock(folder: &Path) -> io::Result<File> {
     File::options().write(true).create(true).truncate(false).open(folder.join(".razz-dealer-lock"))

@@ -4,3 +4,4 @@ pub(super) mod files;
 pub(super) mod net;
 pub(super) mod permissions;
 pub(super) mod process;
+pub(super) mod service;

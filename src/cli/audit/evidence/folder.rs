@@ -14,7 +14,7 @@ use crate::cli::args::error_hints;
 use crate::cli::audit::source::{HandSource, error_reason};
 use crate::cli::audit::verify::read_receipts;
 use crate::cli::exit::{CLEAN, FINDING, UNAVAILABLE, exit_code};
-use crate::cli::files::{AtomicFile, DEFAULT_MODE, PRIVATE_MODE};
+use crate::cli::files::{self, AtomicFile, DEFAULT_MODE, PRIVATE_MODE};
 use crate::cli::output::{format_error_chain, warn};
 use crate::evidence::receipts::Receipts;
 use crate::os::shell_quote;
@@ -38,7 +38,7 @@ struct Counts {
 pub(super) async fn run(args: &EvidenceArgs) -> anyhow::Result<u8> {
     anyhow::ensure!(args.out != Path::new("-"), "with --receipts, --out must be a folder");
     let receipts = read_receipts(&args.receipts)?;
-    std::fs::create_dir_all(&args.out).with_context(|| format!("folder {}", args.out.display()))?;
+    files::create_folders(&args.out).with_context(|| format!("folder {}", args.out.display()))?;
     let mut source = args.source.open_with_log_keys(Mode::Read, |url| args.log_keys(url)).await?;
     let code = Box::pin(write_evidence_files(args, &mut source, &receipts)).await;
     source.close().await;

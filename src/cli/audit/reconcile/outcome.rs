@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::json;
+use tracing::Level;
 
 use super::ReconcileArgs;
 use super::checkpoints::Checkpoints;
@@ -13,6 +14,7 @@ use crate::cli::exit::{CLEAN, FINDING};
 use crate::grpc::audit_coverage::{AuditInputs, applicable_lines, describe_completed_checks, pluralise};
 use crate::history::rfc3339;
 use crate::record::Micros;
+use crate::telemetry::mark_for_stdout;
 use crate::text::{escape_for_terminal, escape_json};
 use crate::{grpc, pb};
 
@@ -209,11 +211,12 @@ impl CheckOutcome {
 
     pub fn print_findings(&self, as_json: bool) {
         for finding in &self.findings {
-            if as_json {
-                say!("{}", escape_json(&finding_json(finding, &self.ids).to_string()));
+            let line = if as_json {
+                escape_json(&finding_json(finding, &self.ids).to_string()).into_owned()
             } else {
-                say!("{}", self.format_finding(finding));
-            }
+                self.format_finding(finding)
+            };
+            say!("{}", mark_for_stdout(Level::ERROR, &line));
         }
     }
 
@@ -262,7 +265,7 @@ impl CheckOutcome {
         }
 
         for line in &self.warnings {
-            say!("warning: {}", escape_for_terminal(line));
+            say!("{}", mark_for_stdout(Level::WARN, &format!("warning: {}", escape_for_terminal(line))));
         }
         let coverage = self.summary.coverage.unwrap_or_default();
         if coverage.warning_count > 0 {

@@ -111,8 +111,7 @@ impl StateFile {
     }
 
     pub fn save(&self, state: &State) -> anyhow::Result<()> {
-        let saved =
-            files::replace(&self.path, encode(state)?.as_bytes()).and_then(|()| files::sync_parent_folder(&self.path));
+        let saved = files::replace(&self.path, encode(state)?.as_bytes());
         saved.with_context(|| format!("{} cannot be saved", self.name))
     }
 }

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 use std::fs::{self, File, TryLockError};
-use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -33,7 +32,7 @@ impl WatcherFolder {
     /// Opens and locks the folder, creating it if necessary. Returns `None` if another watcher is using it.
     pub fn open(path: &Path) -> anyhow::Result<Option<WatcherFolder>> {
         let context = || format!("folder {}", path.display());
-        create_folder(path).with_context(context)?;
+        files::create_folders(path).with_context(context)?;
         let lock = os::open_folder_lock(path).with_context(context)?;
         // Lock the folder, because two watchers could accept different branches of a fork. Ignore other errors, because
         // some network file systems do not support locks.
@@ -43,6 +42,12 @@ impl WatcherFolder {
         let folder = WatcherFolder { path: path.to_owned(), _lock: lock };
         files::check_writable(&folder.checkpoint_path(u64::MAX)).with_context(context)?;
         Ok(Some(folder))
+    }
+
+    /// Counts the saved alarms, including those of earlier runs. An unreadable folder of alarms counts as one.
+    pub fn count_alarms(&self) -> usize {
+        let path = self.alarms_path();
+        fs::read_dir(&path).map_or_else(|_| usize::from(path.exists()), Iterator::count)
     }
 
     pub fn keys_path(&self) -> PathBuf {
@@ -160,9 +165,7 @@ impl WatcherFolder {
             return Ok(folder);
         }
 
-        create_folder(&self.alarms_path())
-            .and_then(|()| create_folder(&folder))
-            .with_context(|| describe_file(&finding))?;
+        files::create_folders(&folder).with_context(|| describe_file(&finding))?;
         if let Some(previous) = previous {
             write_durably(&folder.join("kept.note"), &previous.note)?;
         }
@@ -174,14 +177,8 @@ impl WatcherFolder {
     }
 }
 
-fn create_folder(path: &Path) -> io::Result<()> {
-    if path.is_dir() { Ok(()) } else { fs::create_dir_all(path).and_then(|()| files::sync_parent_folder(path)) }
-}
-
 fn write_durably(path: &Path, text: &str) -> anyhow::Result<()> {
-    files::replace(path, text.as_bytes())
-        .and_then(|()| files::sync_parent_folder(path))
-        .with_context(|| describe_file(path))
+    files::replace(path, text.as_bytes()).with_context(|| describe_file(path))
 }
 
 /// Returns the time from the modification of `first` to that of `second`. Returns `None` if `second` is older, or if a

@@ -3,6 +3,7 @@
 mod backlog;
 mod checkpoint;
 mod folder;
+mod metrics_file;
 mod service;
 mod start;
 mod watch;

@@ -9,14 +9,17 @@ use tokio::time::sleep;
 
 use super::backlog::Backlog;
 use super::folder::WatcherFolder;
+use super::metrics_file::MetricsFile;
 use super::service::{CheckpointClient, CheckpointReply, ServiceArgs};
 use crate::cli::args::{VerifierKeys, error_hints};
 use crate::cli::audit::checkpoint_files::{SavedCheckpoint, describe_file};
 use crate::cli::exit::{CLEAN, FINDING, UNAVAILABLE};
-use crate::cli::output::{format_error_chain, warn};
-use crate::cli::signals::{run_until_signal, stop_signal};
+use crate::cli::files;
+use crate::cli::output::{alert, format_error_chain, warn};
+use crate::cli::signals::{ignore_hangup_in_service, run_until_signal, stop_signal};
 use crate::client::is_unavailable;
 use crate::evidence::{Checkpoint, Verifier};
+use crate::os;
 use crate::tlog::LogError;
 use crate::tlog::watcher::{Alarm, CheckpointResponse, Verdict, verify_checkpoint_response};
 
@@ -48,6 +51,10 @@ pub(in crate::cli) struct WatchArgs {
     /// Check once and exit, for example in a cron job. If the service does not respond, the exit code is 3.
     #[arg(long)]
     once: bool,
+    /// After each completed check, write the number of alarms in the folder to this file, for Prometheus. If the
+    /// file grows old, the watcher has ended or cannot fetch checkpoints.
+    #[arg(long, value_name = "FILE")]
+    metrics_file: Option<PathBuf>,
 }
 
 pub(super) async fn run(args: &WatchArgs) -> anyhow::Result<u8> {
@@ -57,6 +64,9 @@ pub(super) async fn run(args: &WatchArgs) -> anyhow::Result<u8> {
         warn(&format!("another watcher is using folder {}: stop it, or use a different folder", args.out.display()));
         return Ok(UNAVAILABLE);
     };
+    if let Some(path) = &args.metrics_file {
+        files::check_writable(path).with_context(|| format!("--metrics-file {}", path.display()))?;
+    }
     let mut watcher = Watcher::new(args, keys, service, folder)?;
 
     if args.once {
@@ -64,6 +74,7 @@ pub(super) async fn run(args: &WatchArgs) -> anyhow::Result<u8> {
         return run_until_signal(watcher.run()).await;
     }
 
+    ignore_hangup_in_service(|line| warn(&format!("warning: {line}")))?;
     let stop = stop_signal()?;
     // No file is written across an `await`, so a signal never interrupts a write.
     tokio::select! {
@@ -95,6 +106,7 @@ struct Watcher<'a> {
     unknown_signer: Option<Verifier>,
     newest: Option<SavedCheckpoint>,
     backlog: Backlog,
+    metrics: Option<MetricsFile>,
     /// The number of checkpoints saved since the last successful poll.
     added: usize,
     /// Whether the last poll was successful. If so, nothing is printed for an unchanged log.
@@ -126,6 +138,7 @@ impl<'a> Watcher<'a> {
             unknown_signer: None,
             newest: saved,
             backlog: Backlog::default(),
+            metrics: args.metrics_file.as_deref().map(MetricsFile::new),
             added: 0,
             was_consistent: false,
             last_warning: None,
@@ -149,18 +162,27 @@ impl<'a> Watcher<'a> {
     async fn run(&mut self) -> anyhow::Result<u8> {
         let interval = Duration::from_secs(self.args.interval.into());
         let mut has_responded = false;
+        let mut has_started = false;
         let mut grace_seconds_used = 0;
 
         loop {
-            let reply = match self.service.fetch_checkpoint(self.newest_size()).await {
+            // If the dealer rejects the first call, the options are wrong, so give up. A later rejection is retried,
+            // because it may be due to an expired token.
+            let fetched = match self.service.fetch_checkpoint(self.newest_size()).await {
+                Err(error) if self.args.once || !(has_responded || error.chain().any(is_unavailable)) => {
+                    return Err(error);
+                }
+                fetched => fetched,
+            };
+            if !std::mem::replace(&mut has_started, true)
+                && let Err(error) = os::report_started()
+            {
+                warn(&format!("warning: cannot tell systemd that the start has succeeded: {error}"));
+            }
+
+            let reply = match fetched {
                 Ok(reply) => reply,
                 Err(error) => {
-                    // If the dealer rejects the first call, the options are wrong, so give up. A later rejection is
-                    // retried, because it may be due to an expired token.
-                    let is_retryable = has_responded || error.chain().any(is_unavailable);
-                    if self.args.once || !is_retryable {
-                        return Err(error);
-                    }
                     self.warn_of_retry(&format_error_chain(&error_hints::add_hint(error).await));
                     sleep(interval).await;
                     continue;
@@ -185,7 +207,9 @@ impl<'a> Watcher<'a> {
                     continue;
                 }
                 PollResult::Alarm(alarm, response, saved) => {
-                    return Ok(self.raise_alarm(&alarm, response, saved.as_deref()).await);
+                    self.raise_alarm(&alarm, response, saved.as_deref()).await;
+                    self.write_metrics(1);
+                    return Ok(FINDING);
                 }
             }
             sleep(interval).await;
@@ -343,13 +367,26 @@ impl<'a> Watcher<'a> {
         }
         (self.added, self.was_consistent) = (0, true);
 
+        let is_written = self.write_metrics(0);
         match &self.unknown_signer {
             Some(key) => self.warn_once(format!(
                 "the log is also signed with {key}. If the house is rotating its key to this one, add it with \
                  --verifier-key before the old one stops signing"
             )),
-            None => self.last_warning = None,
+            None if is_written => self.last_warning = None,
+            None => {}
         }
+    }
+
+    /// Returns `false` if that fails. The watcher goes on, because the file's age then causes an alert. The count is at
+    /// least `min_alarms`, in case an alarm could not be saved.
+    fn write_metrics(&mut self, min_alarms: usize) -> bool {
+        let Some(metrics) = &mut self.metrics else { return true };
+        let Err(error) = metrics.write(self.folder.count_alarms().max(min_alarms)) else { return true };
+
+        let warning = format!("--metrics-file {} cannot be written: {error}", metrics.path().display());
+        self.warn_once(warning);
+        false
     }
 
     fn warn_of_retry(&mut self, trouble: &str) {
@@ -364,14 +401,9 @@ impl<'a> Watcher<'a> {
         }
     }
 
-    /// Reports an alarm and saves the checkpoints involved. Returns the exit code for a finding, even if saving fails.
-    async fn raise_alarm(
-        &self,
-        alarm: &Alarm,
-        mut response: CheckpointResponse,
-        saved: Option<&SavedCheckpoint>,
-    ) -> u8 {
-        warn(&format!("ALARM: {alarm}"));
+    /// Reports an alarm and saves the checkpoints involved.
+    async fn raise_alarm(&self, alarm: &Alarm, mut response: CheckpointResponse, saved: Option<&SavedCheckpoint>) {
+        alert(&format!("ALARM: {alarm}"));
         if let Some(saved) = saved {
             warn(&format!("the saved checkpoint is in {}", describe_file(&saved.path)));
         }
@@ -388,6 +420,5 @@ impl<'a> Watcher<'a> {
             Ok(folder) => warn(&format!("the proof is in {}. Keep it, and ask the house to explain", folder.display())),
             Err(error) => warn(&format!("the proof cannot be saved: {}", format_error_chain(&error))),
         }
-        FINDING
     }
 }

@@ -7,6 +7,7 @@ use std::path::Path;
 use anyhow::Context;
 use uuid::Uuid;
 
+use crate::cli::files;
 use crate::evidence::receipts::TableHandNumber;
 use crate::evidence::{MAX_FILE_KIB, decode_text};
 use crate::input;
@@ -19,8 +20,8 @@ pub(in crate::cli) fn write(folder: &Path, hands: &BTreeSet<TableHandNumber>) ->
     let path = folder.join(FILE_NAME);
     let lines: Vec<String> = hands.iter().map(|(table, number)| format!("hand {number} of table {table}\n")).collect();
     let written = match (hands.is_empty(), path.exists()) {
-        (false, _) => std::fs::write(&path, lines.concat()),
-        (true, true) => std::fs::remove_file(&path),
+        (false, _) => files::replace(&path, lines.concat().as_bytes()),
+        (true, true) => std::fs::remove_file(&path).and_then(|()| files::sync_parent_folder(&path)),
         (true, false) => Ok(()),
     };
     written.with_context(|| path.display().to_string())

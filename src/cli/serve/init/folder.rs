@@ -57,7 +57,6 @@ impl Folder {
 
         if !path.is_dir() {
             create_private_folders(&path).context("the folder cannot be created")?;
-            files::sync_parent_folder(&path)?;
         }
 
         let lock = os::open_folder_lock(&path)?;
@@ -90,7 +89,7 @@ impl Folder {
         }
         let path = self.path(file);
         let written = AtomicFile::with_contents(&path, mode, text.as_bytes()).and_then(AtomicFile::publish);
-        written.and_then(|()| files::sync_parent_folder(&path)).with_context(|| format!("file {}", path.display()))
+        written.with_context(|| format!("file {}", path.display()))
     }
 
     fn read(&self, file: &str) -> anyhow::Result<Zeroizing<String>> {
@@ -192,7 +191,7 @@ fn create_private_folders(path: &Path) -> io::Result<()> {
     match os::create_private_folder(path) {
         // Another `init` has just created the folder.
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists && path.is_dir() => Ok(()),
-        created => created,
+        created => created.and_then(|()| files::sync_parent_folder(path)),
     }
 }
 

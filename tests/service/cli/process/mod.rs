@@ -4,6 +4,8 @@ mod config;
 mod error_hints;
 mod exposure;
 mod help;
+#[cfg(target_os = "linux")]
+mod systemd;
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;

@@ -28,6 +28,28 @@ async fn serve_with_leaves(files: &TestDir, more: usize, size: u64) -> ServeProc
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn metrics_file_keeps_an_alarm_and_changes_only_after_a_completed_check() {
+    let files = TestDir::new();
+    let options = ["--metrics-file", &files.path_arg("watcher.prom"), "--grace", "0"];
+    let alarms = || files.read("watcher.prom").lines().last().map(str::to_owned);
+    let honest = serve_with_leaves(&files, 1, 1).await;
+    let other_files = TestDir::new();
+    let other = serve_with_leaves(&other_files, 1, 1).await;
+
+    watch_once(&files, &honest, &options, 0);
+    assert_eq!(alarms().as_deref(), Some("razz_log_watcher_alarms 0"));
+
+    watch_once(&files, &other, &options, 1);
+    watch_once(&files, &honest, &options, 0);
+    assert_eq!(alarms().as_deref(), Some("razz_log_watcher_alarms 1"));
+
+    fs::write(files.path("watcher.prom"), "old").expect("written");
+    let (out, closed) = (files.path_arg("out"), "127.0.0.1:1");
+    run_expecting(&[&["tlog", "watch", "--once", "--out", &out, "--connect", closed], &options[..]].concat(), 3);
+    assert_eq!(files.read("watcher.prom"), "old");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn log_watcher_tolerates_outage_and_temporarily_older_checkpoint() {
     let files = TestDir::new();
     stop_dealer(serve_with_leaves(&files, 1, 1).await);

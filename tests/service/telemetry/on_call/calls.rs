@@ -52,6 +52,33 @@ async fn pause_time_out_and_late_action_are_each_explained() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs spare CPU time: tests/run"]
+async fn timely_action_after_a_missed_turn_is_not_called_late() {
+    let room = Room::start(TestDb::sqlite(), &[]);
+    let (mut lobby, first) = room.deal(Some(3_000)).await;
+    let player = act_in_turn(&first, Action::BringIn).player_id;
+    room.wait_for_line(json!({ "message": "player timed out", "player": player })).await;
+    let mut read_hand = lobby.clone();
+    let mut read_hand = async || {
+        let response = read_hand.dealer.get_hand(get_hand(&first.hand_id, "")).await.expect("the hand");
+        response.into_inner().hand.expect("a hand")
+    };
+    let after_time_out = read_hand().await;
+    lobby.dealer.act(act_in_turn(&after_time_out, Action::Complete)).await.expect("a raise");
+    let hand = read_hand().await;
+
+    // It is her turn again. The first action is illegal, and the second has missed her opponent's action.
+    let illegal = act_in_turn(&hand, Action::Check);
+    let stale = pb::ActRequest { expected_seq: after_time_out.seq, ..act_in_turn(&hand, Action::Call) };
+    for request in [illegal, stale] {
+        let line = json!({ "request_id": request.request_id, "player": player });
+        lobby.dealer.act(request).await.expect_err("rejected");
+
+        assert_ne!(room.wait_for_line(line).await["cause"], "AFTER_TIME_OUT");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn denied_calls_name_their_caller() {
     let room = Room::start(TestDb::sqlite(), &["--player-rate", "1"]);
     let mut ann = room.client(&[Role::Player], "ann").await;

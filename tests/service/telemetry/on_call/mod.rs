@@ -3,6 +3,7 @@
 mod authentication;
 mod calls;
 mod locks;
+mod requests;
 
 use std::fs;
 
