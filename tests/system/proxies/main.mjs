@@ -19,6 +19,7 @@ const ACTION_PAUSE_MS = 500;
 const FAST_ACTION_PAUSE_MS = 60;
 /** Outlasts the proxies' default timeouts of one minute. */
 const WATCH_MS = 65_000;
+const HEARTBEAT_MS = 15_000;
 
 async function openRoom(t, proxy, { files, protocols }, dealers) {
   const address = await startProxy(t, proxy, files, dealers);
@@ -124,6 +125,28 @@ async function avoidStoppedDealer(t, proxy) {
   await assertCommandsSucceed(address);
 }
 
+/** Each player has one stream, on a connection of her own. The dealer's heartbeats would reveal its end much later. */
+async function noticeClosedApps(t, proxy) {
+  const dealers = [await startDealer(t, MANUAL_OPTIONS), await startDealer(t, MANUAL_OPTIONS)];
+  const address = await startProxy(t, proxy, codeBlocks(proxy), dealers);
+  const room = new Room(await Client.connect(dealers[0], { protocol: "grpc" }), address, ALL_PROTOCOLS);
+
+  // Twelve players cover each protocol with each version of HTTP.
+  const apps = [];
+  for (let count = 0; count < 12; count++) apps.push(await room.addApp());
+  for (const { client } of apps) client.socket.destroy();
+  const closedAt = Date.now();
+
+  for (const { tableId, client } of apps) {
+    await eventually("the player is disconnected", async () => {
+      const { table } = await room.platform.call("TableService/GetTable", { tableId });
+      return table.seats[0].disconnected;
+    });
+    const took = Date.now() - closedAt;
+    assert(took < HEARTBEAT_MS * 0.8, `${client.protocol} over HTTP/${client.session ? 2 : 1}: after ${took} ms`);
+  }
+}
+
 afterEach(Client.closeAll);
 
 for (const proxy of process.argv.slice(2)) {
@@ -139,6 +162,8 @@ for (const proxy of process.argv.slice(2)) {
       await watchWhileReadersStall(t, room, 300);
     });
   }
+
+  test(`${proxy} tells the dealer at once that an app has closed`, LIMIT, (t) => noticeClosedApps(t, proxy));
 
   if (proxy !== "nginx") {
     test(`${proxy} avoids a dealer that has lost its database`, LIMIT, (t) => avoidUnreadyDealer(t, proxy));

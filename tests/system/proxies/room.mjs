@@ -81,6 +81,15 @@ export class Room {
     return table;
   }
 
+  /** Seats a player at a table of her own with a clock, and opens her stream. */
+  async addApp() {
+    const player = await this.logIn({ mayUseHttp1: true });
+    const tableId = await this.#createTable([player], { timeToAct: "30s", reconnectTime: "30s" });
+    const stream = player.client.stream("WatchService/WatchTable", { tableId });
+    await stream.next();
+    return { tableId, client: player.client };
+  }
+
   /** Waits for a stream's first message, and collects its events from then on. */
   async watch(role, client, table) {
     const stream = client.stream("WatchService/WatchTable", { tableId: table.id });
