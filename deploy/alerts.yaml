@@ -239,6 +239,7 @@ groups:
       - alert: RazzAuditFails
         expr: |
           node_systemd_unit_state{name=~"razz-audit-(nightly|monthly).service", state="failed"} == 1
+          or on (instance, name, namespace, cronjob) razz_audit_failed == 1
           or (kube_cronjob_status_last_schedule_time{cronjob=~"razz.*-audit-(nightly|monthly)"}
             unless kube_cronjob_status_last_successful_time >= kube_cronjob_status_last_schedule_time
             unless kube_cronjob_status_active > 0)
@@ -263,10 +264,26 @@ groups:
           summary: No clean run of {{ or $labels.cronjob $labels.file }} for {{ $value | humanizeDuration }}.
           runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzauditoverdue
 
+      - alert: RazzLogWatcherAlarm
+        expr: razz_log_watcher_alarms > 0
+        labels: {severity: critical}
+        annotations:
+          summary: The log watcher on {{ $labels.instance }} has seen a log that does not continue its checkpoints.
+          runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzlogwatcheralarm
+
+      # The watcher writes its file after each completed check, even if the room is idle.
+      - alert: RazzLogWatcherStalled
+        expr: time() - node_textfile_mtime_seconds{file=~".*razz-log-watcher.prom"} > 600
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: The log watcher on {{ $labels.instance }} has checked nothing for {{ $value | humanizeDuration }}.
+          runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzlogwatcherstalled
+
       # The metrics of a job have ended, or node_exporter has only one of the two collectors.
       - alert: RazzAuditUnmonitored
         expr: |
-          (max_over_time(node_textfile_mtime_seconds{file=~".*razz-audit-(nightly|monthly).prom"}[7d])
+          (max_over_time(node_textfile_mtime_seconds{file=~".*razz-(audit-nightly|audit-monthly|log-watcher).prom"}[7d])
             unless on (instance, file) node_textfile_mtime_seconds)
           or (max by (namespace, cronjob) (
               max_over_time(kube_cronjob_created{cronjob=~"razz.*-audit-(nightly|monthly)"}[7d]))

@@ -46,10 +46,22 @@ tests:
       - series: 'node_systemd_unit_state{instance="no-textfile", name="razz-audit-nightly.service", state="failed"}'
         values: 0x24
       - {series: 'node_textfile_mtime_seconds{instance="no-systemd", file="/x/razz-audit-nightly.prom"}', values: 0x24}
+      - {series: 'razz_audit_failed{instance="well", name="razz-audit-nightly.service"}', values: 0x24}
+      - {series: 'razz_audit_failed{instance="night-failed", name="razz-audit-nightly.service"}', values: 1x24}
+      - {series: 'razz_audit_failed{instance="rebooted", name="razz-audit-nightly.service"}', values: 1x24}
+      - {series: 'razz_log_watcher_alarms{instance="well"}', values: 0x24}
+      - {series: 'node_textfile_mtime_seconds{instance="well", file="/x/razz-log-watcher.prom"}', values: 0+300x24}
+      - {series: 'razz_log_watcher_alarms{instance="fork"}', values: 0x12 1x11}
+      - {series: 'node_textfile_mtime_seconds{instance="expired", file="/x/razz-log-watcher.prom"}', values: 3600x24}
+      - {series: 'node_textfile_mtime_seconds{instance="no-watcher", file="/x/razz-log-watcher.prom"}', values: 0 stale}
     promql_expr_test:
-      - expr: count by (alertname, instance) (ALERTS{alertstate="firing", alertname=~"RazzAudit.*"})
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing", alertname=~"Razz(Audit|LogWatcher).*"})
         eval_time: 2h
         exp_samples:
+          - {labels: '{alertname="RazzAuditFails", instance="rebooted"}', value: 1}
+          - {labels: '{alertname="RazzLogWatcherAlarm", instance="fork"}', value: 1}
+          - {labels: '{alertname="RazzLogWatcherStalled", instance="expired"}', value: 1}
+          - {labels: '{alertname="RazzAuditUnmonitored", instance="no-watcher"}', value: 1}
           - {labels: '{alertname="RazzAuditFails", instance="night-failed"}', value: 1}
           - {labels: '{alertname="RazzAuditFails", instance="month-failed"}', value: 1}
           - {labels: '{alertname="RazzAuditOverdue", instance="night-late"}', value: 1}

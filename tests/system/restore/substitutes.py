@@ -134,9 +134,9 @@ def dealer_name(deployment: str) -> str:
 
 
 match sys.argv[1:]:
-    case ["systemctl", "start", "razz-dealer"]:
+    case ["systemctl", "start", "razz-dealer"] | ["systemctl", "enable", "--now", "razz-dealer"]:
         start("usual", [BINARY, "serve", "--config", "razz.toml"], {})
-    case ["systemctl", "stop", "razz-dealer"]:
+    case ["systemctl", "stop", "razz-dealer"] | ["systemctl", "disable", "--now", "razz-dealer"]:
         stop("usual")
     case ["systemctl", "kill", "--signal=KILL", "razz-dealer"]:
         stop("usual", signal.SIGKILL)

@@ -1,12 +1,14 @@
 """An operator's bash session, in which the commands of docs/operate/restore.md run as printed.
 
-Only addresses and the tool's path are replaced. substitutes.py takes the place of systemctl, docker, helm and kubectl.
+Only addresses and the tool's path are replaced. substitutes.py takes the place of systemctl, docker, helm and kubectl,
+and `sync` does nothing.
 """
 
 import json
 import os
 import re
 import shlex
+import shutil
 import signal
 import sqlite3
 import subprocess
@@ -122,6 +124,8 @@ class Terminal(ExitStack):
         self.folder = Path(self.enter_context(tempfile.TemporaryDirectory()))
         (self.folder / "bin").mkdir()
         (self.folder / "bin/razz-dealer").symlink_to(BINARY)
+        # The real one would wait for all files of this machine. tests/system/server cuts the power.
+        (self.folder / "bin/sync").symlink_to(shutil.which("true") or "/bin/true")
         programs = f"{Path(server.psql[0]).parent}:" if server else ""
         env = {name: os.environ[name] for name in ("PYTHONPATH", "PYTHONDONTWRITEBYTECODE")}
         env |= {"PATH": f"{self.folder}/bin:{programs}{os.environ['PATH']}", "SERVER": server.address if server else ""}
