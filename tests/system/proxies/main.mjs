@@ -140,7 +140,7 @@ async function noticeClosedApps(t, proxy) {
   for (const { tableId, client } of apps) {
     await eventually("the player is disconnected", async () => {
       const { table } = await room.platform.call("TableService/GetTable", { tableId });
-      return table.seats[0].disconnected;
+      return table.players[0].disconnected;
     });
     const took = Date.now() - closedAt;
     assert(took < HEARTBEAT_MS * 0.8, `${client.protocol} over HTTP/${client.session ? 2 : 1}: after ${took} ms`);

@@ -13,6 +13,7 @@ from room import CLIENT, FOLDER, ROOT, TIME_LIMITS, Room, blocks, call, checked,
 
 # More than a command syncs one by one.
 EXPORTED_HANDS = 110
+DATABASE = "--database 'postgres://dealer@db.example.com/razz?sslmode=verify-full&sslrootcert=/etc/razz-dealer/ca.pem'"
 
 
 def install(room: Room) -> None:
@@ -104,7 +105,7 @@ def cut_power_after_each_write(room: Room) -> None:
     guest.run(f"install -d -o razz-dealer {FOLDER}/hands && cp {FOLDER}/deck.key old-deck.key && sync")
     add_deck_key, use_deck_key, *_ = blocks("keys", "Rotate the deck key")
     writes = {
-        "the exported hands": ("razz-dealer export --config razz.toml --format phh --out hands", "hands/*"),
+        "the exported hands": (f"razz-dealer export {DATABASE} --key-file deck.key --format phh --out hands", "hands/*"),
         "the token keys": (blocks("keys", "Rotate the token key")[0], "token-key*"),
         "the added deck key": (add_deck_key, "deck*.key"),
         "the reordered deck keys": (use_deck_key, "deck*.key"),
