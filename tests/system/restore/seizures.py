@@ -57,7 +57,7 @@ def list_after_change(terminal: Terminal, change: str) -> list[Object]:
     """Changes a copy of the old SQLite database, without its triggers and constraints."""
     copy = terminal.folder / f"{uuid4()}.db"
     with closing(sqlite3.connect(copy)) as db:
-        db.execute("ATTACH ? AS old", (str(terminal.restore_file("razz.db")),))
+        db.execute("ATTACH ? AS old", (str(terminal.folder / "razz_old/razz.db"),))
         for table in ("staff_records", "wallet_records"):
             db.execute(f"CREATE TABLE {table} AS SELECT * FROM old.{table}")
         db.executescript(f"DETACH old; {change}")

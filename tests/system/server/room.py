@@ -92,9 +92,10 @@ class Room:
         """Evaluates the archive's alerts each second, on the metrics of the packaged node_exporter."""
         self.guest.run("""
             cat >/run/prometheus.yaml <<END
-global: {scrape_interval: 2s, evaluation_interval: 1s}
+global: {scrape_interval: 4s, evaluation_interval: 1s}
 rule_files: [/usr/local/share/doc/razz-dealer/deploy/alerts.yaml]
-scrape_configs: [{job_name: node, static_configs: [{targets: ['127.0.0.1:9100']}]}]
+scrape_configs:
+  - {job_name: node, static_configs: [{targets: ['127.0.0.1:9100']}], params: {'collect[]': [systemd, textfile]}}
 END
             systemd-run --unit test-prometheus prometheus --config.file /run/prometheus.yaml \\
                 --storage.tsdb.path "$(mktemp -d -p /run)" --web.listen-address 127.0.0.1:9090""")
@@ -103,8 +104,10 @@ END
         """Returns the audit's alerts whose condition holds now, whether or not it has held for long enough."""
         self.start_prometheus()
         query = "curl -sf 127.0.0.1:9090/api/v1/query --data-urlencode"
-        # By the third scrape, the rules have seen the first.
-        self.guest.wait_until(f"{query} 'query=sum_over_time(up[1m]) >= 3' | grep -q value")
-        found = json.loads(self.guest.run(f"{query} query=ALERTS"))["data"]["result"]
+        # A scrape can time out in a busy guest. Wait for three in a row that did not, so that the rules have seen one.
+        has_scraped = "on () (sum_over_time(up[12s]) == 3)"
+        self.guest.wait_until(f"{query} 'query=(ALERTS or up) and {has_scraped}' | tee /run/alerts | grep -q value")
+        found = json.loads(self.guest.run("cat /run/alerts"))["data"]["result"]
         self.guest.run("systemctl stop test-prometheus")
-        return {name for it in found if re.match("Razz(Audit|LogWatcher)", name := it["metric"]["alertname"])}
+        names = {it["metric"].get("alertname", "") for it in found}
+        return {name for name in names if name.startswith(("RazzAudit", "RazzLogWatcher"))}
