@@ -104,8 +104,9 @@ def cut_power_after_each_write(room: Room) -> None:
     guest = room.guest
     guest.run(f"install -d -o razz-dealer {FOLDER}/hands && cp {FOLDER}/deck.key old-deck.key && sync")
     add_deck_key, use_deck_key, *_ = blocks("keys", "Rotate the deck key")
+    export = f"razz-dealer export {DATABASE} --key-file deck.key --format phh --out hands"
     writes = {
-        "the exported hands": (f"razz-dealer export {DATABASE} --key-file deck.key --format phh --out hands", "hands/*"),
+        "the exported hands": (export, "hands/*"),
         "the token keys": (blocks("keys", "Rotate the token key")[0], "token-key*"),
         "the added deck key": (add_deck_key, "deck*.key"),
         "the reordered deck keys": (use_deck_key, "deck*.key"),
