@@ -279,7 +279,7 @@ async fn dealer_is_not_ready_while_it_cannot_read_a_table_of_play() {
         ("ALTER TABLE staff_records RENAME kind TO x", "ALTER TABLE staff_records RENAME x TO kind", "does not exist"),
     ];
 
-    let check = async |(fault, repair, cause): (&str, &str, &str)| {
+    for (fault, repair, cause) in cases {
         let fleet = Fleet::create().await;
         let dealer = fleet.serve();
 
@@ -292,8 +292,7 @@ async fn dealer_is_not_ready_while_it_cannot_read_a_table_of_play() {
 
         run(&fleet.database.owner_url(), repair).await;
         eventually(repair, async || is_ready(&dealer).await).await;
-    };
-    join_all(cases.map(check)).await;
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
