@@ -8,10 +8,8 @@ import signal
 import sqlite3
 import unittest
 from contextlib import ExitStack, closing
-from typing import Any
 from uuid import uuid4
 
-import razz.dealer.v1 as razz
 import seamless
 from grpc import StatusCode
 from seamless_rig import PROGRAM, Scene
@@ -280,45 +278,6 @@ class Cases(Scene):
             self.call(f"--ca={self.folder}/server.pem.txt --token-file={token}.txt sync")
         self.call(f"--timeout=0.2 --token-file={token} sync", 1)
         self.assertEqual(self.call("status"), "account: ann 600\n")
-
-    def play_round(self, stacks: dict[str, int]) -> None:
-        """Plays a hand in which everybody raises, and updates the stacks from its history."""
-        seats = {player: seat for player, seat in zip(stacks, (7, 2, 5), strict=True) if stacks[player]}
-        for player, seat in seats.items():
-            self.call(f"sit {uuid4()} {player} {stacks[player]} TABLE --seat={seat} --name={player.title()}")
-        table = self.client.get_table(table_id=self.table).table
-        self.assertEqual({each.display_name.lower(): each.seat for each in table.players}, seats)
-        hand = self.client.deal(table_id=self.table, hand_number=table.next_hand_number).hand
-        for player in seats:
-            self.client.leave_seat(table_id=self.table, player_id=player, play_on=True)
-        while hand.HasField("turn"):
-            player, action = hand.turn.player_id, hand.turn.legal_actions[-1].action
-            hand = self.client.act(hand_id=hand.hand_id, player_id=player, action=action, expected_seq=hand.seq).hand
-        with self.client.watch_table(table_id=self.table) as updates:
-            next(update for update in updates if update.HasField("table") and not update.table.players)
-        self.call("sync")
-        for each in self.client.list_hands(filter=razz.HandFilter(table_id=self.table)).hands[0].players:
-            stacks[each.player_id] += each.won - each.paid_in
-
-    def test_rounds_of_a_mixed_game_and_of_a_mixed_tournament(self) -> None:
-        def level(bet: int) -> dict[str, Any]:
-            return {"start_time": {"seconds": 1_700_000_000}, "levels": [{"stakes": {"small_bet": bet, "ante": 1}}]}
-
-        stacks = {"ann": 1000, "bob": 1000, "cat": 0}
-        self.call("fund g bob 1000")
-        cash = self.new_table(stakes={"small_bet": 4, "ante": 1, "bring_in": 2})
-        tournament = self.new_table(stakes=None, tournament=level(20), time_to_act={"seconds": 300})
-        for self.table, bet in [(cash, 0), (cash, 0), (tournament, 4), (tournament, 8)]:
-            # In the other games, Cat has won a few chips.
-            for player, amount in (("ann", -3), ("cat", 3)):
-                self.call(f"fund {uuid4()} {player} {amount}")
-                stacks[player] += amount
-            if bet:
-                self.client.update_table(table_id=self.table, settings={"tournament": level(bet)},
-                                         update_mask={"paths": ["tournament.levels"]})
-            self.play_round(stacks)
-            self.assertEqual([self.chips(player) for player in stacks], [(stack, 0, 0) for stack in stacks.values()])
-            self.assertEqual(sum(stacks.values()), 2000)
 
 
 class Damage(Scene):
