@@ -8,6 +8,7 @@ use support::wait::WithTimeout;
 use tonic::{Status, Streaming};
 
 use super::{AuthServer, Host, error_reason, player_client, private_settings};
+use crate::log::evidence::get_evidence_when_logged;
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
@@ -66,7 +67,7 @@ async fn check_guest_removal(host_server: &AuthServer, guest_server: &AuthServer
     assert_eq!([end_reason(table_stream).await, end_reason(hand_stream).await], ["TABLE_NOT_FOUND", "HAND_NOT_FOUND"]);
 
     guest.dealer.get_hand(get_hand(&own.hand_id, "")).await.expect("their own hand");
-    guest.log.get_evidence(evidence(&own.hand_id, "")).await.expect("its evidence");
+    get_evidence_when_logged(&mut guest, &evidence(&own.hand_id, "")).await.expect("its evidence");
     assert_eq!(end_reason(guest.watch.watch_hand(watch(&own)).await.expect("its stream").into_inner()).await, "");
 }
 
