@@ -2,7 +2,8 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
-use jsonwebtoken::{Algorithm, EncodingKey, Header, encode};
+use jsonwebtoken::errors::ErrorKind;
+use jsonwebtoken::{Algorithm, Header};
 use ring::signature::{Ed25519KeyPair, KeyPair};
 use rustls_pki_types::PrivatePkcs8KeyDer;
 use rustls_pki_types::pem::PemObject;
@@ -10,7 +11,6 @@ use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
 
-use super::signatures::install_ring_provider;
 use super::{Caller, TokenRules};
 use crate::engine::Micros;
 
@@ -67,8 +67,6 @@ impl SigningKey {
     /// # Errors
     /// If signing fails.
     pub fn issue(&self, caller: &Caller, rules: &TokenRules, now: Micros) -> jsonwebtoken::errors::Result<String> {
-        install_ring_provider();
-
         let seconds = |Micros(at): Micros| at.div_euclid(1_000_000);
         let mut claims = json!({
             "sub": caller.name,
@@ -84,6 +82,10 @@ impl SigningKey {
         }
 
         let header = Header { kid: Some(self.id()), ..Header::new(Algorithm::EdDSA) };
-        encode(&header, &claims, &EncodingKey::from_ed_der(&self.private))
+        let parts = [serde_json::to_vec(&header)?, serde_json::to_vec(&claims)?];
+        let message = parts.map(|part| URL_SAFE_NO_PAD.encode(part)).join(".");
+
+        let pair = Ed25519KeyPair::from_pkcs8_maybe_unchecked(&self.private).map_err(|_| ErrorKind::InvalidEddsaKey)?;
+        Ok(format!("{message}.{}", URL_SAFE_NO_PAD.encode(pair.sign(message.as_bytes()))))
     }
 }

@@ -5,11 +5,12 @@ use std::ops::RangeInclusive;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use jsonwebtoken::{Algorithm, DecodingKey, decode_header};
+use jsonwebtoken::{Algorithm, decode_header};
+use ring::signature::RsaPublicKeyComponents;
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::signatures::install_ring_provider;
+use super::signatures::PublicKey;
 
 /// The accepted sizes of RSA keys, in bytes.
 const RSA_BYTES: RangeInclusive<usize> = 256..=1024;
@@ -36,10 +37,9 @@ pub struct TokenKeys {
 }
 
 #[derive(Debug)]
-pub(super) struct TokenKey {
+struct TokenKey {
     id: Option<String>,
-    algorithm: Algorithm,
-    pub key: DecodingKey,
+    key: PublicKey,
     /// The ID and the public members, for comparing keys.
     jwk: [Value; 5],
 }
@@ -102,15 +102,14 @@ impl TokenKeys {
     }
 
     fn parse_key_set(text: &[u8]) -> Result<TokenKeys, KeysError> {
-        install_ring_provider();
         let set: KeySet = serde_json::from_slice(text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text))?;
         let mut keys = TokenKeys::default();
         for jwk in &set.keys {
             let id = jwk["kid"].as_str().map(str::to_owned);
             match read_key(jwk) {
-                Ok((algorithm, key)) => {
+                Ok(key) => {
                     let jwk = ["kid", "x", "y", "n", "e"].map(|member| jwk[member].clone());
-                    keys.usable.push(TokenKey { id, algorithm, key, jwk });
+                    keys.usable.push(TokenKey { id, key, jwk });
                 }
                 Err(why) => keys.skipped.push(SkippedKey { id, why }),
             }
@@ -138,14 +137,14 @@ impl TokenKeys {
     }
 
     /// Returns the keys that could have signed a token with this algorithm and key ID.
-    pub(super) fn candidate_keys(&self, algorithm: Algorithm, id: Option<&str>) -> impl Iterator<Item = &TokenKey> {
+    pub(super) fn candidate_keys(&self, algorithm: Algorithm, id: Option<&str>) -> impl Iterator<Item = &PublicKey> {
         let matches_id = move |key: &TokenKey| id.is_none() || key.id.is_none() || key.id.as_deref() == id;
-        self.usable.iter().filter(move |key| key.algorithm == algorithm && matches_id(key))
+        self.usable.iter().filter(move |key| key.key.algorithm() == algorithm && matches_id(key)).map(|key| &key.key)
     }
 }
 
-/// Parses a JWK. Each key is bound to one algorithm, so that a token cannot choose a weaker one.
-fn read_key(jwk: &Value) -> Result<(Algorithm, DecodingKey), SkipReason> {
+/// Parses a JWK.
+fn read_key(jwk: &Value) -> Result<PublicKey, SkipReason> {
     let allows = |member: &str, value: &str| jwk[member].is_null() || jwk[member] == value;
     let operations = jwk["key_ops"].as_array();
     let is_for_signatures = operations.is_none_or(|names| names.iter().any(|name| name == "verify" || name == "sign"));
@@ -155,12 +154,12 @@ fn read_key(jwk: &Value) -> Result<(Algorithm, DecodingKey), SkipReason> {
 
     match (jwk["kty"].as_str(), jwk["crv"].as_str()) {
         (Some("OKP"), Some("Ed25519")) if allows("alg", "EdDSA") => {
-            Ok((Algorithm::EdDSA, DecodingKey::from_ed_der(&decode_coordinate(&jwk["x"])?)))
+            Ok(PublicKey::Ed25519(decode_coordinate(&jwk["x"])?))
         }
         (Some("EC"), Some("P-256")) if allows("alg", "ES256") => {
             // An uncompressed point begins with the byte 4.
             let point = [&[4][..], &decode_coordinate(&jwk["x"])?, &decode_coordinate(&jwk["y"])?].concat();
-            Ok((Algorithm::ES256, DecodingKey::from_ec_der(&point)))
+            Ok(PublicKey::P256(point))
         }
         (Some("RSA"), _) if allows("alg", "RS256") => {
             let modulus = decode_integer(&jwk["n"])?;
@@ -171,7 +170,7 @@ fn read_key(jwk: &Value) -> Result<(Algorithm, DecodingKey), SkipReason> {
             if matches!(exponent[..], [] | [1]) {
                 return Err(SkipReason::Broken);
             }
-            Ok((Algorithm::RS256, DecodingKey::from_rsa_raw_components(&modulus, &exponent)))
+            Ok(PublicKey::Rsa(RsaPublicKeyComponents { n: modulus, e: exponent }))
         }
         _ => Err(SkipReason::OtherKind),
     }

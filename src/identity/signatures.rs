@@ -1,75 +1,63 @@
-//! Creates and verifies token signatures with `ring`.
+//! Verifies token signatures with `ring`. The functions of `jsonwebtoken` that sign and verify are not used, because
+//! they need a process-wide crypto provider, and that belongs to the program that embeds this crate.
 
-use jsonwebtoken::crypto::{CryptoProvider, JwtSigner, JwtVerifier, KeyUtils};
-use jsonwebtoken::errors::{ErrorKind, Result};
-use jsonwebtoken::signature::{Error, Signer, Verifier};
-use jsonwebtoken::{Algorithm, DecodingKey, DecodingKeyKind, EncodingKey};
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use jsonwebtoken::{Algorithm, Header};
 use ring::signature::{
-    ECDSA_P256_SHA256_FIXED, ED25519, Ed25519KeyPair, RSA_PKCS1_2048_8192_SHA256, RsaPublicKeyComponents,
-    UnparsedPublicKey, VerificationAlgorithm,
+    ECDSA_P256_SHA256_FIXED, ED25519, RSA_PKCS1_2048_8192_SHA256, RsaPublicKeyComponents, UnparsedPublicKey,
 };
 
-static RING: CryptoProvider = CryptoProvider {
-    signer_factory: |algorithm, key| match algorithm {
-        Algorithm::EdDSA => Ok(Box::new(Ed25519Signer::new(key)?)),
-        _ => Err(ErrorKind::InvalidAlgorithm.into()),
-    },
-    verifier_factory: |algorithm, key| Ok(Box::new(RingVerifier { algorithm: *algorithm, key: key.clone() })),
-    // The key utilities are needed only to convert a key from another format to a JWK.
-    key_utils: KeyUtils::new_unimplemented(),
-};
-
-/// Installs `ring` as the JWT crypto provider. Must be called before a token is signed or verified.
-pub(super) fn install_ring_provider() {
-    // An error means that a provider is already installed.
-    let _ = RING.install_default();
+/// A public key, which is bound to one algorithm so that a token cannot choose a weaker one.
+#[derive(Debug)]
+pub(super) enum PublicKey {
+    Ed25519([u8; 32]),
+    /// An uncompressed point.
+    P256(Vec<u8>),
+    Rsa(RsaPublicKeyComponents<Vec<u8>>),
 }
 
-struct Ed25519Signer(Ed25519KeyPair);
-
-impl Ed25519Signer {
-    fn new(key: &EncodingKey) -> Result<Ed25519Signer> {
-        let pair = Ed25519KeyPair::from_pkcs8_maybe_unchecked(key.as_bytes());
-        pair.map(Ed25519Signer).map_err(|_| ErrorKind::InvalidEddsaKey.into())
+impl PublicKey {
+    pub const fn algorithm(&self) -> Algorithm {
+        match self {
+            PublicKey::Ed25519(_) => Algorithm::EdDSA,
+            PublicKey::P256(_) => Algorithm::ES256,
+            PublicKey::Rsa(_) => Algorithm::RS256,
+        }
     }
-}
 
-impl Signer<Vec<u8>> for Ed25519Signer {
-    fn try_sign(&self, message: &[u8]) -> std::result::Result<Vec<u8>, Error> {
-        Ok(self.0.sign(message).as_ref().to_vec())
-    }
-}
-
-impl JwtSigner for Ed25519Signer {
-    fn algorithm(&self) -> Algorithm {
-        Algorithm::EdDSA
-    }
-}
-
-struct RingVerifier {
-    algorithm: Algorithm,
-    key: DecodingKey,
-}
-
-impl Verifier<Vec<u8>> for RingVerifier {
-    fn verify(&self, message: &[u8], signature: &Vec<u8>) -> std::result::Result<(), Error> {
-        let with = |algorithm: &'static dyn VerificationAlgorithm, key: &[u8]| {
-            UnparsedPublicKey::new(algorithm, key).verify(message, signature)
+    pub fn has_signed(&self, token: &SignedToken) -> bool {
+        let (message, signature) = (token.message.as_bytes(), &token.signature);
+        let checked = match self {
+            PublicKey::Ed25519(key) => UnparsedPublicKey::new(&ED25519, key).verify(message, signature),
+            PublicKey::P256(key) => UnparsedPublicKey::new(&ECDSA_P256_SHA256_FIXED, key).verify(message, signature),
+            PublicKey::Rsa(key) => key.verify(&RSA_PKCS1_2048_8192_SHA256, message, signature),
         };
-        let checked = match (self.algorithm, self.key.kind()) {
-            (Algorithm::EdDSA, DecodingKeyKind::SecretOrDer(key)) => with(&ED25519, key),
-            (Algorithm::ES256, DecodingKeyKind::SecretOrDer(key)) => with(&ECDSA_P256_SHA256_FIXED, key),
-            (Algorithm::RS256, DecodingKeyKind::RsaModulusExponent { n, e }) => {
-                RsaPublicKeyComponents { n, e }.verify(&RSA_PKCS1_2048_8192_SHA256, message, signature)
-            }
-            _ => return Err(Error::new()),
-        };
-        checked.map_err(|_| Error::new())
+        checked.is_ok()
     }
 }
 
-impl JwtVerifier for RingVerifier {
-    fn algorithm(&self) -> Algorithm {
-        self.algorithm
+/// A token whose signature has not been verified yet.
+pub(super) struct SignedToken<'a> {
+    /// The encoded header and claims.
+    message: &'a str,
+    signature: Vec<u8>,
+}
+
+impl<'a> SignedToken<'a> {
+    /// Returns `None` if the token is malformed, or needs an extension that is not supported.
+    pub fn read(token: &'a str, header: &Header) -> Option<SignedToken<'a>> {
+        // The only known extension is `b64` with its default value (RFC 7515, section 4.1.11, and RFC 7797).
+        let is_encoded = header.extras.get::<bool>("b64").ok()?;
+        let is_supported = match &header.crit {
+            Some(critical) => *critical == ["b64"] && is_encoded == Some(true),
+            None => is_encoded != Some(false),
+        };
+        if !is_supported {
+            return None;
+        }
+
+        let (message, signature) = token.rsplit_once('.')?;
+        Some(SignedToken { message, signature: URL_SAFE_NO_PAD.decode(signature).ok()? })
     }
 }

@@ -1,17 +1,23 @@
 //! Verifies bearer tokens, which are JSON Web Tokens signed with `EdDSA`, ES256 or RS256.
 
+use std::ops::Range;
 use std::sync::Arc;
 
+use jsonwebtoken::dangerous::insecure_decode_claims;
+use jsonwebtoken::decode_header;
 use jsonwebtoken::errors::ErrorKind;
-use jsonwebtoken::{Validation, decode, decode_header};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
+use super::signatures::SignedToken;
 use super::{Caller, ClaimRules, InvalidCaller, Role, TokenKeys, VerifiedCaller};
 use crate::engine::Micros;
 
 /// How far the token issuer's clock may be ahead of ours, in seconds.
 const MAX_CLOCK_SKEW: f64 = 60.0;
+
+/// The valid values of the `exp` claim: those that fit in 64 bits without a sign.
+const EXPIRY_RANGE: Range<f64> = 0.0..18_446_744_073_709_551_616.0;
 
 /// The audience and issuer that a token must have.
 #[derive(Clone, Debug)]
@@ -105,7 +111,7 @@ impl TokenRules {
         };
 
         // Fall back to `client_id` only if `aud` is missing. A token with an `aud` is valid only for that audience.
-        if claims.others.get("aud").is_none_or(Value::is_null) {
+        if !claims.has_audience() {
             let client = claims.others.get("client_id").and_then(Value::as_str).ok_or_else(incomplete)?;
             if !rules.accepts_client(client) {
                 return Err(TokenError::WrongClient);
@@ -119,43 +125,51 @@ impl TokenRules {
     /// Verifies the signature, the issuer and the audience (if the token has one), and returns the claims.
     fn verify_claims(&self, keys: &TokenKeys, token: &str) -> Result<Claims, TokenRejection> {
         let header = decode_header(token).map_err(|_| TokenRejection::Unreadable)?;
+        let mut candidates = keys.candidate_keys(header.alg, header.kid.as_deref()).peekable();
+        candidates.peek().ok_or(TokenRejection::WrongSignature)?;
 
-        let mut validation = Validation::new(header.alg);
-        // The times are checked later, against the supplied time instead of the system clock.
-        (validation.validate_exp, validation.validate_nbf) = (false, false);
-        validation.set_audience(&[&self.audience]);
-        validation.set_required_spec_claims(&["exp", "sub"]);
-        if let Some(issuer) = &self.issuer {
-            validation.set_issuer(&[issuer]);
-            validation.required_spec_claims.insert("iss".to_owned());
+        let signed = SignedToken::read(token, &header).ok_or(TokenRejection::Unreadable)?;
+        if !candidates.any(|key| key.has_signed(&signed)) {
+            return Err(TokenRejection::WrongSignature);
         }
 
-        let mut attempts = keys.candidate_keys(header.alg, header.kid.as_deref()).map(|key| {
-            let decoded = decode::<Claims>(token, &key.key, &validation);
-            decoded.map(|token| token.claims).map_err(|error| self.classify_error(error.kind()))
-        });
-        let wrong_signature = Err(TokenRejection::WrongSignature);
-        let claims = attempts.find(|tried| !matches!(tried, Err(TokenRejection::WrongSignature)));
-        claims.unwrap_or(wrong_signature)
-    }
-
-    fn classify_error(&self, error: &ErrorKind) -> TokenRejection {
-        match error {
-            ErrorKind::InvalidSignature => TokenRejection::WrongSignature,
-            ErrorKind::InvalidAudience => TokenRejection::WrongAudience(self.audience.clone()),
-            ErrorKind::InvalidIssuer => TokenRejection::WrongIssuer(self.issuer.clone().unwrap_or_default()),
-            ErrorKind::MissingRequiredClaim(claim) if claim == "iss" => {
-                TokenRejection::WrongIssuer(self.issuer.clone().unwrap_or_default())
-            }
-            ErrorKind::MissingRequiredClaim(_) | ErrorKind::InvalidClaimFormat(_) | ErrorKind::Json(_) => {
-                TokenRejection::Incomplete
-            }
+        // This function only skips the signature, which has just been verified.
+        let claims: Claims = insecure_decode_claims(token).map_err(|error| match error.kind() {
+            ErrorKind::Json(_) => TokenRejection::Incomplete,
             _ => TokenRejection::Unreadable,
+        })?;
+        if !EXPIRY_RANGE.contains(&claims.exp) {
+            return Err(TokenRejection::Incomplete);
         }
+
+        if let Some(issuer) = &self.issuer
+            && !claims.names("iss").is_some_and(|issuers| issuers.contains(&issuer.as_str()))
+        {
+            return Err(TokenRejection::WrongIssuer(issuer.clone()));
+        }
+        if claims.has_audience() {
+            let audiences = claims.names("aud").ok_or(TokenRejection::Incomplete)?;
+            if !audiences.contains(&self.audience.as_str()) {
+                return Err(TokenRejection::WrongAudience(self.audience.clone()));
+            }
+        }
+        Ok(claims)
     }
 }
 
 impl Claims {
+    fn has_audience(&self) -> bool {
+        self.others.get("aud").is_some_and(|audience| !audience.is_null())
+    }
+
+    /// Reads a claim that is a string or a list of strings. Returns `None` if it is missing or has another form.
+    fn names(&self, claim: &str) -> Option<Vec<&str>> {
+        match self.others.get(claim)? {
+            Value::Array(names) => names.iter().map(Value::as_str).collect(),
+            name => Some(vec![name.as_str()?]),
+        }
+    }
+
     /// Returns the `iat` (issued at) claim, or `None` if it is later than the expiry. Such a value is probably in
     /// milliseconds, and would make the token look newer than any revocation.
     fn issued_at(&self) -> Option<Micros> {

@@ -198,6 +198,56 @@ fn es256_rs256_and_eddsa_tokens_are_accepted() {
     assert_eq!(verify(&issue_token(&signing_key(1), &[Role::Auditor], "board", 60)), Ok("board".to_owned()));
 }
 
+/// A program that embeds the dealer has only one provider, and may need it for algorithms that the dealer rejects.
+#[test]
+fn tokens_need_no_process_wide_crypto_provider() {
+    let keys = TokenKeys::read(json!({ "keys": [signing_key(1).public()] }).to_string().as_bytes()).expect("keys");
+    let token = issue_token(&signing_key(1), &[Role::Auditor], "board", 60);
+
+    let caller = token_rules().verify(&keys, &token, Micros(now_micros())).expect("a valid token");
+
+    assert_eq!(caller.name, "board");
+    assert!(razz_dealer::jsonwebtoken::crypto::CryptoProvider::try_get_default().is_none());
+}
+
+#[test]
+fn headers_and_claims_are_accepted_only_in_their_standard_forms() {
+    use TokenRejection::{Incomplete, Unreadable, WrongAudience, WrongIssuer};
+
+    let keys = TokenKeys::read(json!({ "keys": [signing_key(1).public()] }).to_string().as_bytes()).expect("keys");
+    let with_header = |mut header: Value| {
+        header["alg"] = "EdDSA".into();
+        build_jwt(&header, &valid_claims(), |message| ring_key().sign(message).as_ref().to_vec())
+    };
+    let (audience, issuer) = (WrongAudience("razz-dealer".into()), WrongIssuer("tests".into()));
+    let cases = [
+        (token_with("aud", json!(["other", "razz-dealer"])), None),
+        (token_with("aud", json!(["other"])), Some(audience.clone())),
+        (token_with("aud", json!([])), Some(audience)),
+        (token_with("aud", json!(["razz-dealer", 1])), Some(Incomplete)),
+        (token_with("aud", 1), Some(Incomplete)),
+        (token_with("iss", json!(["other", "tests"])), None),
+        (token_with("iss", json!(["other"])), Some(issuer.clone())),
+        (token_with("iss", 1), Some(issuer)),
+        (token_with("exp", 4_000_000_000.5), None),
+        (token_with("exp", -1), Some(Incomplete)),
+        (token_with("exp", 1e20), Some(Incomplete)),
+        (token_with("exp", "4000000000"), Some(Incomplete)),
+        (with_header(json!({ "b64": true, "crit": ["b64"] })), None),
+        (with_header(json!({ "b64": false })), Some(Unreadable)),
+        (with_header(json!({ "b64": "no" })), Some(Unreadable)),
+        (with_header(json!({ "crit": ["b64"] })), Some(Unreadable)),
+        (with_header(json!({ "crit": [] })), Some(Unreadable)),
+        (with_header(json!({ "b64": true, "crit": ["b64", "other"] })), Some(Unreadable)),
+        (token_with("sub", "lobby") + "=", Some(Unreadable)),
+        (token_with("sub", "lobby") + ".AAAA", Some(Unreadable)),
+    ];
+
+    for (row, (token, expected)) in cases.into_iter().enumerate() {
+        assert_eq!(token_rules().verify(&keys, &token, Micros(now_micros())).err(), expected, "row {row}");
+    }
+}
+
 /// A key set without a usable key would lock out every caller, so it is rejected at startup.
 #[test]
 fn unusable_key_sets_are_rejected() {
