@@ -8,7 +8,7 @@ mod newcomers;
 #[path = "../rules/suspicion/rooms.rs"]
 mod rooms;
 
-use newcomers::{count_flagged, examine, newcomer};
+use newcomers::{STAYS, count_flagged, examine, newcomer};
 use razz_dealer::lab::room::{Newcomer, NewcomerStrategy, Plan};
 use rooms::{CHEATERS, Score, room, score};
 
@@ -54,15 +54,27 @@ fn print_dump_detection() {
         ("eight seats, three accomplices", Newcomer { accomplices: 3, ..eight }),
     ];
     println!("\n| dump | by folding | by calling | by raising |\n| --- | --- | --- | --- |");
-    for ((name, case), seed) in cases.into_iter().zip((1000..).step_by(100)) {
+    let staying = cases.map(|(name, case)| (name, case, STAYS));
+    let moving =
+        [("heads-up, a new seat every sixth hand", two, 6), ("six seats, a new seat every sixth hand", six, 6)];
+    for ((name, case, hands_per_seat), seed) in staying.into_iter().chain(moving).zip((1000..).step_by(100)) {
         let manners =
             [NewcomerStrategy::DumpByFolding, NewcomerStrategy::DumpByCalling, NewcomerStrategy::DumpByRaising];
-        let found = manners.map(|manner| format!("{}%", count_flagged(&Newcomer { manner, ..case }, seed..seed + 100)));
+        let found = manners.map(|manner| {
+            format!("{}%", count_flagged(&Newcomer { manner, ..case }, hands_per_seat, seed..seed + 100))
+        });
         println!("| {name} | {} |", found.join(" | "));
     }
 }
 
 fn print_honest_losses() {
+    for (who, hands_per_seat) in [("stay", STAYS), ("take a new seat every sixth hand", 6)] {
+        println!("\nHonest players who {who}:");
+        print_false_alarms(hands_per_seat);
+    }
+}
+
+fn print_false_alarms(hands_per_seat: u64) {
     println!("\n| seats | novices | players who never fold | chasers who need a ten | chasers who need an eight |");
     println!("| --- | --- | --- | --- | --- |");
     for (seats, seed) in [2, 3, 6].into_iter().zip((10_000..).step_by(1000)) {
@@ -73,13 +85,12 @@ fn print_honest_losses() {
             NewcomerStrategy::Chaser(8),
         ]
         .map(|manner| {
-            let count =
-                count_flagged(&Newcomer { buy_ins: 3, buy_in_bets: 50, ..newcomer(manner, seats) }, seed..seed + 300);
-            format!("{count} of 300")
+            let player = Newcomer { buy_ins: 3, buy_in_bets: 50, ..newcomer(manner, seats) };
+            format!("{} of 300", count_flagged(&player, hands_per_seat, seed..seed + 300))
         });
         println!("| {seats} | {} |", flagged.join(" | "));
     }
-    let flags = examine(room(20_000, 300, 0.0).simulate_hands()).len();
+    let flags = examine(room(20_000, 300, 0.0).simulate_hands(), hands_per_seat).len();
     println!("\nFlags in an honest room of 200 regulars: {flags}");
 }
 

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use super::rule::{HandLoss, Loss, LossWindows};
+use super::rule::{HandLoss, Loss, LossWindows, Movement};
 use crate::engine::Micros;
 use crate::ledger::TableId;
 use crate::store::reports::SeatChange;
@@ -17,6 +17,8 @@ const MAX_STAKES_RATIO: i64 = 10;
 #[derive(Default)]
 pub(super) struct LossTracker {
     seats: BTreeMap<TableId, Seat>,
+    /// How often the player has left a seat.
+    departures: u64,
     /// The stakes ranges, lowest first.
     ranges: Vec<StakesRange>,
     /// The largest loss, measured in chips, that met the rule. Of equal losses, the earliest is kept.
@@ -27,33 +29,51 @@ pub(super) struct LossTracker {
 struct Seat {
     /// When the seat was taken, or `None` if that was before the first row that the report reads.
     taken_at: Option<Micros>,
-    bought_in: i128,
-    has_left: bool,
+    /// The buy-ins, in order. Those with no departure between them are added up.
+    buy_ins: Vec<Movement>,
+    /// Set when the player has left.
+    cash_out: Option<Movement>,
 }
 
 #[derive(Default)]
 struct StakesRange {
     lowest: i64,
-    /// The tables at which the player has played a hand at these stakes. Each value is the total of that table's
-    /// buy-ins that has already been added to `windows`.
-    counted: BTreeMap<TableId, i128>,
+    /// The tables at which the player has played a hand at these stakes.
+    counted: BTreeMap<TableId, Counted>,
     windows: LossWindows,
+}
+
+/// The chips of a seat that have already been added to the windows of a range.
+#[derive(Clone, Default)]
+struct Counted {
+    bought_in: i128,
+    cashed_out: i128,
 }
 
 impl LossTracker {
     pub fn apply_seat_change(&mut self, at: Micros, table: TableId, change: SeatChange, chips: i64) {
+        let buy_in = Movement { departures: self.departures, chips: chips.into() };
         match change {
             SeatChange::Taken => {
                 // Remove vacated seats now rather than when the player leaves, because the player's last hand may be
                 // sorted after their departure.
-                self.seats.retain(|id, seat| *id != table && !seat.has_left);
+                self.seats.retain(|id, seat| *id != table && seat.cash_out.is_none());
                 for range in &mut self.ranges {
                     range.counted.retain(|id, _| self.seats.contains_key(id));
                 }
-                self.seats.insert(table, Seat { taken_at: Some(at), bought_in: chips.into(), has_left: false });
+                self.seats.insert(table, Seat { taken_at: Some(at), buy_ins: vec![buy_in], cash_out: None });
             }
-            SeatChange::ChipsAdded => self.seats.entry(table).or_default().bought_in += i128::from(chips),
-            SeatChange::Left => self.seats.entry(table).or_default().has_left = true,
+            SeatChange::ChipsAdded => self.seats.entry(table).or_default().add_buy_in(buy_in),
+            SeatChange::Left => {
+                self.departures += 1;
+                let seat = self.seats.entry(table).or_default();
+                seat.cash_out = Some(Movement { departures: self.departures, chips: -i128::from(chips) });
+                for range in &mut self.ranges {
+                    if let Some(counted) = range.counted.get_mut(&table) {
+                        seat.count_cash_out(counted, &mut range.windows);
+                    }
+                }
+            }
         }
     }
 
@@ -68,13 +88,45 @@ impl LossTracker {
             // A table's stakes are known only from its hands. So when a player sits down or buys in, count that at the
             // table's next hand.
             if let Some(seat) = seat {
-                let counted = range.counted.insert(table, seat.bought_in);
-                if let (None, Some(at)) = (counted, seat.taken_at) {
+                if let Some(at) = seat.taken_at.filter(|_| !range.counted.contains_key(&table)) {
                     range.windows.open_window(at);
                 }
-                range.windows.add_buy_in(seat.bought_in - counted.unwrap_or(0));
+                let counted = range.counted.entry(table).or_default();
+                seat.count_buy_ins(counted, &mut range.windows);
+                seat.count_cash_out(counted, &mut range.windows);
             }
             range.windows.add_hand(hand, &mut self.largest);
+        }
+    }
+}
+
+impl Seat {
+    fn add_buy_in(&mut self, buy_in: Movement) {
+        match self.buy_ins.last_mut() {
+            Some(last) if last.departures == buy_in.departures => last.chips += buy_in.chips,
+            _ => self.buy_ins.push(buy_in),
+        }
+    }
+
+    fn count_buy_ins(&self, counted: &mut Counted, windows: &mut LossWindows) {
+        let mut total = 0;
+        for buy_in in &self.buy_ins {
+            total += buy_in.chips;
+            if total > counted.bought_in {
+                windows.add_movement(Movement { chips: total - counted.bought_in, ..*buy_in });
+                counted.bought_in = total;
+            }
+        }
+    }
+
+    /// Chips that were added after the last hand were not counted as a buy-in, so they do not count here either.
+    fn count_cash_out(&self, counted: &mut Counted, windows: &mut LossWindows) {
+        let Some(cash_out) = self.cash_out else { return };
+        let unplayed = self.buy_ins.iter().map(|buy_in| buy_in.chips).sum::<i128>() - counted.bought_in;
+        let total = -cash_out.chips - unplayed;
+        if total > counted.cashed_out {
+            windows.add_movement(Movement { chips: counted.cashed_out - total, ..cash_out });
+            counted.cashed_out = total;
         }
     }
 }

@@ -25,7 +25,7 @@ pub struct Loss {
     pub ended_at: Micros,
     /// The number of hands over which the loss occurred.
     pub hands: u32,
-    /// The chips brought to the tables of these hands.
+    /// The chips brought to the tables of these hands, except those that the player had cashed out there before.
     pub bought_in: i128,
     /// The loss in chips.
     pub chips: i128,
@@ -54,13 +54,21 @@ pub(super) struct HandLoss<'a> {
     pub paid: &'a [(usize, i64)],
 }
 
+/// Chips that a player brings to a table. A cash-out is negative.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Movement {
+    /// How often the player has left a seat, including by this movement. So a cash-out sorts after all earlier buy-ins,
+    /// and before all later ones.
+    pub departures: u64,
+    pub chips: i128,
+}
+
 /// The running totals of a player's hands, counted from one occasion on which the player sat down.
 #[derive(Clone, Default)]
 struct LossWindow {
     at: Micros,
     hands: u32,
     highest_small_bet: i64,
-    bought_in: i128,
     chips: i128,
     bets: f64,
     squares: f64,
@@ -69,6 +77,8 @@ struct LossWindow {
     paid: Vec<(usize, i64)>,
     /// The largest losses, largest first. Like `paid`, covers only hands before the next window opens.
     examples: Vec<(i64, HandId)>,
+    /// The buy-ins and cash-outs. Like `paid`, covers only the time before the next window opens.
+    movements: Vec<Movement>,
 }
 
 /// The windows that are still open, oldest first.
@@ -88,9 +98,9 @@ impl LossWindows {
         Some(LossWindows(self.0[first..].to_vec()))
     }
 
-    pub fn add_buy_in(&mut self, chips: i128) {
-        for window in &mut self.0 {
-            window.bought_in += chips;
+    pub fn add_movement(&mut self, movement: Movement) {
+        if let Some(window) = self.0.last_mut() {
+            window.movements.push(movement);
         }
     }
 
@@ -125,19 +135,35 @@ impl LossWindows {
 
 /// Returns the loss in the first of `windows`, if it meets the rule.
 fn detect_quick_loss(windows: &[LossWindow], ended_at: Micros) -> Option<Loss> {
-    let &LossWindow { at: began_at, hands, bought_in, chips, bets, squares, .. } = windows.first()?;
-    if bets + TOLERANCE < MIN_BETS || 2 * chips < bought_in {
-        return None;
-    }
+    let &LossWindow { at: began_at, hands, chips, bets, squares, .. } = windows.first()?;
     let steadiness = bets / squares.sqrt();
-    if steadiness + TOLERANCE < MIN_STEADINESS {
+    if bets + TOLERANCE < MIN_BETS || steadiness + TOLERANCE < MIN_STEADINESS {
         return None;
     }
+    let bought_in = new_money(windows);
+    if 2 * chips < bought_in {
+        return None;
+    }
+
     let (receivers, share) = find_main_chip_recipients(windows, chips)?;
     let mut examples: Vec<_> = windows.iter().flat_map(|window| &window.examples).collect();
     examples.sort_by_key(|example| Reverse(example.0));
     let examples = examples.iter().take(MAX_EXAMPLES).map(|example| example.1).collect();
     Some(Loss { began_at, ended_at, hands, bought_in, chips, bets, steadiness, share, examples, receivers })
+}
+
+/// Returns the chips that the player needed for all buy-ins, if each one was paid from earlier cash-outs first. That is
+/// the highest value that the sum of the movements reaches.
+fn new_money(windows: &[LossWindow]) -> i128 {
+    let mut movements: Vec<_> = windows.iter().flat_map(|window| &window.movements).collect();
+    movements.sort_unstable();
+
+    let (mut sum, mut highest) = (0, 0);
+    for movement in movements {
+        sum += movement.chips;
+        highest = sum.max(highest);
+    }
+    highest
 }
 
 /// Returns the smallest set of opponents who together received at least `MIN_SHARE` of a loss, and the fraction that

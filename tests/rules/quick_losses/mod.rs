@@ -11,14 +11,15 @@ use razz_dealer::ledger::{HandId, TableId};
 use razz_dealer::reports::facts::Facts;
 use razz_dealer::reports::quick_losses::{QuickLoss, QuickLossFinder};
 use razz_dealer::store::reports::SeatChange;
-use rooms::{count_flagged, newcomer};
+use rooms::{STAYS, count_flagged, newcomer};
 
 /// One step in a scenario for the player Ann.
 #[derive(Clone, Copy)]
 enum Step {
     Sit(i64),
     Add(i64),
-    Leave,
+    /// Ann leaves with the given chips.
+    Leave(i64),
     /// Selects the table for the following steps. The initial table is 0.
     Table(u8),
     /// Sets the small bet for the following steps. The initial small bet is 10.
@@ -55,7 +56,7 @@ fn find_losses_numbered(steps: impl IntoIterator<Item = (u8, Step)>) -> Vec<Quic
         match step {
             Sit(chips) => finder.add_seat_change(at, table, "ann", SeatChange::Taken, chips),
             Add(chips) => finder.add_seat_change(at, table, "ann", SeatChange::ChipsAdded, chips),
-            Leave => finder.add_seat_change(at, table, "ann", SeatChange::Left, 0),
+            Leave(chips) => finder.add_seat_change(at, table, "ann", SeatChange::Left, chips),
             Table(number) => table = TableId([number; 16]),
             Stakes(chips) => small_bet = chips,
             Lose(hands, chips, to) => {
@@ -95,7 +96,7 @@ fn quick_loss_is_flagged_exactly_at_each_threshold() {
         ("across tables", &[Sit(400), b, Sit(400), c, Sit(400), d], "800 of 1200 in 16 to b c d"),
         ("tables at once", &[Sit(400), Table(1), Sit(400), b, Table(0), b], "700 of 800 in 14 to b"),
         ("seats without play", &[Sit(900), Sit(900), Sit(800), DUMP], "500 of 800 in 20 to b"),
-        ("a hand after leaving", &[Sit(400), b, Sit(400), Leave, b], "700 of 800 in 14 to b"),
+        ("a hand after leaving", &[Sit(400), b, Sit(400), Leave(50), b], "700 of 800 in 14 to b"),
         ("80% to three", &[Sit(1990), Lose(5, 40, "e"), b, c, d], "1000 of 1990 in 21 to b c e"),
         ("below 80%", &[Sit(1990), Lose(5, 40, "e"), Lose(1, 1, "f"), b, c, d], ""),
         ("net", &[Sit(900), Lose(10, 20, "c"), Lose(10, -20, "c"), DUMP, DUMP], "1000 of 900 in 60 to b"),
@@ -109,6 +110,58 @@ fn quick_loss_is_flagged_exactly_at_each_threshold() {
         ("once", &[Sit(500), DUMP, Lose(80, 0, "b"), Sit(700), Lose(20, 30, "c")], "600 of 700 in 20 to c"),
     ];
 
+    assert_losses(cases);
+}
+
+#[test]
+fn chips_that_come_back_are_no_new_money() {
+    // Ann loses 350 of her 1,000 chips, and then 350 more.
+    let b = Lose(7, 50, "b");
+    let tiny = [Table(1), Sit(650), Stakes(1), Lose(1, 0, "c"), Leave(650), Stakes(10)];
+    let cases: &[(&str, &[Step], i64)] = &[
+        ("the same table", &[Leave(650), Sit(650)], 1000),
+        ("another table", &[Leave(650), Table(1), Sit(650)], 1000),
+        ("more than she took", &[Leave(650), Sit(700)], 1050),
+        ("less than she took", &[Leave(650), Sit(400)], 1000),
+        ("in parts", &[Leave(650), Sit(400), Add(251)], 1001),
+        ("only once", &[Leave(650), Table(1), Sit(650), Lose(1, 0, "b"), Table(2), Sit(100)], 1100),
+        ("through a seat without play", &[Leave(650), Sit(650), Leave(650), Sit(650)], 1000),
+        ("through lower stakes", &[&[Leave(650)][..], &tiny, &[Table(0), Sit(650)]].concat(), 1000),
+        ("new chips through a seat without play", &[Leave(650), Sit(9000), Leave(9000), Sit(700)], 1050),
+        ("new chips that were never played", &[Add(9000), Leave(9650), Sit(700)], 1050),
+        ("a buy-in before the cash-out", &[Table(1), Sit(300), Table(0), Leave(650), Table(1)], 1300),
+        ("and a top-up after it", &[Table(1), Sit(300), Table(0), Leave(650), Table(1), Add(650)], 1300),
+        ("a last hand sorted after leaving", &[Add(50), Leave(700), Lose(1, 0, "b"), Sit(700)], 1050),
+        ("an only hand sorted after leaving", &[Leave(650), Sit(650), Leave(650), Lose(1, 0, "b"), Sit(650)], 1000),
+    ];
+
+    for (name, moves, bought_in) in cases {
+        let found = find_losses(&[&[Sit(1000), b][..], moves, &[b]].concat());
+
+        let figures: Vec<_> = found.iter().map(|found| (found.loss.chips, found.loss.bought_in)).collect();
+        assert_eq!(figures, [(700, i128::from(*bought_in))], "{name}");
+    }
+}
+
+#[test]
+fn new_seats_do_not_change_a_loss() {
+    const STACK: i64 = 2000;
+    const LOSS_PER_HAND: i64 = 40;
+
+    for hands_per_seat in [1, 2, 3, 6, 12, 48] {
+        let mut steps = Vec::new();
+        for played in (0..48).step_by(hands_per_seat) {
+            let stack = |hands: usize| STACK - LOSS_PER_HAND * i64::try_from(hands).expect("few hands");
+            let table = Table(u8::from(played % 4 == 0));
+            let lose = Lose(hands_per_seat, LOSS_PER_HAND, "b");
+            steps.extend([table, Sit(stack(played)), lose, Leave(stack(played + hands_per_seat))]);
+        }
+
+        assert_losses(&[(&format!("{hands_per_seat} hands for each seat"), &steps, "1920 of 2000 in 48 to b")]);
+    }
+}
+
+fn assert_losses(cases: &[(&str, &[Step], &str)]) {
     for (name, steps, expected) in cases {
         let describe = |QuickLoss { loss, receivers, .. }: &QuickLoss| {
             format!("{} of {} in {} to {}", loss.chips, loss.bought_in, loss.hands, receivers.join(" "))
@@ -139,7 +192,7 @@ fn most_simulated_chip_dumpers_are_flagged() {
         (NewcomerStrategy::Novice, 0..=1),
         (NewcomerStrategy::Chaser(8), 2..=14),
     ] {
-        let count = count_flagged(&newcomer(manner, SEATS), 0..20);
+        let count = count_flagged(&newcomer(manner, SEATS), STAYS, 0..20);
         assert!(expected.contains(&count), "{manner:?}: {count}");
     }
 }

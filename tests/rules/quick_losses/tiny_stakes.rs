@@ -41,7 +41,7 @@ fn tiny_stakes_steps(random: &mut ChaCha8Rng) -> [Step; 4] {
     let to = pick(&["b", "stranger"], random);
     let play = Lose(hands, small_bet * random.random_range(-5..=5), to);
     let chips = pick(&[50, 5_000_000], random);
-    let first = if table == 0 { play } else { pick(&[Sit(chips), Sit(chips), Add(chips), Leave], random) };
+    let first = if table == 0 { play } else { pick(&[Sit(chips), Sit(chips), Add(chips), Leave(chips)], random) };
     [Table(table), Stakes(small_bet), first, play]
 }
 
