@@ -13,6 +13,7 @@ mod replay;
 mod run;
 
 use crate::ledger::TableId;
+use crate::pb;
 use crate::record::Hash;
 use crate::store::{Store, StoreError};
 use context::{Findings, Inputs};
@@ -26,7 +27,6 @@ pub(crate) use checks::reports::REBUILD_REPORTS;
 pub(crate) use checks::schema::is_about_schema;
 #[doc(hidden)]
 pub use context::{Extent, Scope};
-pub(crate) use data::WarningKind;
 pub use data::{AuditResult, Finding, FindingLocation, Progress};
 #[doc(hidden)]
 pub use data::{Baselines, Coverage, LogFinding, Report, Witness};
@@ -46,7 +46,8 @@ pub struct UnfinishedAudit {
 }
 
 /// Audits the whole database, or only one table and its hands. Calls `on_progress` periodically with the progress. A
-/// difference between the records and the log is reported as a [`Finding::Record`].
+/// difference between the records and the log is reported as a [`Finding::Record`]. The result has no warnings: see
+/// [`reconcile_with_warnings`].
 ///
 /// # Errors
 /// If the store fails. Corrupt data is reported as a finding, not as an error.
@@ -55,11 +56,49 @@ pub async fn reconcile(
     only: Option<TableId>,
     on_progress: &mut (dyn FnMut(Progress) + Send),
 ) -> Result<AuditResult, UnfinishedAudit> {
-    let (report, result) = check(store, &Scope { only, ..Scope::default() }, on_progress).await;
-    match result {
-        Ok(_) => Ok(report.into()),
-        Err(source) => Err(UnfinishedAudit { so_far: report.into(), source }),
+    Ok(reconcile_with_warnings(store, only, on_progress).await?.result)
+}
+
+/// The results of an audit, with its warnings.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct AuditWithWarnings {
+    /// The findings, and how much was checked.
+    pub result: AuditResult,
+    /// The warnings. The list is capped, but it has all those about late transfers, suspensions and stops of play.
+    pub warnings: Vec<AuditWarning>,
+    /// The number of warnings, including those that are not listed.
+    pub warning_count: u64,
+}
+
+/// An anomaly that may be fraud but may also be harmless, or a check that was not made.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct AuditWarning {
+    /// The kind of the warning. Unlike the text, it is stable.
+    pub code: pb::WarningCode,
+    /// A description for people.
+    pub text: String,
+}
+
+/// Like [`reconcile`], but also returns the warnings, such as those about play during a suspension.
+///
+/// # Errors
+/// If the store fails. Corrupt data is reported as a finding, not as an error.
+pub async fn reconcile_with_warnings(
+    store: &dyn Store,
+    only: Option<TableId>,
+    on_progress: &mut (dyn FnMut(Progress) + Send),
+) -> Result<AuditWithWarnings, UnfinishedAudit> {
+    let (mut report, finished) = check(store, &Scope { only, ..Scope::default() }, on_progress).await;
+    if let Err(source) = finished {
+        return Err(UnfinishedAudit { so_far: report.into(), source });
     }
+
+    let texts = std::mem::take(&mut report.warnings);
+    let listed = report.warning_kinds.iter().zip(texts);
+    let warnings = listed.map(|(kind, text)| AuditWarning { code: kind.code(), text }).collect();
+    Ok(AuditWithWarnings { warnings, warning_count: report.coverage.warnings, result: report.into() })
 }
 
 /// Like [`reconcile`], but also accepts checkpoints and keys. If the store fails, the report contains the findings up

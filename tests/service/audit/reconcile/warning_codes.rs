@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use razz_dealer::pb;
+use razz_dealer::store::sqlite::SqliteStore;
+use razz_dealer::{audit, pb};
 use serde_json::{Value, json};
 use support::command::{RunOutput, ServeProcess, run};
 use support::forged_db::{ForgedDb, Operation, Step};
@@ -104,7 +105,7 @@ async fn each_anomaly_has_its_own_code() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn warnings_beyond_the_cap_are_counted_directly_and_through_a_service() {
+async fn warnings_beyond_the_cap_are_counted_directly_by_a_service_and_by_the_library() {
     const MISDATED: usize = 1_005;
     let mut owner = DbOwner::sqlite().await;
     owner.start = FIXED_START;
@@ -127,6 +128,14 @@ async fn warnings_beyond_the_cap_are_counted_directly_and_through_a_service() {
     for field in ["warnings", "warning_codes", "warning_count", "warning_counts"] {
         assert_eq!(remote[field], direct[field], "{field}");
     }
+
+    // The library gives the same warnings.
+    let store = SqliteStore::open_reader(owner.url().trim_start_matches("sqlite:").as_ref()).await.expect("a store");
+    let audit = audit::reconcile_with_warnings(&store, None, &mut |_| {}).await.expect("an audit");
+    let name = |code: pb::WarningCode| code.as_str_name().trim_start_matches("WARNING_CODE_").to_lowercase();
+    assert_eq!(audit.warnings.iter().map(|warning| name(warning.code)).collect::<Vec<_>>(), listed_codes(&direct));
+    assert_eq!(audit.warnings.last().map(|warning| warning.text.as_str()), direct["warnings"][1_001].as_str());
+    assert_eq!(audit.warning_count, direct["warning_count"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
