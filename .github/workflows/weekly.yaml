@@ -23,11 +23,14 @@ jobs:
           - browsers
           - proxies
           - patroni
+          - liveness
+          - server
           - image
           - soak
           - chart
           - upgrades
           - installation
+          - tracing
           - readme
           - platforms
     runs-on: ubuntu-24.04

@@ -11,13 +11,27 @@ use std::pin::pin;
 use std::sync::LazyLock;
 
 use tracing::field::{Field, Visit};
-use tracing::level_filters::LevelFilter;
+use tracing::level_filters::{LevelFilter, STATIC_MAX_LEVEL};
 use tracing::span::{Attributes, Id, Record};
 use tracing::subscriber::Interest;
 use tracing::{Dispatch, Event, Level, Metadata, Subscriber, dispatcher};
 
 /// The log target under which sqlx reports the server's notices and warnings.
 const NOTICE_TARGET: &str = "sqlx::postgres::notice";
+
+/// Why this build must not write to a server with a synchronous standby, or `None` if it may. Any crate of the program
+/// can turn on a feature of `tracing` that removes the log line that [`capture_warning`] needs.
+pub(super) const SYNCHRONOUS_REFUSAL: Option<&str> = match STATIC_MAX_LEVEL {
+    LevelFilter::OFF => Some(
+        "this program was built with the feature `max_level_off` or `release_max_level_off` of `tracing`, so it cannot \
+         tell whether the synchronous standby has a commit, and does not write: remove that feature",
+    ),
+    LevelFilter::ERROR => Some(
+        "this program was built with the feature `max_level_error` or `release_max_level_error` of `tracing`, so it \
+         cannot tell whether the synchronous standby has a commit, and does not write: remove that feature",
+    ),
+    _ => None,
+};
 
 /// The first dispatcher captures warnings. The second is never used, but must exist: with only one dispatcher,
 /// `tracing` asks just the thread's default subscriber whether a callsite is enabled, and caches the result. A single

@@ -18,6 +18,7 @@ use super::session::decide_disposal;
 use super::status_queries::{self, EmptyCommit, Rights, Status};
 use crate::store::postgres::error::{ConnectError, ConnectErrorKind, Failure, connect_error};
 use crate::store::postgres::settings::PostgresSettings;
+use crate::store::postgres::warnings::SYNCHRONOUS_REFUSAL;
 use crate::store::{LinkFault, StoreError};
 use crate::world::{Stopwatch, World};
 
@@ -227,6 +228,9 @@ impl Heartbeat {
 
         if status.identity.is_standby() || (needs_primary && status.is_read_only) {
             return Err(UnusableServer::Standby);
+        }
+        if let Some(why) = SYNCHRONOUS_REFUSAL.filter(|_| status.is_synchronous) {
+            return Err(UnusableServer::WarningsDisabled(why));
         }
         // Commit nothing while commits are stuck, or each new dealer would leave one more session waiting.
         if status.activity.oldest_wait > statement_timeout {

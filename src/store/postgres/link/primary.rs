@@ -45,6 +45,9 @@ pub(crate) enum UnusableServer {
     Unconfirmed,
     #[error("the server did not confirm a commit: {0}")]
     Interrupted(String),
+    /// The server has a synchronous standby, and this build cannot capture its warnings.
+    #[error("{0}")]
+    WarningsDisabled(&'static str),
     #[error("{0}")]
     Failed(StoreError),
 }
@@ -63,6 +66,7 @@ impl UnusableServer {
         match self {
             UnusableServer::Standby => StoreError::Unusable(format!("{self}, so it cannot confirm commits")),
             UnusableServer::Unconfirmed | UnusableServer::Interrupted(_) => StoreError::OutcomeUnknown,
+            UnusableServer::WarningsDisabled(why) => StoreError::Unusable((*why).to_owned()),
             UnusableServer::Failed(error) => error.clone(),
         }
     }

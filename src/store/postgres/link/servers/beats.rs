@@ -10,6 +10,7 @@ use crate::store::postgres::error::Failure;
 use crate::store::postgres::link::condition::{Fault, Observation};
 use crate::store::postgres::link::primary::{ConfirmedServer, Primary, ServerStatus, UnusableServer};
 use crate::store::postgres::link::status_queries::Status;
+use crate::store::postgres::warnings::SYNCHRONOUS_REFUSAL;
 use crate::store::{Epoch, LinkFault, StoreError};
 use crate::telemetry::{LineClass, Wait};
 
@@ -33,6 +34,11 @@ impl Servers {
         committed: Result<(T, Option<String>), Failure>,
     ) -> Result<T, Failure> {
         let (result, warning) = committed?;
+        // The standby was added during this commit, so a warning may have gone unnoticed.
+        if let Some(why) = SYNCHRONOUS_REFUSAL.filter(|_| self.link.confirmations.is_synchronous(server.identity.start))
+        {
+            return Err(Failure::Lost(why.to_owned()));
+        }
         if let Some(warning) = warning {
             tracing::warn!(warning, "the database sent a warning during a commit: checking that the commit is durable");
             // The server may have become synchronous since the last beat.

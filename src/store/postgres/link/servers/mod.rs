@@ -26,6 +26,7 @@ use super::readers::Readers;
 use super::session::{Session, decide_disposal};
 use crate::store::postgres::error::Failure;
 use crate::store::postgres::settings::PostgresSettings;
+use crate::store::postgres::warnings::SYNCHRONOUS_REFUSAL;
 use crate::store::{Epoch, Link, StoreError};
 use crate::world::Stopwatch;
 
@@ -126,6 +127,10 @@ impl Servers {
     /// Waits briefly for a stalled server to recover, and fails if it does not. Call this before each commit, because a
     /// stalled commit would tie up a session that is needed for reads.
     pub async fn wait_until_ready_to_commit(&self) -> Result<(), Failure> {
+        if let Some(why) = SYNCHRONOUS_REFUSAL.filter(|_| self.has_synchronous_standby()) {
+            return Err(Failure::NotExecuted(StoreError::Unusable(why.to_owned())));
+        }
+
         // This check matters only if `needs_primary` is false. Otherwise, a stalled server is taken out of use.
         let budget = &self.budgets[0];
         if !budget.is_stalled() {
@@ -133,6 +138,11 @@ impl Servers {
         }
         let ready = timeout(self.settings.acquire_timeout, budget.wait_until_stalled_is(false)).await;
         ready.map_err(|_| Failure::NotExecuted(StoreError::Unreachable(STALLED_MESSAGE.to_owned())))
+    }
+
+    fn has_synchronous_standby(&self) -> bool {
+        let primary = self.in_use().filter(|server| !server.identity.is_standby());
+        primary.is_some_and(|server| self.link.confirmations.is_synchronous(server.identity.start))
     }
 
     pub(super) fn no_primary_message(&self, include_hosts: bool) -> String {
