@@ -21,7 +21,7 @@ COPY . .
 RUN --mount=type=cache,target=/usr/local/cargo/registry,sharing=locked \
     --mount=type=cache,target=/src/target,sharing=locked \
     set -e; \
-    find migrations proto src -exec touch {} +; \
+    find docs migrations proto src -exec touch {} +; \
     cargo build --profile "$CARGO_PROFILE" --locked --package razz-dealer; \
     bash deploy/collect-image-files "target/$CARGO_PROFILE/razz-dealer"
 

@@ -1,4 +1,5 @@
-//! Compiles the protos with a compiler written in Rust, so that nothing but cargo is needed to build.
+//! Compiles the protos with a compiler written in Rust, so that nothing but cargo is needed to build. Also extracts the
+//! examples for the crate's front page from the manual.
 
 use std::collections::BTreeSet;
 use std::error::Error;
@@ -9,6 +10,9 @@ const API: &str = "razz/dealer/v1";
 
 /// The part of the API that `serve` does not have.
 const SANDBOX: &str = "sandbox_service.proto";
+
+/// The page of the manual that has the examples for the crate's front page.
+const EMBEDDING_PAGE: &str = "docs/api/embed.md";
 
 /// Unary calls that were added to a released service.
 const ADDED_CALLS: &[&str] = &[
@@ -41,6 +45,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let out = PathBuf::from(std::env::var("OUT_DIR")?);
     std::fs::remove_dir_all(&out)?;
     std::fs::create_dir(&out)?;
+    extract_examples(&out)?;
 
     let names = std::fs::read_dir(format!("proto/{API}"))?.map(|entry| entry.map(|entry| entry.file_name()));
     let mut names = names.collect::<Result<BTreeSet<_>, _>>()?;
@@ -62,6 +67,18 @@ fn main() -> Result<(), Box<dyn Error>> {
     // For the test that changes every field of every record.
     std::fs::write(out.join("record_descriptor.bin"), records.encode_file_descriptor_set())?;
     tonic_prost_build::configure().compile_fds(records.file_descriptor_set())?;
+    Ok(())
+}
+
+/// Writes each Rust block of [`EMBEDDING_PAGE`] to a file. The page cannot be included whole, because its links would
+/// lead nowhere.
+fn extract_examples(out: &Path) -> Result<(), Box<dyn Error>> {
+    println!("cargo:rerun-if-changed={EMBEDDING_PAGE}");
+    let page = std::fs::read_to_string(EMBEDDING_PAGE)?;
+    for (number, rest) in (1..).zip(page.split("```rust").skip(1)) {
+        let (code, _) = rest.split_once("```").ok_or("an example without an end")?;
+        std::fs::write(out.join(format!("example_{number}.md")), format!("```rust{code}```"))?;
+    }
     Ok(())
 }
 

@@ -1,8 +1,32 @@
 //! A gRPC service that deals, referees and settles fixed-limit Razz, and can prove it.
 //!
-//! [`engine`] has the rules, as plain functions over plain data. [`dealer`] executes requests and commits them to a
-//! [`store`]. [`grpc`] serves the API, and [`client`] calls it. The manual is in `docs/` of the repository: begin with
-//! `docs/architecture.md`.
+//! | to | use |
+//! | --- | --- |
+//! | call a running dealer | [`client`], and the messages in [`pb`] |
+//! | write a bot or a simulation | [`engine`], with decks from [`fairness`] and randomness from [`world`] |
+//! | run a dealer in your process | [`dealer`], a [`store`], a [`keyfile`] and [`grpc`] |
+//! | check a database | [`audit`] |
+//!
+//! You need the other modules only where a signature names them. The crates whose types appear in this API are
+//! re-exported, so that you need not match their versions. The manual is in `docs/` of the repository, and
+//! `docs/api/embed.md` says what `razz-dealer serve` adds to an embedded dealer.
+//!
+//! # The engine alone
+//! The rules are pure functions, so you pass the time and the deck. This program plays one hand.
+//!
+#![doc = include_str!(concat!(env!("OUT_DIR"), "/example_1.md"))]
+//!
+//! # A dealer in your process
+//! This program starts a dealer with its API and its background jobs, makes one call, and stops. It also needs the
+//! crate `tempfile`, and `tokio` with the features `macros`, `net`, `rt-multi-thread` and `sync`.
+//!
+#![doc = include_str!(concat!(env!("OUT_DIR"), "/example_2.md"))]
+
+#[doc(no_inline)]
+pub use {
+    anyhow, async_trait, clap, http_body, jsonwebtoken, opentelemetry_otlp, opentelemetry_sdk, prost, prost_types,
+    serde_json, sqlx, tokio, tonic, tower, tracing_subscriber, uuid, zeroize,
+};
 
 // The modules are grouped by layer, from the bottom up. A module uses only modules in its own group and in earlier
 // groups.
@@ -53,8 +77,3 @@ mod console;
 pub mod cutter;
 pub mod lab;
 mod lists;
-
-/// Runs the examples in `docs/api/embed.md` as doctests.
-#[cfg(doctest)]
-#[doc = include_str!("../docs/api/embed.md")]
-struct Embedding;

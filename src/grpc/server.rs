@@ -133,8 +133,7 @@ impl From<TcpListener> for Incoming {
 /// progress then have a few seconds to finish before the future resolves.
 ///
 /// It also runs [`Dealer::feed_watchers`] and hashes the signed log, but does not start the clock. For time-outs and
-/// automatic deals, run [`Dealer::run_clock`] alongside it. `docs/api/embed.md` shows how, and lists the jobs that are
-/// needed after a restart.
+/// automatic deals, run [`Dealer::run_jobs`] alongside it, as the [crate's example](crate) does.
 pub fn serve(
     incoming: impl Into<Incoming>,
     dealer: Arc<Dealer>,
@@ -154,8 +153,8 @@ fn serve_with_feed(incoming: Incoming, dealer: Arc<Dealer>, stop: BoxFuture<()>)
     })
 }
 
-/// Like [`serve`], but does no background work, so `Dealer::run` must run alongside it. `writable` lets the health
-/// checks test the writes of a store without a heartbeat.
+/// Like [`serve`], but does no background work, so [`Dealer::run_jobs`] must run alongside it. `writable` lets the
+/// health checks test the writes of a store without a heartbeat.
 pub(crate) async fn serve_calls(
     incoming: Incoming,
     dealer: Arc<Dealer>,

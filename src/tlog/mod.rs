@@ -52,6 +52,8 @@ pub struct Log {
     complete_at: Mutex<Stopwatch>,
     /// Like `complete_at`, but requires only that the log was fully hashed, not that it was signed.
     hashed_at: Mutex<Stopwatch>,
+    /// Held by `Log::run`. `grpc::serve` and `Dealer::run_jobs` both start it, and one is enough.
+    runner: tokio::sync::Mutex<()>,
 }
 
 /// The hashed part of the log, which limits how far the feed may read.
@@ -93,6 +95,7 @@ impl Log {
             signed_size: AtomicU64::default(),
             hashed_at: Mutex::new(Stopwatch::start()),
             complete_at: Mutex::new(Stopwatch::start()),
+            runner: tokio::sync::Mutex::default(),
         }
     }
 

@@ -34,6 +34,8 @@ impl Log {
         if self.store.log().is_none() {
             return std::future::pending().await;
         }
+
+        let _only_runner = self.runner.lock().await;
         let mut reported = None;
         loop {
             let result = self.advance_and_update_status(SigningPolicy::Continue).await;

@@ -12,6 +12,7 @@ mod cards;
 mod cli;
 mod console;
 mod dealers;
+mod embedded;
 mod failures;
 mod fuzz;
 mod helpers;

@@ -104,7 +104,7 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
     process::report_started();
 
     let shutdown = prepare_console_and_shutdown(signal, console, house_keys);
-    let background_jobs = Arc::clone(&dealer).run(async move { _ = shutdown.stop_clock.await });
+    let background_jobs = Arc::clone(&dealer).run_jobs_and_stop_clock(async move { _ = shutdown.stop_clock.await });
     tokio::select! {
         served = grpc::serve_calls(incoming, Arc::clone(&dealer), writable, shutdown.stop_grpc) => served?,
         // The jobs run until they are dropped, which happens here when the gRPC server has stopped.

@@ -132,7 +132,7 @@ pub(in crate::cli) async fn run(args: &SandboxArgs) -> anyhow::Result<u8> {
         () = hangup.receive() => CLEAN,
         () = wait_for_stdin_close(), if args.until_stdin_closes => CLEAN,
         served = calls => served.map(|()| UNAVAILABLE)?,
-        () = dealer.run(pending()) => UNAVAILABLE,
+        () = dealer.run_jobs() => UNAVAILABLE,
         () = serve_console_until(console, vec![key], pending()) => UNAVAILABLE,
     };
     telemetry::report_all_left_out_lines();

@@ -1,5 +1,5 @@
-//! The dealer's background jobs. [`Dealer::run`] starts all of them except `presence`, which is driven by the players'
-//! streams.
+//! The dealer's background jobs. [`Dealer::run_jobs`] starts all of them except `presence`, which is driven by the
+//! players' streams.
 
 mod clock;
 mod follow;
@@ -25,13 +25,21 @@ pub use presence::Presence;
 pub use takeover::{IdleHands, SettlementRound};
 
 impl Dealer {
-    /// Runs all background jobs until this future is dropped. The clock job stops as soon as `closing` completes,
-    /// because players can no longer connect at that point and must not be timed out.
+    /// Runs all background jobs of `razz-dealer serve`, until this future is dropped. They time out players, deal and
+    /// settle hands, take over tables after a restart, maintain the database, and update watchers, the log and reports.
+    ///
+    /// Call it once for each dealer, with or without [`grpc::serve`](crate::grpc::serve). Stop it before the server,
+    /// so that nobody is timed out while they cannot connect.
     ///
     /// # Panics
-    /// If a job panics, or if a job that should run forever returns. The exception is a panic while processing a single
-    /// table, which becomes an error for that table.
-    pub(crate) async fn run(self: Arc<Dealer>, closing: impl Future<Output = ()> + Send + 'static) {
+    /// If a job panics, which stops the other jobs too. The exception is a panic while processing a single table, which
+    /// becomes an error for that table.
+    pub async fn run_jobs(self: Arc<Dealer>) {
+        Box::pin(self.run_jobs_and_stop_clock(std::future::pending())).await;
+    }
+
+    /// Like [`Dealer::run_jobs`], but the clock job stops as soon as `closing` completes, while the others go on.
+    pub(crate) async fn run_jobs_and_stop_clock(self: Arc<Dealer>, closing: impl Future<Output = ()> + Send + 'static) {
         let clock = panic_on_exit("clock", Arc::clone(&self).run_clock());
         let log = Arc::clone(&self.log);
 

@@ -25,6 +25,7 @@ const SLOW_POLL: Duration = Duration::from_secs(5);
 impl Dealer {
     /// Publishes other dealers' changes to this dealer's watchers. Must run for as long as the dealer is serving.
     pub async fn feed_watchers(self: Arc<Dealer>) {
+        let _only_feeder = self.hub.feeder.lock().await;
         tokio::join!(self.run_catch_up_loop(), self.poll_watched_tables());
     }
 

@@ -56,6 +56,8 @@ pub(crate) struct Hub {
     /// The tables whose missed changes must be read from the store.
     stale: Mutex<BTreeSet<TableId>>,
     on_stale: Notify,
+    /// Held by the job that feeds the watchers. `grpc::serve` and `Dealer::run_jobs` both start it, and one is enough.
+    pub feeder: tokio::sync::Mutex<()>,
 }
 
 impl Hub {

@@ -62,7 +62,7 @@ pub(super) async fn run(listen: Option<SocketAddr>, seed: Option<u64>) -> anyhow
             served?;
         }
         played = club.play(Client::lazy(address), seed) => played?,
-        () = dealer.run(pending()) => {}
+        () = dealer.run_jobs() => {}
         () = console_server::serve(console_listener, Arc::new(console)) => {}
     }
     bail!("the demo stopped unexpectedly")
