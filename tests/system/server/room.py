@@ -92,7 +92,7 @@ class Room:
         """Evaluates the archive's alerts each second, on the metrics of the packaged node_exporter."""
         self.guest.run("""
             cat >/run/prometheus.yaml <<END
-global: {scrape_interval: 4s, evaluation_interval: 1s}
+global: {scrape_interval: 20s, scrape_timeout: 15s, evaluation_interval: 1s}
 rule_files: [/usr/local/share/doc/razz-dealer/deploy/alerts.yaml]
 scrape_configs:
   - {job_name: node, static_configs: [{targets: ['127.0.0.1:9100']}], params: {'collect[]': [systemd, textfile]}}
@@ -104,8 +104,8 @@ END
         """Returns the audit's alerts whose condition holds now, whether or not it has held for long enough."""
         self.start_prometheus()
         query = "curl -sf 127.0.0.1:9090/api/v1/query --data-urlencode"
-        # A scrape can time out in a busy guest. Wait for three in a row that did not, so that the rules have seen one.
-        has_scraped = "on () (sum_over_time(up[12s]) == 3)"
+        # The rules have seen a scrape that ended three seconds ago.
+        has_scraped = "on () (up == 1 and time() - timestamp(up) - scrape_duration_seconds > 3)"
         self.guest.wait_until(f"{query} 'query=(ALERTS or up) and {has_scraped}' | tee /run/alerts | grep -q value")
         found = json.loads(self.guest.run("cat /run/alerts"))["data"]["result"]
         self.guest.run("systemctl stop test-prometheus")
