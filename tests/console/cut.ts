@@ -14,10 +14,10 @@ test("the console sets up a table with a cut, and shows its hands", async () => 
   const picture = (name: string) => (SCREENSHOTS ? inspect(tab, name) : undefined);
   await tab.goto("/do/create-table");
   await click(tab, "More");
-  await submit(tab, { "Time to cut": "10", Seats: "8", "Time to act": "" }, "Create the table");
+  await submit(tab, { "Time to cut": "10 s", Seats: "8", "Time to act": "" }, "Create the table");
   await shows(tab, "main", /from 2 to 7 seats.*a time to act/s);
   await picture("cut-form");
-  await submit(tab, { Seats: "", "Time to act": "3000", "Pause between hands": "" }, "Create the table");
+  await submit(tab, { Seats: "", "Time to act": "3000 s", "Pause between hands": "" }, "Create the table");
   await follow(tab, "Settings");
   assert.equal(await tab.getByLabel("Time to cut", { exact: true }).inputValue(), "10 s");
   await submit(tab, { Name: "Kitchen" }, "Change the settings");

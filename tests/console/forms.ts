@@ -77,6 +77,36 @@ test("forms take what the console prints, and refuse what is ambiguous", async (
   }
 });
 
+test("a time without a unit is shown in seconds before it is saved", async () => {
+  const room = await Room.open({ builtIn: true });
+  const [owner, table_id] = [await room.visitor("owner"), await room.table({})];
+  const before = String(new URLSearchParams(settings({})));
+  const labels = {
+    time_to_act: "Time to act",
+    sit_out_limit: "Limit for sitting out",
+    time_bank: "Time bank",
+    cut_time: "Time to cut",
+    deal_after: "Pause between hands",
+    spectator_delay: "Delay for spectators",
+  };
+  const send = (path: string, values: Values, stage: string) =>
+    owner.confirm(path, { ...settings(values), table_id, before, stage });
+  const savedLimit = async () => (await room.api.getTable({ tableId: table_id })).table?.settings?.sitOutLimit?.seconds;
+
+  for (const path of ["/do/create-table", "/do/change-table"]) {
+    for (const [name, label] of Object.entries(labels)) {
+      const question = words((await send(path, { [name]: "10" }, "review")).body);
+      assert.match(question, new RegExp(`without a unit is in seconds.*${label}\\s*10 s`), `${path} ${name}`);
+    }
+  }
+  assert.equal(await savedLimit(), undefined);
+
+  await send("/do/change-table", { sit_out_limit: "10" }, "confirmed");
+  assert.equal(await savedLimit(), 10n);
+  await send("/do/change-table", { sit_out_limit: "10 min" }, "review");
+  assert.equal(await savedLimit(), 600n);
+});
+
 test("a player whom staff seat sits out, unless nobody has asked for it or they could not sit in", async () => {
   const room = await Room.open({ builtIn: true });
   const [host, dan] = [await room.visitor("host"), await room.visitor("dan")];

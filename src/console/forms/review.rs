@@ -1,4 +1,5 @@
-//! Asks before a table's settings are saved, if they change the terms for seated players or leave a gap in the caps.
+//! Asks before a table's settings are saved, if they change the terms for seated players, leave a gap in the caps, or
+//! have a time without a unit.
 
 use maud::{Markup, html};
 
@@ -28,13 +29,18 @@ pub fn render_question(page: &PageContext, form: &Form, table: &SubjectDetails) 
     let rake_cap_warning = if affects_caps { caps::warn_of_gap(&new_settings) } else { None };
 
     let changes = describe_changed_terms(page, form, table, &changed_paths);
-    if rake_cap_warning.is_none() && changes.is_empty() {
+    let times_without_unit = describe_times_without_unit(form, &page.params);
+    if rake_cap_warning.is_none() && changes.is_empty() && times_without_unit.is_empty() {
         return Ok(None);
     }
 
     let is_cash = table.settings.as_ref().is_some_and(|settings| settings.tournament.is_none());
     Ok(Some(html! {
         @if let Some(warning) = rake_cap_warning { p.notice.warn { (warning) } }
+        @if !times_without_unit.is_empty() {
+            p.notice.warn { "A time without a unit is in seconds. For minutes, go back and add “min” to the number." }
+            (widgets::definition_list(&times_without_unit))
+        }
         @if !changes.is_empty() {
             p.notice.warn {
                 "This table has " (format::count_with_noun(table.seated, "player")) ". "
@@ -44,6 +50,16 @@ pub fn render_question(page: &PageContext, form: &Form, table: &SubjectDetails) 
             @if is_cash { (render_sit_out_offer()) }
         }
     }))
+}
+
+/// Returns the label of each time that was typed without a unit, and the time as it would be saved.
+fn describe_times_without_unit(form: &Form, values: &Params) -> Vec<(&'static str, Markup)> {
+    let fields = form.fields.iter().filter(|field| is_time_without_unit(field, values.get(field.name)));
+    fields.map(|field| (field.label, format::text(&describe_value(field, values.get(field.name))))).collect()
+}
+
+fn is_time_without_unit(field: &Field, value: &str) -> bool {
+    field.kind == FieldKind::Seconds && !value.is_empty() && !value.contains(char::is_alphabetic)
 }
 
 /// Returns a label and a description for each field of the terms that change for seated players.
@@ -97,7 +113,7 @@ fn describe_value(field: &Field, value: &str) -> String {
         _ if value.is_empty() && settings::path_of(field) == "stakes" => "the usual share of the small bet".to_owned(),
         _ if value.is_empty() => "none".to_owned(),
         FieldKind::Number => value.parse().map_or_else(|_| value.to_owned(), format::number),
-        FieldKind::Seconds if !value.contains(char::is_alphabetic) => format!("{value} s"),
+        _ if is_time_without_unit(field, value) => format!("{value} s"),
         _ => value.to_owned(),
     }
 }
