@@ -63,8 +63,9 @@ test("forms take what the console prints, and refuse what is ambiguous", async (
   assert.deepEqual([made?.stakes?.smallBet, made?.rake?.caps[1].maxRake, made?.currency], [1000n, 2000n, ""]);
   assert.equal(refusals(await owner.page("/results?currency=(default)&from=2026-01-31+20:15")), "");
 
-  const tableId = await room.table({}, { guests: { playerIds: ["a,b"] } });
+  const tableId = await room.table({}, { guests: { playerIds: ["a,b", "old;"] } });
   const changes: [Values, boolean, string[]?][] = [
+    [{ guests: "a,b ann; bob ; c;d old; z;" }, false, ["a,b", "ann", "bob", "c;d", "old;", "z;"]],
     [{ guests: "a,b ann, bob ann" }, false, ["a,b", "ann", "bob"]],
     [{ self_service: "on" }, true, ["a,b", "ann", "bob"]],
     [{ private: "" }, true],

@@ -112,6 +112,7 @@ test("a new game is checked before any deposit, and a reload finishes it", async
   const before = await room.state();
   const refusals: [Values, RegExp][] = [
     [{ players: "ann bob ann" }, /ann is there twice/],
+    [{ players: "ann; bob; ann" }, /ann is there twice/],
     [{ players: "ann house" }, /house is reserved/],
     [{ players: "ann José" }, /without accents/],
     [{ players: "," }, /1 to 100 names/],

@@ -4,6 +4,7 @@ use maud::{Markup, html};
 use prost_types::Duration;
 
 use super::form::{Field, FieldKind, Form, Subject, parse_number, redirect_to_result, validation_error};
+use super::parse::split_player_ids;
 use super::settings::create_table;
 use super::subject::SubjectDetails;
 use crate::client::{Problem, ProblemKind};
@@ -119,7 +120,8 @@ fn parse_game(values: &Params) -> PageResult<Game> {
 }
 
 fn parse_players(typed: &str) -> Result<Vec<String>, String> {
-    let names: Vec<String> = typed.replace(',', " ").split_whitespace().map(str::to_owned).collect();
+    let words = split_player_ids(typed, &[]).into_iter().flat_map(|word| word.split(','));
+    let names: Vec<String> = words.filter(|name| !name.is_empty()).map(str::to_owned).collect();
     if !(1..=MAX_PLAYERS).contains(&names.len()) {
         return Err(format!("expected 1 to {MAX_PLAYERS} names, as in: ann bob"));
     }

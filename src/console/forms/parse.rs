@@ -1,5 +1,5 @@
-//! Parses amounts and durations in the format that the console prints. Input whose meaning depends on the locale is
-//! rejected.
+//! Parses amounts, durations and lists of players in the format that the console prints. Input whose meaning depends on
+//! the locale is rejected.
 
 use prost_types::Duration;
 
@@ -72,4 +72,19 @@ fn take_number_and_unit<'a>(text: &mut &'a str) -> Option<(&'a str, &'a str)> {
     let after_unit = after_number.trim_start_matches(char::is_alphabetic);
     *text = after_unit;
     Some((number.trim(), after_number.strip_suffix(after_unit)?))
+}
+
+/// Splits a list of player IDs at whitespace, and drops a semicolon before it, as in `ann; bob`. An ID may contain a
+/// semicolon, so any other one stays, and so does that of an ID in `saved_ids`.
+pub fn split_player_ids<'a>(text: &'a str, saved_ids: &[&str]) -> Vec<&'a str> {
+    let mut ids = Vec::new();
+    for chunk in text.split_inclusive(char::is_whitespace) {
+        let word = chunk.trim_end();
+        let may_end_with_separator = word.len() < chunk.len() && !saved_ids.contains(&word);
+        let id = if may_end_with_separator { word.strip_suffix(';').unwrap_or(word) } else { word };
+        if !id.is_empty() {
+            ids.push(id);
+        }
+    }
+    ids
 }

@@ -7,7 +7,7 @@ use super::form::{
     Field, Form, Subject, parse_duration, parse_i32, parse_number, redirect_to_result, redirect_to_table,
     validation_error,
 };
-use super::{caps, review};
+use super::{caps, parse, review};
 use crate::client::{Problem, ProblemKind};
 use crate::console::context::PageContext;
 use crate::console::http::{self, PageResult, Params};
@@ -200,8 +200,8 @@ fn parse_rake(values: &Params) -> PageResult<pb::Rake> {
     Ok(if rake.amount == 0 { pb::Rake { none: true, ..Default::default() } } else { rake })
 }
 
-/// Parses the space-separated guest list, and drops a comma after an ID. The IDs of existing guests are accepted
-/// unchanged, because an ID may itself contain a comma.
+/// Parses the space-separated guest list, and drops a comma or a semicolon between two IDs. The IDs of existing guests
+/// are accepted unchanged, because an ID may itself contain these signs.
 fn parse_guests(values: &Params) -> PageResult<Option<pb::Guests>> {
     let typed = values.get(GUESTS);
     let before = Params::parse(values.get("before").as_bytes());
@@ -215,9 +215,10 @@ fn parse_guests(values: &Params) -> PageResult<Option<pb::Guests>> {
         };
     }
 
+    let saved_ids: Vec<&str> = before.get(GUESTS).split(' ').collect();
     let mut player_ids = Vec::new();
-    for word in typed.split_whitespace() {
-        let is_old = before.get(GUESTS).split(' ').any(|id| id == word);
+    for word in parse::split_player_ids(typed, &saved_ids) {
+        let is_old = saved_ids.contains(&word);
         let id = if is_old { word } else { word.trim_end_matches(',') }.to_owned();
         if !is_old && id.contains(',') {
             return Err(validation_error(&[(GUESTS, "expected a space between two players, as in: ann bob")]));
