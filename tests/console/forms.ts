@@ -155,6 +155,7 @@ const WRONG_SETTINGS: [Values, string][] = [
   [{ min_buy_in: "2000", max_buy_in: "1" }, "at least the smallest buy-in, 2,000"],
   [{ "stakes.ante": "20" }, "less than the small bet, 20"],
   [{ "stakes.small_bet": "20/50" }, "whole number"],
+  [{ "stakes.small_bet": "0.25" }, "count in cents"],
   [{ time_bank: "5" }, "unless a time to act is also set"],
   [{ cut_time: "1", time_to_act: "9", seat_count: "8" }, "with a time to cut"],
   [{ "rake.amount": "5", "rake.step": "2" }, "from 1 to the step, 2"],

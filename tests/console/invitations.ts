@@ -120,6 +120,8 @@ test("a new game is checked before any deposit, and a reload finishes it", async
     [{ chips: "9000000000000000000" }, /at most/],
     [{ rebuys: "101" }, /at most 100/],
     [{ "settings.stakes.small_bet": "1" }, /at least 5/],
+    [{ "settings.stakes.small_bet": "2/4" }, /count in cents: 200\/400/],
+    [{ "settings.stakes.small_bet": "0.50/1" }, /count in cents: 25\/50/],
   ];
   for (const [wrong, advice] of refusals) {
     for (const stage of ["", "confirmed"]) {

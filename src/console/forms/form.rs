@@ -106,6 +106,8 @@ impl Field {
                 let is_ambiguous = parse::whole_number(values.get(self.name)).is_some();
                 Some(if is_ambiguous {
                     "expected one amount without a comma, or stakes with a slash, such as 100/200"
+                } else if self.name.ends_with("small_bet") && values.get(self.name).contains('.') {
+                    "expected a whole number without a point, such as 1,500. For 0.25/0.50, count in cents: 25/50"
                 } else {
                     "expected a whole number without a point, such as 5, 1500 or 1,500"
                 })

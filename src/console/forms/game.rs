@@ -106,7 +106,13 @@ fn parse_game(values: &Params) -> PageResult<Game> {
 
     let big_bet = small_bet.saturating_mul(2);
     let (field, why) = if small_bet < MIN_SMALL_BET {
-        (STAKES, format!("expected a small bet of at least {MIN_SMALL_BET} and its double, such as 20/40"))
+        // Stakes that cannot be parsed, such as fractions, have a small bet of 0.
+        let in_cents = if small_bet == 0 {
+            "For 0.25/0.50, count in cents: 25/50".to_owned()
+        } else {
+            format!("For {small_bet}/{big_bet}, count in cents: {small_bet}00/{big_bet}00")
+        };
+        (STAKES, format!("expected a small bet of at least {MIN_SMALL_BET} and its double, such as 20/40. {in_cents}"))
     } else if chips < big_bet {
         ("chips", format!("expected at least one big bet: {}", format::number(big_bet)))
     } else if chips > MAX_CHIPS {
