@@ -49,3 +49,33 @@ async fn migration_by_an_administrator_leaves_our_objects_to_the_owner() {
     let mut session = PgConnection::connect(&admin).await.expect("a session");
     assert_eq!(sqlx::query_scalar::<_, String>(sql).fetch_all(&mut session).await.expect("names"), ["unrelated"]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn migration_by_an_administrator_leaves_her_own_objects_alone() {
+    let database = Database::create().await;
+    let admin = url(&Database::server_url(), None, database.name());
+    // She takes every function of ours, so this test also fails if `ownership.sql` lacks one.
+    let sql = "DO $$ DECLARE ours regprocedure; BEGIN \
+                   FOR ours IN SELECT oid FROM pg_proc WHERE pronamespace = 'public'::regnamespace LOOP \
+                       EXECUTE format('ALTER FUNCTION %s OWNER TO CURRENT_USER', ours); \
+                   END LOOP; \
+               END $$; \
+               CREATE FUNCTION razz_backup() RETURNS integer LANGUAGE sql SECURITY DEFINER RETURN 1; \
+               CREATE FUNCTION razz_next(integer) RETURNS integer LANGUAGE sql RETURN 1; \
+               CREATE PROCEDURE razz_tidy() LANGUAGE sql AS 'SELECT 1'; \
+               CREATE TABLE notes (); GRANT SELECT ON notes TO razz_dealer";
+    run(&admin, sql).await;
+
+    let ended = command::run(&["migrate", "--database", &admin]);
+
+    assert_eq!(ended.code, Some(0), "{}", ended.err);
+    let sql = "SELECT name FROM ( \
+                   SELECT oid::regprocedure::text, proowner, pronamespace FROM pg_proc \
+                   UNION ALL SELECT oid::regclass::text, relowner, relnamespace FROM pg_class \
+               ) AS objects (name, owner_id, schema_id) \
+               WHERE pg_get_userbyid(owner_id) = current_user AND schema_id = 'public'::regnamespace ORDER BY name";
+    let mut session = PgConnection::connect(&admin).await.expect("a session");
+    let hers = sqlx::query_scalar::<_, String>(sql).fetch_all(&mut session).await.expect("names");
+    assert_eq!(hers, ["notes", "razz_backup()", "razz_next(integer)", "razz_tidy()"]);
+}

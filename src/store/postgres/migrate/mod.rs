@@ -16,7 +16,7 @@ use super::link::heartbeat::connect_to_primary;
 use super::link::pool::{Pool, TypedQuery};
 use super::link::status_queries::{RIGHTS, Rights};
 use super::link::waits::warn_if_slow;
-use super::schema::compare_schema;
+use super::schema::{compare_schema, table_names};
 use super::settings::PostgresSettings;
 use crate::store::schema::require_complete_schema;
 use crate::store::{StoreError, migrations};
@@ -194,7 +194,9 @@ async fn run_migrations(conn: &mut PgConnection) -> Result<Migrated, StoreError>
     let to = if from > 0 { next.unwrap_or(newest) } else { newest };
 
     apply_migrations_up_to(conn, to, &checksums).await?;
-    sqlx::raw_sql(include_str!("ownership.sql")).execute(&mut *conn).await.map_err(migration_error)?;
+
+    let ownership = format!(include_str!("ownership.sql"), tables = table_names().join(" "));
+    sqlx::raw_sql(AssertSqlSafe(ownership)).execute(&mut *conn).await.map_err(migration_error)?;
     Ok(Migrated { from, to })
 }
 

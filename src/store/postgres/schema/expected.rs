@@ -151,6 +151,6 @@ pub(super) fn parse_columns(list: &'static str) -> impl Iterator<Item = Column> 
     })
 }
 
-pub(super) fn table_names() -> Vec<&'static str> {
+pub(in crate::store::postgres) fn table_names() -> Vec<&'static str> {
     TABLES.iter().map(|(name, _)| *name).collect()
 }

@@ -15,7 +15,8 @@ use sqlx::query_as;
 use super::link::pool::{DecodeRow, Pool};
 use crate::store::schema::{MissingKey, SchemaComparison, describe_unknown_trigger, hash_definition};
 use crate::store::{StoreError, migrations};
-use expected::{Column, FUNCTIONS, PARTITIONED_TABLES, TABLES, parse_columns, table_names};
+pub(super) use expected::table_names;
+use expected::{Column, FUNCTIONS, PARTITIONED_TABLES, TABLES, parse_columns};
 
 pub(super) async fn read_missing_keys(pool: &Arc<Pool>) -> Result<Vec<MissingKey>, StoreError> {
     Ok(keys::find_missing_keys(&pool.read_catalog(keys::indexes_query).await?))
