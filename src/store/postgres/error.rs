@@ -11,6 +11,9 @@ const POOLER_ADVICE: &str =
 /// The text with which a transaction fails if it has reached another server or database than its connection did.
 pub(super) const POOLER_MOVED: &str = "the pooler now leads to another server or database";
 
+/// The end of the error for a statement that the server does not support.
+const UNSUPPORTED_SUFFIX: &str = "(this server does not support the statement)";
+
 /// Advice for when the database role lacks a privilege.
 const ROLE_ADVICE: &str = "for `migrate`, `keys rewrap`, `keys retire` and `tlog start --repair`, the role must own \
                      the schema. For all else, it must be a member of razz_dealer. After a restore without rights, run \
@@ -144,6 +147,7 @@ fn classify_server_error(database: &PgDatabaseError) -> Failure {
         (code @ "0A000", _) if database.routine() == Some("RevalidateCachedQuery") => {
             Failure::Unfit(error_for_sqlstate(code, database.message()))
         }
+        ("0A000", _) => Failure::NotExecuted(StoreError::Unreachable(format!("{} {UNSUPPORTED_SUFFIX}", message()))),
         ("23514", "balance_too_low") => Failure::Rejected(StoreError::BalanceTooLow),
         ("23514", "chip_limit") => Failure::Rejected(StoreError::ChipLimit),
         ("42501", _) if database.message().contains("razz_cashier") => Failure::Rejected(StoreError::NotCashier),
@@ -211,6 +215,11 @@ fn error_for_sqlstate(code: &str, message: &str) -> StoreError {
 /// Whether the role lacks a privilege.
 pub(super) fn is_missing_privilege(error: &StoreError) -> bool {
     matches!(error, StoreError::Unusable(why) if why.ends_with(ROLE_ADVICE))
+}
+
+/// Whether the server does not support the statement.
+pub(super) fn is_unsupported(error: &StoreError) -> bool {
+    matches!(error, StoreError::Unreachable(why) if why.ends_with(UNSUPPORTED_SUFFIX))
 }
 
 /// The reason why a connection could not be opened.

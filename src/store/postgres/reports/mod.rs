@@ -9,6 +9,7 @@ use sqlx::types::Uuid;
 use sqlx::{AssertSqlSafe, query_as};
 
 use super::PostgresStore;
+use super::error::is_unsupported;
 use super::link::pool::TypedQuery;
 use crate::engine::{Currency, Micros, PlayerId};
 use crate::evidence::Head;
@@ -176,7 +177,11 @@ impl ReportStore for PostgresStore {
     async fn last_replayed_commit(&self) -> Result<Option<Micros>, StoreError> {
         let sql = "SELECT coalesce(extract(epoch FROM pg_last_xact_replay_timestamp()) * 1000000, 0)::bigint \
                    WHERE pg_is_in_recovery()";
-        let times: Vec<(i64,)> = self.shares.reports.read(|| query_as(sql)).await?;
+        let times: Vec<(i64,)> = match self.shares.reports.read(|| query_as(sql)).await {
+            // An Aurora reader refuses the function. A primary never calls it, so this server is a standby.
+            Err(error) if is_unsupported(&error) => return Ok(Some(Micros(0))),
+            times => times?,
+        };
         Ok(times.first().map(|&(time,)| Micros(time)))
     }
 

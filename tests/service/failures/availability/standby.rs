@@ -175,3 +175,32 @@ async fn books_from_a_standby_are_final_only_if_it_has_replayed_their_period() {
     wait_until(&standby, "size = 1 FROM report_cursor").await;
     check_reports(reader.addr(), false);
 }
+
+/// Makes the function fail as on Aurora. Postgres ignores a new body for a built-in function, so that one is renamed.
+const REFUSE_REPLAY_TIME: &str = "
+    ALTER FUNCTION pg_catalog.pg_last_xact_replay_timestamp() RENAME TO original_replay_timestamp;
+    CREATE FUNCTION pg_catalog.pg_last_xact_replay_timestamp() RETURNS timestamptz LANGUAGE plpgsql AS $$ BEGIN
+        RAISE feature_not_supported USING MESSAGE = 'this function is currently not supported for Aurora';
+    END $$";
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn books_are_provisional_on_a_standby_that_refuses_to_tell_its_replay_time() {
+    let pair = ReplicatedPair::start().await;
+    let admin = support::database::url(pair.first.url(), None, pair.fleet.database.name());
+    support::database::run(&admin, REFUSE_REPLAY_TIME).await;
+    let [primary, standby] = [&pair.first, &pair.second].map(|server| pair.url_on(server, "dealer"));
+    let [writer, reader] = [&primary, &standby].map(|url| pair.fleet.serve_with(url, &PATIENT));
+    writer.client().await.wallets.deposit(deposit(1, 100)).await.expect("a deposit");
+    wait_until(&standby, "size = 1 FROM report_cursor").await;
+
+    for (address, is_standby) in [(writer.addr(), false), (reader.addr(), true)] {
+        for report in ["books --until", "statement ann --until", "balances --at"] {
+            let line = format!("report {report} 2025-01-01 --connect {address}");
+            let ended = run(&line.split(' ').collect::<Vec<_>>());
+
+            let found = (ended.code, ended.out.contains("(provisional)"));
+            assert_eq!(found, (Some(0), is_standby), "{line}: {}{}", ended.out, ended.err);
+        }
+    }
+}
