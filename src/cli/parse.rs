@@ -83,7 +83,7 @@ fn collect_argument_errors(
 /// Prints the errors from `clap` and from the start-up checks of `serve`, and exits the process.
 fn exit_with_errors(mut errors: Vec<clap::Error>, others: &[String], inputs: &InputFiles) -> ! {
     errors.iter_mut().for_each(hide_password);
-    errors.iter_mut().for_each(suggest_tls);
+    errors.iter_mut().for_each(suggest_remedy);
     inputs.print_hints();
     if let ([error], []) = (&errors[..], others) {
         if !error.use_stderr() || !os::is_journal(&std::io::stderr()) {
@@ -105,14 +105,33 @@ fn exit_with_errors(mut errors: Vec<clap::Error>, others: &[String], inputs: &In
     std::process::exit(UNUSABLE.into());
 }
 
-/// Adds a tip if the error is about an unknown `--tls` or `--ca` option, because `health` enables TLS differently from
-/// other commands.
-fn suggest_tls(error: &mut clap::Error) {
-    if error.kind() == ErrorKind::UnknownArgument && matches!(invalid_option_name(error).as_deref(), Some("tls" | "ca"))
-    {
-        let tip = "to connect with TLS, `health` takes --tls; other commands take --ca FILE or --connect https://...";
-        error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
-    }
+/// Adds a tip if the error is about an option or a command that does not exist, but that users are likely to try.
+fn suggest_remedy(error: &mut clap::Error) {
+    let unknown = match error.kind() {
+        ErrorKind::UnknownArgument => error.get(ContextKind::InvalidArg),
+        ErrorKind::InvalidSubcommand => error.get(ContextKind::InvalidSubcommand),
+        _ => None,
+    };
+    let Some(ContextValue::String(unknown)) = unknown else { return };
+
+    let tip = match unknown.as_str() {
+        "--tls" | "--ca" => {
+            "to connect with TLS, `health` takes --tls; other commands take --ca FILE or --connect https://..."
+        }
+        "--port" | "-p" | "--host" | "--bind" | "--address" => {
+            "a server takes --listen IP:PORT, as in --listen 127.0.0.1:50051; its clients take --connect HOST:PORT"
+        }
+        "deposit" | "withdraw" => {
+            "to deposit or withdraw chips, use the console (`serve --console ADDR`), or call WalletService/Deposit or \
+             WalletService/Withdraw with a client library, or with curl (`serve --http-json`)"
+        }
+        _ => return,
+    };
+
+    // A name that is merely spelt alike would mislead, such as `demo` for `deposit`.
+    error.remove(ContextKind::SuggestedArg);
+    error.remove(ContextKind::SuggestedSubcommand);
+    error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
 }
 
 fn hide_password(error: &mut clap::Error) {

@@ -92,7 +92,7 @@ pub enum TelemetryError {
     #[error("cannot create the Prometheus exporter")]
     Prometheus(#[from] OTelSdkError),
     /// The process cannot listen on the metrics address.
-    #[error("cannot listen on {address} for metrics")]
+    #[error("cannot listen on {address} for metrics (choose another address with --metrics-listen)")]
     Listen {
         /// The requested address.
         address: SocketAddr,

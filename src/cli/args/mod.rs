@@ -6,6 +6,7 @@ pub(super) mod database_guard;
 pub(super) mod deck_keys;
 pub(super) mod error_hints;
 pub(super) mod file_kinds;
+pub(super) mod listen;
 pub(super) mod log_keys;
 pub(super) mod staff;
 pub(super) mod times;

@@ -6,10 +6,10 @@ use std::sync::Arc;
 
 use anyhow::{Context, bail, ensure};
 use jiff::tz::TimeZone;
-use tokio::net::TcpListener;
 
 use super::{connections, process};
 use crate::cli::args::error_hints::{ConnectionOptionSet, Target};
+use crate::cli::args::listen::bind_listener;
 use crate::cli::args::{VerifierKeys, zone};
 use crate::cli::console_server;
 use crate::cli::exit::CLEAN;
@@ -104,7 +104,7 @@ pub(in crate::cli) async fn run(args: ConsoleArgs) -> anyhow::Result<u8> {
     let access = detect_access_control(&pool, &dealer).await?;
     check_address("--listen", args.listen, &access)?;
     let max_connections = process::cap_to_open_file_limit(args.max_connections, process::CONSOLE_POOL_FILES, 1)?;
-    let bound = BoundConsole::new(args.listen, args.tls_files(), max_connections, pool, access).await?;
+    let bound = BoundConsole::new(args.listen, "--listen", args.tls_files(), max_connections, pool, access).await?;
 
     // Install the signal handlers first, because a script may stop the console as soon as it reads the URL.
     let stop = stop_signal()?;
@@ -160,7 +160,7 @@ pub(super) async fn bind(config: &ServeConfig, dealer: SocketAddr, limit: u32) -
     // Do not request client certificates, or browsers would prompt their users for one.
     let tls = connections::tls_files(config).map(|files| TlsFiles { client_ca: None, ..files });
     let dealer = if tls.is_some() { Address::for_local_tls_listener(dealer)? } else { dealer.into() };
-    BoundConsole::new(address, tls, limit, Pool::new(dealer), configured_access(config)).await.map(Some)
+    BoundConsole::new(address, "--console", tls, limit, Pool::new(dealer), configured_access(config)).await.map(Some)
 }
 
 /// A console that has bound its port but is not serving requests yet.
@@ -174,12 +174,13 @@ pub(super) struct BoundConsole {
 impl BoundConsole {
     async fn new(
         address: SocketAddr,
+        option: &str,
         tls: Option<TlsFiles>,
         max_connections: u32,
         pool: Pool,
         access: Access,
     ) -> anyhow::Result<BoundConsole> {
-        let listener = TcpListener::bind(address).await.with_context(|| format!("console address {address}"))?;
+        let listener = bind_listener(address, "console address", option).await?;
         if tls.is_none() && !process::is_loopback(address) {
             tracing::warn!(
                 "the console uses plain HTTP, so others on the network can read its visitors' tokens: add \

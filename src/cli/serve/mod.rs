@@ -17,9 +17,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::Context;
-use tokio::net::TcpListener;
 use tokio::sync::oneshot;
 
+use super::args::listen::bind_listener;
 use super::args::{database, database_guard, deck_keys};
 use super::exit::{CLEAN, UNAVAILABLE};
 use super::signals::stop_signal;
@@ -170,7 +170,7 @@ async fn bind_listeners(
     process::warn_about_access(config);
     os::handle_file_size_limit()?;
     let max_connections = process::max_connections(config)?;
-    let listener = TcpListener::bind(config.listen).await.with_context(|| format!("address {}", config.listen))?;
+    let listener = bind_listener(config.listen, "address", "--listen").await?;
     let address = listener.local_addr()?;
     let incoming = Incoming::new(listener, connections::settings(config, max_connections))?;
     let incoming = incoming.with_callers(callers).with_http_json(config.http_json);

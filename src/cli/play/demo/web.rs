@@ -4,9 +4,10 @@ use std::future::pending;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{bail, ensure};
 use tokio::net::TcpListener;
 
+use crate::cli::args::listen::bind_listener;
 use crate::cli::args::zone;
 use crate::cli::console_server;
 use crate::client::{Client, Pool};
@@ -30,7 +31,7 @@ pub(super) fn parse_loopback_address(text: &str) -> Result<SocketAddr, &'static 
 pub(super) async fn run(listen: Option<SocketAddr>, seed: Option<u64>) -> anyhow::Result<u8> {
     let free_port = SocketAddr::from((Ipv4Addr::LOCALHOST, 0));
     let listen = listen.unwrap_or(free_port);
-    let console_listener = TcpListener::bind(listen).await.with_context(|| format!("cannot listen on {listen}"))?;
+    let console_listener = bind_listener(listen, "console address", "--listen").await?;
     let api_listener = TcpListener::bind(free_port).await?;
     let world = World::with_settable_clock();
     let seed = seed.unwrap_or(u64::from_be_bytes(world.random()?));

@@ -81,6 +81,44 @@ fn wrong_port_error_suggests_a_fix() {
 }
 
 #[test]
+fn likely_guess_at_an_option_or_a_command_names_the_right_one() {
+    let cases = [
+        ("serve --port 8080", "--listen IP:PORT"),
+        ("serve --port=8080", "--listen IP:PORT"),
+        ("sandbox -p 8080", "--listen IP:PORT"),
+        ("tables --host localhost", "--connect HOST:PORT"),
+        ("tables --tls", "--ca FILE"),
+        ("deposit ann 100", "WalletService/Deposit"),
+        ("withdraw ann 100", "--console"),
+    ];
+
+    for (line, tip) in cases {
+        let error = WorkDir::new().run(line, 2).err;
+
+        assert!(error.contains(tip) && !error.contains("similar"), "{line}: {error}");
+    }
+}
+
+#[test]
+fn busy_port_names_the_option_that_changes_it() {
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
+    let taken = listener.local_addr().expect("an address");
+    let cases = [
+        ("serve", "--listen"),
+        ("serve --listen 127.0.0.1:0", "--console"),
+        ("serve --listen 127.0.0.1:0", "--metrics-listen"),
+        ("sandbox", "--listen"),
+        ("demo --web", "--listen"),
+    ];
+
+    for (start, option) in cases {
+        let error = WorkDir::new().run(&format!("{start} {option} {taken}"), 3).err;
+
+        assert_contains(&error, &[&taken.to_string(), &format!("with {option}")]);
+    }
+}
+
+#[test]
 #[ignore = "needs Postgres: tests/run"]
 fn connecting_to_postgres_port_is_diagnosed() {
     let server: sqlx::postgres::PgConnectOptions = Database::server_url().parse().expect("a URL");
